@@ -3,7 +3,6 @@ package companion
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -26,7 +25,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// OpenProject returns the files of FindProject. No link leads out of them.
+// OpenProject returns the files of the project that contains dir; see FindProject. Symbolic links cannot be used
+// to reach any file outside of the project.
 func OpenProject(dir string) (fs.FS, error) {
 	top, err := FindProject(dir)
 	if err != nil {
@@ -39,57 +39,79 @@ func OpenProject(dir string) (fs.FS, error) {
 	return root.FS(), nil
 }
 
-// FindProject returns the top folder of the project: dir, or the nearest folder above it that has the walks.
+// FindProject returns the top folder of the project, which is either dir or the closest folder above it that
+// contains the walks.
 func FindProject(dir string) (string, error) {
 	start, err := filepath.Abs(dir)
-	for dir = start; err == nil; dir = filepath.Dir(dir) {
-		if _, missing := os.Stat(filepath.Join(dir, walk.BridgeFile)); missing == nil {
+	if err != nil {
+		return "", err
+	}
+
+	for dir := start; ; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, walk.BridgeFile)); err == nil {
 			return dir, nil
 		}
 		if dir == filepath.Dir(dir) {
-			err = errors.New("run this in the project's folder, or name that folder with -root")
+			return "", fmt.Errorf(
+				"no walks in %s or above: run this in the project's folder, or specify that folder with -root", start)
 		}
 	}
-	return "", fmt.Errorf("no walks in %s or above: %w", start, err)
 }
 
-// largestFile is in bytes. The largest of the project is generated code, a fifth of this.
+// largestFile is the size of the largest file that is served, in bytes. It is about five times the size of the
+// project's largest source file.
 const largestFile = 1 << 20
 
-// shown reports whether a file or folder may be seen. A data directory or a key in the project's folder may not; nor
-// may a symbolic link, which could give them another name.
-func (c *companion) shown(name string) (isDir, ok bool) {
+// isPublic reports whether a file or folder may be served. Only source files are, because the user may keep data
+// directories or private keys in the project's folder too. Symbolic links are not, because one could give such a
+// file an innocent name.
+func (c *companion) isPublic(name string) (isDir, ok bool) {
 	info, err := fs.Lstat(c.Project, name)
 	if err != nil || strings.HasPrefix(path.Base(name), ".") {
 		return false, false
 	}
 	if folder := path.Dir(name); folder != "." {
-		if _, ok := c.shown(folder); !ok {
+		if _, ok := c.isPublic(folder); !ok {
 			return false, false
 		}
 	}
-	isSource := slices.Contains([]string{".go", ".md", ".proto", ".svg", ".png"}, path.Ext(name)) ||
-		path.Dir(name) == "final/deploy" && (path.Base(name) == "Dockerfile" || slices.Contains([]string{".yml", ".json", ".service"}, path.Ext(name)))
-	return info.IsDir(), info.IsDir() || isSource && info.Mode().IsRegular() && info.Size() <= largestFile
+
+	if info.IsDir() {
+		return true, true
+	}
+	return false, isSource(name) && info.Mode().IsRegular() && info.Size() <= largestFile
 }
 
-// file serves a path of the project as what it is.
+// isSource reports whether a file's name marks it as one of the project's own files.
+func isSource(name string) bool {
+	switch path.Ext(name) {
+	case ".go", ".md", ".proto", ".svg", ".png":
+		return true
+	case ".yml", ".json", ".service":
+		return path.Dir(name) == "final/deploy"
+	}
+	return name == "final/deploy/Dockerfile"
+}
+
+// file serves a path in the project as a folder, a walk, a document, an image or source code.
 func (c *companion) file(p *page) {
 	if c.Project == nil {
 		p.fail(http.StatusNotFound, noSources.In(p.In))
 		return
 	}
 	name := strings.TrimSuffix(p.r.PathValue("path"), "/")
-	isDir, ok := c.shown(name)
+	isDir, ok := c.isPublic(name)
 	if !ok {
 		p.notFound()
 		return
 	}
+
 	p.Tab, p.Title = "read", name
 	if isDir {
 		c.folder(p, name)
 		return
 	}
+
 	text, err := fs.ReadFile(c.Project, name)
 	at := slices.IndexFunc(p.book.walks, func(w walk.Walk) bool { return w.File() == name })
 	switch {
@@ -107,7 +129,7 @@ func (c *companion) file(p *page) {
 	}
 }
 
-// folder leads to the folder's guide, or lists its files.
+// folder redirects to a folder's README, or lists its files if it has none.
 func (c *companion) folder(p *page, name string) {
 	for _, guide := range []string{p.In.Document(name + "/README"), name + "/README.md"} {
 		if _, err := fs.Stat(c.Project, guide); err == nil {
@@ -115,11 +137,12 @@ func (c *companion) folder(p *page, name string) {
 			return
 		}
 	}
-	entries, _ := fs.ReadDir(c.Project, name) // what cannot be read is not listed
+
+	entries, _ := fs.ReadDir(c.Project, name) // after an error, list whatever could be read
 	var files []link
 	for _, e := range entries {
 		file := path.Join(name, e.Name())
-		if isDir, ok := c.shown(file); ok && isDir {
+		if isDir, ok := c.isPublic(file); ok && isDir {
 			files = append(files, link{Text: e.Name() + "/", URL: p.Link(file + "/")})
 		} else if ok {
 			files = append(files, link{Text: e.Name(), URL: p.Link(file)})
@@ -130,19 +153,22 @@ func (c *companion) folder(p *page, name string) {
 }
 
 var (
-	translated = regexp.MustCompile(`(\.zh-..)?\.md$`)
-	labGuide   = regexp.MustCompile(`^labs/(\d[^/]*)/README`)
+	languageSuffix = regexp.MustCompile(`(\.zh-..)?\.md$`)
+	labGuide       = regexp.MustCompile(`^labs/(\d[^/]*)/README`)
 )
 
+// document renders a Markdown file as a plain document.
 func (c *companion) document(p *page, name, text string) {
-	body := walk.WithoutLanguages(text) // the bar has them
+	// If the document links to its translations, move those links to the navigation bar.
+	body := walk.WithoutLanguages(text)
 	if body != text && !strings.Contains(name, "/book/") {
-		p.path = func(l lang.Language) string { return l.Document(translated.ReplaceAllString(name, "")) }
+		p.path = func(l lang.Language) string { return l.Document(languageSuffix.ReplaceAllString(name, "")) }
 	}
 	p.Title = cmp.Or(walk.TitleOf(text), p.Title)
+
 	content := struct {
 		HTML template.HTML
-		Lab  string // its folder, if the document is the guide of a lab
+		Lab  string // the lab's folder, if the document is the README of a lab
 	}{HTML: markdown(body)}
 	if m := labGuide.FindStringSubmatch(name); m != nil {
 		content.Lab = m[1]
@@ -151,26 +177,31 @@ func (c *companion) document(p *page, name, text string) {
 	p.render(http.StatusOK, "document")
 }
 
-// converter lets HTML through, for the folded answers. The content security policy keeps a script in it from running.
+// converter renders Markdown. It passes raw HTML through, because the walks use <details> to hide their answers.
+// The content security policy keeps any script in that HTML from running.
 var converter = goldmark.New(
 	goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
 	goldmark.WithParserOptions(parser.WithAutoHeadingID()),
 	goldmark.WithRendererOptions(html.WithUnsafe()),
 )
 
-// scrolls makes what may be wider than its column reachable by the keyboard.
-var scrolls = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+// focusable lets readers use the keyboard to scroll code blocks and tables that are wider than their column.
+var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 
+// markdown converts Markdown to HTML.
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
-	_ = converter.Convert([]byte(text), &out, parser.WithContext(parser.NewContext(parser.WithIDs(anchors{})))) // a buffer does not fail
-	return template.HTML(sectionLink.ReplaceAllString(scrolls.Replace(out.String()), "$1§$2"))
+	context := parser.NewContext(parser.WithIDs(anchors{}))
+	_ = converter.Convert([]byte(text), &out, parser.WithContext(context)) // writing to a buffer never fails
+	return template.HTML(sectionLink.ReplaceAllString(focusable.Replace(out.String()), "$1§$2"))
 }
 
-// sectionLink gets a §, so that the section 3.3 does not look like the version 3.3 of etcd.
+// sectionLink matches a link whose text is a section number. markdown adds a § to it, so that section 3.3 is not
+// mistaken for etcd 3.3.
 var sectionLink = regexp.MustCompile(`(<a href="[^":]*\.md[^"]*">)(\d\.\d[\d.a-z]*</a>)`)
 
-// anchors names headings as code hosts do, also those in Chinese.
+// anchors implements parser.IDs. It gives headings the same IDs as code hosting sites do, including headings in
+// Chinese, so that the same links work in both places. The map counts the uses of each ID.
 type anchors map[string]int
 
 func (a anchors) Put([]byte) {}
@@ -185,7 +216,9 @@ func (a anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
 		}
 		return -1
 	}, linkTarget.ReplaceAllString(string(heading), ""))
-	if a[id]++; a[id] > 1 {
+
+	a[id]++
+	if a[id] > 1 {
 		id = fmt.Sprint(id, "-", a[id]-1)
 	}
 	return []byte(id)

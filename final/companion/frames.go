@@ -12,11 +12,13 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// Outside chapter 2 a picture is the frames of a scene. Scenes need virtual time, files or a planted bug, so go generate
-// has recorded them. Such a scene is named with its chapter: ch06-storage/mvcc.
+// Outside of chapter 2, a picture shows a fixed series of frames. Those scenes need virtual time, files or a planted
+// bug, so they cannot run within a request, and go generate records them in advance.
 
+// isFrames reports whether a scene is such a recording. Its name then includes its chapter, as in ch06-storage/mvcc.
 func isFrames(scene string) bool { return strings.Contains(scene, "/") }
 
+// readFrames returns the recording of a scene, as JSON.
 func (c *companion) readFrames(scene string) ([]byte, error) {
 	chapter, name, _ := strings.Cut(scene, "/")
 	if c.Project != nil {
@@ -24,27 +26,31 @@ func (c *companion) readFrames(scene string) ([]byte, error) {
 			return text, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records those that cues name", scene)
+	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records the scenes that cues refer to", scene)
 }
 
-// findFrame returns the place of a frame in its scene.
+// findFrame returns the index of the named frame in a scene.
 func (c *companion) findFrame(scene, name string) (int, error) {
-	var picture lang.Picture
 	text, err := c.readFrames(scene)
-	if err == nil {
-		err = json.Unmarshal(text, &picture)
+	if err != nil {
+		return 0, err
 	}
-	at := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
-	if err == nil && at < 0 {
-		err = fmt.Errorf("scene %s has no frame %q", scene, name)
+	var picture lang.Picture
+	if err := json.Unmarshal(text, &picture); err != nil {
+		return 0, err
 	}
-	return at, err
+
+	i := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
+	if i < 0 {
+		return 0, fmt.Errorf("scene %s has no frame %q", scene, name)
+	}
+	return i, nil
 }
 
 // anyText matches a lang.Text in JSON.
 var anyText = regexp.MustCompile(`\{"EN":("(?:[^"\\]|\\.)*"),"ZH":("(?:[^"\\]|\\.)*")\}`)
 
-// translate replaces each text of a picture by one of its languages.
+// translate replaces each lang.Text in a picture's JSON with a plain string in the given language.
 func translate(picture []byte, l lang.Language) []byte {
 	return anyText.ReplaceAllFunc(picture, func(both []byte) []byte {
 		m := anyText.FindSubmatch(both)

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -13,13 +14,13 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// book is what every page of a language needs. It is read once.
+// A book holds what all pages in one language have in common. It is read only once.
 type book struct {
 	walks  []walk.Walk
-	titles map[string]string // of the chapters, by their folder
+	titles map[string]string // the title of each chapter, by folder
 
 	indexOnce sync.Once
-	index     []entry // of the search
+	index     []entry // the search index
 }
 
 func readBook(project fs.FS, l lang.Language) *book {
@@ -27,7 +28,8 @@ func readBook(project fs.FS, l lang.Language) *book {
 	if project == nil {
 		return b
 	}
-	b.walks, _ = walk.Read(project, l) // a walk with a mistake is shown as any other document
+
+	b.walks, _ = walk.Read(project, l) // a malformed walk is left out, and is shown as a plain document
 	for _, w := range b.walks {
 		guide, _ := fs.ReadFile(project, l.Document(w.Chapter+"/README"))
 		b.titles[w.Chapter] = walk.TitleOf(string(guide))
@@ -35,57 +37,72 @@ func readBook(project fs.FS, l lang.Language) *book {
 	return b
 }
 
-// reading is a walk, for pages/read.html.
+// A reading is a walk that has been prepared for the template pages/read.html.
 type reading struct {
 	walk.Walk
-	Number, Subject       string // the two halves of the title
-	Guide, Previous, Next link
+	Number, Subject       string // the two parts of the title, such as "2.2" and the words after it
+	Guide, Previous, Next link   // the chapter's README, and the neighboring walks
 	Sections              []section
-	Pane                  *pane // or nil
+	Pane                  *pane // nil if the walk has no picture
 }
 
-// section is what a heading of the walk begins; the first has none.
+// A section is the part of a walk under one heading, or the introduction before the first heading.
 type section struct {
 	ID, Heading string
-	Stop        int           // its number; 0 for the other parts
-	Example     *walk.Example // or nil
-	Code        *code         // of a stop
-	Before      template.HTML // the example
-	HTML        template.HTML
+	Stop        int           // the number of the stop, or 0 if the section is not a stop
+	Code        *code         // the stop's code, or nil
+	Example     *walk.Example // the section's commands to run, or nil
+	Before      template.HTML // the text before the example
+	HTML        template.HTML // the remaining text
 }
 
+// stopID returns the HTML ID of the nth stop, counting from 1.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
 
-// answeredAt matches the end of a question: "(stops 5 and 6)", or the heading of a part. That of "Without this rule"
-// has six Chinese characters.
-var answeredAt = regexp.MustCompile(`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
+// answeredAt matches the pointer at the end of one of a walk's opening questions, in English or Chinese. It is either
+// a stop, as in "(stops 5 and 6)", or the heading of a section. Chinese headings are matched by their shape, so that
+// the pattern works for both Traditional and Simplified characters.
+var answeredAt = regexp.MustCompile(
+	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$` +
+		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
 
-// answerOf returns the anchor of the section that answers a question; "" if the question names none.
+// answerOf returns the URL fragment of the section that answers a question, or "" if the question points to none.
 func answerOf(question string) string {
-	switch m := answeredAt.FindStringSubmatch(question); {
-	case m == nil:
+	m := answeredAt.FindStringSubmatch(question)
+	if m == nil {
 		return ""
-	case m[1]+m[3] != "":
-		return "#stop" + m[1] + m[3]
-	case m[2]+m[4] != "":
+	}
+
+	stop := m[1] + m[3] // only one of the two languages can have matched
+	withoutRule := m[2] + m[4]
+	switch {
+	case stop != "":
+		return "#stop" + stop
+	case withoutRule != "":
 		return "#" + exampleID(1)
 	}
 	return "#" + exampleID(2)
 }
 
+// These patterns match the parts of a walk that go generate writes, and that the page replaces with its own. They
+// are the links at the end, and the code at each stop.
 var (
 	navigation = regexp.MustCompile(`(?s)<!-- generated -->\n[^\n]*\n<!-- end -->\n\z`)
-	excerpt    = regexp.MustCompile(`(?s)<!-- generated(?: solution of ([^>]*))? -->\n(?:<details>|` + "```" + `).*?<!-- end -->`)
+	excerpt    = regexp.MustCompile(
+		`(?s)<!-- generated(?: solution of ([^>]*))? -->\n(?:<details>|` + "```" + `).*?<!-- end -->`)
 )
 
+// read renders the walk at the given position in the book. text is the current content of its file.
 func (c *companion) read(p *page, at int, text string) {
 	w, err := walk.Parse(p.book.walks[at], text)
 	english, errEnglish := c.english(w)
-	if err != nil || errEnglish != nil || len(english.Stops) != len(w.Stops) { // it is being edited
+	if err != nil || errEnglish != nil || len(english.Stops) != len(w.Stops) { // someone is editing the walk
 		c.document(p, w.File(), text)
 		return
 	}
-	r := reading{Walk: w, Subject: w.Title, Guide: link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}}
+
+	guide := link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}
+	r := reading{Walk: w, Subject: w.Title, Guide: guide}
 	if !w.IsWhy() {
 		r.Number, r.Subject, _ = strings.Cut(w.Title, " ")
 	}
@@ -98,12 +115,16 @@ func (c *companion) read(p *page, at int, text string) {
 	for i, chunk := range walk.Chunks(navigation.ReplaceAllString(text, "")) {
 		r.Sections = append(r.Sections, c.section(p, w, english, i, chunk))
 	}
-	p.Title, p.Modules, p.Content, p.path = w.Title, []string{"read.js"}, &r, w.FileIn
+
+	p.Title = w.Title
+	p.Modules = []string{"read.js"}
+	p.Content = &r
+	p.path = w.FileIn
 	c.addPane(p, &r, english)
 	p.render(http.StatusOK, "read")
 }
 
-// english returns the walk that chooses the lines of code for all languages.
+// english returns the English version of a walk. Only that version specifies which lines of code to show.
 func (c *companion) english(w walk.Walk) (walk.Walk, error) {
 	w.In = lang.English
 	text, err := fs.ReadFile(c.Project, w.File())
@@ -113,27 +134,39 @@ func (c *companion) english(w walk.Walk) (walk.Walk, error) {
 	return walk.Parse(w, string(text))
 }
 
-// section renders one part of the walk's file, with what go generate has put there.
+// section renders the ith section of a walk, whose Markdown is in chunk.
 func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Text) section {
 	if i == 0 {
-		linked := answeredAt.ReplaceAllStringFunc(w.Intro.Markdown, func(end string) string { return "[" + end + "](" + answerOf(end) + ")" })
+		linked := answeredAt.ReplaceAllStringFunc(w.Intro.Markdown, func(pointer string) string {
+			return "[" + pointer + "](" + answerOf(pointer) + ")"
+		})
 		return section{ID: "intro", HTML: markdown(linked)}
 	}
 	heading, body, _ := strings.Cut(chunk.Markdown, "\n")
 	s := section{ID: fmt.Sprint("part", i), Heading: strings.TrimPrefix(heading, "## ")}
-	for n, stop := range w.Stops {
-		if stop.Line == chunk.Line {
-			s.ID, s.Heading, s.Stop, s.Code = stopID(n+1), stop.Subject, n+1, c.stopCode(p, english, english.Stops[n])
-			if m := excerpt.FindStringSubmatch(body); m != nil && s.Code != nil {
-				body, s.Code.SolutionOf = strings.Replace(body, m[0], "", 1), m[1]
-			}
+
+	if n := slices.IndexFunc(w.Stops, func(stop walk.Stop) bool { return stop.Line == chunk.Line }); n >= 0 {
+		s.Stop = n + 1
+		s.ID = stopID(s.Stop)
+		s.Heading = w.Stops[n].Subject
+		s.Code = c.stopCode(p, english, english.Stops[n])
+
+		// The page shows the current code separately, so remove the excerpt from the text.
+		if m := excerpt.FindStringSubmatch(body); m != nil && s.Code != nil {
+			body = strings.Replace(body, m[0], "", 1)
+			s.Code.SolutionOf = m[1]
 		}
 	}
+
 	for n, e := range w.Examples() {
 		if e.Line == chunk.Line {
-			s.ID, s.Example, s.Before, body = exampleID(n), &e, markdown(e.Before.Markdown), e.Text.Markdown
+			s.ID = exampleID(n)
+			s.Example = &e
+			s.Before = markdown(e.Before.Markdown)
+			body = e.Text.Markdown
 		}
 	}
+
 	if s.Heading == walk.ThinkHeading.In(w.In) {
 		s.ID = "think"
 	}
@@ -141,15 +174,19 @@ func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Tex
 	return s
 }
 
-// exampleID names the nth of walk.Walk.Examples.
+// exampleID returns the HTML ID of the example with index n in walk.Walk.Examples.
 func exampleID(n int) string {
-	if n < 2 {
-		return []string{"try", "without"}[n]
+	switch n {
+	case 0:
+		return "try"
+	case 1:
+		return "without"
 	}
 	return fmt.Sprint("bug", n-1)
 }
 
-// stopCode returns the declaration of a stop as the file has it now; nil if it is gone, as in the workspace of a lab.
+// stopCode returns the current code of a stop's declaration. It returns nil if the declaration is missing, as it may
+// be in the workspace of a lab.
 func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	d, err := w.Declaration(c.Project, s)
 	if err != nil {
@@ -158,28 +195,44 @@ func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	return declaredCode(p, d, s.Spans)
 }
 
-// declaredCode folds a declaration to the lines of the spans.
+// declaredCode returns the code of a declaration, folded so that only the lines in the spans are visible. If the
+// spans no longer match the code, nothing is folded.
 func declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
+	c := newCode(p, d.File, d.Source, d.FirstLine)
+	c.URL += fmt.Sprint("#L", d.Line)
+
 	kinds, err := d.Select(spans)
-	lines := newCode(p, d.File, d.Source, d.FirstLine)
-	lines.URL += fmt.Sprint("#L", d.Line)
-	for i := range lines.Lines {
-		lines.Lines[i].Shown, lines.Lines[i].Gap = err != nil || kinds[i] == walk.Shown, err == nil && kinds[i] == walk.Gap
-		lines.Folded = lines.Folded || !lines.Lines[i].Shown
+	for i := range c.Lines {
+		line := &c.Lines[i]
+		line.Shown = err != nil || kinds[i] == walk.Shown
+		line.Gap = err == nil && kinds[i] == walk.Gap
+		c.Folded = c.Folded || !line.Shown
 	}
-	open := -1 // the last line that is shown, if it begins a block
-	for i, line := range strings.Split(d.Source, "\n") {
-		if !lines.Lines[i].Shown {
-			continue
-		}
-		if open >= 0 && indent(line) <= indent(string(lines.Lines[open].HTML)) && !strings.HasPrefix(strings.TrimSpace(line), "}") && open+1 < i {
-			lines.Lines[open].Closed = true
-		}
-		if open = -1; strings.HasSuffix(line, "{") {
-			open = i
-		}
-	}
-	return &lines
+	markClosedBlocks(c.Lines, strings.Split(d.Source, "\n"))
+	return &c
 }
 
+// markClosedBlocks sets Closed on each visible line that opens a block whose body and closing brace are both folded
+// away. source holds the plain text of the same lines.
+func markClosedBlocks(lines []codeLine, source []string) {
+	opener := -1 // the previous visible line, if it opens a block
+	for i, text := range source {
+		if !lines[i].Shown {
+			continue
+		}
+
+		if opener >= 0 && i > opener+1 {
+			isInside := indent(text) > indent(source[opener])
+			isClosingBrace := strings.HasPrefix(strings.TrimSpace(text), "}")
+			lines[opener].Closed = !isInside && !isClosingBrace
+		}
+
+		opener = -1
+		if strings.HasSuffix(text, "{") {
+			opener = i
+		}
+	}
+}
+
+// indent returns the number of tabs at the start of a line.
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, "\t")) }

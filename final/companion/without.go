@@ -12,37 +12,48 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// without is the run of a planted bug. It needs a compiler, so go generate has recorded it.
-type without struct {
-	moment        // at which it parts from the run with the rule
-	With   string `json:"with"` // the scene of that run
-	Main   bool   `json:"main"` // it is that of "Without this rule", for the key w
-	Code   *code  `json:"-"`    // the function with the bug
+// A bugRun is a scene played on code with a planted bug, to show what goes wrong without one of its rules. Planting a
+// bug requires a compiler, so go generate records these runs in advance.
+type bugRun struct {
+	moment        // the step at which it diverges from the correct run
+	With   string `json:"with"` // the scene that has the correct run
+	Main   bool   `json:"main"` // whether the walk's section "Without this rule" is about it; the w key plays that one
+	Code   *code  `json:"-"`    // the function that contains the bug
 }
 
-// withouts returns the planted bugs that a walk's cues play.
-func (c *companion) withouts(p *page, w walk.Walk) []without {
-	all := []without{}
-	for i, cue := range w.Cues {
-		if cue.Bug == "" || slices.ContainsFunc(w.Cues[:i], func(earlier walk.Cue) bool { return earlier.Bug == cue.Bug }) {
+// bugRuns returns a run for each planted bug that a walk's cues refer to.
+func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
+	all := []bugRun{}
+	seen := map[string]bool{}
+	for _, cue := range w.Cues {
+		if cue.Bug == "" || seen[cue.Bug] {
 			continue
 		}
-		with := w.Chapter + "/" + cue.Script
+		seen[cue.Bug] = true
+		divergence, err := c.findMoment(w, cue)
+		if err != nil {
+			continue
+		}
+
+		correct := w.Chapter + "/" + cue.Script
 		if scene, err := scenario.SceneOf(cue.Script, cue.Paragraph); err == nil {
-			with = scene.Name
+			correct = scene.Name
 		}
-		if parting, err := c.find(w, cue); err == nil {
-			all = append(all, without{parting, with, slices.Contains(w.Without.Planted(), cue.Bug), c.changedCode(p, cue.Bug)})
-		}
+		all = append(all, bugRun{
+			moment: divergence,
+			With:   correct,
+			Main:   slices.Contains(w.Without.Planted(), cue.Bug),
+			Code:   c.changedCode(p, cue.Bug),
+		})
 	}
 	return all
 }
 
-// plantedBug is a part of type Bug in labs/internal/bugs.
+// A plantedBug replaces the text Find with Replace in one file. It is a subset of type Bug in labs/internal/bugs.
 type plantedBug struct{ ID, Package, File, Find, Replace string }
 
-// changedCode returns the function in which a bug is planted: the lines that it cuts, and after them those that it
-// adds. It is nil if the bug does not fit, as in the workspace of a lab.
+// changedCode returns the function in which a bug is planted, as a diff. It returns nil if the bug does not apply to
+// the code, as may happen in the workspace of a lab.
 func (c *companion) changedCode(p *page, id string) *code {
 	bug := c.bugs()[id]
 	declared, _ := walk.Declarations(c.Project, path.Join(bug.Package, bug.File))
@@ -51,6 +62,7 @@ func (c *companion) changedCode(p *page, id string) *code {
 		if bug.Find == "" || !strings.Contains(d.Source, bug.Find) {
 			continue
 		}
+
 		before := newCode(p, d.File, d.Source, d.FirstLine)
 		after := newCode(p, d.File, strings.Replace(d.Source, bug.Find, bug.Replace, 1), d.FirstLine)
 		before.Lines = changes(before.Lines, after.Lines)
@@ -59,7 +71,8 @@ func (c *companion) changedCode(p *page, id string) *code {
 	return nil
 }
 
-// changes compares two versions that differ in one place.
+// changes merges two versions of some code that differ in one place. The result has the common beginning, the lines
+// that were cut, the lines that were added, and the common end.
 func changes(old, now []codeLine) []codeLine {
 	same := func(a, b codeLine) bool {
 		return strings.TrimSpace(string(a.HTML)) == strings.TrimSpace(string(b.HTML))
@@ -71,6 +84,7 @@ func changes(old, now []codeLine) []codeLine {
 	for head+tail < min(len(old), len(now)) && same(old[len(old)-1-tail], now[len(now)-1-tail]) {
 		tail++
 	}
+
 	cut, added := old[head:len(old)-tail], now[head:len(now)-tail]
 	for i := range cut {
 		cut[i].Change = "cut"
@@ -81,7 +95,7 @@ func changes(old, now []codeLine) []codeLine {
 	return slices.Concat(old[:head], cut, added, old[len(old)-tail:])
 }
 
-// readBugs returns the planted bugs by their IDs. It leaves out what it cannot read.
+// readBugs returns all planted bugs, by ID. It skips any file that it cannot read.
 func readBugs(project fs.FS) map[string]plantedBug {
 	all := map[string]plantedBug{}
 	files, _ := fs.Glob(project, "labs/bugs/*.json")

@@ -15,25 +15,28 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// readCommands executes the commands that are typed, until quit or the end of ctx.
+// readCommands executes the commands that the user types, until the user quits or ctx is canceled.
 func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io.Reader) {
 	var watches sync.WaitGroup
 	defer watches.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	typed := make(chan string)
 	go func() {
 		defer close(typed)
-		for lines := bufio.NewScanner(in); lines.Scan(); {
+		lines := bufio.NewScanner(in)
+		for lines.Scan() {
 			typed <- strings.TrimSpace(lines.Text())
 		}
 	}()
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case line, ok := <-typed:
-			if !ok { // the input has ended; the cluster runs until a signal comes
+			if !ok { // the input has ended, as it does in a script, so keep running until a signal arrives
 				<-ctx.Done()
 				return
 			}
@@ -46,6 +49,7 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 	}
 }
 
+// execute executes one command. If the command starts a watch, its goroutine is added to watches.
 func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line string, watches *sync.WaitGroup) {
 	command, argument, _ := strings.Cut(line, " ")
 	switch {
@@ -65,24 +69,34 @@ func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line strin
 			s.say(unknown, line)
 		}
 	default:
-		action, name := parseAction(line)
-		if action != "" && name == "" {
-			if name = defaultMember(ctx, c, action); name == "" {
-				s.say(noDefault, line)
-				return
-			}
-		}
-		if c.Member(name) == nil {
-			s.say(unknown, line)
-		} else if result, err := act(c, name, action); err != nil {
-			s.show(err.Error())
-		} else {
-			s.say(result, name)
-		}
+		executeAction(ctx, c, s, line)
 	}
 }
 
-// parseLog reads "m1", "1" or "m1 50".
+// executeAction executes a command that does something to a member, such as "k1".
+func executeAction(ctx context.Context, c *localcluster.Cluster, s *screen, line string) {
+	action, name := parseAction(line)
+	if action != "" && name == "" {
+		name = defaultMember(ctx, c, action)
+		if name == "" {
+			s.say(noDefault, line)
+			return
+		}
+	}
+	if c.Member(name) == nil {
+		s.say(unknown, line)
+		return
+	}
+
+	result, err := act(c, name, action)
+	if err != nil {
+		s.show(err.Error())
+		return
+	}
+	s.say(result, name)
+}
+
+// parseLog parses the argument of the log command, such as "m1", "1" or "m1 50".
 func parseLog(argument string) (name string, count int, ok bool) {
 	words := strings.Fields(argument)
 	count = 10
@@ -114,8 +128,8 @@ func parseAction(line string) (action, name string) {
 	return letters[line[0]], name
 }
 
-// defaultMember returns the member that an action without a number is for: the first one that needs a restart or
-// a heal, and for the other actions the leader. It returns "" if there is none.
+// defaultMember returns the member to which an action applies if the user names none. For restart and heal
+// that is the first member that needs it, and otherwise the leader. It returns "" if there is no such member.
 func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) string {
 	if action != "restart" && action != "heal" {
 		awaitMajority(ctx, c)
@@ -124,17 +138,19 @@ func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) 
 		}
 	}
 	for _, m := range c.Members() {
-		if action == "restart" && m.State() != localcluster.Running || action == "heal" && c.IsPartitioned(m.Name) {
+		needsRestart := action == "restart" && m.State() != localcluster.Running
+		needsHeal := action == "heal" && c.IsPartitioned(m.Name)
+		if needsRestart || needsHeal {
 			return m.Name
 		}
 	}
 	return ""
 }
 
-// act does something to a member. The result is a sentence about that member.
+// act performs an action on a member. It returns a message for the user, with a %s for the member's name.
 func act(c *localcluster.Cluster, name, action string) (result lang.Text, err error) {
 	m := c.Member(name)
-	if running := m.State() == localcluster.Running; !running && (action == "kill" || action == "stop") {
+	if m.State() != localcluster.Running && (action == "kill" || action == "stop") {
 		return notRunning, nil
 	}
 	switch action {
@@ -150,7 +166,7 @@ func act(c *localcluster.Cluster, name, action string) (result lang.Text, err er
 	case "heal":
 		c.Rejoin(name)
 	default:
-		err = fmt.Errorf("%q is none of kill, stop, restart, partition, heal", action)
+		err = fmt.Errorf("%q is not one of kill, stop, restart, partition, heal", action)
 	}
 	return done[action], err
 }
@@ -158,11 +174,12 @@ func act(c *localcluster.Cluster, name, action string) (result lang.Text, err er
 // statusTimeout is how long a member may take to report its status.
 const statusTimeout = time.Second
 
-// status is one line for each member.
+// status describes the cluster, with one line for each member.
 func status(ctx context.Context, c *localcluster.Cluster) string {
 	var b strings.Builder
 	for _, m := range c.Members() {
-		fmt.Fprintf(&b, "%s  %016x  %-7s  %s", m.Name, uint64(m.ID), m.State(), strings.TrimPrefix(m.ClientURL, "http://"))
+		address := strings.TrimPrefix(m.ClientURL, "http://")
+		fmt.Fprintf(&b, "%s  %016x  %-7s  %s", m.Name, uint64(c.ID(m)), m.State(), address)
 		if pid := m.PID(); pid != 0 {
 			fmt.Fprintf(&b, "  pid %d", pid)
 		}

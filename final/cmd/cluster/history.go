@@ -14,45 +14,54 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// moment is the cluster at one time. It does not change once it is in the history.
+// A moment is the state of the cluster at one point in time. It never changes once it is in the history.
 type moment struct {
-	At      int64    `json:"at"`     // milliseconds since 1970
-	Leader  string   `json:"leader"` // that a connected majority follows; "": none
-	Term    uint64   `json:"term"`   // of that leader
+	At      int64    `json:"at"`     // in milliseconds since 1970
+	Leader  string   `json:"leader"` // the leader that a connected majority follows, or ""
+	Term    uint64   `json:"term"`   // the leader's term
 	Members []member `json:"members"`
-	Looked  bool     `json:"looked"` // inside the members: a page was open
-	Locked  bool     `json:"locked"` // authentication is on, so they tell nothing
+	Looked  bool     `json:"looked"` // whether lookInside was called, which happens only while a page is open
+	Locked  bool     `json:"locked"` // whether the members refused, because authentication is enabled
 }
 
+// A member is the state of one member within a moment.
 type member struct {
 	Name    string             `json:"name"`
 	State   localcluster.State `json:"state"`
-	Cut     bool               `json:"cut"`
-	Role    string             `json:"role"` // one of roles, or of the constants below
+	Cut     bool               `json:"cut"`  // whether it is partitioned from the others
+	Role    string             `json:"role"` // a value of roles, or one of the constants below
 	Term    uint64             `json:"term"`
-	Follows string             `json:"follows"`
+	Follows string             `json:"follows"` // the member that it believes is the leader
 	Commit  uint64             `json:"commit"`
-	Match   uint64             `json:"match"`  // as the leader knows it
-	Inside  *state             `json:"inside"` // nil if it has not told it
+	Match   uint64             `json:"match"`  // its match index, according to the leader
+	Inside  *state             `json:"inside"` // nil if it has not reported its state
 
 	id ids.ID
 }
 
-// The roles that raft does not have.
+// These values of member.Role are used in addition to Raft's roles.
 const (
 	down       = "down"
-	silent     = "silent"     // it runs, and does not answer
-	leaderless = "leaderless" // Status does not tell a candidate from a follower that knows no leader
+	silent     = "silent"     // the process is running, but does not respond
+	leaderless = "leaderless" // a candidate or a follower without a leader; the status does not say which
 )
 
 // newMoment builds a moment from the members' statuses, which every etcd reports.
 func newMoment(all []memberStatus, now time.Time) moment {
 	m := moment{At: now.UnixMilli()}
 	m.Leader, m.Term = leaderOf(connected(all))
-	for _, a := range all {
-		one := member{Name: a.name, State: a.state, Cut: a.cut, Role: roleOf(a), Term: a.Term, Commit: a.Commit, id: a.id}
-		if at := slices.IndexFunc(all, func(b memberStatus) bool { return b.id == a.Leader }); at >= 0 {
-			one.Follows = all[at].name
+	for _, s := range all {
+		one := member{
+			Name:   s.name,
+			State:  s.state,
+			Cut:    s.cut,
+			Role:   roleOf(s),
+			Term:   s.Term,
+			Commit: s.Commit,
+			id:     s.id,
+		}
+		if i := slices.IndexFunc(all, func(other memberStatus) bool { return other.id == s.Leader }); i >= 0 {
+			one.Follows = all[i].name
 		}
 		m.Members = append(m.Members, one)
 	}
@@ -73,37 +82,47 @@ func roleOf(a memberStatus) string {
 	return "follower"
 }
 
-func (m member) answers() bool { return m.Role != down && m.Role != silent }
+func (m member) responds() bool { return m.Role != down && m.Role != silent }
 
-// holders returns the members that are known to have an entry, which was committed at some time.
+// holders returns the names of the members that are known to have an entry. The entry must have been
+// committed, so that any member whose commit index has reached it must have it. An index of 0 has no holders.
 func (m moment) holders(index, term uint64) (names []string) {
-	isIt := func(e entry) bool { return e.Index == index && e.Term == term }
+	if index == 0 {
+		return nil
+	}
+
+	matches := func(e entry) bool { return e.Index == index && e.Term == term }
 	for _, one := range m.Members {
-		if index > 0 && (one.Commit >= index || one.Inside != nil && slices.ContainsFunc(one.Inside.Entries, isIt)) {
+		inLog := one.Inside != nil && slices.ContainsFunc(one.Inside.Entries, matches)
+		if inLog || one.Commit >= index {
 			names = append(names, one.Name)
 		}
 	}
 	return names
 }
 
-// lookInside adds what the members tell at statePath.
+// lookInside asks all responsive members for their internal state, and adds it to the moment.
 func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	codes := make([]int, len(m.Members))
-	var asking sync.WaitGroup
+	var requests sync.WaitGroup
 	for i := range m.Members {
-		if one := &m.Members[i]; one.answers() {
-			asking.Go(func() { one.Inside, codes[i] = ask[state](ctx, c.Member(one.Name).ClientURL+statePath) })
+		if one := &m.Members[i]; one.responds() {
+			requests.Go(func() { one.Inside, codes[i] = getJSON[state](ctx, c.Member(one.Name).ClientURL+statePath) })
 		}
 	}
-	asking.Wait()
-	m.Looked, m.Locked = true, slices.Contains(codes, http.StatusUnauthorized)
+	requests.Wait()
+	m.Looked = true
+	m.Locked = slices.Contains(codes, http.StatusUnauthorized)
+
 	leader := slices.IndexFunc(m.Members, func(one member) bool { return one.Name == m.Leader && one.Inside != nil })
 	for i := range m.Members {
 		one := &m.Members[i]
 		if one.Inside != nil {
-			one.Role, one.Term, one.Commit = cmp.Or(one.Inside.Role, silent), one.Inside.Term, one.Inside.Commit // no role: it is stopping
+			one.Role = cmp.Or(one.Inside.Role, silent) // a member that is shutting down has no role
+			one.Term = one.Inside.Term
+			one.Commit = one.Inside.Commit
 		}
 		if leader >= 0 && i != leader {
 			one.Match = m.Members[leader].Inside.Match[one.id]
@@ -111,8 +130,9 @@ func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	}
 }
 
-// ask returns what a member tells at a URL, or nil; and the HTTP status, or 0.
-func ask[T any](ctx context.Context, url string) (told *T, code int) {
+// getJSON fetches and decodes a URL. It returns a nil result if that fails. The HTTP status code is 0 if
+// there was no response at all.
+func getJSON[T any](ctx context.Context, url string) (result *T, code int) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, 0
@@ -122,75 +142,87 @@ func ask[T any](ctx context.Context, url string) (told *T, code int) {
 		return nil, 0
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body) // to its end, so that the connection is used again
-	if err != nil || response.StatusCode != http.StatusOK || json.Unmarshal(body, &told) != nil {
+
+	body, err := io.ReadAll(response.Body) // read it all, so that the connection can be reused
+	if err != nil || response.StatusCode != http.StatusOK {
 		return nil, response.StatusCode
 	}
-	return told, response.StatusCode
+	if err := json.Unmarshal(body, &result); err != nil {
+		return nil, response.StatusCode
+	}
+	return result, response.StatusCode
 }
 
 const (
-	remembered = time.Minute
-	pageGone   = 2 * time.Second // after its last request
-	mostWays   = 20
+	historyLength = time.Minute
+	pageTimeout   = 2 * time.Second // a page counts as closed this long after its last request
+	maxTraces     = 20
 )
 
-// history has the moments of the last minute, and the last requests that were followed. All pages read the same.
+// A history holds the moments of the last minute, and the most recent traces. It is shared by all open
+// pages, and is safe for concurrent use.
 type history struct {
-	mu      sync.Mutex
-	moments []moment // the oldest first
-	ways    []way
-	asked   time.Time
+	mu       sync.Mutex
+	moments  []moment // oldest first
+	traces   []requestTrace
+	lastRead time.Time
 }
 
-func (h *history) addWay(w way) {
+// addTrace records a trace. If there are too many, it drops the oldest.
+func (h *history) addTrace(t requestTrace) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.ways = append(h.ways[max(0, len(h.ways)+1-mostWays):], w)
-}
-
-// way returns the request that was sent at a time. It has no hops if it is not remembered.
-func (h *history) way(at int64) way {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if i := slices.IndexFunc(h.ways, func(w way) bool { return w.at() == at }); i >= 0 {
-		return h.ways[i]
+	h.traces = append(h.traces, t)
+	if len(h.traces) > maxTraces {
+		h.traces = h.traces[1:]
 	}
-	return way{}
 }
 
-// add keeps a moment. A member that does not answer has the term and the log that it told last.
+// traceAt returns the trace of the request that was sent at the given time. If there is none, the result
+// has no hops.
+func (h *history) traceAt(at int64) requestTrace {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if i := slices.IndexFunc(h.traces, func(t requestTrace) bool { return t.at() == at }); i >= 0 {
+		return h.traces[i]
+	}
+	return requestTrace{}
+}
+
+// add records a moment, and drops those that are too old. A member that does not respond keeps the term
+// and the log that it last reported.
 func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range m.Members {
-		if one := &m.Members[i]; !one.answers() && len(h.moments) > 0 {
+		if one := &m.Members[i]; !one.responds() && len(h.moments) > 0 {
 			before := h.moments[len(h.moments)-1].Members[i]
 			one.Term, one.Commit, one.Inside = before.Term, before.Commit, before.Inside
 		}
 	}
+
 	h.moments = append(h.moments, m)
-	for m.At-h.moments[0].At > remembered.Milliseconds() {
+	for m.At-h.moments[0].At > historyLength.Milliseconds() {
 		h.moments = h.moments[1:]
 	}
 }
 
-// read returns the moments to a page.
+// read returns the moments, and notes that a page is open.
 func (h *history) read(now time.Time) []moment {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.asked = now
+	h.lastRead = now
 	return h.moments
 }
 
-// isWanted reports whether a page is open. If none is, no member is asked for more than its status.
+// isWanted reports whether a page is open. If none is, the members are asked only for their status.
 func (h *history) isWanted(now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return now.Sub(h.asked) < pageGone
+	return now.Sub(h.lastRead) < pageTimeout
 }
 
-// momentAt returns the last moment that is not after a time, or the first.
+// momentAt returns the last moment at or before the given time, or the oldest one if they are all later.
 func momentAt(all []moment, at int64) moment {
 	for _, m := range slices.Backward(all) {
 		if m.At <= at {

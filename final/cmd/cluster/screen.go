@@ -3,52 +3,63 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// screen prints lines, those of each member in a colour of its own on a terminal. If commands are
-// typed there, the last line is always the hint: what can be typed.
+// A screen prints the command's output, and keeps the members' recent log lines. In an interactive terminal
+// it keeps a prompt with a hint about the commands on the last line, and prints everything else above that.
+// A screen is safe for concurrent use.
 type screen struct {
-	mu     sync.Mutex
-	out    io.Writer
-	in     lang.Language
-	logs   bool // show what the members log
-	colour bool
-	hint   string              // "": no commands are typed here
-	lines  map[string][]string // the last ones that each member has logged
+	out   io.Writer
+	in    lang.Language
+	logs  bool // whether to print the members' logs as they arrive
+	color bool
+
+	mu    sync.Mutex
+	hint  string              // the prompt, or "" if there is none
+	lines map[string][]string // the most recent log lines of each member
 }
 
 const (
-	keptLines   = 1000 // of each member
+	keptLines   = 1000 // per member
 	screenWidth = 79
+)
 
-	// Control sequences of terminals.
+// These are ANSI control sequences, and the parameters for style.
+const (
 	clearLine = "\r\x1b[K"
 	lineUp    = "\x1b[A"
+
+	bold  = 1
+	faint = 2
+	red   = 31 // the first of six colors
 )
 
 func newScreen(out io.Writer, o options) *screen {
-	colour := isTerminal(out) && os.Getenv("NO_COLOR") == ""
-	return &screen{out: out, in: o.language, logs: o.verbose, colour: colour, lines: map[string][]string{}}
+	color := isTerminal(out) && os.Getenv("NO_COLOR") == ""
+	return &screen{out: out, in: o.language, logs: o.verbose, color: color, lines: map[string][]string{}}
 }
 
-// isTerminal reports whether stream is a terminal that knows control sequences. The old console of
-// Windows does not.
+// isTerminal reports whether stream is a terminal that understands control sequences. The old Windows
+// console does not.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
-	if !ok || runtime.GOOS == "windows" && os.Getenv("WT_SESSION") == "" {
+	isOldConsole := runtime.GOOS == "windows" && os.Getenv("WT_SESSION") == ""
+	if !ok || isOldConsole {
 		return false
 	}
 	info, err := file.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb"
 }
 
-// log keeps a line that a member has logged, and shows it with -v.
+// log records a line from a member's log, and prints it if -v was given.
 func (s *screen) log(name, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +70,7 @@ func (s *screen) log(name, line string) {
 	}
 }
 
-// showLog shows the last lines that a member has logged.
+// showLog prints the last count lines of a member's log.
 func (s *screen) showLog(name string, count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,8 +80,20 @@ func (s *screen) showLog(name string, count int) {
 	}
 }
 
-// sayEnded also shows the last lines of the member's log, which have the reason. With -v they were
-// shown already.
+// allLogs returns the recorded log lines of all members, each prefixed with the member's name.
+func (s *screen) allLogs() (text []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.lines)) {
+		for _, line := range s.lines[name] {
+			text = fmt.Appendf(text, "%s | %s\n", name, line)
+		}
+	}
+	return text
+}
+
+// sayEnded reports that a member has exited on its own. The reason is usually at the end of its log, so it
+// prints that too, unless -v has already done so.
 func (s *screen) sayEnded(name string) {
 	s.say(endedItself, name)
 	if !s.logs {
@@ -78,38 +101,38 @@ func (s *screen) sayEnded(name string) {
 	}
 }
 
-// label is red for m1, green for m2, and so on.
+// label returns the prefix for a member's log lines. It is red for m1, green for m2, and so on.
 func (s *screen) label(name string) string {
-	number := int(name[len(name)-1] - '1')
-	return s.style(31+number%6, name+" |")
+	index := int(name[len(name)-1] - '1')
+	return s.style(red+index%6, name+" |")
 }
 
-// style needs a number of ANSI terminals.
-func (s *screen) style(number int, text string) string {
-	if !s.colour {
+// style applies an ANSI style such as bold to text, if the screen supports it.
+func (s *screen) style(code int, text string) string {
+	if !s.color {
 		return text
 	}
-	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", number, text)
+	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", code, text)
 }
 
-// say shows sentences in the reader's language.
+// say formats a message in the user's language, and prints it wrapped to the width of the screen.
 func (s *screen) say(text lang.Text, args ...any) {
 	s.show(strings.Join(lang.Fold(fmt.Sprintf(text.In(s.in), args...), screenWidth), "\n"))
 }
 
-// sayError shows an error whose text is already in the user's language.
+// sayError prints an error whose text is already in the user's language.
 func (s *screen) sayError(err error) {
 	s.show(strings.Join(lang.Fold(err.Error(), screenWidth), "\n"))
 }
 
-// show shows lines as they are.
+// show prints text without wrapping it.
 func (s *screen) show(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.print(s.style(1, strings.TrimRight(text, "\n")))
+	s.print(s.style(bold, strings.TrimRight(text, "\n")))
 }
 
-// print needs the lock.
+// print prints a line above the prompt. The caller must hold s.mu.
 func (s *screen) print(text string) {
 	if s.hint != "" {
 		text = clearLine + text
@@ -117,15 +140,15 @@ func (s *screen) print(text string) {
 	fmt.Fprint(s.out, text+"\n"+s.hint)
 }
 
-// showHint begins to show what can be typed.
+// showHint starts showing a prompt with the given hint.
 func (s *screen) showHint(text lang.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hint = s.style(2, text.In(s.in)) + " > "
+	s.hint = s.style(faint, text.In(s.in)) + " > "
 	fmt.Fprint(s.out, s.hint)
 }
 
-// typed replaces the hint beside a line that was typed.
+// typed rewrites the line that the user has just entered without the hint, and prints a new prompt.
 func (s *screen) typed(line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +157,7 @@ func (s *screen) typed(line string) {
 	}
 }
 
-// removeHint leaves the last line to the shell.
+// removeHint erases the prompt, so that the shell gets a clean line.
 func (s *screen) removeHint() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -55,12 +55,24 @@ func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
 
 func TestAStormThatCannotBegin(t *testing.T) {
 	for want, args := range map[string][]string{
-		`"flood" is none of kill,`: {"-faults", "kill,flood"},
-		"start member m2":          {"-use", "2=no-such-program"},
-		"m1: the process ended":    {"-n", "1", "-use", "1=go"},
+		`"flood" is not one of kill,`: {"-faults", "kill,flood"},
+		"start member m2":             {"-use", "2=no-such-program"},
+		"m1: the process ended":       {"-n", "1", "-use", "1=go"},
 	} {
 		c, status := startStorm(t, t.Context(), args...)
 		require.Equal(t, notStarted, <-status)
 		require.Contains(t, c.String(), want)
+	}
+}
+
+func TestRepeatCommandKeepsTheSeedAndTheArguments(t *testing.T) {
+	for want, args := range map[string][]string{
+		`-seed=7`:                         {"-seed=7"},
+		`-node ./no-seed -seed 7`:         {"-node", "./no-seed"},
+		`-node "python3 main.py" -seed 7`: {"-node", "python3 main.py"},
+		`"-node=python3 main.py" -seed 7`: {"-node=python3 main.py"},
+		`-faults "" -clients put -seed 7`: {"-faults", "", "-clients", "put"},
+	} {
+		require.Equal(t, "go run ./final/cmd/cluster storm "+want, repeatCommand(args, 7))
 	}
 }

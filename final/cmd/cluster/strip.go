@@ -7,7 +7,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// strip is the history as a lane for each member, and what has happened.
+// A strip is the timeline on the live page. It shows the history as one lane for each member, with a list of
+// events. All times are in milliseconds since 1970.
 type strip struct {
 	From   int64   `json:"from"`
 	To     int64   `json:"to"`
@@ -15,12 +16,14 @@ type strip struct {
 	Events []event `json:"events"`
 }
 
+// A lane is the history of one member.
 type lane struct {
 	Name   string  `json:"name"`
 	Spans  []span  `json:"spans"`
-	Faults []int64 `json:"faults"`
+	Faults []int64 `json:"faults"` // the times at which it went down or was partitioned
 }
 
+// A span is a period during which a member kept the same term and role.
 type span struct {
 	From int64  `json:"from"`
 	To   int64  `json:"to"`
@@ -28,43 +31,52 @@ type span struct {
 	Role string `json:"role"`
 }
 
+// An event is a labeled point on the timeline.
 type event struct {
 	At   int64  `json:"at"`
 	Text string `json:"text"`
 }
 
+// newStrip builds the timeline for a list of moments, which must not be empty.
 func newStrip(all []moment, in lang.Language) strip {
 	s := strip{From: all[0].At, To: all[len(all)-1].At, Lanes: make([]lane, len(all[0].Members)), Events: []event{}}
-	for t, m := range all {
-		before := all[max(0, t-1)]
+	before := all[0]
+	for _, m := range all {
 		for i, one := range m.Members {
-			s.Lanes[i].extend(one, m.At)
-			if what, isFault := happened(before.Members[i], one); what.EN != "" {
+			lane := &s.Lanes[i]
+			lane.extend(one, m.At)
+
+			what, isFault := happened(before.Members[i], one)
+			if what.EN != "" {
 				s.Events = append(s.Events, event{m.At, fmt.Sprintf(what.In(in), one.Name)})
-				if isFault {
-					s.Lanes[i].Faults = append(s.Lanes[i].Faults, m.At)
-				}
+			}
+			if isFault {
+				lane.Faults = append(lane.Faults, m.At)
 			}
 		}
+
 		if m.Leader != "" && m.Term != before.Term {
 			s.Events = append(s.Events, event{m.At, fmt.Sprintf(eventLeads.In(in), m.Leader)})
 		}
+		before = m
 	}
 	return s
 }
 
+// extend extends the lane to the given time, and starts a new span if the member's term or role has changed.
 func (l *lane) extend(m member, at int64) {
 	l.Name = m.Name
 	if n := len(l.Spans); n > 0 {
 		last := &l.Spans[n-1]
-		if last.To = at; last.Term == m.Term && last.Role == m.Role {
+		last.To = at
+		if last.Term == m.Term && last.Role == m.Role {
 			return
 		}
 	}
-	l.Spans = append(l.Spans, span{at, at, m.Term, m.Role})
+	l.Spans = append(l.Spans, span{From: at, To: at, Term: m.Term, Role: m.Role})
 }
 
-// happened returns what was done to a member between two moments; the zero Text if nothing was.
+// happened describes what happened to a member between two moments. It returns the zero Text if nothing did.
 func happened(before, now member) (what lang.Text, isFault bool) {
 	switch {
 	case now.State != before.State:
@@ -85,6 +97,6 @@ var (
 		localcluster.Running: {EN: "%s started", ZH: "%s啟動"},
 		localcluster.Stopped: {EN: "%s stopped", ZH: "%s停止"},
 		localcluster.Killed:  {EN: "%s killed", ZH: "%s強制結束"},
-		localcluster.Ended:   {EN: "%s ended", ZH: "%s意外結束"},
+		localcluster.Ended:   {EN: "%s exited", ZH: "%s意外結束"},
 	}
 )

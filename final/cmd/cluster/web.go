@@ -16,18 +16,20 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// servePages starts the companion, which keeps other sites away from members, and returns its address.
+// servePages starts the companion, and returns its URL. The members handler is served through the companion,
+// which protects it from requests by other web sites. If the default port is taken, any free one is used.
 func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {
-		if url, stop, err = companion.Serve(companion.DefaultPort, pages); err == nil {
+		if url, stop, err := companion.Serve(companion.DefaultPort, pages); err == nil {
 			return url, stop, nil
 		}
 	}
 	return companion.Serve(0, pages)
 }
 
-// web answers the live page and scripts. Sentences are in the language of the parameter lang, or in English.
+// web serves the HTTP API that the live page and scripts use. Messages are in the language given by the query
+// parameter lang, or else in English.
 type web struct {
 	cluster *localcluster.Cluster
 	past    *history
@@ -36,110 +38,137 @@ type web struct {
 func newWeb(c *localcluster.Cluster, past *history) http.Handler {
 	h := web{c, past}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /members/{$}", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, status(r.Context(), c)) })
+	mux.HandleFunc("GET /members/{$}", h.status)
 	mux.HandleFunc("POST /members/{name}/{action}", h.act)
 	mux.HandleFunc("GET /members/moment", h.moment)
 	mux.HandleFunc("POST /members/follow", h.follow)
-	mux.HandleFunc("GET /members/way", h.way)
+	mux.HandleFunc("GET /members/way", h.waterfall)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		http.Error(w, "GET /members/ shows the members, POST /members/NAME/ACTION does kill, stop, restart, partition or heal", http.StatusNotFound)
+		const usage = "GET /members/ shows the members; POST /members/NAME/ACTION performs kill, stop, restart, partition or heal"
+		http.Error(w, usage, http.StatusNotFound)
 	})
 	return mux
 }
 
+func (h web) status(w http.ResponseWriter, r *http.Request) {
+	fmt.Fprint(w, status(r.Context(), h.cluster))
+}
+
+// act performs an action on a member.
 func (h web) act(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if h.cluster.Member(name) == nil {
 		http.Error(w, fmt.Sprintf("there is no member %q", printable([]byte(name))), http.StatusNotFound)
 		return
 	}
-	said, err := act(h.cluster, name, r.PathValue("action"))
+
+	result, err := act(h.cluster, name, r.PathValue("action"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	fmt.Fprintf(w, said.In(languageOf(r))+"\n", name)
+	fmt.Fprintf(w, result.In(languageOf(r))+"\n", name)
 }
 
-// view is all that the live page draws, except for the way of a request.
+// A view holds everything that the live page draws, except for the trace of a request.
 type view struct {
 	moment
 	Sentence sentence `json:"sentence"`
-	Holders  []string `json:"holders"` // of the entry that is followed
+	Holders  []string `json:"holders"` // the members that have the traced request's entry
 	Strip    strip    `json:"strip"`
 }
 
-// moment responds with the view at the time in the parameter at, or with the newest. The parameter way names the
-// request that the page follows. It asks no member, so the number of pages does not matter to them.
+// moment responds with the view at the time given by the parameter "at", or with the newest one. The parameter
+// "way" identifies the trace that the page is showing. The response comes from the history alone, so more open
+// pages do not mean more work for the members.
 func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	all := h.past.read(time.Now())
 	if len(all) == 0 {
-		http.Error(w, "the members have not answered yet", http.StatusServiceUnavailable)
+		http.Error(w, "the members have not responded yet", http.StatusServiceUnavailable)
 		return
 	}
-	m, in := all[len(all)-1], languageOf(r)
+	m := all[len(all)-1]
 	if at := timeOf(r, "at"); at != 0 {
 		m = momentAt(all, at)
 	}
-	e := trail.Made(h.past.way(timeOf(r, "way")).hops)
-	respond(w, view{m, describe(m, e.Index, e.Term, in), m.holders(e.Index, e.Term), newStrip(all, in)})
+
+	in := languageOf(r)
+	entry := trail.Made(h.past.traceAt(timeOf(r, "way")).hops)
+	respond(w, view{
+		moment:   m,
+		Sentence: describe(m, entry.Index, entry.Term, in),
+		Holders:  m.holders(entry.Index, entry.Term),
+		Strip:    newStrip(all, in),
+	})
 }
 
-const longestRequest = 1000 // bytes
+const maxRequestBytes = 1000
 
-// follow sends the request in the body, such as "put a 1", and responds with the time that names its way.
+// follow traces the request in the body, such as "put a 1". It responds with the time that identifies the trace.
 func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
-	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, longestRequest))
+	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequestBytes))
 	if err != nil {
-		http.Error(w, fmt.Sprintf(tooLong.In(in), longestRequest), http.StatusRequestEntityTooLarge)
+		http.Error(w, fmt.Sprintf(tooLong.In(in), maxRequestBytes), http.StatusRequestEntityTooLarge)
 		return
 	}
-	way, err := follow(r.Context(), h.cluster, in, strings.TrimSpace(string(typed)))
+
+	t, err := follow(r.Context(), h.cluster, in, strings.TrimSpace(string(typed)))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	h.past.addWay(way)
-	respond(w, way.at())
+	h.past.addTrace(t)
+	respond(w, t.at())
 }
 
-// waterfall is what the live page shows of a request that was followed.
+// A waterfall is the live page's diagram of a traced request.
 type waterfall struct {
 	trail.Timeline
 	At    int64  `json:"at"`
 	Typed string `json:"typed"`
 }
 
-// way responds with the waterfall of a request that was followed. So a page that is loaded again sends nothing again.
-func (h web) way(w http.ResponseWriter, r *http.Request) {
-	way, in := h.past.way(timeOf(r, "way")), languageOf(r)
-	if way.hops == nil {
-		http.Error(w, fmt.Sprintf(forgotten.In(in), mostWays), http.StatusNotFound)
+// waterfall responds with the diagram of an earlier trace. It is separate from follow, so that reloading the
+// page does not send the request again.
+func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
+	in := languageOf(r)
+	t := h.past.traceAt(timeOf(r, "way"))
+	if t.hops == nil {
+		http.Error(w, fmt.Sprintf(forgotten.In(in), maxTraces), http.StatusNotFound)
 		return
 	}
-	timeline := trail.NewTimeline(way.hops, len(h.cluster.Members()), way.untraced, in)
-	respond(w, waterfall{Timeline: timeline, At: way.at(), Typed: way.typed})
+
+	timeline := trail.NewTimeline(t.hops, len(h.cluster.Members()), t.untraced, in)
+	respond(w, waterfall{Timeline: timeline, At: t.at(), Typed: t.typed})
 }
 
 var (
-	tooLong   = lang.Text{EN: "A request may have %d bytes here. Send a longer one with etcdctl.", ZH: "這裡的請求最多%d個位元組。更長的請求請用etcdctl送出。"}
-	forgotten = lang.Text{EN: "This cluster does not remember that request. It keeps the last %d.", ZH: "這個叢集不記得那個請求。它只保留最近%d個。"}
+	tooLong = lang.Text{
+		EN: "Requests are limited to %d bytes here. Use etcdctl to send a longer one.",
+		ZH: "這裡的請求最多%d個位元組。更長的請求請用etcdctl送出。",
+	}
+	forgotten = lang.Text{
+		EN: "This cluster no longer remembers that request. It keeps only the last %d.",
+		ZH: "這個叢集不記得那個請求。它只保留最近%d個。",
+	}
 )
 
-// timeOf returns 0 if the parameter is missing, or no number.
+// timeOf returns the time in a query parameter, in milliseconds since 1970. It returns 0 if the parameter is
+// missing or is not a number.
 func timeOf(r *http.Request, parameter string) int64 {
 	millis, _ := strconv.ParseInt(r.URL.Query().Get(parameter), 10, 64)
 	return millis
 }
 
 func languageOf(r *http.Request) (in lang.Language) {
-	_ = in.Set(r.URL.Query().Get("lang")) // it stays English
+	_ = in.Set(r.URL.Query().Get("lang")) // after an error, the language is still English
 	return in
 }
 
+// respond writes value as a JSON response.
 func respond(w http.ResponseWriter, value any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(value) // the client has left
+	_ = json.NewEncoder(w).Encode(value) // fails only if the client has disconnected
 }

@@ -1,8 +1,8 @@
 // Command companion serves the walks, the code and the pictures to a browser, without starting a cluster.
 //
-//	go run ./final/cmd/companion -open
-//	go run ./final/cmd/companion -open FILE…    the steps of a failure, or the traces of one run, in the playground
-//	go run ./final/cmd/companion -static DIR    all pages as files, for any web server
+//	go run ./final/cmd/companion -open          open the pages in a browser
+//	go run ./final/cmd/companion -open FILE…    play a recorded failure, or the traces of one run, in the playground
+//	go run ./final/cmd/companion -static DIR    write all pages as static files, for any web server
 package main
 
 import (
@@ -20,22 +20,30 @@ import (
 	"insideetcd/final/companion/site"
 )
 
-var written = lang.Text{EN: "The site is in %s. Copy that folder to any place of any web server.\n", ZH: "網站已寫入%s。把這個資料夾複製到任何網頁伺服器的任何位置即可。\n"}
+var written = lang.Text{
+	EN: "The site is in %s. You can copy that folder to any path on any web server.\n",
+	ZH: "網站已寫入%s。把這個資料夾複製到任何網頁伺服器的任何位置即可。\n",
+}
 
-var ready = lang.Text{EN: "Open %s in a browser. Ctrl-C ends this program.\n", ZH: "請用瀏覽器開啟 %s 。按Ctrl-C結束。\n"}
+var ready = lang.Text{EN: "Open %s in a browser. Press Ctrl-C to stop.\n", ZH: "請用瀏覽器開啟 %s 。按Ctrl-C結束。\n"}
 
 func main() {
 	root := flag.String("root", ".", "the project's `folder`")
-	port := flag.Int("port", companion.DefaultPort, "`port` on 127.0.0.1; 0, and with files: any free one")
-	open := flag.Bool("open", false, "start the browser")
-	static := flag.String("static", "", "write all pages into this new `folder`, for any web server, and end")
+	port := flag.Int("port", companion.DefaultPort,
+		"`port` on 127.0.0.1; 0 picks a free one, which is also the default if files are given")
+	open := flag.Bool("open", false, "open the first page in a browser")
+	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
 	language := lang.Flag(flag.CommandLine)
 	flag.Parse()
+
 	var err error
 	if *static == "" {
 		err = run(*root, *port, *open, *language, flag.Args())
-	} else if err = site.Write(*static, *root, *language, os.Stdout); err == nil {
-		fmt.Printf(written.In(*language), *static)
+	} else {
+		err = site.Write(*static, *root, *language, os.Stdout)
+		if err == nil {
+			fmt.Printf(written.In(*language), *static)
+		}
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "companion:", err)
@@ -43,6 +51,7 @@ func main() {
 	}
 }
 
+// run serves the pages until the program is interrupted.
 func run(root string, port int, open bool, l lang.Language, files []string) error {
 	project, err := companion.OpenProject(root)
 	if err != nil {
@@ -50,13 +59,15 @@ func run(root string, port int, open bool, l lang.Language, files []string) erro
 	}
 	options := companion.Options{Project: project, Language: l}
 	if len(files) > 0 {
-		if options.File, err = read(files); err != nil {
+		options.File, err = read(files)
+		if err != nil {
 			return err
 		}
-		if port == companion.DefaultPort { // the book may be open there
+		if port == companion.DefaultPort { // another companion may be showing the walks there
 			port = 0
 		}
 	}
+
 	url, stop, err := companion.Serve(port, companion.New(options))
 	if err != nil {
 		return err
@@ -68,12 +79,14 @@ func run(root string, port int, open bool, l lang.Language, files []string) erro
 			fmt.Fprintln(os.Stderr, "companion:", err)
 		}
 	}
+
 	interrupted, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
 	<-interrupted.Done()
 	return nil
 }
 
+// read combines the named files into one recording.
 func read(names []string) (*record.Recording, error) {
 	var files []io.Reader
 	for _, name := range names {

@@ -1,16 +1,22 @@
-// Package judge checks a student's own etcd: a program that speaks the protocol of final/node.
+// Package judge tests a student's own etcd, which is any program that speaks the protocol of package
+// final/node. One process of that program is called a node.
 //
-// It is chapter 2's simulator with a process for each node. The judge knows nothing of a node's messages and files.
-// It sees the node's status, with which the simulator checks Raft's invariants, and the responses, which must be those of
-// chapter 1's model. A node that lies in the first is still judged by the second.
+// The judge runs a cluster of nodes in chapter 2's simulator, which provides their clocks, network
+// and disks. It understands neither their messages nor their files. Instead it relies on two things
+// that every node must report. The simulator checks each node's status against Raft's invariants,
+// and package final/consistency checks each response against chapter 1's model. A node that lies
+// about its status is therefore still caught if it gives a wrong response.
 //
-//	a check    is one kind of run, for some seeds                                          checks.go
-//	a run      has faults that a seed draws (sim.Sim), or that a schedule aims (sim.Bench)  run.go; director.go, schedules.go
-//	           then all faults end, and the cluster must recover                           run.go
-//	a member   turns the simulator's calls into events, and effects into a sim.Ready       member.go
-//	clients    send requests until they are answered                                       clients.go, draw.go
-//	a history  passes the responses to final/consistency, which checks them                history.go, leases.go
-//	a failure  names a rule, is shrunk, and is told                                        rules.go, judge.go, story.go
+// Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.
+// One repetition is called a run (run.go), and has two phases. In the first, faults are injected,
+// either at random or by a schedule, which is a script that aims at one classic bug (director.go,
+// schedules.go). In the second, all faults end and the cluster has to recover. Both phases are driven
+// by the loop in run.until, which is the best place to start reading.
+//
+// Within a run, a member connects one node to the simulator (member.go). Clients make up requests
+// (draw.go) and retry them until they are answered (clients.go), and the history checks the responses
+// (history.go, leases.go). The run stops as soon as a rule is broken (rules.go). The judge then looks
+// for a smaller run that breaks the same rule (judge.go), and reports its events as a story (story.go).
 package judge
 
 import (
@@ -26,10 +32,11 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// Judge implements track.Judge.
+// Judge implements [track.Judge].
 type Judge struct{}
 
-// Checks returns those of a stage, in the order in which a student should pass them.
+// Checks returns the checks of a stage, in the order in which a student should pass them. It returns
+// nil if there is no such stage.
 func (Judge) Checks(stage int) (all []track.Check) {
 	for _, c := range checks[stage] {
 		all = append(all, c.Check)
@@ -37,58 +44,76 @@ func (Judge) Checks(stage int) (all []track.Check) {
 	return all
 }
 
-// Try runs a check. The first seed runs twice, to see whether the node is deterministic.
-func (Judge) Try(ctx context.Context, t track.Trial) (track.Verdict, error) {
-	at := slices.IndexFunc(checks[t.Stage], func(c check) bool { return c.Name == t.Check })
-	if at < 0 {
-		return track.Verdict{}, fmt.Errorf("judge: stage %d has no check %q", t.Stage, t.Check)
+// Try runs a check with each of the trial's seeds, and reports the lowest seed that fails. It also
+// repeats one run, to find out whether the node is deterministic.
+func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error) {
+	stage := checks[request.Stage]
+	i := slices.IndexFunc(stage, func(c check) bool { return c.Name == request.Check })
+	if i < 0 {
+		return track.Verdict{}, fmt.Errorf("judge: stage %d has no check %q", request.Stage, request.Check)
 	}
-	j := trial{t, checks[t.Stage][at], ctx}
-	first, failed := j.sweep()
+	t := trial{Trial: request, check: stage[i], ctx: ctx}
+
+	// The run to repeat is the one that failed or, if all passed, the first.
+	sample, failed := t.runSeeds()
 	if failed != nil {
-		first = failed
+		sample = failed
 	}
-	if first.err != nil {
-		return track.Verdict{}, first.err
+	if sample.err != nil {
+		return track.Verdict{}, sample.err
 	}
+
 	var v track.Verdict
-	if !first.tooSlow() {
-		again := j.play(first.plan, 0)
-		if v.Differs = difference(first, again); again.err != nil {
+	if !sample.tooSlowToRepeat() {
+		again := t.play(sample.plan, 0)
+		v.Differs = difference(sample, again)
+		if again.err != nil {
 			return v, again.err
 		}
 	}
+
 	if failed != nil {
-		if t.Shrink && v.Differs == "" && !failed.tooSlow() {
-			failed = j.shrink(failed)
+		if t.Shrink && v.Differs == "" && !failed.tooSlowToRepeat() {
+			failed = t.shrink(failed)
 		}
 		v.Failure = failed.report()
 	}
 	return v, ctx.Err()
 }
 
+// A trial holds what all runs of one call to Try have in common.
 type trial struct {
 	track.Trial
 	check check
 	ctx   context.Context
 }
 
-// sweep returns the run of the first seed, and that of the lowest seed that fails.
-func (t trial) sweep() (first, failed *run) {
-	var next atomic.Int64
-	var mu sync.Mutex
-	var workers sync.WaitGroup
+// runSeeds runs the trial's seeds in parallel, and stops early if one of them fails. It returns the
+// run of the first seed, and the run of the lowest seed that failed, or nil if none did. Workers take
+// the seeds in ascending order, so the result does not depend on the number of workers.
+func (t trial) runSeeds() (first, failed *run) {
+	var (
+		runs    = int64(max(1, t.Runs))
+		started atomic.Int64
+		mu      sync.Mutex // guards first and failed
+		workers sync.WaitGroup
+	)
 	for range max(1, t.Workers) {
 		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(max(1, t.Runs)); i = next.Add(1) - 1 {
-				r := t.play(t.plan(t.Seed+uint64(i)), 0)
+			for {
+				i := started.Add(1) - 1
+				if i >= runs {
+					return
+				}
+				r := t.play(t.drawPlan(t.Seed+uint64(i)), 0)
+
 				mu.Lock()
 				if i == 0 {
 					first = r
 				}
-				if r.isOver() && (failed == nil || r.plan.Seed < failed.plan.Seed) {
+				if r.hasFailed() && (failed == nil || r.seed < failed.seed) {
 					failed = r
-					next.Store(int64(t.Runs) + 1)
+					started.Store(runs) // start no more runs
 				}
 				mu.Unlock()
 			}
@@ -98,40 +123,58 @@ func (t trial) sweep() (first, failed *run) {
 	return first, failed
 }
 
-// shrinkEvents bounds the search for a smaller case. Time would make its result depend on the machine.
-const shrinkEvents = 80_000
+// These constants limit the search for a smaller failure. They count work rather than time, so that
+// the result is the same on every machine.
+const (
+	maxShrinkEvents = 80_000
+	maxShrinkRuns   = 1000
+)
 
-// shrink returns a run that breaks the same rule with fewer faults and requests, and has a recording.
+// shrink looks for a run that breaks the same rule with fewer faults and requests. It returns the
+// smallest one that it finds, with a recording for the playground. The run of a schedule cannot be
+// shrunk, so it is only recorded.
 func (t trial) shrink(failed *run) *run {
-	if t.check.schedule == nil {
-		budget := shrinkEvents
-		sim.ShrinkWith(func(c sim.Case) *sim.Violation {
-			if budget <= 0 || c.Nodes < slices.Min(t.check.nodes) {
-				return nil
-			}
-			r := t.play(c, 0)
-			if budget -= r.cost; r.failure == nil || r.failure.rule != failed.failure.rule {
-				return nil
-			}
-			r.seed, failed = failed.seed, r
-			return &sim.Violation{At: r.failure.at}
-		}, failed.plan, &sim.Violation{At: failed.failure.at}, 1000)
+	budget := maxShrinkEvents
+	try := func(candidate sim.Case) *sim.Violation {
+		if budget <= 0 || candidate.Nodes < slices.Min(t.check.nodes) {
+			return nil
+		}
+
+		r := t.play(candidate, 0)
+		budget -= r.cost
+		if r.failure == nil || r.failure.rule != failed.failure.rule {
+			return nil
+		}
+
+		r.seed = failed.seed
+		failed = r
+		return &sim.Violation{At: r.failure.at}
 	}
-	failed.recording = t.play(failed.plan, failed.moves).recorded()
+	if t.check.schedule == nil {
+		sim.ShrinkWith(try, failed.plan, &sim.Violation{At: failed.failure.at}, maxShrinkRuns)
+	}
+
+	failed.recording = t.play(failed.plan, failed.moves).finishRecording()
 	return failed
 }
 
-// recorded returns the recording, which ends with the failure.
-func (r *run) recorded() json.RawMessage {
+// finishRecording adds the failure to the run's recording as its last step, and returns the
+// recording. It returns nil if the run was not recorded or did not fail.
+func (r *run) finishRecording() json.RawMessage {
 	if r.failure == nil || r.recorder == nil || r.frame == nil {
 		return nil
 	}
 	rec, f := r.recorder, r.failure
+
 	rec.Moved("check", r.picture())
-	rec.Start = len(rec.Steps) - 1
+	rec.Start = len(rec.Steps) - 1 // the playground opens at the failure
 	last := &rec.Steps[rec.Start]
-	last.Broken, last.Sentence, last.Subject, last.Routine = rec.Add(f.rule.name), rec.Add(f.rule.meaning), uint64(f.node), false
+	last.Broken = rec.Add(f.rule.name)
+	last.Sentence = rec.Add(f.rule.meaning)
 	last.Story = rec.Add(lang.Text{EN: f.detail.in(lang.English), ZH: f.detail.in(lang.Traditional)})
-	text, _ := json.Marshal(r.recorder.Recording) // it has only plain values
+	last.Subject = uint64(f.node)
+	last.Routine = false
+
+	text, _ := json.Marshal(rec.Recording) // cannot fail, because a recording holds only plain values
 	return text
 }

@@ -16,62 +16,89 @@ import (
 
 const (
 	ticksPerSecond = 10
-	noSnapshots    = 1_000_000 // entries
-	patience       = 60        // election timeouts for each step of finish; see sim's healTimeouts
-	recordedMoves  = 4000
+
+	// noSnapshots is a snapshot interval, in entries, that no run ever reaches.
+	noSnapshots = 1_000_000
+
+	// recoveryTimeouts is the number of election timeouts that the cluster gets for each step of its
+	// recovery. The simulator allows its own clusters the same; see healTimeouts in package sim.
+	recoveryTimeouts = 60
+
+	// recordedMoves is the number of moves before a failure that the playground can show.
+	recordedMoves = 4000
 )
 
-// run is one cluster, from its start until it has recovered or a rule is broken.
+// A run is the life of one cluster, from its start until it has recovered from all faults or has
+// broken a rule.
+//
+// A run keeps only its first failure. After that, the methods that wait for the cluster return
+// immediately, so a script of several steps does not have to check for a failure after each one.
 type run struct {
 	trial
-	plan    sim.Case
-	seed    uint64 // from which the plan was drawn, before it was shrunk
+	plan       sim.Case // the settings, faults and requests of this run
+	seed       uint64   // the seed from which the plan was drawn, before any shrinking
+	maxEntries int      // the maximum number of entries in a message
+
+	// These three fields are set by simulate or by direct, whichever drives the run.
 	cluster *sim.Cluster
-	move    func() // lets the next thing happen
-	frame   func() sim.Frame
+	move    func()           // makes the next thing happen, such as a tick or the arrival of a message
+	frame   func() sim.Frame // returns a picture of the cluster
+
 	members []*member
-	paused  *member // gets no ticks and messages
+	paused  *member // a member that receives neither ticks nor messages, or nil
+	commit  entryID // the last entry that any node has committed
 	clients
 	history *history
 
-	maxEntries  int
-	commit      [2]int // index and term of the last entry that any node has committed
-	story       []turn
-	moves, cost int
-	bytes       int           // that all nodes have written
-	waited      time.Duration // for the last turn
-	failure     *failure
-	err         error // of the machine
+	story   []turn   // everything that has happened so far
+	failure *failure // the first rule that a node broke
+	err     error    // a problem that is not a node's fault, such as an interrupt
 
-	recorder   *record.Recorder // may be nil
-	recordFrom int              // move
-	hasNews    bool             // since its last step
+	moves    int           // the number of moves so far
+	cost     int           // the work done so far, in events
+	bytes    int           // the total size of the nodes' output
+	lastTurn time.Duration // how long the most recent event took, in real time
+
+	// These fields are used only when a failure is recorded for the playground.
+	recorder   *record.Recorder
+	recordFrom int  // the first move to record
+	hasNews    bool // whether the recorder has received an event since its last step
 	recording  []byte
 }
 
-// play runs a case. If the number of its moves is known, the last ones are recorded.
-func (t trial) play(plan sim.Case, moves int) (r *run) {
-	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: cmp.Or(t.check.maxEntries, []int{64, 3}[plan.Seed/4%2])}
-	r.history, r.clients = newHistory(r), newClients()
-	if moves > 0 {
-		r.recorder, r.recordFrom = record.NewRecorder(), moves-recordedMoves
+// An entryID identifies an entry of the Raft log.
+type entryID struct{ index, term int }
+
+// play carries out a plan and returns the finished run. To record the end of a run, pass the number
+// of moves that the same plan took before as knownMoves. Otherwise pass 0.
+func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
+	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
+	r.history = newHistory(r)
+	r.calls = map[int]*call{}
+	if knownMoves > 0 {
+		r.recorder = record.NewRecorder()
+		r.recordFrom = knownMoves - recordedMoves
 	}
+
 	defer r.Close()
-	defer func() { // one node must not end the grading of a class
+	defer func() {
+		// A node that makes the judge panic must not abort the grading of a whole class.
 		if v := recover(); v != nil {
 			r.fail(protocol, 0, judgeFails, fmt.Sprintf("%v\n%s", v, debug.Stack()))
 		}
 	}()
+
 	if t.check.schedule != nil {
 		r.direct()
 	} else {
 		r.simulate()
 	}
-	r.finish()
+	r.checkRecovery()
 	return r
 }
 
-// simulate runs the first phase of the plan.
+// simulate runs the first phase of a run without a schedule. The simulator injects the plan's
+// faults, while the judge's own clients send its requests.
 func (r *run) simulate() {
 	faults := r.plan
 	faults.Actions = nil
@@ -82,146 +109,208 @@ func (r *run) simulate() {
 			faults.Actions = append(faults.Actions, a)
 		}
 	}
+
 	s, err := sim.New(r, faults, sim.To(r))
 	if err != nil {
 		r.err = err
 		return
 	}
 	var cuts [][2]uint64
-	r.cluster, r.frame, r.move = s.Cluster, s.Frame, func() {
-		if s.Step(); !slices.Equal(cuts, s.Cuts()) {
+	r.cluster = s.Cluster
+	r.frame = s.Frame
+	r.move = func() {
+		s.Step()
+		if !slices.Equal(cuts, s.Cuts()) {
 			cuts = s.Cuts()
 			r.noteCuts(cuts)
 		}
 	}
-	r.until(int(r.plan.Rates.Ticks)+1, func() bool { return false })
+
+	r.wait(int(r.plan.Rates.Ticks) + 1)
 }
 
-func (r *run) now() int64         { return r.members[0].host.Now() }
-func (r *run) timeouts(n int) int { return n * r.plan.Rates.ElectionTicks }
-func (r *run) isOver() bool       { return r.failure != nil || r.err != nil }
+// now returns the simulated time, in which one tick lasts sim.Tick.
+func (r *run) now() int64 { return r.members[0].host.Now() }
 
-// until lets the cluster and its clients work until done, for at most so many ticks. It reports whether done is true.
+// timeouts returns the number of ticks in n election timeouts.
+func (r *run) timeouts(n int) int { return n * r.plan.Rates.ElectionTicks }
+
+// hasFailed reports whether a broken rule or an error has stopped the run.
+func (r *run) hasFailed() bool { return r.failure != nil || r.err != nil }
+
+// until is the judge's main loop. It runs the cluster and its clients until done returns true, and
+// then returns true. It returns false if the given number of ticks passes first, or if the run fails.
 func (r *run) until(ticks int, done func() bool) bool {
-	if r.isOver() {
+	if r.hasFailed() {
 		return false
 	}
-	for end := r.now() + int64(ticks)*sim.Tick; !done(); r.moves++ {
-		if r.now() >= end {
+
+	deadline := r.now() + int64(ticks)*sim.Tick
+	for !done() {
+		if r.now() >= deadline {
 			return false
 		}
+
+		// The first two steps deliver events to the nodes, by way of member.turn. Each status and
+		// each response is checked as soon as a node writes it.
 		r.move()
-		r.act()
+		r.runClients()
 		r.checkInvariants()
-		if r.err = cmp.Or(r.err, r.ctx.Err()); r.isOver() {
+		r.err = cmp.Or(r.err, r.ctx.Err())
+		if r.hasFailed() {
 			return false
 		}
+
 		if r.hasNews {
 			r.recorder.Moved("", r.picture())
 			r.hasNews = false
 		}
+		r.moves++
 	}
 	return true
 }
 
-// await is until for something that must happen.
+// wait runs the cluster and its clients for the given number of ticks.
+func (r *run) wait(ticks int) {
+	r.until(ticks, func() bool { return false })
+}
+
+// await is like until, but fails the run if done is still false after the given number of election
+// timeouts. The failure uses missing to explain what did not happen.
 func (r *run) await(timeouts int, missing lang.Text, done func() bool) {
-	if !r.until(r.timeouts(timeouts), done) && !r.isOver() {
-		r.fail(liveness, 0, waited, r.timeouts(timeouts), missing, r.statuses())
+	ticks := r.timeouts(timeouts)
+	if !r.until(ticks, done) {
+		r.fail(liveness, 0, waited, ticks, missing, r.statuses())
 	}
 }
 
-// ask sends a request to any node, and waits for the response.
+// ask sends a request, trying the leader first, and waits for the response.
 func (r *run) ask(request node.Request) *operation {
 	op := r.begin(request, r.leader())
 	r.awaitResponse(op)
 	return op
 }
 
+// awaitResponse waits until op is answered, and fails the run if that takes too long.
 func (r *run) awaitResponse(op *operation) {
-	if !r.until(r.timeouts(patience), op.isAnswered) {
-		r.fail(liveness, 0, unanswered, op, r.timeouts(patience), r.statuses())
+	ticks := r.timeouts(recoveryTimeouts)
+	if !r.until(ticks, op.isAnswered) {
+		r.fail(liveness, 0, unanswered, op, ticks, r.statuses())
 	}
 }
 
-// finish is the end of every run. No fault is left, and all that the stage promises must come true.
-func (r *run) finish() {
-	if r.isOver() {
+// checkRecovery is the second phase of every run. The faults are over, so the cluster must now
+// deliver everything that its stage promises.
+func (r *run) checkRecovery() {
+	if r.hasFailed() {
 		return
 	}
-	if r.Stage == 2 {
+	if r.Stage == 2 { // this stage has elections, but no clients
 		r.replaceLeader()
-		since := r.now()
-		r.await(patience, noLastingLeader, func() bool {
-			if r.agreed() == nil {
-				since = r.now()
-			}
-			return r.now()-since > int64(r.timeouts(3))*sim.Tick
-		})
+		r.awaitStableLeader()
 		return
 	}
+
 	r.release()
-	if !r.until(r.timeouts(2*patience), func() bool { return r.unfinished() == nil && len(r.planned) == 0 }) {
-		r.fail(liveness, 0, unanswered, r.unfinished(), r.timeouts(2*patience), r.statuses())
+	ticks := r.timeouts(2 * recoveryTimeouts)
+	allAnswered := func() bool { return r.unfinished() == nil && len(r.planned) == 0 }
+	if !r.until(ticks, allAnswered) {
+		r.fail(liveness, 0, unanswered, r.unfinished(), ticks, r.statuses())
 	}
-	if r.Stage == 1 {
+	if r.Stage == 1 { // this stage has a single node, without Raft
 		return
 	}
+
+	// A new leader must be able to commit a write, and must have all the data.
 	r.replaceLeader()
-	committed := r.commit[0]
+	committed := r.commit.index
 	r.ask(r.put())
-	r.await(patience, noCommit, func() bool { return r.commit[0] > committed })
-	r.await(patience, leaseLives, r.history.isSettled)
+	r.await(recoveryTimeouts, noCommit, func() bool { return r.commit.index > committed })
+	r.await(recoveryTimeouts, leaseLives, r.history.isSettled)
 	r.ask(everything)
-	r.await(patience, notCaughtUp, r.haveCaughtUp)
-	r.await(patience, noSnapshot, r.haveCompacted)
-	for _, m := range r.running() {
-		if r.Stage >= 6 {
+
+	// The other nodes and the watches must catch up.
+	r.await(recoveryTimeouts, notCaughtUp, r.haveCaughtUp)
+	r.await(recoveryTimeouts, noSnapshot, r.haveCompacted)
+	if r.Stage >= 6 { // the stage that introduces serializable reads
+		for _, m := range r.running() {
 			r.readState(m)
 		}
 	}
-	r.await(patience, eventsMissing, r.watchesAreComplete)
+	r.await(recoveryTimeouts, eventsMissing, r.watchesAreComplete)
 }
 
-// replaceLeader pauses the leader until there is another. Otherwise one node could lead for ever, and keep all data to itself.
+// replaceLeader pauses the leader until another node has taken over. Otherwise a program could pass
+// by letting one node lead forever and keep all the data to itself. If a node is down, replaceLeader
+// does nothing, because the remaining nodes might not be a majority.
 func (r *run) replaceLeader() {
 	if len(r.running()) < len(r.members) {
 		return
 	}
-	r.await(patience, noLeader, func() bool { return r.agreed() != nil })
+	r.await(recoveryTimeouts, noLeader, func() bool { return r.agreed() != nil })
+
 	r.paused = r.leader()
 	r.noteAt(r.paused, isPaused)
-	r.await(patience, noSuccessor, func() bool { return r.leader() != r.paused && r.leader().leads() })
-	r.noteAt(r.paused, goesOn)
+	r.await(recoveryTimeouts, noSuccessor, func() bool { return r.leader() != r.paused && r.leader().leads() })
+	r.noteAt(r.paused, resumes)
 	r.paused = nil
 }
 
-// readState reads the whole store of one node, until that has all that clients have seen.
+// awaitStableLeader waits until the nodes have agreed on a leader for three election timeouts in a row.
+func (r *run) awaitStableLeader() {
+	since := r.now()
+	r.await(recoveryTimeouts, noLastingLeader, func() bool {
+		if r.agreed() == nil {
+			since = r.now()
+		}
+		return r.now()-since > int64(r.timeouts(3))*sim.Tick
+	})
+}
+
+// readState reads a node's whole store with a serializable range, which the history checks like any
+// other response. It retries until the store has reached the highest revision that clients have seen.
 func (r *run) readState(m *member) {
+	const maxRetries = 10
 	request := everything
 	request.Serializable = true
-	for try := 0; !r.isOver(); try++ {
+
+	for retries := 0; !r.hasFailed(); retries++ {
 		op := r.begin(request, m)
 		op.pinned = true
-		if r.awaitResponse(op); r.isOver() || op.response.Revision >= op.floor {
+		r.awaitResponse(op)
+		if r.hasFailed() || op.response.Revision >= op.floor {
 			return
-		} else if try == 10 {
+		}
+
+		if retries == maxRetries {
 			r.fail(liveness, m.id, storeBehind, op.response.Revision, op.floor)
 		}
-		r.until(r.timeouts(1), func() bool { return false })
+		r.wait(r.timeouts(1))
 	}
 }
 
-func (r *run) haveCompacted() bool {
-	most := 3 * cmp.Or(int(r.plan.Rates.CompactEvery), noSnapshots)
-	return !slices.ContainsFunc(r.running(), func(m *member) bool { return m.status.Commit-m.status.Snapshot > most })
+// snapshotEntries returns the number of entries that a node should apply between two snapshots.
+func (r *run) snapshotEntries() int {
+	return cmp.Or(int(r.plan.Rates.CompactEvery), noSnapshots)
 }
 
+// haveCompacted reports whether snapshots have kept the log of every running node short enough.
+func (r *run) haveCompacted() bool {
+	limit := 3 * r.snapshotEntries()
+	return !slices.ContainsFunc(r.running(), func(m *member) bool { return m.status.Commit-m.status.Snapshot > limit })
+}
+
+// haveCaughtUp reports whether every running node has reached the highest commit index.
+func (r *run) haveCaughtUp() bool {
+	return !slices.ContainsFunc(r.running(), func(m *member) bool { return m.status.Commit < r.commit.index })
+}
+
+// running returns the members that have not crashed.
 func (r *run) running() []*member {
 	return slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool { return m.process == nil })
 }
 
-// leader returns the running leader of the highest term, or else any member.
+// leader returns the running leader with the highest term, or the first member if there is no leader.
 func (r *run) leader() *member {
 	best := r.members[0]
 	for _, m := range r.members {
@@ -232,34 +321,38 @@ func (r *run) leader() *member {
 	return best
 }
 
-// agreed returns the leader that all running nodes name, or nil.
+// agreed returns the leader if all running nodes follow it in its term, and nil otherwise.
 func (r *run) agreed() *member {
 	leader := r.leader()
+	if !leader.leads() {
+		return nil
+	}
+
 	for _, m := range r.members {
-		if !leader.leads() || m.process != nil && (m.status.Term != leader.status.Term || m != leader && m.status.Leader != leader.id) {
+		follows := m.status.Term == leader.status.Term && m.status.Leader == leader.id
+		if m != leader && m.process != nil && !follows {
 			return nil
 		}
 	}
 	return leader
 }
 
-func (r *run) haveCaughtUp() bool {
-	return !slices.ContainsFunc(r.members, func(m *member) bool { return m.process != nil && m.status.Commit < r.commit[0] })
-}
-
-// checkInvariants takes over what the simulator has found.
+// checkInvariants fails the run if the simulator has found a violation of Raft's invariants.
 func (r *run) checkInvariants() {
 	v, found := r.cluster.Err().(*sim.Violation)
-	switch {
-	case !found:
-	case strings.HasPrefix(v.Message, "panic:"):
+	if !found {
+		return
+	}
+
+	if strings.HasPrefix(v.Message, "panic:") {
 		r.fail(protocol, 0, judgeFails, v.Message)
-	default:
+	} else {
 		r.fail(cmp.Or(invariants[v.Invariant], protocol), int(v.Node), verbatim, v.Message)
 	}
 }
 
-// A run is the simulator's engine and application. Its clients act by themselves, and its history checks itself.
+// The remaining methods let a run serve as the simulator's engine and application. Most of them do
+// nothing, because the judge has its own clients and checks its own history.
 
 func (r *run) Name() string                                     { return "own" }
 func (r *run) Opaque()                                          {}
@@ -268,18 +361,21 @@ func (r *run) DrawRequests(sim.Case) []sim.Action               { return nil }
 func (r *run) CompleteRequest(*sim.Op, []sim.Op)                {}
 func (r *run) CheckHistory([]sim.Op) error                      { return nil }
 
+// NewMachine adds a member for one of the simulator's servers.
 func (r *run) NewMachine(host sim.Server) (sim.Machine, error) {
 	m := newMember(r, host)
 	r.members = append(r.members, m)
-	return machine{m: m}, nil
+	return machine{member: m}, nil
 }
 
+// Start starts a member's process, both at the beginning of the run and after a crash.
 func (r *run) Start(cfg sim.Config, _ sim.Stored) (sim.Node, error) {
 	m := r.members[cfg.ID-1]
 	m.start(cfg)
 	return m, nil
 }
 
+// Close stops all processes.
 func (r *run) Close() {
 	for _, m := range r.members {
 		m.stop()

@@ -26,33 +26,39 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// stageTime limits all checks of one submission. A node in Python needs a fifth of it.
-const stageTime = 10 * time.Minute
+// stageTimeout limits the total time for checking one submission. A node that is written in Python needs
+// about a fifth of it.
+const stageTimeout = 10 * time.Minute
 
-// Grader grades one stage. It implements class.Subject.
+// A Grader grades submissions for one stage. It implements class.Subject. Call Close when it is no longer
+// needed.
 type Grader struct {
-	Root      string // of the clone
+	Root      string // the top folder of the teacher's clone of this project
 	Task      lab.Task
 	Stage     int
 	Judge     Judge
 	Languages Languages
-	Key       course.Key // nil: the seeds are those of a thorough check
+	Key       course.Key // the source of secret seeds; if nil, the seeds of a thorough check are used
 	Sandbox   sandbox.Level
-	Workspace string // graded in its place, if the sandbox is Trusted
-	Workers   int
+	Workspace string // if Sandbox is Trusted, this folder is built in place instead of a copy
+	Workers   int    // the number of runs to execute in parallel
 	In        lang.Language
 
-	mu      sync.Mutex
-	scratch string          // all users can pass it, and none can list it
-	proven  map[string]bool // languages whose starter has been built
+	mu sync.Mutex
+	// scratch is a temporary folder for the builds. The sandbox's user can enter it but cannot list it,
+	// so one submission cannot find another.
+	scratch string
+	proven  map[string]bool // the languages whose starter code is known to build
 }
 
+// ID returns the ID of the stage, such as "own.3".
 func (g *Grader) ID() string { return g.Task.ID }
 
-// Close removes what was built.
+// Close removes everything that the grader has built.
 func (g *Grader) Close() { os.RemoveAll(g.scratch) }
 
-// Grade grades a submission. What is wrong with that is in the report; the error is about the machine.
+// Grade builds a submission and runs all checks of the stage. Problems with the submission go into the
+// report. An error means that the grading itself failed.
 func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.Report, error) {
 	began := time.Now()
 	r := report.Report{Lab: g.Task.ID, Title: g.Task.Title.In(g.In), Student: student}
@@ -60,18 +66,30 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 		r.Notes = append(r.Notes, warning.In(g.In))
 	}
 	program, refusal, err := g.prepare(ctx, tree, &r)
-	limited, cancel := context.WithTimeout(ctx, stageTime)
+
+	limited, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	for _, c := range g.Judge.Checks(g.Stage) {
-		item := report.Item{Number: g.Task.ID, Name: c.Name + ": " + c.Title.In(g.In), Max: c.Points, Status: "refused", Output: refusal, Tags: []string{report.Public}}
+		item := report.Item{
+			Number: g.Task.ID,
+			Name:   c.Name + ": " + c.Title.In(g.In),
+			Max:    c.Points,
+			Status: "refused",
+			Output: refusal,
+			Tags:   []string{report.Public},
+		}
 		if err == nil && refusal == "" {
-			err = g.try(limited, program, c, &item, &r)
+			err = g.runCheck(limited, program, c, &item, &r)
 		}
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			item.Status, item.Output, err = "timeout", fmt.Sprintf(texts.StageTooSlow.In(g.In), stageTime), nil
+			item.Status = "timeout"
+			item.Output = fmt.Sprintf(texts.StageTooSlow.In(g.In), stageTimeout)
+			err = nil // running out of time is the submission's fault
 		}
 		r.Items = append(r.Items, item)
 	}
+
+	// Breaking a safety rule in any check costs all the points of the stage.
 	if slices.ContainsFunc(r.Items, func(i report.Item) bool { return i.Status == "unsafe" }) {
 		for i := range r.Items {
 			r.Items[i].Points = 0
@@ -81,51 +99,73 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 	return r, err
 }
 
-func (g *Grader) try(ctx context.Context, program Program, c Check, item *report.Item, r *report.Report) error {
-	t := Trial{Stage: g.Stage, Check: c.Name, Seed: 1, Runs: c.Runs * Thorough, Workers: g.Workers, Launch: program.Launch, In: g.In}
-	if g.Key != nil { // half as many: a class is large
-		t.Seed, t.Runs, item.Hidden, item.Tags = g.Key.Seed(g.Task.ID+"/"+c.Name, r.Student, 0), t.Runs/2, true, []string{report.Hidden}
+// runCheck runs one check, and records the result in item. It may also add a note to the report.
+func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *report.Item, r *report.Report) error {
+	t := Trial{
+		Stage:   g.Stage,
+		Check:   c.Name,
+		Seed:    1,
+		Runs:    c.Runs * Thorough,
+		Workers: g.Workers,
+		Launch:  program.Launch,
+		In:      g.In,
 	}
+	if g.Key != nil {
+		t.Seed = g.Key.Seed(g.Task.ID+"/"+c.Name, r.Student, 0)
+		t.Runs /= 2 // to keep the time for a whole class reasonable
+		item.Hidden = true
+		item.Tags = []string{report.Hidden}
+	}
+
 	v, err := g.Judge.Try(ctx, t)
 	if note := texts.NotDeterministic.In(g.In); v.Differs != "" && !slices.Contains(r.Notes, note) {
 		r.Notes = append(r.Notes, note)
 	}
-	f := v.Failure
-	if f == nil {
-		if err == nil {
-			item.Status, item.Points = "passed", c.Points
+
+	if f := v.Failure; f != nil {
+		item.Status = "failed"
+		if f.Safety {
+			item.Status = "unsafe"
 		}
-		return err
+		lastStep := f.Story[max(0, len(f.Story)-1):]
+		item.Output = fmt.Sprintf("%s\n%s  %s", f.Summary(g.In), Tell(lastStep), Replay(g.Task.ID, c.Name, f.Seed))
+	} else if err == nil {
+		item.Status = "passed"
+		item.Points = c.Points
 	}
-	item.Status = map[bool]string{false: "failed", true: "unsafe"}[f.Safety]
-	item.Output = fmt.Sprintf("%s\n%s  %s", f.Summary(g.In), Tell(f.Story[max(0, len(f.Story)-1):]), Replay(g.Task.ID, c.Name, f.Seed))
 	return err
 }
 
-// Replay returns the command that repeats one run.
+// Replay returns the command with which a student can repeat one run.
 func Replay(stage, check string, seed uint64) string {
 	return fmt.Sprintf("./labs check %s/%s -seed %d", stage, check, seed)
 }
 
-// prepare builds a submission, or says why it is refused.
+// prepare builds a submission. If the submission cannot be graded, refusal explains why to the student.
 func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ Program, refusal string, _ error) {
+	// Without a sandbox, students are grading their own work, and may use any command they like.
 	language, files, err := g.Languages.Sources(tree)
 	if err != nil && g.Sandbox != sandbox.Trusted {
 		return Program{}, texts.Of(err, g.In), nil
 	}
-	imported := chapters(files)
-	if len(imported) > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf(texts.NodeImports.In(g.In), strings.Join(imported, " ")))
+
+	imports := externalImports(files)
+	if len(imports) > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf(texts.NodeImports.In(g.In), strings.Join(imports, " ")))
 	}
-	for _, name := range imported {
-		if !lendable.MatchString(name) || isSolution[g.Stage] != nil && isSolution[g.Stage].MatchString(name) {
-			return Program{}, fmt.Sprintf(texts.ImportRefused.In(g.In), name), nil
+	for _, path := range imports {
+		if !mayImport(path, g.Stage) {
+			return Program{}, fmt.Sprintf(texts.ImportRefused.In(g.In), path), nil
 		}
 	}
+
 	var program Program
 	if g.Sandbox == sandbox.Trusted {
 		program, err = g.Languages.Local(ctx, g.Workspace)
-	} else if err = g.prove(ctx, language); err == nil {
+	} else {
+		if err := g.proveCompiler(ctx, language); err != nil {
+			return Program{}, "", err
+		}
 		program, err = g.build(ctx, language, files)
 	}
 	if texts.Is(err, texts.DoesNotBuild) {
@@ -134,24 +174,46 @@ func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ P
 	return program, "", err
 }
 
-// A student in Go may skip a stage by importing its solution. That stage then gives no points.
 var (
-	lendable   = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
-	raft       = regexp.MustCompile(`^insideetcd/ch0[23]-`)
-	isSolution = map[int]*regexp.Regexp{1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`), 2: raft, 3: raft, 4: regexp.MustCompile(`^insideetcd/ch05-`)}
+	// importable matches the packages that a node may import, besides the standard library.
+	importable = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
+
+	// solutions matches, for each stage, the packages that would do the student's work.
+	solutions = map[int]*regexp.Regexp{
+		1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`),
+		2: raftPackages,
+		3: raftPackages,
+		4: regexp.MustCompile(`^insideetcd/ch05-`),
+	}
+	raftPackages = regexp.MustCompile(`^insideetcd/ch0[23]-`)
 )
 
-// chapters returns what Go files import besides the standard library and their own module.
-func chapters(files similar.Files) []string {
+// mayImport reports whether a node that imports a package can get points for a stage. A student who works
+// in Go may skip a stage by importing its solution, and can still get the points for the other stages.
+func mayImport(path string, stage int) bool {
+	if solution := solutions[stage]; solution != nil && solution.MatchString(path) {
+		return false
+	}
+	return importable.MatchString(path)
+}
+
+// externalImports returns the packages that the Go files import, other than those in the standard library
+// and in the student's own module. It ignores tests.
+func externalImports(files similar.Files) []string {
 	all := map[string]bool{}
 	for name, text := range files {
-		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
-		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-			continue // the compiler says why
+		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			continue
 		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
+		if err != nil {
+			continue // the compiler will report it
+		}
+
 		for _, spec := range file.Imports {
 			path, _ := strconv.Unquote(spec.Path.Value)
-			if first, _, _ := strings.Cut(path, "/"); first == "insideetcd" || strings.Contains(first, ".") {
+			first, _, _ := strings.Cut(path, "/")
+			if first == "insideetcd" || strings.Contains(first, ".") {
 				all[path] = true
 			}
 		}
@@ -159,21 +221,23 @@ func chapters(files similar.Files) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// prove builds the starter of a language once: a compiler that cannot work here must not cost a class its points.
-func (g *Grader) prove(ctx context.Context, language string) (err error) {
+// proveCompiler checks, once for each language, that the starter code builds in the sandbox. Otherwise a
+// compiler that does not work on this machine would look like a whole class of broken submissions.
+func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.scratch == "" {
 		g.proven = map[string]bool{}
-		if g.scratch, err = os.MkdirTemp("", "labs-"); err != nil {
-			return err
-		}
-		home := filepath.Join(g.scratch, "home")
-		if err := errors.Join(os.Chmod(g.scratch, 0o711), os.Mkdir(home, 0o700), g.Sandbox.Lend(home)); err != nil {
+		if err := g.createScratch(); err != nil {
 			return err
 		}
 	}
-	if files, err := starter(g.Root, language); err == nil && !g.proven[language] { // a teacher's language may have none
+	if g.proven[language] {
+		return nil
+	}
+
+	// A language that the teacher has added may have no starter code.
+	if files, err := starter(g.Root, language); err == nil {
 		if _, err := g.build(ctx, language, files); err != nil {
 			return texts.Errorf(texts.StarterFails, language, err)
 		}
@@ -182,66 +246,97 @@ func (g *Grader) prove(ctx context.Context, language string) (err error) {
 	return nil
 }
 
-// build copies the sources into a folder of their own, and builds them there in the sandbox.
+// createScratch creates the scratch folder, and within it the home directory for shared caches.
+func (g *Grader) createScratch() (err error) {
+	g.scratch, err = os.MkdirTemp("", "labs-")
+	if err != nil {
+		return err
+	}
+	if err := os.Chmod(g.scratch, 0o711); err != nil {
+		return err
+	}
+	if err := os.Mkdir(g.sharedHome(), 0o700); err != nil {
+		return err
+	}
+	return g.Sandbox.Lend(g.sharedHome())
+}
+
+func (g *Grader) sharedHome() string { return filepath.Join(g.scratch, "home") }
+
+// build copies the sources into a new folder, and builds them there in the sandbox.
 func (g *Grader) build(ctx context.Context, language string, files similar.Files) (Program, error) {
 	dir, err := os.MkdirTemp(g.scratch, "")
 	if err != nil {
 		return Program{}, err
 	}
-	l, home := g.Languages[language], dir
-	if l.SharedCache {
-		home = filepath.Join(g.scratch, "home")
+
+	err = write(dir, files)
+	if err == nil && language == "go" {
+		err = g.addModule(ctx, dir, len(externalImports(files)) > 0)
 	}
-	if err = write(dir, files); err == nil && language == "go" {
-		err = g.addModule(ctx, dir, len(chapters(files)) > 0)
-	}
-	if err != nil { // the starter was written, so it is about a name of the student's, or an import
+	if err != nil {
+		// The same steps worked for the starter code, so a file name or an import must be to blame.
 		return Program{}, texts.Errorf(texts.DoesNotBuild, fmt.Sprintf(" %.2000v", err))
 	}
 	if err := g.Sandbox.Lend(dir); err != nil {
 		return Program{}, err
 	}
+
+	l := g.Languages[language]
+	home := dir
+	if l.SharedCache {
+		home = g.sharedHome()
+	}
 	return l.build(ctx, g.Sandbox, dir, home)
 }
 
-// addModule writes a go.mod, because the student's could name anything. What they import is copied: the sandbox has no clone.
-func (g *Grader) addModule(ctx context.Context, dir string, imports bool) error {
-	if !imports {
+// addModule gives a Go submission a go.mod file. The student's own is not used, because it could refer to
+// any code on this machine. Imported packages are vendored, because the sandbox cannot see the clone.
+func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) error {
+	if !hasImports {
 		return write(dir, similar.Files{"go.mod": []byte(goMod)})
 	}
-	module, err := goModule(g.Root)
-	if err = errors.Join(err, write(dir, module)); err != nil {
+	if err := writeGoModule(dir, g.Root); err != nil {
 		return err
 	}
-	for _, command := range [][]string{{"list", "-mod=mod", "-deps", "./..."}, {"mod", "vendor"}} { // both only read the imports
-		cmd := g.Sandbox.Go(ctx, command...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=", "GOPROXY=off")
-		if said, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s%w", said, err)
+
+	// These commands run outside the sandbox. That is safe, because they only read the imports.
+	for _, args := range [][]string{{"list", "-mod=mod", "-deps", "./..."}, {"mod", "vendor"}} {
+		cmd := g.Sandbox.Go(ctx, args...)
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), "GOFLAGS=", "GOPROXY=off")
+		if output, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s%w", output, err)
 		}
 	}
 	return nil
 }
 
-// Inputs returns all that the grade of a submission depends on, besides the clone.
+// Inputs returns a string that captures everything on which a submission's grade depends, apart from the
+// clone itself.
 func (g *Grader) Inputs(tree fs.FS) (string, error) {
 	language, files, _ := g.Languages.Sources(tree) // Grade reports the error
 	return fmt.Sprintf("%v %v %v %q %q", g.Sandbox, g.Key, g.Languages, language, files), nil
 }
 
-// Sources returns the files that are compared with those of others.
+// Sources returns the files of a submission that are checked for similarity with other submissions.
 func (g *Grader) Sources(tree fs.FS) (similar.Files, error) {
 	_, files, _ := g.Languages.Sources(tree) // Grade reports the error
 	return files, nil
 }
 
-// Baseline returns the starters, which say nothing about an author, and the reference with the packages that it stands on.
+// Baseline returns two inputs for the similarity check. The first is the starter code, which everybody
+// shares and which is therefore ignored. The second is the reference solution, together with the packages
+// that it is built on.
 func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
-	given, reference := similar.Files{}, similar.Files{}
+	given := similar.Files{}
 	for language := range g.Languages {
-		files, _ := starter(g.Root, language) // a teacher's language may have none
+		files, _ := starter(g.Root, language) // a language that the teacher has added may have none
 		maps.Copy(given, files)
 	}
+	baseline := similar.NewBaseline(given, nil, nil)
+
+	reference := similar.Files{}
 	for _, folder := range []string{Folder + "/reference", "ch02-raft/paper", "ch01-intro/model"} {
 		files, err := sources(os.DirFS(filepath.Join(g.Root, folder)), ".go")
 		if err != nil {
@@ -251,6 +346,5 @@ func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
 			reference[folder+"/"+name] = text
 		}
 	}
-	baseline := similar.NewBaseline(given, nil, nil)
 	return baseline, baseline.Read(reference), nil
 }

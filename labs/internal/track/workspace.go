@@ -1,15 +1,15 @@
-// Package track has what surrounds the judge of "Build your own etcd" (labs/own/README.md).
+// Package track supports "Build your own etcd", the series of stages in which students write a node
+// from scratch (see labs/own/README.md). It does everything except test the node, which is the job of
+// package judge.
 //
-//	workspace.go   the stages, and a student's folder
-//	build.go       how a node is built and started, for its student or in the sandbox
-//	judge.go       what the judge is asked, and what it says
-//	story.go       shows a failure
-//	grade.go       turns a submission into a report
+// A student works in a folder called a workspace, which workspace.go creates from the starter code for
+// their language. To check a stage, build.go builds the node, the judge runs it (judge.go defines the
+// interface), and story.go presents any failure. For a teacher, grade.go does the same in a sandbox and
+// turns the results into a report.
 package track
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -27,34 +27,42 @@ import (
 )
 
 const (
-	ID       = "own" // of the track; its stages are own.1 and so on
-	Folder   = "labs/own"
-	NodeFile = "node.txt" // one line: the name of a language, or a command
+	// ID identifies the track among the labs. The IDs of its stages are own.1, own.2 and so on.
+	ID = "own"
+
+	// Folder is the location of the track's files within the project.
+	Folder = "labs/own"
+
+	// NodeFile is the file in a workspace that says how to run the node. It holds a single line, which is
+	// either the name of a language or a command.
+	NodeFile = "node.txt"
 )
 
-// Load returns the track as a lab, whose tasks are the stages.
+// Load reads the track from a clone of this project. It returns it as a lab whose tasks are the stages.
 func Load(clone string) (lab.Lab, error) { return lab.Read(clone, Folder+"/track.json") }
 
-// Stage returns the number of the stage with an ID.
+// Stage returns the number of the stage with the given ID, starting at 1.
 func Stage(l lab.Lab, id string) (int, error) {
-	at := slices.IndexFunc(l.Tasks, func(t lab.Task) bool { return t.ID == id })
-	if at < 0 {
+	i := slices.IndexFunc(l.Tasks, func(t lab.Task) bool { return t.ID == id })
+	if i < 0 {
 		return 0, texts.Errorf(texts.NoStage, id, len(l.Tasks))
 	}
-	return at + 1, nil
+	return i + 1, nil
 }
 
-// Find returns the workspace of the track around dir, or "".
+// Find returns the workspace that contains dir, or "" if dir is not in a workspace of this track.
 func Find(dir string) string {
-	for at, _ := filepath.Abs(dir); at != filepath.Dir(at); at = filepath.Dir(at) {
-		if state, err := lab.ReadState(os.DirFS(at)); err == nil && state.Lab == ID {
-			return at
+	dir, _ = filepath.Abs(dir)
+	for dir != filepath.Dir(dir) {
+		if state, err := lab.ReadState(os.DirFS(dir)); err == nil && state.Lab == ID {
+			return dir
 		}
+		dir = filepath.Dir(dir)
 	}
 	return ""
 }
 
-// starter returns the files with which a student begins.
+// starter returns the files with which a student begins in the given language.
 func starter(clone, language string) (similar.Files, error) {
 	files, _ := sources(os.DirFS(filepath.Join(clone, Folder, "starter", language)), "")
 	if len(files) == 0 {
@@ -63,21 +71,32 @@ func starter(clone, language string) (similar.Files, error) {
 	if language != "go" {
 		return files, nil
 	}
+
+	// The Go starter imports this project's package node. Give the student a copy of their own instead.
 	protocol, err := os.ReadFile(filepath.Join(clone, "final", "node", "protocol.go"))
+	if err != nil {
+		return nil, err
+	}
 	files["node/protocol.go"] = protocol
 	files["main.go"] = []byte(strings.Replace(string(files["main.go"]), "insideetcd/final/node", "myetcd/node", 1))
-	return files, err
-}
-
-// goModule returns the files with which a node can import the chapters.
-func goModule(clone string) (similar.Files, error) {
-	sums, err := os.ReadFile(filepath.Join(clone, "go.sum"))
-	return similar.Files{"go.sum": sums, "go.mod": fmt.Appendf(nil, "%s\nrequire insideetcd v0.0.0\n\nreplace insideetcd => %q\n", goMod, filepath.ToSlash(clone))}, err
+	return files, nil
 }
 
 const goMod = "module myetcd\n\ngo 1.26.0\n"
 
-// Start creates a workspace in dir. One that has NodeFile keeps its files, and gets only the commands again: git ignores them.
+// writeGoModule writes go.mod and go.sum files that let a node import the chapters from a clone.
+func writeGoModule(dir, clone string) error {
+	sums, err := os.ReadFile(filepath.Join(clone, "go.sum"))
+	if err != nil {
+		return err
+	}
+	mod := fmt.Appendf(nil, "%s\nrequire insideetcd v0.0.0\n\nreplace insideetcd => %q\n", goMod, filepath.ToSlash(clone))
+	return write(dir, similar.Files{"go.mod": mod, "go.sum": sums})
+}
+
+// Start creates a workspace in dir, and builds the labs program into it. If dir is a workspace already,
+// Start keeps the student's files and progress. That is how a student gets the program back after cloning
+// their workspace on another machine, since git ignores it.
 func Start(ctx context.Context, dir, language string, s lab.State) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -88,15 +107,24 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 			return err
 		}
 	}
-	program := filepath.Join(dir, "labs"+map[string]string{"windows": ".exe"}[runtime.GOOS])
-	if said, err := exec.CommandContext(ctx, "go", "build", "-C", s.Clone, "-o", program, "./"+Folder).CombinedOutput(); err != nil {
-		return fmt.Errorf("labs: %w\n%s", err, said)
+
+	program := filepath.Join(dir, "labs")
+	if runtime.GOOS == "windows" {
+		program += ".exe"
 	}
-	old, _ := lab.ReadState(os.DirFS(dir)) // a new one has none
-	s.Lab, s.Commit, s.Done, s.Hints = ID, module.Commit(s.Clone), old.Done, old.Hints
+	build := exec.CommandContext(ctx, "go", "build", "-C", s.Clone, "-o", program, "./"+Folder)
+	if output, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("labs: %w\n%s", err, output)
+	}
+
+	old, _ := lab.ReadState(os.DirFS(dir)) // a new workspace has no state yet
+	s.Lab = ID
+	s.Commit = module.Commit(s.Clone)
+	s.Done, s.Hints = old.Done, old.Hints
 	return s.Write(dir)
 }
 
+// create writes the starter code to a new workspace, and makes it a git repository if possible.
 func create(ctx context.Context, dir, language, clone string) error {
 	if err := lab.CheckNewDir(clone, dir); err != nil {
 		return err
@@ -107,52 +135,69 @@ func create(ctx context.Context, dir, language, clone string) error {
 	}
 	files[NodeFile] = []byte(language + "\n")
 	files[".gitignore"] = []byte("/labs\n/labs.exe\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n__pycache__/\n")
+
 	if language == "go" {
-		module, errModule := goModule(clone)
-		err = errors.Join(errModule, write(dir, module))
+		if err := writeGoModule(dir, clone); err != nil {
+			return err
+		}
 	}
-	if err = errors.Join(err, write(dir, files)); err == nil {
-		_ = exec.CommandContext(ctx, "git", "init", "-q", dir).Run() // nothing else needs git
+	if err := write(dir, files); err != nil {
+		return err
 	}
-	return err
+	_ = exec.CommandContext(ctx, "git", "init", "-q", dir).Run() // the workspace also works without git
+	return nil
 }
 
+// write writes files below dir. It rejects any name that would lead outside of dir.
 func write(dir string, files similar.Files) error {
 	for name, content := range files {
 		local, err := filepath.Localize(name)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+
 		file := filepath.Join(dir, local)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, content, 0o644)); err != nil {
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(file, content, 0o644); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// These constants limit the source files of one node.
 const (
-	mostFiles = 200
-	mostBytes = 2 << 20
+	maxFiles = 200
+	maxBytes = 2 << 20
 )
 
-// sources returns the files of a tree whose names end with suffix, except in hidden and generated folders.
+// sources returns the files in a tree whose names end with suffix. It skips hidden files and folders,
+// vendored code, and generated folders such as __pycache__.
 func sources(tree fs.FS, suffix string) (similar.Files, error) {
-	files, size := similar.Files{}, 0
-	return files, fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
-		base := path.Base(name)
-		switch skipped := name != "." && (base[0] == '.' || base == "vendor" || strings.HasPrefix(base, "__") && d.IsDir()); {
-		case err != nil:
+	files := similar.Files{}
+	size := 0
+	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || name == "." {
 			return err
-		case skipped && d.IsDir():
+		}
+
+		base := path.Base(name)
+		isHidden := strings.HasPrefix(base, ".") || base == "vendor"
+		if d.IsDir() && (isHidden || strings.HasPrefix(base, "__")) {
 			return fs.SkipDir
-		case skipped || d.IsDir() || !strings.HasSuffix(name, suffix):
+		}
+		if d.IsDir() || isHidden || !strings.HasSuffix(name, suffix) {
 			return nil
 		}
+
 		files[name], err = lab.ReadFile(tree, name)
-		if size += len(files[name]); size > mostBytes || len(files) > mostFiles {
-			return texts.Errorf(texts.TooLarge, mostFiles, mostBytes>>20)
+		size += len(files[name])
+		if size > maxBytes || len(files) > maxFiles {
+			return texts.Errorf(texts.TooLarge, maxFiles, maxBytes>>20)
 		}
 		return err
 	})
+	return files, err
 }

@@ -1,6 +1,7 @@
 //go:build js
 
-// Command wasm gives static/site.js the function play(query, language). It returns a status of HTTP, and a run or an error.
+// Command wasm runs package playground in the browser. It defines the JavaScript function play(query, language) for
+// static/site.js. That function returns an HTTP status code, and either a run as JSON or an error message.
 package main
 
 import (
@@ -24,9 +25,9 @@ func main() {
 
 func play(query, language string) ([]byte, error) {
 	var l lang.Language
-	_ = l.Set(language)                 // or English
-	address, _ := url.ParseQuery(query) // what can be read of it, as in a server
-	run, err := playground.Play(address)
+	_ = l.Set(language)                // after an error, the language is still English
+	values, _ := url.ParseQuery(query) // like net/http, use whatever could be parsed
+	run, err := playground.Play(values)
 	if err != nil {
 		return nil, err
 	}
