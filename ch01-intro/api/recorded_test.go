@@ -103,13 +103,13 @@ func requireAllKnown(t *testing.T, l line, m protoreflect.Message) {
 	})
 }
 
-func TestAnswersOfEtcdKeepTheirBytes(t *testing.T) {
+func TestEtcdResponsesRoundTrip(t *testing.T) {
 	for _, l := range recorded(t, "answer") {
 		requireSameBytes(t, l, newMessage(t, l.name))
 	}
 }
 
-func TestStoredMessagesOfEtcdKeepTheirBytes(t *testing.T) {
+func TestEtcdStoredMessagesRoundTrip(t *testing.T) {
 	for _, l := range recorded(t, "stored") {
 		requireSameBytes(t, l, newMessage(t, l.name))
 	}
@@ -138,7 +138,7 @@ func TestStoredKeyValuesReadTheSameRawAndDecoded(t *testing.T) {
 
 // The log has two kinds of messages without a mark. Every entry must be recognised, and both kinds
 // must keep their bytes.
-func TestLogEntriesOfEtcdAreRecognisedAndKeepTheirBytes(t *testing.T) {
+func TestEtcdLogEntriesAreRecognizedAndRoundTrip(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, l := range recorded(t, "entry") {
 		raftReq, v2, err := pb.DecodeRaftEntry(l.data)

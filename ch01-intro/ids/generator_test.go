@@ -16,12 +16,12 @@ func TestLayout(t *testing.T) {
 	require.Equal(t, uint64(0x1234_abcdef0123_02), g.Next())
 }
 
-func TestTimeIsCutToFiveBytes(t *testing.T) {
+func TestTimeIsTruncatedToFiveBytes(t *testing.T) {
 	g := NewGenerator(1, time.UnixMilli(0x77_abcdef0123))
 	require.Equal(t, uint64(0x0001_abcdef0123_01), g.Next())
 }
 
-func TestCountRunsOverIntoTheTime(t *testing.T) {
+func TestCountOverflowsIntoTheTime(t *testing.T) {
 	g := NewGenerator(1, time.UnixMilli(0x0f))
 	for range 0xff {
 		g.Next()

@@ -21,13 +21,13 @@ func TestTextIsShortLowerCaseHex(t *testing.T) {
 	}
 }
 
-func TestParseTakesUpperCaseAndZeros(t *testing.T) {
+func TestParseAcceptsUppercaseAndLeadingZeros(t *testing.T) {
 	id, err := Parse("00Ab")
 	require.NoError(t, err)
 	require.Equal(t, ID(0xab), id)
 }
 
-func TestParseRefusesWhatIsNoID(t *testing.T) {
+func TestParseRejectsInvalidIDs(t *testing.T) {
 	for _, text := range []string{"", "xyz", "0x1", "-1", " 1", "10000000000000000"} {
 		_, err := Parse(text)
 		require.ErrorContains(t, err, "hexadecimal", "%q", text)

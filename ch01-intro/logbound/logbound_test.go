@@ -14,7 +14,7 @@ import (
 )
 
 // A long value is cut, whatever its type and place, and the line has its full length.
-func TestALongValueIsCut(t *testing.T) {
+func TestALongValueIsTruncated(t *testing.T) {
 	long := strings.Repeat("名", 1<<19)
 	for name, log := range map[string]func(lg *slog.Logger){
 		"a text":        func(lg *slog.Logger) { lg.Info("x", "user", long) },

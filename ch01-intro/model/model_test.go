@@ -75,8 +75,8 @@ func TestHashDiffersForDifferentStores(t *testing.T) {
 	}
 }
 
-// TestAnswersAndRequestsShareNoMemoryWithTheHistory: the caller may change both.
-func TestAnswersAndRequestsShareNoMemoryWithTheHistory(t *testing.T) {
+// TestResponsesAndRequestsShareNoMemoryWithTheHistory: the caller may change both.
+func TestResponsesAndRequestsShareNoMemoryWithTheHistory(t *testing.T) {
 	s := model.New()
 	request := &pb.PutRequest{Key: []byte("a"), Value: []byte("1")}
 	_, err := s.Put(request)
@@ -152,9 +152,9 @@ func TestVersionIsOneAgainAfterADelete(t *testing.T) {
 	}
 }
 
-// TestComparesSeeTheStateBefore is rule 1 of Txn, where it is easily forgotten: in a
+// TestComparesSeeTheStateBeforeTheTransaction is rule 1 of Txn, where it is easily forgotten: in a
 // transaction inside, after a write outside.
-func TestComparesSeeTheStateBefore(t *testing.T) {
+func TestComparesSeeTheStateBeforeTheTransaction(t *testing.T) {
 	s := model.New()
 	got, err := s.Txn(&pb.TxnRequest{Success: ops(
 		opPut("a", "1"),

@@ -27,7 +27,7 @@ func TestMajorityOfEverySize(t *testing.T) {
 	}
 }
 
-func TestHalfOfFourIsNoMajority(t *testing.T) {
+func TestHalfOfFourIsNotAMajority(t *testing.T) {
 	c := newCluster(t, 4)
 	c.Isolate(3, 4)
 	c.Campaign(1)
@@ -63,7 +63,7 @@ func TestVotesGoToLogsThatAreUpToDate(t *testing.T) {
 	}
 }
 
-func TestOneVoteATerm(t *testing.T) {
+func TestOneVotePerTerm(t *testing.T) {
 	c := newCluster(t, 3)
 	ask := func(from, term uint64) Body {
 		return c.Ask(Message{From: from, To: 1, Term: term, Body: &RequestVote{}})
@@ -77,7 +77,7 @@ func TestOneVoteATerm(t *testing.T) {
 }
 
 // The promise must outlive the server that gave it.
-func TestAVoteIsRememberedThroughACrash(t *testing.T) {
+func TestAVoteSurvivesACrash(t *testing.T) {
 	c := newCluster(t, 3)
 	require.Equal(t, &RequestVoteReply{VoteGranted: true}, c.Ask(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}}))
 	c.Restart(1)
@@ -96,7 +96,7 @@ func TestAVoteCanBeSavedInAnOldTerm(t *testing.T) {
 		"a second vote in term 5: votedFor is on disk before the reply leaves (Figure 2, persistent state)")
 }
 
-func TestATermIsRememberedThroughACrash(t *testing.T) {
+func TestATermSurvivesACrash(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Ask(Message{From: 2, To: 1, Term: 5, Body: &AppendEntries{}})
 	c.Restart(1)
@@ -217,7 +217,7 @@ func TestACandidateFollowsTheLeaderOfItsTerm(t *testing.T) {
 }
 
 // A leader that was cut off learns from any message, reply or not, that there is a new term.
-func TestAHigherTermEndsEveryRole(t *testing.T) {
+func TestAHigherTermMakesEveryRoleAFollower(t *testing.T) {
 	for _, body := range []Body{
 		&RequestVote{}, &RequestVoteReply{}, &AppendEntries{}, &AppendEntriesReply{},
 		&InstallSnapshotReply{}, &PreVoteReply{}, &ReadIndexReply{}, &TimeoutNow{},

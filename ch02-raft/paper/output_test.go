@@ -8,7 +8,7 @@ import (
 
 // While the disk is busy the leader continues: it sends, counts its followers, commits and applies.
 // What it wants to save meanwhile becomes one write.
-func TestASlowDiskWritesInGroups(t *testing.T) {
+func TestASlowDiskBatchesWrites(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.slow[1] = true

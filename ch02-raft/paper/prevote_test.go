@@ -73,7 +73,7 @@ func TestPreVoteElectsWithEveryFlag(t *testing.T) {
 
 // With PreVote and CheckQuorum together a server could be excluded for ever: it has a higher term
 // and refuses the leader, and the leader's followers ignore it.
-func TestAServerWithAHigherTermJoinsAgain(t *testing.T) {
+func TestAServerWithAHigherTermRejoins(t *testing.T) {
 	c := newCluster(t, 3, withPreVote, withCheckQuorum)
 	c.Elect(1)
 	c.Isolate(3)

@@ -47,7 +47,7 @@ func TestAFollowerAsksTheLeader(t *testing.T) {
 }
 
 // A new leader holds all committed entries but does not know that they are committed.
-func TestANewLeaderReadsBehindItsEmptyEntry(t *testing.T) {
+func TestANewLeaderReadsOnlyAfterCommittingItsEmptyEntry(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
 	c.Propose(1, "a")
@@ -65,7 +65,7 @@ func TestANewLeaderReadsBehindItsEmptyEntry(t *testing.T) {
 
 // The leader's round is answered, slowly; in between others elect a new leader that
 // acknowledges a write. Answers to the old round prove nothing about now.
-func TestAnOldAnswerConfirmsNoNewRead(t *testing.T) {
+func TestAnOldReplyDoesNotConfirmANewRead(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.hold = func(m Message) bool { return m.To == 1 }
@@ -84,7 +84,7 @@ func TestAnOldAnswerConfirmsNoNewRead(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 9, Index: 1}}, c.reads[1])
 }
 
-func TestOneRoundServesAllReadsThatWait(t *testing.T) {
+func TestOneRoundServesAllWaitingReads(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.delivered = 0
@@ -106,7 +106,7 @@ func TestALostRoundIsFollowedByAnother(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 1, Index: 1}}, c.reads[1])
 }
 
-func TestReadsThatWaitAreBounded(t *testing.T) {
+func TestWaitingReadsAreBounded(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.Isolate(1)
@@ -128,7 +128,7 @@ func TestASingleServerReadsAlone(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 1, Index: 2}}, c.reads[1])
 }
 
-func TestALeaseAnswersAtOnce(t *testing.T) {
+func TestALeaseReadIsServedImmediately(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	s := c.Elect(1)
 	c.Tick(2)
@@ -143,7 +143,7 @@ func TestALeaseAnswersAtOnce(t *testing.T) {
 }
 
 // No other leader is elected while a lease may be valid.
-func TestALeaseIsAPromiseOfTheVoters(t *testing.T) {
+func TestVotersHonorTheLease(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	c.Elect(1)
 	c.Tick(2)
@@ -166,7 +166,7 @@ func TestALeaseIsAPromiseOfTheVoters(t *testing.T) {
 }
 
 // After TimeoutNow the voters accept a new leader at any time, so the lease is over.
-func TestAHandoverEndsTheLease(t *testing.T) {
+func TestALeadershipTransferEndsTheLease(t *testing.T) {
 	c := newCluster(t, 3, withLease)
 	s := c.Elect(1)
 	c.Tick(2)

@@ -46,7 +46,7 @@ func TestFigure7(t *testing.T) {
 }
 
 // A follower with a long wrong tail costs a message for each TERM in the way, not for each entry.
-func TestConflictsAreBackedUpByTerms(t *testing.T) {
+func TestConflictsSkipBackATermAtATime(t *testing.T) {
 	c := newCluster(t, 3)
 	right, wrong := []uint64{1}, []uint64{1}
 	for range 500 {
@@ -62,7 +62,7 @@ func TestConflictsAreBackedUpByTerms(t *testing.T) {
 	require.Less(t, c.delivered, 60, "messages to replace 500 entries of one term (fast back-up, end of §5.3)")
 }
 
-func TestWhatAFollowerAnswersToAppendEntries(t *testing.T) {
+func TestFollowerRepliesToAppendEntries(t *testing.T) {
 	log := []uint64{1, 1, 2, 2, 2}
 	entries := func(first uint64, terms ...uint64) (out []Entry) {
 		for i, term := range terms {
@@ -105,7 +105,7 @@ func TestWhatAFollowerAnswersToAppendEntries(t *testing.T) {
 
 // Messages overtake each other. An append that comes late must not cut off what a newer one
 // brought and the follower has answered.
-func TestALateAppendCutsNothingOff(t *testing.T) {
+func TestALateAppendDoesNotTruncateTheLog(t *testing.T) {
 	c := newCluster(t, 5)
 	c.Elect(1)
 	c.Isolate(3, 4, 5) // so that nothing more is committed
@@ -256,7 +256,7 @@ func TestTheLeaderCountsItselfWhenItHasSaved(t *testing.T) {
 	require.EqualValues(t, 3, s.commitIndex, "both followers have it on disk: the leader need not")
 }
 
-func TestAppliedOnceThroughARestart(t *testing.T) {
+func TestEntriesAreAppliedOnceAcrossARestart(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
 	c.Propose(1, "a", "b")

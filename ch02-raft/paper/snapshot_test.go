@@ -44,7 +44,7 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 	require.EqualValues(t, 4, s.commitIndex)
 }
 
-func TestASnapshotOfWhatTheLogHolds(t *testing.T) {
+func TestASnapshotOfEntriesAlreadyInTheLog(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Logs(1, 1, 1, 1, 1)
 	c.Ask(Message{From: 2, To: 1, Term: 2, Body: &InstallSnapshot{Snapshot: Snapshot{Index: 2, Term: 1, State: []byte("s")}}})

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLeadershipIsHandedOver(t *testing.T) {
+func TestLeadershipIsTransferred(t *testing.T) {
 	for _, change := range []func(*Config){func(*Config) {}, withPreVote, withLease} {
 		c := newCluster(t, 3, change)
 		s := c.Elect(1)
@@ -37,7 +37,7 @@ func TestTheChosenServerIsBroughtUpToDateFirst(t *testing.T) {
 	require.EqualValues(t, 22, c.servers[3].log.last(), "20 commands and two empty entries (dissertation §3.10)")
 }
 
-func TestATransferThatFailsIsGivenUp(t *testing.T) {
+func TestAFailedTransferIsAbandoned(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.Isolate(3)

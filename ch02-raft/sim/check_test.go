@@ -76,7 +76,7 @@ func TestEachInvariantCanFail(t *testing.T) {
 	}
 }
 
-func TestTheFailureNamesNumberAndName(t *testing.T) {
+func TestAFailureGivesTheInvariantsNumberAndName(t *testing.T) {
 	r, err := Run(toy{"forgets its term"}, steady())
 	require.NoError(t, err)
 	require.Regexp(t, `^invariant 6, monotonic term and commit violated at \d+\.\d{3} ms: S\d: its term fell from 1 to 0$`, r.Failure.Error())

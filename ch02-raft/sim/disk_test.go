@@ -78,7 +78,7 @@ func (f *scriptedDisk) Crash([]Save, bool) (found Stored, err error) {
 
 // An example: a snapshot up to 3 is written, then entry 5, then the server stops. The log does not
 // show yet that entry 3 was committed, so the next start ignores the snapshot; a later one uses it.
-func TestASnapshotThatWasPassedOverMayCountLater(t *testing.T) {
+func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	snap := Snapshot{Index: 3, Term: 1}
 	d := disk{
 		synced:  Stored{Entries: entries(1, 4, 1)},

@@ -61,7 +61,7 @@ func TestLinearizable(t *testing.T) {
 }
 
 // The error ends with the answer that no order explains.
-func TestLinearizableShowsTheAnswer(t *testing.T) {
+func TestLinearizableShowsTheOffendingResponse(t *testing.T) {
 	ops := history(put("1", 1, 2, ""), put("2", 3, 4, "1"), get(5, 6, "1"), get(7, 8, "2"))
 	require.EqualError(t, Linearizable(ops), "no order of the requests of key x explains their answers:\n"+
 		"    events 1 to 2: S0 #1 put x 1 = ok\n    events 3 to 4: S0 #2 put x 2 = ok\n    events 5 to 6: S0 #3 get x = 1")
@@ -80,7 +80,7 @@ func TestCommandsAreText(t *testing.T) {
 	}
 }
 
-func TestStoreIsTheSameBytesForTheSameState(t *testing.T) {
+func TestEqualStoresMarshalIdentically(t *testing.T) {
 	var s Store
 	for _, text := range []string{"#1 put b 5", "#2 put a 6", "#3 cas a 6 7", "#4 cas a 6 8", "hello"} {
 		s.Apply([]byte(text))

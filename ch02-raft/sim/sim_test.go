@@ -95,7 +95,7 @@ func TestFramesShowARun(t *testing.T) {
 
 // The example of the package comment: what remains of a write during which the server crashes, and
 // that its reply is not sent.
-func TestACrashDuringAWriteSendsNoAnswer(t *testing.T) {
+func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
 	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} { // of two entries; entry 1 is old
 		c := Case{Engine: "toy", Nodes: 2, Seed: 1, Rates: Rates{Ticks: 30, ElectionTicks: 10, HeartbeatTicks: 4, DelayMin: 100, DelayMax: 100,
 			TimeoutTicks: 50, LoseTail: true, Torn: true, SyncMin: 1, SyncMax: 1}}
@@ -118,7 +118,7 @@ func TestACrashDuringAWriteSendsNoAnswer(t *testing.T) {
 }
 
 // Actions that no seed draws.
-func TestActionsMadeByHand(t *testing.T) {
+func TestHandWrittenActions(t *testing.T) {
 	s, err := New(toy{}, steady(
 		Action{At: 20 * Tick, Kind: Crash, Node: 2}, Action{At: 50 * Tick, Kind: Restart, Node: 2},
 		Action{At: 60 * Tick, Kind: Partition, Arg: 0b100}, Action{At: 90 * Tick, Kind: Heal},

@@ -107,7 +107,7 @@ func TestChangesThatChangeNothing(t *testing.T) {
 	require.Equal(t, "voters=(1)", config.String())
 }
 
-func TestPromotionKeepsWhatIsKnownOfTheLearner(t *testing.T) {
+func TestPromotionKeepsTheLearnersProgress(t *testing.T) {
 	c := newCluster(t, "v1", "l2")
 	require.Equal(t, "StateProbe match=0 next=100 learner", c.Tracker.Progress[2].String(), "a new member is sent the next entry")
 	c.Tracker.Progress[2].MaybeUpdate(120)
@@ -117,7 +117,7 @@ func TestPromotionKeepsWhatIsKnownOfTheLearner(t *testing.T) {
 
 // A computation must not modify its input: raft checks whether a change is possible before it
 // appends it.
-func TestCalculatingLeavesTheClusterAlone(t *testing.T) {
+func TestAChangerDoesNotModifyItsTracker(t *testing.T) {
 	c := newCluster(t, "v1", "v2", "l3", "joint v4 l2")
 	before := fmt.Sprint(c.Tracker.Config, c.Tracker.Progress)
 	_, _, err := c.LeaveJoint()

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch03-etcdraft/demo/sequence"
 )
 
-func TestTheDrawnReadiesAreThoseOfTheNode(t *testing.T) {
+func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 	var picture lang.Picture
 	require.NoError(t, playCalls(lang.Story{Out: io.Discard, Picture: &picture}))
 	var readies []string

@@ -93,7 +93,7 @@ func committedByDefinition(c MajorityConfig, h ackedIndexes) (best Index) {
 	return best
 }
 
-func TestCommittedIndexIsWhatItsDefinitionSays(t *testing.T) {
+func TestCommittedIndexMatchesItsDefinition(t *testing.T) {
 	for seed := range uint64(3000) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
 		c, h := voters(), ackedIndexes{}

@@ -10,7 +10,7 @@ import (
 
 // Regression R1: a read that was requested again was confirmed by late answers to the first
 // attempt, although another leader had been elected in between.
-func TestRegression_R1_LateAnswersConfirmOnlyTheirOwnRound(t *testing.T) {
+func TestRegression_R1_LateResponsesConfirmOnlyTheirOwnRound(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.node(1).ReadIndex([]byte("first attempt"))

@@ -217,7 +217,7 @@ func TestAnIsolatedLeaderAcceptsTheNewLeadersLog(t *testing.T) {
 	require.LessOrEqual(t, refusals, 2)
 }
 
-func TestAFollowerThatWasDownLongGetsASnapshot(t *testing.T) {
+func TestAFollowerGetsASnapshotAfterALongOutage(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.isolated[3] = true
@@ -298,7 +298,7 @@ func TestARemovedLeaderLeadsUntilItIsReplaced(t *testing.T) {
 
 // One round of heartbeats confirms all reads that wait, and each read waits for a round that began
 // after it arrived.
-func TestOneRoundAnswersAllReadsThatWait(t *testing.T) {
+func TestOneRoundAnswersAllWaitingReads(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.node(1).ReadIndex([]byte("first"))
@@ -476,7 +476,7 @@ func TestAProbeIsOneMessageAtATime(t *testing.T) {
 
 // A probe ends with its answer, even if Match does not change, and not with the answer to an
 // earlier message.
-func TestTheAnswerToAProbeEndsIt(t *testing.T) {
+func TestAResponseEndsProbing(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.propose(1, "a", "b")

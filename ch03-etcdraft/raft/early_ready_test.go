@@ -69,7 +69,7 @@ func TestFollowersCommitWhileTheLeaderWrites(t *testing.T) {
 	c.requireApplied(1, "a", "b")
 }
 
-func TestAFollowerThatWritesAnswersHeartbeats(t *testing.T) {
+func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.isolated[3] = true // so that 1 needs the answers of 2
@@ -111,7 +111,7 @@ func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 // elects itself, and this commits the change. If the change were in force before the vote is on
 // disk, 2 would receive messages of this term. After another power failure 1 could lead in the same
 // term again, with other entries.
-func TestAChangeOfMembersWaitsForTheVoteThatCommitsIt(t *testing.T) {
+func TestAMembershipChangeWaitsForTheVoteThatCommitsIt(t *testing.T) {
 	c := newTestCluster(t, 1)
 	m := c.members[1]
 	data, err := changes(t, "v2").Marshal()
@@ -162,7 +162,7 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 
 // The member with the longest log may have stopped. A leader that waits for it to take over would
 // refuse all proposals.
-func TestALeaderWhoseDiskIsStuckHandsOverToAnActiveMember(t *testing.T) {
+func TestALeaderWhoseDiskIsStuckTransfersToAnActiveMember(t *testing.T) {
 	c := newTestCluster(t, 5, func(c *Config) { c.CheckQuorum = true })
 	c.elect(1)
 	c.propose(1, "a")
@@ -184,7 +184,7 @@ func TestALeaderWhoseDiskIsStuckHandsOverToAnActiveMember(t *testing.T) {
 // A follower that is applying entries handles a snapshot after that. Until then it answers
 // heartbeats, and the leader sends it the entry after the snapshot. If it refused that entry, the
 // leader would send another snapshot.
-func TestAFollowerThatWritesIsSentASnapshotOnce(t *testing.T) {
+func TestAFollowerThatIsWritingIsSentASnapshotOnlyOnce(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.propose(1, "a")
@@ -231,7 +231,7 @@ func (c *cluster) ticksToNextTerm(id uint64) (ticks int) {
 }
 
 // A vote request and a vote leave only when the disk has written. Then the others need as long.
-func TestTheElectionTimeoutGrowsWithTheTimeOfAVote(t *testing.T) {
+func TestTheElectionTimeoutGrowsWhenVotesAreSlow(t *testing.T) {
 	for _, id := range []uint64{1, 2} { // the candidate, a voter
 		c := newTestCluster(t, 3)
 		require.NoError(t, c.node(1).Campaign())

@@ -157,7 +157,7 @@ func TestAFullBatchDoesNotWait(t *testing.T) {
 	})
 }
 
-func TestARefusedProposalDoesNotTakeTheBatchWithIt(t *testing.T) {
+func TestARefusedProposalDoesNotFailItsBatch(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
 		b.propose(2, 1)
@@ -175,7 +175,7 @@ func TestAFollowerForwardsABatchInOneMessage(t *testing.T) {
 	})
 }
 
-func TestEveryProposalOfADroppedBatchIsTold(t *testing.T) {
+func TestEveryProposalInADroppedBatchGetsTheError(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
 		outcomes := make(chan error, 2)

@@ -79,7 +79,7 @@ func handleRandomMessages(t *testing.T, seed uint64, script []byte) (contradicti
 }
 
 // An entry of term 0 must not match an empty log, where the term is 0 as well.
-func TestAnEntryWithoutATermIsNone(t *testing.T) {
+func TestAnEntryWithoutATermIsRejected(t *testing.T) {
 	rn := newTestRawNode(t, testConfig(NewMemoryStorage()))
 	require.NoError(t, rn.Step(pb.Message{Type: pb.MsgApp, From: 2, To: 1, Term: 5, Commit: 1, Entries: []pb.Entry{{Index: 1}}}))
 	require.Zero(t, rn.raft.raftLog.lastIndex())

@@ -168,7 +168,7 @@ func TestNodeProposeReturnsTheOutcomeOfTheStep(t *testing.T) {
 }
 
 // Proposals that arrive while the application handles a Ready share the next one.
-func TestNodeBatchesProposalsWhileTheDiskWorks(t *testing.T) {
+func TestNodeBatchesProposalsWhileTheDiskIsBusy(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		slow := make(chan struct{})
 		s.onReady = func(Ready) { <-slow }
@@ -261,7 +261,7 @@ func TestNodeTickNeverBlocks(t *testing.T) {
 	require.Equal(t, 2, strings.Count(buf.String(), `level=WARN msg="dropped a tick`))
 }
 
-func TestNodeStopEndsEveryCall(t *testing.T) {
+func TestNodeStopUnblocksEveryCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := StartNode(testConfig(NewMemoryStorage()), []Peer{{ID: 1}})
 		waiting := make(chan error, 1)
@@ -309,7 +309,7 @@ func TestNodeRestart(t *testing.T) {
 }
 
 // Calls all methods from many goroutines, for the race detector.
-func TestNodeIsSafeFromAnyGoroutine(t *testing.T) {
+func TestNodeIsSafeForConcurrentUse(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		var wg sync.WaitGroup
 		for g := range 8 {

@@ -112,7 +112,7 @@ func TestRaftLogRestore(t *testing.T) {
 	require.True(t, l.matchTerm(20, 4))
 }
 
-func TestRaftLogScanReadsAllPieces(t *testing.T) {
+func TestRaftLogScanReadsAllChunks(t *testing.T) {
 	big := make([]pb.Entry, 5)
 	for i := range big {
 		big[i] = pb.Entry{Index: uint64(i) + 1, Term: 1, Data: make([]byte, scanBytes/2)}

@@ -148,7 +148,7 @@ func TestProposalWithoutEntriesIsDropped(t *testing.T) {
 }
 
 // The data of a proposal is kept, its entry is copied.
-func TestProposalSliceStaysTheCallers(t *testing.T) {
+func TestTheCallerMayReuseTheProposalSlice(t *testing.T) {
 	m := startMember(t)
 	es := []pb.Entry{{Data: []byte("a")}, {Data: []byte("b")}}
 	require.NoError(t, m.rn.Step(pb.Message{Type: pb.MsgProp, Entries: es}))

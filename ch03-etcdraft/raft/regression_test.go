@@ -148,7 +148,7 @@ func TestRegression_R3_ReadWaitsForACommitInTheLeadersTerm(t *testing.T) {
 }
 
 // Regression R3, through the API: a single voter answers as soon as it leads.
-func TestRegression_R3_SingleVoterAnswersAtOnce(t *testing.T) {
+func TestRegression_R3_SingleVoterAnswersImmediately(t *testing.T) {
 	m := startMember(t)
 	m.rn.ReadIndex([]byte("r1"))
 	m.rn.ReadIndex([]byte("r2"))
@@ -296,7 +296,7 @@ func TestRegression_R10_RefusedProposalChangesNothing(t *testing.T) {
 }
 
 // Regression R8: an entry counted as stored although another entry had replaced it.
-func TestRegression_R8_StableToAsksForTheTerm(t *testing.T) {
+func TestRegression_R8_StableToChecksTheTerm(t *testing.T) {
 	u := newUnstable(6, DiscardLogger())
 	u.truncateAndAppend(ents(6, 2, 2, 2)) // 6 to 8 of term 2, being written
 	u.truncateAndAppend(ents(7, 3, 3))    // meanwhile 7 and 8 are replaced by term 3

@@ -33,7 +33,7 @@ func TestEveryMemberLearnsOfACommitWithoutATick(t *testing.T) {
 	}
 }
 
-func TestAMemberThatWasUnreachableLearnsOfACommitAfterItsFirstAnswer(t *testing.T) {
+func TestAnUnreachableMemberLearnsOfACommitAfterItsFirstResponse(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.isolated[3] = true
@@ -71,7 +71,7 @@ func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 // The snapshot that arrives may be older than the one in the leader's message: a transport may send
 // one that it has already. If the follower's log then reaches the first entry of the leader's,
 // entries follow, even if the transport never reports the outcome.
-func TestAnOlderSnapshotThatJoinsTheLogIsEnough(t *testing.T) {
+func TestAnOlderSnapshotThatReachesTheLogIsEnough(t *testing.T) {
 	for _, row := range []struct {
 		name          string
 		arrives       uint64

@@ -28,7 +28,7 @@ func TestPutIsAnsweredAfterCommitAndApply(t *testing.T) {
 	put.requireValue(t, "raft", "a PUT returns the previous value")
 }
 
-func TestAnyMemberTakesRequests(t *testing.T) {
+func TestAnyMemberAcceptsRequests(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	c.members[1].elect()
 	put := c.members[2].put("a", "1")
@@ -62,7 +62,7 @@ func TestKeysAndValuesAreBytes(t *testing.T) {
 	m.getKey("\xff/\x00").requireValue(t, "\xfe", "neither an entry nor a snapshot changes a byte")
 }
 
-func TestARequestWithoutALeaderIsRefusedAtOnce(t *testing.T) {
+func TestARequestWithoutALeaderIsRefusedImmediately(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	put := c.members[1].put("a", "1")
 	require.True(t, put.done)
@@ -116,7 +116,7 @@ func TestADeposedLeaderAnswersNoReads(t *testing.T) {
 
 // A member that was cut off has asked for votes all the time. When it is connected again, the
 // leader stays.
-func TestAMemberThatReturnsDeposesNoLeader(t *testing.T) {
+func TestAReturningMemberDoesNotDeposeTheLeader(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader := c.members[1]
 	leader.elect()

@@ -12,7 +12,7 @@ import (
 // Regression R1: the answer to a first ReadIndex request arrives late, after a second request was
 // sent. In between a write was acknowledged that the first answer does not include. A read that
 // waits for the second answer must not use the first.
-func TestRegression_R1_ALateAnswerToAnEarlierRequestIsIgnored(t *testing.T) {
+func TestRegression_R1_ALateResponseToAnEarlierRequestIsIgnored(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader, follower := c.members[1], c.members[3]
 	leader.elect()
@@ -96,7 +96,7 @@ func TestRegression_R2_AReelectedLeaderIsAskedAgain(t *testing.T) {
 
 // Regression S13: a crash may happen between any two records of a Ready. A member must start with
 // any number of records.
-func TestRegression_S13_AnyFirstPartOfTheLogStarts(t *testing.T) {
+func TestRegression_S13_AMemberStartsFromAnyPrefixOfItsLog(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3).withSmallLimits()
 	leader, lagging := c.members[1], c.members[3]
 	leader.elect()

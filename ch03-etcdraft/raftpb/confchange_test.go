@@ -53,7 +53,7 @@ func TestWhenAChangeIsJoint(t *testing.T) {
 	}
 }
 
-func TestMarshalConfChangeKeepsTheForm(t *testing.T) {
+func TestMarshalConfChangeKeepsTheVersion(t *testing.T) {
 	old := raftpb.ConfChange{ID: 7, Type: raftpb.ConfChangeRemoveNode, NodeID: 3, Context: []byte("c")}
 	typ, data, err := raftpb.MarshalConfChange(old)
 	require.NoError(t, err)
@@ -75,7 +75,7 @@ func TestMarshalConfChangeKeepsTheForm(t *testing.T) {
 	require.Empty(t, data)
 }
 
-func TestNumbersWithoutANamePrint(t *testing.T) {
+func TestUnknownEnumValuesPrintAsNumbers(t *testing.T) {
 	require.Equal(t, "MsgApp", raftpb.MsgApp.String())
 	require.Equal(t, "MsgPreVoteResp", raftpb.MsgPreVoteResp.String())
 	require.Equal(t, "24", raftpb.MessageType(24).String())

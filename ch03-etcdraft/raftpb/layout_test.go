@@ -71,7 +71,7 @@ message ConfChangeV2 {
 }
 `
 
-func TestWritesWhatTheLibraryWrites(t *testing.T) {
+func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	empty := []byte{}
 	wiretest.CheckWriting(t, s, "Entry", 1, raftpb.Entry{}, raftpb.Entry{Data: empty}, raftpb.Entry{Type: -1})

@@ -72,7 +72,7 @@ func TestUnmarshalReplacesTheOldValue(t *testing.T) {
 	require.Equal(t, raftpb.Entry{Term: 1}, e)
 }
 
-func TestUnmarshalAliasedKeepsPiecesOfTheInput(t *testing.T) {
+func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
 	b := raftpb.Message{Entries: []raftpb.Entry{{Data: []byte("data")}}, Context: []byte("ctx")}.AppendTo(nil)
 	var m raftpb.Message
 	require.NoError(t, m.UnmarshalAliased(b))

@@ -13,7 +13,7 @@ func member(match, next uint64) *Progress {
 }
 
 // A follower is probed, gets entries, falls behind the log, and gets a snapshot.
-func TestTheLifeOfAFollower(t *testing.T) {
+func TestProgressStateTransitions(t *testing.T) {
 	pr := member(0, 21)
 	require.Equal(t, "StateProbe match=0 next=21", pr.String())
 	pr.ProbeSent = true

@@ -63,7 +63,7 @@ func TestOnlyAnAcceptedRequestPassesAllSteps(t *testing.T) {
 	}
 }
 
-func TestAMessageIsLostJustOnAChannelThatIsCut(t *testing.T) {
+func TestAMessageIsLostOnlyOnACutChannel(t *testing.T) {
 	for _, f := range framesOf(t, func(w *world) { drawCuts(w.Picture) }) {
 		var l link
 		require.NoError(t, json.Unmarshal(f.State, &l))

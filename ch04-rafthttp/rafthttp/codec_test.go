@@ -38,7 +38,7 @@ func decoded(typ streamType, r io.Reader) (messages []pb.Message, err error) {
 }
 
 // The bytes were recorded from etcd 3.4.23.
-func TestLinkHeartbeatsAreEtcds(t *testing.T) {
+func TestLinkHeartbeatsMatchEtcds(t *testing.T) {
 	require.Equal(t, "000000000000001e"+strings.ReplaceAll("08 08 10 00 18 00 20 00 28 00 30 00 40 00 4a 0a 12 08 0a 02 28 00 10 00 18 00 50 00 58 00", " ", ""),
 		hex.EncodeToString(encoded(t, streamTypeMessage, linkHeartbeat)))
 	require.Equal(t, "00", hex.EncodeToString(encoded(t, streamTypeMsgAppV2, linkHeartbeat)))
@@ -158,7 +158,7 @@ func binaryWord(n uint64) []byte {
 }
 
 // An empty entry has 8 bytes in the stream and more in memory, so it counts as more.
-func TestAMillionEmptyEntriesAreNotTaken(t *testing.T) {
+func TestAMillionEmptyEntriesAreRejected(t *testing.T) {
 	testenv.Long(t)
 	most := uint64(MaxMessageBytes/entryWeight) + 1
 	r := io.MultiReader(strings.NewReader("\x01"), bytes.NewReader(binaryWord(most)), io.LimitReader(endless{}, int64(8*most)))

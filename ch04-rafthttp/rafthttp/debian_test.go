@@ -222,7 +222,7 @@ func (n *node) streaming(to ids.ID) bool {
 }
 
 // The requests of TestAnswers get the same answers from Debian's etcd.
-func TestAnswersAreThoseOfDebiansEtcd(t *testing.T) {
+func TestResponsesMatchDebiansEtcd(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()
 	ours, theirs := d.ours.tr, d.theirs[0].id
@@ -355,7 +355,7 @@ func (s *received) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 // Our member starts after the others have compacted the beginning of the log. Debian's leader sends
 // its snapshot and database, and then the entries after it. Then our member leads, and sends this
 // snapshot to one of Debian's members that has lost its disk.
-func TestDebiansEtcdSendsASnapshotAndTakesIt(t *testing.T) {
+func TestDebiansEtcdSendsAndReceivesASnapshot(t *testing.T) {
 	if !*catchUp {
 		t.Log("-rafthttp.catchup runs it: it takes a while")
 		return

@@ -48,7 +48,7 @@ func withLength(m pb.Message) string {
 	return b.String()
 }
 
-// Status codes and texts are those of etcd 3.4.23 (see TestAnswersAreThoseOfDebiansEtcd), unless
+// Status codes and texts are those of etcd 3.4.23 (see TestResponsesMatchDebiansEtcd), unless
 // the row says otherwise.
 func TestAnswers(t *testing.T) {
 	vote := pb.Message{Type: pb.MsgVote, From: 0xb, To: 0xa, Term: 1}
@@ -132,7 +132,7 @@ func brokenBody(r *http.Request) *http.Request {
 	return r
 }
 
-func TestAMessageThatRaftRefusesEndsTheConnection(t *testing.T) {
+func TestAMessageThatRaftRefusesClosesTheConnection(t *testing.T) {
 	a := start(t, memnet.New(), 0xa)
 	defer a.stop()
 	a.process = func(context.Context, pb.Message) error { return errors.New("stopped") }

@@ -30,7 +30,7 @@ func TestTheOutcomeOfASnapshotByPipelineIsReported(t *testing.T) {
 }
 
 // If another member answers at an address, the next address is tried, as after a failure.
-func TestAnAddressOfAnotherMemberIsNotUsedAgain(t *testing.T) {
+func TestAnotherMembersAddressIsNotUsedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		a, b, c := start(t, n, 0xa), start(t, n, 0xb), start(t, n, 0xc)
@@ -55,7 +55,7 @@ func listenSilently(t *testing.T, n *memnet.Network) net.Listener {
 	return l
 }
 
-func TestAPostWithoutAnAnswerTimesOut(t *testing.T) {
+func TestAPostWithoutAResponseTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		a := start(t, n, 0xa)

@@ -40,7 +40,7 @@ func TestARefusedStreamIsDialedLessOften(t *testing.T) {
 
 // The answer 200 alone does not mean that there is a stream: before 2.1 this path had another
 // meaning.
-func TestAStreamOfAnOldServerIsRefused(t *testing.T) {
+func TestAStreamFromAnOldServerIsRefused(t *testing.T) {
 	for _, c := range []struct {
 		version  string
 		accepted bool

@@ -147,7 +147,7 @@ func TestAFailedSnapshotIsReportedOnce(t *testing.T) {
 
 // If a link is cut during a snapshot, sending ends after a time limit, and the receiver has no
 // incomplete database.
-func TestASnapshotOnACutLinkEnds(t *testing.T) {
+func TestASnapshotOnACutLinkFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, a, b := pair(t)
 		defer stopAll(a, b)
@@ -230,7 +230,7 @@ func TestRegression_S14_TwoSnapshotsQuickly(t *testing.T) {
 }
 
 // Removing a peer ends the snapshot that is being sent to it.
-func TestRemovingAPeerEndsItsSnapshot(t *testing.T) {
+func TestRemovingAPeerCancelsItsSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
 		defer stopAll(a, b)
@@ -245,7 +245,7 @@ func TestRemovingAPeerEndsItsSnapshot(t *testing.T) {
 
 // The number of snapshots that are received at the same time is limited, because databases are
 // large.
-func TestSnapshotsAtTheSameTimeAreBounded(t *testing.T) {
+func TestConcurrentSnapshotsAreLimited(t *testing.T) {
 	h := newSnapshotHandler(nil)
 	for _, from := range []string{"1", "2", "3", "4"} {
 		require.True(t, h.begin(from))
@@ -257,7 +257,7 @@ func TestSnapshotsAtTheSameTimeAreBounded(t *testing.T) {
 }
 
 // A receiver whose answer does not end delays the sender only until a time limit.
-func TestASlowAnswerToASnapshotTimesOut(t *testing.T) {
+func TestASlowResponseToASnapshotTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		a := start(t, n, 0xa)

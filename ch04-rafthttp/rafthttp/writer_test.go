@@ -85,7 +85,7 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 }
 
 // A peer that opens a new stream was not inactive.
-func TestAReplacedStreamIsNoFailure(t *testing.T) {
+func TestAReplacedStreamIsNotAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startWithUnreachablePeer(t)
 		defer a.stop()
@@ -104,7 +104,7 @@ func TestAReplacedStreamIsNoFailure(t *testing.T) {
 }
 
 // Removing a peer that never reads its stream does not wait for the time limit of a write.
-func TestRemovePeerInterruptsAWriteThatWaits(t *testing.T) {
+func TestRemovePeerInterruptsABlockedWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
 		a := start(t, n, 0xa)

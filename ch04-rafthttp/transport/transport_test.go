@@ -281,7 +281,7 @@ func TestATLSListenerClosesWhateverErrorAcceptReturns(t *testing.T) {
 	require.ErrorIs(t, err, net.ErrClosed)
 }
 
-func TestARenewedCertificateCountsAtOnce(t *testing.T) {
+func TestARenewedCertificateTakesEffectImmediately(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	old, oldKey := ca.Issue(t, testcert.Name{CN: "server", Until: time.Now().Add(-time.Minute)})
 	url := serveTLS(t, TLSInfo{CertFile: old, KeyFile: oldKey}, nil)
@@ -293,7 +293,7 @@ func TestARenewedCertificateCountsAtOnce(t *testing.T) {
 	require.NoError(t, get(t, url, client))
 }
 
-func TestInvalidTLSSettingsAreReportedAtTheStart(t *testing.T) {
+func TestInvalidTLSSettingsAreReportedAtStartup(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "x"})
 	_, otherKey := ca.Issue(t, testcert.Name{CN: "y"})
@@ -316,7 +316,7 @@ func TestInvalidTLSSettingsAreReportedAtTheStart(t *testing.T) {
 	require.False(t, found)
 }
 
-func TestEachReadAndWriteHasItsLimit(t *testing.T) {
+func TestEachReadAndWriteHasATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.NewSize(10)
 		below, err := n.Host("a").Listen("a:1")

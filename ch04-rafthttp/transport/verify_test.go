@@ -184,7 +184,7 @@ func TestNamesOfCipherSuites(t *testing.T) {
 }
 
 // Monitoring searches logs for this text, so it is the same for all checks.
-func TestTheErrorOfARefusedCertificateIsEtcds(t *testing.T) {
+func TestTheErrorForARefusedCertificateMatchesEtcds(t *testing.T) {
 	alice := tls.ConnectionState{PeerCertificates: []*x509.Certificate{{IPAddresses: []net.IP{net.IPv4(10, 9, 8, 7)}}}}
 	hello := &tls.ClientHelloInfo{Conn: fromLoopback{}}
 	for _, rule := range []TLSInfo{{AllowedCN: "bob"}, {AllowedHostname: "bob"}, {}} {

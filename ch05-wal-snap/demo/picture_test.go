@@ -28,7 +28,7 @@ func statesOf[State any](t *testing.T, play func(lang.Story) error) map[string]S
 	return states
 }
 
-func TestEachByteHasTheVerdictOfVerify(t *testing.T) {
+func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 	frames, intact := statesOf[logFrame](t, playTear), threeEntries()
 	for name, f := range statesOf[logFrame](t, playFlip) {
 		frames[name] = f
@@ -65,7 +65,7 @@ func TestRecordsAreBufferedThenWrittenThenSynced(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatIsDrawnUnsyncedLeavesARestartInDoubt(t *testing.T) {
+func TestRestartIsUncertainOnlyWhenDrawnAsUnsynced(t *testing.T) {
 	frames := statesOf[directory](t, playCreate)
 	require.Len(t, frames["rename wal.tmp"].Found, 2)
 	for name, d := range frames {

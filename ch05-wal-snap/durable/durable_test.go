@@ -89,7 +89,7 @@ func (d *disk) saveSnapshot(term, index uint64) {
 // released reports whether the newest snapshot that the log names is valid.
 func (d *disk) released() bool { return d.log.valid == d.log.recorded }
 
-func TestSavedIsLoaded(t *testing.T) {
+func TestSaveThenLoad(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 2, 1, 2, 3)
 	saved := d.restart()
@@ -205,7 +205,7 @@ func TestSegmentsStayUntilTheSnapshotIsCommitted(t *testing.T) {
 }
 
 // The commit index may have been saved before the snapshot, even by an earlier process.
-func TestASnapshotBelowTheCommitIndexIsValidAtOnce(t *testing.T) {
+func TestASnapshotBelowTheCommitIndexIsValidImmediately(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 3, 1, 2, 3)
 	require.NoError(t, d.log.Save(raftpb.HardState{}, []raftpb.Entry{{Term: 2, Index: 4}}))

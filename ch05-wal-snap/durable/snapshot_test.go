@@ -178,7 +178,7 @@ func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 
 // Two saves at the same time are a mistake of the caller; it must be noticed even if the disk is
 // slow.
-func TestTwoSavesAtOncePanic(t *testing.T) {
+func TestConcurrentSavesPanic(t *testing.T) {
 	disk := simdisk.New(1)
 	l, _, err := start(Config{Logger: quiet, FS: disk, Dir: "/member", SegmentBytes: 1 << 16})
 	require.NoError(t, err)

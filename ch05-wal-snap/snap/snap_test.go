@@ -57,7 +57,7 @@ func TestHigherTermIsNewer(t *testing.T) {
 	require.EqualValues(t, 25, got.Metadata.Index)
 }
 
-func TestADirectoryIsNoSnapshot(t *testing.T) {
+func TestADirectoryIsNotASnapshot(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.Mkdir(filepath.Join(dir, FileName(9, 99)), 0o700))
 	got, err := s.Load()
@@ -76,7 +76,7 @@ func TestNothingToSaveOrLoad(t *testing.T) {
 	require.ErrorContains(t, New(quiet, filepath.Join(dir, "none")).SaveSnap(at(1, 1)), FileName(1, 1))
 }
 
-func TestOnlySnapshotsNamedInTheLogAreLoaded(t *testing.T) {
+func TestOnlySnapshotsRecordedInTheLogAreLoaded(t *testing.T) {
 	s, _ := saved(t)
 	for _, row := range []struct {
 		log  []walpb.Snapshot
@@ -186,7 +186,7 @@ func TestAFailedSaveLeavesNoFile(t *testing.T) {
 }
 
 // A snapshot of a running etcd 3.4.23, and the same bytes from this package.
-func TestSnapshotOfEtcd(t *testing.T) {
+func TestReadsEtcdsSnapshot(t *testing.T) {
 	path := filepath.Join("testdata", FileName(2, 11))
 	got, err := Read(path)
 	require.NoError(t, err)

@@ -104,7 +104,7 @@ func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	require.NoError(t, w.Save(state(1, 1, 10), []raftpb.Entry{entry(11, 1)}))
 }
 
-func TestSegmentAfterASnapshotFromTheLeaderIsNamedBehindIt(t *testing.T) {
+func TestSegmentNameSkipsPastASnapshotFromTheLeader(t *testing.T) {
 	w := newLog(t, 2048)
 	require.NoError(t, w.Save(state(1, 1, 1), []raftpb.Entry{entry(1, 1)}))
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 100, Term: 3}))

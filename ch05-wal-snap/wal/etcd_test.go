@@ -27,7 +27,7 @@ func etcdLog(t *testing.T) (dir string, recorded []byte) {
 	return dir, recorded
 }
 
-func TestLogOfEtcdIsReadEntryByEntry(t *testing.T) {
+func TestEtcdsLogIsReadEntryByEntry(t *testing.T) {
 	dir, _ := etcdLog(t)
 	w, err := Open(quiet, dir, walpb.Snapshot{})
 	require.NoError(t, err)
@@ -50,7 +50,7 @@ func TestLogOfEtcdIsReadEntryByEntry(t *testing.T) {
 }
 
 // What etcd has saved, saved again by this package, gives the same file.
-func TestWriterGivesEtcdsBytes(t *testing.T) {
+func TestWriterProducesTheSameBytesAsEtcd(t *testing.T) {
 	theirs, recorded := etcdLog(t)
 	w, err := Open(quiet, theirs, walpb.Snapshot{})
 	require.NoError(t, err)

@@ -95,7 +95,7 @@ func otherMembersLog(t *testing.T) string {
 
 // The metadata changes, but the checksums are right: this happens only if records were copied by
 // hand.
-func TestForeignMetadataAreRefused(t *testing.T) {
+func TestForeignMetadataIsRefused(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.encoder.data(MetadataType, bytesMessage("member 1 of cluster 8")))
 	require.NoError(t, w.Sync())

@@ -115,7 +115,7 @@ type wrongSize struct{ raftpb.HardState }
 
 func (wrongSize) Size() int { return 3 }
 
-func TestMessageOfAnotherSizeThanAnnouncedPanics(t *testing.T) {
+func TestMessageWithWrongSizePanics(t *testing.T) {
 	require.PanicsWithError(t, "wal: state record: Size() is 3, AppendTo wrote 6 bytes", func() {
 		appendFrame(nil, 0, StateType, wrongSize{state(1, 2, 3)})
 	})

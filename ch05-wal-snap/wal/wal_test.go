@@ -62,7 +62,7 @@ func TestLaterTermOverwrites(t *testing.T) {
 	require.Equal(t, []raftpb.Entry{entry(1, 1), entry(2, 2), entry(3, 2)}, c.ents)
 }
 
-func TestCreateRefusesWhatIsThere(t *testing.T) {
+func TestCreateRefusesToOverwrite(t *testing.T) {
 	t.Run("a log", func(t *testing.T) {
 		w := newLog(t, 4096)
 		_, err := Create(quiet, w.dir, member)
@@ -250,7 +250,7 @@ func TestAFailedOpenReleasesAllLocks(t *testing.T) {
 	require.NoError(t, err)
 }
 
-func TestReadingStartsAtASnapshotThatTheLogNames(t *testing.T) {
+func TestReadingStartsAtARecordedSnapshot(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.Save(state(2, 1, 3), []raftpb.Entry{entry(1, 1), entry(2, 1), entry(3, 2)}))
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 2, Term: 1}))

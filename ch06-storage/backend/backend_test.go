@@ -249,7 +249,7 @@ func TestCommitByInterval(t *testing.T) {
 	})
 }
 
-func TestConsistentIndexMustNotFall(t *testing.T) {
+func TestConsistentIndexMustNotDecrease(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	b := openTest(t, Config{Path: path})
 	setIndex := func(index uint64) { b.write(func(tx BatchTx) { tx.UnsafeSetConsistentIndex(index) }) }
@@ -268,7 +268,7 @@ func TestConsistentIndexMustNotFall(t *testing.T) {
 	requireUnchanged(t, path, image) // the index that is there is not written again
 }
 
-func TestSeqPutMustRise(t *testing.T) {
+func TestSeqPutKeysMustIncrease(t *testing.T) {
 	b := newTestBackend(t)
 	b.seqPut(BucketKey, "b", "1")
 	require.Panics(t, func() { b.seqPut(BucketKey, "a", "1") })

@@ -389,7 +389,7 @@ func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 	require.NoError(t, b.Defrag(), "a stopped member needs no reserve")
 }
 
-func TestClosingEndsADefragmentation(t *testing.T) {
+func TestClosingAbortsADefragmentation(t *testing.T) {
 	for _, end := range []func(*backend) error{(*backend).Close, (*backend).Abandon} {
 		b := withLeases(t)
 		b.defragSteps(t, 2)

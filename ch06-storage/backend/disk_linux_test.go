@@ -32,10 +32,10 @@ func limitFiles(size int64) {
 	}
 }
 
-// TestFullDiskEndsTheProcess: the disk is full, so memory has changes that cannot be committed.
+// TestFullDiskCrashesTheProcess: the disk is full, so memory has changes that cannot be committed.
 // The process reports this and ends; the file has what was committed, and when there is space
 // again the log is applied further.
-func TestFullDiskEndsTheProcess(t *testing.T) {
+func TestFullDiskCrashesTheProcess(t *testing.T) {
 	run := crashRun{t: t, seed: 3, random: rand.New(rand.NewPCG(3, 1))}
 	path := filepath.Join(t.TempDir(), "db")
 	order, err := json.Marshal(crashCommand{Path: path, Seed: run.seed, Disk: 24 << 10})

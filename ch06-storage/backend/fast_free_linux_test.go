@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAReplacedFileStaysWholeForItsOtherUsers, such as a backup.
-func TestAReplacedFileStaysWholeForItsOtherUsers(t *testing.T) {
+// TestAReplacedFileStaysIntactForItsOtherUsers, such as a backup.
+func TestAReplacedFileStaysIntactForItsOtherUsers(t *testing.T) {
 	const size = 10 << 20
 	path := filepath.Join(t.TempDir(), "db")
 	create := func() {

@@ -124,9 +124,9 @@ func pageOf(t *testing.T, image []byte, kind uint16) []byte {
 	return nil
 }
 
-// TestDamageIsNamed: each kind of damage is refused, the error names the place, and nothing is
+// TestDamageIsDescribed: each kind of damage is refused, the error names the place, and nothing is
 // written.
-func TestDamageIsNamed(t *testing.T) {
+func TestDamageIsDescribed(t *testing.T) {
 	branch := func(t *testing.T, image []byte) []byte { return pageOf(t, image, branchPage) }
 	leaf := func(t *testing.T, image []byte) []byte { return pageOf(t, image, leafPage) }
 	for _, c := range []struct {

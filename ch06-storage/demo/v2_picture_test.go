@@ -13,7 +13,7 @@ import (
 )
 
 // A frame is read from a snapshot of the store. It has to agree with what the store has responded.
-func TestTheV2StoreIsDrawnAsItResponds(t *testing.T) {
+func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 	aFile := regexp.MustCompile(`^/\S+=\S+ \(created \d+, modified \d+\)$`)
 	for _, play := range []func(lang.Story) error{playNode, playEvent, playHub, playStore} {
 		var picture lang.Picture

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestWireSpellings(t *testing.T) {
+func TestNewInterpretsKeyAndRangeEnd(t *testing.T) {
 	for _, c := range []struct {
 		name, key, end string
 		want           string
@@ -60,8 +60,8 @@ func (w onWire) has(key string) bool {
 	return begin <= key && key < end
 }
 
-// TestContainsMeansWhatTheWireSays checks Contains for all keys of a small key space.
-func TestContainsMeansWhatTheWireSays(t *testing.T) {
+// TestContainsMatchesTheAPIsDefinition checks Contains for all keys of a small key space.
+func TestContainsMatchesTheAPIsDefinition(t *testing.T) {
 	var space [][]byte
 	letters := []byte{0, 'a', 'b'}
 	for _, x := range letters {

@@ -36,8 +36,8 @@ func requireInvariants(t require.TestingT, n *node[int]) {
 
 func sign(i int) int { return min(max(i, -1), 1) }
 
-// TestTheExampleOfTree is the example in the type's comment.
-func TestTheExampleOfTree(t *testing.T) {
+// TestTreeDocExample is the example in the type's comment.
+func TestTreeDocExample(t *testing.T) {
 	var tree Tree[string]
 	for name, ends := range map[string]string{"a": "12", "b": "29", "c": "34", "d": "46", "e": "56", "f": "67", "g": "78"} {
 		tree.Set(New([]byte(ends[:1]), []byte(ends[1:])), name)
@@ -62,7 +62,7 @@ func TestASearchSkipsSubtreesThatEndBeforeTheKey(t *testing.T) {
 	require.Empty(t, tree.AppendContaining(nil, []byte("9")), "everything ends before 9")
 }
 
-func TestTreeFindsEqualIntervalsWithOtherSpellings(t *testing.T) {
+func TestTreeFindsEquivalentIntervals(t *testing.T) {
 	var tree Tree[int]
 	tree.Set(New([]byte("a"), []byte("a\x00")), 1)
 	tree.Set(New([]byte("b"), []byte("a")), 9) // empty

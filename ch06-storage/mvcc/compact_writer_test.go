@@ -28,9 +28,9 @@ func (t watchedTx) UnsafeDelete(bucket backend.Bucket, key []byte) {
 	t.BatchTx.UnsafeDelete(bucket, key)
 }
 
-// TestAWriterDoesNotWaitForASliceOfACompaction: a writer that comes while records are removed
+// TestAWriterDoesNotWaitForAWholeCompactionChunk: a writer that comes while records are removed
 // waits for one of them, not for all.
-func TestAWriterDoesNotWaitForASliceOfACompaction(t *testing.T) {
+func TestAWriterDoesNotWaitForAWholeCompactionChunk(t *testing.T) {
 	const records = 5000
 	m := startMember(t, t.TempDir()+"/db", Config{CompactionBatchLimit: 2 * records})
 	defer m.stop()

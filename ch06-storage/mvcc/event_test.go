@@ -52,8 +52,8 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 	require.True(t, want.EqualVT(decoded))
 }
 
-// TestTheExampleOfEvent is the example in the type's comment.
-func TestTheExampleOfEvent(t *testing.T) {
+// TestEventDocExample is the example in the type's comment.
+func TestEventDocExample(t *testing.T) {
 	put := encodePut(Revision{Main: 2}, generation{2, 1}, []byte("k"), []byte("v"), 0)
 	require.Equal(t, "\x12\x0c\x0a\x01k\x10\x02\x18\x02\x20\x01\x2a\x01v", string(put.event))
 	deleted := encodeTombstone(Revision{Main: 3, Tombstone: true}, []byte("k"))

@@ -76,8 +76,8 @@ func (m *member) requireRecordedHashes(hashes []hashKV) {
 	}
 }
 
-// TestFilesOfEtcd34 opens files of 3.4.23 and gets the same HashKV.
-func TestFilesOfEtcd34(t *testing.T) {
+// TestFilesFromEtcd34 opens files of 3.4.23 and gets the same HashKV.
+func TestFilesFromEtcd34(t *testing.T) {
 	for _, stage := range stages {
 		t.Run(stage.name, func(t *testing.T) {
 			m := startMember(t, recordedFile(t, stage.name), Config{})
@@ -90,7 +90,7 @@ func TestFilesOfEtcd34(t *testing.T) {
 	}
 }
 
-func TestFileOfEtcd34ReadsAsItWasWritten(t *testing.T) {
+func TestFileFromEtcd34ReadsAsItWasWritten(t *testing.T) {
 	m := startMember(t, recordedFile(t, "history"), Config{})
 	defer m.stop()
 	require.Equal(t, []string{

@@ -96,7 +96,7 @@ func compactIndex(x *treeIndex, compactRev int64) {
 	}
 }
 
-func TestUndoTakesBackTheNewestChange(t *testing.T) {
+func TestUndoRevertsTheNewestChange(t *testing.T) {
 	x := newTreeIndex()
 	key := []byte("k")
 	_, before := x.put(key, Revision{Main: 2}, false)

@@ -79,9 +79,9 @@ func (m *member) requireImageIsOneOf(replayed map[uint64][]string) {
 	})
 }
 
-// TestRegression_S6_RevisionNeverFallsOverARestart crashes at each slice of a compaction, with
+// TestRegression_S6_RevisionNeverDecreasesAcrossARestart crashes at each slice of a compaction, with
 // and without a commit.
-func TestRegression_S6_RevisionNeverFallsOverARestart(t *testing.T) {
+func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := startMember(t, filepath.Join(t.TempDir(), "db"), Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour})
 		defer m.stop()

@@ -127,7 +127,7 @@ func TestLimitAndCount(t *testing.T) {
 	}
 }
 
-func TestCompactAnswers(t *testing.T) {
+func TestCompactResults(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")
 	m.put("a", "2")
@@ -177,7 +177,7 @@ func TestCompactionWaitsForOlderReaders(t *testing.T) {
 	})
 }
 
-func TestCompactionInSlicesWithPauses(t *testing.T) {
+func TestCompactionInChunksWithPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := startMember(t, filepath.Join(t.TempDir(), "db"), Config{
 			CompactionBatchLimit: 10, CompactionSleepInterval: DefaultCompactionSleepInterval,

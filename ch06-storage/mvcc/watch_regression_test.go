@@ -261,8 +261,8 @@ func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 	}
 }
 
-// TestRegression_W7_EdgeNumbers begins at every special revision.
-func TestRegression_W7_EdgeNumbers(t *testing.T) {
+// TestRegression_W7_ExtremeRevisions begins at every special revision.
+func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	before := []int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()}
 	s := newWatched(t)
 	for range 4 {
@@ -369,10 +369,10 @@ func TestRegression_W7_ACanceledWatcherGetsNothing(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W8_ATransactionIsNeverDivided: a transaction exceeds the limits many times, and
+// TestRegression_W8_ATransactionIsNeverSplit: a transaction exceeds the limits many times, and
 // is still one response, for synced watchers and from the history. So a receiver that joins
 // fragments gets whole revisions.
-func TestRegression_W8_ATransactionIsNeverDivided(t *testing.T) {
+func TestRegression_W8_ATransactionIsNeverSplit(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 100, deliveries: 3}, chunkLimit{bytes: 100, deliveries: 3}
 	a, narrow := s.stream(), s.stream().roomFor(100)

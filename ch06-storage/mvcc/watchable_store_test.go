@@ -178,9 +178,9 @@ func TestDeleteAndPutInOneTransaction(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestAWatcherCatchesUpWithAWriterThatNeverRests: the last slice is read while the writer waits,
+// TestAWatcherCatchesUpWithAContinuousWriter: the last slice is read while the writer waits,
 // so the writer cannot be faster than the sync loop.
-func TestAWatcherCatchesUpWithAWriterThatNeverRests(t *testing.T) {
+func TestAWatcherCatchesUpWithAContinuousWriter(t *testing.T) {
 	s := newWatched(t).running()
 	for range 5000 {
 		s.put("k", "before")
@@ -233,8 +233,8 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestASliceServesAllWatchersInItsRange: the second watcher begins after the end of the slice.
-func TestASliceServesAllWatchersInItsRange(t *testing.T) {
+// TestAChunkServesAllWatchersInItsRange: the second watcher begins after the end of the slice.
+func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
 	for range 9 {
@@ -250,9 +250,9 @@ func TestASliceServesAllWatchersInItsRange(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestManyAtOnce has writers, watchers that come and go, receivers of all speeds, compactions and
+// TestManyConcurrentWatchers has writers, watchers that come and go, receivers of all speeds, compactions and
 // progress at the same time, for the race detector and mvcctest.
-func TestManyAtOnce(t *testing.T) {
+func TestManyConcurrentWatchers(t *testing.T) {
 	s := newWatched(t).running()
 	streams := []*receivers{s.stream(), s.stream().roomFor(500), s.stream().roomFor(0), s.stream()}
 	var busy sync.WaitGroup

@@ -66,10 +66,10 @@ func readConversation(t *testing.T) (steps []step) {
 	}
 }
 
-// TestAnswersAndHistoryAreThoseOfEtcd sends the recorded requests to this store: every answer is
+// TestResponsesAndHistoryMatchEtcd sends the recorded requests to this store: every answer is
 // the same, including error texts and indexes, every event of a watch, and the tree and the
 // history in between.
-func TestAnswersAndHistoryAreThoseOfEtcd(t *testing.T) {
+func TestResponsesAndHistoryMatchEtcd(t *testing.T) {
 	saved, err := os.ReadFile(savedFile)
 	require.NoError(t, err)
 	r := &replay{T: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), watches: make(map[string]Watcher)}

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestCodesHaveTheStatusOfEtcd: clients match on code and status.
-func TestCodesHaveTheStatusOfEtcd(t *testing.T) {
+// TestStatusCodesMatchEtcd: clients match on code and status.
+func TestStatusCodesMatchEtcd(t *testing.T) {
 	other := map[int]int{100: 404, 101: 412, 102: 403, 105: 412, 108: 403, 110: 401, 300: 500, 301: 500}
 	for code := range codes {
 		want, ok := other[code]
@@ -23,8 +23,8 @@ func TestCodesHaveTheStatusOfEtcd(t *testing.T) {
 	require.Len(t, codes, 32)
 }
 
-// TestAnErrorIsItsAnswer: its JSON is the body of the answer, without a cause if there is none.
-func TestAnErrorIsItsAnswer(t *testing.T) {
+// TestAnErrorEncodesAsItsResponse: its JSON is the body of the answer, without a cause if there is none.
+func TestAnErrorEncodesAsItsResponse(t *testing.T) {
 	body, err := json.Marshal(NewError(EcodeNotFile, "", 7))
 	require.NoError(t, err)
 	require.Equal(t, `{"errorCode":102,"message":"Not a file","index":7}`, string(body))

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestASavedStoreOfEtcdSurvivesRecovery recovers the stores of real snapshots and saves them
+// TestAStoreSavedByEtcdSurvivesRecovery recovers the stores of real snapshots and saves them
 // again: all bytes are the same.
-func TestASavedStoreOfEtcdSurvivesRecovery(t *testing.T) {
+func TestAStoreSavedByEtcdSurvivesRecovery(t *testing.T) {
 	for _, file := range []string{"testdata/members.json", "testdata/requests.json"} {
 		t.Run(file, func(t *testing.T) {
 			want, err := os.ReadFile(file)
@@ -184,9 +184,9 @@ func TestATreeTooDeepToReadIsNotSaved(t *testing.T) {
 	require.ErrorIs(t, err, ErrTooDeep, "a tree that cannot be read back is not saved")
 }
 
-// TestALongPathCostsItsLength: an entry of another member may have a path of a megabyte, with as
+// TestALongPathUsesLinearMemory: an entry of another member may have a path of a megabyte, with as
 // many directories; they must not have copies of it.
-func TestALongPathCostsItsLength(t *testing.T) {
+func TestALongPathUsesLinearMemory(t *testing.T) {
 	const levels = 20_000
 	s, long := New("/1"), "/1"+strings.Repeat("/d", levels)
 	var before, after runtime.MemStats

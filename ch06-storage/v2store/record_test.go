@@ -26,10 +26,10 @@ import (
 
 var record = flag.Bool("v2.record", false, "write the answers of the installed etcd to testdata, instead of comparing them")
 
-// TestTheInstalledEtcdGivesTheRecordedAnswers sends the requests of requests.jsonl to the
+// TestTheInstalledEtcdGivesTheRecordedResponses sends the requests of requests.jsonl to the
 // installed etcd: the answers are the recorded ones, except for the times. With -v2.record its
 // answers are written to the file; a new step is a line without an answer.
-func TestTheInstalledEtcdGivesTheRecordedAnswers(t *testing.T) {
+func TestTheInstalledEtcdGivesTheRecordedResponses(t *testing.T) {
 	testenv.Long(t)
 	testenv.Reference(t, "curl")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

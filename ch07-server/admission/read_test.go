@@ -54,7 +54,7 @@ func (c *reading) ends() error {
 	return c.step.Err
 }
 
-func TestAReadIsRefusedIfItsRightIsRevokedMeanwhile(t *testing.T) {
+func TestAReadFailsIfItsPermissionIsRevokedMidway(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
 	m.enableAuth()
@@ -65,7 +65,7 @@ func TestAReadIsRefusedIfItsRightIsRevokedMeanwhile(t *testing.T) {
 }
 
 // A long read ends even while an operator adds users all the time.
-func TestARequestReadsOnceWhileAccountsChange(t *testing.T) {
+func TestARequestReadsOnceWhileTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
 	for _, enabled := range []bool{false, true} {
@@ -79,7 +79,7 @@ func TestARequestReadsOnceWhileAccountsChange(t *testing.T) {
 	}
 }
 
-func TestAuthenticationIsSwitchedOnWhileAMemberReads(t *testing.T) {
+func TestAuthenticationIsEnabledDuringARead(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
 	c := m.reads("secret", Local)

@@ -14,7 +14,7 @@ import (
 
 func started(t testing.TB) *member { return new(raftLog).start(t, 0) }
 
-func TestARightCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
+func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
 	m.enableAuth()
@@ -49,7 +49,7 @@ func TestAMemberThatLagsBehindCatchesUpBeforeItRefuses(t *testing.T) {
 
 // A signed token has the auth revision of the member that created it. Another member may have
 // older accounts: the entry has the revision at which its permission was checked.
-func TestATokenIsNewerThanTheAccountsOfAMemberThatLagsBehind(t *testing.T) {
+func TestATokenCanBeNewerThanALaggingMembersAuthStore(t *testing.T) {
 	log := new(raftLog)
 	m, lagging := log.start(t, 0), log.start(t, 0)
 	m.makeAccounts()
@@ -73,7 +73,7 @@ func TestATokenIsNewerThanTheAccountsOfAMemberThatLagsBehind(t *testing.T) {
 }
 
 // The member may not know yet that authentication is on.
-func TestAuthenticationIsSwitchedOnMeanwhile(t *testing.T) {
+func TestAuthenticationIsEnabledDuringAWrite(t *testing.T) {
 	for _, row := range []struct {
 		user  string
 		steps []Action
@@ -111,7 +111,7 @@ func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 
 // Where accounts change faster than a password is checked, users sign in all the same. Only a
 // change of their own password matters. An old token does not matter when a user signs in.
-func TestAUserSignsInWhileAccountsChange(t *testing.T) {
+func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
 	signIn := func() *pb.InternalRaftRequest {
@@ -206,7 +206,7 @@ func TestEtcd34CanApplyEveryEntry(t *testing.T) {
 	require.Positive(t, c.step.Result.Resp.(*pb.LeaseGrantResponse).ID, "the member chooses an ID")
 }
 
-func TestTooLargeAndTooManyRequestsAreNotProposed(t *testing.T) {
+func TestOversizedAndExcessRequestsAreNotProposed(t *testing.T) {
 	m := started(t)
 	require.ErrorIs(t, m.call("", put("k", strings.Repeat("v", 1000))).does(Identify).ends(), ErrRequestTooLarge)
 	m.backlog = 5000

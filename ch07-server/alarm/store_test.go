@@ -146,9 +146,9 @@ func TestTheListIsSortedAndACopy(t *testing.T) {
 	require.Equal(t, want, show(m.Get(none)), "a change of the returned list has no effect on others")
 }
 
-// TestRequestsAreAnsweredAsInEtcd34 replays a conversation with etcd 3.4.23 over its
+// TestAlarmResponsesMatchEtcd34 replays a conversation with etcd 3.4.23 over its
 // gateway. Its lists are not ordered; ours are.
-func TestRequestsAreAnsweredAsInEtcd34(t *testing.T) {
+func TestAlarmResponsesMatchEtcd34(t *testing.T) {
 	m := newMember(t)
 	get, activate, deactivate := pb.AlarmRequest_GET, pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE
 	for i, step := range []struct {

@@ -306,7 +306,7 @@ func hiddenPut() *pb.TxnRequest {
 	return &pb.TxnRequest{Success: []*pb.RequestOp{txnOp(&pb.TxnRequest{Success: []*pb.RequestOp{putOp(&pb.PutRequest{Key: []byte("w"), Value: []byte("v")})}})}}
 }
 
-func TestATxnBoundToAnAuthRevisionHasTheSameAnswer(t *testing.T) {
+func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	m := newMember(t)
 	r := hiddenPut()
 	bound := BindToAuthRevision(r)

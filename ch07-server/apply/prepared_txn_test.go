@@ -9,7 +9,7 @@ import (
 )
 
 // The answer is the same as without preparation, including its revisions.
-func TestAPreparedTransactionHasTheSameAnswer(t *testing.T) {
+func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 	settled, whole := newMember(t), newMember(t)
 	for _, m := range []*member{settled, whole} {
 		m.put("k", "1") // revision 2

@@ -20,7 +20,7 @@ func stored(t testing.TB, key, value string, rev int64) mvccpb.RawKeyValue {
 
 // A client receives an answer as a message of etcdserverpb: its bytes must be
 // those of the generated encoder.
-func TestAnswersHaveTheGeneratedEncoding(t *testing.T) {
+func TestResponsesMatchTheGeneratedEncoding(t *testing.T) {
 	header := &pb.ResponseHeader{ClusterId: 1 << 63, MemberId: 7, Revision: 12, RaftTerm: 3}
 	a, b := stored(t, "a", "", 4), stored(t, "b", "value", 5)
 	rng := &RangeResponse{Header: header, Kvs: []mvccpb.RawKeyValue{a, b}, More: true, Count: 17}

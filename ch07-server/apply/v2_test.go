@@ -154,7 +154,7 @@ const someMember = ids.ID(0x8e9e05c52164694d)
 
 // Paths at which a PUT is for a member and not for a key. The paths in the rows with a name were
 // tried on etcd 3.4.23: `member list` shows the new name.
-func TestPathsAtWhichAPutPublishesAMember(t *testing.T) {
+func TestWhichPathsPublishAMember(t *testing.T) {
 	for _, row := range []struct {
 		path      string
 		publishes bool
@@ -207,7 +207,7 @@ func TestAttributesThatPanicEtcdAreRefused(t *testing.T) {
 }
 
 // The cluster version is valid for all members: a member that does not support it must stop.
-func TestAClusterVersionThatCannotBeFollowedIsAnError(t *testing.T) {
+func TestAnUnsupportedClusterVersionIsAnError(t *testing.T) {
 	m := newV2Member(t)
 	put := func(value string) error {
 		_, err := ApplyV2Request(m.a, &pb.Request{Method: "PUT", Path: "/0/version", Val: value})

@@ -32,7 +32,7 @@ func (e eagerTx) Unlock() {
 // Regression S16: the power fails after each commit that can happen. The file holds the
 // accounts after exactly the entries that its consistent index covers, so applying the rest of
 // the log leads every member to the same accounts and the same revision.
-func TestRegression_S16_PowerOffWhileAccountsChange(t *testing.T) {
+func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	log := append(withRoot(), roleAdd("a"), grant("a", reading, "k", "l"), userAdd("u", "p"), enable,
 		grantRole("u", "a"), grantRole("u", "a"), userAdd("u", "again"), passwd("u", "q"),
 		&pb.InternalAuthenticateRequest{Name: "u"}, revoke("a", "k", "l"), roleDelete("a"), disable, userDelete("u"))
@@ -62,7 +62,7 @@ func TestRegression_S16_PowerOffWhileAccountsChange(t *testing.T) {
 
 // Regression S17: the permissions are computed again after a snapshot has replaced the database.
 // Etcd continued with the old ones.
-func TestRegression_S17_RightsComeWithTheSnapshot(t *testing.T) {
+func TestRegression_S17_PermissionsComeWithTheSnapshot(t *testing.T) {
 	leader, follower := newMember(t), newMember(t)
 	first := append(withRoot(), roleAdd("a"), grant("a", anything, "k", ""), userAdd("u", "p"), userAdd("v", "p"),
 		grantRole("u", "a"), enable)

@@ -18,7 +18,7 @@ import (
 )
 
 // The records of an etcd 3.4.23 after the same requests, but for the hash of the password.
-func TestAccountsAreStoredAsInEtcd(t *testing.T) {
+func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 	m := newMember(t)
 	require.Equal(t, map[string]string{"auth/authRevision": "0000000000000001"}, m.onDisk())
 	m.must(roleAdd("b"), roleAdd("a"),
@@ -186,7 +186,7 @@ func TestRegression_A1_TheWholeOpenIntervalIsChecked(t *testing.T) {
 	require.Equal(t, interval.New(key, open), Keys(key, open), "what is checked is what is executed")
 }
 
-func TestTokensFollowTheAccounts(t *testing.T) {
+func TestTokensReflectChangesToUsers(t *testing.T) {
 	m := newMember(t)
 	m.must(withRoot()...)
 	m.must(userAdd("u", "p"), userAdd("v", "p"))

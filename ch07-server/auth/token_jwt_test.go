@@ -185,7 +185,7 @@ func FuzzSignedTokens(f *testing.F) {
 	})
 }
 
-func TestOptionsOfAuthToken(t *testing.T) {
+func TestAuthTokenOptions(t *testing.T) {
 	for _, row := range []struct{ spec, want string }{
 		{"foo", `token type "foo" is neither simple nor jwt`},
 		{"simple,a=b", "simple tokens take no options"},

@@ -115,9 +115,9 @@ func TestChangesThatInvalidateTokens(t *testing.T) {
 	require.Equal(t, "", owner(s, bo), "enabling brings no old token back")
 }
 
-// TestATokenOfAnotherMember: the user signed in at another member; the entry is not applied here
+// TestATokenIssuedByAnotherMember: the user signed in at another member; the entry is not applied here
 // yet.
-func TestATokenOfAnotherMember(t *testing.T) {
+func TestATokenIssuedByAnotherMember(t *testing.T) {
 	s := enabledTokens(0)
 	behind := &laggingMember{applied: 9}
 	s.Follow(behind)
@@ -166,7 +166,7 @@ func TestTokensAreSafeForConcurrentUse(t *testing.T) {
 	all.Wait()
 }
 
-func TestAProviderShowsNoToken(t *testing.T) {
+func TestPrintingAProviderRevealsNoToken(t *testing.T) {
 	s := enabledTokens(0)
 	token := sign(t, s, "al", 1)
 	for _, shown := range []string{fmt.Sprint(s), fmt.Sprintf("%v", s), s.String()} {

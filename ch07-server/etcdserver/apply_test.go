@@ -93,7 +93,7 @@ func TestAnEntryThatCannotBeExecutedStopsTheMember(t *testing.T) {
 
 // When a caller gets a result, its entry is applied. The closed channel makes
 // sending the result panic, which shows the state BEFORE it.
-func TestAnAnswerComesAfterItsEntryIsApplied(t *testing.T) {
+func TestAResponseIsSentOnlyAfterItsEntryIsApplied(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
 	close(m.callers.register(77))
@@ -102,7 +102,7 @@ func TestAnAnswerComesAfterItsEntryIsApplied(t *testing.T) {
 	require.EqualValues(t, 2, m.KV().ConsistentIndex())
 }
 
-func TestAConfChangeNamesTheVotersOfTheNextSnapshot(t *testing.T) {
+func TestAConfChangeDeterminesTheVotersInTheNextSnapshot(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
 	voters := []uint64{uint64(m.ID())}
@@ -214,7 +214,7 @@ var large = strings.Repeat("v", 10_000)
 
 func backlog(s *EtcdServer) int { return int(s.CommittedIndex() - s.AppliedIndex()) }
 
-func TestTheLeaderLeavesAFollowerBehindWhoseDatabaseStalls(t *testing.T) {
+func TestTheLeaderContinuesWithoutAFollowerWhoseDatabaseStalls(t *testing.T) {
 	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) func()) {
 		slow, term := followers[0], leader.Term()
 		resume := stall(slow)
@@ -247,7 +247,7 @@ func TestProposalsWaitForALeaderWhoseDatabaseIsSlow(t *testing.T) {
 	})
 }
 
-func TestALeaderWhoseDatabaseStallsHandsOver(t *testing.T) {
+func TestALeaderWhoseDatabaseStallsTransfersLeadership(t *testing.T) {
 	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) func()) {
 		stall(leader)
 		for range 30 {

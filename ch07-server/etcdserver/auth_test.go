@@ -107,7 +107,7 @@ func rangeAs(t testing.TB, s *EtcdServer, user, key string, serializable bool) e
 	return err
 }
 
-func TestRequestsNeedAUserWithTheRight(t *testing.T) {
+func TestRequestsNeedAUserWithPermission(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	put(t, s, "k", "v")
 	put(t, s, "secret", "v")
@@ -220,7 +220,7 @@ func (b *changeDuringSignIn) before(r *pb.InternalRaftRequest) {
 
 // Where accounts change faster than a password is checked, users sign in all the same. Only a
 // change of their own password matters.
-func TestUsersSignInWhileAccountsChange(t *testing.T) {
+func TestUsersCanSignInWhileTheAuthStoreChanges(t *testing.T) {
 	s, err := NewServer(withAuth(config(t.TempDir())))
 	require.NoError(t, err)
 	busy := new(changeDuringSignIn)
@@ -256,7 +256,7 @@ func (o *changeBeforePut) before(r *pb.InternalRaftRequest) {
 	}
 }
 
-func TestARightCanBeRevokedBetweenCheckAndApply(t *testing.T) {
+func TestAPermissionCanBeRevokedBetweenCheckAndApply(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		want error
@@ -360,7 +360,7 @@ func TestRegression_A4_LeasesShowKeysToUsersWhoMayReadThem(t *testing.T) {
 
 // In a cluster: a change at one member is valid at all; a lease expires without a signed-in user;
 // and a member that was cut off has all permissions after a snapshot (regression S17).
-func TestRegression_S17_AFollowerKnowsTheRightsOfItsSnapshot(t *testing.T) {
+func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 	inClusterOf(t, 3, withAuth, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		makeAccounts(t, followers[0])
@@ -420,7 +420,7 @@ func TestAFollowerCatchesUpBeforeItRefuses(t *testing.T) {
 }
 
 // The log is replayed after a crash: the accounts are the same as before, byte for byte.
-func TestRegression_S16_AccountsAreReplayedAfterACrash(t *testing.T) {
+func TestRegression_S16_AuthChangesAreReplayedAfterACrash(t *testing.T) {
 	cfg := withAuth(quietConfig(t))
 	m := newManualServer(t, cfg)
 	m.commit(m.join())

@@ -273,7 +273,7 @@ func TestRegression_L1_ADeposedLeaderRevokesNothing(t *testing.T) {
 	})
 }
 
-func TestTheLeadershipIsHandedOver(t *testing.T) {
+func TestLeadershipIsTransferred(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		require.NoError(t, leader.MoveLeader(t.Context(), followers[0].ID()))
@@ -320,7 +320,7 @@ func TestADeposedLeaderServesNoLinearizableRead(t *testing.T) {
 
 // Regression S4: a defragmentation that runs when a snapshot arrives must not
 // restore the old content.
-func TestRegression_S4_ASnapshotComesWhileTheDatabaseIsDefragmented(t *testing.T) {
+func TestRegression_S4_ASnapshotArrivesDuringADefragmentation(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		lagging := followers[0]
@@ -367,7 +367,7 @@ func TestASnapshotWithoutItsDatabaseIsRefused(t *testing.T) {
 }
 
 // A member that is the only voter does not wait for an election timeout: there is no other leader.
-func TestAMemberThatVotesAloneLeadsAtOnce(t *testing.T) {
+func TestASoleVoterBecomesLeaderImmediately(t *testing.T) {
 	inClusterOf(t, 1, func(cfg ServerConfig) ServerConfig { return cfg }, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		since := time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)) // the virtual time at which a test begins
 		require.Less(t, since, members[0].Cfg.ElectionTimeout()/2)
@@ -396,7 +396,7 @@ func TestMembersThatStartTogetherElectEarly(t *testing.T) {
 }
 
 // A member may become the leader while it forwards a request to the leader.
-func TestNewLeaderRenewsLeasesAtOnce(t *testing.T) {
+func TestNewLeaderRenewsLeasesImmediately(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, _ := leaderOf(members)
 		grant(t, leader, 7, 60)

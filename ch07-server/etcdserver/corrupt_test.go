@@ -95,7 +95,7 @@ func TestHashesOfCompactionsShowWhichMemberDiffers(t *testing.T) {
 
 // The hashes are those of etcd 3.5.21 after the same commands, so members of both can compare
 // them.
-func TestCompactionsLeaveTheHashesOf35(t *testing.T) {
+func TestCompactionHashesMatchEtcd35(t *testing.T) {
 	inClusterOf(t, 1, func(cfg ServerConfig) ServerConfig {
 		cfg.CompactHashCheckEnabled = true
 		return cfg
@@ -129,7 +129,7 @@ func TestCompactionsLeaveTheHashesOf35(t *testing.T) {
 }
 
 // A member that does not answer counts as unknown: there is no alarm, and other members can start.
-func TestAMemberThatDoesNotAnswerIsNotReportedAsCorrupt(t *testing.T) {
+func TestAnUnresponsiveMemberIsNotReportedAsCorrupt(t *testing.T) {
 	inClusterOf(t, 3, func(cfg ServerConfig) ServerConfig {
 		cfg.CorruptCheckTime, cfg.InitialCorruptCheck = time.Minute, true
 		return cfg

@@ -53,7 +53,7 @@ func TestADataDirectoryThatIsOneLevelOff(t *testing.T) {
 }
 
 // The log can have its own directory anywhere, also inside the data directory.
-func TestAnEmptyLogDirectoryIsNoDataDirectory(t *testing.T) {
+func TestAnEmptyLogDirectoryIsNotMistakenForADataDirectory(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.DedicatedWALDir = filepath.Join(cfg.DataDir, "wal")
 	require.NoError(t, os.MkdirAll(cfg.DedicatedWALDir, 0o700))

@@ -14,7 +14,7 @@ import (
 
 // Copying the keys of a lease takes at least 16 bytes for each key. A request that allocates less
 // than that has not gone through all of them.
-func TestRequestsDoNotGoThroughAllKeysOfALease(t *testing.T) {
+func TestRequestsDoNotScanAllKeysOfALease(t *testing.T) {
 	const leaseID, keys = 7, 20_000
 	s := started(t, withAuth(config(t.TempDir())))
 	grant(t, s, leaseID, 1000)

@@ -64,7 +64,7 @@ func asking() *ServerConfig {
 }
 
 // The server at a peer URL may be any program, and its answer is in our log.
-func TestNewMemberRefusesDamagedAnswersOfPeers(t *testing.T) {
+func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
 	cfg := asking()
 	ask := func(members []*membership.Member) error {
 		url := peerServer(t, "7", members, "3.4.23", "3.4.0")

@@ -61,7 +61,7 @@ func TestPeersShowWhetherAMemberHasRun(t *testing.T) {
 
 // The example of lost_log.go, in virtual time: m1 and m3 acknowledge a write while m2 is stopped, then
 // m3's disk is emptied, and m3 and m2 start without m1.
-func TestAnEmptiedMemberGivesNoVote(t *testing.T) {
+func TestAWipedMemberDoesNotVote(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 			put(t, members[0], "first", "v")
@@ -92,7 +92,7 @@ func TestAnEmptiedMemberGivesNoVote(t *testing.T) {
 }
 
 // An operator can force it to take part, if the other members have all entries.
-func TestAnEmptiedMemberCanBeForcedToTakePart(t *testing.T) {
+func TestAWipedMemberCanBeForcedToTakePart(t *testing.T) {
 	for _, isNew := range []bool{true, false} {
 		inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 			put(t, members[0], "first", "v")
@@ -312,7 +312,7 @@ func TestAnAnnouncementThatComesInsideASnapshotIsRepeated(t *testing.T) {
 
 // Any process that reaches the peer port can post messages in the name of the leader, if no
 // certificate is required. None of them stops a member by contradicting its log.
-func TestAPostedContradictionStopsNoMember(t *testing.T) {
+func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		put(t, leader, "k", "v")

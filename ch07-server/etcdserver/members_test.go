@@ -86,7 +86,7 @@ func (n slowAdvance) Advance() {
 
 // Raft drops a conf change while it considers another one not applied. A client that knows of the
 // success of the first must not wait in vain for the second.
-func TestAConfChangeCanFollowAnotherAtOnce(t *testing.T) {
+func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		synctest.Wait()

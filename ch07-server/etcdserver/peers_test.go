@@ -41,7 +41,7 @@ func TestEveryMessageOfAReadyIsSentOnce(t *testing.T) {
 	require.Equal(t, map[uint64]int{3: 2}, lost, "too many wait: it is reported to raft, which tries again")
 }
 
-func TestAnAcknowledgementIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
+func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 	var sent int
 	o := newMessageSender(func(ids.ID) bool { return false }, func(ms []raftpb.Message) { sent = len(ms) }, nil)
 	isSent := func(m raftpb.Message) bool {

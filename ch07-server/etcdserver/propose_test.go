@@ -40,7 +40,7 @@ func waitingCallers(s *EtcdServer) int {
 // A proposal can end without a result. Then the caller gets the reason, and
 // nothing is left in memory: neither the ID nor a late result, which the next
 // caller would take for its own.
-func TestACancelledCallLeavesNothingBehind(t *testing.T) {
+func TestACanceledCallLeavesNothingBehind(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		end  func(s *EtcdServer, cancel func())
@@ -202,7 +202,7 @@ func TestAPhysicalCompactionWaitsForTheDisk(t *testing.T) {
 	})
 }
 
-func TestAPhysicalCompactionCanBeCancelled(t *testing.T) {
+func TestAPhysicalCompactionCanBeCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		_, call, _, committed := compacting(t, true, ctx)

@@ -15,7 +15,7 @@ import (
 )
 
 // The only warning is that of a running member about one that has stopped.
-func TestAHealthyStartAndStopWarnOfNothing(t *testing.T) {
+func TestAHealthyStartAndStopLogNoWarnings(t *testing.T) {
 	for _, names := range [][]string{{"m1"}, {"m1", "m2", "m3"}} {
 		dir := t.TempDir()
 		log, err := os.Create(filepath.Join(dir, "log"))

@@ -102,7 +102,7 @@ func reportLeader(s *EtcdServer, lead uint64) {
 // Regression R1: each ReadIndex request has its own ID. An answer to an
 // earlier round is not valid for this one, because other writes may have been
 // acknowledged since then.
-func TestRegression_R1_OnlyAnAnswerToThisRoundCounts(t *testing.T) {
+func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
 		read := startCall(readOf(s, t))
@@ -124,7 +124,7 @@ func TestRegression_R1_OnlyAnAnswerToThisRoundCounts(t *testing.T) {
 	})
 }
 
-func TestALateAnswerToTheSameRoundCounts(t *testing.T) {
+func TestALateResponseToTheSameRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
 		read := startCall(readOf(s, t))
@@ -199,7 +199,7 @@ func TestAReaderDoesNotJoinARoundThatHasBegun(t *testing.T) {
 	})
 }
 
-func TestAReadWithoutAnAnswerTimesOut(t *testing.T) {
+func TestAReadWithoutAResponseTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := silent(t)
 		begin := time.Now()
@@ -221,7 +221,7 @@ func TestAReadWithoutAnAnswerTimesOut(t *testing.T) {
 
 // Of two unread answers the newer one is kept: it is also valid for earlier
 // requests, and the older one may be too old.
-func TestTheNewestReadStateStays(t *testing.T) {
+func TestTheNewestReadStateIsKept(t *testing.T) {
 	r := &raftNode{readStateC: make(chan raft.ReadState, 1)}
 	for index := range uint64(3) {
 		r.offerReadState(raft.ReadState{Index: index})

@@ -144,7 +144,7 @@ func TestRegression_S2_AcknowledgedMeansInTheLog(t *testing.T) {
 	}
 }
 
-func TestConcurrentWritersEachGetTheirOwnAnswer(t *testing.T) {
+func TestConcurrentWritersEachGetTheirOwnResponse(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	var wg sync.WaitGroup
 	var mu sync.Mutex
@@ -187,7 +187,7 @@ func TestARequestThatIsTooLargeIsNotProposed(t *testing.T) {
 	require.Equal(t, before, s.CommittedIndex())
 }
 
-func TestAStoppedServerAnswersStopped(t *testing.T) {
+func TestAStoppedServerReturnsErrStopped(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	s.Stop()
 	_, err := s.Put(context.Background(), &pb.PutRequest{Key: []byte("k")})
@@ -197,7 +197,7 @@ func TestAStoppedServerAnswersStopped(t *testing.T) {
 	require.NoError(t, s.Err())
 }
 
-func TestCompactAnswersTheRevisionAndPhysicalWaits(t *testing.T) {
+func TestCompactReturnsTheRevisionAndWaitsIfPhysical(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for range 10 {
 		put(t, s, "k", "v")
@@ -221,7 +221,7 @@ func TestADataDirectoryInUseIsRefusedAndUnharmed(t *testing.T) {
 	require.Equal(t, "v", get(t, s, "k"))
 }
 
-func TestALogThatWasBegunButNeverUsedIsBegunAgain(t *testing.T) {
+func TestALogThatWasCreatedButNeverUsedStartsOver(t *testing.T) {
 	cfg := config(t.TempDir())
 	s, err := NewServer(cfg) // creates the files, writes no entry
 	require.NoError(t, err)
@@ -238,7 +238,7 @@ func TestALogThatWasBegunButNeverUsedIsBegunAgain(t *testing.T) {
 
 // After a power failure the first entry may be in the log without the
 // HardState that was written with it.
-func TestALogWithHalfOfItsFirstWriteIsBegunAgain(t *testing.T) {
+func TestALogWithHalfOfItsFirstWriteStartsOver(t *testing.T) {
 	cfg := config(t.TempDir())
 	started(t, cfg).Stop()
 	var behindFirst int64
@@ -305,7 +305,7 @@ func trim(t testing.TB, dir string) {
 	require.NoError(t, os.Truncate(tail(t, dir), end))
 }
 
-func TestAProposalWithoutALeaderEndsWithItsCaller(t *testing.T) {
+func TestAProposalWithoutALeaderCanBeCanceled(t *testing.T) {
 	s, err := NewServer(config(t.TempDir())) // never started: no leader
 	require.NoError(t, err)
 	defer s.Stop()
@@ -398,7 +398,7 @@ func endOfRecords(t testing.TB, dir string) (end int64) {
 
 // If a damaged permission were ignored, it would be lost, or valid for all
 // users.
-func TestDamagedAccountsAreRefusedAtStart(t *testing.T) {
+func TestADamagedAuthStoreIsRejectedAtStartup(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
 	put(t, s, "k", "v")
@@ -444,7 +444,7 @@ func TestAFailedLogWriteStopsTheServer(t *testing.T) {
 	require.Equal(t, "acknowledged", get(t, s, "k"))
 }
 
-func TestAnUnwritableDataDirectoryIsOneClearError(t *testing.T) {
+func TestAnUnwritableDataDirectoryGivesOneClearError(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, fileutil.PrivateFileMode))
 	_, err := NewServer(config(filepath.Join(file, "data")))

@@ -229,7 +229,7 @@ func TestALeaderIsElectedAlthoughEverySyncIsSlow(t *testing.T) {
 }
 
 // Now and then the leader's disk is an election timeout behind the others, and it hands over.
-func TestAHandOverEndsAlthoughEverySyncIsSlow(t *testing.T) {
+func TestALeadershipTransferCompletesAlthoughEverySyncIsSlow(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		members := c.running()
 		slowDown(syncs{300 * ms, 2800 * ms}, members...)
@@ -242,7 +242,7 @@ func TestAHandOverEndsAlthoughEverySyncIsSlow(t *testing.T) {
 
 // The leader hands over while it writes the entry of a put. The put does not wait for a second
 // sync, that of the new term.
-func TestAPutOutlastsTheHandOverOfASlowLeader(t *testing.T) {
+func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		leader := c.running()[0]
 		time.Sleep(time.Second) // the database has committed

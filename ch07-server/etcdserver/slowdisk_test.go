@@ -75,7 +75,7 @@ func TestALeaderWithAStuckDiskStepsDown(t *testing.T) {
 	})
 }
 
-func TestAFollowerWithAStuckDiskAnswersAndDoesNotCampaign(t *testing.T) {
+func TestAFollowerWithAStuckDiskRespondsAndDoesNotCampaign(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
 		term := leader.Term()
@@ -113,7 +113,7 @@ func TestFollowersContinueWhileTheLeadersDiskIsSlow(t *testing.T) {
 // While the disks of the others are slow, nothing is committed, and the lessor returns an expired
 // lease again and again. There must be only one entry for it: a client can grant another lease with
 // that ID at any moment, and a further entry would revoke it.
-func TestOneEntryEndsALease(t *testing.T) {
+func TestAnExpiredLeaseIsRevokedByExactlyOneEntry(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
 		grant(t, leader, 7, 2)

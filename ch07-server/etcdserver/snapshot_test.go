@@ -234,7 +234,7 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 }
 
 // The purge runs at once when the member starts.
-func TestAMemberPurgesFromItsStart(t *testing.T) {
+func TestAMemberPurgesOldFilesAtStartup(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.UnsafeNoFsync, cfg.MaxSnapFiles, cfg.SnapshotCount = true, 1, 3
 	s := started(t, cfg)

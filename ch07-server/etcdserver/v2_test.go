@@ -234,7 +234,7 @@ func TestV2RequestsThatASnapshotWouldLoseAreNotProposed(t *testing.T) {
 
 // After a request of more than 10 MiB no member of etcd 3.4 would start again: it cannot read that
 // record of its log ("wal: max entry size limit exceeded").
-func TestAV2RequestTooLongForTheLogsOf34IsNotProposed(t *testing.T) {
+func TestAV2RequestTooLargeForEtcd34IsNotProposed(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	r := putV2("/k", strings.Repeat("x", maxV2Bytes), 0)
 	_, err := s.DoV2(t.Context(), &r)
@@ -260,7 +260,7 @@ func TestAV2RequestCanBeInsideAV3Entry(t *testing.T) {
 }
 
 // A wrong request does not stop the member; the error is the answer.
-func TestARefusedV2EntryIsAnAnswer(t *testing.T) {
+func TestARejectedV2EntryReturnsItsError(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
 	c := m.callers.register(7)

@@ -84,10 +84,10 @@ func requireSameJSONBytes(t *testing.T, want, got []byte) {
 	t.Fatalf("same JSON, other bytes; want %d bytes, got %d:\n%s", len(want), len(got), got)
 }
 
-// TestChangesLeaveTheTreeOfEtcd repeats a recorded run with accepted and refused changes. The
+// TestChangesProduceTheSameTreeAsEtcd repeats a recorded run with accepted and refused changes. The
 // saved tree is the same to the byte: nodes, events, indexes, and even the counts, which show that
 // each change is validated by the same reads.
-func TestChangesLeaveTheTreeOfEtcd(t *testing.T) {
+func TestChangesProduceTheSameTreeAsEtcd(t *testing.T) {
 	want, err := os.ReadFile("testdata/changes.json")
 	require.NoError(t, err)
 	c := newTestCluster(t)
@@ -117,9 +117,9 @@ func TestChangesLeaveTheTreeOfEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// TestAPromotionLeavesTheTreeOfEtcd repeats another: a learner joins, starts and is
+// TestAPromotionProducesTheSameTreeAsEtcd repeats another: a learner joins, starts and is
 // promoted.
-func TestAPromotionLeavesTheTreeOfEtcd(t *testing.T) {
+func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	want, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)
 	c := newTestCluster(t)

@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// TestIDsAreThoseOfEtcd computes IDs that a running etcd 3.4.23 gave.
-func TestIDsAreThoseOfEtcd(t *testing.T) {
+// TestIDsMatchEtcd computes IDs that a running etcd 3.4.23 gave.
+func TestIDsMatchEtcd(t *testing.T) {
 	const local = "http://127.0.0.1:"
 	clusters := []struct {
 		name, token string
@@ -41,9 +41,9 @@ func TestIDsAreThoseOfEtcd(t *testing.T) {
 	}
 }
 
-// TestALaterMembersIDHoldsTheTime: the address alone would give the ID of an earlier member at
+// TestTheIDOfAnAddedMemberDependsOnTheTime: the address alone would give the ID of an earlier member at
 // that address, which may have been removed.
-func TestALaterMembersIDHoldsTheTime(t *testing.T) {
+func TestTheIDOfAnAddedMemberDependsOnTheTime(t *testing.T) {
 	added := time.Unix(1795370111, 0) // recorded with the ID
 	m := NewLearner("", []string{"http://127.0.0.1:23931"}, "", &added)
 	require.Equal(t, "f939d3477884935c", m.ID.String())

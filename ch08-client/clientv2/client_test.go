@@ -46,7 +46,7 @@ func (e endpointOf) Do(_ context.Context, act httpAction) (*http.Response, []byt
 	return &http.Response{StatusCode: http.StatusOK, Request: req}, []byte(answer), nil
 }
 
-func TestSyncTakesTheMembersURLs(t *testing.T) {
+func TestSyncUsesTheMembersClientURLs(t *testing.T) {
 	c := &cluster{members: `{"members":[{"id":"1","clientURLs":["http://b:1","http://b:2"]},{"id":"2","clientURLs":[]},{"id":"3","clientURLs":["http://a:1"]}]}`}
 	client, err := c.client(t, EndpointSelectionRandom, "seed:1")
 	require.NoError(t, err)

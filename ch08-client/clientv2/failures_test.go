@@ -166,7 +166,7 @@ func TestClusterErrorListsTheErrorOfEachEndpoint(t *testing.T) {
 	require.Equal(t, 3, strings.Count(failure.Detail(), "\n"))
 }
 
-func TestAnswersOfOtherServersAreErrors(t *testing.T) {
+func TestResponsesFromNonEtcdServersAreErrors(t *testing.T) {
 	for _, row := range []struct {
 		name, says string
 		status     int

@@ -145,7 +145,7 @@ func TestCallsWaitForAMember(t *testing.T) {
 	require.NoError(t, err, "new endpoints are used")
 }
 
-func TestRetriesCanBeSwitchedOff(t *testing.T) {
+func TestRetriesCanBeDisabled(t *testing.T) {
 	client := open(t, Config{Endpoints: []string{unusedAddress(t)}, DisableRetry: true})
 	_, err := client.Put(soon(t), "k", "v")
 	require.Equal(t, codes.Unavailable, status.Code(err), "at once, not when the context ends")

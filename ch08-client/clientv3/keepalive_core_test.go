@@ -40,7 +40,7 @@ func TestRenewalsOverTime(t *testing.T) {
 	require.False(t, ok)
 }
 
-func TestALeaseWithoutAnswersIsGivenUp(t *testing.T) {
+func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	r := newRenewals(6 * time.Second)
 	for _, id := range []LeaseID{3, 2, 1} {
 		r.add(id, second(0))

@@ -81,7 +81,7 @@ func TestManyLeasesAreKeptAlive(t *testing.T) {
 	})
 }
 
-func TestLeasesAreGivenUpWhenTheMemberIsSilent(t *testing.T) {
+func TestLeasesAreAbandonedWhenTheMemberIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		responses, err := clientOf(t, &slowLessor{each: time.Hour}).KeepAlive(t.Context(), 1)

@@ -205,7 +205,7 @@ func TestEachEndpointMayHaveItsOwnCertificate(t *testing.T) {
 }
 
 // A server may require the certificate of its client.
-func TestAClientShowsItsCertificate(t *testing.T) {
+func TestAClientPresentsItsCertificate(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	for name, c := range map[string]struct {
 		certificates []tls.Certificate

@@ -17,7 +17,7 @@ import (
 )
 
 // Each kind of unusable endpoint, and the error that a caller gets.
-func TestACallWithoutAnswerNamesTheStep(t *testing.T) {
+func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	good := &tls.Config{Certificates: []tls.Certificate{ca.certificate("127.0.0.1")}}
 	member := func(cfg *tls.Config) string {

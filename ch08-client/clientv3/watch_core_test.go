@@ -127,7 +127,7 @@ func TestRefusedCreationsAreMatchedByOrder(t *testing.T) {
 	require.Same(t, d, reports[0].to)
 }
 
-func TestAWatchCanceledBeforeItIsCreatedIsCanceledThen(t *testing.T) {
+func TestAWatchCanceledEarlyIsCanceledOnceItIsCreated(t *testing.T) {
 	c := newWatchCore()
 	w := newWatchState(OpWatch("k"))
 	c.add(w)

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch03-etcdraft/demo/sequence"
 )
 
-func TestTheDrawnEventsAreThoseThatTheCallerGets(t *testing.T) {
+func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	var printed strings.Builder
 	var picture lang.Picture
 	require.NoError(t, playClient(lang.Story{Out: &printed, Picture: &picture}))

@@ -73,7 +73,7 @@ func callContext(with ...string) context.Context {
 	return metadata.NewIncomingContext(context.Background(), metadata.Pairs(with...))
 }
 
-func TestGateAdmits(t *testing.T) {
+func TestInterceptorAdmitsCalls(t *testing.T) {
 	for _, c := range []struct {
 		name            string
 		member          member
@@ -123,7 +123,7 @@ func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 	require.Equal(t, rpctypes.ErrGPRCNotSupportedForLearner, err)
 }
 
-func TestGateCountsCallsByCodeAndClient(t *testing.T) {
+func TestInterceptorCountsCallsByCodeAndClient(t *testing.T) {
 	for _, counted := range []*prometheus.CounterVec{rpcsStarted, messagesSent, rpcsHandled} { // by an earlier run, with -count
 		counted.DeletePartialMatch(prometheus.Labels{"grpc_service": "test.Service"})
 	}
@@ -200,7 +200,7 @@ func TestErrorsBecomeStatuses(t *testing.T) {
 }
 
 // Every full method name of the reference is served, with the same shape.
-func TestServicesHaveTheReferencesNames(t *testing.T) {
+func TestServiceNamesMatchEtcd(t *testing.T) {
 	require.Equal(t, "etcdserverpb.KV", kvDesc.ServiceName)
 	var own []string
 	for _, m := range kvDesc.Methods {

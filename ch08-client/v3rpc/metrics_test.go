@@ -72,7 +72,7 @@ func TestHandlingTimesExistFromTheStart(t *testing.T) {
 	require.Equal(t, before+1, count())
 }
 
-func TestAClientThatLeavesIsNoFailureBeforeTheContextEnds(t *testing.T) {
+func TestAClientDisconnectIsNotCountedAsAFailure(t *testing.T) {
 	for code, counted := range map[codes.Code]float64{codes.Canceled: 0, codes.DeadlineExceeded: 0, codes.Internal: 1} {
 		failures := prometheus.NewCounter(prometheus.CounterOpts{Name: "failures"})
 		countFailure(t.Context(), failures, status.Error(code, "the stream has ended"))

@@ -138,10 +138,10 @@ func renewOnce(ctx context.Context, c *grpc.ClientConn, i int) error {
 	return err
 }
 
-// TestRightsAreLinearizable: no call that begins after an acknowledged revocation succeeds, and none
+// TestPermissionsAreLinearizable: no call that begins after an acknowledged revocation succeeds, and none
 // that begins after an acknowledged grant is refused, on any member, also on a late one. The calls are
 // sequential, so each has exactly one correct result.
-func TestRightsAreLinearizable(t *testing.T) {
+func TestPermissionsAreLinearizable(t *testing.T) {
 	for seed := *rightsSeed; seed < *rightsSeed+uint64(*rightsSeeds); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inLateCluster(t, func(t *testing.T, c *cluster) {
@@ -193,7 +193,7 @@ func (h *rightsHistory) logStep(format string, args ...any) {
 // fail prints the end of the history, and the command to repeat it.
 func (h *rightsHistory) fail(format string, args ...any) {
 	h.t.Helper()
-	h.t.Fatalf("rights are linearizable: %s\nm%d is late. The history ends so:\n  %s\nagain: go test ./ch08-client/v3rpc -run TestRightsAreLinearizable -rights.seed=%d",
+	h.t.Fatalf("rights are linearizable: %s\nm%d is late. The history ends so:\n  %s\nagain: go test ./ch08-client/v3rpc -run TestPermissionsAreLinearizable -rights.seed=%d",
 		fmt.Sprintf(format, args...), h.c.late, strings.Join(h.steps[max(0, len(h.steps)-8):], "\n  "), h.seed)
 }
 

@@ -243,7 +243,7 @@ func TestFittingEvents(t *testing.T) {
 }
 
 // The answer has the same bytes as the generated code writes for the same message.
-func TestWatchAnswerIsTheMessage(t *testing.T) {
+func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	b := newTestServer(t, nil)
 	w := b.store.NewWatchStream()
 	defer w.Close()

@@ -54,7 +54,7 @@ func smallProject(t *testing.T, files map[string]string) (string, http.Handler) 
 	return top, New(Options{Project: root.FS()})
 }
 
-func TestOnlyItsOwnPagesMayAsk(t *testing.T) {
+func TestRequestsFromOtherSitesAreRejected(t *testing.T) {
 	for _, c := range []struct {
 		name, method, host, header, value string
 		want                              int
@@ -80,7 +80,7 @@ func TestOnlyItsOwnPagesMayAsk(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoSourceIsNotServed(t *testing.T) {
+func TestOnlySourceFilesAreServed(t *testing.T) {
 	const secret = "SECRET"
 	top, pages := smallProject(t, map[string]string{
 		"a/shown.go": "package a", "../outside.md": secret, ".git/notes.md": secret, "a/.hidden.go": secret,
@@ -138,7 +138,7 @@ func TestMarkupInFilesDoesNotRun(t *testing.T) {
 	}
 }
 
-func TestWithoutSourcesPagesSaySo(t *testing.T) {
+func TestPagesExplainThatTheSourcesAreMissing(t *testing.T) {
 	_, err := OpenProject(t.TempDir())
 	assert.ErrorContains(t, err, "-root")
 
@@ -149,7 +149,7 @@ func TestWithoutSourcesPagesSaySo(t *testing.T) {
 	assert.JSONEq(t, "[]", visit(pages, "/en/index.json").Body.String())
 }
 
-func TestServeTakesAPortOrNamesTheWayOut(t *testing.T) {
+func TestServeOpensAPortOrSuggestsAFreeOne(t *testing.T) {
 	first, stop, err := Serve(0, New(Options{Project: thisProject(), Language: lang.All[1]}))
 	require.NoError(t, err)
 	defer stop()

@@ -109,7 +109,7 @@ func TestAFileIsTheFirstPage(t *testing.T) {
 	require.Contains(t, visit(pages, "/en/run.json?scene=file").Body.String(), `"fixed":true`)
 }
 
-func TestEveryRuleHasItsLinesAndItsChinese(t *testing.T) {
+func TestEveryRuleHasCodeAndAChineseText(t *testing.T) {
 	places := findRules(thisProject())
 	require.Len(t, places, len(paper.Rules()))
 	require.Len(t, chineseRules, len(places))

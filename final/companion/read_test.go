@@ -106,7 +106,7 @@ func idsAndLinks(t *testing.T, from, address string) (ids map[string]int, links 
 }
 
 // A reader edits walks, and the workspace of a lab lacks functions.
-func TestAWalkOutlivesChangesOfItsFiles(t *testing.T) {
+func TestAWalkStillRendersAfterItsFilesChange(t *testing.T) {
 	const file = "ch02-raft/book/en/2.2.md"
 	text, err := fs.ReadFile(thisProject(), file)
 	require.NoError(t, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheIndexHasEachKindOfThing(t *testing.T) {
+func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 	var index []entry
 	require.NoError(t, json.Unmarshal(visit(thesePages(), "/en/index.json").Body.Bytes(), &index))
 	for _, c := range []struct{ kind, title, url string }{

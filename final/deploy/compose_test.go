@@ -30,7 +30,7 @@ func resolveCompose(t *testing.T, state string) (file composeFile) {
 }
 
 // Compose checks the file and resolves it. Without Docker's engine it starts nothing, so podman starts the members.
-func TestTheMembersOfCompose(t *testing.T) {
+func TestComposeMembers(t *testing.T) {
 	file := resolveCompose(t, "new")
 	for name, config := range file.Configs {
 		require.NoError(t, yaml.Unmarshal([]byte(config.Content), new(map[string]any)), name)

@@ -69,12 +69,12 @@ func TestAccountsAreSwapped(t *testing.T) {
 	})
 }
 
-// TestEntriesOfDebianHaveTheSameResult: Debian's etcd proposes some requests that our server
+// TestEntriesFromDebianHaveTheSameResult: Debian's etcd proposes some requests that our server
 // refuses: nested transactions, old values and leases without a permission check, and permissions
 // for empty intervals. Once such an entry is in the log, our server has to apply it as Debian's
 // does. So our server gets Debian's log without a database, applies all of it, and must produce the
 // same database.
-func TestEntriesOfDebianHaveTheSameResult(t *testing.T) {
+func TestEntriesFromDebianHaveTheSameResult(t *testing.T) {
 	t.Parallel()
 	debian, own := reference(t), ours(t)
 	forEachAccountHistory(t, func(seed uint64) string {

@@ -193,9 +193,9 @@ var otherVerdicts = map[string]verdict{
 	"the second CA has revoked the same number": "cpd",
 }
 
-// TestCertificatesAreJudgedAsByEtcd shows each certificate to both servers, with each set of flags.
+// TestCertificatesAreCheckedLikeInEtcd shows each certificate to both servers, with each set of flags.
 // With -v it prints the table.
-func TestCertificatesAreJudgedAsByEtcd(t *testing.T) {
+func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
 	debian, own := testenv.Reference(t, "unshare"), ours(t)

@@ -26,12 +26,12 @@ import (
 // snapshot.
 const missedEntries = 5300
 
-// TestMembersAcceptSnapshotsOfTheOtherServer: while a member is down, the others write more than
+// TestMembersAcceptSnapshotsFromTheOtherServer: while a member is down, the others write more than
 // the log keeps. The leader, of the other kind, then sends it a snapshot with the database.
 // Afterwards the member has the same data as all others, also after it was killed and started once
 // more. Permissions that changed in the meantime come with the snapshot: the member refuses what a
 // user may no longer do (regression S17).
-func TestMembersAcceptSnapshotsOfTheOtherServer(t *testing.T) {
+func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 	reference(t)
 	for _, row := range []struct{ name, makes, behind string }{
 		{"Debian's leader, our follower", "odd", "m1"},

@@ -108,11 +108,11 @@ func TestHostileEntries(t *testing.T) {
 	c.requireSameData()
 }
 
-// TestReadsOfThePastInTransactions: only the member that received a transaction executes its reads
+// TestHistoricalReadsInTransactions: only the member that received a transaction executes its reads
 // in etcd 3.4. If a read fails because its revision is compacted or in the future, the transaction
 // fails on that member only (regression S10), and Debian's members then hold different data. Our
 // members refuse such a transaction before they propose it.
-func TestReadsOfThePastInTransactions(t *testing.T) {
+func TestHistoricalReadsInTransactions(t *testing.T) {
 	reference(t)
 	t.Parallel()
 	c := startCluster(t, "odd")

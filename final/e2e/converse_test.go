@@ -50,8 +50,8 @@ func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 	silent.kill()
 }
 
-// TestCollectSortsOutWatchers: how events are spread over answers does not change the output.
-func TestCollectSortsOutWatchers(t *testing.T) {
+// TestCollectGroupsEventsByWatcher: how events are spread over answers does not change the output.
+func TestCollectGroupsEventsByWatcher(t *testing.T) {
 	answer := func(id int64, keys ...string) item {
 		r := &pb.WatchResponse{WatchId: id}
 		for _, key := range keys {

@@ -32,7 +32,7 @@ func TestEachDifferenceHasATest(t *testing.T) {
 	require.Empty(t, WithoutTest(differences(t), marked, top), "DIFFERS.md")
 }
 
-func TestDiffersIsRead(t *testing.T) {
+func TestParseDiffers(t *testing.T) {
 	rows := ParseDiffers("# Title\n\n## The server\n\n| ID | Why | Test |\n|---|---|---|\n| S9 | a `reason` |\n| M4 | another | `a/b.TestC` |\n| EMPTY |  |\n\n## etcdctl\n| X | y |\n")
 	require.Equal(t, []Difference{
 		{"S9", "a `reason`", ""}, {"M4", "another", "a/b.TestC"}, {"X", "y", ""},

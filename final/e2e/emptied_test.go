@@ -27,16 +27,16 @@ var (
 // lostLogError is in the error of a member that has lost its log.
 const lostLogError = "has already been bootstrapped"
 
-// TestNoWriteIsLostWithTheDiskOfAMember: m1 and m3 acknowledge a write while m2 is stopped. Then
+// TestNoWriteIsLostWhenAMemberLosesItsDisk: m1 and m3 acknowledge a write while m2 is stopped. Then
 // all members stop, and m3 loses its disk. In whatever order they start again, m2 and m3 never form
 // a majority without the write. m3's error message says how to replace it, and that works.
-func TestNoWriteIsLostWithTheDiskOfAMember(t *testing.T) {
+func TestNoWriteIsLostWhenAMemberLosesItsDisk(t *testing.T) {
 	t.Parallel()
 	for round := *emptiedFirst; round < *emptiedFirst+*emptiedRounds; round++ {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
 			t.Cleanup(func() {
 				if t.Failed() {
-					t.Logf("to replay: go test ./final/e2e -run TestNoWriteIsLostWithTheDiskOfAMember -emptied.first %d", round)
+					t.Logf("to replay: go test ./final/e2e -run TestNoWriteIsLostWhenAMemberLosesItsDisk -emptied.first %d", round)
 				}
 			})
 			c := loseDisk(t, randomDiskLoss(round))

@@ -19,10 +19,10 @@ import (
 // files and a backend. The identity is fixed because the directory contains the member's URLs.
 var exchangeOptions = Options{Flags: []string{"--snapshot-count", "10"}, FixedIdentity: true}
 
-// TestBothServersContinueADataDirectory starts Debian's etcd and our server in turn on one data
+// TestEachServerOpensTheOthersDataDirectory starts Debian's etcd and our server in turn on one data
 // directory, after a clean stop and after SIGKILL. Each finds exactly the data that the other has
 // left.
-func TestBothServersContinueADataDirectory(t *testing.T) {
+func TestEachServerOpensTheOthersDataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	endings := map[string]func(*testing.T, *Server){"stopped": stop, "killed": func(_ *testing.T, s *Server) { s.Kill() }}
 	for ending, end := range endings {
@@ -116,9 +116,9 @@ func TestDataDirectoryWithoutTombstones(t *testing.T) {
 	require.Equal(t, revision+2, put(t, s, "next", "2"))
 }
 
-// TestLeasesStayInADataDirectory: a lease that Debian's etcd granted keeps its keys while our
+// TestLeasesPersistInADataDirectory: a lease that Debian's etcd granted keeps its keys while our
 // server runs on the directory.
-func TestLeasesStayInADataDirectory(t *testing.T) {
+func TestLeasesPersistInADataDirectory(t *testing.T) {
 	t.Parallel()
 	debian, own, dir := reference(t), ours(t), filepath.Join(t.TempDir(), "data")
 	s := open(t, debian, dir, exchangeOptions)

@@ -217,7 +217,7 @@ func TestDebiansUnit(t *testing.T) {
 }
 
 // Ansible roles and Compose files set variables and check the member with etcdctl.
-func TestVariablesOfCompose(t *testing.T) {
+func TestComposeEnvironmentVariables(t *testing.T) {
 	t.Parallel()
 	ctl, err := buildOurCtl()
 	require.NoError(t, err)

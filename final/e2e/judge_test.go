@@ -26,7 +26,7 @@ func servers(debian, ours Transcript) map[Combo]Transcript {
 	return map[Combo]Transcript{Reference: debian, {Debian, Ours}: ours}
 }
 
-func TestJudgeWantsEqualTranscripts(t *testing.T) {
+func TestJudgeRequiresEqualTranscripts(t *testing.T) {
 	s := script(t, "etcdctl get a\n")
 	require.Empty(t, Judge(s, servers(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n1\n")), nil))
 	complaints := Judge(s, servers(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n2\n")), nil)
@@ -34,7 +34,7 @@ func TestJudgeWantsEqualTranscripts(t *testing.T) {
 	require.Contains(t, Diff(transcriptOf(s, "a\n1\n"), transcriptOf(s, "a\n2\n"), "x"), "-1\n+2\n")
 }
 
-func TestJudgeWantsAMarkedDifference(t *testing.T) {
+func TestJudgeRequiresMarkedStepsToDiffer(t *testing.T) {
 	s := script(t, "etcdctl get a\ndiffers: S9\netcdctl get b\n")
 	same, other := transcriptOf(s, "1\n", "2\n"), transcriptOf(s, "1\n", "3\n")
 	reasons := map[string]string{"S9": "because"}
@@ -43,7 +43,7 @@ func TestJudgeWantsAMarkedDifference(t *testing.T) {
 	require.Contains(t, Judge(s, servers(same, other), nil)[0], "no row in DIFFERS.md")
 }
 
-func TestJudgeWantsTheTextsOfTheScript(t *testing.T) {
+func TestJudgeRequiresTheExpectedText(t *testing.T) {
 	s := script(t, "etcdctl get a\n= yes\ndiffers: S9\netcdctl get b\n=debian old\n=ours new\n")
 	reasons := map[string]string{"S9": "because"}
 	require.Empty(t, Judge(s, servers(transcriptOf(s, "yes\n", "old\n"), transcriptOf(s, "yes\n", "new\n")), reasons))
@@ -60,13 +60,13 @@ func TestJudgeRefusesAnEmptyOrMaskedTranscript(t *testing.T) {
 	}
 }
 
-func TestJudgeWantsEveryStep(t *testing.T) {
+func TestJudgeRequiresEveryStep(t *testing.T) {
 	s := script(t, "etcdctl get a\netcdctl get b\n")
 	require.Contains(t, Judge(s, servers(transcriptOf(s, "1\n"), transcriptOf(s, "1\n")), nil)[0], "J1")
 }
 
-// TestJudgeKnowsTheAxes: a mark covers only its own axis, and one differing pair is enough.
-func TestJudgeKnowsTheAxes(t *testing.T) {
+// TestAMarkCoversOnlyItsOwnAxis: a mark covers only its own axis, and one differing pair is enough.
+func TestAMarkCoversOnlyItsOwnAxis(t *testing.T) {
 	reasons := map[string]string{"S": "server", "C": "client"}
 	rows := []struct {
 		name, marks           string

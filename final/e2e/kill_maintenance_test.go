@@ -17,13 +17,13 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestKilledInCompactionsAndDefragmentations kills the server while clients put and an
+// TestKilledDuringCompactionAndDefragmentation kills the server while clients put and an
 // administrator compacts and defragments repeatedly. K1 to K4 of the ledger
 // must hold. Debian's etcd is then started on a copy of the data directory: both must have the same
 // keys and the same hash. It counts the kills that have left the copy of a defragmentation.
 //
 //	go test ./final/e2e -run KilledInCompactions -v -kill.rounds 400
-func TestKilledInCompactionsAndDefragmentations(t *testing.T) {
+func TestKilledDuringCompactionAndDefragmentation(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	random := rand.New(rand.NewPCG(*killSeed, 2))
 	book := newLedger()

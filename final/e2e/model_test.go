@@ -28,8 +28,8 @@ func TestServerAgreesWithModel(t *testing.T) {
 	compareWithModel(t, ours(t), compare.Options{})
 }
 
-// TestUsersOfModelAgreeWithDebian tests the model's users, roles and permissions.
-func TestUsersOfModelAgreeWithDebian(t *testing.T) {
+// TestModelUsersAgreeWithDebian tests the model's users, roles and permissions.
+func TestModelUsersAgreeWithDebian(t *testing.T) {
 	compareWithModel(t, reference(t), compare.Options{Accounts: true, Rows: rows34, Skip: allowedBy34})
 }
 

@@ -21,9 +21,9 @@ var (
 	newMemberFirst  = flag.Int("newmembers.first", 0, "the first of these rounds")
 )
 
-// TestAMemberThatNeverRanTakesPart: a member that never ran has an empty log, like one that lost
+// TestAMemberThatNeverRanParticipatesImmediately: a member that never ran has an empty log, like one that lost
 // its disk. It must take part at once, at whatever time it starts.
-func TestAMemberThatNeverRanTakesPart(t *testing.T) {
+func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 	t.Parallel()
 	kinds := []struct {
 		name string

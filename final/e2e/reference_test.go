@@ -38,8 +38,8 @@ func namesIn(text string) (names []string) {
 	return names
 }
 
-// TestTheReferenceIsTrue compares REFERENCE.md with a running server, its help and its source.
-func TestTheReferenceIsTrue(t *testing.T) {
+// TestTheReferenceIsAccurate compares REFERENCE.md with a running server, its help and its source.
+func TestTheReferenceIsAccurate(t *testing.T) {
 	text, err := os.ReadFile("../REFERENCE.md")
 	require.NoError(t, err)
 	page, _, _ := strings.Cut(string(text), "\n## Differences from etcd") // the rest is about other programs

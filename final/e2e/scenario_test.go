@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestScriptIsRead(t *testing.T) {
+func TestParseScenario(t *testing.T) {
 	s, err := ParseScenario("name", strings.Join([]string{
 		"title: A title", "proves: one thing", "proves: and another",
 		"server: --max-txn-ops 4 --name 'a b'", "identity: fixed", "api: 2",

@@ -106,9 +106,9 @@ func identityOfOtherCA(t *testing.T, believes string) identity {
 	return id
 }
 
-// TestV2UsersShowCertificates: a client of the v2 API without a password is the user that its
+// TestV2UsersAuthenticateWithCertificates: a client of the v2 API without a password is the user that its
 // certificate names if that user exists, and a guest otherwise, on both servers.
-func TestV2UsersShowCertificates(t *testing.T) {
+func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 	t.Parallel()
 	own, debian := ours(t), reference(t)
 	peerCA, clientCA := testcert.NewCA(t, "peers"), testcert.NewCA(t, "clients")

@@ -13,9 +13,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestTraceFilesShowTheWayOfAPut: the merged trace files of all members show the way of a write
+// TestTraceFilesShowThePathOfAPut: the merged trace files of all members show the way of a write
 // through the cluster.
-func TestTraceFilesShowTheWayOfAPut(t *testing.T) {
+func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	t.Parallel()
 	c := launchCluster(t, "ooo", 3)
 	dir := t.TempDir()

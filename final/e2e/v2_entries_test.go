@@ -33,11 +33,11 @@ import (
 // should have expired: a server proposes two each second.
 const syncEntries = 4
 
-// TestV2KeysOfADirectory: a data directory of Debian's etcd contains v2 keys with short and long
+// TestV2KeysInADataDirectory: a data directory of Debian's etcd contains v2 keys with short and long
 // TTLs, in the log alone or also in a snapshot. Debian's etcd continues with it, and our server
 // with a copy: both must have the same tree and the same events. Then Debian's etcd continues with
 // our server's directory.
-func TestV2KeysOfADirectory(t *testing.T) {
+func TestV2KeysInADataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	for _, from := range []struct{ what, snapshotCount string }{{"the log", "100000"}, {"a snapshot", "10"}} {
 		t.Run("from "+from.what, func(t *testing.T) {

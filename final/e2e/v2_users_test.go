@@ -47,10 +47,10 @@ var newV2Cluster = [][3]string{
 	{"PUT", "/auth/enable", ""},
 }
 
-// TestV2UsersOfADirectory: Debian's etcd and our server run in turn on one data directory. Each
+// TestV2UsersInADataDirectory: Debian's etcd and our server run in turn on one data directory. Each
 // accepts the users that the other has created, and changes them. They stop cleanly or are killed,
 // and the users are in the log or in a snapshot.
-func TestV2UsersOfADirectory(t *testing.T) {
+func TestV2UsersInADataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	for _, order := range [][]string{{own, debian}, {debian, own}} {
 		first := map[string]string{own: "ours", debian: "debian"}[order[0]]
@@ -94,8 +94,8 @@ func TestV2UsersOfADirectory(t *testing.T) {
 // doneBefore is the answer to a change that is sent again because the first answer was lost.
 var doneBefore = regexp.MustCompile(`^409 .*(already (exists|enabled)|ungranted)`)
 
-// TestV2UsersOfAMixedCluster: a change of users through one member is valid on all.
-func TestV2UsersOfAMixedCluster(t *testing.T) {
+// TestV2UsersInAMixedCluster: a change of users through one member is valid on all.
+func TestV2UsersInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	reference(t)
 	c := startCluster(t, "odo", "--enable-v2")

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDefaultsAreThoseOf34(t *testing.T) {
+func TestDefaultsMatchEtcd34(t *testing.T) {
 	c := NewConfig()
 	require.NoError(t, c.Validate())
 	require.Equal(t, "default.etcd", c.dataDir())
@@ -146,9 +146,9 @@ func TestPortsWithTLSAndWithout(t *testing.T) {
 	}
 }
 
-// TestMembersWithoutANameAreOneEach: when etcdctl 3.4 adds a member, it prints members that never
+// TestEachUnnamedMemberCountsSeparately: when etcdctl 3.4 adds a member, it prints members that never
 // started without a name.
-func TestMembersWithoutANameAreOneEach(t *testing.T) {
+func TestEachUnnamedMemberCountsSeparately(t *testing.T) {
 	members, err := parseInitialCluster("a=http://127.0.0.1:1,=http://127.0.0.1:2,=http://127.0.0.1:3")
 	require.NoError(t, err)
 	require.Len(t, members, 3)

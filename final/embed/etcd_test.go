@@ -317,7 +317,7 @@ func TestCloseUnderWriters(t *testing.T) {
 	}
 }
 
-func TestHTTPBesideGRPC(t *testing.T) {
+func TestHTTPAndGRPCShareAPort(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.EnablePprof = true
 	e := running(t, cfg)

@@ -14,9 +14,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestNamesFromOutsideAreCutInTheLog: sign-ins with a name of a megabyte do not fill the log. Users
+// TestLongNamesFromClientsAreTruncatedInTheLog: sign-ins with a name of a megabyte do not fill the log. Users
 // and roles cannot have such names, because keys of the database are limited.
-func TestNamesFromOutsideAreCutInTheLog(t *testing.T) {
+func TestLongNamesFromClientsAreTruncatedInTheLog(t *testing.T) {
 	var log bytes.Buffer
 	cfg := config(t.TempDir())
 	cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))

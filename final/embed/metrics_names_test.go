@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMetricsAreThoseOfEtcd: dashboards and alerts for etcd depend on the names, types and labels
+// TestMetricsMatchEtcd: dashboards and alerts for etcd depend on the names, types and labels
 // of its metrics. Metrics without labels exist from the start with the value 0, so that alerts find
 // them.
-func TestMetricsAreThoseOfEtcd(t *testing.T) {
+func TestMetricsMatchEtcd(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.Metrics = MetricsExtensive
 	running(t, cfg)

@@ -60,9 +60,9 @@ func getFrom(t *testing.T, l net.Listener, path, host string) (status int, body 
 	return resp.StatusCode, string(text)
 }
 
-// TestProbesAnswerWithoutAMajority: a member that is restarted without a majority does not serve
+// TestProbesRespondWithoutAMajority: a member that is restarted without a majority does not serve
 // clients yet. Its liveness probes must succeed, otherwise a kubelet would restart it repeatedly.
-func TestProbesAnswerWithoutAMajority(t *testing.T) {
+func TestProbesRespondWithoutAMajority(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.ListenMetricsUrls = mustURLs("http://127.0.0.1:0")
 	away, err := loopback.FreeAddr()

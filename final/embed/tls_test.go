@@ -48,9 +48,9 @@ func get(t *testing.T, config *tls.Config, url, body string) (status, protocol, 
 	return resp.Status, resp.Proto, string(b)
 }
 
-// TestClientsShowCertificates: gRPC, HTTP and JSON work only for clients with a certificate of the
+// TestClientsPresentCertificates: gRPC, HTTP and JSON work only for clients with a certificate of the
 // CA.
-func TestClientsShowCertificates(t *testing.T) {
+func TestClientsPresentCertificates(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "member"})
 	c := secured(t)

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEachPartitionIsHealedByItself(t *testing.T) {
+func TestPartitionsAreHealedIndependently(t *testing.T) {
 	c := &Cluster{links: newLinks(), partitioned: map[string]bool{}, members: []*Member{{Name: "m1"}, {Name: "m2"}, {Name: "m3"}}}
 	c.Partition("m2")
 	c.Partition("m3")

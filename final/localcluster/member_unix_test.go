@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAMemberThatIsBeingStoppedStartsAfterItHasEnded: Stop waits also if another goroutine is
+// TestAStoppingMemberRestartsOnlyAfterItHasExited: Stop waits also if another goroutine is
 // stopping the member. Otherwise a new process would find the data directory in use.
-func TestAMemberThatIsBeingStoppedStartsAfterItHasEnded(t *testing.T) {
+func TestAStoppingMemberRestartsOnlyAfterItHasExited(t *testing.T) {
 	said := make(chan string, 10)
 	m := &Member{Name: "m1", proxy: &proxy{}, output: func(_, line string) { said <- line }, Command: []string{
 		"/bin/sh", "-c", `trap 'echo stopping; sleep 0.2; echo ended; exit' TERM; echo up; while :; do sleep 0.01; done`,

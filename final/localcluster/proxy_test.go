@@ -98,7 +98,7 @@ func TestACutLinkDoesNotDelayClose(t *testing.T) {
 }
 
 // A request without a sender ignores cuts. So its connection must not be used for further requests.
-func TestAConnectionWithoutASenderEndsAfterOneAnswer(t *testing.T) {
+func TestAConnectionWithoutASenderClosesAfterOneResponse(t *testing.T) {
 	p, _ := behindProxy(t)
 	c, err := net.Dial("tcp", p.l.Addr().String())
 	require.NoError(t, err)

@@ -19,6 +19,6 @@ func TestElections(t *testing.T) {
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
 	// No seed counts without the central rule of the lab, which a random run may miss.
-	TestOneVoteATerm(t)
+	TestOneVotePerTerm(t)
 	TestOnlyAnUpToDateLogGetsTheVote(t)
 }

@@ -15,7 +15,7 @@ import (
 // the tests of other rules.
 var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
-func TestOneVoteATerm(t *testing.T) {
+func TestOneVotePerTerm(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	granted, _ := s.answer(3, 7, newer)
 	expect(s, ruleOneVote, lang.Text{EN: "the vote for 3 is granted", ZH: "同意投給節點3"}, true, granted)

@@ -16,7 +16,7 @@ func lockInTurn(users ...*user) {
 	}
 }
 
-func TestTheLockIsHandedOverInOrder(t *testing.T) {
+func TestWaitersGetTheLockInOrder(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		lockInTurn(b, c, a)
 		c.expect(ruleWatch, waiting, 0)

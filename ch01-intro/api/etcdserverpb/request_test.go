@@ -37,7 +37,7 @@ message Metadata {
 
 const recordedPath = "testdata/etcd-3.4.23.txt"
 
-func TestTheEncodingIsThatOfTheProtobufLibrary(t *testing.T) {
+func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "Request", 1, etcdserverpb.Request{},
 		etcdserverpb.Request{Expiration: -1, PrevExist: new(false), Refresh: new(true)})

@@ -18,7 +18,7 @@ var example = RawKeyValue{
 	0x30, 7,
 }
 
-func TestExampleOfTheComment(t *testing.T) {
+func TestDocCommentExample(t *testing.T) {
 	kv := &KeyValue{Key: []byte("k"), CreateRevision: 2, ModRevision: 2, Version: 1, Value: []byte("v"), Lease: 7}
 	b, err := kv.MarshalVTStrict()
 	require.NoError(t, err)

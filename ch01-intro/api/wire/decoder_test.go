@@ -57,7 +57,7 @@ func TestDecoderSkipsFieldsThatAreNotRead(t *testing.T) {
 	require.Equal(t, parcel{number: 5}, p)
 }
 
-func TestDecoderTakesBothFormsOfRepeatedNumbers(t *testing.T) {
+func TestDecoderAcceptsPackedAndUnpackedRepeatedFields(t *testing.T) {
 	var p parcel
 	require.NoError(t, p.decode(wire.NewDecoder("parcel", []byte{0x20, 1, 0x22, 2, 2, 3, 0x20, 4})))
 	require.Equal(t, []uint64{1, 2, 3, 4}, p.numbers)

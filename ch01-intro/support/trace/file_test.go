@@ -67,7 +67,7 @@ appends 9, proposed at S1
 `, strings.ReplaceAll(told.String(), " \n", "\n"))
 }
 
-func TestAServerThatStartsAgainAppendsToItsFile(t *testing.T) {
+func TestARestartedServerAppendsToItsFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "trace")
 	start := func(hook hop.Hook) { hook.At(hop.Started, hop.IDs{Peer: 1}) }
 	require.Len(t, write(t, path, "m1", start), 1)

@@ -33,7 +33,7 @@ func TestSchemaVersion1(t *testing.T) {
 `, out.String())
 }
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestATraceRoundTrips(t *testing.T) {
 	var out bytes.Buffer
 	w := NewWriter(&out)
 	for _, e := range election() {

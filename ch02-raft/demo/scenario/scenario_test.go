@@ -28,7 +28,7 @@ func TestScripts(t *testing.T) {
 }
 
 // `go run ./ch02-raft NAME` prints exactly what the tests check.
-func TestRunGivesTheRecordedScript(t *testing.T) {
+func TestRunReproducesTheRecordedScript(t *testing.T) {
 	require.Contains(t, Names(), "election")
 	for _, name := range Names() {
 		text, err := Text(name)
@@ -86,7 +86,7 @@ func TestNothingHappensWithoutACommand(t *testing.T) {
 	require.Equal(t, "S2 → S3 RequestVote term 1 (last 0/t0)\n", out)
 }
 
-func TestASlowDiskHoldsAnswersBack(t *testing.T) {
+func TestASlowDiskDelaysReplies(t *testing.T) {
 	steps := []string{"elect 1", "run 1", "slow 2", "slow 3", "propose 1 x=5", "deliver"}
 	out, err := play(t, append(steps, "log")...)
 	require.NoError(t, err)

@@ -24,7 +24,7 @@ func traceFile(t testing.TB, events ...trace.Event) *bytes.Buffer {
 }
 
 // A trace tells less than the simulator knows, but nothing else.
-func TestACaseAndItsTraceEndAlike(t *testing.T) {
+func TestACaseAndItsTraceEndInTheSameState(t *testing.T) {
 	for seed := range uint64(3) {
 		c, file := sim.Draw("paper", 3, seed), filepath.Join(t.TempDir(), "steps.json")
 		_, err := WriteCase(file, paperengine.Engine{}, c)
@@ -50,7 +50,7 @@ func TestACaseAndItsTraceEndAlike(t *testing.T) {
 	}
 }
 
-func TestTheTracesOfTwoServersShowAnEntryOnItsWay(t *testing.T) {
+func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 	const a, b = 0x8e9e05c52164694d, 0x91bc3c398fb3c146
 	r, err := Read(
 		traceFile(t,

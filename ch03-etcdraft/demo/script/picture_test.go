@@ -39,7 +39,7 @@ func lastFrames[State any](t *testing.T, name, verb string, compare func(state S
 	}
 }
 
-func TestTheRulerHasWhatTheCommandLogPrints(t *testing.T) {
+func TestTheRulerMatchesTheLogCommand(t *testing.T) {
 	for _, name := range []string{"unstable", "raftlog"} {
 		lastFrames(t, name, "log", func(r Ruler, printed string) {
 			require.Equal(t, strings.Count(printed, "■"), len(r.Storage)-1, printed)
@@ -51,7 +51,7 @@ func TestTheRulerHasWhatTheCommandLogPrints(t *testing.T) {
 	}
 }
 
-func TestTheTableHasWhatTheCommandProgressPrints(t *testing.T) {
+func TestTheTableMatchesTheProgressCommand(t *testing.T) {
 	for _, name := range []string{"lost_messages", "snapshot_catch_up"} {
 		lastFrames(t, name, "progress", func(o overview, printed string) {
 			for i, line := range strings.Split(strings.TrimSpace(printed), "\n") {
@@ -66,7 +66,7 @@ func TestTheTableHasWhatTheCommandProgressPrints(t *testing.T) {
 	}
 }
 
-func TestTheLogsAreWhatTheCommandMembersPrints(t *testing.T) {
+func TestTheLogsMatchTheMembersCommand(t *testing.T) {
 	for _, name := range []string{"log_conflict", "election", "read_index_rounds", "learner_promotion", "transfer"} {
 		lastFrames(t, name, "members", func(o overview, printed string) {
 			for i, line := range strings.Split(strings.TrimSpace(printed), "\n") {

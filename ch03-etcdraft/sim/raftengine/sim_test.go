@@ -40,7 +40,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-func TestTheSameSeedIsTheSameRun(t *testing.T) {
+func TestTheSameSeedGivesTheSameRun(t *testing.T) {
 	run := func() sim.Result {
 		r, err := sim.Run(Engine{Tune: DrawLimits}, sim.DrawFor(Engine{}, 5, 11))
 		require.NoError(t, err)

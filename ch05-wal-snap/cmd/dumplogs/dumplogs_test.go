@@ -41,7 +41,7 @@ func segmentOfEtcd(t *testing.T) []byte {
 	return segment
 }
 
-func TestLogOfEtcdInWords(t *testing.T) {
+func TestDescribesEtcdsLog(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, dump(&out, dataDir(t, segmentOfEtcd(t))))
 	if *update {

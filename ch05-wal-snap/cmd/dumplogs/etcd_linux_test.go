@@ -189,7 +189,7 @@ func requests(ents []raftpb.Entry) (all []string) {
 
 // Everything that Debian's etcd was asked to write is in its log: all entries in order from the
 // beginning, and from each of its snapshots on.
-func TestLogOfDebiansEtcdIsReadCompletely(t *testing.T) {
+func TestDebianEtcdsLogIsReadCompletely(t *testing.T) {
 	w := runEtcd(t)
 	walDir, snapDir := filepath.Join(w.dir, "member", "wal"), filepath.Join(w.dir, "member", "snap")
 	_, st, ents := readLog(t, walDir, walpb.Snapshot{})
@@ -292,7 +292,7 @@ func copyWithOurWriters(t *testing.T, from, to string) {
 
 // Only package wal has written this log, in many segments. etcd reads the member and all keys
 // from it.
-func TestEtcdStartsOnALogOfOurs(t *testing.T) {
+func TestEtcdStartsOnOurLog(t *testing.T) {
 	const node, cluster = 0xa11ce, 0xc1
 	data := filepath.Join(t.TempDir(), "data")
 	w, err := wal.Config{Logger: quiet, SegmentBytes: 1024}.Create(filepath.Join(data, "member", "wal"), pb.Metadata{NodeID: node, ClusterID: cluster}.AppendTo(nil))

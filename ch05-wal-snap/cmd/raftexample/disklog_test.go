@@ -31,7 +31,7 @@ func TestALostTailIsRefused(t *testing.T) {
 	require.ErrorIs(t, err, raftexample.ErrLost)
 }
 
-func TestTheLogOfAnotherMemberIsRefused(t *testing.T) {
+func TestAnotherMembersLogIsRefused(t *testing.T) {
 	quiet, dir := slog.New(slog.DiscardHandler), filepath.Join(t.TempDir(), "member")
 	load := func(id uint64) (raftexample.Saved, error) {
 		log, err := openLog(quiet, dir, id)

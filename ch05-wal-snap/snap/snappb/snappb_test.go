@@ -19,7 +19,7 @@ message snapshot {
 }
 `
 
-func TestWritesWhatTheLibraryWrites(t *testing.T) {
+func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "snapshot", 1, snappb.Snapshot{}, snappb.Snapshot{Data: []byte{}})
 }
@@ -35,7 +35,7 @@ func TestRecordedFile(t *testing.T) {
 	require.EqualValues(t, 11, inner.Metadata.Index)
 }
 
-func TestUnmarshalAliasedKeepsPiecesOfTheInput(t *testing.T) {
+func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
 	b := snappb.Snapshot{Data: []byte("data")}.AppendTo(nil)
 	var s snappb.Snapshot
 	require.NoError(t, s.UnmarshalAliased(b))

@@ -24,7 +24,7 @@ message Snapshot {
 
 const recordedPath = "testdata/etcd-3.4.23.txt"
 
-func TestWritesWhatTheLibraryWrites(t *testing.T) {
+func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	s := wiretest.Compile(t, layout)
 	wiretest.CheckWriting(t, s, "Record", 1, walpb.Record{}, walpb.Record{Type: -1, Crc: 1<<32 - 1, Data: []byte{}})
 	wiretest.CheckWriting(t, s, "Snapshot", 2, walpb.Snapshot{})
@@ -59,7 +59,7 @@ func TestSnapshotOfALaterVersion(t *testing.T) {
 	require.Equal(t, []byte{0x08, 11, 0x10, 2}, s.AppendTo(nil))
 }
 
-func TestUnmarshalAliasedKeepsPiecesOfTheInput(t *testing.T) {
+func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
 	b := walpb.Record{Data: []byte("data")}.AppendTo(nil)
 	var r walpb.Record
 	require.NoError(t, r.UnmarshalAliased(b))

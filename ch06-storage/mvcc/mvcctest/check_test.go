@@ -69,7 +69,7 @@ func TestGoodStreams(t *testing.T) {
 	}
 }
 
-func TestCompactionExcuses(t *testing.T) {
+func TestCompactionExcusesMissingEvents(t *testing.T) {
 	h := history(t)
 	h.Compacted(4)
 	ended := Response{CompactRevision: 4, Revision: 5}
@@ -166,7 +166,7 @@ func TestAViolationExplainsItself(t *testing.T) {
 	require.Equal(t, `watch 0, response -1: not reliable: left out: PUT "a" at 3`, fmt.Sprint(violations[0]))
 }
 
-func TestHistoryRefusesDisorder(t *testing.T) {
+func TestHistoryRejectsOutOfOrderRevisions(t *testing.T) {
 	h := NewHistory()
 	require.NoError(t, h.Add())
 	require.NoError(t, h.Add(a3))

@@ -54,7 +54,7 @@ func TestDebugVarsAreJSON(t *testing.T) {
 	}
 }
 
-func TestOnlyRootOnThisMachineLooksInside(t *testing.T) {
+func TestOnlyLocalRootMayUseDebugInside(t *testing.T) {
 	isRoot := func(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
 	for name, row := range map[string]struct {
 		change func(*http.Request)

@@ -42,7 +42,7 @@ func ask(t *testing.T, m *member, method, target string) *httptest.ResponseRecor
 }
 
 // The texts are those that curl got from etcd 3.4.23.
-func TestAnswersAreThoseOf34(t *testing.T) {
+func TestResponsesMatchEtcd34(t *testing.T) {
 	v := version.MustParse(version.Cluster)
 	healthy := member{cluster: &v, leader: 1}
 	nospace := healthy

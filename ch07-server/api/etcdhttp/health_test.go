@@ -11,7 +11,7 @@ import (
 )
 
 // The texts are those that curl got from etcd 3.5.21, which lists the checks in any order.
-func TestProbesAnswerAsThoseOf35(t *testing.T) {
+func TestProbeResponsesMatchEtcd35(t *testing.T) {
 	healthy := member{leader: 1}
 	alone, corrupt, full, learner, broken := healthy, healthy, healthy, healthy, healthy
 	alone.leader, alone.readErr = 0, context.DeadlineExceeded
@@ -54,7 +54,7 @@ func TestProbesAnswerAsThoseOf35(t *testing.T) {
 }
 
 // --listen-metrics-urls serve what monitoring needs, and nothing else.
-func TestOnlyProbesForMonitoring(t *testing.T) {
+func TestTheMonitoringPortServesOnlyProbes(t *testing.T) {
 	for target, status := range map[string]int{
 		"/health": 200, "/livez": 200, "/readyz/data_corruption": 200, "/metrics": 200,
 		"/version": 404, "/debug/vars": 404, LogLevelPath: 404,

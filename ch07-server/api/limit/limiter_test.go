@@ -135,7 +135,7 @@ func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 }
 
 // A client may read its response as slowly as it likes, until its place is needed.
-func TestAClientThatDoesNotReadItsAnswerIsClosed(t *testing.T) {
+func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 2)
 		var clients []net.Conn
@@ -224,7 +224,7 @@ func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 }
 
 // A closed listener does not wait for a place.
-func TestCloseEndsAnAcceptThatWaitsForAPlace(t *testing.T) {
+func TestCloseInterruptsAnAcceptThatIsWaitingForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 1)
 		_, server := c.connect()

@@ -38,9 +38,9 @@ var recorded = fixed{
 	version: &version.Version{Major: 3, Minor: 4},
 }
 
-// TestAnswersAreThoseOfEtcd compares with answers that were recorded with curl from
+// TestResponsesMatchEtcd compares with answers that were recorded with curl from
 // Debian's etcd 3.4.23; only its own version is another.
-func TestAnswersAreThoseOfEtcd(t *testing.T) {
+func TestResponsesMatchEtcd(t *testing.T) {
 	const (
 		json    = "application/json"
 		text    = "text/plain; charset=utf-8"

@@ -107,7 +107,7 @@ func TestAPortForHTTPServesNoGRPC(t *testing.T) {
 	require.Equal(t, "hello ", post(t, likeAProxy(t, l, config, "h2"), "application/grpc"))
 }
 
-func TestAGRPCClientOverTLSGetsTheTransportOfGRPC(t *testing.T) {
+func TestAGRPCClientOverTLSGetsTheGRPCTransport(t *testing.T) {
 	l, config := tlsPort(t)
 	reportRoute(t).ServeClients(l)
 	for _, window := range []int32{0, 1 << 20} {

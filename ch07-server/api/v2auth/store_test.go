@@ -62,7 +62,7 @@ func TestPasswordsAreNeitherLoggedNorProposed(t *testing.T) {
 
 // A client that may write a single key writes a user record there, and uses a name whose path
 // leads to that key. Etcd 3.4.23 accepts it as root.
-func TestAKeyOfAClientIsNoUser(t *testing.T) {
+func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 	a := newAPI(t).enabled()
 	forged := encode(User{User: "x", Password: auth.HashPassword("p", 4), Roles: []string{Root}})
 	_, err := a.member.Set("/1/mine", false, forged, v2store.TTLOptionSet{})
@@ -78,7 +78,7 @@ func TestAKeyOfAClientIsNoUser(t *testing.T) {
 
 // When a directory expires, everything in it is removed too. That is not so for a job in a queue,
 // or for a file.
-func TestATTLOfADirectoryNeedsTheRightToAllInIt(t *testing.T) {
+func TestADirectoryTTLNeedsPermissionForAllItsContents(t *testing.T) {
 	a := newAPI(t).enabled()
 	a.ask("root:rp", 201, "PUT", "/roles/writer", `{"role":"writer","permissions":{"kv":{"write":["/dir","/file","/all","/all/*"]}}}`)
 	a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["writer"]}`)
@@ -129,7 +129,7 @@ func TestConcurrentChangesAreAllKept(t *testing.T) {
 		a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["second"]}`), "invariant 2")
 }
 
-func TestARightPasswordIsHashedOnce(t *testing.T) {
+func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 	a := newAPI(t).enabled()
 	hashed := 0
 	matches := a.store.passwords.matches

@@ -25,7 +25,7 @@ func fullEvent(text string) *v2store.Event {
 
 // The encoder by hand writes what encoding/json writes, but for two characters for which Go
 // has found shorter names since etcd 3.4.
-func TestEventsAreEncodedAsByTheirTags(t *testing.T) {
+func TestEventEncodingMatchesTheStructTags(t *testing.T) {
 	var all strings.Builder
 	for c := range rune(0x300) {
 		all.WriteRune(c)

@@ -19,7 +19,7 @@ func (g *rights) MayManage(*http.Request) bool                     { return !g.g
 
 // A member that lags behind applies the revocation of a permission before it checks it. Only reads
 // of its own, older state are permitted by the permissions of that state.
-func TestARevokedRightIsKnownBeforeARequestUsesIt(t *testing.T) {
+func TestARevokedPermissionIsKnownBeforeARequestUsesIt(t *testing.T) {
 	for _, row := range []struct {
 		method, target string
 		want           int

@@ -106,7 +106,7 @@ func TestAWatchOfRemovedHistoryIsRefused(t *testing.T) {
 
 // It is also detected that a client has disconnected after it has sent a body, which a watch does
 // not need. Of a short one net/http itself would read what is left.
-func TestWatchersLeave(t *testing.T) {
+func TestWatchersAreRemoved(t *testing.T) {
 	m := newTestMember(t)
 	at, _ := m.serve()
 	for i := range 20 {

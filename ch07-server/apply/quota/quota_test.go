@@ -106,7 +106,7 @@ func TestTheLimitItselfIsNotReached(t *testing.T) {
 	}
 }
 
-func TestWhichLimitHolds(t *testing.T) {
+func TestWhichLimitApplies(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		bytes, limit int64

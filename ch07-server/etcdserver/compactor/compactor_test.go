@@ -92,8 +92,8 @@ func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, story 
 	})
 }
 
-// TestTheExampleOfThePackage is the table in the package's comment.
-func TestTheExampleOfThePackage(t *testing.T) {
+// TestTheExampleInThePackageComment is the table in the package's comment.
+func TestTheExampleInThePackageComment(t *testing.T) {
 	table := map[time.Duration]int64{0: 1, 6: 20, 12: 35, 54: 170, 60: 200, 66: 210, 120: 400}
 	rev := func(age time.Duration) (rev int64) {
 		for at := range table {
@@ -116,8 +116,8 @@ func TestALongHistoryIsShortenedEveryHour(t *testing.T) {
 	})
 }
 
-// TestNeverLessThanTheRetentionStays, and not much more either.
-func TestNeverLessThanTheRetentionStays(t *testing.T) {
+// TestHistoryIsKeptForAtLeastTheRetention, and not much more either.
+func TestHistoryIsKeptForAtLeastTheRetention(t *testing.T) {
 	for _, retention := range []time.Duration{2 * time.Second, time.Minute, 50 * time.Minute, time.Hour, 61 * time.Minute, 90 * time.Minute, 24 * time.Hour} {
 		step := min(retention, time.Hour) / 10
 		perMilli := func(age time.Duration) int64 { return 1 + age.Milliseconds() }
@@ -150,7 +150,7 @@ func TestAFailedCompactionIsTriedAgainSoon(t *testing.T) {
 	})
 }
 
-func TestCompactedAlreadyIsSuccess(t *testing.T) {
+func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 	for name, err := range map[string]error{"as it is": mvcc.ErrCompacted, "wrapped": fmt.Errorf("at entry 7: %w", mvcc.ErrCompacted)} {
 		t.Run(name, func(t *testing.T) {
 			for _, policy := range []Policy{{Period: time.Hour}, {Revisions: 1}} {
@@ -175,8 +175,8 @@ func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 	})
 }
 
-// TestNewLeaderCompactsAtOnce, as recorded from three members of 3.4.23.
-func TestNewLeaderCompactsAtOnce(t *testing.T) {
+// TestNewLeaderCompactsImmediately, as recorded from three members of 3.4.23.
+func TestNewLeaderCompactsImmediately(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Pause()
 		require.Empty(t, c.after(5*time.Hour+time.Minute), "a follower does not compact")
@@ -207,7 +207,7 @@ func TestRevisionsAreCountedEveryFiveMinutes(t *testing.T) {
 	})
 }
 
-func TestStopEndsACompactionUnderWay(t *testing.T) {
+func TestStopCancelsACompactionInProgress(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		c.answers(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
 		require.Equal(t, []string{"1h0m0s: 1"}, c.after(3*time.Hour))
@@ -229,7 +229,7 @@ func TestACompactorStoppedBeforeRunDoesNothing(t *testing.T) {
 	})
 }
 
-func TestRunIsOneGoroutine(t *testing.T) {
+func TestRunStartsOnlyOneGoroutine(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Run()
 		require.Len(t, c.after(time.Hour), 1)

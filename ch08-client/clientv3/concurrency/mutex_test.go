@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
-func TestTheLockIsHandedOverInOrder(t *testing.T) {
+func TestWaitersGetTheLockInOrder(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
 	a, b, c := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock")
@@ -40,8 +40,8 @@ func TestTheLockIsHandedOverInOrder(t *testing.T) {
 	require.Equal(t, concurrency.ErrLockReleased, b.Unlock(ctx))
 }
 
-// TestHandOverTakesOneRequest counts requests: one waiter wakes up, and it sends one.
-func TestHandOverTakesOneRequest(t *testing.T) {
+// TestPassingTheLockTakesOneRequest counts requests: one waiter wakes up, and it sends one.
+func TestPassingTheLockTakesOneRequest(t *testing.T) {
 	const waiters = 50
 	s := newServer(t)
 	ctx := soon(t)

@@ -91,7 +91,7 @@ func TestSessionEndsWhileHolding(t *testing.T) {
 	require.NoError(t, session.Close(), "there is no lease to revoke")
 }
 
-func TestOneSessionHasALockTwice(t *testing.T) {
+func TestOneSessionCanLockTwice(t *testing.T) {
 	s := newServer(t)
 	ctx, session := soon(t), s.session()
 	m := concurrency.NewMutex(session, "lock")

@@ -14,9 +14,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// TestARequestIsFollowedFromTheClientAndBack: each line is a goroutine with its steps. The next line
+// TestARequestIsTracedFromTheClientAndBack: each line is a goroutine with its steps. The next line
 // is the goroutine that receives the request from it.
-func TestARequestIsFollowedFromTheClientAndBack(t *testing.T) {
+func TestARequestIsTracedFromTheClientAndBack(t *testing.T) {
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{v3rpctest.StartTraced(t, member.Hook)}, Hop: client.Hook})
 	require.NoError(t, err)

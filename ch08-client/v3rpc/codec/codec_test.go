@@ -132,7 +132,7 @@ func (p *overwritingPool) Put(b *[]byte) {
 
 // C1: the message may be reused after Marshal. C2: after Free the buffer may be overwritten, and
 // everything is returned exactly once.
-func TestCodecGivesBuffersBack(t *testing.T) {
+func TestCodecReturnsBuffersToThePool(t *testing.T) {
 	pool := &overwritingPool{}
 	c := Codec{pool: pool}
 	for i := range answers(t) {
@@ -206,7 +206,7 @@ type wrongSize struct{ announced, written int }
 func (l wrongSize) Size() int                { return l.announced }
 func (l wrongSize) AppendTo(b []byte) []byte { return append(b, make([]byte, l.written)...) }
 
-func TestCodecRefuses(t *testing.T) {
+func TestCodecRejectsInvalidInput(t *testing.T) {
 	_, err := Codec{}.Marshal(errors.New("no message"))
 	require.ErrorContains(t, err, "it is not a message")
 	require.ErrorContains(t, Codec{}.Unmarshal(nil, "no message"), "it is not a message")

@@ -95,9 +95,9 @@ func ask(t *testing.T, address string, x exchange) answer {
 		variableNumbers.ReplaceAllString(string(body), `"$1":$2#`)}
 }
 
-// TestTheAnswersOfDebiansGateway sends the same requests to Debian's gateway and to ours, each with
+// TestResponsesMatchDebiansGateway sends the same requests to Debian's gateway and to ours, each with
 // its own etcd of Debian's. Status, content type and every byte have to be equal.
-func TestTheAnswersOfDebiansGateway(t *testing.T) {
+func TestResponsesMatchDebiansGateway(t *testing.T) {
 	reference := debian(t)
 	ours := startGateway(t, debian(t))
 	for _, x := range exchanges() {

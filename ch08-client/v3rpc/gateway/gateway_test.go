@@ -120,7 +120,7 @@ func readUntil(t *testing.T, r *bufio.Reader, text string) {
 	}
 }
 
-func TestAWatchAnswersWhileItsBodyIsOpen(t *testing.T) {
+func TestAWatchRespondsWhileItsBodyIsOpen(t *testing.T) {
 	u, address := serving(t, 1<<20)
 	up, down, hangUp := openWatch(t, address)
 	for id := 1; id <= 3; id++ {

@@ -165,7 +165,7 @@ func (m *limited) enableAuth() {
 }
 
 // Clients without a token take all places. Their streams do not keep root out.
-func TestOnlyTheStreamsOfUsersKeepTheirPlaces(t *testing.T) {
+func TestOnlyAuthenticatedStreamsProtectTheirConnections(t *testing.T) {
 	for name, send := range map[string][]byte{
 		"a watch without a request": calls(1, "Watch/Watch", 0),
 		"a refused watcher":         calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)),
@@ -213,7 +213,7 @@ func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
 	})
 }
 
-func TestAWatcherKeepsItsPlace(t *testing.T) {
+func TestAWatcherKeepsItsConnection(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))
 		m.dial(post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 1))
@@ -221,7 +221,7 @@ func TestAWatcherKeepsItsPlace(t *testing.T) {
 	})
 }
 
-func TestTheLongPollOfAV2UserKeepsItsPlace(t *testing.T) {
+func TestAV2UsersLongPollKeepsItsConnection(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		m.enableV2Auth()
 		password := base64.StdEncoding.EncodeToString([]byte("root:secret"))
@@ -230,7 +230,7 @@ func TestTheLongPollOfAV2UserKeepsItsPlace(t *testing.T) {
 	})
 }
 
-func TestTheStreamOfAV2UserKeepsItsPlaceAfterAnEvent(t *testing.T) {
+func TestAV2UsersStreamKeepsItsConnectionAfterAnEvent(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		m.enableV2Auth()
 		password := base64.StdEncoding.EncodeToString([]byte("root:secret"))
@@ -264,7 +264,7 @@ func (m *limited) requireNoRoom() {
 }
 
 // While its connection is computing another hash, a sign-in waits, and ends with its caller.
-func TestASignInWaitsForItsTurn(t *testing.T) {
+func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.enableAuth()
 		l := m.limiter.Listener(m.listen("other:80"))

@@ -41,7 +41,7 @@ func TestTheTableShowsMedians(t *testing.T) {
 
 // The ratios to etcd 2 are 2, 1/2 and 1: their median is not the ratio of the medians. The commit
 // before is cheaper than etcd 2, but it is not a reference.
-func TestRatiosAreThoseOfTheRounds(t *testing.T) {
+func TestRatiosAreComputedPerRound(t *testing.T) {
 	var out bytes.Buffer
 	printRatios(&out, exampleTable)
 	require.Equal(t, []string{
@@ -61,14 +61,14 @@ func TestThePictureHasABarForEachRatio(t *testing.T) {
 	require.Contains(t, svg, ">a &lt; b<")
 }
 
-func TestAllRowsOfTheWholeTableExist(t *testing.T) {
+func TestAllDefaultRowsExist(t *testing.T) {
 	for _, name := range wholeTable {
 		_, err := rowNamed(name)
 		require.NoError(t, err)
 	}
 }
 
-func TestAnotherServerGoesFirstInEachRound(t *testing.T) {
+func TestADifferentServerGoesFirstInEachRound(t *testing.T) {
 	c := runner{rounds: 3, servers: make([]server, 3), log: io.Discard}
 	var order []int
 	require.NoError(t, c.inTurn("put", 0, func(i int) (string, error) {

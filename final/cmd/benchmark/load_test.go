@@ -177,7 +177,7 @@ func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {
 	return &load{scenario: s, options: s.adapted(*o), conns: conns}
 }
 
-func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
+func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 	o := small()
 	all := o.total + o.warmup
 	for name, check := range map[string]func(t *testing.T, k *fakeKV){
@@ -248,7 +248,7 @@ func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 	}
 }
 
-func TestOneClientGoesRoundAllMembers(t *testing.T) {
+func TestOneClientRotatesThroughAllMembers(t *testing.T) {
 	var members [3]fakeKV
 	conns, closeAll, err := dial([]string{members[0].start(t), members[1].start(t), members[2].start(t)}, 2)
 	require.NoError(t, err)

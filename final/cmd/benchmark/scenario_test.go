@@ -10,8 +10,8 @@ import (
 
 var scenariosOfLeases = []string{"lease-grant", "keep-alive"}
 
-// TestScenariosOfLeases uses a real member, because fakeKV has no leases.
-func TestScenariosOfLeases(t *testing.T) {
+// TestLeaseScenarios uses a real member, because fakeKV has no leases.
+func TestLeaseScenarios(t *testing.T) {
 	for _, name := range scenariosOfLeases {
 		o := small()
 		conns, closeAll, err := dial([]string{"http://" + v3rpctest.Start(t)}, o.conns)

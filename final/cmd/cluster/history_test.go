@@ -20,7 +20,7 @@ func cutOff(all []memberStatus, number int, term uint64, follows int) []memberSt
 	return all
 }
 
-func TestTheSentenceSaysWhatIsTrue(t *testing.T) {
+func TestDescribeExplainsTheClusterState(t *testing.T) {
 	behind := cutOff(members(3, 1, 1, 1), 3, 7, 0)
 	behind[0].Commit, behind[2].Commit = 22, 19
 	for _, row := range []struct {
@@ -42,7 +42,7 @@ func TestTheSentenceSaysWhatIsTrue(t *testing.T) {
 	}
 }
 
-func TestTheSentenceFollowsAnEntry(t *testing.T) {
+func TestDescribeReportsTheFateOfATracedEntry(t *testing.T) {
 	const index, term = 9, 2
 	m := newMoment(members(term, 1, 1, 1), time.Time{})
 	m.Members[0].Commit = index
@@ -86,7 +86,7 @@ func TestTheLastMinuteIsKept(t *testing.T) {
 	require.EqualValues(t, 30_000, momentAt(all, -1).At)
 }
 
-func TestMembersAreAskedOnlyWhileAPageIsOpen(t *testing.T) {
+func TestMembersAreInspectedOnlyWhileAPageIsOpen(t *testing.T) {
 	var past history
 	now := time.Now()
 	require.False(t, past.isWanted(now))

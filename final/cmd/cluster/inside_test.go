@@ -36,7 +36,7 @@ func lives(space keyspace) (lines []string) {
 	return lines
 }
 
-func TestAMemberTellsItsLogAndItsKeys(t *testing.T) {
+func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 	withMember(t, func(s *etcdserver.EtcdServer, c *clientv3.Client, do func(any, error)) {
 		ctx := t.Context()
 		do(c.Put(ctx, "a", "1"))
@@ -68,7 +68,7 @@ func TestAMemberTellsItsLogAndItsKeys(t *testing.T) {
 	})
 }
 
-func TestWhatAMemberTellsIsBounded(t *testing.T) {
+func TestAMembersReportIsLimitedInSize(t *testing.T) {
 	withMember(t, func(s *etcdserver.EtcdServer, c *clientv3.Client, do func(any, error)) {
 		for i := range maxEntries {
 			do(c.Put(t.Context(), fmt.Sprint("key", i), ""))

@@ -168,7 +168,7 @@ func TestRequestsCanBeTyped(t *testing.T) {
 	c.quit()
 }
 
-func TestAWatchGoesOnWhileMembersFail(t *testing.T) {
+func TestATypedWatchContinuesWhileMembersFail(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
 	c := start(t, t.TempDir())

@@ -40,7 +40,7 @@ func TestAStorm(t *testing.T) {
 	require.Empty(t, left)
 }
 
-func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
+func TestAStormNoticesAWriteThatItDidNotMake(t *testing.T) {
 	testenv.Long(t)
 	c, status := startStorm(t, t.Context(), "-for", "1h", "-n", "1", "-faults", "", "-clients", "put")
 	endpoint := c.await(`members: (\S+)`)[1]
@@ -53,7 +53,7 @@ func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
 	require.FileExists(t, "storm-1.html")
 }
 
-func TestAStormThatCannotBegin(t *testing.T) {
+func TestAStormExplainsWhyItCannotStart(t *testing.T) {
 	for want, args := range map[string][]string{
 		`"flood" is not one of kill,`: {"-faults", "kill,flood"},
 		"start member m2":             {"-use", "2=no-such-program"},

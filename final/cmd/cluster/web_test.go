@@ -39,7 +39,7 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 	return *seen
 }
 
-func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
+func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-root", t.TempDir())
 	page := c.page()
@@ -89,7 +89,7 @@ func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
 	c.quit()
 }
 
-func TestAnotherEtcdIsShownWithWhatItTells(t *testing.T) {
+func TestADifferentEtcdIsShownWithItsStatusOnly(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-use", "1="+testenv.Reference(t))
 	page := c.await(`browser:\s+(http\S+)|exited unexpectedly`)[1]

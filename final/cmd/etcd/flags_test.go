@@ -57,7 +57,7 @@ func TestExperimentalFlags(t *testing.T) {
 	require.ErrorContains(t, err, "experimental-nonsense")
 }
 
-func TestWithoutFlagsTheDefaultsHold(t *testing.T) {
+func TestDefaultsApplyWithoutFlags(t *testing.T) {
 	o, err := parse(nil, nil)
 	require.NoError(t, err)
 	require.Empty(t, o.warnings)

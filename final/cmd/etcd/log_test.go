@@ -31,9 +31,9 @@ func logged(t *testing.T, o logOptions, write func(*slog.Logger)) string {
 	return stderr.String()
 }
 
-// TestLinesOfZap: programs that collect logs depend on these field names, and some of them on their
+// TestLogLinesMatchZap: programs that collect logs depend on these field names, and some of them on their
 // order.
-func TestLinesOfZap(t *testing.T) {
+func TestLogLinesMatchZap(t *testing.T) {
 	line := logged(t, logOptions{level: "info", logger: "zap"}, func(lg *slog.Logger) {
 		lg.With("member", stringer{}).Warn("a \"word\"", "took", 1500*time.Millisecond, "urls", []string{"a", "b"}, "error", errors.New("no"), "n", 7)
 		lg.Debug("not asked for")

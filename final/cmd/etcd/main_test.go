@@ -139,9 +139,9 @@ func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 	}
 }
 
-// TestMistakesAreOneLine: each error is one line on standard error with exit status 1 or 2, and no
+// TestConfigurationErrorsAreOneLine: each error is one line on standard error with exit status 1 or 2, and no
 // file is written.
-func TestMistakesAreOneLine(t *testing.T) {
+func TestConfigurationErrorsAreOneLine(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer taken.Close()

@@ -16,9 +16,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// TestAlarmsEqualDebians fills a small database. The member also has several client URLs, so that
+// TestAlarmOutputMatchesDebian fills a small database. The member also has several client URLs, so that
 // tables have cells of more than one line.
-func TestAlarmsEqualDebians(t *testing.T) {
+func TestAlarmOutputMatchesDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)
 	dir, client, second := t.TempDir(), loopback.Free(t), loopback.Free(t)

@@ -14,7 +14,7 @@ import (
 )
 
 // `snapshot save` replaces only regular files, where 3.4 replaces anything.
-func TestASnapshotReplacesOnlyFiles(t *testing.T) {
+func TestSnapshotSaveOverwritesOnlyRegularFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("file", []byte("kept"), 0o600))
 	require.NoError(t, os.Mkdir("directory", 0o700))
@@ -47,7 +47,7 @@ func TestAnEmptyFileIsNotADatabase(t *testing.T) {
 }
 
 // Every command that reads a database file accepts one whose freelist is damaged.
-func TestADamagedFreelistStopsNoCommand(t *testing.T) {
+func TestCommandsTolerateADamagedFreelist(t *testing.T) {
 	t.Chdir(t.TempDir())
 	at := []string{"--endpoints", v3rpctest.Start(t)}
 	prints(t, exitSuccess, append(at, "put", "a", "1")...)

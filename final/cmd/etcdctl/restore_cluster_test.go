@@ -17,7 +17,7 @@ import (
 // Each letter is a member, in the order of their starts: r is restored, R from a snapshot with another
 // revision, e is empty. At a space ten seconds pass. At the end a member serves (+), waits (.), or has
 // stopped (!).
-func TestMembersThatBeginWithDifferentKeysDoNotMix(t *testing.T) {
+func TestMembersThatStartWithDifferentDataDoNotFormACluster(t *testing.T) {
 	for _, c := range []struct{ starts, want string }{
 		{"rr r", "+++"},
 		{"rre", "++!"},

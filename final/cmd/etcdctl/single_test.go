@@ -73,7 +73,7 @@ func TestCommandsOfLaterVersions(t *testing.T) {
 	prints(t, exitBadConnection, "--endpoints", member, "--user", "a:b", "--auth-jwt-token", "x", "get", "a")
 }
 
-func TestTheHelpOfV2DoesNotShowThePassword(t *testing.T) {
+func TestV2HelpDoesNotShowThePassword(t *testing.T) {
 	environ := []string{"ETCDCTL_API=2", "ETCDCTL_USERNAME=root:s3cret"}
 	help := stdoutOf(t, func() { require.Equal(t, exitSuccess, run([]string{"--help"}, environ)) })
 	require.Contains(t, help, "-username")
@@ -137,7 +137,7 @@ func TestAnAlarmWithoutAMember(t *testing.T) {
 	assert.EqualError(t, alarmsOf(&clientv3.StatusResponse{Errors: as34And37}), "Active Alarm(s): CORRUPT NOSPACE CORRUPT")
 }
 
-func TestTablesCountColumns(t *testing.T) {
+func TestTablesAlignWideCharacters(t *testing.T) {
 	names := table{header: []string{"NAME"}, rows: [][]string{{"節點一"}, {"cafe\u0301"}, {"一二三四五六 七八九十"}}}
 	require.Equal(t, `+-----------------------+
 |         NAME          |

@@ -49,9 +49,9 @@ func savedSnapshot(t *testing.T, binary string) string {
 	return path
 }
 
-// TestSnapshotsEqualDebians: status prints the same. Restored directories have the same log and
+// TestSnapshotCommandsMatchDebian: status prints the same. Restored directories have the same log and
 // snapshot file, byte by byte, and the same buckets.
-func TestSnapshotsEqualDebians(t *testing.T) {
+func TestSnapshotCommandsMatchDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)
 	saved := savedSnapshot(t, ours)

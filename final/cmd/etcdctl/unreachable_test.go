@@ -15,9 +15,9 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// TestEqualsDebiansEtcdctlWithoutServer compares the output of both programs without a server: after
+// TestOutputWithoutAServerMatchesDebian compares the output of both programs without a server: after
 // the timeout, the same text and status.
-func TestEqualsDebiansEtcdctlWithoutServer(t *testing.T) {
+func TestOutputWithoutAServerMatchesDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)
 	address := loopback.Free(t)
@@ -49,7 +49,7 @@ func TestEqualsDebiansEtcdctlWithoutServer(t *testing.T) {
 
 // With --command-timeout, every command with a stream limits the time for its first answer. It then
 // prints an error and leaves no files behind. In 3.4 most of them wait without a limit.
-func TestTheWaitForAFirstAnswerIsLimited(t *testing.T) {
+func TestCommandTimeoutLimitsTheFirstResponse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	address := loopback.Free(t)
 	for command, want := range map[string]int{

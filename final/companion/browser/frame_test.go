@@ -96,7 +96,7 @@ func TestSearchByKeyboard(t *testing.T) {
 	b.waitFor(`$("main").dataset.walk === "2.2"`)
 }
 
-func TestTextScrollsByKeyboardAtOnce(t *testing.T) {
+func TestTextScrollsByKeyboardWithoutAClick(t *testing.T) {
 	b := newTab(t, pages)
 	for _, address := range []string{aWalk, "/en/ch05-wal-snap/README.md"} {
 		b.open(address)
@@ -106,7 +106,7 @@ func TestTextScrollsByKeyboardAtOnce(t *testing.T) {
 	}
 }
 
-func TestSearchSaysThatTheServerHasGone(t *testing.T) {
+func TestSearchReportsThatTheServerIsDown(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/")
 	b.server.Close()

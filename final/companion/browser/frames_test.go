@@ -84,7 +84,7 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	b.waitFor(`$('[data-record="2.0"] .broken') && $("#code .cut")`)
 }
 
-func TestAChannelIsCutAndMended(t *testing.T) {
+func TestAChannelIsCutAndRestored(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch04-rafthttp/book/en/4.2.2-channels.md")
 	b.waitSentence("Three messages take three channels")

@@ -47,7 +47,7 @@ func (b *tab) overlaps(selector string) []string {
 		.map(b => b.text + " / " + a.text))`, selector))
 }
 
-func TestTheJudgesCanFail(t *testing.T) {
+func TestThePageChecksCanFail(t *testing.T) {
 	b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, `<!doctype html><html lang="en"><title>bad</title><main><h1>bad</h1><button></button>
 			<p style="color-scheme: light dark; color: light-dark(#000, #eee); background: #fff">pale in the dark</p>

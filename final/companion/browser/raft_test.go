@@ -49,7 +49,7 @@ func (b *tab) stepBy(button string, times int) (pictures []string) {
 	return pictures
 }
 
-func TestEachSceneToItsOutcomeAndBackwards(t *testing.T) {
+func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
 	b.resize(1280, 720)

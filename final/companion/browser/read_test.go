@@ -69,7 +69,7 @@ func TestMarksOfTheOutputLeadToStops(t *testing.T) {
 	assert.Equal(t, "2", b.text(".stops .here"))
 }
 
-func TestTheAddressBringsBackTheStop(t *testing.T) {
+func TestTheURLRestoresTheStop(t *testing.T) {
 	b := newTab(t, pages)
 	for _, width := range []int64{1440, 390} {
 		b.resize(width, 800)
@@ -83,7 +83,7 @@ func TestTheAddressBringsBackTheStop(t *testing.T) {
 	b.waitFor(`$("section.here").id === "intro"`)
 }
 
-func TestAnotherLanguageKeepsThePlace(t *testing.T) {
+func TestSwitchingLanguagesKeepsThePosition(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(aWalk + "#stop3")
 	b.click(".menu summary")

@@ -61,7 +61,7 @@ func generateTwice(t *testing.T, generate func(fs.FS) (output, error), top fstes
 	return files
 }
 
-func TestAWalkGetsItsCodeAndItsPlacesInEtcd(t *testing.T) {
+func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	files := generateTwice(t, walks, repository())
 	for _, want := range []string{
 		"[第2章](../../README.zh-CN.md) ｜ 简体 · [繁體](../zh-TW/2.2.md) · [English](../en/2.2.md)",
@@ -82,7 +82,7 @@ func TestAGuideListsItsWalks(t *testing.T) {
 	require.Equal(t, "| cluster | 叢集 | 集群 | members |", simplifiedColumn("| cluster | 叢集 | ? | members |"))
 }
 
-func TestAStopThatNoLongerFitsIsNamed(t *testing.T) {
+func TestAnOutdatedStopIsReported(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
 		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:23: the code has no lines "gone"`},
@@ -126,7 +126,7 @@ func edit(top fstest.MapFS, file, old, new string) {
 	top[file].Data = bytes.Replace(top[file].Data, []byte(old), []byte(new), 1)
 }
 
-func TestAMistakeInAProtoFileHasItsPlace(t *testing.T) {
+func TestAMistakeInAProtoFileIsReportedWithItsPosition(t *testing.T) {
 	_, err := protoCode(fstest.MapFS{"a/bad.proto": {Data: []byte(`syntax = "proto3"; message M { string x = 0; }`)}})
 	require.ErrorContains(t, err, "a/bad.proto:1:")
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTheTestsAreThere proves that the test of every bug exists.
+// TestEveryBugNamesAnExistingTest proves that the test of every bug exists.
 // `go run ./labs bugs` proves that it is caught.
-func TestTheTestsAreThere(t *testing.T) {
+func TestEveryBugNamesAnExistingTest(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
 	all, err := All(root)

@@ -25,7 +25,7 @@ func main() {
 }
 `
 
-func TestWhatAProgramDoesWithoutARule(t *testing.T) {
+func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	testenv.Long(t)
 	root := small(t)
 	require.NoError(t, os.MkdirAll(filepath.Join(root, "cmd", "count"), 0o755))

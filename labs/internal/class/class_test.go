@@ -50,7 +50,7 @@ func TestAnotherSubmissionInMyNameCostsMeNothing(t *testing.T) {
 	require.Contains(t, written.String(), `"score": 85`)
 }
 
-func TestASubmissionGivesNoCommandsToTheTerminal(t *testing.T) {
+func TestASubmissionCannotSendEscapeSequences(t *testing.T) {
 	var written strings.Builder
 	require.NoError(t, Table{{File: "\x1b[2J.zip", Problem: "\x1b[A"}}.Text(&written, lang.English))
 	require.NotContains(t, written.String(), "\x1b")

@@ -18,9 +18,9 @@ import (
 
 var declaration = regexp.MustCompile(`(?m)^func (?:\((.*?)\) )?(\w+)\(`)
 
-// TestACopyIsNotedAndAnotherSolutionIsNot holds for every lab. The copy keeps the emptied functions, and has
+// TestACopyIsFlaggedButAnIndependentSolutionIsNot holds for every lab. The copy keeps the emptied functions, and has
 // the reference's in variables.
-func TestACopyIsNotedAndAnotherSolutionIsNot(t *testing.T) {
+func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 	labs, err := lab.Load("../../..")
 	require.NoError(t, err)
 	if !testenv.All() {

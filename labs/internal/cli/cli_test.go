@@ -100,8 +100,8 @@ func onlyFunctions(t *testing.T, src []byte, names []string) []byte {
 	return []byte(donor)
 }
 
-// TestALearnerSolvesATask follows the README with one task.
-func TestALearnerSolvesATask(t *testing.T) {
+// TestAStudentSolvesATask follows the README with one task.
+func TestAStudentSolvesATask(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	require.Contains(t, l.runs("list"), "2A  Leader election")
@@ -161,7 +161,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Regexp(t, `(?m)^ch02-raft/paper/election.go:\d+`, filepath.ToSlash(said), "the learner's own file")
 }
 
-func TestAWorkspaceHasNoSolutionOfItsLab(t *testing.T) {
+func TestAWorkspaceContainsNoSolutions(t *testing.T) {
 	l := newLearner(t)
 	l.starts("")
 	for _, name := range []string{"2a-election/alt_election.go", "2a-election/lab.json", "2a-election/trace_test.go", "bugs/ch02-labs.json"} {
@@ -187,8 +187,8 @@ func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	require.Contains(t, l.runs("check -h"), "用法：go run ./labs check")
 }
 
-// TestALearnerIsHelpedToTheEnd begins with a correct solution that is not the reference.
-func TestALearnerIsHelpedToTheEnd(t *testing.T) {
+// TestAStudentIsGuidedThroughTheWholeLab begins with a correct solution that is not the reference.
+func TestAStudentIsGuidedThroughTheWholeLab(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	l.starts("")
@@ -220,7 +220,7 @@ func TestALearnerIsHelpedToTheEnd(t *testing.T) {
 	require.Regexp(t, `(?s)undefined: half.*helper functions.*`+election, l.runs("check"))
 }
 
-func TestAnUnknownCommandNamesTheNearest(t *testing.T) {
+func TestAnUnknownCommandSuggestsTheNearest(t *testing.T) {
 	l := newLearner(t)
 	require.Regexp(t, `(?s)start LAB DIR.*no command "chekc". Did you mean check\?$`, l.runs("chekc"))
 	require.Regexp(t, `(?s)start LAB DIR.*no command "solve".$`, l.runs("solve"))
@@ -233,7 +233,7 @@ func TestOnlyAvailableCommandsAreSuggested(t *testing.T) {
 	require.Empty(t, p.nearest("reveal"), "only the workspace of a lab has this command")
 }
 
-func TestWorkOfAnEarlierCommitIsToldWhatToDo(t *testing.T) {
+func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	current, earlier := module.Commit(l.clone), strings.Repeat("1", 40)

@@ -74,7 +74,7 @@ func (l *learner) solutionOfTheVariant() []byte {
 	return solution
 }
 
-func TestOtherValuesAreNoVariant(t *testing.T) {
+func TestInvalidVariantValuesAreRejected(t *testing.T) {
 	clone := newLearner(t).clone
 	l, err := lab.Find(clone, "2A")
 	require.NoError(t, err)

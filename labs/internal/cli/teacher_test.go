@@ -78,7 +78,7 @@ func TestTheTimetablesAgreeAndNameWalksWithPictures(t *testing.T) {
 	}
 }
 
-func TestAnAssignmentComesLater(t *testing.T) {
+func TestAnAssignmentCanBeAddedLater(t *testing.T) {
 	l := newLearner(t)
 	l.workspace = t.TempDir() // of a workspace, only this much is needed
 	require.NoError(t, os.MkdirAll(filepath.Join(l.workspace, "labs", "2a-election"), 0o755))
@@ -105,7 +105,7 @@ func TestALabEndsWithARunAndAnOral(t *testing.T) {
 	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show where.*# Answers.*\nrule `, said)
 }
 
-func TestAnExamHasOtherTracesForEachGroup(t *testing.T) {
+func TestEachExamGroupGetsDifferentTraces(t *testing.T) {
 	testenv.Long(t)
 	dir, key, _ := desk(t)
 	sheet := func(group string) string {

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestEachStudentHasOtherHiddenSeeds(t *testing.T) {
+func TestEachStudentGetsDifferentHiddenSeeds(t *testing.T) {
 	key := Key("a secret of sixteen characters")
 	seen := map[uint64]string{}
 	for _, student := range []string{"s1", "s2", "s1\x000"} {
@@ -61,7 +61,7 @@ func TestAKeyIsNeverReplaced(t *testing.T) {
 	require.ErrorContains(t, err, "fewer than 16")
 }
 
-func TestTheListOfAClass(t *testing.T) {
+func TestReadClass(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "class.csv")
 	for list, want := range map[string]string{
 		"name,ID\nAnn, b01\nBob,b02\n":           "[b01 b02]",

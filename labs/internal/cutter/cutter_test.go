@@ -69,7 +69,7 @@ func sorted(v []int) { sort.Ints(v) }
 `, string(got), "fmt was used by the body alone; sort and rand are used elsewhere")
 }
 
-func TestCallsForTracesAndMetricsAreGiven(t *testing.T) {
+func TestEmptyListsTracingAndMetricsCalls(t *testing.T) {
 	got, err := Empty([]byte(`package p
 
 func (s *Server) f() {
@@ -162,7 +162,7 @@ func TestBodyLines(t *testing.T) {
 	}
 }
 
-func TestWhatIsUnusual(t *testing.T) {
+func TestUnusualFindsSuspiciousConstructs(t *testing.T) {
 	for code, want := range map[string][]Construct{
 		"func init() {}":                           {{"init", "init", 2}},
 		"var _ = func() int { return 1 }()":        {{"initializer", "_", 2}},

@@ -26,7 +26,7 @@ func (e *ended) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, a
 // subject is an object under test.
 type subject struct{ *Story }
 
-func TestAStoryIsTheGivenOfItsFailures(t *testing.T) {
+func TestAFailureShowsTheStorySoFar(t *testing.T) {
 	e := &ended{}
 	s := subject{Begin(e)}
 	s.Tell("seed %d", 7)

@@ -20,7 +20,7 @@ import (
 	"insideetcd/labs/internal/runner"
 )
 
-func TestSharesSumUp(t *testing.T) {
+func TestSharesAddUpToTheTotal(t *testing.T) {
 	for _, points := range []int{0, 1, 7, 10, 25} {
 		for n := 1; n < 8; n++ {
 			sum := 0
@@ -69,7 +69,7 @@ func TestWhatASubmissionMayImport(t *testing.T) {
 	}
 }
 
-func TestAnOwnTestMayImportWhatItsHelpersNeed(t *testing.T) {
+func TestAStudentsTestMayImportWhatItsHelpersNeed(t *testing.T) {
 	for _, c := range []struct {
 		lab, imported string
 		allowed       bool
@@ -138,7 +138,7 @@ func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 	}
 }
 
-func TestEachStudentHasAnotherTrace(t *testing.T) {
+func TestEachStudentGetsADifferentTrace(t *testing.T) {
 	require.NotEqual(t, OpenSeed("2A", "s1"), OpenSeed("2A", "s2"))
 	require.Equal(t, OpenSeed("2A", "s1"), OpenSeed("2A", "S1"))
 }
@@ -155,13 +155,13 @@ func TestAStudentCannotChooseTheVariant(t *testing.T) {
 	require.Contains(t, g.differences(graded)[0], `"n = 7", but the workspace has "n = 1"`)
 }
 
-func TestAnswersAsStudentsWriteThem(t *testing.T) {
+func TestReadAnswersToleratesCommonVariations(t *testing.T) {
 	answers, err := readAnswers(fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}, "a")
 	require.NoError(t, err)
 	require.Equal(t, []string{"yes", "30000000", ""}, answers)
 }
 
-func TestNoSolutionOfALabIsUnusual(t *testing.T) {
+func TestNoLabSolutionIsFlaggedAsUnusual(t *testing.T) {
 	labs, err := lab.Load("../../..")
 	require.NoError(t, err)
 	if !testenv.All() {

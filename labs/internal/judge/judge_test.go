@@ -181,7 +181,7 @@ func TestANodeThatHangsIsKilled(t *testing.T) {
 	require.Contains(t, try(t, "1/put", "hangs").Failure.Detail, `did not write the line "done" within 50ms`)
 }
 
-func TestAnInterruptEndsANodeThatSyncsForEver(t *testing.T) {
+func TestAnInterruptStopsANodeThatSyncsForever(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	started := 0
 	_, err := Judge{}.Try(ctx, track.Trial{Stage: 4, Check: "vote", Seed: 1, Launch: func(string) (*exec.Cmd, error) {
@@ -197,13 +197,13 @@ func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {
 	require.Equal(t, track.Verdict{}, try(t, "1/put", "forks"))
 }
 
-func TestANodeThatDiffersPassesAndIsToldWhere(t *testing.T) {
+func TestANondeterministicNodePassesWithAWarning(t *testing.T) {
 	v := try(t, "1/put", "differs")
 	require.Nil(t, v.Failure)
 	require.Regexp(t, `(?s)starting at S1.*first +disk {"op":"remove"`, v.Differs)
 }
 
-func TestAFailureIsShrunkAndToldWithTheLog(t *testing.T) {
+func TestAFailureIsShrunkAndReportedWithTheLog(t *testing.T) {
 	f := try(t, "1/ranges", "forgets deletions").Failure
 	story := track.Tell(f.Story)
 	require.Equal(t, 2, strings.Count(story, "request {"), "a put and a deletion are enough:\n%s", story)

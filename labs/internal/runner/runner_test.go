@@ -85,7 +85,7 @@ func TestOnlyAPassIsAPass(t *testing.T) {
 	}
 }
 
-func TestAResultHasTheTaskAndTheOutput(t *testing.T) {
+func TestAResultIncludesTheTaskAndTheOutput(t *testing.T) {
 	testenv.Long(t)
 	binary, err := Build(t.Context(), tree(t), ".", Options{})
 	require.NoError(t, err)
@@ -104,7 +104,7 @@ func TestAResultHasTheTaskAndTheOutput(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-func TestABuildErrorHasTheCompilersOutput(t *testing.T) {
+func TestABuildErrorIncludesTheCompilerOutput(t *testing.T) {
 	testenv.Long(t)
 	o := tree(t)
 	o.Put("more_test.go", []byte("package tricks\n\nfunc f() int { return \"\" }\n"))
@@ -129,7 +129,7 @@ func TestRepeat(t *testing.T) {
 	}
 }
 
-func TestPrintedLinesAreThoseOfTheCode(t *testing.T) {
+func TestPrintedOmitsTheLinesOfPackageTesting(t *testing.T) {
 	r := Result{Output: "=== RUN   TestX\nterm 3\n    x_test.go:7: a log line\n--- mine\n--- FAIL: TestX (0.00s)\npanic: no\ngoroutine 7\n"}
 	require.Equal(t, []string{"term 3", "--- mine"}, r.Printed())
 }

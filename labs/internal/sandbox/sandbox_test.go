@@ -97,7 +97,7 @@ func TestTheFullSandbox(t *testing.T) {
 	})
 }
 
-func TestAUserWithoutRights(t *testing.T) {
+func TestTheUserLevelDropsPrivileges(t *testing.T) {
 	try(t, User, [][3]string{{"read", newKey(t), "permission denied"}, {"remove", newKey(t), "permission denied"}})
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLearnersShareSeedsAndAGraderHasOthers(t *testing.T) {
+func TestStudentsShareSeedsButGradingUsesOthers(t *testing.T) {
 	played := func() (all []uint64) {
 		Each(6, 2, func(seed uint64, tried int) {
 			require.Equal(t, len(all)+1, tried)

@@ -198,8 +198,8 @@ func TestFaultsAreFound(t *testing.T) {
 	}
 }
 
-// TestARowExplains: a known difference is counted, and ends the history if it must.
-func TestARowExplains(t *testing.T) {
+// TestAKnownDifferenceIsNotADivergence: a known difference is counted, and ends the history if it must.
+func TestAKnownDifferenceIsNotADivergence(t *testing.T) {
 	plant := func() *modelTarget {
 		w := newModelTarget()
 		w.refuse = func(request any, err error) error {

@@ -29,8 +29,8 @@ func history(seed uint64, told func(request, response any, err error)) {
 	}
 }
 
-// TestASeedIsAHistory: nothing but the seed decides what is drawn and answered.
-func TestASeedIsAHistory(t *testing.T) {
+// TestASeedDeterminesTheHistory: nothing but the seed decides what is drawn and answered.
+func TestASeedDeterminesTheHistory(t *testing.T) {
 	tell := func(seed uint64) (told []string) {
 		history(seed, func(request, response any, err error) {
 			text, err := json.Marshal([]any{request, response, err})

@@ -33,7 +33,7 @@ func terminal(t *testing.T) (keyboard *os.File, echoes func() bool) {
 	}
 }
 
-func TestAPasswordIsHiddenAndTheEchoReturns(t *testing.T) {
+func TestAPasswordIsHiddenAndEchoIsRestored(t *testing.T) {
 	t.Setenv("PATH", "") // no other program is needed
 	for want, user := range map[string]func(keyboard *os.File){
 		"secret <nil>": func(keyboard *os.File) { fmt.Fprintln(keyboard, "secret") },

@@ -92,7 +92,7 @@ func TestAdviceForWrappedErrors(t *testing.T) {
 	require.Empty(t, Advice(nil))
 }
 
-func TestTheClockAndTheDiskOfAMember(t *testing.T) {
+func TestClockAndDiskChecks(t *testing.T) {
 	slow := `etcd_disk_wal_fsync_duration_seconds_bucket{le="0.512"} 10` + "\n"
 	for _, c := range []struct {
 		name        string
