@@ -30,7 +30,7 @@ func TestMixedClusters(t *testing.T) {
 	reference(t)
 	t.Parallel()
 	c := startCluster(t, "odd", "--snapshot-count", "100")
-	c.weather(mixedClients, storm.Fault{Name: "leaders", Do: func(context.Context, *storm.Blow) (string, error) {
+	c.weather(mixedClients, storm.Fault{Name: "leaders", Do: func(context.Context, *storm.Injection) (string, error) {
 		for _, kind := range []rune{debianKind, oursKind} {
 			c.restart(c.makeLeader(kind))
 			leader := c.makeLeader(kind)
@@ -52,7 +52,7 @@ func TestRollingReplacement(t *testing.T) {
 	old := c.v2Clients(rand.New(rand.NewPCG(*modelSeed, 6)))
 	old.work(20)
 	old.expireNodes()
-	c.weather([]string{"put", "txn", "get"}, storm.Fault{Name: "replace", Do: func(context.Context, *storm.Blow) (string, error) {
+	c.weather([]string{"put", "txn", "get"}, storm.Fault{Name: "replace", Do: func(context.Context, *storm.Injection) (string, error) {
 		for _, kind := range []rune{oursKind, debianKind} {
 			for _, m := range c.Members() {
 				m.Stop()

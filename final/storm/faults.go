@@ -28,7 +28,7 @@ type Fault struct {
 
 	// Do injects the fault, and returns once it is over. The result describes in a few words which
 	// members were affected, or is "" if the fault could not be injected. An error ends the storm.
-	Do func(context.Context, *Blow) (string, error)
+	Do func(context.Context, *Injection) (string, error)
 }
 
 // Faults lists all built-in faults. The slow-disk fault does nothing unless it runs on Linux, with strace
@@ -48,8 +48,8 @@ var Faults = []Fault{
 	{Name: "empty-disk", Do: emptyDisk, Alone: true},
 }
 
-// Blow holds the random choices for one use of a fault.
-type Blow struct {
+// An Injection holds the random choices for one use of a fault.
+type Injection struct {
 	*storm
 	*rand.Rand
 	duration time.Duration // how long the fault should last
@@ -80,7 +80,7 @@ func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, 
 	var all sync.WaitGroup
 	all.Go(func() { sleep(ctx, 2*time.Second) }) // give the clients some time even if there are no faults
 	for i, f := range faults {
-		in := &Blow{storm: s, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
+		in := &Injection{storm: s, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
 		all.Go(func() {
 			sleep(ctx, in.millis(300, 1800))
 			in.aim(ctx)
@@ -98,12 +98,12 @@ func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, 
 }
 
 // millis returns a random duration of at least low and less than high milliseconds.
-func (in *Blow) millis(low, high int) time.Duration {
+func (in *Injection) millis(low, high int) time.Duration {
 	return time.Duration(low+in.IntN(high-low)) * time.Millisecond
 }
 
 // aim chooses the members to attack, and the duration of the fault.
-func (in *Blow) aim(ctx context.Context) {
+func (in *Injection) aim(ctx context.Context) {
 	n := len(in.members)
 	victim := in.IntN(n)
 	preferLeader := in.IntN(2) == 0
@@ -130,13 +130,13 @@ func (s *storm) leader(ctx context.Context) *member {
 }
 
 // hold waits for the duration of the fault, and returns a result for Fault.Do that includes it.
-func (in *Blow) hold(ctx context.Context, affected string) (string, error) {
+func (in *Injection) hold(ctx context.Context, affected string) (string, error) {
 	sleep(ctx, in.duration)
 	return fmt.Sprintf("%s %.1fs", affected, in.duration.Seconds()), nil
 }
 
 // kill kills one member, two members or all of them, and later restarts them.
-func kill(ctx context.Context, in *Blow) (_ string, err error) {
+func kill(ctx context.Context, in *Injection) (_ string, err error) {
 	victims := []*member{in.victim}
 	switch in.IntN(5) {
 	case 3:
@@ -167,7 +167,7 @@ func kill(ctx context.Context, in *Blow) (_ string, err error) {
 }
 
 // pause suspends a member's process.
-func pause(ctx context.Context, in *Blow) (string, error) {
+func pause(ctx context.Context, in *Injection) (string, error) {
 	if err := in.victim.Pause(); err != nil { // the member is down, or this is Windows
 		return "", nil
 	}
@@ -176,7 +176,7 @@ func pause(ctx context.Context, in *Blow) (string, error) {
 }
 
 // partition cuts all of a member's links, or sometimes only one of them.
-func partition(ctx context.Context, in *Blow) (string, error) {
+func partition(ctx context.Context, in *Injection) (string, error) {
 	victim, other := in.victim.Name, in.other.Name
 	if in.IntN(3) == 0 {
 		in.cluster.Cut(victim, other)
@@ -190,7 +190,7 @@ func partition(ctx context.Context, in *Blow) (string, error) {
 }
 
 // oneWay blocks either all traffic from a member to its peers, or all traffic from its peers to it.
-func oneWay(ctx context.Context, in *Blow) (string, error) {
+func oneWay(ctx context.Context, in *Injection) (string, error) {
 	victim := in.victim.Name
 	outgoing := in.IntN(2) == 0
 	for _, m := range in.members {
@@ -209,14 +209,14 @@ func oneWay(ctx context.Context, in *Blow) (string, error) {
 }
 
 // slowLink delays all traffic between a member and its peers.
-func slowLink(ctx context.Context, in *Blow) (string, error) {
+func slowLink(ctx context.Context, in *Injection) (string, error) {
 	in.cluster.Slow(in.victim.Name, in.millis(20, 420))
 	defer in.cluster.Slow(in.victim.Name, 0)
 	return in.hold(ctx, in.victim.Name)
 }
 
 // slowDisk attaches strace to a member, and has it delay every fsync and fdatasync.
-func slowDisk(ctx context.Context, in *Blow) (string, error) {
+func slowDisk(ctx context.Context, in *Injection) (string, error) {
 	delayMicros := 20_000 + in.IntN(800_000)
 	strace := testenv.Command(context.Background(), "strace", "-f", "-qq", "-o", os.DevNull,
 		"-p", fmt.Sprint(in.victim.PID()),
@@ -237,7 +237,7 @@ func slowDisk(ctx context.Context, in *Blow) (string, error) {
 
 // compact repeatedly compacts the store, close behind the newest revision. It never goes past the last
 // change in the history, because the checker could then no longer learn the events in between.
-func compact(ctx context.Context, in *Blow) (description string, _ error) {
+func compact(ctx context.Context, in *Injection) (description string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
 
@@ -261,7 +261,7 @@ func compact(ctx context.Context, in *Blow) (description string, _ error) {
 
 // defrag defragments a member over and over. A single defragmentation takes only milliseconds on such a
 // small store, and would rarely overlap with a write, a kill or a snapshot.
-func defrag(ctx context.Context, in *Blow) (description string, _ error) {
+func defrag(ctx context.Context, in *Injection) (description string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
 
@@ -278,7 +278,7 @@ func defrag(ctx context.Context, in *Blow) (description string, _ error) {
 }
 
 // transfer asks the leader to transfer its leadership to another member.
-func transfer(ctx context.Context, in *Blow) (string, error) {
+func transfer(ctx context.Context, in *Injection) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	from, to := in.leader(ctx), in.other
@@ -294,7 +294,7 @@ func transfer(ctx context.Context, in *Blow) (string, error) {
 }
 
 // rolling shuts down and restarts each member in turn, as an upgrade would.
-func rolling(ctx context.Context, in *Blow) (string, error) {
+func rolling(ctx context.Context, in *Injection) (string, error) {
 	for _, m := range in.members {
 		if m.State() != localcluster.Running || ctx.Err() != nil {
 			continue
@@ -315,7 +315,7 @@ func rolling(ctx context.Context, in *Blow) (string, error) {
 
 // emptyDisk restarts a member without its data, as a service manager would after the disk was swapped.
 // The member has forgotten its votes and its log, and must do no harm until it is properly replaced.
-func emptyDisk(ctx context.Context, in *Blow) (string, error) {
+func emptyDisk(ctx context.Context, in *Injection) (string, error) {
 	if len(in.members) < 3 {
 		return "", nil
 	}
@@ -332,7 +332,7 @@ func emptyDisk(ctx context.Context, in *Blow) (string, error) {
 }
 
 // replace removes a member from the cluster, and adds a new member without data at the same address.
-func replace(ctx context.Context, in *Blow) (string, error) {
+func replace(ctx context.Context, in *Injection) (string, error) {
 	if len(in.members) < 3 {
 		return "", nil
 	}
@@ -352,7 +352,7 @@ func replace(ctx context.Context, in *Blow) (string, error) {
 
 // replaceStep takes the next step in replacing the victim, and returns nil once the new member is healthy.
 // A request that fails may still have taken effect, so it consults the member list to see what is left.
-func (in *Blow) replaceStep(ctx context.Context, oldID uint64) error {
+func (in *Injection) replaceStep(ctx context.Context, oldID uint64) error {
 	victim := in.victim
 	client := stub.NewClusterClient(in.other.conn)
 	list, err := client.MemberList(ctx, &pb.MemberListRequest{})

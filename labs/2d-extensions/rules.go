@@ -61,8 +61,8 @@ var (
 		ZH: "忽略的轉移：只有Leader能轉移，對象不能是自己、不認識的節點或已經選定的節點（任務2D.4）",
 	})
 	ruleGiveUp = explain.Rule(lang.Text{
-		EN: "time for a transfer: each transfer starts with a fresh handover value, and is abandoned after a full election timeout of its own (dissertation §3.10)",
-		ZH: "轉移的期限：每次轉移都從全新的handover開始，各自經過一段選舉逾時才放棄（Raft博士論文§3.10）",
+		EN: "time for a transfer: each transfer starts with a fresh transferState, and is abandoned after a full election timeout of its own (dissertation §3.10)",
+		ZH: "轉移的期限：每次轉移都從全新的transferState開始，各自經過一段選舉逾時才放棄（Raft博士論文§3.10）",
 	})
 	ruleAtOnce = explain.Rule(lang.Text{
 		EN: "campaign immediately: the chosen server skips the pre-vote and marks its requests as a transfer, because the voters still hear from the leader (dissertation §3.10, §4.2.3)",
