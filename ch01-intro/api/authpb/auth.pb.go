@@ -187,8 +187,8 @@ func (x *User) GetOptions() *UserAddOptions {
 	return nil
 }
 
-// Permission covers one key (range_end empty), every key from key on (range_end is one zero
-// byte), or [key, range_end).
+// Permission covers just key if range_end is empty, all keys from key onward if range_end is a
+// single zero byte, and [key, range_end) otherwise.
 type Permission struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	PermType      Permission_Type        `protobuf:"varint,1,opt,name=permType,proto3,enum=authpb.Permission_Type" json:"permType,omitempty"`

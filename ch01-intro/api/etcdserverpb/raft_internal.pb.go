@@ -28,12 +28,12 @@ const (
 // RequestHeader identifies the request and its user.
 type RequestHeader struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Request ID; the member that proposed the entry wakes the caller that waits for it.
+	// Request ID, which the member that proposed the entry uses to find the waiting caller.
 	ID uint64 `protobuf:"varint,1,opt,name=ID,proto3" json:"ID,omitempty"`
 	// Empty while auth is off.
 	Username string `protobuf:"bytes,2,opt,name=username,proto3" json:"username,omitempty"`
-	// Auth revision at which the permission was checked before the proposal; at apply a higher one
-	// means that the entry is refused.
+	// Auth revision at which the permission was checked, before the proposal. If the auth revision is
+	// higher when the entry is applied, the request is rejected.
 	AuthRevision  uint64 `protobuf:"varint,3,opt,name=auth_revision,json=authRevision,proto3" json:"auth_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -395,7 +395,7 @@ func (x *InternalRaftRequest) GetDowngradeVersionTest() *DowngradeVersionTestReq
 	return nil
 }
 
-// EmptyResponse is the answer to a request without a result.
+// EmptyResponse is the response to a request without a result.
 type EmptyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

@@ -172,17 +172,17 @@ type WatchCreateRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Key      []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	RangeEnd []byte                 `protobuf:"bytes,2,opt,name=range_end,json=rangeEnd,proto3" json:"range_end,omitempty"`
-	// First revision whose events are sent; 0 is from now on.
+	// First revision whose events are sent, or 0 for only new events.
 	StartRevision int64 `protobuf:"varint,3,opt,name=start_revision,json=startRevision,proto3" json:"start_revision,omitempty"`
-	// Send an answer without events from time to time, with the revision up to which the watch is
-	// complete.
+	// Periodically send a response without events, which gives the revision up to which the watch has
+	// received everything.
 	ProgressNotify bool `protobuf:"varint,4,opt,name=progress_notify,json=progressNotify,proto3" json:"progress_notify,omitempty"`
 	// Kinds of events to leave out.
 	Filters []WatchCreateRequest_FilterType `protobuf:"varint,5,rep,packed,name=filters,proto3,enum=etcdserverpb.WatchCreateRequest_FilterType" json:"filters,omitempty"`
 	PrevKv  bool                            `protobuf:"varint,6,opt,name=prev_kv,json=prevKv,proto3" json:"prev_kv,omitempty"`
 	// Chosen by the client; if 0, the server chooses one. Since 3.4.
 	WatchId int64 `protobuf:"varint,7,opt,name=watch_id,json=watchId,proto3" json:"watch_id,omitempty"`
-	// Large answers may be cut into several. Since 3.4.
+	// Allow large responses to be split into several. Since 3.4.
 	Fragment      bool `protobuf:"varint,8,opt,name=fragment,proto3" json:"fragment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -355,8 +355,8 @@ func (*WatchProgressRequest) Descriptor() ([]byte, []int) {
 	return file_ch01_intro_api_etcdserverpb_watch_proto_rawDescGZIP(), []int{3}
 }
 
-// WatchResponse confirms that a watcher was created or canceled, or has its events. Without any of
-// these it is a progress notification up to header.revision.
+// WatchResponse confirms that a watcher was created or canceled, or delivers its events. Otherwise
+// it is a progress notification up to header.revision.
 type WatchResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Header   *ResponseHeader        `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`

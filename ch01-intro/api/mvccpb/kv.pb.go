@@ -82,7 +82,7 @@ type KeyValue struct {
 	// Number of puts since the key was created; a delete sets it back to 0.
 	Version int64  `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	Value   []byte `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
-	// Lease that deletes the key when it ends; 0 means none.
+	// ID of the lease that the key is attached to, or 0 if there is none.
 	Lease         int64 `protobuf:"varint,6,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -164,7 +164,7 @@ func (x *KeyValue) GetLease() int64 {
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Type  Event_EventType        `protobuf:"varint,1,opt,name=type,proto3,enum=mvccpb.Event_EventType" json:"type,omitempty"`
-	// PUT: the new version. DELETE: the key, with the revision of the delete as mod_revision.
+	// For a PUT, the new version. For a DELETE, just the key, with the revision in mod_revision.
 	Kv *KeyValue `protobuf:"bytes,2,opt,name=kv,proto3" json:"kv,omitempty"`
 	// The version before the change, when the watcher asked for it and it is not compacted.
 	PrevKv        *KeyValue `protobuf:"bytes,3,opt,name=prev_kv,json=prevKv,proto3" json:"prev_kv,omitempty"`
