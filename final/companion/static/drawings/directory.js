@@ -1,116 +1,434 @@
-// The files of a member, and what it reads from them. The state is directory in ch05-wal-snap/demo/directory_picture.go.
+// This drawing shows the data directory of a member. From top to bottom, it has the calls to the
+// disk with a handle that chooses when the power fails, the WAL with one row of records per
+// segment, the files in snap/, and finally either a backup or what a restart finds.
+//
 // A mark is the path of a file or directory, or the text of a record.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, hue, widthOf } from "../draw.js";
+import { Cross, Handle, Part, classes, hue, sum, widthOf } from "../draw.js";
+
+/**
+ * The state of a frame. See directory in ch05-wal-snap/demo/directory_picture.go.
+ *
+ * @typedef {object} Directory
+ * @property {string} [call] The call to the disk after which the power fails.
+ * @property {DiskFile[]} files
+ * @property {Outcome[]} [found] The possible results of reading the directory.
+ * @property {string} [asked] The function that returned them, if it was not a restart.
+ *
+ * @typedef {object} DiskFile
+ * @property {string} path A directory ends with a slash, and a backup begins with one.
+ * @property {boolean} [unnamed] Whether its directory entry has not been synced.
+ * @property {boolean} [unsynced] Whether its content has not been synced.
+ * @property {boolean} [locked]
+ * @property {boolean} [gone]
+ * @property {string} [records] The records of a segment, separated by spaces.
+ * @property {number} [synced] How many of those records are on disk.
+ * @property {boolean} [zeros] Whether preallocated space follows them.
+ * @property {number} [applied] The index up to which a database has applied the log.
+ *
+ * @typedef {object} Outcome
+ * @property {string} text Either "snapshot 2 [3/t1 4/t1], db at 4", "no log", or an error.
+ * @property {boolean} [wrong] Whether the member lost something without reporting an error.
+ */
 
 const nameOf = file => file.path.split("/")[1];
-const filesIn = (state, directory) => state.files.filter(f => f.path.startsWith(directory) && nameOf(f));
+const filesIn = (state, dir) =>
+  state.files.filter(file => file.path.startsWith(dir) && nameOf(file));
 const recordsOf = file => file.records?.split(" ") ?? [];
+
+// An entry is written as "3/t1", which means index 3 and term 1.
 const isEntry = text => text.includes("/t");
-const lookOf = (file, unsynced) => file.gone ? "gone" : unsynced ? "memory" : "disk";
+const indexOf = text => text.split("/")[0];
+const hueOf = text => hue(Number(text.split("/t")[1]));
 
-// Where room is short, records lose their labels: first those that are in every segment, then the entries.
-const labellings = [text => text, text => isEntry(text) || /\([1-9]/.test(text) ? text.replace("snapshot", "snap") : "",
-  text => isEntry(text) ? text.split("/")[0] : /\([1-9]/.test(text) ? text.replace("snapshot", "s") : "", text => isEntry(text) ? text.split("/")[0] : ""];
-const boxOf = (label, wide) => label ? widthOf(label) + (wide ? 16 : 10) : wide ? 12 : 7;
+// hasNumber matches a record such as "snapshot(2)", as opposed to those that begin every segment.
+const hasNumber = text => /\([1-9]/.test(text);
 
+// labelers lists ways to label a record, from the longest to the shortest. The layout uses the
+// first one with which every segment fits.
+const labelers = [
+  text => text,
+  text => (isEntry(text) || hasNumber(text) ? text.replace("snapshot", "snap") : ""),
+  text => {
+    if (isEntry(text)) return indexOf(text);
+    return hasNumber(text) ? text.replace("snapshot", "s") : "";
+  },
+  text => (isEntry(text) ? indexOf(text) : ""),
+];
+
+// recordWidth returns the width of a record with the given label, including the gap after it.
+function recordWidth(label, wide) {
+  if (!label) return wide ? 12 : 7;
+  return widthOf(label) + (wide ? 16 : 10);
+}
+
+function lookOf(file, isUnsynced) {
+  if (file.gone) return "gone";
+  return isUnsynced ? "memory" : "disk";
+}
+
+// notesOf describes what kind of file this is, and whether it holds the v3 keys.
+function notesOf({ path, gone, applied }, say) {
+  if (gone) return [say("gone")];
+
+  let kind = path.split(/[./]/).at(-1);
+  if (path.startsWith("/")) kind = "backup";
+  else if (path.endsWith(".snap.db")) kind = "received";
+
+  if (kind === "snap") return [say(kind), say("no keys")];
+  return applied ? [say(kind), say("keys", applied)] : [say(kind)];
+}
+
+/** @param {import("../pane.js").DrawingProps<Directory>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const wide = width >= 640, roomy = wide && height >= 340, left = wide ? 116 : 0, begin = left + (wide ? 156 : 88);
-  const segments = filesIn(state, "wal"), snaps = filesIn(state, "snap"), wal = state.files.find(f => f.path.startsWith("wal"));
-  const label = labellings.find(label => segments.every(f => recordsOf(f).reduce((sum, text) => sum + boxOf(label(text), wide), 0) <= width - begin - 12)) ?? labellings.at(-1);
-
-  const calls = frames.flatMap((f, i) => f.state.call ? { step: i, name: f.state.call } : []), pitch = (width - left) / calls.length;
-  const stops = calls.map((call, i) => ({ ...call, x: left + (i + 1) * pitch - 1 }));
-  const row = roomy ? 46 : 27, tall = roomy ? 32 : 21, gap = roomy ? 34 : 12, top = !calls.length ? (roomy ? 16 : 2) : roomy ? 112 : 46;
-  const y = { wal: top + (wide ? 0 : 24) };
-  y.snap = y.wal + Math.max(segments.length, ...calls.map(call => filesIn(frames[call.step].state, "wal").length)) * row + gap - (row - tall);
-  // What a file holds stands in its box. A phone has it beside the box, if there is a row for each file.
-  const backup = filesIn(state, "/")[0], files = [...snaps, ...filesIn(state, "/")], box = wide ? 64 : tall;
-  const listed = !wide && !state.call && y.snap + files.length * row + (state.found ? 70 : 0) <= height;
-  const across = file => Math.max(nameOf(file).length * 8 + (wide ? 18 : 10), ...wide ? notesOf(file, say).map(note => widthOf(note) + 12) : []);
-  const places = flow(snaps.map(across), wide ? left : 56, listed ? 0 : width, wide ? box + 7 : row);
-  y.found = y.snap + (places.at(-1)?.y ?? 0) + box + gap;
-  const holder = (file, place) => html`<g data-file=${file.path}><${Name} ...${place} height=${box} text=${nameOf(file)}
-    notes=${wide ? notesOf(file, say) : []} unsynced=${file.unsynced} file=${file} marked=${mark === file.path} />
-    ${listed && html`<text x=${place.x + place.width + 7} y=${place.y + 15} class="axis">${notesOf(file, say).join("; ")}</text>`}</g>`;
+  const view = layout(state, frames, width, height, say);
+  const [backup] = filesIn(state, "/");
+  const shared = { state, view, mark, say };
 
   return html`
-    ${state.call && html`${roomy && html`<${Part} y=${50} name=${say("calls")} />`}
-      ${stops.map((stop, i) => html`<g class="${stop.step <= step ? "committed" : "gone"} t0"><rect x=${stop.x - pitch + 4} y=${roomy ? 42 : 33} width=${pitch - 7} height="5" rx="2" /></g>
-        ${roomy && html`<text x=${stop.x - pitch / 2} y=${pitch < 80 && i % 2 ? 82 : 65} class="mid ${stop.step === step ? "strong" : "axis"}">${stop.name}</text>`}`)}`}
-
-    ${wide && state.call && html`<path class="grid" d="M0 ${top - gap / 2}H${width}" />`}
-    ${wal ? html`<${Name} x=${0} y=${top} width=${wide ? 84 : 76} height=${tall} text=${wal.path} file=${wal} marked=${mark === wal.path} />`
-      : html`<text x=${left} y=${top + tall / 2 + 5} class="faint">${say("absent")}</text>`}
-    ${segments.map((file, i) => html`<g transform="translate(0 ${y.wal + i * row})" data-file=${file.path}>
-      <${Name} x=${left} y=${0} width=${wide ? 76 : 66} height=${tall} text=${nameOf(file)} file=${file} marked=${mark === file.path} />
-      ${file.locked && html`<${Lock} x=${left + (wide ? 85 : 72)} y=${tall / 2} />`}
-      ${wide && html`<text x=${left + (file.gone ? 86 : 100)} y=${tall / 2 + 5} class="soft">${file.locked ? say("locked") : file.gone && say("gone")}</text>`}
-      <${Segment} x=${begin} end=${width} height=${tall} ...${{ file, label, wide, mark, say }} /></g>`)}
-
-    ${wide && html`<path class="grid" d="M0 ${y.snap - gap / 2}H${width}" />`}
-    <${Name} x=${0} y=${y.snap} width=${wide ? 84 : 50} height=${tall} text="snap/" file=${state.files.find(f => f.path === "snap/")} />
-    ${snaps.map((file, i) => holder(file, { ...places[i], y: y.snap + places[i].y }))}
-    ${!snaps.length && html`<text x=${wide ? left : 60} y=${y.snap + tall / 2 + 5} class="faint">${say("empty")}</text>`}
-
-    ${backup && html`<${Part} y=${y.found + (wide ? 20 : 15)} name=${say("outside")} rule=${y.found - gap / 2} width=${width} />
-      ${holder(backup, { x: wide ? left : 56, y: y.found, width: across(backup) })}
-      ${wide && html`<text x=${left + across(backup) + 14} y=${y.found + 20} class="soft">${say("saved")}</text>`}`}
-    ${state.found && html`<${Part} y=${y.found + (wide ? 19 : 11)} name=${state.asked ?? say("restart")} rule=${y.found - gap / 2} width=${width} />
-      ${state.found.map((outcome, i) => html`<g transform="translate(${left} ${y.found + (wide ? 0 : 17) + i * (wide ? 36 : 25)})">
-        <${Outcome} width=${width - left} height=${wide ? 28 : 21} other=${i > 0} indent=${state.found.length > 1 ? 26 : 0} ...${{ outcome, wide, say }} /></g>`)}`}
-    ${state.call && html`<${Handle} x=${stops.find(stop => stop.step === step).x} y=${15} bottom=${roomy ? 52 : 41} label=${say("cut", state.call)} ...${{ stops, width, step, go }} />`}`;
+    ${state.call && html`<${Calls} step=${step} ...${shared} />`}
+    <${WalDirectory} ...${shared} />
+    <${SnapDirectory} ...${shared} />
+    ${backup && html`<${Backup} file=${backup} ...${shared} />`}
+    ${state.found && html`<${Outcomes} ...${shared} />`}
+    ${state.call && html`<${PowerCut} step=${step} go=${go} ...${shared} />`}
+  `;
 }
 
-// flow puts boxes side by side, and begins a new row where one would pass the end.
-function flow(widths, begin, end, row) {
-  let x = begin, y = 0;
-  return widths.map(width => {
-    if (x > begin && x + width > end) [x, y] = [begin, y + row];
+function layout(state, frames, width, height, say) {
+  const wide = width >= 640;
+  const roomy = wide && height >= 340;
+  const left = wide ? 116 : 0;
+  const rowHeight = roomy ? 46 : 27;
+  const boxHeight = roomy ? 32 : 21;
+  const gap = roomy ? 34 : 12; // The space between two sections.
+
+  // The calls share the width equally, and the handle stops at the end of each.
+  const calls = frames.flatMap(({ state }, step) => (state.call ? { step, name: state.call } : []));
+  const callWidth = (width - left) / calls.length;
+  const stops = calls.map((call, i) => ({ ...call, x: left + (i + 1) * callWidth - 1 }));
+  let top = roomy ? 16 : 2;
+  if (calls.length > 0) top = roomy ? 112 : 46;
+
+  const segments = filesIn(state, "wal");
+  const recordsX = left + (wide ? 156 : 88);
+  const allFit = label =>
+    segments.every(file => {
+      const widths = recordsOf(file).map(text => recordWidth(label(text), wide));
+      return sum(widths) <= width - recordsX - 12;
+    });
+
+  // Leave room for the segments of every call, so that nothing moves while the handle is dragged.
+  const segmentCounts = calls.map(call => filesIn(frames[call.step].state, "wal").length);
+  const segmentRows = Math.max(segments.length, ...segmentCounts);
+  const segmentsY = top + (wide ? 0 : 24);
+  const snapY = segmentsY + (segmentRows - 1) * rowHeight + boxHeight + gap;
+
+  // A file's notes go inside its box. On a phone they go next to the box instead, provided that
+  // there is enough height to give each file a row of its own.
+  const snaps = filesIn(state, "snap");
+  const fileCount = snaps.length + filesIn(state, "/").length;
+  const listBottom = snapY + fileCount * rowHeight + (state.found ? 70 : 0);
+  const isList = !wide && !state.call && listBottom <= height;
+  const filesX = wide ? left : 56;
+  const fileHeight = wide ? 64 : boxHeight;
+  const fileWidth = file => {
+    const nameWidth = nameOf(file).length * 8;
+    if (!wide) return nameWidth + 10;
+    return Math.max(nameWidth + 18, ...notesOf(file, say).map(note => widthOf(note) + 12));
+  };
+  const wrapAt = isList ? 0 : width;
+  const snapPlaces = flow(snaps.map(fileWidth), filesX, wrapAt, wide ? fileHeight + 7 : rowHeight);
+
+  return {
+    wide,
+    roomy,
+    width,
+    left,
+    top,
+    gap,
+    boxHeight,
+    stops,
+    callWidth,
+    segmentY: i => segmentsY + i * rowHeight,
+    recordsX,
+    labelOf: labelers.find(allFit) ?? labelers.at(-1),
+    snapY,
+    snapPlaces: snapPlaces.map(place => ({ ...place, y: snapY + place.y })),
+    isList,
+    filesX,
+    fileWidth,
+    fileHeight,
+    footerY: snapY + (snapPlaces.at(-1)?.y ?? 0) + fileHeight + gap,
+  };
+}
+
+// flow places boxes of the given widths side by side, and starts a new row before a box that would
+// extend past right.
+function flow(widths, left, right, rowHeight) {
+  const places = [];
+  let x = left;
+  let y = 0;
+  for (const width of widths) {
+    if (x > left && x + width > right) {
+      x = left;
+      y += rowHeight;
+    }
+    places.push({ x, y, width });
     x += width + 7;
-    return { x: x - width - 7, y, width };
-  });
+  }
+  return places;
 }
 
-// notesOf says what a file is, and whether it has the keys of v3.
-function notesOf({ path, gone, applied }, say) {
-  const kind = gone ? "gone" : path.startsWith("/") ? "backup" : path.endsWith(".snap.db") ? "received" : path.split(/[./]/).at(-1);
-  return [say(kind), ...kind === "snap" ? [say("no keys")] : applied && !gone ? [say("keys", applied)] : []];
+// Calls draws a dash for each call to the disk, filled in if the call has been made.
+function Calls({ step, view, say }) {
+  const { roomy, callWidth } = view;
+
+  function drawCall(stop, i) {
+    const dash = { x: stop.x - callWidth + 4, y: roomy ? 42 : 33, width: callWidth - 7, height: 5 };
+    const nameX = stop.x - callWidth / 2;
+    const nameY = callWidth < 80 && i % 2 ? 82 : 65; // Crowded names alternate between two lines.
+    const nameLook = stop.step === step ? "strong" : "axis";
+    return html`
+      <g class="${stop.step <= step ? "committed" : "gone"} t0"><rect ...${dash} rx="2" /></g>
+      ${roomy && html`<text x=${nameX} y=${nameY} class="mid ${nameLook}">${stop.name}</text>`}
+    `;
+  }
+
+  return html`
+    ${roomy && html`<${Part} y=${50} name=${say("calls")} />`} ${view.stops.map(drawCall)}
+    ${view.wide && html`<path class="grid" d="M0 ${view.top - view.gap / 2}H${view.width}" />`}
+  `;
 }
 
-const Lock = ({ x, y }) => html`<path class="drawn" d="M${x} ${y - 1}h10v8h-10zm2 0v-3a3 3 0 0 1 6 0v3" />`;
-
-const Marked = ({ x, y = 0, width, height }) => html`<rect class="marked" x=${x - 4} y=${y - 4} width=${width + 8} height=${height + 8} rx="7" />`;
-
-const Name = ({ x, y, width, height, text, notes = [], file, unsynced, marked }) => html`${marked && html`<${Marked} ...${{ x, y, width, height }} />`}
-  <g class="${lookOf(file, file.unnamed || unsynced)} t0"><rect x=${x} y=${y} width=${width} height=${height} rx="5" />
-    <text x=${x + width / 2} y=${y + (notes.length ? 20 : height / 2 + 4.5)} class="mid mono strong">${text}</text>
-    ${notes.map((note, i) => html`<text x=${x + width / 2} y=${y + 38 + 17 * i} class="mid soft">${note}</text>`)}</g>`;
-
-function Segment({ file, x, end, height, label, wide, mark, say }) {
-  const boxes = recordsOf(file).map((text, i) => {
-    const from = x, width = boxOf(label(text), wide) - 3, isPlain = !file.gone && i < file.synced && !isEntry(text);
-    x += width + 3;
-    return html`${text === mark && html`<${Marked} x=${from} ...${{ width, height }} />`}
-      <g class="${isPlain ? "" : lookOf(file, !(i < file.synced))} ${hue(+text.split("/t")[1])}"><rect class=${isPlain ? text === mark ? "marked" : "record" : ""} x=${from} width=${width} height=${height} rx="4" />
-        <text x=${from + width / 2} y=${height / 2 + 4.5} class="mid ${isEntry(text) ? "strong" : "soft"}">${label(text)}</text><title>${text}</title></g>`;
-  });
-  return html`${boxes}${!file.zeros ? !boxes.length && html`<text x=${x} y=${height / 2 + 5} class="faint">${say("empty")}</text>`
-    : end - x > 4 && html`<g class="gone"><rect x=${x} width=${end - x} height=${height} rx="4" />
-      ${end - x > 50 && html`<text x=${(x + end) / 2} y=${height / 2 + 4.5} class="mid">${say("zeros")}</text>`}</g>`}`;
+function PowerCut({ state, step, view, say, go }) {
+  const { stops, width } = view;
+  const { x } = stops.find(stop => stop.step === step);
+  const place = { x, y: 15, bottom: view.roomy ? 52 : 41 };
+  const label = say("cut", state.call);
+  return html`<${Handle} ...${place} ...${{ label, stops, width, step, go }} />`;
 }
 
-// Outcome draws a line of the scene: "snapshot 2 [3/t1 4/t1], db at 4", "no log", or an error.
-function Outcome({ outcome: { text, wrong }, width, height, other, indent: x, wide, say }) {
-  const [isLog, snapshot, entries, database] = text.match(/^(snapshot \d+)? ?\[(.*)\](?:, (.*))?$/) ?? [], middle = height / 2 + 4.5;
-  if (!isLog && text !== "no log") return html`<${Cross} x=${7} y=${height / 2} />
-    <foreignObject x="22" y=${wide ? -6 : -3} width=${width - 22} height=${wide ? 40 : 54}><p class="note fault">${text}</p></foreignObject>`;
-  const parts = [snapshot, ...entries?.split(" ") ?? [], database].filter(Boolean), words = !parts.length && say(isLog ? "nothing" : "no log");
-  const places = flow((words ? [words] : parts).map(part => widthOf(part) + 16), x, Infinity), end = places.at(-1).x + places.at(-1).width + 16;
-  return html`${other && html`<text y=${middle} class="faint">${say("or")}</text>`}
-    ${words && html`<text x=${x} y=${middle}>${words}</text>`}
-    ${parts.map((part, i) => html`<g class="disk ${hue(+part.split("/t")[1])}"><rect x=${places[i].x} width=${places[i].width} height=${height} rx="4" />
-      <text x=${places[i].x + places[i].width / 2} y=${middle} class="mid strong">${part}</text></g>`)}
-    ${wrong && html`<${Cross} x=${end} y=${height / 2} r=${6} />${wide && html`<text x=${end + 14} y=${middle} class="strong bad">${say("wrong")}</text>`}`}`;
+function WalDirectory({ state, view, mark, say }) {
+  const directory = state.files.find(file => file.path.startsWith("wal"));
+  if (!directory) {
+    const y = view.top + view.boxHeight / 2 + 5;
+    return html`<text x=${view.left} y=${y} class="faint">${say("absent")}</text>`;
+  }
+
+  const box = { x: 0, y: view.top, width: view.wide ? 84 : 76, height: view.boxHeight };
+  const segments = filesIn(state, "wal");
+  return html`
+    <${NameBox} box=${box} text=${directory.path} file=${directory} mark=${mark} />
+    ${segments.map(
+      (file, i) => html`<${Segment} y=${view.segmentY(i)} ...${{ file, view, mark, say }} />`,
+    )}
+  `;
+}
+
+// Segment draws one file of the WAL: its name, its lock, its records and its unused space.
+function Segment({ file, y, view, mark, say }) {
+  const { wide, left, boxHeight: height } = view;
+  const nameBox = { x: left, y: 0, width: wide ? 76 : 66, height };
+  const status = file.locked ? say("locked") : file.gone && say("gone");
+  const statusX = left + (file.gone ? 86 : 100);
+
+  const texts = recordsOf(file);
+  const widths = texts.map(text => recordWidth(view.labelOf(text), wide));
+  const recordX = i => view.recordsX + sum(widths.slice(0, i));
+
+  function drawRecord(text, i) {
+    const box = { x: recordX(i), width: widths[i] - 3, height };
+    const isSynced = i < file.synced;
+    return html`<${Record}
+      label=${view.labelOf(text)}
+      ...${{ text, box, file, isSynced, mark }}
+    />`;
+  }
+
+  return html`
+    <g transform="translate(0 ${y})" data-file=${file.path}>
+      <${NameBox} box=${nameBox} text=${nameOf(file)} file=${file} mark=${mark} />
+      ${file.locked && html`<${Lock} x=${left + (wide ? 85 : 72)} y=${height / 2} />`}
+      ${wide && html`<text x=${statusX} y=${height / 2 + 5} class="soft">${status}</text>`}
+      ${texts.map(drawRecord)}
+      <${SegmentEnd} x=${recordX(texts.length)} ...${{ file, view, say }} />
+    </g>
+  `;
+}
+
+// Record draws one record of a segment. Synced records other than entries are drawn plainly.
+function Record({ text, label, box, file, isSynced, mark }) {
+  const marked = text === mark;
+  const isPlain = !file.gone && isSynced && !isEntry(text);
+  const plainLook = marked ? "marked" : "record";
+  const textLook = isEntry(text) ? "strong" : "soft";
+  const center = box.x + box.width / 2;
+
+  return html`
+    ${marked && html`<${Highlight} ...${box} />`}
+    <g class=${classes(!isPlain && lookOf(file, !isSynced), hueOf(text))}>
+      <rect class=${isPlain ? plainLook : ""} ...${box} rx="4" />
+      <text x=${center} y=${box.height / 2 + 4.5} class="mid ${textLook}">${label}</text>
+      <title>${text}</title>
+    </g>
+  `;
+}
+
+// SegmentEnd draws the zeros after the last record, or says that the file is empty.
+function SegmentEnd({ x, file, view, say }) {
+  const height = view.boxHeight;
+  if (!file.zeros) {
+    if (recordsOf(file).length > 0) return null;
+    return html`<text x=${x} y=${height / 2 + 5} class="faint">${say("empty")}</text>`;
+  }
+
+  const width = view.width - x;
+  if (width <= 4) return null;
+  return html`
+    <g class="gone">
+      <rect x=${x} width=${width} height=${height} rx="4" />
+      ${width > 50 &&
+      html`<text x=${x + width / 2} y=${height / 2 + 4.5} class="mid">${say("zeros")}</text>`}
+    </g>
+  `;
+}
+
+function SnapDirectory({ state, view, mark, say }) {
+  const { wide, snapY: y } = view;
+  const directory = state.files.find(file => file.path === "snap/");
+  const box = { x: 0, y, width: wide ? 84 : 50, height: view.boxHeight };
+  const files = filesIn(state, "snap");
+  const emptyPlace = { x: wide ? view.left : 60, y: y + view.boxHeight / 2 + 5 };
+
+  return html`
+    ${wide && html`<path class="grid" d="M0 ${y - view.gap / 2}H${view.width}" />`}
+    <${NameBox} box=${box} text="snap/" file=${directory} />
+    ${files.map(
+      (file, i) => html`<${File} ...${view.snapPlaces[i]} ...${{ file, view, mark, say }} />`,
+    )}
+    ${files.length === 0 && html`<text ...${emptyPlace} class="faint">${say("empty")}</text>`}
+  `;
+}
+
+function Backup({ file, view, mark, say }) {
+  const { wide, filesX: x, footerY: y } = view;
+  const width = view.fileWidth(file);
+  const heading = { y: y + (wide ? 20 : 15), name: say("outside"), rule: y - view.gap / 2 };
+  return html`
+    <${Part} ...${heading} width=${view.width} />
+    <${File} ...${{ x, y, width, file, view, mark, say }} />
+    ${wide && html`<text x=${x + width + 14} y=${y + 20} class="soft">${say("saved")}</text>`}
+  `;
+}
+
+// File draws a snapshot, a database or a backup, with notes on what it holds.
+function File({ file, x, y, width, view, mark, say }) {
+  const box = { x, y, width, height: view.fileHeight };
+  const notes = notesOf(file, say);
+  return html`
+    <g data-file=${file.path}>
+      <${NameBox}
+        text=${nameOf(file)}
+        notes=${view.wide ? notes : []}
+        isUnsynced=${file.unsynced}
+        ...${{ box, file, mark }}
+      />
+      ${view.isList &&
+      html`<text x=${x + width + 7} y=${y + 15} class="axis">${notes.join("; ")}</text>`}
+    </g>
+  `;
+}
+
+// NameBox draws the name of a file or directory in a box whose style shows whether it is on disk.
+function NameBox({ box, text, notes = [], file, isUnsynced, mark }) {
+  const x = box.x + box.width / 2;
+  const nameY = box.y + (notes.length > 0 ? 20 : box.height / 2 + 4.5);
+  const noteY = i => nameY + 18 + 17 * i;
+  return html`
+    ${mark === file.path && html`<${Highlight} ...${box} />`}
+    <g class="${lookOf(file, file.unnamed || isUnsynced)} t0">
+      <rect ...${box} rx="5" />
+      <text x=${x} y=${nameY} class="mid mono strong">${text}</text>
+      ${notes.map((note, i) => html`<text x=${x} y=${noteY(i)} class="mid soft">${note}</text>`)}
+    </g>
+  `;
+}
+
+function Highlight({ x, y = 0, width, height }) {
+  const box = { x: x - 4, y: y - 4, width: width + 8, height: height + 8 };
+  return html`<rect class="marked" ...${box} rx="7" />`;
+}
+
+function Lock({ x, y }) {
+  return html`<path class="drawn" d="M${x} ${y - 1}h10v8h-10zm2 0v-3a3 3 0 0 1 6 0v3" />`;
+}
+
+// Outcomes draws one line for each thing that reading the directory may find.
+function Outcomes({ state, view, say }) {
+  const { wide, footerY: y } = view;
+  const name = state.asked ?? say("restart");
+  const lineY = i => (wide ? y + 36 * i : y + 17 + 25 * i);
+  const indent = state.found.length > 1 ? 26 : 0; // Leave room for the word "or".
+
+  return html`
+    <${Part} y=${y + (wide ? 19 : 11)} name=${name} rule=${y - view.gap / 2} width=${view.width} />
+    ${state.found.map(
+      (outcome, i) => html`
+        <g transform="translate(${view.left} ${lineY(i)})">
+          <${OutcomeLine} isAlternative=${i > 0} ...${{ outcome, indent, view, say }} />
+        </g>
+      `,
+    )}
+  `;
+}
+
+// logPattern matches an outcome such as "snapshot 2 [3/t1 4/t1], db at 4".
+const logPattern = /^(?<snapshot>snapshot \d+)? ?\[(?<entries>.*)\](?:, (?<database>.*))?$/;
+
+function OutcomeLine({ outcome, isAlternative, indent, view, say }) {
+  const height = view.wide ? 28 : 21;
+  const log = outcome.text.match(logPattern)?.groups;
+  if (!log && outcome.text !== "no log") {
+    return html`<${ErrorLine} text=${outcome.text} height=${height} view=${view} />`;
+  }
+
+  // Each part that was found gets a box. If there are none, a few words say so.
+  const parts = log ? [log.snapshot, ...log.entries.split(" "), log.database].filter(Boolean) : [];
+  const words = parts.length === 0 && say(log ? "nothing" : "no log");
+  const widths = (words ? [words] : parts).map(text => widthOf(text) + 16);
+  const places = flow(widths, indent, Infinity);
+  const end = places.at(-1).x + places.at(-1).width + 16;
+  const y = height / 2 + 4.5;
+
+  function drawPart(text, i) {
+    const { x, width } = places[i];
+    return html`
+      <g class="disk ${hueOf(text)}">
+        <rect x=${x} width=${width} height=${height} rx="4" />
+        <text x=${x + width / 2} y=${y} class="mid strong">${text}</text>
+      </g>
+    `;
+  }
+
+  return html`
+    ${isAlternative && html`<text y=${y} class="faint">${say("or")}</text>`}
+    ${words ? html`<text x=${indent} y=${y}>${words}</text>` : parts.map(drawPart)}
+    ${outcome.wrong && html`<${Cross} x=${end} y=${height / 2} r=${6} />`}
+    ${outcome.wrong &&
+    view.wide &&
+    html`<text x=${end + 14} y=${y} class="strong bad">${say("wrong")}</text>`}
+  `;
+}
+
+function ErrorLine({ text, height, view }) {
+  const x = 22;
+  const extent = view.wide ? { y: -6, height: 40 } : { y: -3, height: 54 };
+  return html`
+    <${Cross} x=${7} y=${height / 2} />
+    <foreignObject x=${x} width=${view.width - view.left - x} ...${extent}>
+      <p class="note fault">${text}</p>
+    </foreignObject>
+  `;
 }
