@@ -1,44 +1,202 @@
-// Where each record is: with a reader, in the buffer, in the batch, in the file. The state is batchFrame in
-// ch06-storage/demo/backend_picture.go. A mark is the name of a row, or "meta" for the index in the file.
+// This drawing shows where each record of the backend currently is. There is one column per
+// revision and one row per place: what a reader sees, the read buffer, the uncommitted batch, the
+// file, and the copy that a defragmentation left behind. Arrows show where the reader got each
+// record, and a last column shows the consistent index.
+//
+// A mark is the name of a row, or "meta" for the consistent index in the file.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, Steps } from "../draw.js";
+import { Cross, Part, Steps, classes } from "../draw.js";
 
+/**
+ * The state of a frame. See batchFrame in ch06-storage/demo/backend_picture.go.
+ *
+ * @typedef {object} BatchFrame
+ * @property {string} step The label of the handle.
+ * @property {Records} read What the reader sees.
+ * @property {boolean} [older] Whether the reader began before the last put.
+ * @property {Records} buffer
+ * @property {Place} batch The uncommitted changes.
+ * @property {Place} file
+ * @property {Place} [copy]
+ * @property {Records} gone The records that an earlier step removed.
+ *
+ * @typedef {Object<string, string>} Records Texts by revision. An empty text is a removal.
+ * @typedef {{records: Records, index?: number}} Place
+ */
+
+// The rows from top to bottom, and the CSS class of the boxes in each.
+const looks = { read: "value", buffer: "memory", batch: "memory", file: "disk", copy: "value" };
+const rowNames = Object.keys(looks);
+
+/** @param {import("../pane.js").DrawingProps<BatchFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const wide = width >= 600, roomy = wide && height >= 330, left = wide ? 150 : 68, right = wide ? width - 166 : width;
-  const revs = [...new Set(frames.flatMap(f => Object.keys({ ...f.state.buffer, ...f.state.file.records })))].sort(); // each keeps its column
-  const across = (right - left) / revs.length, box = across - (wide ? 14 : 6), x = rev => left + revs.indexOf(rev) * across;
-  const rows = { read: { records: state.read }, buffer: { records: state.buffer }, batch: state.batch, file: state.file, copy: state.copy };
-  const top = roomy ? 68 : 36, down = Math.min((height - top) / 5, 76), tall = Math.min(38, down - 12);
-  const y = row => top + (Object.keys(rows).indexOf(row) + .5) * down;
-  const looks = { read: "value", buffer: "memory", batch: "memory", file: "disk", copy: "value" };
-  const hasIndex = row => "index" in rows[row] && (row !== "batch" || state.batch.index !== state.file.index); // a batch has only changes
-
-  const record = (row, rev, text, look = looks[row]) => {
-    const isBack = look !== "gone" && row !== "copy" && rev in state.gone, hasRev = box > 80 && row !== "read" && text !== "";
-    return html`<g class="${look} t0" transform="translate(${x(rev)} ${y(row)})" data-place=${row}>
-      <rect y=${-tall / 2} width=${box} height=${tall} rx="6" />
-      ${hasRev && html`<text x="9" y="5" class="axis">${rev}.0</text>`}
-      <text x=${box / 2 + (hasRev ? 8 : 0)} y="5" class="mid ${text && "mono strong"} ${isBack ? "bad" : ""}">${text || say("remove")}</text>
-      ${isBack && html`<g><rect class="broken" y=${-tall / 2} width=${box} height=${tall} rx="6" />${box > 80 && html`<${Cross} x=${box - 13} y=${0} />`}</g>`}</g>`;
+  const view = layout(frames, width, height);
+  const places = {
+    read: { records: state.read },
+    buffer: { records: state.buffer },
+    batch: state.batch,
+    file: state.file,
+    copy: state.copy,
   };
+  const rows = rowNames.filter(row => places[row]);
+  const shared = { state, view, say };
 
   return html`
-    <${Steps} ...${{ frames, step, left, width, say, go }} />
-    ${rows[mark] && html`<rect class="marked" x=${left - 6} y=${y(mark) - tall / 2 - 5} width=${right - left + (wide ? -2 : 6)} height=${tall + 10} rx="8" />`}
-    ${wide && mark === "meta" && html`<rect class="marked" x=${right + 4} y=${y("file") - tall / 2 - 5} width="162" height=${tall + 10} rx="8" />`}
-    ${roomy && html`<text x=${left} y=${top - 8} class="faint">${say("key")}</text><text x=${right + 10} y=${top - 8} class="faint">${say("meta")}</text>`}
-    ${Object.entries(rows).map(([row, place]) => place && html`<${Part} y=${y(row) + (roomy ? -4 : 5)} name=${say(row)} width=${width}
-      note=${roomy && say(row === "read" && state.older ? "older" : row + " note")} rule=${row !== "batch" && y(row) - down / 2} />`)}
-
-    ${Object.keys(state.read).map(rev => html`<${Arrow} x=${x(rev) + box / 2} from=${y(rev in state.buffer ? "buffer" : "file") - tall / 2} to=${y("read") + tall / 2} />`)}
-    ${Object.entries(rows).map(([row, place]) => place && html`
-      ${Object.entries(place.records).map(([rev, text]) => record(row, rev, text))}
-      ${wide && hasIndex(row) && html`<g class="${looks[row]} t0"><rect x=${right + 10} y=${y(row) - tall / 2} width="150" height=${tall} rx="6" />
-        <text x=${right + 85} y=${y(row) + 5} class="mid">consistent index ${place.index}</text></g>`}`)}
-    ${Object.keys(state.batch.records).map(rev => !(rev in state.file.records) && html`<text x=${x(rev) + box / 2} y=${y("file") + 5} class="mid faint">${say("missing")}</text>`)}
-    ${Object.entries(state.gone).map(([rev, text]) => !(rev in state.file.records) && record("file", rev, text, "gone"))}`;
+    <${Steps} left=${view.left} ...${{ frames, step, width, say, go }} />
+    ${rows.includes(mark) && html`<${MarkedRow} row=${mark} view=${view} />`}
+    ${view.wide && mark === "meta" && html`<${MarkedIndex} view=${view} />`}
+    ${view.roomy && html`<${BucketNames} ...${shared} />`}
+    ${rows.map(row => html`<${RowName} row=${row} ...${shared} />`)}
+    ${Object.keys(state.read).map(rev => html`<${ReadArrow} rev=${rev} ...${shared} />`)}
+    ${rows.map(row => html`<${Row} row=${row} place=${places[row]} ...${shared} />`)}
+    <${AbsentFromFile} ...${shared} />
+  `;
 }
 
-// Arrow points upwards.
-const Arrow = ({ x, from, to }) => html`<g class="t0"><path class="message" d="M${x} ${from}V${to + 7}" /><path class="head" d="M${x} ${to + 2}l-4 7h8z" /></g>`;
+function layout(frames, width, height) {
+  const wide = width >= 600;
+  const roomy = wide && height >= 330;
+  const left = wide ? 150 : 68;
+  const right = wide ? width - 166 : width;
+  const top = roomy ? 68 : 36;
+
+  // Collect the revisions of all frames, so that each keeps its column throughout the scene.
+  const revsOf = ({ state }) => Object.keys({ ...state.buffer, ...state.file.records });
+  const revs = [...new Set(frames.flatMap(revsOf))].sort();
+  const columnWidth = (right - left) / revs.length;
+  const rowHeight = Math.min((height - top) / rowNames.length, 76);
+
+  return {
+    wide,
+    roomy,
+    width,
+    left,
+    right,
+    top,
+    indexX: right + 10,
+    rowHeight,
+    boxWidth: columnWidth - (wide ? 14 : 6),
+    boxHeight: Math.min(38, rowHeight - 12),
+    columnX: rev => left + revs.indexOf(rev) * columnWidth,
+    rowY: row => top + (rowNames.indexOf(row) + 0.5) * rowHeight,
+  };
+}
+
+function MarkedRow({ row, view }) {
+  const width = view.right - view.left + (view.wide ? -2 : 6);
+  return html`<${Highlight} x=${view.left - 6} ...${{ row, width, view }} />`;
+}
+
+function MarkedIndex({ view }) {
+  return html`<${Highlight} x=${view.indexX - 6} row="file" width=${162} view=${view} />`;
+}
+
+function Highlight({ x, row, width, view }) {
+  const height = view.boxHeight + 10;
+  const y = view.rowY(row) - height / 2;
+  return html`<rect class="marked" ...${{ x, y, width, height }} rx="8" />`;
+}
+
+function BucketNames({ view, say }) {
+  return html`
+    <text x=${view.left} y=${view.top - 8} class="faint">${say("key")}</text>
+    <text x=${view.indexX} y=${view.top - 8} class="faint">${say("meta")}</text>
+  `;
+}
+
+// RowName labels a row. No line separates the batch from the buffer, since both are in memory.
+function RowName({ row, state, view, say }) {
+  const y = view.rowY(row) + (view.roomy ? -4 : 5);
+  const note = view.roomy && say(row === "read" && state.older ? "older" : row + " note");
+  const rule = row !== "batch" && view.rowY(row) - view.rowHeight / 2;
+  return html`<${Part} name=${say(row)} width=${view.width} ...${{ y, note, rule }} />`;
+}
+
+// ReadArrow points up to a record that the reader sees, from the buffer or from the file.
+function ReadArrow({ rev, state, view }) {
+  const source = rev in state.buffer ? "buffer" : "file";
+  const x = view.columnX(rev) + view.boxWidth / 2;
+  const from = view.rowY(source) - view.boxHeight / 2;
+  const to = view.rowY("read") + view.boxHeight / 2;
+  return html`
+    <g class="t0">
+      <path class="message" d="M${x} ${from}V${to + 7}" />
+      <path class="head" d="M${x} ${to + 2}l-4 7h8z" />
+    </g>
+  `;
+}
+
+function Row({ row, place, state, view, say }) {
+  // The batch holds only changes, so its index is shown only if it differs from the file's.
+  const isUnchanged = row === "batch" && state.batch.index === state.file.index;
+  const showsIndex = view.wide && "index" in place && !isUnchanged;
+  const records = Object.entries(place.records);
+
+  return html`
+    ${records.map(([rev, text]) => html`<${Record} ...${{ row, rev, text, state, view, say }} />`)}
+    ${showsIndex && html`<${ConsistentIndex} row=${row} index=${place.index} view=${view} />`}
+  `;
+}
+
+function ConsistentIndex({ row, index, view }) {
+  const { indexX: x, boxHeight: height } = view;
+  const y = view.rowY(row);
+  const width = 150;
+  return html`
+    <g class="${looks[row]} t0">
+      <rect x=${x} y=${y - height / 2} width=${width} height=${height} rx="6" />
+      <text x=${x + width / 2} y=${y + 5} class="mid">consistent index ${index}</text>
+    </g>
+  `;
+}
+
+// Record draws one box. It is red if a record that was removed earlier has come back.
+function Record({ row, rev, text, look = looks[row], state, view, say }) {
+  const { boxWidth: width, boxHeight: height } = view;
+  const box = { y: -height / 2, width, height, rx: 6 };
+  const isLarge = width > 80;
+  const hasComeBack = look !== "gone" && row !== "copy" && rev in state.gone;
+  const showsRev = isLarge && row !== "read" && text !== "";
+  const textX = width / 2 + (showsRev ? 8 : 0);
+  const textLook = classes("mid", text && "mono strong", hasComeBack && "bad");
+
+  return html`
+    <g
+      class="${look} t0"
+      transform="translate(${view.columnX(rev)} ${view.rowY(row)})"
+      data-place=${row}
+    >
+      <rect ...${box} />
+      ${showsRev && html`<text x="9" y="5" class="axis">${rev}.0</text>`}
+      <text x=${textX} y="5" class=${textLook}>${text || say("remove")}</text>
+      ${hasComeBack &&
+      html`
+        <g>
+          <rect class="broken" ...${box} />
+          ${isLarge && html`<${Cross} x=${width - 13} y=${0} />`}
+        </g>
+      `}
+    </g>
+  `;
+}
+
+// AbsentFromFile fills the gaps in the file's row: the records that are so far only in the batch,
+// and those that have been removed.
+function AbsentFromFile({ state, view, say }) {
+  const isAbsent = rev => !(rev in state.file.records);
+  const unwritten = Object.keys(state.batch.records).filter(isAbsent);
+  const removed = Object.keys(state.gone).filter(isAbsent);
+
+  function drawUnwritten(rev) {
+    const x = view.columnX(rev) + view.boxWidth / 2;
+    return html`<text x=${x} y=${view.rowY("file") + 5} class="mid faint">${say("missing")}</text>`;
+  }
+
+  function drawRemoved(rev) {
+    const text = state.gone[rev];
+    return html`<${Record} row="file" look="gone" ...${{ rev, text, state, view, say }} />`;
+  }
+
+  return [unwritten.map(drawUnwritten), removed.map(drawRemoved)];
+}

@@ -1,66 +1,286 @@
-// The key index above the records of the file, along the revisions. The state is history in ch06-storage/demo/mvcc_picture.go.
+// This drawing shows the in-memory key index above the records in the file. The revisions run from
+// left to right, with one column per record. Each key has a lane, in which a capsule is a
+// generation and a bead is a revision. A line leads from each bead down to its record. The last row
+// shows the bbolt key of one record, byte by byte.
+//
+// A mark is the revision of a record.
 
 import { html, useState } from "../vendor/preact-htm.js";
-import { Cross, Fields, Handle, Part, pressable } from "../draw.js";
+import { Cross, Fields, Handle, Part, classes, pressable } from "../draw.js";
 
+/**
+ * The state of a frame. See history in ch06-storage/demo/mvcc_picture.go.
+ *
+ * @typedef {object} History
+ * @property {number} rev The store's current revision.
+ * @property {{rev: number, index: number}} saved The revision and consistent index last committed.
+ * @property {number} [compacted] The revision of the compaction, in a frame that shows one.
+ * @property {number} [read] The revision being read, in a frame that shows a read.
+ * @property {Object<string, string[][]>} keys The generations of each key, as lists of revisions.
+ * @property {StoredRecord[]} records
+ *
+ * @typedef {object} StoredRecord
+ * @property {string} rev The revision as "main.sub", followed by † for a tombstone.
+ * @property {number} main
+ * @property {string} bytes The record's key in bbolt, in hexadecimal.
+ * @property {string} key
+ * @property {string} value
+ * @property {number} created The create revision, which is 0 in a tombstone.
+ * @property {number} version
+ * @property {boolean} [found] Whether the read returned this record.
+ * @property {boolean} [gone] Whether a compaction removed it.
+ * @property {boolean} [needed] Whether a read or a watch still needs it.
+ * @property {string} [why] Why the compaction kept or removed it.
+ */
+
+const isTombstone = rev => rev.endsWith("†");
+
+/** @param {import("../pane.js").DrawingProps<History>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const [clicked, click] = useState(), wide = width >= 600, left = wide ? 124 : 0, roomy = height >= 380;
-  const all = frames.map(f => f.state.records).reduce((a, b) => b.length > a.length ? b : a); // each record keeps its column
-  const pitch = (width - left) / all.length, column = rev => left + all.findIndex(r => r.rev === rev) * pitch, middle = rev => column(rev) + pitch / 2;
-  const begin = main => column(all.find(r => r.main === main).rev), end = main => column(all.findLast(r => r.main === main).rev) + pitch;
-  const unit = Math.min(height / (roomy ? 400 : wide ? 320 : 280), 1.15), y = { axis: 34, keys: 34 + 62 * unit, records: 34 + 152 * unit, bytes: 338 * unit };
-  const keys = Object.keys(state.keys), lane = key => y.keys + keys.indexOf(key) * 48 * unit, tall = wide ? 72 : 50;
-  const chosen = state.records.find(r => r.rev === (mark || clicked)) ?? state.records.find(r => r.found || r.gone && r.needed) ?? state.records.at(-1);
-  const isMarked = r => r.rev === mark || !mark && (state.read ? r.found : !state.compacted && r.main === state.rev);
+  const [clicked, setClicked] = useState();
+  const view = layout(state, frames, width, height);
+  const { records } = state;
 
-  // The handle moves among the frames of the same kind: writes, reads or compactions.
-  const kind = state.compacted ? "compact" : state.read ? "read" : "write", at = state.compacted ?? state.read ?? state.rev;
-  const placeOf = main => kind === "compact" ? begin(main) : end(main) - 1;
-  const stops = frames.flatMap((f, i) => f.name.startsWith(kind) ? { step: i, x: placeOf(+f.name.split(" ")[1]) } : []);
+  // The chosen record is the one whose key is spelled out in the last row.
+  const chosen =
+    records.find(record => record.rev === (mark || clicked)) ??
+    records.find(record => record.found || (record.gone && record.needed)) ??
+    records.at(-1);
+
+  // Without a mark, highlight what the read found or what the last write added.
+  function isMarked(record) {
+    if (mark) return record.rev === mark;
+    if (state.read) return record.found;
+    return !state.compacted && record.main === state.rev;
+  }
+
+  const shared = { state, view, isMarked, say };
+  return html`
+    ${view.wide && html`<${RowNames} ...${shared} />`}
+    <${Axis} ...${shared} />
+    ${records.map(record => html`<${Pointer} record=${record} ...${shared} />`)}
+    ${Object.keys(state.keys).map(name => html`<${Generations} name=${name} ...${shared} />`)}
+    ${records.map(
+      record => html`<${Record} record=${record} onChoose=${setClicked} ...${shared} />`,
+    )}
+    ${view.showsBytes && html`<${KeyBytes} record=${chosen} ...${shared} />`}
+    <${RevisionHandle} ...${{ state, frames, step, view, say, go }} />
+  `;
+}
+
+function layout(state, frames, width, height) {
+  const wide = width >= 600;
+  const roomy = height >= 380;
+  const left = wide ? 124 : 0;
+
+  // The columns come from the frame with the most records, so that no record ever moves.
+  const allRecords = frames
+    .map(frame => frame.state.records)
+    .reduce((longest, records) => (records.length > longest.length ? records : longest));
+  const columnWidth = (width - left) / allRecords.length;
+  const columnX = rev => left + allRecords.findIndex(record => record.rev === rev) * columnWidth;
+
+  // Vertical distances are given for a nominal height, and scaled to the actual one.
+  const compactHeight = wide ? 320 : 280;
+  const scale = Math.min(height / (roomy ? 400 : compactHeight), 1.15);
+  const axisY = 34;
+  const keysY = axisY + 62 * scale;
+
+  return {
+    wide,
+    showsBytes: wide && roomy,
+    width,
+    left,
+    mains: [...new Set(allRecords.map(record => record.main))],
+    columnWidth,
+    columnX,
+    centerX: rev => columnX(rev) + columnWidth / 2,
+    // A transaction writes several records, so one main revision may span several columns.
+    mainStart: main => columnX(allRecords.find(record => record.main === main).rev),
+    mainEnd: main => columnX(allRecords.findLast(record => record.main === main).rev) + columnWidth,
+    axisY,
+    keysY,
+    keysRuleY: keysY - 34 * scale,
+    laneY: key => keysY + Object.keys(state.keys).indexOf(key) * 48 * scale,
+    recordsY: axisY + 152 * scale,
+    recordHeight: wide ? 72 : 50,
+    bytesY: 338 * scale,
+  };
+}
+
+function RowNames({ state, view, say }) {
+  const { width, axisY, keysY, keysRuleY, recordsY } = view;
+  const index = { y: keysY - 4, name: say("index"), note: say("memory"), rule: keysRuleY };
+  const file = { y: recordsY + 14, name: say("records"), note: say("bucket"), rule: recordsY - 14 };
+  return html`
+    <${Part} y=${axisY + 5} name=${say("revision")} />
+    <${Part} ...${index} width=${width} />
+    <${Part} ...${file} width=${width} />
+    <text y=${recordsY + 56} class="faint">consistent</text>
+    <text y=${recordsY + 73} class="faint">index ${state.saved.index}</text>
+  `;
+}
+
+// Axis draws the main revisions. Its line is solid for those that can be read.
+function Axis({ state, view, say }) {
+  const { left, axisY: y } = view;
+  const readableFrom = state.compacted ? view.mainStart(state.compacted) : left;
+  const hasRoomForNote = view.wide && state.compacted > 3;
+
+  function drawNumber(main) {
+    const x = (view.mainStart(main) + view.mainEnd(main)) / 2;
+    const look = main > state.rev || main < state.compacted ? "faint" : "strong";
+    return html`<text x=${x} y=${y - 20} class="mid ${look}">${main}</text>`;
+  }
 
   return html`
-    ${wide && html`<${Part} y=${y.axis + 5} name=${say("revision")} />
-      <${Part} y=${y.keys - 4} name=${say("index")} note=${say("memory")} rule=${y.keys - 34 * unit} width=${width} />
-      <${Part} y=${y.records + 14} name=${say("records")} note=${say("bucket")} rule=${y.records - 14} width=${width} />
-      <text y=${y.records + 56} class="faint">consistent</text><text y=${y.records + 73} class="faint">index ${state.saved.index}</text>`}
-    <path class="ahead" d="M${left} ${y.axis}H${width}" /><path class="drawn" d="M${state.compacted ? begin(state.compacted) : left} ${y.axis}H${end(state.rev)}" />
-    ${[...new Set(all.map(r => r.main))].map(main => html`<text x=${(begin(main) + end(main)) / 2} y=${y.axis - 20}
-      class="mid ${main > state.rev || main < state.compacted ? "faint" : "strong"}">${main}</text>`)}
-    ${wide && state.compacted > 3 && html`<text x=${left} y=${y.axis + 20} class="faint">${say("refused")}</text>`}
-
-    ${state.records.map(r => !r.gone && html`<path class=${isMarked(r) ? "pointer" : "thin"} d="M${middle(r.rev)} ${lane(r.key)}V${y.records}" />`)}
-    ${keys.flatMap(key => state.keys[key].map((revs, i) => {
-      const from = middle(revs[0]) - 24, to = revs.at(-1).endsWith("†") ? middle(revs.at(-1)) + 24 : end(state.rev) - 6;
-      return html`<g data-generation=${key}><rect class="record" x=${from} y=${lane(key) - 20} width=${to - from} height="40" rx="20" />
-        ${i === 0 && html`<text x=${from > 60 ? from - 8 : from + 52} y=${lane(key) + 5} class="mono strong ${from > 60 ? "end" : ""}">${key}</text>`}
-        ${wide && revs.length > 1 && html`<text x=${(middle(revs[0]) + middle(revs[1])) / 2} y=${lane(key) + 5} class="mid faint">${say("generation")}</text>`}
-        ${revs.map(rev => html`<${Bead} rev=${rev} x=${middle(rev)} y=${lane(key)} marked=${state.records.some(r => r.rev === rev && isMarked(r))} />`)}</g>`;
-    }))}
-
-    ${state.records.map(r => html`<g transform="translate(${column(r.rev) + 5} ${y.records})" data-record=${r.rev} ...${pressable(undefined, () => click(r.rev))}>
-      <${Record} record=${r} width=${pitch - 10} height=${tall} wide=${wide} unsaved=${r.main > state.saved.rev} marked=${isMarked(r)} say=${say} /></g>`)}
-    ${wide && roomy && html`<${Part} y=${y.bytes + 20} name=${say("key", chosen.rev)} rule=${y.bytes - 14} width=${width} />
-      <${Fields} x=${left + 5} y=${y.bytes} fields=${keyFields(chosen)} />`}
-    <${Handle} x=${placeOf(at)} y=${y.axis} bottom=${y.records + tall} label=${say(kind, at)} ...${{ stops, width, step, go }} />`;
+    <path class="ahead" d="M${left} ${y}H${view.width}" />
+    <path class="drawn" d="M${readableFrom} ${y}H${view.mainEnd(state.rev)}" />
+    ${view.mains.map(drawNumber)}
+    ${hasRoomForNote && html`<text x=${left} y=${y + 20} class="faint">${say("refused")}</text>`}
+  `;
 }
 
-const Bead = ({ rev, x, y, marked }) => html`${marked && html`<circle class="marked" cx=${x} cy=${y} r="22" />`}
-  <g class="${rev.endsWith("†") ? "tombstone" : "committed"} t0"><circle cx=${x} cy=${y} r="18" /><text x=${x} y=${y + 4.5} class="mid mono strong">${rev}</text></g>`;
+// Pointer draws the line from a bead in the index down to its record.
+function Pointer({ record, view, isMarked }) {
+  if (record.gone) return null;
+  const path = `M${view.centerX(record.rev)} ${view.laneY(record.key)}V${view.recordsY}`;
+  return html`<path class=${isMarked(record) ? "pointer" : "thin"} d=${path} />`;
+}
 
-function Record({ record: r, width, height, wide, unsaved, marked, say }) {
-  const broken = r.gone && r.needed;
-  return html`<g class="${r.gone ? "gone" : unsaved ? "memory" : ""} t0">
-      <rect class=${marked && !r.gone && !unsaved ? "marked" : r.gone || unsaved ? "" : "record"} width=${width} height=${height} rx="6" />
-      <text x="8" y="19" class="mono strong">${r.rev}</text>
-      <text x="8" y="39" class="mono">${!r.created ? r.key : wide ? `${r.key}=${r.value}` : r.value}</text>
-      ${wide && html`<text x="8" y="60" class="axis">${r.created ? `created ${r.created}, ver. ${r.version}` : say("tombstone")}</text>`}
+// Generations draws the lane of one key. A generation ends at its tombstone, or else continues to
+// the current revision.
+function Generations({ name, state, view, isMarked, say }) {
+  const y = view.laneY(name);
+  const overhang = 24;
+
+  function drawBead(rev) {
+    const marked = state.records.some(record => record.rev === rev && isMarked(record));
+    return html`<${Bead} x=${view.centerX(rev)} ...${{ y, rev, marked }} />`;
+  }
+
+  return state.keys[name].map((revs, i) => {
+    const last = revs.at(-1);
+    const from = view.centerX(revs[0]) - overhang;
+    const to = isTombstone(last) ? view.centerX(last) + overhang : view.mainEnd(state.rev) - 6;
+    const hasCaption = view.wide && revs.length > 1;
+    const captionX = (view.centerX(revs[0]) + view.centerX(revs[1])) / 2;
+    return html`
+      <g data-generation=${name}>
+        <rect class="record" x=${from} y=${y - 20} width=${to - from} height="40" rx="20" />
+        ${i === 0 && html`<${KeyName} name=${name} capsuleX=${from} y=${y} />`}
+        ${hasCaption &&
+        html`<text x=${captionX} y=${y + 5} class="mid faint">${say("generation")}</text>`}
+        ${revs.map(drawBead)}
+      </g>
+    `;
+  });
+}
+
+// KeyName writes a key to the left of its first capsule if there is room, and otherwise inside it.
+function KeyName({ name, capsuleX, y }) {
+  if (capsuleX > 60) {
+    return html`<text x=${capsuleX - 8} y=${y + 5} class="mono strong end">${name}</text>`;
+  }
+  return html`<text x=${capsuleX + 52} y=${y + 5} class="mono strong">${name}</text>`;
+}
+
+function Bead({ rev, x, y, marked }) {
+  return html`
+    ${marked && html`<circle class="marked" cx=${x} cy=${y} r="22" />`}
+    <g class="${isTombstone(rev) ? "tombstone" : "committed"} t0">
+      <circle cx=${x} cy=${y} r="18" />
+      <text x=${x} y=${y + 4.5} class="mid mono strong">${rev}</text>
     </g>
-    ${broken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}
-    ${r.why && html`<text y=${height + 20} class="strong ${broken ? "bad" : r.gone ? "faint" : ""}">${say(r.gone ? "removed" : "stays")}</text>`}
-    ${wide && (r.why || unsaved) && html`<text y=${height + (r.why ? 38 : 20)} class=${broken ? "bad" : "soft"}>${r.why ?? say("unsaved")}</text>`}`;
+  `;
 }
 
-function keyFields({ rev, bytes }) {
-  const [main, sub] = rev.replace("†", "").split("."), all = bytes.split(" ");
-  return [[0, 8, "main " + main], [8, 9, "_"], [9, 17, "sub " + sub], [17, 18, "t"]].map(([from, to, name]) => ({ bytes: all.slice(from, to), name })).filter(f => f.bytes.length);
+// Record draws a record in the file. It gets a cross if a compaction removed it by mistake.
+function Record({ record, state, view, isMarked, say, onChoose }) {
+  const width = view.columnWidth - 10;
+  const height = view.recordHeight;
+  const isUnsaved = record.main > state.saved.rev;
+  const isBroken = record.gone && record.needed;
+
+  let look = "";
+  let boxLook = "";
+  if (record.gone) look = "gone";
+  else if (isUnsaved) look = "memory";
+  else boxLook = isMarked(record) ? "marked" : "record";
+
+  let content = record.key;
+  let details = say("tombstone");
+  if (record.created) {
+    content = view.wide ? `${record.key}=${record.value}` : record.value;
+    details = `created ${record.created}, ver. ${record.version}`;
+  }
+
+  const transform = `translate(${view.columnX(record.rev) + 5} ${view.recordsY})`;
+  const button = pressable(undefined, () => onChoose(record.rev));
+  return html`
+    <g transform=${transform} data-record=${record.rev} ...${button}>
+      <g class="${look} t0">
+        <rect class=${boxLook} width=${width} height=${height} rx="6" />
+        <text x="8" y="19" class="mono strong">${record.rev}</text>
+        <text x="8" y="39" class="mono">${content}</text>
+        ${view.wide && html`<text x="8" y="60" class="axis">${details}</text>`}
+      </g>
+      ${isBroken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}
+      <${RecordNote} ...${{ record, isUnsaved, isBroken, view, say }} />
+    </g>
+  `;
+}
+
+// RecordNote explains below a record what the compaction did with it, or that it is not saved yet.
+function RecordNote({ record, isUnsaved, isBroken, view, say }) {
+  const y = view.recordHeight + 20;
+  const reasonLook = isBroken ? "bad" : "soft";
+  if (!record.why) {
+    return (
+      view.wide && isUnsaved && html`<text y=${y} class=${reasonLook}>${say("unsaved")}</text>`
+    );
+  }
+
+  const look = classes("strong", isBroken && "bad", record.gone && !isBroken && "faint");
+  return html`
+    <text y=${y} class=${look}>${say(record.gone ? "removed" : "stays")}</text>
+    ${view.wide && html`<text y=${y + 18} class=${reasonLook}>${record.why}</text>`}
+  `;
+}
+
+// KeyBytes spells out a record's key in bbolt. Only a tombstone has the final "t".
+function KeyBytes({ record, view, say }) {
+  const [main, sub] = record.rev.replace("†", "").split(".");
+  const bytes = record.bytes.split(" ");
+  const fields = [
+    { name: "main " + main, bytes: bytes.slice(0, 8) },
+    { name: "_", bytes: bytes.slice(8, 9) },
+    { name: "sub " + sub, bytes: bytes.slice(9, 17) },
+    { name: "t", bytes: bytes.slice(17, 18) },
+  ].filter(field => field.bytes.length > 0);
+
+  const y = view.bytesY;
+  return html`
+    <${Part} y=${y + 20} name=${say("key", record.rev)} rule=${y - 14} width=${view.width} />
+    <${Fields} x=${view.left + 5} y=${y} fields=${fields} />
+  `;
+}
+
+// RevisionHandle moves among the frames of the same kind as this one. A frame's name is its kind
+// and its revision, such as "read 4".
+function RevisionHandle({ state, frames, step, view, say, go }) {
+  let kind = "write";
+  if (state.compacted) kind = "compact";
+  else if (state.read) kind = "read";
+
+  const xOf = main => (kind === "compact" ? view.mainStart(main) : view.mainEnd(main) - 1);
+  const stops = frames.flatMap(({ name }, i) => {
+    if (!name.startsWith(kind)) return [];
+    return { step: i, x: xOf(Number(name.split(" ")[1])) };
+  });
+
+  const main = state.compacted ?? state.read ?? state.rev;
+  const place = { x: xOf(main), y: view.axisY, bottom: view.recordsY + view.recordHeight };
+  const label = say(kind, main);
+  return html`<${Handle} ...${place} width=${view.width} ...${{ label, stops, step, go }} />`;
 }

@@ -1,77 +1,343 @@
-// One lease along the time: what the client was promised, when it expires on each member, the log, and its key. The state
-// is leaseFrame in ch06-storage/demo/lessor_picture.go. A cue marks a row: client, S1, S2, log or key.
+// This drawing follows one lease along a time axis in seconds. From top to bottom, its rows show
+// how long the client was promised that the lease would last, when it expires on each of the two
+// members, the lease's entries in the Raft log, and the lifetime of the key attached to it.
+//
+// A mark is the name of a row: "client", "S1", "S2", "log" or "key".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part } from "../draw.js";
+import { Cross, Handle, Part, range } from "../draw.js";
 
-const changes = { grant: "log", checkpoint: "log", revoke: "log", renew: "S1", promote: "S2", look: "S2", expire: "S2" };
+/**
+ * The state of a frame. See leaseFrame in ch06-storage/demo/lessor_picture.go.
+ *
+ * @typedef {object} LeaseFrame
+ * @property {string} run The run that this frame belongs to. Each run starts again at time 0.
+ * @property {string} step What has just happened, such as "grant" or "renew".
+ * @property {number} now
+ * @property {number} ttl
+ * @property {number} promised The expiry that the grant or the last renewal promised the client.
+ * @property {boolean} [asked] Whether this step asked a quorum.
+ * @property {boolean} [refused] Whether this step's renewal was refused.
+ * @property {string} lock The value of the key on S2, or "" once it has been deleted.
+ * @property {Member[]} members
+ * @property {{row: string, from: number, to: number, text: string}} [fault] Drawn in red.
+ *
+ * @typedef {object} Member
+ * @property {string} name
+ * @property {boolean} knows Whether the member has the lease.
+ * @property {boolean} primary
+ * @property {boolean} [cutOff]
+ * @property {number} [checkpoint]
+ * @property {number} [expiry]
+ * @property {number} since When the expiry was set.
+ * @property {string} [sum] The terms that add up to the expiry.
+ * @property {number} [extended] The seconds that a promotion added.
+ */
 
+// changedRows maps each kind of step to the row that it changes.
+const changedRows = {
+  grant: "log",
+  checkpoint: "log",
+  revoke: "log",
+  renew: "S1",
+  promote: "S2",
+  look: "S2",
+  expire: "S2",
+};
+
+/** @param {import("../pane.js").DrawingProps<LeaseFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const wide = width >= 600, full = wide && height >= 330, left = wide ? 130 : 50, { now, fault } = state;
-  const past = frames.slice(0, step + 1).map(f => f.state).filter(s => s.run === state.run);
-  const span = 1.1 * Math.max(...frames.filter(f => f.state.ttl === state.ttl).flatMap(f => f.state.members.map(m => m.expiry ?? 0))); // runs of one TTL share a scale
-  const x = time => left + time / span * (width - left), tick = state.ttl / (wide ? state.ttl > 60 ? 6 : 5 : 2);
-  const axis = 34, unit = Math.min((height - axis - 14) / 7.3, 54), row = n => axis + 14 + n * unit, tall = Math.min(30, unit - 6);
-  const y = { client: row(.6), S1: row(2.65), S2: row(4.25), log: row(5.6), key: row(6.75) }, lane = name => y[name] - tall / 2 - (full ? 11 : 7);
-  const marked = mark || !fault && !state.refused && changes[state.step];
-  const bar = (name, from, to) => ({ x: x(from), y: y[name], width: x(to) - x(from), height: tall, marked: marked === name, inset: wide ? 44 : 18 });
-  const name = (at, word, note, rule) => html`<${Part} y=${at + (full && note ? -3 : 5)} name=${word} note=${full && note} rule=${rule} width=${width} />`;
-  const stops = frames.flatMap(({ state: s }, i) => s.run === state.run ? { step: i, x: x(s.now) + (s.now === frames[i - 1]?.state.now ? 12 : 0) } : []);
-  const renewals = past.filter(s => s.step === "renew"), between = (y.client + tall / 2 + lane("S1")) / 2, lockEnd = past.find(s => !s.lock)?.now;
-  const entries = past.filter(s => changes[s.step] === "log");
+  const view = layout(state, frames, width, height);
+  const statesSoFar = frames.slice(0, step + 1).map(frame => frame.state);
+  const past = statesSoFar.filter(earlier => earlier.run === state.run);
+  const renewals = past.filter(earlier => earlier.step === "renew");
 
+  // Without a mark, highlight the row that has just changed, unless something went wrong.
+  const markedRow = mark || (!state.fault && !state.refused && changedRows[state.step]);
+
+  const shared = { state, past, markedRow, view, say };
   return html`
-    ${wide && html`<${Part} y=${axis + 5} name=${say("time")} />`}
-    <path class="ahead" d="M${left} ${axis}H${width}" /><path class="drawn" d="M${left} ${axis}H${x(now)}" />
-    ${Array.from({ length: Math.ceil(span / tick - .2) }, (_, i) => html`<text x=${x(i * tick)} y="14" class="mid ${i * tick > now ? "faint" : "strong"}">${i * tick}</text>`)}
-
-    ${name(y.client, say("client"))}
-    <${Bar} ...${bar("client", 0, state.promised)} look="record" text=${say(wide ? "promised" : "until", state.promised)} />
-    ${renewals.map(s => html`<g class="t0" transform="translate(${x(s.now)} ${lane("S1") - 6})"><path class="message" d="M0 ${y.client + tall / 2 - lane("S1") + 6}V-4" />
-      ${s.refused ? html`<${Cross} x=${0} y=${-5} r=${6} />` : html`<path class="head" d="M0 0l-4 -8h8z" />`}</g>`)}
-    ${wide && renewals.length > 0 && html`<text x=${x(renewals[0].now) - 10} y=${between + 3} class="end faint">${say("renewals")}</text>`}
-    ${state.step === "renew" && !fault && !state.refused && html`<text x=${x(now) + 12} y=${between + 3} class="soft">
-      ${say(!wide ? "renewed" : state.asked ? "asked" : "unasked")}</text>`}
-
-    ${state.members.map((m, i) => {
-      const began = past.find(s => s.members[i].primary)?.now, ended = past.find(s => s.now > began && !s.members[i].primary)?.now ?? now;
-      return html`<g data-member=${m.name}>
-        <text y=${lane(m.name) + 5} class="strong large">${m.name}</text>
-        ${wide && html`<text x="28" y=${lane(m.name) + 5} class=${m.primary ? "strong" : "faint"}>${say(m.primary ? "primary" : "other")}</text>`}
-        ${m.cutOff && html`<text y=${y[m.name] + 6} class="bad">${say("cut")}</text>`}
-        <path class="thin" d="M${left} ${lane(m.name)}H${x(now)}" />
-        ${began >= 0 && html`<path class="lane leads t0" d="M${x(began) - 3} ${lane(m.name)}H${x(ended) + (ended === began ? 3 : 0)}" />`}
-        ${m.expiry ? html`<${Bar} ...${bar(m.name, m.since, m.expiry)} ...${fault?.row === m.name && { inset: x(fault.to) - x(fault.from) + 12 }} look="memory"
-            text=${wide ? say("expires", m.sum, m.expiry) : say("until", m.expiry)} />
-            ${full && m.extended && html`<text x=${x(m.expiry) - (fault?.row === m.name ? x(fault.to) - x(fault.from) + 12 : 44)} y=${y[m.name] + tall / 2 + 16}
-              class="end axis">${say("extended", m.extended)}</text>`}`
-          : html`<text x=${now > span / 2 ? x(now) - 10 : x(now) + 10} y=${y[m.name] + 5} class="faint ${now > span / 2 ? "end" : ""}">${say(!m.knows ? "gone" : wide ? "never" : "no expiry")}</text>`}
-      </g>`;
-    })}
-
-    ${name(y.log, say("log"), say("both"), row(5))}
-    ${name(y.key, say("key"), say("attached"))}
-    <${Handle} x=${x(now)} y=${axis} bottom=${y.key + tall / 2} label=${say("now", now)} ...${{ stops, width, step, go }} />
-    ${renewals.map(s => s.refused && html`<text x=${x(s.now) + 12} y=${between + 3} class="bad clear">${say(wide ? "deposed" : "refused")}</text>`)}
-    ${entries.map(s => html`<g transform="translate(${x(s.now)} ${y.log})">
-      ${marked === "log" && s === entries.at(-1) && html`<rect class="marked" x="-12" y="-14" width="24" height="28" rx="6" />`}
-      <g class="committed t0"><rect x="-6" y="-8" width="12" height="16" rx="2" /></g>
-      <text x=${s.step === "revoke" ? -16 : 16} y="5" class=${s.step === "revoke" ? "end" : ""}>
-        ${wide ? say(s.step, s.members[1].checkpoint ?? s.ttl) : s.step}</text></g>`)}
-    <${Bar} ...${bar("key", 0, lockEnd ?? now)} look="record" /><text x=${left + 16} y=${y.key + 5} class="mono">lock=${past[0].lock}</text>
-    ${lockEnd && html`<g class="tombstone"><circle cx=${x(lockEnd)} cy=${y.key} r=${tall / 2} /><text x=${x(lockEnd)} y=${y.key + 5} class="mid strong">†</text></g>`}
-
-    ${fault && html`<rect class="broken" x=${x(fault.from)} y=${y[fault.row] - tall / 2} width=${x(fault.to) - x(fault.from)} height=${tall} rx="4" />
-      ${fault.row === "client" && html`<path class="broken" d="M${x(fault.from)} ${y.client}V${y.S2 + tall / 2}" />`}
-      <text x=${x(fault.from) + (fault.row === "client" ? -14 : (x(fault.to) - x(fault.from)) / 2)} y=${(fault.row === "client" ? between : y[fault.row]) + 5}
-        class="bad strong ${fault.row === "client" ? "end" : "mid"}">${fault.text}</text>`}`;
+    <${Axis} ...${shared} />
+    <${ClientRow} ...${shared} />
+    <${Renewals} renewals=${renewals} ...${shared} />
+    ${state.members.map((_, i) => html`<${MemberRow} i=${i} ...${shared} />`)}
+    <${RowName} row="log" note=${say("both")} rule=${view.logRuleY} ...${shared} />
+    <${RowName} row="key" note=${say("attached")} ...${shared} />
+    <${TimeHandle} ...${{ state, frames, step, view, say, go }} />
+    ${renewals.map(({ refused, now }) => refused && html`<${Refusal} time=${now} ...${shared} />`)}
+    <${LogRow} ...${shared} />
+    <${KeyRow} ...${shared} />
+    ${state.fault && html`<${Fault} fault=${state.fault} view=${view} />`}
+  `;
 }
 
-// Bar lasts from one time to another. Its text ends inset before its end.
-function Bar({ x, y, width, height, look, marked, inset, text }) {
-  const isPlain = look === "record";
-  return html`<g transform="translate(${x} ${y - height / 2})">
-    ${marked && !isPlain && html`<rect class="marked" x="-4" y="-4" width=${width + 8} height=${height + 8} rx="8" />`}
-    <g class="${isPlain ? "" : look} t0"><rect class=${!isPlain ? "" : marked ? "marked" : look} width=${width} height=${height} rx="5" />
-      <text x=${width - inset} y=${height / 2 + 4.5} class="end">${text}</text></g></g>`;
+function layout(state, frames, width, height) {
+  const wide = width >= 600;
+  const roomy = wide && height >= 330;
+  const left = wide ? 130 : 50;
+
+  // Runs with the same TTL share a scale, so that they can be compared.
+  const comparable = frames.filter(frame => frame.state.ttl === state.ttl);
+  const expiries = comparable.flatMap(frame => frame.state.members.map(m => m.expiry ?? 0));
+  const duration = 1.1 * Math.max(...expiries);
+  let ticksPerTTL = 2;
+  if (wide) ticksPerTTL = state.ttl > 60 ? 6 : 5;
+  const tickInterval = state.ttl / ticksPerTTL;
+  const tickCount = Math.ceil(duration / tickInterval - 0.2);
+
+  // The rows are placed on a grid that is 7.3 units high.
+  const axisY = 34;
+  const top = axisY + 14;
+  const unit = Math.min((height - top) / 7.3, 54);
+  const gridY = units => top + units * unit;
+  const y = {
+    client: gridY(0.6),
+    S1: gridY(2.65),
+    S2: gridY(4.25),
+    log: gridY(5.6),
+    key: gridY(6.75),
+  };
+  const barHeight = Math.min(30, unit - 6);
+  const laneY = member => y[member] - barHeight / 2 - (roomy ? 11 : 7);
+
+  return {
+    wide,
+    roomy,
+    width,
+    left,
+    duration,
+    ticks: range(0, tickCount).map(i => i * tickInterval),
+    x: time => left + (time / duration) * (width - left),
+    y,
+    axisY,
+    laneY,
+    renewalsY: (y.client + barHeight / 2 + laneY("S1")) / 2,
+    logRuleY: gridY(5),
+    barHeight,
+    textInset: wide ? 44 : 18,
+  };
+}
+
+function Axis({ state, view, say }) {
+  const { left, axisY: y } = view;
+
+  function drawTick(time) {
+    const look = time > state.now ? "faint" : "strong";
+    return html`<text x=${view.x(time)} y="14" class="mid ${look}">${time}</text>`;
+  }
+
+  return html`
+    ${view.wide && html`<${Part} y=${y + 5} name=${say("time")} />`}
+    <path class="ahead" d="M${left} ${y}H${view.width}" />
+    <path class="drawn" d="M${left} ${y}H${view.x(state.now)}" />
+    ${view.ticks.map(drawTick)}
+  `;
+}
+
+function RowName({ row, note, rule, view, say }) {
+  const shownNote = view.roomy && note;
+  const y = view.y[row] + (shownNote ? -3 : 5);
+  return html`<${Part}
+    y=${y}
+    name=${say(row)}
+    note=${shownNote}
+    rule=${rule}
+    width=${view.width}
+  />`;
+}
+
+// Bar draws a period of time in a row. Its text is right-aligned, inset pixels before its end.
+function Bar({ row, from, to, text, inMemory, markedRow, view, inset = view.textInset }) {
+  const width = view.x(to) - view.x(from);
+  const height = view.barHeight;
+  const marked = row === markedRow;
+  const halo = { x: -4, y: -4, width: width + 8, height: height + 8, rx: 8 };
+  const plainLook = marked ? "marked" : "record";
+
+  return html`
+    <g transform="translate(${view.x(from)} ${view.y[row] - height / 2})">
+      ${marked && inMemory && html`<rect class="marked" ...${halo} />`}
+      <g class=${inMemory ? "memory t0" : "t0"}>
+        <rect class=${inMemory ? "" : plainLook} width=${width} height=${height} rx="5" />
+        <text x=${width - inset} y=${height / 2 + 4.5} class="end">${text}</text>
+      </g>
+    </g>
+  `;
+}
+
+function ClientRow({ state, markedRow, view, say }) {
+  const text = say(view.wide ? "promised" : "until", state.promised);
+  return html`
+    <${RowName} row="client" view=${view} say=${say} />
+    <${Bar} row="client" from=${0} to=${state.promised} ...${{ text, markedRow, view }} />
+  `;
+}
+
+// Renewals draws an arrow from the client to S1 for each renewal, and explains the current one.
+function Renewals({ renewals, state, view, say }) {
+  if (renewals.length === 0) return null;
+
+  const y = view.renewalsY + 3;
+  const captionX = view.x(renewals[0].now) - 10;
+  const hasJustRenewed = state.step === "renew" && !state.fault && !state.refused;
+  let outcome = "renewed";
+  if (view.wide) outcome = state.asked ? "asked" : "unasked";
+
+  return html`
+    ${renewals.map(renewal => html`<${RenewalArrow} renewal=${renewal} view=${view} />`)}
+    ${view.wide && html`<text x=${captionX} y=${y} class="end faint">${say("renewals")}</text>`}
+    ${hasJustRenewed &&
+    html`<text x=${view.x(state.now) + 12} y=${y} class="soft">${say(outcome)}</text>`}
+  `;
+}
+
+function RenewalArrow({ renewal, view }) {
+  const tipY = view.laneY("S1") - 6;
+  const tailY = view.y.client + view.barHeight / 2;
+  return html`
+    <g class="t0" transform="translate(${view.x(renewal.now)} ${tipY})">
+      <path class="message" d="M0 ${tailY - tipY}V-4" />
+      ${renewal.refused
+        ? html`<${Cross} x=${0} y=${-5} r=${6} />`
+        : html`<path class="head" d="M0 0l-4 -8h8z" />`}
+    </g>
+  `;
+}
+
+function Refusal({ time, view, say }) {
+  const text = say(view.wide ? "deposed" : "refused");
+  const x = view.x(time) + 12;
+  return html`<text x=${x} y=${view.renewalsY + 3} class="bad clear">${text}</text>`;
+}
+
+// MemberRow draws the lane of member i, and below it the lease's expiry on that member.
+function MemberRow({ i, state, past, markedRow, view, say }) {
+  const member = state.members[i];
+  const y = view.laneY(member.name);
+  const role = say(member.primary ? "primary" : "other");
+  const roleLook = member.primary ? "strong" : "faint";
+  const Expiry = member.expiry ? ExpiryBar : NoExpiry;
+
+  return html`
+    <g data-member=${member.name}>
+      <text y=${y + 5} class="strong large">${member.name}</text>
+      ${view.wide && html`<text x="28" y=${y + 5} class=${roleLook}>${role}</text>`}
+      ${member.cutOff && html`<text y=${view.y[member.name] + 6} class="bad">${say("cut")}</text>`}
+      <path class="thin" d="M${view.left} ${y}H${view.x(state.now)}" />
+      <${PrimaryPeriod} ...${{ i, y, state, past, view }} />
+      <${Expiry} ...${{ member, state, markedRow, view, say }} />
+    </g>
+  `;
+}
+
+// PrimaryPeriod thickens the lane of member i for as long as it was the primary.
+function PrimaryPeriod({ i, y, state, past, view }) {
+  const isPrimary = moment => moment.members[i].primary;
+  const began = past.find(isPrimary)?.now;
+  if (began === undefined) return null;
+
+  const ended = past.find(moment => moment.now > began && !isPrimary(moment))?.now ?? state.now;
+  const endX = view.x(ended) + (ended === began ? 3 : 0);
+  return html`<path class="lane leads t0" d="M${view.x(began) - 3} ${y}H${endX}" />`;
+}
+
+function ExpiryBar({ member, state: { fault }, markedRow, view, say }) {
+  const { name: row, since: from, expiry: to } = member;
+  const text = view.wide ? say("expires", member.sum, to) : say("until", to);
+
+  // A fault covers the end of the bar, so the texts move out of its way.
+  const inset = fault?.row === row ? view.x(fault.to) - view.x(fault.from) + 12 : view.textInset;
+  const note = view.roomy && member.extended && say("extended", member.extended);
+  const noteY = view.y[row] + view.barHeight / 2 + 16;
+  return html`
+    <${Bar} inMemory ...${{ row, from, to, text, inset, markedRow, view }} />
+    ${note && html`<text x=${view.x(to) - inset} y=${noteY} class="end axis">${note}</text>`}
+  `;
+}
+
+// NoExpiry explains why a member has no bar, on whichever side of the handle has more room.
+function NoExpiry({ member, state, view, say }) {
+  let reason = "gone";
+  if (member.knows) reason = view.wide ? "never" : "no expiry";
+
+  const x = view.x(state.now);
+  const y = view.y[member.name] + 5;
+  if (state.now > view.duration / 2) {
+    return html`<text x=${x - 10} y=${y} class="faint end">${say(reason)}</text>`;
+  }
+  return html`<text x=${x + 10} y=${y} class="faint">${say(reason)}</text>`;
+}
+
+function TimeHandle({ state, frames, step, view, say, go }) {
+  const stops = frames.flatMap(({ state: other }, i) => {
+    if (other.run !== state.run) return [];
+    // Separate two frames at the same time, so that dragging can reach both.
+    const nudge = other.now === frames[i - 1]?.state.now ? 12 : 0;
+    return { step: i, x: view.x(other.now) + nudge };
+  });
+
+  const place = { x: view.x(state.now), y: view.axisY, bottom: view.y.key + view.barHeight / 2 };
+  const label = say("now", state.now);
+  return html`<${Handle} ...${place} width=${view.width} ...${{ label, stops, step, go }} />`;
+}
+
+// LogRow draws the steps that went through the Raft log.
+function LogRow({ past, markedRow, view, say }) {
+  const entries = past.filter(moment => changedRows[moment.step] === "log");
+  return entries.map(entry => {
+    const marked = markedRow === "log" && entry === entries.at(-1);
+    const text = view.wide ? say(entry.step, entry.members[1].checkpoint ?? entry.ttl) : entry.step;
+    const textPlace = entry.step === "revoke" ? { x: -16, class: "end" } : { x: 16 };
+    return html`
+      <g transform="translate(${view.x(entry.now)} ${view.y.log})">
+        ${marked && html`<rect class="marked" x="-12" y="-14" width="24" height="28" rx="6" />`}
+        <g class="committed t0"><rect x="-6" y="-8" width="12" height="16" rx="2" /></g>
+        <text ...${textPlace} y="5">${text}</text>
+      </g>
+    `;
+  });
+}
+
+// KeyRow draws the lifetime of the key, which ends in a tombstone once it is deleted.
+function KeyRow({ state, past, markedRow, view }) {
+  const y = view.y.key;
+  const deletedAt = past.find(moment => !moment.lock)?.now;
+  return html`
+    <${Bar} row="key" from=${0} to=${deletedAt ?? state.now} ...${{ markedRow, view }} />
+    <text x=${view.left + 16} y=${y + 5} class="mono">lock=${past[0].lock}</text>
+    ${deletedAt &&
+    html`
+      <g class="tombstone">
+        <circle cx=${view.x(deletedAt)} cy=${y} r=${view.barHeight / 2} />
+        <text x=${view.x(deletedAt)} y=${y + 5} class="mid strong">†</text>
+      </g>
+    `}
+  `;
+}
+
+// Fault outlines a period in red. A broken promise to the client also gets a line down to S2.
+function Fault({ fault, view }) {
+  const x = view.x(fault.from);
+  const y = view.y[fault.row];
+  const width = view.x(fault.to) - x;
+  const height = view.barHeight;
+  const box = html`<rect
+    class="broken"
+    x=${x}
+    y=${y - height / 2}
+    ...${{ width, height }}
+    rx="4"
+  />`;
+
+  if (fault.row === "client") {
+    return html`
+      ${box}
+      <path class="broken" d="M${x} ${y}V${view.y.S2 + height / 2}" />
+      <text x=${x - 14} y=${view.renewalsY + 5} class="bad strong end">${fault.text}</text>
+    `;
+  }
+  return html`
+    ${box}
+    <text x=${x + width / 2} y=${y + 5} class="bad strong mid">${fault.text}</text>
+  `;
 }

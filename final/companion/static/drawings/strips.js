@@ -1,23 +1,96 @@
-// Rows of pages, to scale: one for each frame up to this one. The state is pageStrip in ch06-storage/demo/size_picture.go.
+// This drawing shows how a database file changes in size. There is one row per frame. Each row up
+// to the current one has a strip that shows the pages of the file to scale, with the pages in use
+// filled in. Pressing a row goes to its frame.
 
 import { html } from "../vendor/preact-htm.js";
 import { pressable } from "../draw.js";
 
-export function Drawing({ state, frames, step, width, height, say, go }) {
-  const wide = width >= 600, top = wide ? 34 : 24, down = Math.min((height - top) / frames.length, 96);
-  const left = wide ? 170 : 6, right = width - (wide ? 215 : 6), tall = wide ? Math.min(down - 18, 48) : Math.min(down - 21, 28);
-  const scale = (right - left) / Math.max(...frames.map(f => f.state.pages)), rest = state.free ? "gone" : "value";
-  const key = (x, look, word) => html`<g class="${look} t0"><rect x=${x} y="3" width="22" height="13" /></g><text x=${x + 29} y="15" class="soft">${say(word)}</text>`;
+/**
+ * The state of a frame. See pageStrip in ch06-storage/demo/size_picture.go.
+ *
+ * @typedef {object} PageStrip
+ * @property {string} label The text at the left of the row.
+ * @property {string} note The text at the right of the row.
+ * @property {number} pages The length of the file in pages.
+ * @property {?[number, number][]} ink The half-open ranges of pages to fill in.
+ * @property {boolean} [free] Whether the remaining pages are free.
+ */
 
-  return html`${key(left, "committed", "ink")}${key(left + 160, rest, "rest")}
-    ${frames.map(({ state: strip }, i) => {
-      const y = wide ? (down - tall) / 2 : 18, line = wide ? down / 2 + 5 : 14;
-      return html`<g transform="translate(0 ${top + i * down})" data-strip=${i} ...${pressable(undefined, () => go(i))}>
-        <rect class=${i === step ? "marked" : "reach"} width=${width} height=${down} rx="6" />
-        <text x=${wide ? 10 : left} y=${line} class=${i > step ? "faint" : "strong"}>${strip.label}</text>
-        ${i <= step && html`<text x=${width - (wide ? 10 : 6)} y=${line} class="end">${strip.note}</text>
-          <g class="value"><rect x=${left} y=${y} width=${strip.pages * scale} height=${tall} /></g>
-          ${strip.free && html`<g class="gone"><rect x=${left} y=${y} width=${strip.pages * scale} height=${tall} /></g>`}
-          <path d=${(strip.ink ?? []).map(([from, to]) => `M${left + from * scale} ${y}h${Math.max((to - from) * scale, .6)}v${tall}H${left + from * scale}z`).join("")} />`}</g>`;
-    })}`;
+/** @param {import("../pane.js").DrawingProps<PageStrip>} props */
+export function Drawing({ state, frames, step, width, height, say, go }) {
+  const view = layout(frames, width, height);
+  const restLook = state.free ? "gone" : "value";
+
+  return html`
+    <${Legend} x=${view.left} look="committed" text=${say("ink")} />
+    <${Legend} x=${view.left + 160} look=${restLook} text=${say("rest")} />
+    ${frames.map((frame, i) => html`<${Row} strip=${frame.state} ...${{ i, step, view, go }} />`)}
+  `;
+}
+
+// layout puts the texts on either side of the strip, or above it on a phone. Positions within a row
+// are relative to the top of that row.
+function layout(frames, width, height) {
+  const wide = width >= 600;
+  const top = wide ? 34 : 24;
+  const left = wide ? 170 : 6;
+  const right = width - (wide ? 215 : 6);
+  const rowHeight = Math.min((height - top) / frames.length, 96);
+  const stripHeight = wide ? Math.min(rowHeight - 18, 48) : Math.min(rowHeight - 21, 28);
+  const maxPages = Math.max(...frames.map(frame => frame.state.pages));
+
+  return {
+    width,
+    left,
+    rowHeight,
+    rowTop: i => top + i * rowHeight,
+    pageWidth: (right - left) / maxPages,
+    stripTop: wide ? (rowHeight - stripHeight) / 2 : 18,
+    stripHeight,
+    labelX: wide ? 10 : left,
+    noteX: width - (wide ? 10 : 6),
+    textY: wide ? rowHeight / 2 + 5 : 14,
+  };
+}
+
+function Legend({ x, look, text }) {
+  return html`
+    <g class="${look} t0"><rect x=${x} y="3" width="22" height="13" /></g>
+    <text x=${x + 29} y="15" class="soft">${text}</text>
+  `;
+}
+
+// Row draws frame i. A frame that has not been reached yet shows only its label.
+function Row({ strip, i, step, view, go }) {
+  const isReached = i <= step;
+  const background = i === step ? "marked" : "reach";
+  const labelLook = isReached ? "strong" : "faint";
+  const button = pressable(undefined, () => go(i));
+
+  return html`
+    <g transform="translate(0 ${view.rowTop(i)})" data-strip=${i} ...${button}>
+      <rect class=${background} width=${view.width} height=${view.rowHeight} rx="6" />
+      <text x=${view.labelX} y=${view.textY} class=${labelLook}>${strip.label}</text>
+      ${isReached && html`<${Strip} strip=${strip} view=${view} />`}
+    </g>
+  `;
+}
+
+function Strip({ strip, view }) {
+  const { left, pageWidth, stripTop, stripHeight } = view;
+  const file = { x: left, y: stripTop, width: strip.pages * pageWidth, height: stripHeight };
+
+  const minVisibleWidth = 0.6;
+  const rectangles = (strip.ink ?? []).map(([from, to]) => {
+    const x = left + from * pageWidth;
+    const width = Math.max((to - from) * pageWidth, minVisibleWidth);
+    return `M${x} ${stripTop}h${width}v${stripHeight}H${x}z`;
+  });
+
+  return html`
+    <text x=${view.noteX} y=${view.textY} class="end">${strip.note}</text>
+    <g class="value"><rect ...${file} /></g>
+    ${strip.free && html`<g class="gone"><rect ...${file} /></g>`}
+    <path d=${rectangles.join("")} />
+  `;
 }

@@ -1,89 +1,354 @@
-// Watchers between the history and their client, along the revisions. The state is watchFrame in
-// ch06-storage/demo/watch_picture.go. A cue marks a watcher, W1, or the events of a revision, 8.
+// This drawing shows how events get from the store to a client. The revisions run from left to
+// right. From top to bottom, the rows are the store's history, the three groups that a watcher can
+// be in, the events waiting on the stream, and what the client has received. Each watcher is a
+// circle in the row of its group, at the next revision that it needs.
+//
+// A mark is a watcher ("W1") or a revision ("8"). Without a mark, whatever this step changed is
+// highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part } from "../draw.js";
+import { Cross, Handle, Part, classes, range } from "../draw.js";
 
-const states = ["synced", "unsynced", "victim"];
+/**
+ * The state of a frame. See watchFrame in ch06-storage/demo/watch_picture.go.
+ *
+ * @typedef {object} WatchFrame
+ * @property {boolean} [follower] Whether this frame shows the follower's store instead.
+ * @property {number} rev
+ * @property {number} compacted
+ * @property {number} bytes The size of the events on the stream.
+ * @property {number} limit The most bytes that the stream accepts.
+ * @property {WatchEvent[]} [history]
+ * @property {WatcherState[]} [watchers]
+ *
+ * @typedef {object} WatchEvent
+ * @property {string} [key] An event without a key is the error that reports a compaction.
+ * @property {number} rev
+ * @property {number} [mib] The size of a large event, in MiB.
+ * @property {boolean} [outside] Whether the key is outside the watched range.
+ *
+ * @typedef {object} WatcherState
+ * @property {string} name
+ * @property {"synced"|"unsynced"|"victim"|"gone"} state
+ * @property {number} next The next revision that it needs.
+ * @property {WatchEvent[]} [waiting] Its events on the stream.
+ * @property {WatchEvent[]} [received]
+ * @property {number[]} [lost] The revisions that it skipped without an event or an error.
+ * @property {number[]} [twice] The revisions that were sent again.
+ */
 
+const groups = ["synced", "unsynced", "victim"];
+const firstRev = 2; // An empty store is at revision 1.
+
+/** @param {import("../pane.js").DrawingProps<WatchFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const wide = width >= 600, full = wide && height >= 330, left = wide ? 130 : 74, { history = [], watchers = [] } = state;
-  const last = Math.max(...frames.map(f => f.state.rev)) + 1, pitch = (width - left) / last; // and a spare column
-  const begin = rev => left + (rev - 2) * pitch, middle = rev => begin(rev) + pitch / 2;
-  const axis = full ? 34 : 14, unit = Math.min((height - axis - 16) / 7.2, 54), row = n => axis + 16 + (n + .5) * unit, tall = Math.min(unit - 6, 38);
-  const y = { history: row(0), synced: row(1.15), unsynced: row(2.1), victim: row(3.05), stream: row(4.2), client: row(5.35) };
-  const box = (e, at) => ({ event: e, x: begin(e.key ? e.rev : 2) + 1.5, y: at, width: (e.key ? 1 : e.rev - 2) * pitch - (wide ? 8 : 3), height: tall, wide, say });
+  const { watchers = [] } = state;
+  const view = layout(state, frames, width, height);
 
-  // Without a cue's mark, what this step has changed is yellow, unless something is red.
-  const before = frames[step - 1]?.state.follower === state.follower ? frames[step - 1]?.state : undefined;
-  const was = w => before?.watchers?.find(old => old.name === w.name);
-  const isBroken = watchers.some(w => w.lost || w.twice);
-  const isMarked = (e, earlier = []) => mark ? e.key && mark === String(e.rev) : !isBroken && !earlier.some(old => old.rev === e.rev && old.key === e.key);
-  const stops = frames.flatMap((f, i) => f.state.follower === state.follower && f.state.rev !== frames[i - 1]?.state.rev ? { step: i, x: begin(f.state.rev + 1) } : []);
-  const now = begin(state.rev + 1) - (wide ? 2.5 : 0), gauge = left - 26;
-  const refusal = e => e?.mib && e.rev >= state.compacted ? say("too large", e.mib) : say("refused");
-  const name = (at, word, note, rule) => html`<${Part} y=${at + (full ? -3 : 5)} name=${word} note=${full && note} rule=${rule && at - .58 * unit} width=${width} />`;
+  // Changes are relative to the previous frame, provided that it shows the same store.
+  const previous = frames[step - 1]?.state;
+  const before = previous?.follower === state.follower ? previous : undefined;
+  const earlier = watcher => before?.watchers?.find(old => old.name === watcher.name);
+
+  // New events are not highlighted while something is red, so that the failure stands out.
+  const isBroken = watchers.some(watcher => watcher.lost || watcher.twice);
+  function isMarked(event, earlierEvents = []) {
+    if (mark) return event.key && mark === String(event.rev);
+    return !isBroken && !earlierEvents.some(old => old.rev === event.rev && old.key === event.key);
+  }
+
+  const shared = { state, watchers, earlier, isMarked, view, say };
+  return html`
+    <${Axis} ...${shared} />
+    <${HistoryRow} before=${before} ...${shared} />
+    ${groups.map(group => html`<${GroupRow} group=${group} view=${view} say=${say} />`)}
+    <${RevisionHandle} ...${{ state, frames, step, view, say, go }} />
+    <${Watchers} mark=${mark} ...${shared} />
+    <${StreamRow} ...${shared} />
+    <${RowName}
+      y=${view.y.client}
+      name=${say("client")}
+      note=${say("received")}
+      view=${view}
+      ruled
+    />
+    ${watchers.map((watcher, i) => html`<${ClientRow} watcher=${watcher} i=${i} ...${shared} />`)}
+  `;
+}
+
+function layout(state, frames, width, height) {
+  const wide = width >= 600;
+  const roomy = wide && height >= 330;
+  const left = wide ? 130 : 74;
+
+  // A synced watcher waits one revision beyond the newest, and its label needs a spare column.
+  const lastRev = Math.max(...frames.map(frame => frame.state.rev)) + 1;
+  const revs = range(firstRev, lastRev - firstRev + 1);
+  const columnWidth = (width - left) / (revs.length + 1);
+  const x = rev => left + (rev - firstRev) * columnWidth;
+
+  // The rows are placed on a grid that is 7.2 units high.
+  const axisY = roomy ? 34 : 14;
+  const top = axisY + 16;
+  const unit = Math.min((height - top) / 7.2, 54);
+  const gridY = units => top + (units + 0.5) * unit;
+  const y = {
+    history: gridY(0),
+    synced: gridY(1.15),
+    unsynced: gridY(2.1),
+    victim: gridY(3.05),
+    stream: gridY(4.2),
+    client: gridY(5.35),
+  };
+
+  return {
+    wide,
+    roomy,
+    width,
+    left,
+    revs,
+    columnWidth,
+    x,
+    centerX: rev => x(rev) + columnWidth / 2,
+    nowX: x(state.rev + 1) - (wide ? 2.5 : 0),
+    axisY,
+    y,
+    clientY: i => y.client + i * (wide ? 0.9 : 1) * unit,
+    halfRow: 0.58 * unit,
+    eventHeight: Math.min(unit - 6, 38),
+    watcherRadius: Math.min(19, columnWidth / 2, unit / 2 - 1),
+  };
+}
+
+function RowName({ y, name, note, ruled, view }) {
+  const place = {
+    y: y + (view.roomy ? -3 : 5),
+    rule: ruled && y - view.halfRow,
+    width: view.width,
+  };
+  return html`<${Part} name=${name} note=${view.roomy && note} ...${place} />`;
+}
+
+// Axis draws the revisions. Its line is solid for those that are still in the history.
+function Axis({ state, view }) {
+  const y = view.axisY;
+  const oldest = Math.max(firstRev, state.compacted);
+
+  function drawNumber(rev) {
+    const look = rev > state.rev || rev < state.compacted ? "faint" : "strong";
+    return html`<text x=${view.centerX(rev)} y="14" class="mid ${look}">${rev}</text>`;
+  }
 
   return html`
-    ${wide && html`<${Part} y=${axis + 5} name="Revision" />`}
-    <path class="ahead" d="M${left} ${axis}H${width}" /><path class="drawn" d="M${begin(Math.max(2, state.compacted))} ${axis}H${now}" />
-    ${full && Array.from({ length: last - 1 }, (_, i) => i + 2).map(rev => html`<text x=${middle(rev)} y="14"
-      class="mid ${rev > state.rev || rev < state.compacted ? "faint" : "strong"}">${rev}</text>`)}
-
-    ${name(y.history, say("history"), say(state.follower ? "follower" : "store"))}
-    ${history.map(e => html`<${Event} ...${box(e, y.history)} look=${e.rev < state.compacted ? "gone" : isMarked(e, before?.history) ? "marked" : "record"}
-      note=${full && (e.outside ? say("outside") : e.mib && `${e.mib} MiB`)} />`)}
-    ${full && state.compacted > 0 && html`<text x=${left} y=${axis + 16} class="axis">${say("compacted")}</text>`}
-
-    ${states.map((s, i) => html`${name(y[s], s, say(s), i === 0)}<path class="ahead" d="M${left + 8} ${y[s]}H${width}" />`)}
-    <${Handle} x=${now} y=${axis} bottom=${y.victim + .58 * unit} label=${say("now", state.rev)} ...${{ stops, width, step, go }} />
-    ${watchers.filter(w => w.state !== "gone").map((w, i, all) => {
-      const r = Math.min(19, pitch / 2, unit / 2 - 1), isShared = other => other !== w && other.state === w.state && other.next === w.next;
-      const x = middle(w.next) + all.slice(0, i).filter(isShared).length * (2 * r + (wide ? 10 : 0)), old = was(w), hasMoved = old?.state !== w.state;
-      return html`<g key=${w.name + state.follower} data-watcher=${w.name}>
-        ${old && hasMoved && html`<${Move} from=${[middle(old.next), y[old.state]]} to=${[x, y[w.state]]} r=${r} />`}
-        <g class="travels" style=${{ transform: `translate(${x}px, ${y[w.state]}px)` }}>
-          ${(mark ? mark === w.name : hasMoved) && html`<circle class="marked" r=${r + 5} />`}
-          <g class="follower t0"><circle r=${r - 1} /><text y="4.5" class="mid mono strong">${w.name}</text></g>
-          ${wide && !all.some(isShared) && html`<text x=${pitch / 2 + 4} y="-5" class="soft">${say("needs", w.next)}</text>`}
-        </g></g>`;
-    })}
-
-    ${name(y.stream - (full ? 4 : 0), "Stream", say("free", Math.max(0, state.limit - state.bytes) >> 10), !full)}
-    ${full && html`<path class="grid" d="M0 ${y.stream - .58 * unit}H${width}" /><path class="thin" d="M1 ${y.stream + 20}h${gauge}" />
-      ${state.bytes > 0 && html`<path class="commit" d="M1 ${y.stream + 20}h${gauge * Math.min(1, state.bytes / state.limit)}" />`}`}
-    ${!state.bytes && html`<text x=${left + 2} y=${y.stream + 5} class="faint">${say("empty")}</text>`}
-    ${watchers.map(w => html`
-      ${w.waiting?.map(e => html`<${Event} ...${box(e, y.stream)} watcher=${w.name} look="memory" marked=${isMarked(e, was(w)?.waiting)}
-        fault=${e.key && w.twice?.includes(e.rev) && "twice"} note=${full && e.key && w.name} />`)}
-      ${wide && w.state === "victim" && html`<text x=${begin(w.next) + 4} y=${y.stream + 5} class="soft">${refusal(history.find(e => e.rev === w.next))}</text>`}`)}
-
-    ${name(y.client, say("client"), say("received"), true)}
-    ${watchers.map((w, i) => {
-      const at = y.client + i * (wide ? .9 : 1) * unit, isTwice = e => w.received.filter(other => other.rev === e.rev).length > 1;
-      return html`${(wide || i > 0) && html`<text x=${left - 8} y=${at + 5} class="end mono strong">${w.name}</text>`}
-        ${w.received?.map((e, n) => !w.received.slice(0, n).some(other => other.rev === e.rev) && html`<${Event} ...${box(e, at)} watcher=${w.name}
-          look="committed" marked=${isMarked(e, was(w)?.received)} fault=${isTwice(e) && "twice"} />`)}
-        ${w.lost?.map(rev => html`<${Event} ...${box(history.find(e => e.rev === rev), at)} fault="lost" />`)}`;
-    })}`;
+    ${view.wide && html`<${Part} y=${y + 5} name="Revision" />`}
+    <path class="ahead" d="M${view.left} ${y}H${view.width}" />
+    <path class="drawn" d="M${view.x(oldest)} ${y}H${view.nowX}" />
+    ${view.roomy && view.revs.map(drawNumber)}
+  `;
 }
 
-// Event is a put, or the error that stands for all that were compacted.
-function Event({ event: e, x, y, width, height, wide, look, marked, fault, note, watcher, say }) {
-  const text = !e.key ? say(wide ? "error" : "short error", watcher, e.rev) : wide ? `${e.key}@${e.rev}` : e.key + e.rev;
-  const below = fault ? height >= 34 && wide && say(fault) : note, isPlain = look === "record" || look === "marked";
-  return html`<g transform="translate(${x} ${y - height / 2})">
-    ${marked && !fault && html`<rect class="marked" x="-3.5" y="-4" width=${width + 7} height=${height + 8} rx="8" />`}
-    <g class="${fault || isPlain ? "" : look} t0"><rect class=${fault ? "broken" : isPlain ? look : ""} width=${width} height=${height} rx="5" />
-      ${fault === "lost" && !below ? html`<${Cross} x=${width / 2} y=${height / 2} />`
-        : html`<text x=${width / 2} y=${height / 2 + (below ? -3 : 4.5)} class="mid ${e.key ? "mono" : ""} ${fault ? "bad" : ""}">${fault && !below ? "2×" : text}</text>`}
-      ${below && html`<text x=${width / 2} y=${height / 2 + 13} class="mid ${fault ? "bad" : "axis"}">${below}</text>`}
-    </g></g>`;
+function HistoryRow({ state, before, isMarked, view, say }) {
+  const y = view.y.history;
+  const source = say(state.follower ? "follower" : "store");
+  const compaction = view.roomy && state.compacted > 0 && say("compacted");
+
+  function drawEvent(event) {
+    let look = "record";
+    if (event.rev < state.compacted) look = "gone";
+    else if (isMarked(event, before?.history)) look = "marked";
+
+    const note = event.outside ? say("outside") : event.mib && `${event.mib} MiB`;
+    return html`<${EventBox} ...${{ event, y, look, note, view, say }} />`;
+  }
+
+  return html`
+    <${RowName} y=${y} name=${say("history")} note=${source} view=${view} />
+    ${state.history?.map(drawEvent)}
+    ${compaction &&
+    html`<text x=${view.left} y=${view.axisY + 16} class="axis">${compaction}</text>`}
+  `;
 }
 
-// Move points from where a watcher was a step ago.
-function Move({ from: [x, y], to, r }) {
-  const length = Math.hypot(to[0] - x, to[1] - y) - r - 5, angle = Math.atan2(to[1] - y, to[0] - x) * 180 / Math.PI;
-  return html`<g class="t0" transform="translate(${x} ${y}) rotate(${angle})">
-    <circle class="record" r="4" /><path class="message" d="M4 0H${length - 4}" /><path class="head" d="M${length} 0l-8 -3.5v7z" /></g>`;
+function GroupRow({ group, view, say }) {
+  const y = view.y[group];
+  return html`
+    <${RowName} y=${y} name=${group} note=${say(group)} ruled=${group === groups[0]} view=${view} />
+    <path class="ahead" d="M${view.left + 8} ${y}H${view.width}" />
+  `;
+}
+
+// RevisionHandle stops at the first frame of each revision of the store that is being shown.
+function RevisionHandle({ state, frames, step, view, say, go }) {
+  const stops = frames.flatMap(({ state: other }, i) => {
+    const isNewRev = other.rev !== frames[i - 1]?.state.rev;
+    if (other.follower !== state.follower || !isNewRev) return [];
+    return { step: i, x: view.x(other.rev + 1) };
+  });
+
+  const place = { x: view.nowX, y: view.axisY, bottom: view.y.victim + view.halfRow };
+  const label = say("now", state.rev);
+  return html`<${Handle} ...${place} width=${view.width} ...${{ label, stops, step, go }} />`;
+}
+
+// Watchers draws the circles. Those that would be in the same place are drawn side by side. The key
+// lets a circle keep its element from frame to frame, so that the browser animates its move.
+function Watchers({ state, watchers, earlier, mark, view, say }) {
+  const active = watchers.filter(watcher => watcher.state !== "gone");
+  const r = view.watcherRadius;
+  const spacing = 2 * r + (view.wide ? 10 : 0);
+  const homeOf = watcher => ({ x: view.centerX(watcher.next), y: view.y[watcher.state] });
+
+  return active.map(watcher => {
+    const { name, next } = watcher;
+    const neighbors = active.filter(other => other.state === watcher.state && other.next === next);
+    const home = homeOf(watcher);
+    const place = { x: home.x + neighbors.indexOf(watcher) * spacing, y: home.y };
+    const note = view.wide && neighbors.length === 1 && say("needs", next);
+
+    const old = earlier(watcher);
+    const hasMoved = old?.state !== watcher.state;
+    const marked = mark ? mark === name : hasMoved;
+
+    return html`
+      <g key=${name + state.follower} data-watcher=${name}>
+        ${old && hasMoved && html`<${MoveArrow} from=${homeOf(old)} to=${place} r=${r} />`}
+        <g class="travels" style=${{ transform: `translate(${place.x}px, ${place.y}px)` }}>
+          ${marked && html`<circle class="marked" r=${r + 5} />`}
+          <g class="follower t0">
+            <circle r=${r - 1} />
+            <text y="4.5" class="mid mono strong">${name}</text>
+          </g>
+          ${note && html`<text x=${view.columnWidth / 2 + 4} y="-5" class="soft">${note}</text>`}
+        </g>
+      </g>
+    `;
+  });
+}
+
+// MoveArrow points from where a watcher was in the previous frame to the edge of its circle.
+function MoveArrow({ from, to, r }) {
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
+  const length = Math.hypot(dx, dy) - r - 5;
+  const angle = (Math.atan2(dy, dx) * 180) / Math.PI;
+  return html`
+    <g class="t0" transform="translate(${from.x} ${from.y}) rotate(${angle})">
+      <circle class="record" r="4" />
+      <path class="message" d="M4 0H${length - 4}" />
+      <path class="head" d="M${length} 0l-8 -3.5v7z" />
+    </g>
+  `;
+}
+
+// StreamRow draws the events that wait for the client, and why a victim's event was refused.
+function StreamRow({ state, watchers, earlier, isMarked, view, say }) {
+  const y = view.y.stream;
+  const freeKiB = Math.floor(Math.max(0, state.limit - state.bytes) / 1024);
+  const heading = { y: view.roomy ? y - 4 : y, name: "Stream", note: say("free", freeKiB) };
+
+  function drawWaiting(watcher) {
+    return watcher.waiting?.map(event => {
+      const marked = isMarked(event, earlier(watcher)?.waiting);
+      const fault = event.key && watcher.twice?.includes(event.rev) && "twice";
+      const note = event.key && watcher.name;
+      return html`<${EventBox}
+        look="memory"
+        ...${{ event, y, watcher, marked, fault, note, view, say }}
+      />`;
+    });
+  }
+
+  function drawRefusal(watcher) {
+    if (!view.wide || watcher.state !== "victim") return null;
+    const event = state.history?.find(({ rev }) => rev === watcher.next);
+    const isTooLarge = event?.mib && event.rev >= state.compacted;
+    const text = isTooLarge ? say("too large", event.mib) : say("refused");
+    return html`<text x=${view.x(watcher.next) + 4} y=${y + 5} class="soft">${text}</text>`;
+  }
+
+  return html`
+    <${RowName} ...${heading} ruled=${!view.roomy} view=${view} />
+    ${view.roomy && html`<path class="grid" d="M0 ${y - view.halfRow}H${view.width}" />`}
+    ${view.roomy &&
+    html`<${Gauge} y=${y + 20} width=${view.left - 26} fraction=${state.bytes / state.limit} />`}
+    ${!state.bytes &&
+    html`<text x=${view.left + 2} y=${y + 5} class="faint">${say("empty")}</text>`}
+    ${watchers.map(watcher => [drawWaiting(watcher), drawRefusal(watcher)])}
+  `;
+}
+
+// Gauge shows how full the stream is.
+function Gauge({ y, width, fraction }) {
+  return html`
+    <path class="thin" d="M1 ${y}h${width}" />
+    ${fraction > 0 && html`<path class="commit" d="M1 ${y}h${width * Math.min(1, fraction)}" />`}
+  `;
+}
+
+// ClientRow draws what the client has received from one watcher, and what it has missed.
+function ClientRow({ watcher, i, state, earlier, isMarked, view, say }) {
+  const { name, received = [], lost = [] } = watcher;
+  const y = view.clientY(i);
+  const shared = { y, watcher, view, say };
+
+  function drawReceived(event) {
+    const copies = received.filter(other => other.rev === event.rev);
+    if (event !== copies[0]) return null;
+    const marked = isMarked(event, earlier(watcher)?.received);
+    const fault = copies.length > 1 && "twice";
+    return html`<${EventBox} look="committed" ...${{ event, marked, fault }} ...${shared} />`;
+  }
+
+  function drawLost(rev) {
+    const event = state.history.find(candidate => candidate.rev === rev);
+    return html`<${EventBox} event=${event} fault="lost" ...${shared} />`;
+  }
+
+  // On a phone, the first watcher's name would collide with the name of the row.
+  const showsName = view.wide || i > 0;
+  return html`
+    ${showsName && html`<text x=${view.left - 8} y=${y + 5} class="end mono strong">${name}</text>`}
+    ${received.map(drawReceived)} ${lost.map(drawLost)}
+  `;
+}
+
+function labelOf(event, watcher, wide, say) {
+  if (!event.key) return say(wide ? "error" : "short error", watcher?.name, event.rev);
+  return wide ? `${event.key}@${event.rev}` : event.key + event.rev;
+}
+
+// EventBox draws a put in the column of its revision, or a compaction error across the columns of
+// all the revisions that it replaces. A fault is either "lost" or "twice".
+function EventBox({ event, y, watcher, look, marked, fault, note, view, say }) {
+  const { wide, eventHeight: height } = view;
+  const x = view.x(event.key ? event.rev : firstRev) + 1.5;
+  const columns = event.key ? 1 : event.rev - firstRev;
+  const width = columns * view.columnWidth - (wide ? 8 : 3);
+  const halo = { x: -3.5, y: -4, width: width + 7, height: height + 8, rx: 8 };
+
+  // These looks style only the rectangle. The others style the whole group, including its text.
+  const ownLook = fault ? "broken" : ["record", "marked"].includes(look) && look;
+
+  // A fault is named on a second line if there is room. Otherwise a symbol replaces the label.
+  const secondLine = fault ? wide && height >= 34 && say(fault) : view.roomy && note;
+  const symbol = !secondLine && fault;
+  const label = symbol === "twice" ? "2×" : labelOf(event, watcher, wide, say);
+  const labelLook = classes("mid", event.key && "mono", fault && "bad");
+  const center = { x: width / 2, y: height / 2 };
+  const labelY = center.y + (secondLine ? -3 : 4.5);
+  const secondLook = fault ? "mid bad" : "mid axis";
+
+  return html`
+    <g transform="translate(${x} ${y - height / 2})">
+      ${marked && !fault && html`<rect class="marked" ...${halo} />`}
+      <g class=${classes(!ownLook && look, "t0")}>
+        <rect class=${classes(ownLook)} width=${width} height=${height} rx="5" />
+        ${symbol === "lost"
+          ? html`<${Cross} ...${center} />`
+          : html`<text x=${center.x} y=${labelY} class=${labelLook}>${label}</text>`}
+        ${secondLine &&
+        html`<text x=${center.x} y=${center.y + 13} class=${secondLook}>${secondLine}</text>`}
+      </g>
+    </g>
+  `;
 }
