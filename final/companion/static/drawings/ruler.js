@@ -1,105 +1,429 @@
-// One node along the indexes of its log: unstable above Storage, and below them the Ready that it has handed out. The state is
-// Ruler in ch03-etcdraft/demo/script/ruler_picture.go.
+// This drawing shows the log of one node along a ruler of indexes, on which applied and committed
+// are marked. The upper row holds the unstable entries and the lower row those in Storage, each
+// with its HardState on the right. At the bottom is the Ready that the node has handed out.
 //
-// A cue marks any of: applied, committed, offset, hardstate, snapshot, mustsync, "unstable 3", "storage 3", or a part of the
-// Ready, such as save. Commas divide them.
+// A mark is a comma-separated list of any of these: "applied", "committed", "offset", "hardstate",
+// "snapshot", "mustsync", an entry such as "unstable 3" or "storage 3", or a part of the Ready such
+// as "save". Without a mark, the part of the Ready that was done last is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, fit, hue } from "../draw.js";
+import { Cross, Part, classes, fit, hue, range, sum } from "../draw.js";
 
+/**
+ * The state of a frame. See Ruler in ch03-etcdraft/demo/script/ruler_picture.go.
+ *
+ * @typedef {object} Ruler
+ * @property {Entry[]} storage The entries in Storage, beginning with the dummy entry.
+ * @property {number} [snapshot] The index of the snapshot.
+ * @property {Object<number, string>} [terms] What Storage.Term returned for some indexes.
+ * @property {string} [saved] The HardState in Storage.
+ * @property {string} [node] The name of the node, if it is running.
+ * @property {string} [hardState] The HardState in the node's memory.
+ * @property {number} applied
+ * @property {number} committed
+ * @property {number} [offset] The index at which the unstable entries begin.
+ * @property {Entry[]} [unstable]
+ * @property {ReadyPart[]} [ready] The four parts of the Ready, in the order they are handled.
+ * @property {number} [done] How many of those parts have been handled.
+ * @property {boolean} [mustSync]
+ * @property {string} [broken] An entry such as "storage 3", or the name of a part.
+ *
+ * @typedef {[index: number, term: number, text: string]} Entry
+ * @typedef {{name: string, fields?: [name: string, value: string][]}} ReadyPart
+ */
+
+/** @param {import("../pane.js").DrawingProps<Ruler>} props */
 export function Drawing({ state, frames, width, height, mark, say }) {
-  const wide = width >= 600, left = wide ? 124 : 64, all = frames.map(f => f.state), runs = all.some(s => s.node), hasState = wide && state.saved;
-  const first = Math.min(...all.map(s => s.storage[0][0])); // each index keeps its column
-  const last = Math.max(...all.flatMap(s => [s.offset ?? 0, s.storage.at(-1)[0]]));
-  const indexes = Array.from({ length: last - first + 1 }, (_, i) => first + i);
-  const pitch = Math.min(136, (width - left - (hasState ? 230 : 0)) / indexes.length), x = index => left + (index - first) * pitch, end = x(last + 1);
-  const unit = Math.min(height / 380, 1.15), tall = wide ? 40 : 30, gap = wide ? 6 : 3;
-  const y = wide ? { axis: 48, upper: 72 * unit, storage: 150 * unit, ready: 260 * unit } : { axis: 38, upper: 48, storage: 86, ready: height - 84 };
-  const marks = mark?.split(", ") ?? [state.ready?.[state.done - 1]?.name], is = thing => marks.includes(thing);
-  const dummy = state.storage[0][0], stored = state.storage.at(-1)[0];
-
-  const box = (row, [index, term, text], place, look, top) => html`<g transform="translate(${x(index) + gap} ${top})" data-entry="${row} ${index}">
-    ${is(`${row} ${index}`) && html`<rect class="marked" x="-5" y="-5" width=${pitch - 2 * gap + 10} height=${tall + 10} rx="8" />`}
-    <g class="${look} ${hue(term)}"><rect width=${pitch - 2 * gap} height=${tall} rx="5" />
-      <text x=${wide ? 8 : pitch / 2 - gap} y=${tall / 2 + 5} class="strong ${wide ? "" : "mid"}">t${term}</text>
-      ${wide && (look !== "gone" || pitch > 92) && html`<text x=${pitch - 2 * gap - 8} y=${tall / 2 + 5} class="end mono">${pitch > 92 && !["", "dummy", "conf"].includes(text) ? `"${text}"` : text}</text>`}</g>
-    ${state.broken === `${row} ${index}` && html`<rect class="broken" x="-3" y="-3" width=${pitch - 2 * gap + 6} height=${tall + 6} rx="7" />
-      <${Cross} x=${pitch - 2 * gap - 6} y=${tall + 14} r=${5} />`}
-    ${(wide || look === "gone") && html`<text x=${pitch / 2 - gap} y=${tall + 18} class="mid axis">${look === "gone" && pitch <= 92 ? "dummy" : place}</text>`}</g>`;
-  const below = (index, line, text, look) => html`<text x=${Math.min(x(index) + pitch / 2, width - 3.6 * text.length)} y=${y.storage + tall + 20 + 17 * line} class="mid ${look}">${text}</text>`;
-  const isCommitted = index => state.node && index <= state.committed && index < (state.offset ?? Infinity);
+  const view = layout(state, frames, width, height);
+  const marks = mark?.split(", ") ?? [state.ready?.[state.done - 1]?.name];
+  const isMarked = name => marks.includes(name);
+  const shared = { state, view, isMarked, say };
 
   return html`
-    ${wide ? html`<${Part} y=${y.axis - 10} name=${say("index")} />${state.node && html`<text y=${y.axis - 30} class="faint">${say("of", state.node)}</text>`}
-        <${Part} y=${y.upper + 16} name=${runs ? "unstable" : say("snapshot")} note=${runs && say("memory")} />
-        <${Part} y=${y.storage + 16} name="Storage" note=${say("saved")} />`
-      : html`<text y=${y.upper + 20} class="soft">${runs ? "unstable" : say("snapshot")}</text><text y=${y.storage + 20} class="soft">Storage</text>`}
-    <path class="thin" d="M${left} ${y.axis}H${end}${[...indexes, last + 1].map(i => `M${x(i)} ${y.axis}v-6`).join("")}" />
-    ${indexes.map(i => html`<text x=${x(i) + pitch / 2} y=${y.axis - 8} class="mid strong">${i}</text>`)}
-    ${state.node && html`<${Marks} applied=${x(state.applied + 1)} committed=${x(state.committed + 1)} y=${y.axis} ...${{ state, left, width, is }} />`}
-
-    ${state.offset && html`<path class="thin" d="M${x(state.offset)} ${y.upper - 6}V${y.storage + tall + 6}" />
-      <${Label} x=${x(state.offset) - 8} y=${y.upper + tall / 2 + 5} text="offset ${state.offset} ›" marked=${is("offset")} end />`}
-    ${state.unstable?.map((e, i) => box("unstable", e, `entries[${i}]`, "memory", y.upper))}
-    ${runs && !state.node && html`<g class="gone"><rect x=${left + gap} y=${y.upper} width=${(hasState ? width : end) - left - 2 * gap} height=${tall} rx="5" />
-      <text x=${left + 16} y=${y.upper + tall / 2 + 5}>${say("down")}</text></g><${Cross} x=${(hasState ? width : end) - 28} y=${y.upper + tall / 2} r=${6} />`}
-    ${state.snapshot && html`<rect class=${is("snapshot") ? "marked" : "record"} x=${x(1) + gap} y=${y.upper} width=${state.snapshot * pitch - 2 * gap} height=${tall} rx="5" />
-      <text x=${x(1) + 16} y=${y.upper + tall / 2 + 5}>${say("upTo", state.snapshot)}</text>`}
-    ${state.storage.map((e, i) => i === 0 ? box("storage", [e[0], e[1], "dummy"], "ents[0]", "gone", y.storage)
-      : box("storage", e, `ents[${i}]`, isCommitted(e[0]) ? "committed" : "disk", y.storage))}
-    ${!runs && (state.terms ? Object.entries(state.terms).map(([i, term], n) => below(+i, wide ? 1 : 1 + n, `Term(${i}): ${term}`, "soft"))
-      : [below(dummy + 1, 1, `FirstIndex ${dummy + 1}`, "soft"), below(stored, wide && stored !== dummy + 1 ? 1 : 2, `LastIndex ${stored}`, "soft")])}
-
-    ${hasState && [[state.hardState, y.upper, "memory"], [state.saved, y.storage, "disk"]].map(([text, top, look]) => text && html`<g transform="translate(${width - 216} ${top})">
-      ${is("hardstate") && html`<rect class="marked" x="-5" y="-5" width="220" height=${tall + 10} rx="8" />`}
-      <g class="${look} t0"><rect width="210" height=${tall} rx="5" /><text x="105" y=${tall / 2 + 5} class="mid mono">${text}</text></g>
-      <text x="105" y=${tall + 18} class="mid axis">${look === "memory" ? say("inRaft") : "HardState"}</text></g>`)}
-
-    ${(state.ready || runs) && html`<g transform="translate(0 ${y.ready})"><${wide ? Ready : ShortReady} ...${{ state, left, width, is, say }} /></g>`}`;
+    <${RowNames} ...${shared} />
+    <${Axis} view=${view} />
+    ${state.node && html`<${AppliedAndCommitted} ...${shared} />`}
+    ${state.offset && html`<${Offset} ...${shared} />`}
+    <${UnstableRow} ...${shared} />
+    ${view.hasNode && !state.node && html`<${NodeIsDown} ...${shared} />`}
+    ${state.snapshot && html`<${Snapshot} ...${shared} />`}
+    <${StorageRow} ...${shared} />
+    ${!view.hasNode && html`<${StorageResults} ...${shared} />`}
+    ${view.showsHardStates && html`<${HardStates} ...${shared} />`}
+    ${(state.ready || view.hasNode) &&
+    html`
+      <g transform="translate(0 ${view.readyY})">
+        <${view.wide ? Ready : PhoneReady} ...${shared} />
+      </g>
+    `}
+  `;
 }
 
-const Label = ({ x, y, text, marked, end }) => html`
-  ${marked && html`<rect class="marked" x=${x - 5 - (end ? 7.8 * text.length : 0)} y=${y - 15} width=${7.8 * text.length + 10} height="21" rx="5" />`}
-  <text x=${x} y=${y} class="strong ${end ? "end" : ""}">${text}</text>`;
+function layout(state, frames, width, height) {
+  const wide = width >= 600;
+  const left = wide ? 124 : 64;
+  const showsHardStates = wide && state.saved;
 
-// Marks draws applied and committed at the end of their entries. Their labels point away from each other; near the edge, one is shorter.
-function Marks({ state, applied, committed, y, left, width, is }) {
-  const tight = committed + 8 > width - 100, right = Math.min(committed + 8, width - 70), top = right > committed ? y - 36 : y - 20;
-  return html`<path class="drawn" d="M${left} ${y}H${applied}V${top}" /><path class="commit" d="M${committed} ${y + 4}V${top}" />
-    <${Label} x=${Math.min(applied - 8, right - 16)} y=${y - 28} text="applied ${state.applied}" marked=${is("applied")} end />
-    <${Label} x=${right} y=${y - 28} text="${tight ? "commit" : "‹ committed"} ${state.committed}" marked=${is("committed")} />`;
+  // The ruler covers the indexes of all frames, so that each index keeps its column.
+  const states = frames.map(frame => frame.state);
+  const storedIndexes = states.flatMap(({ storage }) => storage.map(([index]) => index));
+  const first = Math.min(...storedIndexes);
+  const last = Math.max(...storedIndexes, ...states.map(({ offset }) => offset ?? 0));
+  const indexes = range(first, last - first + 1);
+  const room = width - left - (showsHardStates ? 230 : 0);
+  const columnWidth = Math.min(136, room / indexes.length);
+  const x = index => left + (index - first) * columnWidth;
+  const margin = wide ? 6 : 3; // The space on either side of a box within its column.
+
+  const scale = Math.min(height / 380, 1.15);
+  const rows = wide
+    ? { axisY: 48, upperY: 72 * scale, storageY: 150 * scale, readyY: 260 * scale }
+    : { axisY: 38, upperY: 48, storageY: 86, readyY: height - 84 };
+
+  return {
+    wide,
+    hasNode: states.some(({ node }) => node), // Some scenes show only a Storage.
+    showsHardStates,
+    width,
+    left,
+    right: x(last + 1),
+    indexes,
+    x,
+    centerX: index => x(index) + columnWidth / 2,
+    columnWidth,
+    margin,
+    boxWidth: columnWidth - 2 * margin,
+    boxHeight: wide ? 40 : 30,
+    ...rows,
+  };
 }
 
-const title = (part, i, state, say) => `${i < (state.done ?? 0) ? "✓" : i + 1} ${part.name === "advance" ? "Advance" : say(part.name)}`;
-
-// Ready draws the parts in their order. Those that are done have a tick.
-function Ready({ state, left, width, is, say }) {
-  const room = width - left - 6, shares = [.3, .3, .26, .14], tall = 106;
-  if (state.ready?.[0].name === "now") shares.splice(0, 3, .27, .3, .29);
-  const from = i => left + 6 + room * shares.slice(0, i).reduce((a, b) => a + b, 0);
-  return html`<${Part} y=${20} name="Ready" rule=${-14} width=${width} />
-    ${!state.ready ? html`<text x=${left + 6} y="20" class="faint">${say("none")}</text>` : html`
-      ${is("mustsync") && html`<rect class="marked" x="-5" y="25" width="112" height="21" rx="5" />`}
-      <text y="40" class="faint">MustSync ${String(!!state.mustSync)}</text>
-      ${state.ready.map((part, i) => {
-        const across = room * shares[i] - (i < 3 ? 18 : 0);
-        return html`<g transform="translate(${from(i)})" data-part=${part.name}>
-          <rect class=${state.broken === part.name ? "broken" : is(part.name) ? "marked" : i < state.done ? "record" : "thin"} width=${across} height=${tall} rx="6" />
-          ${i < 3 && html`<path class="drawn" d="M${across + 7} ${tall / 2 - 5}l5 5l-5 5" />`}
-          ${state.broken === part.name && html`<${Cross} x=${across - 15} y=${15} r=${5} />`}
-          <text x="10" y="20" class="strong">${title(part, i, state, say)}</text>
-          ${part.fields?.map(([name, value], n) => html`<text x="10" y=${41 + 37 * n} class="soft">${name}</text>
-            <text x="10" y=${58 + 37 * n}>${fit(value, across * 1.08 - 8)}</text>`) ?? (i < 3 && html`<text x="10" y="41" class="soft">${say("nothing")}</text>`)}
-        </g>`;
-      })}`}`;
+function RowNames({ state, view, say }) {
+  const upperName = view.hasNode ? "unstable" : say("snapshot");
+  if (!view.wide) {
+    return html`
+      <text y=${view.upperY + 20} class="soft">${upperName}</text>
+      <text y=${view.storageY + 20} class="soft">Storage</text>
+    `;
+  }
+  return html`
+    <${Part} y=${view.axisY - 10} name=${say("index")} />
+    ${state.node && html`<text y=${view.axisY - 30} class="faint">${say("of", state.node)}</text>`}
+    <${Part} y=${view.upperY + 16} name=${upperName} note=${view.hasNode && say("memory")} />
+    <${Part} y=${view.storageY + 16} name="Storage" note=${say("saved")} />
+  `;
 }
 
-// ShortReady has a line for each part. That of apply is mostly digits, of which more fit.
-function ShortReady({ state, width, is, say }) {
-  return html`<path class="grid" d="M0 -4H${width}" />
-    ${state.ready?.map((part, i) => html`<g transform="translate(0 ${21 * i})" data-part=${part.name}>
-      ${(is(part.name) || state.broken === part.name) && html`<rect class=${state.broken === part.name ? "broken" : "marked"} x="-4" width=${width + 8} height="21" rx="5" />`}
-      <text y="15" class="strong">${title(part, i, state, say)}</text>
-      <text x="122" y="15">${fit(part.fields?.map(field => part.name === "advance" ? field.join(" ") : field[1]).join(", ") ?? "", width - (part.name === "apply" ? 88 : 110))}</text>
-    </g>`) ?? html`<text y="15" class="faint">Ready: ${say("none")}</text>`}`;
+function Axis({ view }) {
+  const { indexes, axisY: y } = view;
+  const edges = [...indexes.map(view.x), view.right];
+  const ticks = edges.map(x => `M${x} ${y}v-6`).join("");
+  return html`
+    <path class="thin" d="M${view.left} ${y}H${view.right}${ticks}" />
+    ${indexes.map(i => html`<text x=${view.centerX(i)} y=${y - 8} class="mid strong">${i}</text>`)}
+  `;
+}
+
+// Label draws a text that can be highlighted. It starts at x, or ends there if alignEnd is set.
+function Label({ x, y, text, marked, alignEnd }) {
+  const width = 7.8 * text.length;
+  const left = alignEnd ? x - width : x;
+  const highlight = { x: left - 5, y: y - 15, width: width + 10, height: 21, rx: 5 };
+  return html`
+    ${marked && html`<rect class="marked" ...${highlight} />`}
+    <text x=${x} y=${y} class=${classes("strong", alignEnd && "end")}>${text}</text>
+  `;
+}
+
+// AppliedAndCommitted draws a line after each of the two entries. Their labels extend in opposite
+// directions so that they never overlap. Near the right edge, "committed" is shortened.
+function AppliedAndCommitted({ state, view, isMarked }) {
+  const y = view.axisY;
+  const appliedX = view.x(state.applied + 1);
+  const committedX = view.x(state.committed + 1);
+
+  const isNearEdge = committedX + 8 > view.width - 100;
+  const committedLabel = {
+    x: Math.min(committedX + 8, view.width - 70),
+    text: `${isNearEdge ? "commit" : "‹ committed"} ${state.committed}`,
+    marked: isMarked("committed"),
+  };
+  const appliedLabel = {
+    x: Math.min(appliedX - 8, committedLabel.x - 16),
+    text: `applied ${state.applied}`,
+    marked: isMarked("applied"),
+  };
+
+  // The lines stop short if the label has been pushed back over them.
+  const top = committedLabel.x > committedX ? y - 36 : y - 20;
+  return html`
+    <path class="drawn" d="M${view.left} ${y}H${appliedX}V${top}" />
+    <path class="commit" d="M${committedX} ${y + 4}V${top}" />
+    <${Label} y=${y - 28} ...${appliedLabel} alignEnd />
+    <${Label} y=${y - 28} ...${committedLabel} />
+  `;
+}
+
+// Offset draws the line at which the unstable entries begin.
+function Offset({ state, view, isMarked }) {
+  const x = view.x(state.offset);
+  const y = view.upperY + view.boxHeight / 2 + 5;
+  const text = `offset ${state.offset} ›`;
+  return html`
+    <path class="thin" d="M${x} ${view.upperY - 6}V${view.storageY + view.boxHeight + 6}" />
+    <${Label} x=${x - 8} y=${y} text=${text} marked=${isMarked("offset")} alignEnd />
+  `;
+}
+
+function UnstableRow({ state, view, isMarked }) {
+  return state.unstable?.map(([index, term, text], i) => {
+    const entry = { index, term, text, look: "memory", caption: `entries[${i}]` };
+    return html`<${EntryBox}
+      row="unstable"
+      y=${view.upperY}
+      ...${{ entry, state, view, isMarked }}
+    />`;
+  });
+}
+
+function StorageRow({ state, view, isMarked }) {
+  // From the offset on, the unstable entries take precedence over those in Storage.
+  const isCommitted = index =>
+    state.node && index <= state.committed && index < (state.offset ?? Infinity);
+
+  return state.storage.map(([index, term, text], i) => {
+    const look = isCommitted(index) ? "committed" : "disk";
+    const content = i === 0 ? { text: "dummy", look: "gone" } : { text, look };
+    const entry = { index, term, caption: `ents[${i}]`, ...content };
+    return html`<${EntryBox}
+      row="storage"
+      y=${view.storageY}
+      ...${{ entry, state, view, isMarked }}
+    />`;
+  });
+}
+
+// EntryBox draws an entry's term and text, and below them its position in the slice that holds it.
+function EntryBox({ row, y, entry, state, view, isMarked }) {
+  const { wide, boxWidth: width, boxHeight: height } = view;
+  const name = `${row} ${entry.index}`;
+  const isLarge = view.columnWidth > 92;
+  const isDummy = entry.look === "gone";
+  const termPlace = wide ? { x: 8, class: "strong" } : { x: width / 2, class: "strong mid" };
+  const textY = height / 2 + 5;
+
+  // Data is quoted if there is room. In a small box, the word "dummy" moves to the caption.
+  const isData = !["", "dummy", "conf"].includes(entry.text);
+  const text = isLarge && isData ? `"${entry.text}"` : entry.text;
+  const isSmallDummy = isDummy && !isLarge;
+  const caption = isSmallDummy ? "dummy" : entry.caption;
+
+  return html`
+    <g transform="translate(${view.x(entry.index) + view.margin} ${y})" data-entry=${name}>
+      ${isMarked(name) && html`<${Highlight} width=${width} height=${height} />`}
+      <g class="${entry.look} ${hue(entry.term)}">
+        <rect width=${width} height=${height} rx="5" />
+        <text ...${termPlace} y=${textY}>t${entry.term}</text>
+        ${wide &&
+        !isSmallDummy &&
+        html`<text x=${width - 8} y=${textY} class="end mono">${text}</text>`}
+      </g>
+      ${state.broken === name && html`<${BrokenOutline} width=${width} height=${height} />`}
+      ${(wide || isDummy) &&
+      html`<text x=${width / 2} y=${height + 18} class="mid axis">${caption}</text>`}
+    </g>
+  `;
+}
+
+function Highlight({ width, height }) {
+  return html`<rect
+    class="marked"
+    x="-5"
+    y="-5"
+    width=${width + 10}
+    height=${height + 10}
+    rx="8"
+  />`;
+}
+
+function BrokenOutline({ width, height }) {
+  return html`
+    <rect class="broken" x="-3" y="-3" width=${width + 6} height=${height + 6} rx="7" />
+    <${Cross} x=${width - 6} y=${height + 14} r=${5} />
+  `;
+}
+
+// NodeIsDown covers the upper row, because everything in memory is lost.
+function NodeIsDown({ view, say }) {
+  const { left, margin, upperY: y, boxHeight: height } = view;
+  const right = view.showsHardStates ? view.width : view.right;
+  return html`
+    <g class="gone">
+      <rect x=${left + margin} y=${y} width=${right - left - 2 * margin} height=${height} rx="5" />
+      <text x=${left + 16} y=${y + height / 2 + 5}>${say("down")}</text>
+    </g>
+    <${Cross} x=${right - 28} y=${y + height / 2} r=${6} />
+  `;
+}
+
+// Snapshot draws a bar over the indexes that the snapshot covers.
+function Snapshot({ state, view, isMarked, say }) {
+  const { margin, upperY: y, boxHeight: height } = view;
+  const box = {
+    x: view.x(1) + margin,
+    y,
+    width: state.snapshot * view.columnWidth - 2 * margin,
+    height,
+  };
+  return html`
+    <rect class=${isMarked("snapshot") ? "marked" : "record"} ...${box} rx="5" />
+    <text x=${view.x(1) + 16} y=${y + height / 2 + 5}>${say("upTo", state.snapshot)}</text>
+  `;
+}
+
+// StorageResults writes what the methods of Storage return below the entries concerned. Results
+// that would overlap go on separate lines.
+function StorageResults({ state, view }) {
+  function drawResult(index, line, text) {
+    const x = Math.min(view.centerX(index), view.width - 3.6 * text.length);
+    const y = view.storageY + view.boxHeight + 37 + 17 * line;
+    return html`<text x=${x} y=${y} class="mid soft">${text}</text>`;
+  }
+
+  if (state.terms) {
+    return Object.entries(state.terms).map(([index, term], i) =>
+      drawResult(Number(index), view.wide ? 0 : i, `Term(${index}): ${term}`),
+    );
+  }
+
+  const [dummyIndex] = state.storage[0];
+  const [lastIndex] = state.storage.at(-1);
+  const firstIndex = dummyIndex + 1;
+  const shareLine = view.wide && lastIndex !== firstIndex;
+  return [
+    drawResult(firstIndex, 0, `FirstIndex ${firstIndex}`),
+    drawResult(lastIndex, shareLine ? 0 : 1, `LastIndex ${lastIndex}`),
+  ];
+}
+
+function HardStates({ state, view, isMarked, say }) {
+  const inMemory = {
+    text: state.hardState,
+    y: view.upperY,
+    look: "memory",
+    caption: say("inRaft"),
+  };
+  const saved = { text: state.saved, y: view.storageY, look: "disk", caption: "HardState" };
+  const marked = isMarked("hardstate");
+  return html`
+    ${inMemory.text && html`<${HardState} ...${inMemory} marked=${marked} view=${view} />`}
+    <${HardState} ...${saved} marked=${marked} view=${view} />
+  `;
+}
+
+function HardState({ text, y, look, caption, marked, view }) {
+  const width = 210;
+  const height = view.boxHeight;
+  return html`
+    <g transform="translate(${view.width - width - 6} ${y})">
+      ${marked && html`<${Highlight} width=${width} height=${height} />`}
+      <g class="${look} t0">
+        <rect width=${width} height=${height} rx="5" />
+        <text x=${width / 2} y=${height / 2 + 5} class="mid mono">${text}</text>
+      </g>
+      <text x=${width / 2} y=${height + 18} class="mid axis">${caption}</text>
+    </g>
+  `;
+}
+
+// titleOf returns the name of part i, preceded by its number or, once it is done, a check mark.
+function titleOf(i, state, say) {
+  const { name } = state.ready[i];
+  const prefix = i < state.done ? "✓" : i + 1;
+  return `${prefix} ${name === "advance" ? "Advance" : say(name)}`;
+}
+
+// Ready draws the parts of the Ready from left to right.
+function Ready({ state, view, isMarked, say }) {
+  const heading = html`<${Part} y=${20} name="Ready" rule=${-14} width=${view.width} />`;
+  const left = view.left + 6;
+  if (!state.ready) {
+    return html`
+      ${heading}
+      <text x=${left} y="20" class="faint">${say("none")}</text>
+    `;
+  }
+
+  const shares = state.ready[0].name === "now" ? [0.27, 0.3, 0.29, 0.14] : [0.3, 0.3, 0.26, 0.14];
+  const widths = shares.map(share => share * (view.width - left));
+
+  function drawPart(part, i) {
+    const x = left + sum(widths.slice(0, i));
+    const isLast = i === shares.length - 1;
+    const width = widths[i] - (isLast ? 0 : 18); // Leave room for the chevron.
+    return html`<${PartBox} ...${{ part, i, x, width, isLast, state, isMarked, say }} />`;
+  }
+
+  return html`
+    ${heading}
+    ${isMarked("mustsync") &&
+    html`<rect class="marked" x="-5" y="25" width="112" height="21" rx="5" />`}
+    <text y="40" class="faint">MustSync ${state.mustSync ? "true" : "false"}</text>
+    ${state.ready.map(drawPart)}
+  `;
+}
+
+function PartBox({ part, i, x, width, isLast, state, isMarked, say }) {
+  const height = 106;
+  const isBroken = state.broken === part.name;
+  let look = "thin";
+  if (isBroken) look = "broken";
+  else if (isMarked(part.name)) look = "marked";
+  else if (i < state.done) look = "record";
+
+  function drawField([name, value], n) {
+    const y = 41 + 37 * n;
+    return html`
+      <text x="10" y=${y} class="soft">${name}</text>
+      <text x="10" y=${y + 17}>${fit(value, width * 1.08 - 8)}</text>
+    `;
+  }
+
+  return html`
+    <g transform="translate(${x})" data-part=${part.name}>
+      <rect class=${look} width=${width} height=${height} rx="6" />
+      ${!isLast && html`<path class="drawn" d="M${width + 7} ${height / 2 - 5}l5 5l-5 5" />`}
+      ${isBroken && html`<${Cross} x=${width - 15} y=${15} r=${5} />`}
+      <text x="10" y="20" class="strong">${titleOf(i, state, say)}</text>
+      ${part.fields?.map(drawField)}
+      ${!part.fields && !isLast && html`<text x="10" y="41" class="soft">${say("nothing")}</text>`}
+    </g>
+  `;
+}
+
+// PhoneReady draws one line for each part of the Ready.
+function PhoneReady({ state, view: { width }, isMarked, say }) {
+  const lineHeight = 21;
+
+  function drawPart({ name, fields = [] }, i) {
+    const look = state.broken === name ? "broken" : isMarked(name) && "marked";
+    const values = fields.map(([field, value]) =>
+      name === "advance" ? `${field} ${value}` : value,
+    );
+    // The entries to apply are mostly digits, which are narrower than fit assumes.
+    const room = width - (name === "apply" ? 88 : 110);
+    return html`
+      <g transform="translate(0 ${i * lineHeight})" data-part=${name}>
+        ${look &&
+        html`<rect class=${look} x="-4" width=${width + 8} height=${lineHeight} rx="5" />`}
+        <text y="15" class="strong">${titleOf(i, state, say)}</text>
+        <text x="122" y="15">${fit(values.join(", "), room)}</text>
+      </g>
+    `;
+  }
+
+  return html`
+    <path class="grid" d="M0 -4H${width}" />
+    ${state.ready?.map(drawPart) ?? html`<text y="15" class="faint">Ready: ${say("none")}</text>`}
+  `;
 }
