@@ -1,62 +1,132 @@
-// The code below a picture. All of it is in the page already: that of the stops, of each rule, and of the planted bug.
+// This module shows the code below a picture. It makes no requests, because the page already holds
+// the code of every stop, every rule and the planted bug.
 
 import { $, $$ } from "./page.js";
 
-const code = $("#code"), rules = new Map($$("template[data-rule]").map(t => [t.dataset.rule, t]));
-const element = (tag, className, textContent) => Object.assign(document.createElement(tag), { className, textContent });
+const code = $("#code");
+const ruleTemplates = new Map(
+  $$("template[data-rule]").map(template => [template.dataset.rule, template]),
+);
 
-// choose returns what to show, the lines to mark, and the rule whose values belong to them. First comes the stop that
-// was just reached, then the planted bug, the cue, and the rule that fired last or the stop that is being read.
-function choose({ run, step, section, cue, planted, say }) {
-  const ofStop = section && $(".source", section), ofCue = cue?.dataset.code && $(`#${cue.dataset.code} .source`);
-  const ofBug = planted && $(`template[data-bug="${planted.scene}"]`);
-  const at = run.steps.findLastIndex((s, i) => i <= step && rules.has(s.rule?.name)), rule = run.steps[at]?.rule;
-  if (ofStop) return { source: ofStop };
-  if (ofBug) return { source: ofBug.content };
-  if (ofCue) return { source: ofCue, lines: cue.dataset, rule: "exact" in cue.dataset && at === step && rule };
-  if (rule) return { source: rules.get(rule.name).content, lines: rules.get(rule.name).dataset, rule, earlier: at < step && say("earlier", at) };
-  if (run.drawing) return { source: $(".walk .here .source") ?? cue?.closest("section").querySelector(".source") ?? say("noCode") };
-  return { source: say(run.steps.some(s => s.rule) ? "noRule" : "noRules") };
+/**
+ * @typedef {object} Listing
+ * @property {Node|string} source The code to show, or a message if there is none.
+ * @property {{first: string, last: string}} [lines] The line numbers to highlight.
+ * @property {{node: number, values?: Object<string, string>}} [rule] The rule whose values to show.
+ * @property {string} [earlier] A note saying that the rule fired at an earlier step.
+ */
+
+function element(tag, className, textContent) {
+  return Object.assign(document.createElement(tag), { className, textContent });
+}
+
+// chooseListing returns the Listing to show. In order of preference, that is the stop that the
+// reader has just reached, the planted bug, the code that the cue names, the rule that fired last,
+// or the stop that is being read.
+function chooseListing({ run, step, section, cue, planted, say }) {
+  const stopSource = section && $(".source", section);
+  if (stopSource) return { source: stopSource };
+
+  const bugTemplate = planted && $(`template[data-bug="${planted.scene}"]`);
+  if (bugTemplate) return { source: bugTemplate.content };
+
+  const firedAt = run.steps.findLastIndex(
+    ({ rule }, i) => i <= step && ruleTemplates.has(rule?.name),
+  );
+  const rule = run.steps[firedAt]?.rule;
+
+  const cueSource = cue?.dataset.code && $(`#${cue.dataset.code} .source`);
+  if (cueSource) {
+    const showsValues = "exact" in cue.dataset && firedAt === step;
+    return { source: cueSource, lines: cue.dataset, rule: showsValues && rule };
+  }
+
+  if (rule) {
+    const template = ruleTemplates.get(rule.name);
+    const earlier = firedAt < step && say("earlier", firedAt);
+    return { source: template.content, lines: template.dataset, rule, earlier };
+  }
+
+  if (run.drawing) {
+    const source = $(".walk .here .source") ?? cue?.closest("section").querySelector(".source");
+    return { source: source ?? say("noCode") };
+  }
+  const hasRules = run.steps.some(other => other.rule);
+  return { source: say(hasRules ? "noRule" : "noRules") };
 }
 
 let shown = {};
+
+// showCode updates the code for the pane's props. It does nothing if the listing is unchanged.
 export function showCode(props) {
-  const now = choose(props), { source, lines, rule, earlier } = now;
-  if (["source", "lines", "rule", "earlier"].every(part => now[part] === shown[part])) return;
-  shown = now;
-  for (const stop of $$(".walk .source")) mark(stop, stop === source ? lines : null); // in one column the code stands within the walk
-  code.classList.toggle("earlier", !!earlier);
+  const listing = chooseListing(props);
+  if (["source", "lines", "rule", "earlier"].every(part => listing[part] === shown[part])) return;
+  shown = listing;
+  const { source, lines, rule, earlier } = listing;
+
+  // In the single-column layout, the code is shown within the walk, so highlight it there too.
+  for (const stop of $$(".walk .source")) highlight(stop, stop === source ? lines : null);
+
+  code.classList.toggle("earlier", Boolean(earlier));
   code.classList.toggle("none", source === props.say("noRules"));
   code.replaceChildren(source.cloneNode?.(true) ?? element("p", "rule quiet", source));
   if (earlier) $(".rule", code).prepend(earlier, " ");
-  if (lines) mark(code, lines);
+  if (lines) highlight(code, lines);
   if (rule) annotate(rule, props.say);
-  scrollToMarks();
+  scrollToHighlight();
 }
 
-// scrollToMarks shows the marked lines, and as much of the function before them as fits: that leads to them.
-function scrollToMarks() {
-  const marked = $$(".now", code), box = marked[0]?.parentElement;
-  if (!box?.clientHeight) return;
-  const height = parseFloat(getComputedStyle(box).lineHeight), rows = Math.floor(box.clientHeight / height), top = line => line.offsetTop - box.offsetTop;
-  const begin = [...box.children].find(line => line.offsetHeight && !line.textContent.startsWith("//"));
-  box.scrollTop = Math.min(top(marked[0]), Math.max(top(begin), top(marked.at(-1)) + marked.at(-1).offsetHeight + (1 - rows) * height));
-}
-
-function mark(within, lines) {
-  for (const line of $$(".lines > div", within)) line.classList.toggle("now", !!lines && +lines.first <= line.dataset.n && line.dataset.n <= +lines.last);
-}
-
-// A line that assigns to a part does not get its value: that is the old one.
-const reads = (text, part) => text.includes(part) && !text.includes(part + " = ");
-
-// annotate puts each value beside the marked lines that use it, and else beside the first that does.
-function annotate({ node, values = {} }, say) {
-  const told = new Set();
-  for (const line of $$(".lines > div", code)) {
-    const text = line.textContent.split("//")[0];
-    const notes = Object.keys(values).filter(part => reads(text, part) && (line.matches(".now") || !told.has(part)) && told.add(part));
-    if (notes.length) line.append(element("span", "value", notes.sort((a, b) => text.indexOf(a) - text.indexOf(b)).map(part => values[part]).join(",  ")));
+// highlight marks a range of lines within a container, or none if lines is null.
+function highlight(container, lines) {
+  for (const line of $$(".lines > div", container)) {
+    const n = Number(line.dataset.n);
+    const isInRange = Boolean(lines) && Number(lines.first) <= n && n <= Number(lines.last);
+    line.classList.toggle("now", isInRange);
   }
-  if (told.size) $("header", code).append(element("span", "push broad", say("values", "S" + node)));
+}
+
+// scrollToHighlight shows the highlighted lines, along with as much as fits of the code that leads
+// up to them. It skips the function's doc comment.
+function scrollToHighlight() {
+  const highlighted = $$(".now", code);
+  const box = highlighted[0]?.parentElement;
+  if (!box?.clientHeight) return;
+
+  const lineHeight = parseFloat(getComputedStyle(box).lineHeight);
+  const visibleLines = Math.floor(box.clientHeight / lineHeight);
+  const topOf = line => line.offsetTop - box.offsetTop;
+  const isCode = line => line.offsetHeight && !line.textContent.startsWith("//");
+
+  // These are the scroll positions that would show each of three lines.
+  const last = highlighted.at(-1);
+  const functionAtTop = topOf([...box.children].find(isCode));
+  const firstAtTop = topOf(highlighted[0]);
+  const lastNearBottom = topOf(last) + last.offsetHeight - (visibleLines - 1) * lineHeight;
+  box.scrollTop = Math.min(firstAtTop, Math.max(functionAtTop, lastNearBottom));
+}
+
+// reads reports whether a line of code reads an expression. An assignment to it does not count,
+// because the recorded value is the one from before the assignment.
+const reads = (text, expression) => text.includes(expression) && !text.includes(expression + " = ");
+
+// annotate writes the value of each expression next to the first line that reads it, and next to
+// every highlighted line that does.
+function annotate({ node, values = {} }, say) {
+  const annotated = new Set();
+  for (const line of $$(".lines > div", code)) {
+    const [text] = line.textContent.split("//");
+    const expressions = Object.keys(values)
+      .filter(expression => reads(text, expression))
+      .filter(expression => line.matches(".now") || !annotated.has(expression))
+      .sort((a, b) => text.indexOf(a) - text.indexOf(b));
+    if (expressions.length === 0) continue;
+
+    for (const expression of expressions) annotated.add(expression);
+    const note = expressions.map(expression => values[expression]).join(",  ");
+    line.append(element("span", "value", note));
+  }
+
+  if (annotated.size > 0) {
+    $("header", code).append(element("span", "push broad", say("values", "S" + node)));
+  }
 }

@@ -1,60 +1,175 @@
-// The pane, as a function of the state in player.js: the sentence, the picture and the transport. The picture is a run of
-// Raft (raftpane.js), or a frame that a module of drawings/ draws.
+// This module draws the pane from the state in player.js: a sentence, the picture, and the playback
+// controls. The picture is either a run of Raft (see raftpane.js) or a frame of a scene, which one
+// of the modules in drawings/ draws.
 
 import { html } from "./vendor/preact-htm.js";
-import { Icon, Sized } from "./draw.js";
+import { Icon, Sized, classes } from "./draw.js";
 import { Menu } from "./raftmenu.js";
 import * as Raft from "./raftpane.js";
 
+/**
+ * Each module in drawings/ exports a component named Drawing, which takes these props and returns
+ * the contents of an <svg class="picture">.
+ *
+ * By convention, a drawing first calls its layout function, and passes the result to its components
+ * as "view". Text never shrinks, so a small picture omits details instead: view.wide is false on a
+ * phone, and view.roomy is true if there is room for everything.
+ *
+ * @template State
+ * @typedef {object} DrawingProps
+ * @property {State} state The state of the current frame.
+ * @property {{name: string, sentence: string, state: State}[]} frames See lang.Frame.
+ * @property {number} step The position of the current frame in frames.
+ * @property {number} width In pixels.
+ * @property {number} height In pixels.
+ * @property {string} [mark] What the walk's cue wants highlighted. It may be empty.
+ * @property {(key: string, ...values: any[]) => string} say Returns one of the scene's texts, with
+ *   each {} replaced by the next value.
+ * @property {(step: number) => void} go Shows another frame.
+ */
+
+const icons = {
+  play: "M4 2.5v9L11.5 7z",
+  pause: "M4.5 3v8M9.5 3v8",
+  previous: "M9 2 4 7l5 5",
+  next: "M5 2l5 5-5 5",
+  present: "M1 5V1h4M9 1h4v4M13 9v4H9M5 13H1V9",
+};
+
 export function Pane(props) {
-  const { run, step, cue, playing, planted, without, menu, problem, say, on } = props;
-  if (!run) return problem && html`<header><p class="sentence" role="alert">${problem}</p><button class="push" onclick=${on.reset}>${say("reset")}</button></header>`;
-  const isBroken = run.drawing ? planted && cue : step === run.breaks;
+  const { run, menu, problem } = props;
+  if (!run) return problem && html`<${LoadFailure} ...${props} />`;
+
   return html`
     <header>
-      <div class="words">
-        <h2 class="sentence ${isBroken ? "fault" : ""}" aria-live=${playing ? "off" : "polite"}>${cue?.textContent ?? run.steps[step].sentence}</h2>
-        ${problem ? html`<p role="alert" class="fault">${problem}</p>`
-          : html`<p class="spare" tabindex="0">${run.drawing ? say(planted ? "planted" : "hint") : Raft.story(props)}</p>`}
-      </div>
-      <div class="choices">
-        ${!run.drawing && html`<${Raft.Choices} ...${props} />`}
-        ${(without || planted) && html`<button id="planted" class=${planted ? "primary" : "broad"} onclick=${on.without}>${say(planted ? "with" : "without")}</button>`}
-        <button id="present" class="round bare broad" aria-label=${say("present")} title=${say("present")} aria-pressed=${props.presenting} onclick=${() => on.present()}>
-          <${Icon} d="M1 5V1h4M9 1h4v4M13 9v4H9M5 13H1V9" /></button>
-      </div>
+      <${Words} ...${props} />
+      <${Choices} ...${props} />
     </header>
-    ${run.drawing ? html`<${Frame} ...${props} /><${Transport} ...${props} />`
-      : html`<${Raft.Stage} ...${props} /><${Raft.Key} ...${props} /><${Transport} ...${props} /><${Raft.Strip} ...${props} />`}
-    ${menu && html`<${Menu} ...${props} />`}`;
+    ${run.drawing
+      ? html`
+          <${Frame} ...${props} />
+          <${Transport} ...${props} />
+        `
+      : html`
+          <${Raft.Stage} ...${props} />
+          <${Raft.Key} ...${props} />
+          <${Transport} ...${props} />
+          <${Raft.Strip} ...${props} />
+        `}
+    ${menu && html`<${Menu} ...${props} />`}
+  `;
 }
 
-// Frame calls the function Drawing of the scene's module, which returns the contents of an <svg class="picture">. It gets:
-//
-//   state          of this frame, see lang.Frame
-//   frames, step   all of them, and the place of this one
-//   width, height  in pixels; a picture drops parts, and never shrinks its text
-//   mark           what the cue wants yellow; may be empty, or undefined
-//   say            returns one of the scene's words, with values in the place of each {}
-//   go             shows another frame
+function LoadFailure({ problem, say, on }) {
+  return html`
+    <header>
+      <p class="sentence" role="alert">${problem}</p>
+      <button class="push" onclick=${on.reset}>${say("reset")}</button>
+    </header>
+  `;
+}
+
+// Words shows the sentence for the current step, and below it either a problem or more background.
+function Words(props) {
+  const { run, step, cue, playing, planted, problem, say } = props;
+  const isBroken = run.drawing ? planted && cue : step === run.breaks;
+  const look = classes("sentence", isBroken && "fault");
+  const sentence = cue?.textContent ?? run.steps[step].sentence;
+  const background = run.drawing ? say(planted ? "planted" : "hint") : Raft.story(props);
+
+  return html`
+    <div class="words">
+      <h2 class=${look} aria-live=${playing ? "off" : "polite"}>${sentence}</h2>
+      ${problem
+        ? html`<p role="alert" class="fault">${problem}</p>`
+        : html`<p class="spare" tabindex="0">${background}</p>`}
+    </div>
+  `;
+}
+
+function Choices(props) {
+  const { run, planted, without, presenting, say, on } = props;
+  return html`
+    <div class="choices">
+      ${!run.drawing && html`<${Raft.Choices} ...${props} />`}
+      ${(without || planted) &&
+      html`
+        <button id="planted" class=${planted ? "primary" : "broad"} onclick=${on.without}>
+          ${say(planted ? "with" : "without")}
+        </button>
+      `}
+      <button
+        id="present"
+        class="round bare broad"
+        aria-label=${say("present")}
+        title=${say("present")}
+        aria-pressed=${presenting}
+        onclick=${() => on.present()}
+      >
+        <${Icon} d=${icons.present} />
+      </button>
+    </div>
+  `;
+}
+
+// Frame draws the current frame with the scene's Drawing.
 function Frame({ run, step, cue, say, on }) {
-  const frame = run.steps[step];
-  const draw = (width, height) => html`<svg class="picture" role="group" aria-label=${frame.sentence} data-drawing=${run.drawing} ...${{ width, height }}>
-    <${run.Drawing} state=${frame.state} frames=${run.steps} mark=${cue?.dataset.mark} go=${to => on.go(to, false, true)} ...${{ step, say, width, height }} />
-  </svg>`;
+  const { sentence, state } = run.steps[step];
+  const mark = cue?.dataset.mark;
+  const go = to => on.go(to, false, true);
+
+  const draw = (width, height) => html`
+    <svg
+      class="picture"
+      role="group"
+      aria-label=${sentence}
+      data-drawing=${run.drawing}
+      ...${{ width, height }}
+    >
+      <${run.Drawing} frames=${run.steps} ...${{ state, step, width, height, mark, say, go }} />
+    </svg>
+  `;
   return html`<${Sized} class="stage">${draw}<//>`;
 }
 
+// Transport draws the playback controls. They are invisible if a drawing has only one frame.
 function Transport(props) {
-  const { run, step, playing, say, on } = props, last = run.steps.length - 1;
-  return html`<div class="transport" style=${{ visibility: run.drawing && !last ? "hidden" : "" }}>
-    <button class="round primary" id="play" aria-label=${say(playing ? "pause" : "play")} onclick=${on.play}>
-      ${playing ? html`<${Icon} d="M4.5 3v8M9.5 3v8" stroke-width="2.2" />` : html`<${Icon} d="M4 2.5v9L11.5 7z" fill="currentColor" />`}
-    </button>
-    <button class="round bare" id="previous" aria-label=${say("previous")} onclick=${on.previous}><${Icon} d="M9 2 4 7l5 5" /></button>
-    <button class="round bare" id="next" aria-label=${say("next")} onclick=${on.next}><${Icon} d="M5 2l5 5-5 5" /></button>
-    <span class="count"><b>${step}</b><span class="quiet"> / ${last}</span></span>
-    <input class=${run.drawing ? "" : "narrow"} type="range" aria-label=${say("time")} max=${last} value=${step} oninput=${e => on.go(+e.target.value, false, true)} />
-    ${run.drawing ? html`<span class="quiet broad">${say("recorded")}</span>` : html`<${Raft.Events} ...${props} />`}
-  </div>`;
+  const { run, step, playing, say, on } = props;
+  const last = run.steps.length - 1;
+  const visibility = run.drawing && last === 0 ? "hidden" : "";
+  const playIcon = playing
+    ? { d: icons.pause, "stroke-width": 2.2 }
+    : { d: icons.play, fill: "currentColor" };
+  const seek = event => on.go(Number(event.target.value), false, true);
+
+  return html`
+    <div class="transport" style=${{ visibility }}>
+      <button
+        class="round primary"
+        id="play"
+        aria-label=${say(playing ? "pause" : "play")}
+        onclick=${on.play}
+      >
+        <${Icon} ...${playIcon} />
+      </button>
+      <button class="round bare" id="previous" aria-label=${say("previous")} onclick=${on.previous}>
+        <${Icon} d=${icons.previous} />
+      </button>
+      <button class="round bare" id="next" aria-label=${say("next")} onclick=${on.next}>
+        <${Icon} d=${icons.next} />
+      </button>
+      <span class="count"><b>${step}</b><span class="quiet"> / ${last}</span></span>
+      <input
+        class=${run.drawing ? "" : "narrow"}
+        type="range"
+        aria-label=${say("time")}
+        max=${last}
+        value=${step}
+        oninput=${seek}
+      />
+      ${run.drawing
+        ? html`<span class="quiet broad">${say("recorded")}</span>`
+        : html`<${Raft.Events} ...${props} />`}
+    </div>
+  `;
 }

@@ -1,49 +1,131 @@
-// What can be done to a node or a message. Each choice is a command of a script (package scenario lists them).
+// This module draws the menu of things that the reader can do to a node or a message. Each choice
+// is a command of the script language, which package scenario describes.
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
+import { range } from "./draw.js";
 import { nameOf } from "./raftrun.js";
 
-// nodeActs returns rows: a text, and its command or a command for each other node.
-function nodeActs({ id, role, writing }, run, { nodes, cuts }, say) {
-  const others = nodes.map((_, i) => i + 1).filter(other => other !== id);
-  const heal = cuts && [say("heal"), "heal"];
-  if (role === "down") return [[say("restart"), `restart ${id}`], heal];
-  const value = `x=${1 + run.logs.flat().reduce((most, e) => Math.max(most, +e.text?.slice(2) || 0), 0)}`; // one that no log has
+/**
+ * An item has either a single command, or a choice of nodes with a command for each.
+ *
+ * @typedef {{text: string, command?: string, choices?: {id: number, command: string}[]}} Item
+ */
+
+// freshWrite returns a write such as "x=3", with a value that appears in no log of the run.
+function freshWrite(run) {
+  const valueOf = entry => Number(entry.text?.slice("x=".length)) || 0;
+  const highest = run.logs.flat().reduce((max, entry) => Math.max(max, valueOf(entry)), 0);
+  return `x=${highest + 1}`;
+}
+
+// nodeItems returns the Items that apply to a node at the given step.
+function nodeItems({ id, role, writing }, run, step, say) {
+  const { nodes, cuts } = run.steps[step];
+  const others = range(1, nodes.length).filter(other => other !== id);
+
+  const items = [];
+  const add = (text, command) => items.push({ text, command });
+  const addChoice = (text, commandFor) => {
+    const choices = others.map(other => ({ id: other, command: commandFor(other) }));
+    items.push({ text, choices });
+  };
+
+  if (role === "down") {
+    add(say("restart"), `restart ${id}`);
+    if (cuts) add(say("heal"), "heal");
+    return items;
+  }
+
+  const write = freshWrite(run);
+  add(say("propose", write), `propose ${id} ${write}`);
+  add(say("read"), `read ${id} x`);
+  add(say("readLocal"), `read ${id} x local`);
+  if (role !== "leader") add(say("campaign"), `campaign ${id}`);
+  else if (others.length > 0) addChoice(say("transfer"), to => `transfer ${id} ${to}`);
+  add(say("compact"), `compact ${id}`);
+  if (writing) add(say("fast"), `fast ${id}`);
+
+  add(say("crash"), `crash ${id}`);
+  if (others.length > 0) add(say("isolate"), `isolate ${id}`);
+  if (others.length > 2) {
+    addChoice(say("partition"), partner => {
+      const rest = others.filter(other => other !== partner);
+      return `partition ${id} ${partner} | ${rest.join(" ")}`;
+    });
+  }
+  if (cuts) add(say("heal"), "heal");
+  return items;
+}
+
+function messageItems(message, say) {
   return [
-    [say("propose", value), `propose ${id} ${value}`],
-    [say("read"), `read ${id} x`],
-    [say("readLocal"), `read ${id} x local`],
-    role === "leader" ? others.length && [say("transfer"), others.map(to => [to, `transfer ${id} ${to}`])] : [say("campaign"), `campaign ${id}`],
-    [say("compact"), `compact ${id}`],
-    writing && [say("fast"), `fast ${id}`],
-    [say("crash"), `crash ${id}`],
-    others.length && [say("isolate"), `isolate ${id}`],
-    others.length > 2 && [say("partition"), others.map(mate => [mate, `partition ${id} ${mate} | ${others.filter(o => o !== mate).join(" ")}`])],
-    heal,
+    { text: say("drop"), command: `drop seq=${message.key}` },
+    { text: say("deliver"), command: `deliver seq=${message.key}` },
   ];
 }
 
-const messageActs = ({ key }, say) => [[say("drop"), `drop seq=${key}`], [say("deliver"), `deliver seq=${key}`]];
+// showNextTo opens a dialog to the right of a box, but keeps it inside the window.
+function showNextTo(dialog, box) {
+  const margin = 8;
+  dialog.showModal();
 
-// Menu is a dialog, so the browser keeps the focus in it, closes it on Esc, and gives the focus back.
+  const { width, height } = dialog.getBoundingClientRect();
+  const toCSS = position => Math.max(margin, position) / (dialog.currentCSSZoom ?? 1) + "px";
+  dialog.style.left = toCSS(Math.min(box.right + margin, innerWidth - width - margin));
+  dialog.style.top = toCSS(Math.min(box.top, innerHeight - height - margin));
+}
+
+const arrowDirections = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 };
+
+// Menu is a <dialog>, so the browser keeps the focus inside it, closes it on Escape, and then
+// restores the focus.
 export function Menu({ menu: { node, message, box }, run, step, say, on }) {
   const ref = useRef();
-  useLayoutEffect(() => {
-    const dialog = ref.current;
-    dialog.showModal();
-    const { width, height } = dialog.getBoundingClientRect(), pixels = n => Math.max(8, n) / (dialog.currentCSSZoom ?? 1) + "px";
-    dialog.style.left = pixels(Math.min(box.right + 8, innerWidth - width - 8));
-    dialog.style.top = pixels(Math.min(box.top, innerHeight - height - 8));
-  }, []);
-  const button = (text, command) => html`<button class="bare" data-act=${command} onclick=${() => { ref.current.close(); on.act(command); }}>${text}</button>`;
-  const arrows = event => {
-    const buttons = [...ref.current.querySelectorAll("button")], way = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }[event.key];
-    if (way) buttons.at((buttons.indexOf(document.activeElement) + way) % buttons.length).focus();
-  };
-  const rows = node ? nodeActs(node, run, run.steps[step], say) : messageActs(message, say), { label } = node ?? message;
-  return html`<dialog class="acts" ref=${ref} aria-label=${label} onclose=${() => on.menu(null)} onkeydown=${arrows} onclick=${e => e.target === ref.current && e.target.close()}>
-    <h3>${label}</h3>
-    ${rows.filter(Boolean).map(([text, command]) => typeof command === "string" ? button(text, command)
-      : html`<div role="group" aria-label=${text}><span>${text}</span>${command.map(([id, each]) => button(nameOf(id), each))}</div>`)}
-  </dialog>`;
+  useLayoutEffect(() => showNextTo(ref.current, box), []);
+
+  function moveFocus(event) {
+    const direction = arrowDirections[event.key];
+    if (!direction) return;
+    const buttons = [...ref.current.querySelectorAll("button")];
+    const next = buttons.indexOf(document.activeElement) + direction;
+    buttons.at(next % buttons.length).focus();
+  }
+
+  function closeOnBackdrop(event) {
+    if (event.target === ref.current) ref.current.close();
+  }
+
+  function drawButton(text, command) {
+    const choose = () => {
+      ref.current.close();
+      on.act(command);
+    };
+    return html`<button class="bare" data-act=${command} onclick=${choose}>${text}</button>`;
+  }
+
+  function drawItem({ text, command, choices }) {
+    if (!choices) return drawButton(text, command);
+    return html`
+      <div role="group" aria-label=${text}>
+        <span>${text}</span>
+        ${choices.map(choice => drawButton(nameOf(choice.id), choice.command))}
+      </div>
+    `;
+  }
+
+  const { label } = node ?? message;
+  const items = node ? nodeItems(node, run, step, say) : messageItems(message, say);
+  return html`
+    <dialog
+      class="acts"
+      ref=${ref}
+      aria-label=${label}
+      onclose=${() => on.menu(null)}
+      onkeydown=${moveFocus}
+      onclick=${closeOnBackdrop}
+    >
+      <h3>${label}</h3>
+      ${items.map(drawItem)}
+    </dialog>
+  `;
 }

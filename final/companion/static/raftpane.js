@@ -1,112 +1,293 @@
-// The parts of the pane that show a run of Raft: its choices, the ring and the logs, and the time strip.
+// This module draws the parts of the pane that are specific to a run of Raft: the choice of scene,
+// the ring and the logs, the legend, and the time strip. Each takes the props of Pane.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Icon, Lanes, Logs, Ring, Sized, lanesHeight, placeOf, pointerIn, timeAt } from "./draw.js";
+import {
+  Cross,
+  Icon,
+  Lanes,
+  Logs,
+  Ring,
+  Sized,
+  classes,
+  lanesHeight,
+  logsHeadingHeight,
+  placeOf,
+  pointerIn,
+  range,
+  timeAt,
+} from "./draw.js";
 import { actsOf, deposedAt, inWords, logsAt, nameOf, ringAt } from "./raftrun.js";
 
-// story is the comment of the script, or what the reader has done instead.
+// story returns the text below the sentence. It is usually the script's comment on this step, or a
+// summary of what the reader has done.
 export function story({ run, step, place, planted, say }) {
-  const { story, broken } = run.steps[step];
+  const current = run.steps[step];
   if (run.full && step === run.steps.length - 1) return say("full");
-  if (planted) return say("planted") + (broken ? "" : say("playOn")); // the script tells what happens with the rule
-  if (story || run.fixed) return story ?? say("fixed");
-  const done = actsOf(place).filter(a => a.after < run.steps[step].moves && a.command !== "deliver");
-  const [deposed] = deposedAt(run.steps[step]);
-  if (deposed >= 0) return say("twoLeaders", nameOf(deposed + 1));
-  return done.length ? say("branch", (done.length > 3 ? "… " : "") + done.slice(-3).map(a => inWords(a.command, say)).join(" · ")) : say("hint");
+  // The script's comments describe what happens with the rule, so they do not fit a planted bug.
+  if (planted) return say("planted") + (current.broken ? "" : say("playOn"));
+  if (current.story || run.fixed) return current.story ?? say("fixed");
+
+  const deposed = deposedAt(current);
+  if (deposed.length > 0) return say("twoLeaders", nameOf(deposed[0] + 1));
+
+  const acts = actsOf(place).filter(act => act.after < current.moves && act.command !== "deliver");
+  if (acts.length === 0) return say("hint");
+
+  const recent = acts.slice(-3).map(act => inWords(act.command, say));
+  const ellipsis = acts.length > recent.length ? "… " : "";
+  return say("branch", ellipsis + recent.join(" · "));
 }
 
+const option = (value, text) => html`<option value=${value}>${text}</option>`;
+
+// sceneOptions lists the scenes, grouped by script. The current scene is always among the options.
+function sceneOptions(current, scenes, isPlayground, say) {
+  const isUnlisted = current && !scenes.some(scene => scene.name === current);
+  const scripts = [...new Set(scenes.map(scene => scene.script))];
+
+  function drawGroup(script) {
+    const members = scenes.filter(scene => scene.script === script);
+    const options = members.map(scene => option(scene.name, scene.title));
+    return html`<optgroup label=${script}>${options}</optgroup>`;
+  }
+
+  return [
+    isPlayground && option("", say("new")),
+    isUnlisted && option(current, current === "file" ? say("file") : current),
+    scripts.map(drawGroup),
+  ];
+}
+
+// Choices lets the reader undo an act, choose a scene, or configure a new cluster.
 export function Choices({ place, scenes, planted, isPlayground, say, on }) {
-  const choose = (part, value) => on.open({ ...(part !== "scene" && place), do: "", [part]: value }, 0);
-  const select = (part, now, options) => html`<select name=${part} class=${isPlayground ? "" : "broad"} aria-label=${say(part)} value=${now}
-    onchange=${e => choose(part, e.target.value)}>${options}</select>`;
-  const choice = (value, text) => html`<option value=${value}>${text}</option>`;
-  const option = (part, text) => html`<label><input type="checkbox" checked=${!!place[part]} onchange=${e => choose(part, e.target.checked ? "1" : "")} />${text}</label>`;
-  const scene = planted ? planted.with : place.scene ?? "";
+  // Any choice discards the reader's acts, and choosing a scene also discards the settings.
+  function choose(part, value) {
+    const kept = part === "scene" ? {} : place;
+    on.open({ ...kept, do: "", [part]: value }, 0);
+  }
+
+  const select = (part, value, options) => html`
+    <select
+      name=${part}
+      class=${isPlayground ? "" : "broad"}
+      aria-label=${say(part)}
+      value=${value}
+      onchange=${event => choose(part, event.target.value)}
+    >
+      ${options}
+    </select>
+  `;
+
+  function checkbox(part, text) {
+    const toggle = event => choose(part, event.target.checked ? "1" : "");
+    const input = html`<input
+      type="checkbox"
+      checked=${Boolean(place[part])}
+      onchange=${toggle}
+    />`;
+    return html`<label>${input}${text}</label>`;
+  }
+
+  const undoText = place.do && say("undo", inWords(actsOf(place).at(-1).command, say));
+  const scene = planted ? planted.with : (place.scene ?? "");
+  const engines = ["paper", "raft"].map(engine => option(engine, say(engine)));
+  const counts = range(1, 9).map(count => option(String(count), say("count", count)));
+
   return html`
-    ${place.do && html`<button id="undo" onclick=${on.undo}>${say("undo", inWords(actsOf(place).at(-1).command, say))}</button>`}
-    ${select("scene", scene, [
-      isPlayground && choice("", say("new")),
-      scene && !scenes.some(s => s.name === scene) && choice(scene, scene === "file" ? say("file") : scene),
-      [...new Set(scenes.map(s => s.script))].map(script =>
-        html`<optgroup label=${script}>${scenes.filter(s => s.script === script).map(s => choice(s.name, s.title))}</optgroup>`),
-    ])}
-    ${!place.scene && html`
-      ${select("engine", place.engine || "paper", ["paper", "raft"].map(e => choice(e, say(e))))}
-      ${select("nodes", place.nodes || "5", [..."123456789"].map(n => choice(n, say("count", n))))}
-      ${option("prevote", "PreVote")}${option("checkquorum", "CheckQuorum")}`}`;
+    ${place.do && html`<button id="undo" onclick=${on.undo}>${undoText}</button>`}
+    ${select("scene", scene, sceneOptions(scene, scenes, isPlayground, say))}
+    ${!place.scene && [
+      select("engine", place.engine || "paper", engines),
+      select("nodes", place.nodes || "5", counts),
+      checkbox("prevote", "PreVote"),
+      checkbox("checkquorum", "CheckQuorum"),
+    ]}
+  `;
 }
 
-// boxes places the ring beside the logs. On a phone the ring stands above them in the playground, and goes beside a walk.
-function boxes(width, height, count, isPlayground) {
-  const beside = Math.min(width * .37, height * 1.15, 460), ring = { width: beside, height: Math.min(height, beside) };
-  const logs = (x, y) => ({ x, y, width: width - x, height: Math.min(height - y, 24 + 72 * count) });
-  if (width >= 600) return { ring, logs: logs(beside, 0) };
-  return isPlayground ? { ring: { width, height: height / 2 }, logs: logs(0, height / 2) } : { logs: logs(0, 0) };
+// layoutStage returns the boxes of the ring and the logs, which are normally side by side. On a
+// phone, the playground puts the ring above the logs, and a walk omits it.
+function layoutStage(width, height, nodeCount, isPlayground) {
+  const maxLogsHeight = logsHeadingHeight + 72 * nodeCount;
+  const logsFrom = (x, y) => ({
+    x,
+    y,
+    width: width - x,
+    height: Math.min(height - y, maxLogsHeight),
+  });
+
+  if (width >= 600) {
+    const size = Math.min(width * 0.37, height * 1.15, 460);
+    return { ring: { width: size, height: Math.min(height, size) }, logs: logsFrom(size, 0) };
+  }
+  if (isPlayground) return { ring: { width, height: height / 2 }, logs: logsFrom(0, height / 2) };
+  return { logs: logsFrom(0, 0) };
 }
 
+// Stage draws the ring and the logs.
 export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
-  const drawn = motion === "arrives" ? step - 1 : step, told = drawn === step ? cue?.dataset : {};
-  const mark = told ? told.mark : nameOf(run.steps[step].subject); // without a cue, the node of the sentence
-  const arriving = (motion === "arrives" || motion === "leaves") && run.steps[drawn + 1].arrival;
-  const menu = what => !run.fixed && ((it, event) => on.menu({ [what]: it, box: event.currentTarget.getBoundingClientRect() }));
+  // While a message is on its way, the nodes still show the previous step, with nothing marked.
+  const shownStep = motion === "arrives" ? step - 1 : step;
+  const isTraveling = motion === "arrives" || motion === "leaves";
+  const arriving = isTraveling && run.steps[shownStep + 1].arrival;
+
+  // Without a cue, mark the node that the sentence is about.
+  const uncued = { mark: nameOf(run.steps[step].subject) };
+  const { mark, notes } = motion === "arrives" ? {} : (cue?.dataset ?? uncued);
+
+  function menuFor(kind) {
+    if (run.fixed) return undefined;
+    return (target, event) =>
+      on.menu({ [kind]: target, box: event.currentTarget.getBoundingClientRect() });
+  }
 
   function draw(width, height) {
-    const { ring, logs } = boxes(width, height, run.lanes.length, isPlayground);
-    const left = ring ? 104 : 92, room = Math.floor((logs.width - left) / 74); // columns keep their places while they fit
-    return html`<svg class="picture ${motion}" role="group" aria-label=${say("picture")} ...${{ width, height }}>
-      ${ring && html`<${Ring} ...${ringAt(run, drawn, arriving, mark, say)} ...${ring} onNode=${menu("node")} onMessage=${menu("message")} />`}
-      <g transform="translate(${logs.x} ${logs.y})">
-        <${Logs} ...${logsAt(run, drawn, mark, told?.notes, say)} ...${logs} left=${left} corner=${say("index")} narrowest=${74} atLeast=${Math.max(2, Math.min(Math.max(run.longest, isPlayground ? 8 : 0), room))} />
-      </g>
-    </svg>`;
+    const { ring, logs } = layoutStage(width, height, run.lanes.length, isPlayground);
+    const ringProps = ring && {
+      ...ringAt(run, shownStep, arriving, mark, say),
+      ...ring,
+      onNode: menuFor("node"),
+      onMessage: menuFor("message"),
+    };
+
+    // Reserve columns for the longest log, as far as they fit, so that entries stay in place.
+    const left = ring ? 104 : 92;
+    const narrowest = 74;
+    const wantedColumns = Math.max(run.longest, isPlayground ? 8 : 0);
+    const maxColumns = Math.floor((logs.width - left) / narrowest);
+    const logsProps = {
+      ...logsAt(run, shownStep, mark, notes, say),
+      width: logs.width,
+      height: logs.height,
+      left,
+      narrowest,
+      atLeast: Math.max(2, Math.min(wantedColumns, maxColumns)),
+      corner: say("index"),
+    };
+
+    return html`
+      <svg
+        class="picture ${motion}"
+        role="group"
+        aria-label=${say("picture")}
+        ...${{ width, height }}
+      >
+        ${ring && html`<${Ring} ...${ringProps} />`}
+        <g transform="translate(${logs.x} ${logs.y})"><${Logs} ...${logsProps} /></g>
+      </svg>
+    `;
   }
 
   return html`<${Sized} class="stage">${draw}<//>`;
 }
 
-// Key has the newest requests of clients, and says what the shapes mean.
+// Sample draws one item of the legend.
+function Sample({ text, children }) {
+  const shape = html`<svg width="18" height="14" aria-hidden="true">${children}</svg>`;
+  return html`<span>${shape}${text}</span>`;
+}
+
+// Key draws the legend, and below it the most recent client requests.
 export function Key({ run, step, isPlayground, say }) {
   const { requests, nodes } = run.steps[step];
-  const sample = (shape, text) => html`<span><svg width="18" height="14" aria-hidden="true">${shape}</svg>${text}</span>`;
-  const entry = state => sample(html`<g class="${state} t0"><rect x="1" y="1" width="16" height="12" rx="2.5" /></g>`, say(state));
+  const hasTimers = nodes.some(node => node.timer);
+  const entryStates = ["committed", "disk", nodes.some(node => node.snapshot) ? "gone" : "memory"];
+  const mayHaveRequests = isPlayground || run.steps.at(-1).requests;
+
+  const drawEntrySample = state => html`
+    <${Sample} text=${say(state)}>
+      <g class="${state} t0"><rect x="1" y="1" width="16" height="12" rx="2.5" /></g>
+    <//>
+  `;
+
   return html`
     <div class="key broad">
       ${!run.fixed && html`<span class="hint">${say("click")}</span>`}
-      ${nodes.some(n => n.timer) && sample(html`<path class="timer" d="M9 1a6 6 0 1 1-6 6" />`, say("timer"))}
-      ${["committed", "disk", nodes.some(n => n.snapshot) ? "gone" : "memory"].map(entry)}
-      ${sample(html`<path class="commit" d="M14 2v10" />`, "commitIndex")}${sample(html`<path class="match t0" d="M2 7h14" />`, "matchIndex")}
+      ${hasTimers &&
+      html`<${Sample} text=${say("timer")}><path class="timer" d="M9 1a6 6 0 1 1-6 6" /><//>`}
+      ${entryStates.map(drawEntrySample)}
+      <${Sample} text="commitIndex"><path class="commit" d="M14 2v10" /><//>
+      <${Sample} text="matchIndex"><path class="match t0" d="M2 7h14" /><//>
     </div>
-    ${(isPlayground || run.steps.at(-1).requests) && html`<div class="requests">${requests && html`<span class="quiet">${say("requests")}</span>`}${requests?.map(r => html`<span>${run.texts[r]}</span>`)}</div>`}`;
+    ${mayHaveRequests &&
+    html`
+      <div class="requests">
+        ${requests && html`<span class="quiet">${say("requests")}</span>`}
+        ${requests?.map(text => html`<span>${run.texts[text]}</span>`)}
+      </div>
+    `}
+  `;
 }
 
-// Events stands in the transport. No checker has seen the trace of a server, so of a file it does not say that the
-// invariants hold, unless they break later.
+// Events shows this step's events among the playback controls, and whether the invariants hold.
 export function Events({ run, step, say }) {
   const { lines, broken } = run.steps[step];
-  const events = lines.filter(line => lines.length === 1 || !/ rule: |VIOLATION/.test(line)); // these have places of their own
-  return html`<code class="broad" title=${lines.join("\n")}>${events.join(" · ").replace(/^run \d+$/, "tick")}</code>
-    ${(!run.fixed || run.breaks >= 0) && html`<span class="holds push broad ${broken ? "fault" : ""}"><${Icon} d=${broken ? "M3 3l8 8m0-8l-8 8" : "M2 7.5l3.5 3.5L12 3"} />${broken ?? say("holds")}</span>`}`;
+
+  // Rules and violations are shown elsewhere in the pane.
+  const events = lines.filter(line => lines.length === 1 || !/ rule: |VIOLATION/.test(line));
+  const summary = events.join(" · ").replace(/^run \d+$/, "tick");
+
+  // A file may hold the trace of a real server, which no checker has seen. Claim nothing about its
+  // invariants, unless it records a violation.
+  const wasChecked = !run.fixed || run.breaks >= 0;
+  const look = classes("holds push broad", broken && "fault");
+  const icon = html`<${Icon} d=${broken ? "M3 3l8 8m0-8l-8 8" : "M2 7.5l3.5 3.5L12 3"} />`;
+
+  return html`
+    <code class="broad" title=${lines.join("\n")}>${summary}</code>
+    ${wasChecked && html`<span class=${look}>${icon}${broken ?? say("holds")}</span>`}
+  `;
 }
 
-// Strip is the slider. The keys that move it are those of the page.
+// Strip draws the whole run as lanes, and acts as a slider. The page handles its arrow keys.
 export function Strip({ run, step, say, on }) {
-  const last = run.steps.length - 1, height = lanesHeight(run.lanes.length);
-  const here = run.labels.findLast(l => l.at <= step);
+  const last = run.steps.length - 1;
+  const height = lanesHeight(run.lanes.length);
+  const currentLabel = run.labels.findLast(label => label.at <= step);
+  const labels = run.labels.map(label => ({ ...label, strong: label === currentLabel }));
 
   function draw(width) {
-    const time = { from: 0, to: last, width };
-    const drag = event => {
+    const axis = { from: 0, to: last, width };
+
+    function drag(event) {
       const svg = event.currentTarget;
       if (event.type === "pointerdown") svg.setPointerCapture(event.pointerId);
-      if (svg.hasPointerCapture(event.pointerId)) on.go(Math.round(timeAt(pointerIn(svg, event), time)), false, true);
-    };
-    return html`<svg class="picture" width="100%" height=${height} aria-hidden="true" onpointerdown=${drag} onpointermove=${drag}>
-      <${Lanes} lanes=${run.lanes} flights=${run.flights} labels=${run.labels.map(l => ({ ...l, strong: l === here }))} now=${step} ...${time} />
-      ${run.breaks >= 0 && html`<${Cross} x=${placeOf(run.breaks, time)} y=${9} r=${5} />`}
-    </svg>`;
+      if (!svg.hasPointerCapture(event.pointerId)) return;
+      const time = timeAt(pointerIn(svg, event), axis);
+      on.go(Math.round(time), false, true);
+    }
+
+    return html`
+      <svg
+        class="picture"
+        width="100%"
+        height=${height}
+        aria-hidden="true"
+        onpointerdown=${drag}
+        onpointermove=${drag}
+      >
+        <${Lanes}
+          lanes=${run.lanes}
+          flights=${run.flights}
+          labels=${labels}
+          now=${step}
+          ...${axis}
+        />
+        ${run.breaks >= 0 && html`<${Cross} x=${placeOf(run.breaks, axis)} y=${9} r=${5} />`}
+      </svg>
+    `;
   }
 
-  return html`<${Sized} class="strip broad" style=${{ height: height + "px" }} role="slider" tabindex="0" aria-label=${say("time")}
-    aria-valuemin="0" aria-valuemax=${last} aria-valuenow=${step} aria-valuetext="${step}: ${run.steps[step].lines[0]}">${draw}<//>`;
+  const slider = {
+    role: "slider",
+    tabindex: "0",
+    "aria-label": say("time"),
+    "aria-valuemin": "0",
+    "aria-valuemax": last,
+    "aria-valuenow": step,
+    "aria-valuetext": `${step}: ${run.steps[step].lines[0]}`,
+  };
+  const style = { height: height + "px" };
+  return html`<${Sized} class="strip broad" style=${style} ...${slider}>${draw}<//>`;
 }
