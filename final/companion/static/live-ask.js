@@ -1,29 +1,50 @@
-// How a page asks the running cluster. final/cmd/cluster/web.go answers.
+// This module sends requests to the running cluster. The server is final/cmd/cluster/web.go.
 
 import { language, request } from "./server.js";
 
-// ask returns the response to a path below /members/. It throws a Refusal, or another error if the server is gone.
+const pollIntervalMillis = 250;
+const pollTimeoutMillis = 10_000;
+
+// A Refusal is an error that the server reported. Its message is meant for the reader.
+export class Refusal extends Error {}
+
+// ask requests a path under /members/ and returns the Response. It throws a Refusal if the server
+// rejects the request, and some other error if the server cannot be reached.
 export async function ask(path, parameters, options) {
   const response = await request("/members/" + path, { lang: language, ...parameters }, options);
   if (!response.ok) throw new Refusal(await response.text());
   return response;
 }
 
-export class Refusal extends Error {}
-
-// poll calls show with the cluster, again and again; with null while the server is gone. It returns the function
-// that ends this. A page that cannot be seen does not ask.
-//
-// A stream would hold a connection for each tab, and a browser has only six for one server.
-export function poll(parameters, show) {
-  let timer, ended = false;
-  async function next() {
-    if (!document.hidden) {
-      const view = await ask("moment", parameters, { signal: AbortSignal.timeout(10_000) }).then(r => r.json()).catch(() => null);
-      if (!ended) show(view);
-    }
-    if (!ended) timer = setTimeout(next, 250);
+async function fetchView(parameters) {
+  try {
+    const signal = AbortSignal.timeout(pollTimeoutMillis);
+    const response = await ask("moment", parameters, { signal });
+    return await response.json();
+  } catch {
+    return null;
   }
-  next();
-  return () => { ended = true; clearTimeout(timer); };
+}
+
+// poll repeatedly calls show with a view of the cluster, or with null if the request fails. It
+// makes no requests while the page is hidden. It returns a function that stops the polling.
+//
+// Streaming would tie up one connection per tab, and a browser allows only six per server.
+export function poll(parameters, show) {
+  let timer;
+  let stopped = false;
+
+  async function pollOnce() {
+    if (!document.hidden) {
+      const view = await fetchView(parameters);
+      if (!stopped) show(view);
+    }
+    if (!stopped) timer = setTimeout(pollOnce, pollIntervalMillis);
+  }
+
+  pollOnce();
+  return () => {
+    stopped = true;
+    clearTimeout(timer);
+  };
 }

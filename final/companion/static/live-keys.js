@@ -1,59 +1,188 @@
-// The keys by revision. A value is a capsule, from the bead of its revision to the next one.
+// This module draws the keys along an axis of revisions. Each key has a row, in which each value is
+// a capsule that begins with a bead at its revision and lasts until the next value.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, pressable, Sized } from "./draw.js";
+import { fit, pressable, range, Sized } from "./draw.js";
 import { say, Walk } from "./live-parts.js";
 
-// Keys marks and explains the value that is chosen: {key, revision}; or else the revision that a request has made.
-// The keys are those of the chosen member, or else of the leader, or else of the member that knows most.
+/**
+ * See keyspace in final/cmd/cluster/inside_keys.go.
+ *
+ * @typedef {object} Keyspace
+ * @property {number} from The first revision on the axis.
+ * @property {number} revision The current revision.
+ * @property {number} count The number of keys that exist.
+ * @property {Key[]} keys Some of the keys, the most recently written first.
+ *
+ * @typedef {object} Key
+ * @property {string} name
+ * @property {KeyValue[]} values The newest first.
+ * @property {boolean} [leased]
+ * @property {number} [ttl] The seconds until its lease expires, if that is known.
+ *
+ * @typedef {object} KeyValue
+ * @property {number} revision
+ * @property {boolean} [deleted]
+ * @property {string} text
+ * @property {number} size
+ * @property {number} version
+ * @property {number} created
+ */
+
+const axisHeight = 34;
+const minRowHeight = 50;
+const capsuleRadius = 12;
+
+// Keys draws the keys of one member, and highlights and explains one value. That is the value with
+// chosen.key and chosen.revision, or else the one at the revision that the followed request made.
 export function Keys({ view, isPast, chosen, made, onChoose }) {
-  const rank = m => m.name === chosen.member ? 2 : +(m.name === view.leader);
-  const [member] = view.members.filter(m => m.inside).sort((a, b) => rank(b) - rank(a) || b.commit - a.commit), space = member?.inside.keyspace;
-  const isChosen = (key, value) => value.revision === (chosen.revision || made) && key.name === (chosen.key ?? key.name);
-  const value = space?.keys.flatMap(key => key.values.filter(v => isChosen(key, v)))[0];
-  const nothing = space ? "noKeys" : view.locked ? "locked" : view.looked ? "untold" : isPast && "unseen";
-  return html`<figure class="keyspace">
-    <h2>${say("keys")} ${space && html`<span>${say("asHas", member.name)}</span>`}</h2>
-    ${space?.keys.length ? html`
-      <${Sized} class="room">${(width, height) => html`<${Revisions} ...${{ space, width, height, isChosen, onChoose }} />`}<//>
-      <figcaption><p>${value ? html`<${Explanation} value=${value} />` : chosen.revision ? say("notShown", chosen.revision) : say("count", space.count)}</p><${Walk} id="6.2.1c" /></figcaption>`
-    : html`<p class="empty">${nothing && say(nothing)}</p>`}
-  </figure>`;
+  const member = memberToShow(view, chosen.member);
+  const keyspace = member?.inside.keyspace;
+  const isChosen = (key, value) =>
+    value.revision === (chosen.revision || made) && key.name === (chosen.key ?? key.name);
+
+  const draw = (width, height) =>
+    html`<${Revisions} ...${{ keyspace, width, height, isChosen, onChoose }} />`;
+  return html`
+    <figure class="keyspace">
+      <h2>${say("keys")} ${keyspace && html`<span>${say("asHas", member.name)}</span>`}</h2>
+      ${keyspace?.keys.length
+        ? html`
+            <${Sized} class="room">${draw}<//>
+            <figcaption>
+              <p><${Explanation} ...${{ keyspace, chosen, isChosen }} /></p>
+              <${Walk} id="6.2.1c" />
+            </figcaption>
+          `
+        : html`<p class="empty">${whyEmpty(keyspace, view, isPast)}</p>`}
+    </figure>
+  `;
 }
 
-const Explanation = ({ value }) => html`<b>revision ${value.revision}</b>${" "}
-  ${value.deleted ? say("deleted") : html`<code>${value.text}</code> · ${say("value", value.size, value.version, value.created)}`}`;
-
-const top = 34, leastPitch = 50; // pixels
-
-// Revisions draws the keys that were written last, as many as fit, in the order of their names: so they keep their places.
-function Revisions({ space, width, height, isChosen, onChoose }) {
-  const keys = space.keys.slice(0, Math.max(1, Math.floor((height - top) / leastPitch))).sort((a, b) => a.name.localeCompare(b.name));
-  const pitch = Math.min(68, (height - top) / keys.length);
-  const revisions = Array.from({ length: space.revision - space.from + 1 }, (_, i) => space.from + i);
-  const step = Math.min(96, (width - 96) / Math.max(1, revisions.length - 1)), x = revision => 12 + (revision - space.from) * step;
-  const every = Math.ceil((String(space.revision).length * 8 + 8) / step);
-  return html`<svg class="picture" width=${width} height=${top + keys.length * pitch} role="group" aria-label=${say("keys")}>
-    <path class="thin" d="M12 26H${width}${revisions.map(r => `M${x(r)} 20v6`).join("")}" />
-    ${revisions.filter(r => (space.revision - r) % every === 0).map(r => html`<text x=${x(r)} y="14" class="mid axis">${r}</text>`)}
-    ${keys.map((key, i) => html`<g transform="translate(0 ${top + (i + .5) * pitch - 24})" data-key=${key.name}>
-      <text y="15" class="mono">${fit(key.name, (key.leased ? width - 150 : width) * .96)}</text>
-      ${key.leased && html`<text x=${width} y="15" class="end faint">${key.ttl === undefined ? say("leased") : say("leaseEnds", key.ttl)}</text>`}
-      ${key.values.map((value, n) => html`<${Value} key=${value.revision} value=${value} name=${key.name} isLast=${n === 0} isOld=${value.revision < space.from}
-        from=${Math.max(0, x(value.revision) - 12)} to=${n ? x(key.values[n - 1].revision) - 14 : width}
-        marked=${isChosen(key, value)} onChoose=${onChoose} />`)}
-    </g>`)}
-  </svg>`;
+// memberToShow prefers the chosen member, then the leader, and then the highest commit index. It
+// considers only members that have reported their keys.
+function memberToShow(view, chosenName) {
+  const candidates = view.members.filter(member => member.inside);
+  return (
+    candidates.find(member => member.name === chosenName) ??
+    candidates.find(member => member.name === view.leader) ??
+    candidates.sort((a, b) => b.commit - a.commit)[0]
+  );
 }
 
-// A value that is older than the axis has no bead.
-function Value({ value, name, from, to, isLast, isOld, marked, onChoose }) {
-  const text = value.deleted ? say("deleted") : value.text, indent = isOld ? 12 : 21;
-  return html`<g class=${marked ? "" : "value"} transform="translate(${from} 23)"
-      ...${pressable(undefined, () => onChoose({ key: name, revision: value.revision }))}>
-    <title>${name}, revision ${value.revision}: ${text}</title>
-    ${(marked || !value.deleted) && html`<rect width=${to - from} height="24" rx="12" class=${marked ? "marked" : isLast ? "last" : ""} />`}
-    ${value.deleted ? html`<text x="12" y="17" class="mid strong">†</text>` : !isOld && html`<circle cx="12" cy="12" r="4" class=${isLast ? "" : "faint"} />`}
-    <text x=${indent} y="16.5" class=${value.deleted ? "faint" : isLast ? "mono strong" : "mono"}>${fit(text, (to - from - indent - 2) * .96)}</text>
-  </g>`;
+function whyEmpty(keyspace, view, isPast) {
+  if (keyspace) return say("noKeys");
+  if (view.locked) return say("locked");
+  if (view.looked) return say("untold");
+  return isPast && say("unseen");
+}
+
+function Explanation({ keyspace, chosen, isChosen }) {
+  const [value] = keyspace.keys.flatMap(key => key.values.filter(value => isChosen(key, value)));
+  if (!value) {
+    return chosen.revision ? say("notShown", chosen.revision) : say("count", keyspace.count);
+  }
+
+  const revision = html`<b>revision ${value.revision}</b>`;
+  if (value.deleted) return html`${revision} ${say("deleted")}`;
+  const details = say("value", value.size, value.version, value.created);
+  return html`${revision} <code>${value.text}</code> · ${details}`;
+}
+
+// layout picks as many of the most recently written keys as fit. It sorts them by name, so that a
+// write does not reorder the rows.
+function layout(keyspace, width, height) {
+  const room = height - axisHeight;
+  const maxRows = Math.max(1, Math.floor(room / minRowHeight));
+  const keys = keyspace.keys.slice(0, maxRows).sort((a, b) => a.name.localeCompare(b.name));
+  const rowHeight = Math.min(68, room / keys.length);
+
+  const revisions = range(keyspace.from, keyspace.revision - keyspace.from + 1);
+  const spacing = Math.min(96, (width - 96) / Math.max(1, revisions.length - 1));
+  const labelWidth = String(keyspace.revision).length * 8 + 8;
+  const labelEvery = Math.ceil(labelWidth / spacing);
+
+  return {
+    width,
+    height: axisHeight + keys.length * rowHeight,
+    keys,
+    rowTop: i => axisHeight + (i + 0.5) * rowHeight - 24,
+    revisions,
+    labeled: revisions.filter(revision => (keyspace.revision - revision) % labelEvery === 0),
+    x: revision => capsuleRadius + (revision - keyspace.from) * spacing,
+  };
+}
+
+function Revisions({ keyspace, width, height, isChosen, onChoose }) {
+  const grid = layout(keyspace, width, height);
+  const ticks = grid.revisions.map(revision => `M${grid.x(revision)} 20v6`).join("");
+  const shared = { keyspace, grid, isChosen, onChoose };
+
+  return html`
+    <svg
+      class="picture"
+      width=${width}
+      height=${grid.height}
+      role="group"
+      aria-label=${say("keys")}
+    >
+      <path class="thin" d="M${capsuleRadius} 26H${width}${ticks}" />
+      ${grid.labeled.map(rev => html`<text x=${grid.x(rev)} y="14" class="mid axis">${rev}</text>`)}
+      ${grid.keys.map((key, i) => html`<${KeyRow} row=${key} y=${grid.rowTop(i)} ...${shared} />`)}
+    </svg>
+  `;
+}
+
+// KeyRow draws a key's name and lease, and below them its values.
+function KeyRow({ row, y, keyspace, grid, isChosen, onChoose }) {
+  const { name, values, leased, ttl } = row;
+  const { width } = grid;
+  const nameWidth = leased ? width - 150 : width;
+  const lease = leased && (ttl === undefined ? say("leased") : say("leaseEnds", ttl));
+
+  function drawValue(value, i) {
+    const newer = values[i - 1];
+    const props = {
+      from: Math.max(0, grid.x(value.revision) - capsuleRadius),
+      to: newer ? grid.x(newer.revision) - capsuleRadius - 2 : width,
+      isNewest: !newer,
+      isBeforeAxis: value.revision < keyspace.from,
+      marked: isChosen(row, value),
+    };
+    return html`<${Value} key=${value.revision} ...${{ value, name, onChoose }} ...${props} />`;
+  }
+
+  return html`
+    <g transform="translate(0 ${y})" data-key=${name}>
+      <text y="15" class="mono">${fit(name, nameWidth * 0.96)}</text>
+      ${lease && html`<text x=${width} y="15" class="end faint">${lease}</text>`}
+      ${values.map(drawValue)}
+    </g>
+  `;
+}
+
+// Value draws a capsule, or a dagger for a deletion. A value from before the axis has no bead.
+function Value({ value, name, from, to, isNewest, isBeforeAxis, marked, onChoose }) {
+  const { revision, deleted } = value;
+  const text = deleted ? say("deleted") : value.text;
+  const indent = isBeforeAxis ? 12 : 21;
+  const label = fit(text, (to - from - indent - 2) * 0.96);
+  const capsule = { width: to - from, height: 2 * capsuleRadius, rx: capsuleRadius };
+  const button = pressable(undefined, () => onChoose({ key: name, revision }));
+
+  const looks = isNewest
+    ? { capsule: "last", bead: "", text: "mono strong" }
+    : { capsule: "", bead: "faint", text: "mono" };
+  if (marked) looks.capsule = "marked";
+  if (deleted) looks.text = "faint";
+
+  return html`
+    <g class=${marked ? "" : "value"} transform="translate(${from} 23)" ...${button}>
+      <title>${name}, revision ${revision}: ${text}</title>
+      ${(marked || !deleted) && html`<rect ...${capsule} class=${looks.capsule} />`}
+      ${deleted && html`<text x="12" y="17" class="mid strong">†</text>`}
+      ${!deleted && !isBeforeAxis && html`<circle cx="12" cy="12" r="4" class=${looks.bead} />`}
+      <text x=${indent} y="16.5" class=${looks.text}>${label}</text>
+    </g>
+  `;
 }

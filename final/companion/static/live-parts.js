@@ -1,4 +1,4 @@
-// What the parts of the live page share: their words, and the links to walks.
+// This module holds what the parts of the live page share: their texts and their links to walks.
 
 import { html } from "./vendor/preact-htm.js";
 import { $ } from "./page.js";
@@ -6,16 +6,24 @@ import { linkTo } from "./server.js";
 
 export const { words, walks, hasSources } = JSON.parse($("main").dataset.given);
 
-// say returns one of liveWords in live.go.
+// say returns one of liveWords in live.go, with each %s replaced by the next value.
 export const say = (name, ...values) => words[name].replace(/%s/g, () => values.shift());
 
-// walkAt finds a place such as 2.2 or 2.2#stop4.
-export function walkAt(place = "") {
-  const [id, anchor = ""] = place.split(/(?=#)/);
-  return walks[id] && { id, title: walks[id].Text, href: linkTo(walks[id].URL + anchor) };
+// walkAt returns the link for a reference such as "2.2" or "2.2#stop4", if that walk exists.
+export function walkAt(reference = "") {
+  const [id, anchor = ""] = reference.split(/(?=#)/);
+  const walk = walks[id];
+  return walk && { id, title: walk.Text, href: linkTo(walk.URL + anchor) };
 }
 
-export const Walk = ({ id, walk = walkAt(id) }) => walk && html`<a href=${walk.href} title=${walk.title}>${say("explains", walk.id)}</a>`;
+// Walk links to the walk that explains something.
+export function Walk({ id }) {
+  const walk = walkAt(id);
+  return walk && html`<a href=${walk.href} title=${walk.title}>${say("explains", walk.id)}</a>`;
+}
 
-// roleShape returns the role that draw.js knows for each of history.go.
-export const roleShape = role => ({ leaderless: "candidate", silent: "down" })[role] ?? role;
+// final/cmd/cluster/history.go has two roles that draw.js does not know.
+const borrowedShapes = { leaderless: "candidate", silent: "down" };
+
+// roleShape returns the role as which draw.js should draw a member.
+export const roleShape = role => borrowedShapes[role] ?? role;

@@ -1,49 +1,98 @@
-// The last minute, as a lane for each member. It is also the slider that shows an earlier moment.
+// This module draws the last minute of the cluster, with a lane for each member. The strip is also
+// the slider with which the reader goes back to an earlier moment. All times are in milliseconds.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, Lanes, lanesHeight, timeAt, Sized } from "./draw.js";
+import { fit, Icon, Lanes, lanesHeight, timeAt, Sized } from "./draw.js";
 import { roleShape, say } from "./live-parts.js";
 import { isSite } from "./server.js";
 
+const minDuration = 20_000;
+const icons = { resume: "M4.5 3l6 4-6 4z", pause: "M4.5 3v8M9.5 3v8" };
+
+// Strip shows the moment at, or the present if at is null. The way is the followed request, if any.
 export function Strip({ strip, at, way, onTime, onPause }) {
-  const now = at || strip.to, when = at ? say("ago", Math.round((strip.to - at) / 1000)) : say(isSite ? "recording" : "now");
-  const lanes = strip.lanes.map(l => ({ ...l, spans: l.spans.map(s => ({ ...s, role: roleShape(s.role) })) }));
-  // Events are noticed up to 250 ms late. Without the same delay, an entry could stand before the election of its leader.
-  const followed = way?.index && way.at >= strip.from ? [{ at: way.at + 250, pin: Math.min(way.at + 250, strip.to), text: say("entry", way.index), strong: true }] : [];
-  const events = [...strip.events, ...followed].sort((a, b) => a.at - b.at);
+  const now = at || strip.to;
+  const action = at ? "resume" : "pause";
+  let when = say(isSite ? "recording" : "now");
+  if (at) when = say("ago", Math.round((strip.to - at) / 1000));
+
+  const lanes = strip.lanes.map(lane => ({
+    ...lane,
+    spans: lane.spans.map(span => ({ ...span, role: roleShape(span.role) })),
+  }));
 
   function draw(width) {
-    const scale = { from: strip.from, to: Math.max(strip.to, strip.from + 20_000), width };
-    const drag = event => {
-      if (event.type === "pointerdown") event.currentTarget.setPointerCapture(event.pointerId);
-      if (event.currentTarget.hasPointerCapture(event.pointerId)) onTime(timeAt(event.clientX - event.currentTarget.getBoundingClientRect().left, scale));
-    };
-    return html`<svg class="picture" width=${width} height=${lanesHeight(lanes.length)} onpointerdown=${drag} onpointermove=${drag}
-        role="slider" tabindex="0" aria-label=${say("minute")} aria-valuetext=${when} aria-valuemin=${strip.from} aria-valuemax=${strip.to} aria-valuenow=${now}>
-      <${Lanes} lanes=${lanes} labels=${spaced(events, strip, (scale.to - scale.from) / (width - 40))} now=${now} ...${scale} />
-    </svg>`;
+    const axis = { from: strip.from, to: Math.max(strip.to, strip.from + minDuration), width };
+    const millisPerPixel = (axis.to - axis.from) / (width - 40);
+    const labels = spreadOut(eventsOf(strip, way), strip, millisPerPixel);
+
+    function drag(event) {
+      const svg = event.currentTarget;
+      if (event.type === "pointerdown") svg.setPointerCapture(event.pointerId);
+      if (!svg.hasPointerCapture(event.pointerId)) return;
+      onTime(timeAt(event.clientX - svg.getBoundingClientRect().left, axis));
+    }
+
+    return html`
+      <svg
+        class="picture"
+        width=${width}
+        height=${lanesHeight(lanes.length)}
+        onpointerdown=${drag}
+        onpointermove=${drag}
+        role="slider"
+        tabindex="0"
+        aria-label=${say("minute")}
+        aria-valuetext=${when}
+        aria-valuemin=${strip.from}
+        aria-valuemax=${strip.to}
+        aria-valuenow=${now}
+      >
+        <${Lanes} lanes=${lanes} labels=${labels} now=${now} ...${axis} />
+      </svg>
+    `;
   }
 
-  return html`<footer>
-    <div class="transport">
-      <button class="round primary" aria-label=${say(at ? "resume" : "pause")} onclick=${onPause}>
-        <svg class="icon" viewBox="0 0 14 14" aria-hidden="true"><path d=${at ? "M4.5 3l6 4-6 4z" : "M4.5 3v8M9.5 3v8"} stroke-width="2.2" /></svg>
-      </button>
-      <span class="count"><b>${when}</b><br /><span class="quiet">${say("minute")}</span></span>
-    </div>
-    <${Sized}>${draw}<//>
-  </footer>`;
+  return html`
+    <footer>
+      <div class="transport">
+        <button class="round primary" aria-label=${say(action)} onclick=${onPause}>
+          <${Icon} d=${icons[action]} stroke-width="2.2" />
+        </button>
+        <span class="count"><b>${when}</b><br /><span class="quiet">${say("minute")}</span></span>
+      </div>
+      <${Sized}>${draw}<//>
+    </footer>
+  `;
 }
 
-// spaced moves labels to the left, as far as they would cover the next one or the handle. The lanes have the exact times.
-function spaced(events, strip, millisPerPixel) {
+// eventsOf returns the events to label in chronological order, including the followed entry.
+function eventsOf(strip, way) {
+  const events = [...strip.events];
+  if (way?.index && way.at >= strip.from) {
+    // The server notices other events up to 250 ms late. Without the same delay, an entry could
+    // appear before the election of the leader that appended it.
+    const at = way.at + 250;
+    events.push({ at, pin: Math.min(at, strip.to), text: say("entry", way.index), strong: true });
+  }
+  return events.sort((a, b) => a.at - b.at);
+}
+
+// spreadOut moves each label to the left until it covers neither the next label nor the handle, and
+// drops those that no longer fit. The lanes still show the exact times.
+function spreadOut(events, strip, millisPerPixel) {
   const labels = [];
-  let next = strip.to - 8 * millisPerPixel;
+  let at = strip.to - 8 * millisPerPixel;
   for (const event of events.toReversed()) {
-    let pixels = 8;
-    while (fit(event.text, pixels) !== event.text) pixels += 8;
-    next = Math.min(event.at, next - (pixels + 12) * millisPerPixel);
-    if (next >= strip.from) labels.unshift({ ...event, at: next });
+    at = Math.min(event.at, at - (roomFor(event.text) + 12) * millisPerPixel);
+    if (at >= strip.from) labels.unshift({ ...event, at });
   }
   return labels;
+}
+
+// roomFor returns a width at which fit does not shorten the text.
+function roomFor(text) {
+  let width = 8;
+  while (fit(text, width) !== text) width += 8;
+  return width;
 }

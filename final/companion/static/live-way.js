@@ -1,86 +1,270 @@
-// The way of a request, as a waterfall. Each hop leads to its line of code, and to the walk that explains it.
+// This module draws the path of one request through the live cluster as a waterfall. Time runs from
+// left to right, to scale, and each layer of each member has a row. The caption links the chosen
+// hop to its line of code and to the walk that explains it.
 
 import { html } from "./vendor/preact-htm.js";
-import { hue, pressable, Sized } from "./draw.js";
+import { hue, pressable, range, Sized } from "./draw.js";
 import { hasSources, say, Walk, walkAt } from "./live-parts.js";
 import * as Server from "./server.js";
 
+/**
+ * See waterfall in final/cmd/cluster/web.go, and Timeline in package trail.
+ *
+ * @typedef {object} Timeline
+ * @property {string} typed The request as the reader typed it.
+ * @property {number} index The index of its entry, or 0 if it has none.
+ * @property {number} term
+ * @property {{member: string, layer: string, note: string, walk: string}[]} rows The first row is
+ *   the client's.
+ * @property {Hop[]} hops In chronological order.
+ * @property {{from: number, to: number, kind: "wait"|"disk"|"request"|"reply"}[]} links The ends
+ *   are positions in hops.
+ * @property {?string[]} untraced The members whose hops are missing.
+ *
+ * @typedef {object} Hop
+ * @property {number} row
+ * @property {number} ms The time since the first hop.
+ * @property {string} step
+ * @property {string} meaning
+ * @property {string} file
+ * @property {number} line
+ * @property {string} walk
+ */
+
+const axisHeight = 24;
+const minRowHeight = 22;
+const clientRow = 0;
+
+const formatMillis = ms => `${ms.toFixed(2)} ms`;
+
+// fitsDuration reports whether the bar between two points is long enough to hold its duration.
+const fitsDuration = (from, to) => to.x - from.x > 76;
+
+// Way draws a Timeline, in which hop is the position of the chosen hop.
 export function Way({ way, hop, sending, onHop, onStep }) {
-  return html`<figure class="followed">
-    <h2>${way?.index ? say("wayOfEntry", way.index) : say("way")} <code>${way?.typed}</code>
-      ${way?.untraced && html`<span>${say("untraced", way.untraced.join(", "))}</span>`}</h2>
-    ${way ? html`
-      <${Sized} class="room" style=${{ minHeight: top + way.rows.length * leastPitch + "px" }}>${(width, height) => html`<${Waterfall} ...${{ way, hop, width, height, onHop }} />`}<//>
-      <${Caption} hop=${way.hops[hop]} onStep=${onStep} />`
-    : html`<p class="empty">${sending ? say("sending") : html`${say("noWay")}<br />${say("requests")}`}</p>`}
-  </figure>`;
+  const title = way?.index ? say("wayOfEntry", way.index) : say("way");
+  const untraced = way?.untraced && html`<span>${say("untraced", way.untraced.join(", "))}</span>`;
+  const style = way && { minHeight: axisHeight + way.rows.length * minRowHeight + "px" };
+  const draw = (width, height) => html`<${Waterfall} ...${{ way, hop, width, height, onHop }} />`;
+
+  return html`
+    <figure class="followed">
+      <h2>${title} <code>${way?.typed}</code>${untraced}</h2>
+      ${way
+        ? html`
+            <${Sized} class="room" style=${style}>${draw}<//>
+            <${Caption} hop=${way.hops[hop]} onStep=${onStep} />
+          `
+        : html`<${Placeholder} sending=${sending} />`}
+    </figure>
+  `;
 }
 
-const Caption = ({ hop, onStep }) => html`<figcaption>
-  <button class="round" aria-label=${say("previous")} onclick=${() => onStep(-1)}>←</button>
-  <button class="round" aria-label=${say("next")} onclick=${() => onStep(1)}>→</button>
-  <p aria-live="polite"><b>${hop.ms.toFixed(2)} ms</b> ${hop.meaning}${" "}
-    <span><a href=${hasSources ? Server.linkTo(`${Server.top}${hop.file}#L${hop.line}`) : undefined}><code>${hop.file.split("/").slice(-2).join("/")}:${hop.line}</code></a>
-    <${Walk} id=${hop.walk} /></span></p>
-</figcaption>`;
+function Placeholder({ sending }) {
+  if (sending) return html`<p class="empty">${say("sending")}</p>`;
+  return html`<p class="empty">${say("noWay")}<br />${say("requests")}</p>`;
+}
 
-const top = 24, leastPitch = 22; // pixels
+function Caption({ hop, onStep }) {
+  const href = hasSources ? Server.linkTo(`${Server.top}${hop.file}#L${hop.line}`) : undefined;
+  const shortPath = hop.file.split("/").slice(-2).join("/");
+  const codeLink = html`<a href=${href}><code>${shortPath}:${hop.line}</code></a>`;
+  const links = html`<span>${codeLink}<${Walk} id=${hop.walk} /></span>`;
 
-function Waterfall({ way, hop, width, height, onHop }) {
-  const pitch = Math.min(38, (height - top) / way.rows.length), bottom = top + way.rows.length * pitch;
-  const hasNotes = width > 600, left = hasNotes ? 156 : 100, right = width - (hasNotes ? 184 : 24), total = way.hops.at(-1).ms || 1;
-  const x = ms => left + ms / total * (right - left), y = row => top + (row + .5) * pitch;
-  const at = way.hops.map(h => ({ x: x(h.ms), y: y(h.row), ms: h.ms }));
-  const commit = way.hops.findIndex(h => h.step === "committed"), appended = at[way.links.find(link => link.kind === "request")?.from] ?? at[commit];
-  const took = row => { // the client's whole time, and that of a write whose bar is too short to tell it
-    const { from, to } = way.links.find(link => way.hops[link.to].row === row && (row === 0 || link.kind === "disk")) ?? {};
-    return to && (row === 0 || at[to].x - at[from].x <= 76) ? ` (${(at[to].ms - at[from].ms).toFixed(2)} ms)` : "";
+  return html`
+    <figcaption>
+      <button class="round" aria-label=${say("previous")} onclick=${() => onStep(-1)}>←</button>
+      <button class="round" aria-label=${say("next")} onclick=${() => onStep(1)}>→</button>
+      <p aria-live="polite"><b>${formatMillis(hop.ms)}</b> ${hop.meaning} ${links}</p>
+    </figcaption>
+  `;
+}
+
+function layout(way, width, height) {
+  const hasNotes = width > 600;
+  const left = hasNotes ? 156 : 100;
+  const right = width - (hasNotes ? 184 : 24);
+  const totalMillis = way.hops.at(-1).ms || 1;
+  const rowHeight = Math.min(38, (height - axisHeight) / way.rows.length);
+  const x = ms => left + (ms / totalMillis) * (right - left);
+  const y = row => axisHeight + (row + 0.5) * rowHeight;
+
+  return {
+    hasNotes,
+    width,
+    bottom: axisHeight + way.rows.length * rowHeight,
+    rowHeight,
+    x,
+    y,
+    ticks: roundNumbers(totalMillis, (right - left) / 70),
+    points: way.hops.map(hop => ({ x: x(hop.ms), y: y(hop.row), ms: hop.ms })),
   };
-  // A note stands after the last hop of its row, and after a reply that would run through it.
-  const replies = way.links.filter(link => link.kind === "reply").map(link => ({ from: at[link.from], to: at[link.to] }));
-  const endOf = row => replies.reduce((end, { from, to }) => from.y === y(row) || from.y > y(row) && y(row) > to.y && to.x < end + 110 ? Math.max(end, to.x - 6) : end,
-    at[way.hops.findLastIndex(h => h.row === row)].x);
-  return html`<svg class="picture ${hue(way.term)}" width=${width} height=${bottom} role="group" aria-label=${say("way")}>
-    ${ticks(total, (right - left) / 70).map((ms, i, all) => html`<path class="grid" d="M${x(ms)} 20V${bottom}" />
-      <text x=${x(ms)} y="14" class="mid axis">${ms}${i === all.length - 1 && " ms"}</text>`)}
-    ${way.rows.map((row, i) => html`<${Label} row=${row} above=${way.rows[i - 1]} y=${y(i)} pitch=${pitch} width=${width} walk=${hasNotes && walkAt(row.walk)} />`)}
-    ${way.links.map(link => html`<${Link} kind=${link.kind} from=${at[link.from]} to=${at[link.to]} />`)}
-    ${hasNotes && way.rows.map((row, i) => html`<text x=${endOf(i) + 14} y=${y(i) + 4.5} class="soft clear">${row.note}${took(i)}</text>`)}
-    ${hasNotes && commit >= 0 && at[commit].x - appended.x > 210 && html`<text x=${appended.x + 12} y=${appended.y + 4.5} class="soft clear">${say("appends")}</text>`}
-    <circle class="marked" cx=${at[hop].x} cy=${at[hop].y} r="10" />
-    ${way.hops.map((h, i) => html`<g transform="translate(${at[i].x} ${at[i].y})" data-step=${h.step} ...${pressable(h.meaning, () => onHop(i))}>
-      <title>${h.meaning}</title><circle r="7" class="reach" />
-      ${h.step === "committed" ? html`<g class="committed"><rect x="-5" y="-5" width="10" height="10" rx="2" /></g>` : h.step === "appended" ? html`<g class="memory"><rect x="-7" y="-7" width="14" height="14" rx="3" /></g>` : html`<path class=${h.step === "stored" ? "drawn" : "thin"} d="M0 -5v10" />`}
-    </g>`)}
-  </svg>`;
 }
 
-// ticks returns round numbers from 0 to total, at most about so many.
-function ticks(total, most) {
-  const power = 10 ** Math.floor(Math.log10(total / most)), step = [1, 2, 5, 10].map(n => n * power).find(n => total / n <= most);
-  return Array.from({ length: Math.floor(total / step) + 1 }, (_, i) => +(i * step).toPrecision(3));
+// roundNumbers returns evenly spaced round numbers from 0 to total, at most about maxCount of them.
+function roundNumbers(total, maxCount) {
+  const power = 10 ** Math.floor(Math.log10(total / maxCount));
+  const step = [1, 2, 5, 10].map(n => n * power).find(n => total / n <= maxCount);
+  return range(0, Math.floor(total / step) + 1).map(i => Number((i * step).toPrecision(3)));
 }
 
-// A member is named in its first row.
-const Label = ({ row, above, y, pitch, width, walk }) => html`
-  ${row.member !== above?.member && html`<text y=${y + 4.5} class="strong">${row.layer ? row.member : say("client")}</text>
-    ${above && html`<path class="grid" d="M0 ${y - pitch / 2}H${width}" />`}`}
-  <text x="34" y=${y + 4.5} class="soft">${row.layer}</text>
-  ${walk && html`<a href=${walk.href}><title>${walk.title}</title><text x="86" y=${y + 4.5} class="axis">§${walk.id}</text></a>`}`;
+function Waterfall({ way, hop: chosen, width, height, onHop }) {
+  const grid = layout(way, width, height);
+  const { points } = grid;
 
+  const drawLink = ({ kind, from, to }) =>
+    html`<${Link} kind=${kind} from=${points[from]} to=${points[to]} />`;
+  const drawHop = (hop, i) =>
+    html`<${HopMark} hop=${hop} point=${points[i]} onPress=${() => onHop(i)} />`;
+
+  return html`
+    <svg
+      class="picture ${hue(way.term)}"
+      width=${width}
+      height=${grid.bottom}
+      role="group"
+      aria-label=${say("way")}
+    >
+      <${Axis} grid=${grid} />
+      ${way.rows.map((_, row) => html`<${RowName} ...${{ row, way, grid }} />`)}
+      ${way.links.map(drawLink)}
+      ${grid.hasNotes && way.rows.map((_, row) => html`<${RowNote} ...${{ row, way, grid }} />`)}
+      ${grid.hasNotes && html`<${AppendNote} way=${way} points=${points} />`}
+      <circle class="marked" cx=${points[chosen].x} cy=${points[chosen].y} r="10" />
+      ${way.hops.map(drawHop)}
+    </svg>
+  `;
+}
+
+function Axis({ grid }) {
+  return grid.ticks.map((ms, i) => {
+    const unit = i === grid.ticks.length - 1 ? " ms" : "";
+    return html`
+      <path class="grid" d="M${grid.x(ms)} 20V${grid.bottom}" />
+      <text x=${grid.x(ms)} y="14" class="mid axis">${ms}${unit}</text>
+    `;
+  });
+}
+
+// RowName names a row's layer and links to its walk. A member is named only in its first row.
+function RowName({ row, way, grid }) {
+  const { member, layer } = way.rows[row];
+  const beginsMember = member !== way.rows[row - 1]?.member;
+  const walk = grid.hasNotes && walkAt(way.rows[row].walk);
+  const y = grid.y(row) + 4.5;
+  const rule = `M0 ${grid.y(row) - grid.rowHeight / 2}H${grid.width}`;
+
+  return html`
+    ${beginsMember && html`<text y=${y} class="strong">${layer ? member : say("client")}</text>`}
+    ${beginsMember && row > 0 && html`<path class="grid" d=${rule} />`}
+    <text x="34" y=${y} class="soft">${layer}</text>
+    ${walk &&
+    html`
+      <a href=${walk.href}>
+        <title>${walk.title}</title>
+        <text x="86" y=${y} class="axis">§${walk.id}</text>
+      </a>
+    `}
+  `;
+}
+
+// RowNote says what came of a row. It goes after the row's last hop, and after any reply whose
+// arrow would otherwise run through it.
+function RowNote({ row, way, grid }) {
+  const noteWidth = 110;
+  const { points } = grid;
+  const y = grid.y(row);
+
+  let x = points[way.hops.findLastIndex(hop => hop.row === row)].x;
+  for (const link of way.links.filter(({ kind }) => kind === "reply")) {
+    const from = points[link.from];
+    const to = points[link.to];
+    const crossesNote = from.y > y && y > to.y && to.x < x + noteWidth;
+    if (from.y === y || crossesNote) x = Math.max(x, to.x - 6);
+  }
+
+  const text = way.rows[row].note + durationNote(row, way, points);
+  return html`<text x=${x + 14} y=${y + 4.5} class="soft clear">${text}</text>`;
+}
+
+// durationNote returns the client's total time, or the time of a disk write whose bar is too short
+// to show it. For other rows it returns "".
+function durationNote(row, way, points) {
+  const isClient = row === clientRow;
+  const link = way.links.find(
+    ({ to, kind }) => way.hops[to].row === row && (isClient || kind === "disk"),
+  );
+  if (!link) return "";
+
+  const from = points[link.from];
+  const to = points[link.to];
+  if (!isClient && fitsDuration(from, to)) return "";
+  return ` (${formatMillis(to.ms - from.ms)})`;
+}
+
+// AppendNote labels the time from the first request to a follower until the commit, if it fits.
+function AppendNote({ way, points }) {
+  const committed = points[way.hops.findIndex(hop => hop.step === "committed")];
+  const sent = points[way.links.find(link => link.kind === "request")?.from];
+  if (!committed || !sent || committed.x - sent.x <= 210) return null;
+  return html`<text x=${sent.x + 12} y=${sent.y + 4.5} class="soft clear">${say("appends")}</text>`;
+}
+
+// HopMark draws a hop as a tick, or as a log entry where the entry is appended or committed.
+function HopMark({ hop, point, onPress }) {
+  let shape = html`<path class=${hop.step === "stored" ? "drawn" : "thin"} d="M0 -5v10" />`;
+  if (hop.step === "appended") {
+    shape = html`<g class="memory"><rect x="-7" y="-7" width="14" height="14" rx="3" /></g>`;
+  } else if (hop.step === "committed") {
+    shape = html`<g class="committed"><rect x="-5" y="-5" width="10" height="10" rx="2" /></g>`;
+  }
+
+  return html`
+    <g
+      transform="translate(${point.x} ${point.y})"
+      data-step=${hop.step}
+      ...${pressable(hop.meaning, onPress)}
+    >
+      <title>${hop.meaning}</title>
+      <circle r="7" class="reach" />
+      ${shape}
+    </g>
+  `;
+}
+
+// Link connects two hops. A request leaves its row first and then runs along the receiver's row. A
+// reply runs along the sender's row and turns at the end.
 function Link({ kind, from, to }) {
-  const length = to.x - from.x, bend = Math.max(0, Math.min(16, length - 12)), down = Math.sign(to.y - from.y);
+  const length = to.x - from.x;
+  const direction = Math.sign(to.y - from.y);
+  const bendX = Math.max(0, Math.min(16, length - 12));
+  const bendY = direction * bendX;
+
   switch (kind) {
     case "wait":
       return html`<path class="drawn" d="M${from.x} ${from.y}H${to.x}" />`;
-    case "disk":
-      return html`<g class="disk"><rect x=${from.x} y=${from.y - 9} width=${length} height="18" rx="3" /></g>
-        ${length > 76 && html`<text x=${from.x + 12} y=${from.y + 4.5}>${(to.ms - from.ms).toFixed(2)} ms</text>`}`;
-    case "request":
-      return html`<path class="message" d="M${from.x} ${from.y}V${to.y - down * bend}q0 ${down * bend} ${bend} ${down * bend}H${to.x}" />
-        <path class="head" d="M${to.x - 4} ${to.y}l-8 -3.6v7.2z" />`;
-    case "reply":
-      return html`<path class="message" d="M${from.x} ${from.y}H${to.x - bend}q${bend} 0 ${bend} ${down * bend}V${to.y - down * 18}" />
-        <path class="head reply" d="M${to.x} ${to.y - down * 11}l-3.6 ${-down * 8}h7.2z" />`;
+    case "disk": {
+      const duration = fitsDuration(from, to) && formatMillis(to.ms - from.ms);
+      return html`
+        <g class="disk"><rect x=${from.x} y=${from.y - 9} width=${length} height="18" rx="3" /></g>
+        ${duration && html`<text x=${from.x + 12} y=${from.y + 4.5}>${duration}</text>`}
+      `;
+    }
+    case "request": {
+      const line = `M${from.x} ${from.y}V${to.y - bendY}q0 ${bendY} ${bendX} ${bendY}H${to.x}`;
+      return html`
+        <path class="message" d=${line} />
+        <path class="head" d="M${to.x - 4} ${to.y}l-8 -3.6v7.2z" />
+      `;
+    }
+    case "reply": {
+      const endY = to.y - direction * 18;
+      const line = `M${from.x} ${from.y}H${to.x - bendX}q${bendX} 0 ${bendX} ${bendY}V${endY}`;
+      const head = `M${to.x} ${to.y - direction * 11}l-3.6 ${-direction * 8}h7.2z`;
+      return html`
+        <path class="message" d=${line} />
+        <path class="head reply" d=${head} />
+      `;
+    }
   }
 }
