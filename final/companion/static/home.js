@@ -1,23 +1,36 @@
-// The map shows what was read, and where to go on.
+// This module runs on the map. It shows what the reader has read, and where to continue.
 
 import { $, $$, recall } from "./page.js";
 
-for (const mark of $$("[data-id]")) {
-  mark.classList.toggle("done", !!recall("done " + mark.dataset.id));
-  mark.classList.toggle("open", !!recall("open " + mark.dataset.id));
-}
-for (const count of $$("[data-counts]")) {
-  const marks = count.dataset.counts;
-  count.textContent = `${$$(marks + ".done").length} / ${$$(marks).length}`;
+function showProgress() {
+  for (const mark of $$("[data-id]")) {
+    mark.classList.toggle("done", Boolean(recall("done " + mark.dataset.id)));
+    mark.classList.toggle("open", Boolean(recall("open " + mark.dataset.id)));
+  }
+  for (const counter of $$("[data-counts]")) {
+    const selector = counter.dataset.counts;
+    counter.textContent = `${$$(selector + ".done").length} / ${$$(selector).length}`;
+  }
 }
 
-const [id, section] = recall("last")?.split("#") ?? [];
-const walks = $$(".a-walk"), at = walks.findIndex(mark => mark.dataset.id === id);
-const finished = section === "think" && at + 1 < walks.length;
-const next = walks[finished ? at + 1 : Math.max(at, 0)];
-next.closest(".station").classList.add("here");
-$$(".stations a")[parseInt(next.dataset.id) - 1].classList.add("here");
-if (at >= 0) {
-  $(".resume").href = next.getAttribute("href") + (finished ? "" : "#" + section);
-  $(".resume span").textContent = $(".resume").dataset.continue + next.textContent.trim();
+// showWhereToContinue points to the walk that was read last, or to the one after it if the reader
+// reached its final section. A new reader is pointed to the first walk.
+function showWhereToContinue() {
+  const [id, section] = recall("last")?.split("#") ?? [];
+  const walks = $$(".a-walk");
+  const last = walks.findIndex(walk => walk.dataset.id === id);
+  const movesOn = section === "think" && last + 1 < walks.length;
+  const next = walks[movesOn ? last + 1 : Math.max(last, 0)];
+
+  const chapter = parseInt(next.dataset.id);
+  next.closest(".station").classList.add("here");
+  $$(".stations a")[chapter - 1].classList.add("here");
+  if (last < 0) return;
+
+  const resume = $(".resume");
+  resume.href = next.getAttribute("href") + (movesOn ? "" : "#" + section);
+  $(".resume span").textContent = resume.dataset.continue + next.textContent.trim();
 }
+
+showProgress();
+showWhereToContinue();

@@ -1,84 +1,134 @@
-// A walk. One section is "here": the one that is being read. Its number is marked in the text and in the output,
-// its code stands beside it, and the address names it.
+// This module runs on the page of a walk. It tracks which section is being read, highlights that
+// section's number in the text and in the output, shows its code alongside, and names it in the
+// URL. It reports progress to player.js through the events "section" and "cue" on <main>.
 
 import { $, $$, onKey, recall, remember } from "./page.js";
 
-const main = $("main"), article = $("article"), sections = $$("section", article);
-const wide = matchMedia("(min-width: 1100px)"); // as in look.css: then the article scrolls, and not the window
-let here, cue, jumped = false;
+const main = $("main");
+const article = $("article");
+const sections = $$("section", article);
 
+// From this width on, look.css makes the article scroll instead of the window.
+const wide = matchMedia("(min-width: 1100px)");
+
+let currentSection;
+let currentCue;
+let ignoreNextScroll = false;
+
+const topOf = element => element.getBoundingClientRect().top;
+const sectionAt = hash => sections.find(section => "#" + section.id === hash);
+
+// enter makes a section the current one.
 function enter(section) {
-  if (section === here) return;
-  here = section;
-  for (const s of sections) s.classList.toggle("here", s === section);
-  showBeside(section);
+  if (section === currentSection) return;
+  currentSection = section;
+
+  for (const other of sections) other.classList.toggle("here", other === section);
+  if (!("pane" in main.dataset)) {
+    // If the walk has a picture, player.js fills the pane instead.
+    showExample(section);
+    showCode(section);
+  }
   for (const badge of $$(".stop")) {
     const id = badge.hash?.slice(1) ?? badge.closest("section").id;
     badge.classList.toggle("here", id === section.id);
     if (id === section.id) badge.classList.add("read");
   }
-  history.replaceState(null, "", location.pathname + location.search + (section === sections[0] ? "" : "#" + section.id));
+
+  const hash = section === sections[0] ? "" : "#" + section.id;
+  history.replaceState(null, "", location.pathname + location.search + hash);
   remember("last", main.dataset.walk + "#" + section.id);
   if (section === sections.at(-1)) remember("done " + main.dataset.walk, "yes");
   main.dispatchEvent(new CustomEvent("section", { detail: section }));
 }
 
-// showBeside shows the section's own example, or the first; and its code, with all lines if there is room.
-function showBeside(section) {
-  if ("pane" in main.dataset) return; // a picture has a module of its own
-  $("#pane").replaceChildren(($(".example", section) ?? $("#try .example")).cloneNode(true));
+// showExample shows the section's own example, or else the walk's first one.
+function showExample(section) {
+  const example = $(".example", section) ?? $("#try .example");
+  $("#pane").replaceChildren(example.cloneNode(true));
   for (const line of $$(`#pane [data-stop=${section.id}]`)) line.classList.add("now");
   $("#pane .now")?.scrollIntoView({ block: "nearest" });
-  $("#code").replaceChildren(...$$(".source", section).map(code => code.cloneNode(true)));
-  const unfold = $("#code .unfold input"), told = $$("#code .lines > :not(.rest)"), box = $("#code .lines");
+}
+
+// showCode shows the section's code. It unfolds the omitted lines, unless that would move the lines
+// that the text discusses too far apart to be seen together.
+function showCode(section) {
+  $("#code").replaceChildren(...$$(".source", section).map(source => source.cloneNode(true)));
+  const unfold = $("#code .unfold input");
   if (!unfold) return;
-  unfold.checked = true; // unless the lines of which the text speaks are then too far apart
-  const end = told.at(-1).offsetTop + 2 * told[0].offsetHeight;
-  unfold.checked = end - (told[1] ?? told[0]).offsetTop <= box.clientHeight;
-  if (unfold.checked) box.scrollTop = end - box.offsetTop - box.clientHeight;
+
+  unfold.checked = true; // The lines must be unfolded to be measured.
+  const box = $("#code .lines");
+  const discussed = $$("#code .lines > :not(.rest)");
+  const top = (discussed[1] ?? discussed[0]).offsetTop;
+  const bottom = discussed.at(-1).offsetTop + 2 * discussed[0].offsetHeight;
+  unfold.checked = bottom - top <= box.clientHeight;
+  if (unfold.checked) box.scrollTop = bottom - box.offsetTop - box.clientHeight;
 }
 
-// The section at the upper third of the text is being read; at the very end the last one.
-function follow() {
-  if (jumped) { jumped = false; return; }
-  const box = wide.matches ? article : document.documentElement;
-  const top = Math.max(0, (wide.matches ? article : $("#pane")).getBoundingClientRect()[wide.matches ? "top" : "bottom"]);
-  const atEnd = box.scrollTop > 0 && box.scrollTop + box.clientHeight >= box.scrollHeight - 2;
-  const line = top + (box.scrollTop ? (innerHeight - top) / 3 : 0);
-  enter(atEnd ? sections.at(-1) : sections.findLast(s => s.getBoundingClientRect().top <= line) ?? sections[0]);
-  reach(line);
+// handleScroll enters the section at the reading line, which is a third of the way down the visible
+// text. At the very top and the very bottom, it enters the first and the last section.
+function handleScroll() {
+  if (ignoreNextScroll) {
+    ignoreNextScroll = false;
+    return;
+  }
+
+  const scroller = wide.matches ? article : document.documentElement;
+  const { scrollTop, clientHeight, scrollHeight } = scroller;
+  const textTop = wide.matches ? topOf(article) : $("#pane").getBoundingClientRect().bottom;
+  const visibleTop = Math.max(0, textTop);
+  const readingLine = visibleTop + (scrollTop ? (innerHeight - visibleTop) / 3 : 0);
+
+  const isAtBottom = scrollTop > 0 && scrollTop + clientHeight >= scrollHeight - 2;
+  if (isAtBottom) enter(sections.at(-1));
+  else enter(sections.findLast(section => topOf(section) <= readingLine) ?? sections[0]);
+  announceCue(readingLine);
 }
 
-// reach tells the picture of the cue whose paragraph is being read: the last that has passed the line, or the section's first.
-function reach(line) {
-  const cues = $$(".cue", here), before = cue;
-  cue = cues.findLast(c => c.previousElementSibling.getBoundingClientRect().top <= line) ?? cues[0];
-  if (cue && cue !== before) main.dispatchEvent(new CustomEvent("cue", { detail: cue }));
+// announceCue tells the picture which cue is being read. That is the last one in the section whose
+// paragraph has passed the reading line, or else the section's first.
+function announceCue(readingLine) {
+  const cues = $$(".cue", currentSection);
+  const previous = currentCue;
+  currentCue = cues.findLast(cue => topOf(cue.previousElementSibling) <= readingLine) ?? cues[0];
+  if (currentCue && currentCue !== previous) {
+    main.dispatchEvent(new CustomEvent("cue", { detail: currentCue }));
+  }
 }
 
-function go(section) {
+function jumpTo(section) {
   if (!section) return;
+
+  // Ignore the scroll event that the jump causes. Otherwise a section that is too short to reach
+  // the reading line would be left immediately.
   const before = article.scrollTop + scrollY;
   section.scrollIntoView();
-  jumped = article.scrollTop + scrollY !== before; // a short section is not left at once
+  ignoreNextScroll = article.scrollTop + scrollY !== before;
+
   enter(section);
-  reach(-Infinity);
+  announceCue(-Infinity);
 }
 
 main.onclick = event => {
-  const target = sections.find(s => "#" + s.id === event.target.closest("a")?.getAttribute("href"));
-  if (target) { event.preventDefault(); go(target); }
+  const section = sectionAt(event.target.closest("a")?.getAttribute("href"));
+  if (!section) return;
+  event.preventDefault();
+  jumpTo(section);
 };
-const named = () => sections.find(s => "#" + s.id === location.hash);
-addEventListener("hashchange", () => go(named()));
-addEventListener("scroll", follow);
-article.addEventListener("scroll", follow);
-onKey("j", () => go(sections[sections.indexOf(here) + 1]));
-onKey("k", () => go(sections[sections.indexOf(here) - 1]));
+addEventListener("hashchange", () => jumpTo(sectionAt(location.hash)));
+addEventListener("scroll", handleScroll);
+article.addEventListener("scroll", handleScroll);
+onKey("j", () => jumpTo(sections[sections.indexOf(currentSection) + 1]));
+onKey("k", () => jumpTo(sections[sections.indexOf(currentSection) - 1]));
 onKey("]", () => $("a[rel=next]")?.click());
 onKey("[", () => $("a[rel=prev]")?.click());
 
 main.classList.add("moving");
-if (wide.matches) article.focus({ preventScroll: true, focusVisible: false }); // so that PageDown scrolls it
+// Focus the article so that PageDown scrolls it.
+if (wide.matches) article.focus({ preventScroll: true, focusVisible: false });
 if (!recall("done " + main.dataset.walk)) remember("open " + main.dataset.walk, "yes");
-named() ? go(named()) : enter(sections[0]);
+
+const linkedSection = sectionAt(location.hash);
+if (linkedSection) jumpTo(linkedSection);
+else enter(sections[0]);

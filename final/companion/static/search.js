@@ -1,53 +1,97 @@
-// The search. The index (search.go) is fetched when it is first needed.
+// This module runs the search dialog. It fetches the index (see search.go) on first use.
 
 import { linkTo, request, top } from "./server.js";
 
 const dialog = document.querySelector("#finder");
 const [field, status, list] = dialog.children;
-const mostResults = 30;
+const maxResults = 30;
+
+/** @type {{title: string, where: string, url: string, text?: string}[] | undefined} */
 let index;
 
 export async function openSearch() {
   dialog.showModal();
   field.select();
   try {
-    index ??= await (await request(top + "index.json")).json();
-    show();
+    if (!index) {
+      const response = await request(top + "index.json");
+      index = await response.json();
+    }
+    showResults();
   } catch {
     status.textContent = dialog.dataset.gone;
   }
 }
 
-// find returns the entries that have all words: first those that have them in the title.
+// find returns the entries that contain all the words, starting with those whose title does.
 function find(words) {
-  const has = text => words.every(word => text.toLowerCase().includes(word));
-  return [...index.filter(e => has(e.title)), ...index.filter(e => e.text && !has(e.title) && has(e.title + " " + e.text))];
+  const matches = text => words.every(word => text.toLowerCase().includes(word));
+  const byTitle = index.filter(({ title }) => matches(title));
+  const byText = index.filter(
+    ({ title, text }) => text && !matches(title) && matches(`${title} ${text}`),
+  );
+  return [...byTitle, ...byText];
 }
 
-function show() {
+function showResults() {
   const words = field.value.toLowerCase().split(/\s+/).filter(Boolean);
-  const found = index && words.length ? find(words) : [];
-  status.textContent = index && words.length && !found.length ? dialog.dataset.nothing : "";
-  list.replaceChildren(...found.slice(0, mostResults).map(entry => row(entry, words[0])));
+  const canSearch = index && words.length > 0;
+  const found = canSearch ? find(words) : [];
+
+  status.textContent = canSearch && found.length === 0 ? dialog.dataset.nothing : "";
+  list.replaceChildren(...found.slice(0, maxResults).map(entry => resultItem(entry, words[0])));
 }
 
-function row({ title, where, url, text }, word) {
-  const element = (tag, ...content) => { const e = document.createElement(tag); e.append(...content); return e; };
-  const at = title.toLowerCase().includes(word) ? -1 : text.toLowerCase().indexOf(word);
-  const around = at < 0 ? [] : [" — …", text.slice(Math.max(0, at - 40), at), element("mark", text.substr(at, word.length)), text.substr(at + word.length, 60), "…"];
-  const link = element("a", title, element("small", where, ...around));
-  link.href = linkTo(url);
+function element(tag, ...children) {
+  const created = document.createElement(tag);
+  created.append(...children);
+  return created;
+}
+
+function resultItem(entry, word) {
+  const link = element("a", entry.title, element("small", entry.where, ...excerpt(entry, word)));
+  link.href = linkTo(entry.url);
   link.onclick = () => dialog.close();
   return element("li", link);
 }
 
-field.oninput = show;
-dialog.onkeydown = event => {
-  const places = [field, ...list.querySelectorAll("a")], step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  if (event.isComposing) return; // the keys belong to the input method
-  if (step) places[places.indexOf(document.activeElement) + step]?.focus();
-  else if (event.key === "Enter" && event.target === field) places[1]?.click();
-  else if (event.key === "Escape") dialog.close();
-  else return;
+// excerpt returns the nodes that show a word in its context, unless the title already shows it.
+function excerpt({ title, text }, word) {
+  if (title.toLowerCase().includes(word)) return [];
+  const start = text.toLowerCase().indexOf(word);
+  if (start < 0) return [];
+
+  const end = start + word.length;
+  const before = text.slice(Math.max(0, start - 40), start);
+  const after = text.slice(end, end + 60);
+  return [" — …", before, element("mark", text.slice(start, end)), after, "…"];
+}
+
+function handleKey(event) {
+  if (event.isComposing) return; // The key belongs to an input method.
+
+  const links = [...list.querySelectorAll("a")];
+  const focusable = [field, ...links];
+  const focused = focusable.indexOf(document.activeElement);
+  switch (event.key) {
+    case "ArrowDown":
+      focusable[focused + 1]?.focus();
+      break;
+    case "ArrowUp":
+      focusable[focused - 1]?.focus();
+      break;
+    case "Enter":
+      if (event.target !== field) return;
+      links[0]?.click();
+      break;
+    case "Escape":
+      dialog.close();
+      break;
+    default:
+      return;
+  }
   event.preventDefault();
-};
+}
+
+field.oninput = showResults;
+dialog.onkeydown = handleKey;

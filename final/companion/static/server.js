@@ -1,10 +1,24 @@
-// The modules know the addresses of the companion, such as /en/index.json. On a site of files, site.js stands in for it.
+// This module hides whether the page is served by the companion or from a static site. The other
+// modules always use the companion's addresses, such as /en/index.json. On a static site, site.js
+// responds in the companion's place.
 
-export const { top } = document.body.dataset, language = top.replaceAll("/", ""), isSite = "site" in document.body.dataset;
+// top is the prefix of every address in the page's language, such as "/en/".
+export const top = document.body.dataset.top;
+export const language = top.replaceAll("/", "");
+export const isSite = "site" in document.body.dataset;
 
-// linkTo returns where the page of an address is.
-export const linkTo = address => isSite ? new URL(".." + address.replace(/(?=#|$)/, ".html"), import.meta.url).href : address;
+// linkTo returns the URL of the page at an address.
+export function linkTo(address) {
+  if (!isSite) return address;
+  const file = address.replace(/(?=#|$)/, ".html"); // The extension goes before any fragment.
+  return new URL(".." + file, import.meta.url).href;
+}
 
-// request is fetch, for an address and its parameters.
-export const request = (address, parameters, options) => isSite ? import("./site.js").then(site => site.respond(address, new URLSearchParams(parameters)))
-  : fetch(`${address}?${new URLSearchParams(parameters)}`, options);
+// request fetches an address with the given query parameters, and returns the Response.
+export async function request(address, parameters, options) {
+  const query = new URLSearchParams(parameters);
+  if (!isSite) return fetch(`${address}?${query}`, options);
+
+  const site = await import("./site.js");
+  return site.respond(address, query);
+}

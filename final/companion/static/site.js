@@ -1,35 +1,72 @@
-// What the companion would answer, from the files that package site has written. Only Raft runs here, as WebAssembly.
+// This module stands in for the companion on a static site. It responds to requests from the files
+// that package site has written. Only the Raft simulator really runs here, as WebAssembly.
 
 import { language, top } from "./server.js";
 
-const file = name => fetch(new URL(".." + name, import.meta.url));
+const fetchFile = name => fetch(new URL(".." + name, import.meta.url));
 
+// respond returns the Response that the companion would send.
 export async function respond(address, parameters) {
-  if (address.startsWith("/members/")) return Response.json(await recorded(address, +parameters.get("at")));
-  if (address !== top + "run.json") return file(address);
-  const scene = parameters.get("scene"), written = /^[\w/-]+$/.test(scene ?? "") && !parameters.has("do") && await file(`${top}runs/${scene}.json`);
-  return written.ok ? written : played(parameters);
+  if (address.startsWith("/members/")) {
+    return Response.json(await replayCluster(address, Number(parameters.get("at"))));
+  }
+  if (address !== top + "run.json") return fetchFile(address);
+
+  // A scene that the reader has not changed may have been recorded in advance.
+  const scene = parameters.get("scene") ?? "";
+  if (/^[\w/-]+$/.test(scene) && !parameters.has("do")) {
+    const response = await fetchFile(`${top}runs/${scene}.json`);
+    if (response.ok) return response;
+  }
+  return simulate(parameters);
 }
 
-let started;
-async function played(parameters) {
+let simulatorReady; // A promise, once the simulator has begun to load.
+
+async function simulate(parameters) {
   if (!globalThis.WebAssembly) return new Response("", { status: 501 });
-  await (started ??= start().catch(error => { started = null; throw error; }));
-  const [status, text] = play(String(parameters), language);
+
+  simulatorReady ??= startSimulator().catch(error => {
+    simulatorReady = null; // Let the next request try again.
+    throw error;
+  });
+  await simulatorReady;
+
+  const [status, text] = globalThis.play(String(parameters), language);
   return new Response(text, { status });
 }
 
-// The program is compressed in its file, because a web server may not know that it should do so.
-async function start() {
-  const [packed] = await Promise.all([file("/static/raft.wasm.gzipped"), import("./wasm_exec.js")]), go = new Go();
-  const program = await new Response(packed.body.pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
-  go.run((await WebAssembly.instantiate(program, go.importObject)).instance);
+// startSimulator runs playground/wasm, which defines the global function play. The program is
+// stored compressed, because a web server might not compress it on its own.
+async function startSimulator() {
+  const [compressed] = await Promise.all([
+    fetchFile("/static/raft.wasm.gzipped"),
+    import("./wasm_exec.js"), // This defines the global class Go.
+  ]);
+  const stream = compressed.body.pipeThrough(new DecompressionStream("gzip"));
+  const program = await new Response(stream).arrayBuffer();
+
+  const go = new globalThis.Go();
+  const { instance } = await WebAssembly.instantiate(program, go.importObject);
+  go.run(instance);
 }
 
-// The recorded cluster plays once, from the moment when it is first asked for. Then it stands at its end.
-let cluster, began;
-async function recorded(address, at) {
-  const { way, views } = cluster ??= await (await file(top + "cluster.json")).json();
-  const viewAt = time => views.findLast(view => view.at <= time) ?? views[0], now = viewAt(views[0].at + Date.now() - (began ??= Date.now()));
-  return address === "/members/way" ? way : { ...viewAt(at || now.at), strip: now.strip };
+let recording;
+let replayStart;
+
+// replayCluster responds to the live page from a recording of a cluster. The recording plays once,
+// starting with the first request, and then stays at its end. If at is 0, it means the present.
+async function replayCluster(address, at) {
+  if (!recording) {
+    const response = await fetchFile(top + "cluster.json");
+    recording = await response.json();
+  }
+  replayStart ??= Date.now();
+
+  const { way, views } = recording;
+  if (address === "/members/way") return way;
+
+  const viewAt = time => views.findLast(view => view.at <= time) ?? views[0];
+  const present = viewAt(views[0].at + Date.now() - replayStart);
+  return { ...viewAt(at || present.at), strip: present.strip };
 }
