@@ -1,40 +1,134 @@
-// still returns a picture of the page as an SVG file that needs nothing else. It stands on its own white, so that it can be
-// read on a dark code host, too.
-picture => {
-  const inherited = "fill stroke stroke-width stroke-dasharray stroke-linecap stroke-linejoin paint-order text-anchor font-size font-weight font-family".split(" ");
-  const own = { opacity: "1", transform: "none" }, kept = /^(x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
-  const brush = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true }), classes = new Map();
+// still converts a picture on the page into the text of a self-contained SVG file. The file has its
+// own white background, so that it is also readable on a code host with a dark theme.
+//
+// The test evaluates this whole file as one expression, so it must hold nothing but this function.
+function still(picture) {
+  // An element needs one of these properties only if its value differs from its parent's.
+  const inheritedProperties = [
+    "fill",
+    "stroke",
+    "stroke-width",
+    "stroke-dasharray",
+    "stroke-linecap",
+    "stroke-linejoin",
+    "paint-order",
+    "text-anchor",
+    "font-size",
+    "font-weight",
+    "font-family",
+  ];
+  // An element needs one of these only if its value differs from this default.
+  const defaults = { opacity: "1", transform: "none" };
+  const keptAttributes = /^(x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
+  const omittedElements =
+    "title, foreignObject, .pointer, .reach, .a-walk, .a-lab, .station > .marked";
+  const margin = 20;
 
-  function plain(value) { // old viewers know no mixed colours
-    if (!/^(rgb|oklab|color)\(/.test(value)) return value.replace(/url\(.*#/, "url(#").replace('")', ")");
-    brush.fillStyle = value;
-    brush.fillRect(0, 0, 1, 1);
-    return "#" + [...brush.getImageData(0, 0, 1, 1).data.slice(0, 3)].map(n => n.toString(16).padStart(2, "0")).join("");
-  }
-  function classOf(element, around) {
-    const style = getComputedStyle(element), isSet = name => name !== "transform" || element.style.transform;
-    const rule = [...inherited, ...Object.keys(own)].filter(name => isSet(name) && style.getPropertyValue(name) !== (own[name] ?? around?.getPropertyValue(name)))
-      .map(name => `${name}:${plain(style.getPropertyValue(name))}`).join(";");
-    if (rule && !classes.has(rule)) classes.set(rule, "c" + classes.size);
-    return rule && ` class="${classes.get(rule)}"`;
-  }
-  const rounded = text => text.replace(/\d+\.\d{3,}(e-\d+)?/g, n => +(+n).toFixed(2));
-  const inside = element => [...element.childNodes].map(write).join("");
-  function write(node) {
-    if (node.nodeType === Node.TEXT_NODE) return node.data.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
-    if (node.matches("title, foreignObject, .pointer, .reach, .a-walk, .a-lab, .station > .marked") || getComputedStyle(node).display === "none") return "";
-    const tag = node.localName === "a" ? "g" : node.localName, content = inside(node);
-    const attributes = [...node.attributes].filter(a => kept.test(a.name)).map(a => ` ${a.name}="${rounded(a.value)}"`).join("") + classOf(node, getComputedStyle(node.parentNode));
-    return !content ? /^(g|text)$/.test(tag) ? "" : `<${tag}${attributes}/>` : tag === "g" && !attributes ? content : `<${tag}${attributes}>${content}</${tag}>`;
+  const canvas = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true });
+  const classNames = new Map(); // Maps CSS declarations to the class generated for them.
+
+  // portable rewrites a CSS value so that it works in a file of its own. Colors are converted to
+  // hexadecimal by painting a pixel, because older viewers do not understand mixed colors.
+  function portable(value) {
+    const isColor = /^(rgb|oklab|color)\(/.test(value);
+    if (!isColor) return value.replace(/url\(.*#/, "url(#").replace('")', ")");
+
+    canvas.fillStyle = value;
+    canvas.fillRect(0, 0, 1, 1);
+    const [red, green, blue] = canvas.getImageData(0, 0, 1, 1).data;
+    return "#" + [red, green, blue].map(n => n.toString(16).padStart(2, "0")).join("");
   }
 
-  // Text does not count for the height, because its box depends on the fonts of the machine. So does the rounding of a box; .37 keeps that out.
-  const frame = picture.getBoundingClientRect(), { width, height } = picture.viewBox.baseVal.width ? picture.viewBox.baseVal : frame;
-  const bottom = e => e.localName === "text" ? new DOMPoint(0, e.y.baseVal[0]?.value ?? 0).matrixTransform(e.getCTM()).y + 4 : e.getBoundingClientRect().bottom - frame.top;
-  const used = picture.viewBox.baseVal.width ? height : Math.max(...[...picture.querySelectorAll("text, rect, circle, path")].map(bottom));
-  const box = `x="-20" y="-20" width="${width + 40}" height="${Math.ceil((used - .37) / 10) * 10 + 40}"`;
-  const body = `<g${classOf(picture)}>${inside(picture)}</g>`;
-  const hatch = [...classes.keys()].some(rule => rule.includes("#hatch")) ? `<pattern id="hatch" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">${inside(document.querySelector("#hatch"))}</pattern>` : "";
-  return `<svg xmlns="http://www.w3.org/2000/svg" xml:lang="${document.documentElement.lang}" viewBox="${box.match(/-?\d+/g).join(" ")}" ${box.slice(box.indexOf("width"))}>`
-    + `<style>${[...classes].map(([rule, name]) => `.${name}{${rounded(rule)}}`).join("")}</style>${hatch}<rect ${box} rx="8" fill="#fff"/>${body}</svg>\n`;
+  // classAttribute returns a class attribute that reproduces an element's computed style, or "" if
+  // the element needs none.
+  function classAttribute(element, parentStyle) {
+    const style = getComputedStyle(element);
+    const declarations = [];
+    for (const name of [...inheritedProperties, ...Object.keys(defaults)]) {
+      // A transform that is not an inline style is copied as an attribute instead.
+      if (name === "transform" && !element.style.transform) continue;
+      const value = style.getPropertyValue(name);
+      const implied = defaults[name] ?? parentStyle?.getPropertyValue(name);
+      if (value !== implied) declarations.push(`${name}:${portable(value)}`);
+    }
+    if (declarations.length === 0) return "";
+
+    const rule = declarations.join(";");
+    if (!classNames.has(rule)) classNames.set(rule, "c" + classNames.size);
+    return ` class="${classNames.get(rule)}"`;
+  }
+
+  function roundNumbers(text) {
+    return text.replace(/\d+\.\d{3,}(e-\d+)?/g, digits => Number(Number(digits).toFixed(2)));
+  }
+
+  function serializeChildren(element) {
+    return [...element.childNodes].map(serialize).join("");
+  }
+
+  function serialize(node) {
+    if (node.nodeType === Node.TEXT_NODE) {
+      return node.data.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+    }
+    if (node.matches(omittedElements) || getComputedStyle(node).display === "none") return "";
+
+    const tag = node.localName === "a" ? "g" : node.localName;
+    const content = serializeChildren(node);
+    const geometry = [...node.attributes]
+      .filter(({ name }) => keptAttributes.test(name))
+      .map(({ name, value }) => ` ${name}="${roundNumbers(value)}"`);
+    const attributes = geometry.join("") + classAttribute(node, getComputedStyle(node.parentNode));
+
+    // Drop empty groups and texts, and unwrap groups that have no effect.
+    if (!content) return tag === "g" || tag === "text" ? "" : `<${tag}${attributes}/>`;
+    if (tag === "g" && !attributes) return content;
+    return `<${tag}${attributes}>${content}</${tag}>`;
+  }
+
+  // contentSize returns the width of the picture, and the height that is actually used.
+  function contentSize() {
+    const viewBox = picture.viewBox.baseVal;
+    if (viewBox.width) return viewBox;
+
+    // A text is measured by its baseline, because its box depends on the installed fonts.
+    const frame = picture.getBoundingClientRect();
+    function bottomOf(element) {
+      if (element.localName !== "text") return element.getBoundingClientRect().bottom - frame.top;
+      const baseline = new DOMPoint(0, element.y.baseVal[0]?.value ?? 0);
+      return baseline.matrixTransform(element.getCTM()).y + 4;
+    }
+    const shapes = [...picture.querySelectorAll("text, rect, circle, path")];
+    return { width: frame.width, height: Math.max(...shapes.map(bottomOf)) };
+  }
+
+  // hatchPattern returns the page's hatching, if the picture uses it.
+  function hatchPattern() {
+    if (![...classNames.keys()].some(rule => rule.includes("#hatch"))) return "";
+    const tile = 'width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"';
+    const content = serializeChildren(document.querySelector("#hatch"));
+    return `<pattern id="hatch" ${tile}>${content}</pattern>`;
+  }
+
+  // Round the height up to a multiple of 10. Measurements differ slightly between machines, so the
+  // odd offset keeps a shape that ends exactly on a multiple from being rounded either way.
+  const content = contentSize();
+  const width = content.width + 2 * margin;
+  const height = Math.ceil((content.height - 0.37) / 10) * 10 + 2 * margin;
+  const size = `width="${width}" height="${height}"`;
+  const viewBox = `${-margin} ${-margin} ${width} ${height}`;
+
+  // Serializing generates the classes, so the style sheet must be built last.
+  const body = `<g${classAttribute(picture)}>${serializeChildren(picture)}</g>`;
+  const hatch = hatchPattern();
+  const rules = [...classNames].map(([rule, name]) => `.${name}{${roundNumbers(rule)}}`);
+
+  const { lang } = document.documentElement;
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" xml:lang="${lang}" viewBox="${viewBox}" ${size}>`,
+    `<style>${rules.join("")}</style>`,
+    hatch,
+    `<rect x="${-margin}" y="${-margin}" ${size} rx="8" fill="#fff"/>`,
+    body,
+    "</svg>\n",
+  ].join("");
 }
