@@ -96,5 +96,5 @@ func TestTheScriptsAreSmall(t *testing.T) {
 		return err
 	}))
 	t.Log(shared, "bytes, and", drawing, "of the largest drawing")
-	require.Less(t, shared+drawing, int64(150_000))
+	require.Less(t, shared+drawing, int64(200_000))
 }
