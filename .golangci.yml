@@ -8,8 +8,21 @@ linters:
   default: standard # errcheck, govet, ineffassign, staticcheck and unused
   enable:
     - copyloopvar
+    - lll
+    - misspell
     - nolintlint
+    - revive
   settings:
+    lll:
+      line-length: 120
+      tab-width: 4
+    misspell:
+      locale: US
+    revive:
+      rules:
+        - name: exported
+          arguments: [disable-stuttering-check] # names such as LeaseItem are etcd's
+        - name: package-comments
     staticcheck:
       # ST1005 wants error messages to begin in lower case. Some of ours begin with a name such as S1,
       # and some must match etcd's. The QF checks are an editor's suggestions, not mistakes.
@@ -23,6 +36,12 @@ linters:
       # Examples leave out error handling, and misbehaving clients expect their calls to fail.
       - path: (_test|/stalled_clients)\.go$
         linters: [errcheck]
+      # Tests have wide tables.
+      - path: _test\.go$
+        linters: [lll]
+      # A long message stays in one piece, so that people can search for it.
+      - source: '"[^"]{50,}"|`[^`]{50,}`'
+        linters: [lll]
 
 formatters:
   enable: [gofmt]
