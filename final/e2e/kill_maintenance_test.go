@@ -22,7 +22,7 @@ import (
 // must hold. Debian's etcd is then started on a copy of the data directory: both must have the same
 // keys and the same hash. It counts the kills that have left the copy of a defragmentation.
 //
-//	go test ./final/e2e -run KilledInCompactions -v -kill.rounds 400
+//	go test ./final/e2e -run KilledDuringCompaction -v -kill.rounds 400
 func TestKilledDuringCompactionAndDefragmentation(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	random := rand.New(rand.NewPCG(*killSeed, 2))
