@@ -7,7 +7,8 @@ import (
 )
 
 // AuthAPI turns authentication on and off for the v2 API. The v3 API has its own, separate setting. If
-// the cluster rejects a request, the error is a *[MessageError], as it is for users and roles.
+// the cluster rejects a request from AuthAPI, [AuthUserAPI] or [AuthRoleAPI], the error is a
+// *[MessageError].
 type AuthAPI interface {
 	// Enable turns authentication on. A user named root must exist. From then on, anonymous requests
 	// have the permissions of the guest role, which initially allows everything.
@@ -164,7 +165,7 @@ const (
 )
 
 // AuthRoleAPI manages roles. Use [IsRoleNotFound] to check whether an error is due to a missing role.
-// Each entry in prefixes is either an exact key or, if it ends in *, a prefix.
+// Each entry in a prefixes argument is either an exact key or, if it ends in *, a prefix.
 type AuthRoleAPI interface {
 	AddRole(ctx context.Context, role string) error
 	RemoveRole(ctx context.Context, role string) error

@@ -36,7 +36,7 @@ type Client interface {
 }
 
 // Versions holds the version of a member and the version of its cluster. Cluster is "not_decided" until
-// the members have agreed on one.
+// the members have agreed on a cluster version.
 type Versions struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`
@@ -91,8 +91,9 @@ type httpClusterClient struct {
 	pinnedEndpoints
 }
 
-// Do sends a request to the pinned endpoint first, and then to each of the others for as long as
-// retrying is safe. If none succeeds, it returns a *ClusterError, or the context's error if ctx is done.
+// Do sends a request first to the pinned (currently preferred) endpoint, and then to each of the others
+// for as long as retrying is safe. If no attempt succeeds, it returns a *ClusterError, or the context's
+// error if ctx is done.
 func (c *httpClusterClient) Do(ctx context.Context, act httpAction) (*http.Response, []byte, error) {
 	c.RLock()
 	endpoints := c.order()
@@ -110,7 +111,7 @@ func (c *httpClusterClient) Do(ctx context.Context, act httpAction) (*http.Respo
 	for _, endpoint := range endpoints {
 		resp, body, err := c.clientFactory(endpoint).Do(ctx, sent)
 		if watch, ok := act.(*waitAction); ok && resp != nil {
-			watch.learnStart(resp) // so that the next attempt starts at the same index
+			watch.learnStart(resp) // so that a retried watch starts at the same index
 		}
 		if err == nil && resp.StatusCode/100 == 5 {
 			err = newServerError(resp, body)
@@ -215,7 +216,7 @@ func (c *httpClusterClient) Sync(ctx context.Context) error {
 	before := c.Endpoints()
 	slices.Sort(before)
 	if slices.Equal(urls, before) && c.selectionMode == EndpointSelectionRandom {
-		return nil // nothing has changed, so keep the pinned endpoint and its connections
+		return nil // nothing has changed, so keep using the same endpoint and its connections
 	}
 	return c.SetEndpoints(slices.Compact(urls))
 }
@@ -282,8 +283,8 @@ type Config struct {
 	Password string
 
 	// HeaderTimeoutPerRequest limits how long a single HTTP request may take, from connecting until the
-	// response headers arrive. A read that exceeds it moves on to the next endpoint. It does not apply
-	// to watches, and zero means no limit. Use the context to limit a call as a whole.
+	// response headers arrive. A read that times out moves on to the next endpoint. The timeout does not
+	// apply to watches, and zero means no limit. Use the context to limit a call as a whole.
 	HeaderTimeoutPerRequest time.Duration
 
 	// SelectionMode determines which endpoint is tried first.
@@ -315,8 +316,8 @@ type CancelableTransport interface {
 // DefaultRequestTimeout limits how long the client spends looking up the leader.
 var DefaultRequestTimeout = 5 * time.Second
 
-// DefaultTransport is the transport used if [Config] has none. It reuses connections, and its TCP
-// keep-alives let a waiting watch notice within a minute that a member's machine has gone down.
+// DefaultTransport is the transport used when [Config.Transport] is nil. It reuses connections, and its
+// TCP keep-alives let a waiting watch notice within a minute that a member's machine has gone down.
 var DefaultTransport CancelableTransport = &http.Transport{
 	Proxy: http.ProxyFromEnvironment,
 	DialContext: (&net.Dialer{

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// pinnedEndpoints determines the order in which endpoints are tried. A request starts at the pinned
-// endpoint, and tries each endpoint at most once. An endpoint becomes pinned when it responds, and the
-// pin moves on to the next one when it fails.
+// pinnedEndpoints determines the order in which endpoints are tried. One endpoint is pinned, which means
+// that every request starts there. A request tries each endpoint at most once. An endpoint becomes pinned
+// when it responds. When the pinned endpoint fails, the next one in the list takes its place.
 type pinnedEndpoints struct {
 	endpoints []url.URL
 	pinned    int
@@ -20,15 +20,16 @@ func (p pinnedEndpoints) order() []url.URL {
 	return slices.Concat(p.endpoints[p.pinned:], p.endpoints[:p.pinned])
 }
 
-// answered pins an endpoint that has responded, unless it has been removed from the list in the meantime.
+// answered records a response from endpoint by pinning it, so that later requests try it first. It does
+// nothing if the endpoint has been removed from the list in the meantime.
 func (p *pinnedEndpoints) answered(endpoint url.URL) {
 	if i := slices.Index(p.endpoints, endpoint); i >= 0 {
 		p.pinned = i
 	}
 }
 
-// failed moves the pin from an endpoint that has failed to the next one, unless another request has
-// already moved it.
+// failed records that a request to endpoint has failed. If that endpoint is still pinned (tried first),
+// the next one in the list takes its place.
 func (p *pinnedEndpoints) failed(endpoint url.URL) {
 	if len(p.endpoints) > 0 && p.endpoints[p.pinned] == endpoint {
 		p.pinned = (p.pinned + 1) % len(p.endpoints)

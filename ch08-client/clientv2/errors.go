@@ -26,9 +26,9 @@ var (
 	ErrNoRequest = errors.New("no HTTPRequest was available")
 )
 
-// These are the values of [Error.Code]. Codes from 100 mean that the request conflicts with the stored
-// data or is not permitted, and codes from 200 that it is malformed. Codes from 300 are server errors,
-// and codes from 400 mean that a watch cannot continue.
+// These are the values of [Error.Code]. Codes in the 100s mean that the request conflicts with the stored
+// data or is not permitted. Codes in the 200s mean that the request is malformed, codes in the 300s are
+// server errors, and codes in the 400s mean that a watch cannot continue.
 const (
 	ErrorCodeKeyNotFound  = 100
 	ErrorCodeTestFailed   = 101 // PrevValue or PrevIndex did not match
@@ -67,7 +67,7 @@ func (e Error) Error() string {
 	return fmt.Sprintf("%d: %s (%s) [%d]", e.Code, e.Message, e.Cause, e.Index)
 }
 
-// hasCode reports whether err is, or wraps, an Error with that code.
+// hasCode reports whether err is, or wraps, an Error with the given code.
 func hasCode(err error, code int) bool {
 	var e Error
 	return errors.As(err, &e) && e.Code == code
@@ -76,8 +76,9 @@ func hasCode(err error, code int) bool {
 // IsKeyNotFound reports whether err means that the key does not exist.
 func IsKeyNotFound(err error) bool { return hasCode(err, ErrorCodeKeyNotFound) }
 
-// IsEventIndexCleared reports whether err means that a watcher has missed events, because the server
-// keeps only the last 1000 across all keys. See [Watcher] for how to recover, or use [Follow].
+// IsEventIndexCleared reports whether err means that a watcher has missed events. That can happen
+// because the server keeps only the last 1000 events across all keys. See [Watcher] for how to recover,
+// or use [Follow].
 func IsEventIndexCleared(err error) bool { return hasCode(err, ErrorCodeEventIndexCleared) }
 
 // MessageError is the error with which the server rejects a request about members, users or roles.
@@ -128,7 +129,8 @@ func (ce *ClusterError) Detail() string {
 func (ce *ClusterError) Unwrap() []error { return append([]error{ErrClusterUnavailable}, ce.Errors...) }
 
 // unmarshalFailedKeysResponse converts an unsuccessful response to an error. Despite its name, it handles
-// every API. It returns an Error or a *MessageError if the body contains one, and calls notJSON otherwise.
+// responses from every API, not just the keys API. It returns an Error or a *MessageError if the body
+// contains one. Otherwise it returns an error saying that the response did not come from etcd.
 func unmarshalFailedKeysResponse(resp *http.Response, body []byte) error {
 	var keys Error
 	if json.Unmarshal(body, &keys) == nil && keys.Code != 0 {
@@ -142,8 +144,8 @@ func unmarshalFailedKeysResponse(resp *http.Response, body []byte) error {
 	return notJSON(resp, body)
 }
 
-// notJSON returns the error for a response that did not come from etcd's v2 API. It quotes the start of
-// the body, to help identify what did respond.
+// notJSON returns the error for a response that did not come from etcd's v2 API. The error quotes the
+// start of the body, to help identify the server that sent it.
 func notJSON(resp *http.Response, body []byte) error {
 	const maxQuoted = 80
 	from := displayURL(resp.Request.URL)

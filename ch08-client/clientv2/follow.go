@@ -4,9 +4,9 @@ import "context"
 
 // Follow returns a [Watcher] for programs that keep a copy of a key or a directory, such as a
 // configuration or a list of services. The first call to Next returns the current state, as a Response
-// whose Action is "get". Later calls return the changes that follow it. If the watcher falls so far
+// whose Action is "get". Later calls return the changes made since then. If the watcher falls so far
 // behind that it misses changes, Next returns the whole state again, and the program should replace its
-// copy. A state with a nil Node means that the key does not exist.
+// copy. If the key does not exist, the Node of the "get" response is nil.
 //
 //	for f := clientv2.Follow(keys, "/config", true); ; {
 //		r, err := f.Next(ctx)
@@ -47,8 +47,8 @@ func (f *follower) Next(ctx context.Context) (*Response, error) {
 	return state, nil
 }
 
-// state reads the current state. It uses a quorum read, because a lagging member could return a state
-// that is older than changes already reported.
+// state reads the current contents of the key or directory. It uses a quorum read, because a lagging
+// member could return contents that are older than the changes that Next has already reported.
 func (f *follower) state(ctx context.Context) (*Response, error) {
 	state, err := f.keys.Get(ctx, f.key, &GetOptions{Recursive: f.recursive, Sort: true, Quorum: true})
 	if refusal, ok := err.(Error); ok && refusal.Code == ErrorCodeKeyNotFound {

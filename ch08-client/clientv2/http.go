@@ -21,12 +21,13 @@ import (
 // follows redirects, and simpleHTTPClient sends a single request.
 //
 // Do closes the response's Body and returns its contents separately. If reading the body fails, the two
-// lower layers return the response along with the error, because a watch needs its headers to resume.
+// lower layers return the response along with the error, because a watch needs the response headers in
+// order to resume.
 type httpClient interface {
 	Do(ctx context.Context, act httpAction) (*http.Response, []byte, error)
 }
 
-// httpAction builds an HTTP request for a given endpoint. It is called again for every attempt.
+// httpAction builds an HTTP request for a given endpoint. HTTPRequest is called again for every attempt.
 type httpAction interface {
 	HTTPRequest(endpoint url.URL) *http.Request
 }
@@ -44,8 +45,8 @@ var (
 	errTooLong       = errors.New("the response is longer than Config.MaxResponseBytes")
 )
 
-// Do sends the request once. An *UnansweredError means that the request may have been received. Any other
-// error means that it was never sent.
+// Do sends the request once. An *UnansweredError means that the server may have received the request.
+// Any other error means that the request was never sent.
 func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Response, []byte, error) {
 	req := act.HTTPRequest(c.endpoint)
 	if req == nil {
@@ -81,7 +82,7 @@ func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Respon
 }
 
 // limitHeader starts a timer that cancels the request if its response headers take too long. The returned
-// function stops the timer, and reports whether it did so in time.
+// function stops the timer, and reports whether the timer was stopped before it fired.
 func (c *simpleHTTPClient) limitHeader(req *http.Request, cancel context.CancelCauseFunc) func() bool {
 	if c.headerTimeout <= 0 || isWatch(req) {
 		return func() bool { return true }
@@ -102,7 +103,8 @@ func (c *simpleHTTPClient) read(resp *http.Response) ([]byte, error) {
 	return body, err
 }
 
-// notConnected adds the endpoint to a connection error, unless it is a dial error, which already has it.
+// notConnected adds the endpoint's address to a connection error. A dial error already includes the
+// address, so it is returned unchanged.
 func notConnected(req *http.Request, err error) error {
 	var dial *net.OpError
 	if errors.As(err, &dial) && dial.Op == "dial" {
@@ -111,8 +113,9 @@ func notConnected(req *http.Request, err error) error {
 	return fmt.Errorf("no connection to %s: %w", displayURL(&url.URL{Scheme: req.URL.Scheme, Host: req.URL.Host}), err)
 }
 
-// connectionTrace determines whether a request may have been sent. It certainly was not if the transport
-// asked for a connection and never got one. If the transport reports nothing, it is assumed to be sent.
+// connectionTrace determines whether a request may have been sent. If the transport asked for a
+// connection and never got one, the request was certainly not sent. If the transport reports nothing,
+// the request is assumed to have been sent.
 type connectionTrace struct{ wanted, got atomic.Bool }
 
 func (t *connectionTrace) neverConnected() bool { return t.wanted.Load() && !t.got.Load() }
@@ -124,8 +127,8 @@ func (t *connectionTrace) hooks() *httptrace.ClientTrace {
 	}
 }
 
-// newRequest builds a request, or returns nil if that fails. The path must be unescaped and start with a
-// slash, and is appended to the endpoint's own path.
+// newRequest builds a request, or returns nil if that fails. The path argument is appended to the
+// endpoint's own path. It must start with a slash and must not be URL-escaped.
 func newRequest(
 	method string, endpoint url.URL, path string, query url.Values, contentType, body string,
 ) *http.Request {

@@ -13,7 +13,7 @@ import (
 )
 
 // KeysAPI reads and writes keys (book §8.3.1). A key is a slash-separated path with "/" as the root. It
-// may contain any bytes, and is normalized as by path.Clean. Any options argument may be nil. If the
+// may contain any bytes, and is normalized with path.Clean. Any options argument may be nil. If the
 // server rejects a request, the error is an [Error].
 //
 // Responses are JSON, so bytes that are not valid UTF-8 come back as U+FFFD.
@@ -64,7 +64,7 @@ type SetOptions struct {
 	PrevIndex uint64 // if not zero, the key must have this ModifiedIndex
 	PrevExist PrevExistType
 
-	// TTL is the time until the key expires, rounded up to whole seconds. Zero means that it never does.
+	// TTL is the time until the key expires, rounded up to whole seconds. Zero means no expiration.
 	TTL time.Duration
 
 	// Refresh changes only the key's TTL, without notifying watchers. The value must be empty.
@@ -269,9 +269,9 @@ type Response struct {
 	// PrevNode is the key before the action. It is nil if the key did not exist, and for reads.
 	PrevNode *Node `json:"prevNode"`
 
-	// Index is the store's index, which counts the changes to all keys. It is taken at the time of the
-	// response or, for a watch, when the request arrived. To watch for the changes that follow a Get,
-	// use its Index as WatcherOptions.AfterIndex.
+	// Index is the store's index, a counter of the changes to all keys. It is the value at the time of
+	// the response or, for a watch, at the time the request arrived. To watch for the changes that follow
+	// a Get, use the Index from that Get as WatcherOptions.AfterIndex.
 	Index uint64 `json:"-"`
 
 	// ClusterID identifies the cluster, in hexadecimal.
@@ -313,8 +313,9 @@ func (ns Nodes) Less(i, j int) bool { return ns[i].Key < ns[j].Key }
 // Swap implements sort.Interface.
 func (ns Nodes) Swap(i, j int) { ns[i], ns[j] = ns[j], ns[i] }
 
-// unmarshalHTTPResponse converts an HTTP response from the keys API to a Response or an error. It rejects
-// a body that unexpectedly has no node. etcd never sends one, and callers use Node without checking it.
+// unmarshalHTTPResponse converts an HTTP response from the keys API to a Response or an error. Unless the
+// request set noValueOnSuccess, a body without a node is an error, because etcd never sends such a body
+// and callers use Node without checking for nil.
 func unmarshalHTTPResponse(resp *http.Response, body []byte) (*Response, error) {
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated {
 		return nil, unmarshalFailedKeysResponse(resp, body)
@@ -332,7 +333,8 @@ func unmarshalHTTPResponse(resp *http.Response, body []byte) (*Response, error) 
 
 func wantsNoNode(r *http.Request) bool { return r.URL.Query().Get("noValueOnSuccess") == "true" }
 
-// storeIndex returns the store's index from the response headers, or 0 if a proxy has removed it.
+// storeIndex returns the store's index from the X-Etcd-Index header. It returns 0 if the header is
+// missing, for example because a proxy has removed it.
 func storeIndex(resp *http.Response) uint64 {
 	index, err := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64)
 	if err != nil {

@@ -32,7 +32,8 @@ type MembersAPI interface {
 	Leader(ctx context.Context) (*Member, error)
 }
 
-// Member describes one member of the cluster. Name and ClientURLs are empty until it has started once.
+// Member describes one member of the cluster. Name and ClientURLs are empty until the member has started
+// for the first time.
 type Member struct {
 	ID         string   `json:"id"` // in hexadecimal
 	Name       string   `json:"name"`
@@ -104,8 +105,8 @@ func (a *jsonAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return newRequest(a.method, endpoint, a.path, nil, "application/json", string(text))
 }
 
-// callJSON sends a request and, unless response is nil, decodes the body into it. It returns an error if
-// the HTTP status is not one of statuses.
+// callJSON sends a request and decodes the JSON in the reply into response, unless response is nil. It
+// returns an error if the HTTP status is not listed in statuses.
 func callJSON(ctx context.Context, client httpClient, act httpAction, response any, statuses ...int) error {
 	resp, body, err := client.Do(ctx, act)
 	if err != nil {
@@ -121,7 +122,7 @@ func callJSON(ctx context.Context, client httpClient, act httpAction, response a
 }
 
 // Discoverer looks up the endpoints of the cluster in a DNS domain. If the domain has several clusters,
-// serviceName selects one. Otherwise it may be empty.
+// serviceName selects one of them. Otherwise serviceName may be empty.
 type Discoverer interface {
 	Discover(domain string, serviceName string) ([]string, error)
 }

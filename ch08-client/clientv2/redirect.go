@@ -64,8 +64,9 @@ func (r *redirectedHTTPAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return req
 }
 
-// mayHavePassword reports whether the password meant for the URL named may be sent to the redirect's
-// location. It may if the host is the same, and the redirect does not downgrade https to http.
+// mayHavePassword reports whether a request's password may be sent along when the request is redirected
+// from its original URL (named) to location. That is allowed if the host stays the same and the redirect
+// does not downgrade https to http.
 func mayHavePassword(named, location url.URL) bool {
 	return named.Hostname() == location.Hostname() && (named.Scheme != "https" || location.Scheme == "https")
 }

@@ -49,10 +49,10 @@ func displayURL(u *url.URL) string {
 }
 
 // socketTransport adds support for Unix sockets to the user's transport. Requests to a socket go through
-// a separate transport, which copies the TLS settings of the user's.
+// a separate transport, which uses a copy of the TLS settings from the user's transport.
 type socketTransport struct {
 	http.RoundTripper
-	sockets func() *http.Transport // creates that transport on first use
+	sockets func() *http.Transport // returns the transport for sockets, creating it on first use
 }
 
 func newSocketTransport(given http.RoundTripper) *socketTransport {

@@ -14,7 +14,7 @@ import (
 // It survives failures of connections and members, because each call to Next resumes after the previous
 // event, on whichever member responds. Next may be called again after a context error or a
 // *[ClusterError], and no change is lost or repeated. This guarantee starts at
-// [WatcherOptions.AfterIndex] or, without that, when the watcher first reaches a member.
+// [WatcherOptions.AfterIndex] or, if that is not set, when the watcher first reaches a member.
 //
 // The server keeps only the last 1000 changes, counting all keys. A watcher that falls further behind has
 // missed changes, and every call to Next fails with an error for which [IsEventIndexCleared] is true.
@@ -83,8 +83,8 @@ const (
 	longestPause = time.Second
 )
 
-// mayWaitAgain reports whether err means only that a watch lost its connection, for example because the
-// member stopped or a proxy timed out.
+// mayWaitAgain reports whether a watch that failed with err should be retried. That is the case if the
+// watch merely lost its connection, for example because the member stopped or a proxy timed out.
 func mayWaitAgain(err error) bool {
 	var cluster *ClusterError
 	return errors.Is(err, ErrEmptyBody) || errors.As(err, &cluster) && !errors.Is(err, errTooLong)
@@ -118,8 +118,8 @@ func (w *waitAction) HTTPRequest(endpoint url.URL) *http.Request {
 }
 
 // learnStart records the index at which a watch started, using the response headers, which arrive before
-// any event. If the connection then breaks, the next attempt starts at that same index instead of "now",
-// and so does not miss the changes in between.
+// any event. If the connection then breaks, the next attempt starts at that same index rather than at
+// the server's current index, and so does not miss the changes in between.
 func (w *waitAction) learnStart(resp *http.Response) {
 	if resp.StatusCode != http.StatusOK {
 		return

@@ -55,7 +55,8 @@ type (
 	Permission authpb.Permission
 )
 
-// These are the types of permission. Convert them to [PermissionType] to pass them to [Auth].
+// These are the types of permission. Convert them to [PermissionType] before passing them to
+// [Auth.RoleGrantPermission].
 const (
 	PermRead      = authpb.Permission_READ
 	PermWrite     = authpb.Permission_WRITE

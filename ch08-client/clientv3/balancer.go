@@ -28,7 +28,7 @@ type endpoint struct {
 }
 
 // parseEndpoint parses a URL or a host:port pair. It never fails. Anything that it does not recognize
-// is treated as a TCP address, and the attempt to connect then reports what is wrong with it.
+// is treated as a TCP address, so a malformed endpoint is reported when the client tries to connect.
 func parseEndpoint(s string) endpoint {
 	for _, scheme := range []string{"unixs:", "unix:"} {
 		if rest, ok := strings.CutPrefix(s, scheme); ok {
@@ -42,7 +42,8 @@ func parseEndpoint(s string) endpoint {
 }
 
 // authority returns the HTTP/2 :authority header for calls to the endpoint. It includes the port,
-// because proxies route by it. With TLS, the server's certificate must be valid for its host part.
+// because proxies use the port for routing. With TLS, the server's certificate must be valid for the
+// host named in the authority.
 func (e endpoint) authority() string {
 	if e.network == "unix" {
 		return "localhost" // a socket path is not a valid authority
@@ -57,7 +58,7 @@ func (e endpoint) forResolver() resolver.Address {
 }
 
 // endpointList holds a client's endpoints, and acts as the gRPC resolver that supplies them to the
-// client's connection. It is not registered globally.
+// client's connection. It is passed as a dial option instead of being registered globally with gRPC.
 type endpointList struct {
 	// serverName is the name that every member's certificate must be valid for. If it is empty, each
 	// certificate is checked against the host of its own endpoint.
@@ -66,10 +67,11 @@ type endpointList struct {
 	mu        sync.Mutex
 	endpoints []string
 	conn      resolver.ClientConn // nil until gRPC calls Build
-	probes    chan<- *silence     // requests for Client.probeSilent
+	probes    chan<- *silence     // asks Client.probeSilent to check on an unresponsive member
 
-	// silences is indexed by endpoint. Entries are never removed, because gRPC compares the attributes
-	// of addresses, and would take an endpoint with a new silence for a different one.
+	// silences holds, for each endpoint, the detector that notices when its member stops responding.
+	// Entries are never removed, because the detector is an attribute of the gRPC address. gRPC compares
+	// attributes, so it would mistake an endpoint with a new detector for a different endpoint.
 	silences map[string]*silence
 }
 
@@ -123,8 +125,8 @@ func (l *endpointList) publish() error {
 	return l.conn.UpdateState(state)
 }
 
-// silenceOf returns the silence detector for an endpoint, creating it if necessary. The caller must
-// hold l.mu.
+// silenceOf returns the detector that notices when an endpoint stops responding (see [silence]),
+// creating the detector if necessary. The caller must hold l.mu.
 func (l *endpointList) silenceOf(endpoint string) *silence {
 	if l.silences[endpoint] == nil {
 		if l.silences == nil {
@@ -164,9 +166,9 @@ func (pickerBuilder) Build(info base.PickerBuildInfo) balancer.Picker {
 	return t
 }
 
-// picker chooses the member for each call, in round-robin order. It skips members that have gone
-// silent (see silence). If all of them have, for example because the cluster has lost its quorum, it
-// uses them all.
+// picker chooses the member for each call, in round-robin order. It skips members that have stopped
+// responding (see [silence]). If no member is responding, for example because the cluster has lost its
+// quorum, the picker uses all of them.
 type picker struct {
 	members []connected
 	next    atomic.Uint32
@@ -178,8 +180,9 @@ type connected struct {
 	silence *silence
 }
 
-// Pick implements balancer.Picker. It sends a probe to the member that the probe is meant for, and any
-// other call to the next member that is not silent. It asks for a probe of each member that it skips.
+// Pick implements balancer.Picker. An ordinary call goes to the next member that is still responding.
+// For each unresponsive member that it skips, Pick requests a probe, which is a background call that
+// checks on that member (see [silence]). A probe always goes to the member that it is checking.
 func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 	only, isProbe := call.Ctx.Value(probeOf{}).(*silence)
 	first := uint64(t.next.Add(1))
@@ -220,7 +223,7 @@ func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 // The zero value describes a responsive member.
 type silence struct {
 	// since is when the oldest unanswered request was sent, in nanoseconds after processStart. It is 0
-	// if no request has been sent since data last arrived.
+	// if no request has been sent since data last arrived from the member.
 	since atomic.Int64
 
 	probing atomic.Bool // whether a probe is in progress
@@ -231,24 +234,26 @@ type silence struct {
 // be longer than a healthy member takes to respond, but shorter than a user is willing to wait.
 const silentAfter = time.Second
 
-// processStart is the origin for silence.since. It is backdated so that no real time is ever 0.
+// processStart is the instant from which silence.since is measured. It is set one second in the past so
+// that a measured time is never 0, which that field reserves for "no unanswered request".
 var processStart = time.Now().Add(-time.Second)
 
-// requestSent starts the clock, unless an earlier request is still unanswered.
+// requestSent records the time at which a request was sent to the member. It does nothing if an earlier
+// request is still unanswered.
 func (s *silence) requestSent(now time.Duration) {
 	if s != nil && s.since.Load() == 0 {
 		s.since.CompareAndSwap(0, int64(now))
 	}
 }
 
-// answered records that data arrived on the connection.
+// answered records that data has arrived from the member, which shows that it is responding.
 func (s *silence) answered() {
 	if s != nil && s.since.Load() != 0 {
 		s.since.Store(0)
 	}
 }
 
-// lasts reports whether the member has been silent for longer than silentAfter.
+// lasts reports whether the member has left a request unanswered for longer than silentAfter.
 func (s *silence) lasts(now time.Duration) bool {
 	if s == nil {
 		return false
@@ -257,7 +262,8 @@ func (s *silence) lasts(now time.Duration) bool {
 	return since != 0 && now-time.Duration(since) > silentAfter
 }
 
-// probe asks the client to probe the member, unless a probe is already in progress. It never blocks.
+// probe asks the client to check on the member with a background call (see Client.probeSilent), unless
+// such a call is already in progress. It never blocks.
 func (s *silence) probe() {
 	if s.probes == nil || !s.probing.CompareAndSwap(false, true) {
 		return
@@ -269,12 +275,14 @@ func (s *silence) probe() {
 	}
 }
 
-// probeOf is the context key that marks a call as a probe. Its value is the target member's silence.
+// probeOf is the context key that marks a call as a probe, that is, a check on an unresponsive member.
+// The value stored under the key is that member's *silence.
 type probeOf struct{}
 
-// probeSilent sends a linearizable read to each member that arrives on probes, until the client is
-// closed. Any response ends the member's silence. If there is none, the call stays open long enough
-// for gRPC's keep-alive pings to fail and close the connection.
+// probeSilent checks on members that have stopped responding, until the client is closed. For each
+// member that it receives from the probes channel, it sends a linearizable read. Any response marks the
+// member as responsive again. If there is no response, the call stays open long enough for gRPC's
+// keep-alive pings to fail and close the connection.
 func (c *Client) probeSilent(probes <-chan *silence) {
 	timeout := max(c.cfg.DialKeepAliveTime, 10*time.Second) + c.cfg.DialKeepAliveTimeout + time.Second
 	var running sync.WaitGroup
@@ -295,8 +303,8 @@ func (c *Client) probeSilent(probes <-chan *silence) {
 	}
 }
 
-// silenceKey is the address attribute that holds a member's silence. The picker and the member's
-// connection both find it there.
+// silenceKey is the key of the gRPC address attribute that holds a member's [silence] detector. The
+// attribute lets the picker and the member's connection share the same detector.
 type silenceKey struct{}
 
 func silenceIn(a *attributes.Attributes) *silence {

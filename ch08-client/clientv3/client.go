@@ -30,7 +30,7 @@ import (
 //	C1  After Close returns, none of its goroutines is running, and every watch and keep-alive
 //	    channel is closed.
 //	C2  A write takes effect at most once. It is resent only if it is known to have been rejected,
-//	    either because of its auth token or by a learner.
+//	    either because its auth token was out of date or because the member was a learner.
 type Client struct {
 	KV
 	Lease
@@ -115,8 +115,8 @@ func NewFromURL(url string) (*Client, error) { return NewFromURLs([]string{url})
 func NewFromURLs(urls []string) (*Client, error) { return New(Config{Endpoints: urls}) }
 
 // connectParams returns the reconnection settings, which allow dialTimeout for each attempt. A timeout
-// of zero is replaced by the usual 20 seconds. Passed on as is, it would limit the first attempt to
-// the backoff delay, which is only a tenth of a second.
+// of zero is replaced by gRPC's usual 20 seconds. Otherwise gRPC would limit the first attempt to the
+// backoff delay, which is only a tenth of a second.
 func connectParams(dialTimeout time.Duration) grpc.ConnectParams {
 	if dialTimeout == 0 {
 		dialTimeout = 20 * time.Second
@@ -188,7 +188,7 @@ func (c *Client) Close() error {
 	before := c.ctx.Err()
 	c.cancel()
 	if c.conn == nil {
-		return before // the client came from NewCtxClient, and the caller owns its parts
+		return before // the client came from NewCtxClient, so the caller owns its Watcher and Lease
 	}
 
 	_ = c.Watcher.Close()

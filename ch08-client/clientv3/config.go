@@ -54,7 +54,8 @@ type Config struct {
 	// host in the member's endpoint.
 	TLS *tls.Config
 
-	// If Username is set, the client authenticates with it and Password, and renews its token as needed.
+	// If Username is set, the client authenticates with Username and Password, and renews its auth token
+	// as needed.
 	Username string `json:"username"`
 	Password string `json:"password"`
 
@@ -63,7 +64,7 @@ type Config struct {
 	Token string `json:"token"`
 
 	// These fields control retries. MaxUnaryRetries is the maximum number of attempts for one call
-	// (default 100). Each time it has tried all endpoints, the client pauses. The first pause lasts for
+	// (default 100). The client pauses after each pass through all the endpoints. The first pause lasts for
 	// BackoffWaitBetween (default 25 ms), and later ones double, up to half a second. Each pause is
 	// randomly varied by up to BackoffJitterFraction of its length (default 0.1).
 	MaxUnaryRetries       uint          `json:"max-unary-retries"`
@@ -84,7 +85,8 @@ type Config struct {
 	// Logger receives warnings about failed calls. If it is nil, nothing is logged.
 	Logger *slog.Logger
 
-	// Hop, if not nil, is called at each step of a traced call (see [WithCallNumber]).
+	// Hop, if not nil, is a tracing hook. It is called at each step of any call whose context comes from
+	// [WithCallNumber].
 	Hop hop.Hook `json:"-"`
 }
 

@@ -10,19 +10,20 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// connections keeps a gRPC stream open on behalf of its owner, which is a watchStream or a keeper.
-// When the stream breaks, it opens a new one, possibly to another member. It reports these events
-// through callbacks, and the owner decides which requests to send again.
+// connections keeps a gRPC stream open on behalf of its owner, which is either a watchStream (for
+// watches) or a keeper (for lease renewals). When the stream breaks, it opens a new one, possibly to
+// another member. It reports these events through callbacks, and the owner decides which requests to
+// send again.
 //
-//	C1  At most one stream is open at a time. For each stream, the callbacks run in this order:
-//	    connected, received any number of times, and failed. If the stream cannot be opened, only
-//	    failed is called.
+//	C1  At most one stream is open at a time. For each stream, the callbacks run in this order: first
+//	    "connected", then "received" any number of times, and finally "failed". If the stream cannot be
+//	    opened, only "failed" is called.
 //	C2  A request is sent on the stream that it was meant for, or not at all, because every stream
 //	    has its own send queue.
-//	C3  If a stream has delivered a response, its successor is opened immediately. If that one fails
-//	    without a response, further attempts are spaced by increasing pauses.
-//	C4  When run returns, all of its goroutines have exited. Canceling its context does not count as
-//	    a failure.
+//	C3  When a stream that has delivered a response breaks, the next stream is opened immediately. If
+//	    that stream fails without a response, further attempts are separated by increasing pauses.
+//	C4  When the run method returns, all of its goroutines have exited. Canceling its context does not
+//	    count as a failure.
 type connections[Request, Response any] struct {
 	client    *Client
 	open      func(context.Context) (stream[Request, Response], error)
@@ -31,14 +32,14 @@ type connections[Request, Response any] struct {
 	failed    func(error)
 }
 
-// stream is the part of the generated watch and keep-alive clients that connections uses.
+// stream is the subset of the generated watch and keep-alive clients that the [connections] type needs.
 type stream[Request, Response any] interface {
 	Send(*Request) error
 	Recv() (*Response, error)
 }
 
 // errStreamEnded replaces io.EOF when a member closes a stream cleanly. Its code, Unavailable, tells
-// the owner that it is worth trying a new stream.
+// the code that uses the stream that it is worth opening a new one.
 var errStreamEnded = status.Error(codes.Unavailable, "etcdclient: the member ended the stream")
 
 // run opens one stream after another until ctx is done.
@@ -100,7 +101,7 @@ func (c *connections[Request, Response]) runStream(ctx context.Context) (heard b
 }
 
 // queue is an unbounded queue that passes values to a single consumer, without ever blocking the
-// producers. For watch responses, the backlog in limit_watch.go keeps it from growing too long.
+// producers. When it holds watch responses, a [backlog] keeps it from growing too long.
 type queue[T any] struct {
 	mu    sync.Mutex
 	items []T

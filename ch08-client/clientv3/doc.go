@@ -20,9 +20,9 @@
 //
 // # Errors
 //
-// A call waits for a connection for as long as its context allows, so give every call a deadline. If it
-// expires, the error is an [UnansweredError], which wraps the context's error and explains how far the
-// client got with each endpoint. Errors from the server are the values in package
+// A call waits for a connection for as long as its context allows, so give every call a deadline. If the
+// deadline expires, the error is an [UnansweredError], which wraps the context's error and explains how
+// far the client got with each endpoint. Errors from the server are the values in package
 // [insideetcd/ch08-client/v3rpc/rpctypes]. Compare errors with errors.Is, not with ==.
 //
 // # Retries
@@ -31,10 +31,10 @@
 // that have stopped responding. A read that fails with the code Unavailable is retried on the next
 // member. A write that may have taken effect is never retried. The caller gets the error, and has to
 // read the key to find out what happened. A call that was certainly rejected is safe to retry, so the
-// client does that if its auth token was out of date, or if the member was a learner.
+// client does retry it if the auth token was out of date, or if the member was a learner.
 // [Config.DisableRetry] turns all of this off, for programs that need to see every failure.
 //
-// Watches and lease renewals run on long-lived gRPC streams, each of which carries many of them. If a
+// Watches and lease renewals run on long-lived gRPC streams, and many of them can share one stream. If a
 // stream breaks, the client opens another and continues where it left off.
 //
 // # Reading the code

@@ -28,10 +28,10 @@ func (e ErrKeepAliveHalted) Unwrap() error { return e.Reason }
 // maxQueuedResponses is the capacity of a KeepAlive channel. When it is full, responses are dropped.
 const maxQueuedResponses = 16
 
-// keeper renews all of a client's leases over a single stream. Its run goroutine owns the renewal
-// schedule, and reacts to deadlines and to the inputs in its inbox. A second goroutine keeps the stream
-// open and puts the responses into that inbox (see connections). Both start with the first call to
-// KeepAlive, and exit when the keeper is closed.
+// keeper renews all of a client's leases over a single stream. The goroutine that executes its run
+// method owns the renewal schedule, and reacts to deadlines and to the messages in the inbox. A second
+// goroutine keeps the stream open and puts the server's responses into the inbox (see [connections]).
+// Both goroutines start with the first call to KeepAlive, and exit when the keeper is closed.
 type keeper struct {
 	client *Client
 	remote stub.LeaseClient
@@ -41,7 +41,7 @@ type keeper struct {
 	inbox   *queue[keeperInput]
 	start   sync.Once
 	running sync.WaitGroup
-	mu      sync.Mutex // keeps run from being started after close
+	mu      sync.Mutex // keeps the run goroutine from starting after the keeper is closed
 	closed  bool
 
 	// These fields belong to the run goroutine.
@@ -59,7 +59,8 @@ type keeperInput struct {
 	failed    error
 }
 
-// leaseReader represents one call to KeepAlive. Only the run goroutine sends on out or closes it.
+// leaseReader represents one call to KeepAlive. Only the keeper's run goroutine may send on the out
+// channel or close it.
 type leaseReader struct {
 	ctx  context.Context // the caller's context
 	id   LeaseID
@@ -111,7 +112,7 @@ func (k *keeper) run() {
 	for {
 		in, ok := k.next()
 		if ok {
-			k.take(in) // even when closing, so that endAll gets to close a newly added reader
+			k.take(in) // even when closing, so that endAll closes the channel of a newly added caller
 		}
 		if k.ctx.Err() != nil {
 			return
@@ -125,8 +126,8 @@ func (k *keeper) run() {
 	}
 }
 
-// request sends a renewal for each lease. If there is no stream, it does nothing. The renewals then
-// count as unanswered, and are sent as soon as a stream is open.
+// request sends a renewal for each of the given leases. If no stream is open, it does nothing. In that
+// case the renewals count as unanswered, and are sent as soon as a stream opens.
 func (k *keeper) request(ids []LeaseID) {
 	if k.sendQueue == nil {
 		return
@@ -153,8 +154,8 @@ func (k *keeper) connections() *connections[pb.LeaseKeepAliveRequest, pb.LeaseKe
 	}
 }
 
-// next waits for the next input. It returns false if the schedule's next deadline comes first, or if
-// the keeper is closed.
+// next waits for the next message in the inbox. It returns false if the next deadline in the renewal
+// schedule comes first, or if the keeper is closed.
 func (k *keeper) next() (keeperInput, bool) {
 	ctx := k.ctx
 	if at, ok := k.table.wakeAt(); ok {
@@ -168,7 +169,7 @@ func (k *keeper) next() (keeperInput, bool) {
 func (k *keeper) take(in keeperInput) {
 	switch {
 	case in.add != nil && in.add.ctx.Err() != nil:
-		// The caller has already gone, and its leave input may have arrived ahead of this one.
+		// The caller has already canceled, and its "leave" message may have arrived before this "add".
 		close(in.add.out)
 	case in.add != nil:
 		k.readers[in.add.id] = append(k.readers[in.add.id], in.add)
@@ -215,7 +216,7 @@ func (k *keeper) leave(r *leaseReader) {
 	}
 }
 
-// end closes the channels of all readers of a lease that is no longer being renewed.
+// end closes the channel of every KeepAlive call for a lease that is no longer being renewed.
 func (k *keeper) end(id LeaseID) {
 	for _, r := range k.readers[id] {
 		r.stop()
@@ -228,7 +229,7 @@ func (k *keeper) endAll() {
 	for id := range k.readers {
 		k.end(id)
 	}
-	for { // close the readers that are still waiting in the inbox
+	for { // close the channels of the KeepAlive calls that are still waiting in the inbox
 		in, ok := k.inbox.pop(k.ctx)
 		if !ok {
 			return

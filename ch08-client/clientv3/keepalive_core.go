@@ -8,16 +8,16 @@ import (
 )
 
 // renewals is the schedule of a client's lease renewals. It has no clock of its own, so the caller
-// passes in the time. A client may have tens of thousands of leases, so the only operation that visits
-// them all is the one that follows a reconnection.
+// passes in the time. A client may have tens of thousands of leases, so no operation visits them all,
+// except to find the requests that must be resent after a reconnection.
 //
 //	K1  A lease is renewed as soon as it is added, and then a third of its TTL after each response.
 //	    A request is repeated only on a new stream. An open stream does not lose messages, so a
 //	    duplicate would merely delay the requests behind it.
 //	K2  If a whole TTL passes without a response, the lease may have expired, and is abandoned.
-//	K3  Until the first response, the TTL is unknown. Such a lease is abandoned only when there has
-//	    been no response for any lease for firstTimeout. As long as responses keep arriving, its
-//	    request may simply be queued behind the others.
+//	K3  Until the first response for a lease, its TTL is unknown. Such a lease is abandoned only when
+//	    firstTimeout has passed without a response for any lease. As long as responses keep arriving,
+//	    the lease's request may simply be queued behind other requests.
 type renewals struct {
 	firstTimeout time.Duration
 	lastResponse time.Time // when the latest response arrived, for any lease
@@ -55,12 +55,13 @@ func (r *renewals) remove(id LeaseID) {
 }
 
 func (r *renewals) schedule(l *renewal, wake time.Time) {
-	r.byWake.Delete(l) // the tree is ordered by wake, so remove l before changing that
+	r.byWake.Delete(l) // the tree is ordered by l.wake, so remove l before changing that field
 	l.wake = wake
 	r.byWake.ReplaceOrInsert(l)
 }
 
-// wakeAt returns the next time at which advance has work to do, or false if there are no leases.
+// wakeAt returns the next time at which a lease must be renewed or abandoned. It returns false if there
+// are no leases.
 func (r *renewals) wakeAt() (at time.Time, ok bool) {
 	if l, ok := r.byWake.Min(); ok {
 		return l.wake, true
@@ -69,7 +70,7 @@ func (r *renewals) wakeAt() (at time.Time, ok bool) {
 }
 
 // advance moves the schedule forward to now. It returns the leases that are due for a renewal, and the
-// overdue ones, which it has abandoned.
+// leases whose responses are overdue. It removes the overdue leases from the schedule.
 func (r *renewals) advance(now time.Time) (due, overdue []LeaseID) {
 	for l, ok := r.byWake.Min(); ok && !l.wake.After(now); l, ok = r.byWake.Min() {
 		firstDeadline := r.lastResponse.Add(r.firstTimeout)

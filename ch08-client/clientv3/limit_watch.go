@@ -3,18 +3,19 @@ package clientv3
 import "sync"
 
 // A caller that reads its watch slowly must neither block the other watches on the stream nor use up
-// the client's memory. The client therefore tracks the size of the reports that are queued for each
-// watch. When that exceeds a limit, it pauses the watch by canceling it on the server, which has the
-// history anyway. Once the caller has caught up, the watch is recreated where it left off, just as
-// after a broken stream. If that revision has been compacted by then, the caller gets ErrCompacted.
+// the client's memory. The client therefore tracks the size of the responses that are queued for each
+// watch. When that size exceeds a limit, the client pauses the watch by canceling it on the server,
+// which has the history anyway. Once the caller has caught up, the watch is recreated where it left
+// off, just as it is after a broken stream. If that revision has been compacted in the meantime, the
+// caller gets ErrCompacted.
 
-// watchBacklogBytes is how much may be queued for one watch before it is paused. The response that
-// crosses the limit is still queued in full.
+// watchBacklogBytes is how many bytes may be queued for one watch before the watch is paused. The
+// response that crosses the limit is still queued in full.
 const watchBacklogBytes = 16 << 20
 
-// backlog tracks the size of the reports that are queued for the caller of one watch.
+// backlog tracks the size of the responses (see [report]) that are queued for the caller of one watch.
 //
-//	B1  While a watch is paused, at least one report is queued. Reading the queued reports is what
+//	B1  While a watch is paused, at least one response is queued. Reading the queued responses is what
 //	    resumes the watch, so it cannot stay paused forever.
 type backlog struct {
 	limit int64
@@ -24,8 +25,8 @@ type backlog struct {
 	paused bool
 }
 
-// add counts r, and reports whether the watch must now be paused. To maintain B1, it must be called
-// before r is queued.
+// add adds the size of r to the backlog, and reports whether the watch must now be paused. To maintain
+// invariant B1 of [backlog], it must be called before r is queued.
 func (b *backlog) add(r *report) (pause bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -37,9 +38,10 @@ func (b *backlog) add(r *report) (pause bool) {
 	return true
 }
 
-// taken subtracts a report that the caller has received, and reports whether a paused watch should now
-// resume. That happens at half the limit, so the caller has something to read in the meantime. The size
-// must have been measured before delivery, because the caller is free to modify the report.
+// taken subtracts the size of a response that the watch's caller has received, and reports whether a
+// paused watch should now resume. A watch resumes when the backlog falls to half the limit, so that the
+// caller has something to read while the watch is being recreated. The size must have been measured
+// before delivery, because the caller is free to modify the response.
 func (b *backlog) taken(bytes int64) (resume bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -38,13 +38,14 @@ type Maintenance interface {
 	AlarmDisarm(ctx context.Context, m *AlarmMember) (*AlarmResponse, error)
 
 	// Defragment returns the free space in a member's database to the file system. A member that runs
-	// etcd serves no requests until it has finished, whereas this project's server keeps serving.
+	// etcd itself serves no requests while defragmenting, whereas this project's server keeps serving.
 	Defragment(ctx context.Context, endpoint string) (*DefragmentResponse, error)
 
 	// Status returns a member's version, database size and Raft state.
 	Status(ctx context.Context, endpoint string) (*StatusResponse, error)
 
-	// HashKV returns a hash of a member's key history up to revision rev, or all of it if rev is 0.
+	// HashKV returns a hash of a member's key history up to revision rev. If rev is 0, the hash covers
+	// the whole history.
 	HashKV(ctx context.Context, endpoint string, rev int64) (*HashKVResponse, error)
 
 	// Snapshot returns a reader for a copy of a member's database, followed by its SHA-256 checksum.
@@ -140,8 +141,8 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 		return nil, ErrNoAvailableEndpoints
 	}
 
-	// Use a throwaway client to build the dial options. It shares c's token, which it renews over c's
-	// own connection.
+	// Use a throwaway client to build the dial options. It shares c's auth token, and renews that token
+	// over c's connection.
 	one := &Client{
 		cfg:       c.cfg,
 		conn:      c.conn,
@@ -159,7 +160,8 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// atEndpoint runs call against a single member, over a temporary connection.
+// atEndpoint opens a temporary connection to a single member, and passes a client for it to the
+// function call.
 func (c *Client) atEndpoint(ctx context.Context, endpoint string, call func(stub.MaintenanceClient) error) error {
 	conn, err := c.Dial(endpoint)
 	if err != nil {
@@ -231,7 +233,8 @@ func (r *snapshotReader) Read(p []byte) (int, error) {
 }
 
 // receive reads the next message and makes its data available to Read. It returns io.EOF after the last
-// one. If the server rejects the auth token at the start, receive renews it and reopens the stream once.
+// message. If the server rejects the auth token before sending any data, receive renews the token and
+// reopens the stream, at most once.
 func (r *snapshotReader) receive() (*pb.SnapshotResponse, error) {
 	m, err := r.stream.Recv()
 	if err != nil && !r.begun && r.client.renewToken(r.ctx, err) {

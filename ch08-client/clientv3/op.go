@@ -18,7 +18,7 @@ const (
 // Op describes a get, put, delete or transaction without executing it. Create one with [OpGet], [OpPut],
 // [OpDelete] or [OpTxn], and then pass it to [KV.Do] or use it in a [Txn]. An Op may be copied and reused.
 //
-// Most of its methods are accessors, for implementations of [KV] that wrap another one.
+// Most of its methods are accessors, which are meant for implementations of [KV] that wrap another KV.
 type Op struct {
 	t opType
 
@@ -182,8 +182,8 @@ func OpTxn(cmps []Cmp, thenOps, elseOps []Op) Op {
 	return Op{t: tTxn, cmps: cmps, thenOps: thenOps, elseOps: elseOps}
 }
 
-// OpWatch collects the arguments of a Watch call in an Op, so that a [Watcher] that wraps another one
-// can inspect them. The result is not meant for [KV.Do].
+// OpWatch collects the arguments of a Watch call in an Op, so that a [Watcher] that wraps another
+// Watcher can inspect them. The result is not meant for [KV.Do].
 func OpWatch(key string, opts ...OpOption) Op {
 	op := Op{t: tRange, key: []byte(key)}
 	op.apply(opts)
@@ -310,7 +310,7 @@ type SortOption struct {
 	Order  SortOrder
 }
 
-// noEnd is the special range end that includes all keys from the start of the range on.
+// noEnd is the special range end that means that the range has no upper bound.
 const noEnd = "\x00"
 
 // GetPrefixRangeEnd returns the exclusive end of the range of keys that begin with prefix. It drops any
@@ -353,8 +353,8 @@ func WithFromKey() OpOption {
 	}
 }
 
-// WithRev makes a get read the keys as of revision rev, or makes a watch start at that revision. With 0,
-// a get reads the latest revision and a watch starts with the next one.
+// WithRev makes a get read the keys as of revision rev, or makes a watch start at that revision. If rev
+// is 0, a get reads the latest revision, and a watch reports only future changes.
 func WithRev(rev int64) OpOption { return func(op *Op) { op.rev = rev } }
 
 // WithLimit limits the number of keys that a get returns. A limit of 0 means no limit.

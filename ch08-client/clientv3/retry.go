@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// These constants control retries. Config can override all of them except longPause for unary calls.
+// These constants control retries. For unary calls, Config can override all of them except longPause.
 const (
 	maxAttempts = 100                    // maximum number of attempts for one call
 	firstPause  = 25 * time.Millisecond  // pause after every endpoint has been tried once
@@ -74,8 +74,8 @@ func (c *Client) canAvoidLearner(err error) bool {
 	return isFromLearner(err) && len(c.endpoints.get()) > 1
 }
 
-// pause waits after a failed attempt, but only if it completed a round through all the endpoints. It
-// returns false if ctx is done before the wait is over.
+// pause waits after a failed attempt, but only if that attempt completed a round through all the
+// endpoints. It returns false if ctx is done before the wait is over.
 func (c *Client) pause(ctx context.Context, attempt int) bool {
 	endpoints := max(1, len(c.endpoints.get()))
 	if (attempt+1)%endpoints != 0 {
@@ -85,12 +85,13 @@ func (c *Client) pause(ctx context.Context, attempt int) bool {
 	return sleep(ctx, pauseBefore(round, c.cfg.BackoffWaitBetween, c.cfg.BackoffJitterFraction))
 }
 
-// backoffFor returns how long to wait before reopening a stream. The first pause has round 0.
+// backoffFor returns how long to wait before reopening a stream. Rounds are counted from 0.
 func backoffFor(round int) time.Duration { return pauseBefore(round+1, firstPause, jitter) }
 
-// pauseBefore returns the pause before a round of retries, counting from 1. The pause starts at first
-// and doubles with each round. It is varied at random by the fraction spread, so that clients that
-// failed at the same time do not all retry at the same time.
+// pauseBefore returns the pause before the given round of retries. In round 1 the pause equals the
+// argument first, and it doubles with each later round, up to longPause. The result is varied at random
+// by up to the fraction given in spread, so that clients that failed at the same time do not all retry
+// at the same time.
 func pauseBefore(round int, first time.Duration, spread float64) time.Duration {
 	d := max(first, min(longPause, first<<min(round-1, 10)))
 	return d + time.Duration((rand.Float64()*2-1)*spread*float64(d))
@@ -111,8 +112,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // isNoLeader reports whether err means that the member has no leader.
 func isNoLeader(err error) bool { return errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader) }
 
-// isFromLearner reports whether a learner rejected the call. It relies on the message, because the
-// status code changed from Unavailable to FailedPrecondition in etcd 3.6.
+// isFromLearner reports whether a learner rejected the call. It relies on the error message, because
+// the status code changed from Unavailable to FailedPrecondition in etcd 3.6.
 func isFromLearner(err error) bool {
 	return errors.Is(rpctypes.Error(err), rpctypes.ErrNotSupportedForLearner)
 }

@@ -26,8 +26,8 @@ func newToken(username, password string) *token {
 	return &token{username: username, password: password}
 }
 
-// GetRequestMetadata implements credentials.PerRPCCredentials. It leaves the token off Authenticate
-// calls, because an expired token would get the request for a new one rejected.
+// GetRequestMetadata implements credentials.PerRPCCredentials. It omits the token from Authenticate
+// calls, because an expired token would make the server reject the request for a new one.
 func (t *token) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	if info, ok := credentials.RequestInfoFromContext(ctx); ok && info.Method == stub.Auth_Authenticate_FullMethodName {
 		return nil, nil
@@ -52,7 +52,7 @@ func (t *token) set(value string) {
 }
 
 // refused reports whether err can be fixed by getting a new token. That is the case if the client has
-// a user name, and the token was missing, had expired, or predates a change to the users or roles.
+// a user name, and the token is missing, has expired, or predates a change to the users or roles.
 func (t *token) refused(err error) bool {
 	if t.username == "" {
 		return false
@@ -63,8 +63,9 @@ func (t *token) refused(err error) bool {
 		errors.Is(mapped, rpctypes.ErrAuthOldRevision)
 }
 
-// renewToken gets a new token if err means that the old one was refused. It reports whether it got one,
-// in which case the call can safely be retried, since the refused attempt had no effect.
+// renewToken gets a new auth token if err means that the server refused the old token. It reports
+// whether it succeeded. If so, the call that failed with err can safely be retried, because the refused
+// attempt had no effect.
 func (c *Client) renewToken(ctx context.Context, err error) bool {
 	return c.token.refused(err) && c.getToken(ctx) == nil
 }
@@ -91,7 +92,7 @@ func (c *Client) signIn() error {
 }
 
 // getToken requests a new token. If authentication is off, it drops the old token instead, because
-// etcd before 3.4.28 would keep rejecting it.
+// etcd before 3.4.28 would keep rejecting calls that carry that token.
 func (c *Client) getToken(ctx context.Context) error {
 	response, err := c.Authenticate(ctx, c.token.username, c.token.password)
 	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
@@ -111,8 +112,9 @@ type AuthenticateResponse pb.AuthenticateResponse
 // Authenticate exchanges a user name and password for a token. A client that is configured with a
 // Username calls it automatically.
 //
-// It is retried like a read, since an unused token does no harm. Without that, restarting a member would
-// break its clients' watches, because the member forgets its tokens and often has no leader at first.
+// Authenticate is retried like a read, since an unused token does no harm. Without these retries,
+// restarting a member would break its clients' watches, because a restarted member has forgotten its
+// tokens and often has no leader at first.
 func (c *Client) Authenticate(ctx context.Context, name, password string) (*AuthenticateResponse, error) {
 	request := &pb.AuthenticateRequest{Name: name, Password: password}
 	response, err := stub.NewAuthClient(c.conn).Authenticate(ctx, request, repeatable{})

@@ -38,12 +38,13 @@ type txn struct {
 	op    Op
 }
 
-// NewTxn returns a transaction whose Commit calls kv.Do. It is for implementations of [KV] that wrap
-// another one.
+// NewTxn returns a transaction whose Commit calls kv.Do. It is meant for implementations of [KV] that
+// wrap another KV.
 func NewTxn(ctx context.Context, kv KV) Txn { return &txn{kv: kv, ctx: ctx} }
 
-// enter advances to the given stage. It panics if that stage has already been reached, because silently
-// replacing or reordering the parts would build a transaction that the author did not intend.
+// enter advances the transaction to the given stage (If, Then, Else or Commit). It panics if that stage
+// has already been reached, because silently replacing or reordering the parts would build a transaction
+// that the author did not intend.
 func (t *txn) enter(stage int, name string) {
 	if t.stage >= stage {
 		panic("clientv3: " + name + " was called twice, or after a later part of the transaction")

@@ -98,7 +98,8 @@ func (e *UnansweredError) Short() string {
 // Unwrap returns Err. The errors in Endpoints are not part of the chain.
 func (e *UnansweredError) Unwrap() error { return e.Err }
 
-// callUnary is the interceptor for all unary calls. It adds retries, and explains a missing response.
+// callUnary is the interceptor for all unary calls. It adds retries, and returns an [UnansweredError]
+// if the call gets no response.
 func (c *Client) callUnary(
 	ctx context.Context, method string, req, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
@@ -111,7 +112,8 @@ func (c *Client) callUnary(
 	return nil
 }
 
-// openStream is the interceptor for all streams. It explains a failure to open one.
+// openStream is the interceptor for all streams. If a stream cannot be opened because no member
+// responds, it returns an [UnansweredError] that describes each endpoint.
 func (c *Client) openStream(
 	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
 	method string, open grpc.Streamer, options ...grpc.CallOption,
@@ -130,8 +132,8 @@ func (c *Client) Explain(err error) error {
 	return toErr(c.ctx, c.explain(status.FromContextError(err).Err(), true))
 }
 
-// explain wraps err in an UnansweredError if it means that the call got no response. The caller sets
-// read if the call cannot have changed anything.
+// explain wraps err in an UnansweredError if err means that the call got no response. The read argument
+// should be true if the call cannot have changed anything.
 func (c *Client) explain(err error, read bool) error {
 	code := status.Code(err)
 	sent := c.attempts.everConnected() && !neverSent(status.Convert(err).Message())
@@ -146,8 +148,9 @@ func (c *Client) explain(err error, read bool) error {
 	return &UnansweredError{Err: err, MayHaveTakenEffect: sent && !read, Endpoints: endpoints}
 }
 
-// neverSent reports whether message is one that gRPC uses for a call that never got a connection. If a
-// later gRPC rewords them, the client errs on the safe side and assumes that the request was sent.
+// neverSent reports whether message is one of the error messages that gRPC uses for a call that never
+// got a connection. If a later version of gRPC rewords these messages, the client errs on the safe side
+// and assumes that the request was sent.
 func neverSent(message string) bool {
 	for _, words := range []string{
 		"latest balancer error: ",
@@ -164,11 +167,11 @@ func neverSent(message string) bool {
 }
 
 // attempts records how far the client got in connecting to each endpoint. Calls on an established
-// connection do not affect it.
+// connection do not affect this record.
 //
 // A failure stays on record until a later attempt gets past the step that failed. gRPC reconnects
-// quickly, so a call often times out in the middle of a new attempt, and it should still report why the
-// previous one failed.
+// quickly, so a call often times out in the middle of a new attempt. The call's error should still say
+// why the previous attempt failed.
 type attempts struct {
 	mu         sync.Mutex
 	byEndpoint map[string]attempt
@@ -179,8 +182,9 @@ type attempts struct {
 type attempt struct {
 	EndpointError
 
-	// during is the step that was in progress when Err was detected. It can be later than Step. In
-	// TLS 1.3, for example, a client learns only after the handshake that its certificate was rejected.
+	// during is the step that was in progress when Err was detected. It can be later than Step, the step
+	// that is to blame. In TLS 1.3, for example, a client learns only after the handshake that its
+	// certificate was rejected.
 	during Step
 }
 
@@ -203,8 +207,9 @@ func (r *attempts) everConnected() bool {
 	return r.connected
 }
 
-// failed records why a step failed. A timeout does not replace a more specific earlier error, because
-// gRPC sometimes closes a connection before it has read the server's reason for rejecting it.
+// failed records why a connection to endpoint failed. The argument step is the step to blame, and the
+// argument during is the step that was in progress. A timeout does not replace a more specific earlier
+// error, because gRPC sometimes closes a connection before reading why the server rejected it.
 func (r *attempts) failed(endpoint string, during, step Step, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -243,8 +248,8 @@ func endpointOf(ctx context.Context) string {
 	return name
 }
 
-// dial connects to an address produced by forResolver, and records its progress. It always connects
-// directly, ignoring any proxy settings in the environment.
+// dial connects to an address of the form "network:address", and records how far the connection gets.
+// It always connects directly, ignoring any proxy settings in the environment.
 func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 	endpoint := endpointOf(ctx)
 	r.begin(endpoint, StepResolve)
@@ -350,8 +355,8 @@ func alertOf(err error) error {
 	return nil
 }
 
-// These errors are reasons in an [EndpointError]. They mean that the client and the server disagree
-// about TLS, or that the endpoint is not an etcd client port.
+// These errors appear in [EndpointError.Err]. They mean that the client and the server disagree about
+// TLS, or that the endpoint is not an etcd client port.
 var (
 	ErrNoTLS    = errors.New("the server does not speak TLS on this port")
 	ErrRefused  = errors.New("the server refuses this client's certificate, or requires one")
@@ -360,7 +365,8 @@ var (
 )
 
 // checkedConn is a connection that verifies that the first bytes from the server are an HTTP/2 frame.
-// It also tells the member's silence detector whenever data arrives.
+// It also notifies the member's [silence] detector whenever data arrives, so that the client knows that
+// the member is responding.
 type checkedConn struct {
 	net.Conn
 	attempts *attempts
@@ -381,7 +387,8 @@ func (g *checkedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write also checks for failure, because it may notice before Read does that the server has hung up.
+// Write implements net.Conn. It records a failure too, because a write may be the first operation to
+// notice that the server has hung up.
 func (g *checkedConn) Write(p []byte) (int, error) {
 	n, err := g.Conn.Write(p)
 	if err != nil && g.checked.CompareAndSwap(false, true) {
@@ -399,8 +406,8 @@ func (g *checkedConn) note(step Step, reason error) {
 }
 
 // checkFirstBytes diagnoses the result of the first read from a server, which is either data or err.
-// An HTTP/2 server begins with a SETTINGS frame. A frame starts with a three-byte length (RFC 9113
-// §4.1), and this one is short, so the first byte must be zero.
+// An HTTP/2 server begins with a SETTINGS frame. Every frame starts with a three-byte length (RFC 9113
+// §4.1), and a SETTINGS frame is short, so the first byte must be zero.
 func checkFirstBytes(data []byte, err error, secure bool) (Step, error) {
 	alert := alertOf(err)
 	switch {

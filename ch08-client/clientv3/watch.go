@@ -97,8 +97,8 @@ type Watcher interface {
 	// Watches whose contexts carry the same gRPC metadata share a stream.
 	Watch(ctx context.Context, key string, opts ...OpOption) WatchChan
 
-	// RequestProgress asks the server to send a progress notification to every watch on the stream that
-	// ctx selects. It does nothing if there is no such stream.
+	// RequestProgress asks the server to send a progress notification to every watch whose context
+	// carries the same gRPC metadata as ctx. It does nothing if there is no such watch.
 	RequestProgress(ctx context.Context) error
 
 	// Close cancels all watches and waits for their goroutines to exit.
@@ -118,8 +118,9 @@ func WithRequireLeader(ctx context.Context) context.Context {
 	return metadata.NewOutgoingContext(ctx, md)
 }
 
-// WithCallNumber returns a context whose calls and watches are traced. [Config.Hop] and this project's
-// server report each of their steps under the given number (see package hop).
+// WithCallNumber returns a context whose calls and watches are traced. The client (through [Config.Hop])
+// and this project's server report each step of such a call, labeled with the given number. See package
+// [hop] for details.
 func WithCallNumber(ctx context.Context, number uint64) context.Context {
 	ctx = hop.With(ctx, number)
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataHopKey, strconv.FormatUint(number, 10))
@@ -166,8 +167,9 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...OpOption) Watch
 	return stream.watch(c)
 }
 
-// join assigns a caller to a stream, creating the stream if necessary, and returns it. It returns nil if
-// the watcher is closed. It starts goroutines while holding the lock, so that Close cannot miss any.
+// join assigns a Watch call to a stream, creating the stream if necessary, and returns that stream. It
+// returns nil if the watcher is closed. It starts goroutines while holding the lock, so that Close is
+// sure to wait for all of them.
 func (w *watcher) join(c *watchCaller) *watchStream {
 	key := streamKeyFromCtx(c.ctx)
 	w.mu.Lock()
@@ -188,7 +190,7 @@ func (w *watcher) join(c *watchCaller) *watchStream {
 	return s
 }
 
-// leave is called when a watch is over. It shuts the stream down if that was its last watch.
+// leave is called when a watch on s is over. It shuts s down if no watches remain on it.
 func (w *watcher) leave(s *watchStream) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -222,8 +224,8 @@ func (w *watcher) Close() error {
 	return nil
 }
 
-// streamKeyFromCtx formats the outgoing metadata of ctx as a string. Watches that have the same key can
-// share a stream.
+// streamKeyFromCtx formats the outgoing metadata of ctx as a string. Watches whose contexts yield the
+// same string can share a stream.
 func streamKeyFromCtx(ctx context.Context) string {
 	md, _ := metadata.FromOutgoingContext(ctx)
 	var b strings.Builder

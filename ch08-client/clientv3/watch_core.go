@@ -10,23 +10,24 @@ import (
 )
 
 // watchCore tracks all the watches on one gRPC stream. It has no goroutines, clocks or locks. Its owner
-// feeds it the server's responses, and gets back requests to send and reports to deliver to the callers.
-// When the stream breaks, it produces the requests that recreate every watch on the next one.
+// feeds it the server's responses, and gets back requests to send and responses for the callers of Watch
+// (see [report]). When the stream breaks, the core produces the requests that recreate every watch on
+// the next stream.
 //
 // For example, a caller starts a watch at revision 5. The server gives it the ID 0, and sends events for
 // revisions 5 and 8. Then the stream breaks. The client asks for the watch again, now from revision 9,
-// and gets the ID 3 on the new stream. Even if that member sent revision 8 again, the caller would not
+// and gets the ID 3 on the new stream. Even if the server sent revision 8 again, the caller would not
 // see it.
 //
 // Invariants:
-//  1. No event is reported twice. Events below a watch's next revision are dropped, and next never
-//     decreases.
-//  2. No event is lost. A watch is recreated at its resume revision, which moves past a revision only
-//     when that revision's events have been reported, or the server has told this particular watch
-//     that there are none.
+//  1. No event is reported twice. Events with a revision below watchState.next are dropped, and that
+//     field never decreases.
+//  2. No event is lost. A watch is recreated at the revision in watchState.resume, which moves past a
+//     revision only when that revision's events have been reported, or when the server has told this
+//     particular watch that the revision has no events for it.
 //  3. The events of one revision are reported together, so fragments are reassembled first.
 //  4. The server answers create requests in the order in which they were sent. A rejected watch gets
-//     the ID -1, so that order is the only way to tell which watch was rejected.
+//     the ID -1, so the order of the responses is the only way to tell which watch was rejected.
 //  5. Nothing is reported for a watch after its last report (phaseClosed).
 type watchCore struct {
 	unsent    []*watchState         // not yet requested on this stream, oldest first
@@ -35,7 +36,8 @@ type watchCore struct {
 	canceled  map[int64]bool        // IDs that the client has canceled, whose late events are dropped
 }
 
-// sortedByID returns the open watches in order of ID, which keeps the core deterministic.
+// sortedByID returns the open watches in order of ID, so that watchCore's behavior does not depend on
+// the iteration order of a map.
 func sortedByID(open map[int64]*watchState) []*watchState {
 	out := make([]*watchState, 0, len(open))
 	for _, id := range slices.Sorted(maps.Keys(open)) {
@@ -63,12 +65,12 @@ const (
 	phaseRequested                   // waiting for the server to confirm the creation
 	phaseOpen                        // receiving events
 	phasePaused                      // canceled on the server until a slow caller catches up
-	phaseCanceled                    // like phaseRequested, but the caller has already left
+	phaseCanceled                    // like phaseRequested, but the caller has already canceled
 	phaseClosed                      // permanently finished
 )
 
 // report is a response addressed to the caller of one watch. If last is set, the caller's channel is
-// closed after it.
+// closed after the response has been delivered.
 type report struct {
 	to       *watchState
 	response WatchResponse
@@ -124,7 +126,8 @@ func cancelRequest(id int64) *pb.WatchRequest {
 	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: r}}
 }
 
-// cancel closes a watch whose caller has left. It returns the cancel request to send, if one is needed.
+// cancel closes a watch that its caller no longer wants. It returns the cancel request to send to the
+// server, if one is needed.
 func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	switch w.phase {
 	case phaseUnsent:
@@ -142,8 +145,9 @@ func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	return nil
 }
 
-// pause returns the request that cancels an open watch on the server, but keeps the watch's position.
-// Events that are already in flight are dropped, and are sent again after resume (invariant 2).
+// pause returns the request that cancels an open watch on the server, but remembers how far the watch
+// got. Events that are already in flight are dropped, and the server sends them again when the watch is
+// resumed (invariant 2).
 func (c *watchCore) pause(w *watchState) []*pb.WatchRequest {
 	if w.phase != phaseOpen {
 		return nil
@@ -172,8 +176,8 @@ func without(list []*watchState, w *watchState) []*watchState {
 	return list
 }
 
-// broken resets the core after the stream has failed. It queues every active watch to be requested
-// again, keeping their original order as far as possible.
+// broken resets the watch state after the stream has failed. It queues every active watch to be
+// requested again, keeping the watches in their original order as far as possible.
 func (c *watchCore) broken() {
 	again := sortedByID(c.open)
 	for _, w := range c.requested {
@@ -192,8 +196,8 @@ func (c *watchCore) broken() {
 	*c = watchCore{unsent: again, open: map[int64]*watchState{}, canceled: map[int64]bool{}}
 }
 
-// receive handles one response from the server. It returns the reports to deliver to callers, and the
-// requests to send back.
+// receive handles one response from the server. It returns the responses to deliver to the callers of
+// Watch, and the requests to send back to the server.
 func (c *watchCore) receive(r *pb.WatchResponse) (reports []report, send []*pb.WatchRequest) {
 	switch {
 	case r.Created:
@@ -260,8 +264,9 @@ func (c *watchCore) receiveCreated(r *pb.WatchResponse) ([]report, []*pb.WatchRe
 	return []report{{to: w, response: WatchResponse{Header: r.Header, Events: []*Event{}, Created: true}}}, nil
 }
 
-// progressOfAll passes the response to RequestProgress on to every open watch. It does not advance their
-// resume revisions, because etcd before 3.4.25 can send this response ahead of events that it covers.
+// progressOfAll forwards the server's reply to RequestProgress to every open watch. It does not advance
+// the revision at which each watch would resume, because etcd before 3.4.25 can send this reply before
+// it has sent all the events up to the reply's revision.
 func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 	var out []report
 	for _, w := range sortedByID(c.open) {
@@ -270,7 +275,8 @@ func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 	return out
 }
 
-// end closes a watch because of the response r, and returns its last report.
+// end closes the watch w because of the server's response r. It returns the final response for the
+// watch's caller.
 func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 	w.phase = phaseClosed
 	w.pieces = nil
@@ -285,8 +291,8 @@ func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 }
 
 // events handles a response that carries events or progress for w. It reassembles fragments, drops
-// events that have already been reported, and advances next and resume. It returns false if there is
-// nothing to report.
+// events that have already been reported, and advances w.next and w.resume. It returns false if there
+// is nothing to report.
 func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	w.pieces = append(w.pieces, r.Events...)
 	if r.Fragment {
@@ -295,7 +301,7 @@ func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	all := w.pieces
 	w.pieces = nil
 
-	if len(all) == 0 { // a progress notification, so there are no more events up to its revision
+	if len(all) == 0 { // a progress notification: all events up to its revision have been sent
 		w.resume = max(w.resume, r.Header.GetRevision()+1)
 		return report{to: w, response: WatchResponse{Header: r.Header, Events: []*Event{}}}, true
 	}

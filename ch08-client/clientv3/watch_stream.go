@@ -14,14 +14,15 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// watchStream drives a watchCore, using three kinds of goroutine:
+// watchStream runs the watches that share one gRPC stream. It drives a watchCore, using three kinds of
+// goroutine:
 //
-//	run          owns the core, and handles the inputs from the inbox one at a time
-//	connections  keeps a gRPC stream open, and puts its responses into the inbox
-//	deliver      moves reports from one watch's queue to its caller's channel
+//	run          owns the core, and handles the messages in the inbox one at a time
+//	connections  keeps a gRPC stream open, and puts the server's responses into the inbox
+//	deliver      moves responses from one watch's queue to its caller's channel
 //
 // Sending and delivering have their own goroutines and queues, so neither a slow server nor a slow
-// caller can block run.
+// caller can block the run goroutine.
 type watchStream struct {
 	owner   *watcher
 	key     string
@@ -87,7 +88,8 @@ func newWatchCaller(ctx context.Context, op Op, backlogBytes int64) *watchCaller
 	}
 }
 
-// watch submits the watch of a caller that has joined the stream, and waits until it has been created.
+// watch asks the stream to create the watch for c, which must already have been assigned to the stream.
+// It waits until the watch has been created, has failed or is canceled, and returns the watch's channel.
 func (s *watchStream) watch(c *watchCaller) WatchChan {
 	s.inbox.push(streamInput{add: c})
 	select {
@@ -98,7 +100,7 @@ func (s *watchStream) watch(c *watchCaller) WatchChan {
 	return c.out
 }
 
-// run handles the stream's inputs until its context is canceled.
+// run handles the messages in the stream's inbox until the stream's context is canceled.
 func (s *watchStream) run() {
 	var connecting sync.WaitGroup
 	defer connecting.Wait()
@@ -132,7 +134,7 @@ func (s *watchStream) connections() *connections[pb.WatchRequest, pb.WatchRespon
 func (s *watchStream) take(in streamInput) {
 	switch {
 	case in.add != nil && in.add.ctx.Err() != nil:
-		// The caller has already gone, and its leave input may have arrived ahead of this one.
+		// The caller has already canceled, and its "leave" message may have arrived before this "add".
 	case in.add != nil:
 		s.callers[in.add.state] = in.add
 		s.core.add(in.add.state)
@@ -159,9 +161,9 @@ func (s *watchStream) take(in streamInput) {
 	}
 }
 
-// send sends the create requests for new watches and any pending requests. Without a stream, they are
-// kept for the next one. No stale cancel request can be among them, because those are only produced
-// while a stream is open.
+// send sends the create requests for new watches, followed by any pending cancel and progress requests.
+// If no gRPC stream is open, the requests are kept for the next stream. They cannot include a cancel
+// request meant for an earlier stream, because cancel requests are produced only while a stream is open.
 func (s *watchStream) send() {
 	if s.sendQueue == nil {
 		return
@@ -173,7 +175,8 @@ func (s *watchStream) send() {
 	s.pending = nil
 }
 
-// report queues each report for its caller, and pauses any watch whose backlog has grown too large.
+// report queues each response for the caller of its watch, and pauses any watch whose queue of unread
+// responses has grown too large.
 func (s *watchStream) report(reports []report) {
 	for _, r := range reports {
 		if c := s.callers[r.to]; c != nil {
@@ -204,8 +207,8 @@ func (s *watchStream) endAll(err error) {
 }
 
 // endsWatches reports whether a stream error should be passed on to the callers, instead of resuming
-// their watches on a new stream. That includes ErrNoLeader, which the server sends only to callers that
-// asked for it with WithRequireLeader.
+// their watches on a new stream. Such errors include ErrNoLeader, which the server sends only to callers
+// that asked for it with WithRequireLeader.
 func endsWatches(err error) bool { return isHaltErr(context.Background(), err) || isNoLeader(err) }
 
 // createError returns the error with which the server rejected a watch, or nil if r is not a rejection
@@ -221,8 +224,8 @@ func createError(r *pb.WatchResponse) error {
 	return rpctypes.Error(status.Error(codes.Unknown, message))
 }
 
-// deliver sends reports to one caller. It returns after the last report, or when the caller's context is
-// done or the stream is shut down.
+// deliver sends a watch's queued responses to its caller. It returns after the last response, or when
+// the caller's context is done or the stream is shut down.
 func (s *watchStream) deliver(c *watchCaller) {
 	defer s.owner.leave(s)
 	defer close(c.out)
@@ -242,7 +245,7 @@ func (s *watchStream) deliver(c *watchCaller) {
 		}
 		announce()
 
-		size := r.bytes() // measure it now, because the caller may modify it
+		size := r.bytes() // measure the response now, because the caller may modify it
 		if len(r.response.Events) > 0 {
 			ids := hop.IDs{Call: hop.CallOf(ctx), Revision: r.response.Header.Revision}
 			s.owner.client.cfg.Hop.At(hop.Delivered, ids)

@@ -73,7 +73,8 @@ func playTimeout(c *cluster) {
 	c.expect("m1  get b, after m3 is back:", c.get(m1, "b"), "not found")
 }
 
-// playEndpoints shows how a client spreads its calls over the members, and avoids one that goes silent.
+// playEndpoints shows how a client spreads its calls over the members, and avoids a member that stops
+// responding.
 func playEndpoints(c *cluster) {
 	client := c.client("client", "m1", "m2", "m3")
 	c.put(client, "a", "1")

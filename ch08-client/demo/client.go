@@ -72,15 +72,16 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	return ctx.Err()
 }
 
-// lossy simulates an unreliable network with two gRPC interceptors, call and open. They print each
-// request, and can replace the member's next response with the error for a broken connection.
+// lossy simulates an unreliable network. Its methods named call and open are gRPC interceptors that print
+// each request, and can replace the member's next response with the error for a broken connection.
 type lossy struct {
 	story    lang.Story
 	loseNext atomic.Bool
 	picture  resuming
 }
 
-// received returns the error that the client should see for a response that arrived with err.
+// received returns the error that the client should see for a response. That is normally err, the real
+// result, but if the response is meant to be lost, it is the error for a broken connection.
 func (l *lossy) received(err error) error {
 	if err != nil || !l.loseNext.Swap(false) {
 		return err

@@ -23,8 +23,8 @@ import (
 	"insideetcd/ch08-client/v3rpc"
 )
 
-// cluster is the setting for the scenes that run in virtual time. Its members and clients talk over an
-// in-memory network, with etcd's default timeouts, and m1 is always the first leader.
+// cluster is the simulated cluster for the demonstrations that run in virtual time. Its members and clients
+// talk over an in-memory network, with etcd's default timeouts, and m1 is always the first leader.
 type cluster struct {
 	*servertest.Cluster
 	lang.Story
@@ -34,7 +34,8 @@ type cluster struct {
 	slowM3  atomic.Bool // if set, m3 takes 10 s to apply its next entry
 }
 
-// inCluster returns a scene that starts a cluster with the named members and then calls play.
+// inCluster returns a function that runs a demonstration. The function starts a simulated cluster with
+// the named members, and passes that cluster to play.
 func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
 	return func(story lang.Story) error {
 		dir := scene.Get(os.MkdirTemp("", "ch08-scene-"))
@@ -66,7 +67,7 @@ func (c *cluster) serve(dir, name string, all []string) *grpc.Server {
 	cfg.BcryptCost = 4
 	cfg.TokenProvider = scene.Get(auth.NewTokenProvider("simple", auth.DefaultTokenTTL))
 	if name == "m1" {
-		cfg.ElectionTicks = 5 // so that it campaigns first
+		cfg.ElectionTicks = 5 // so that m1 campaigns first
 	}
 	cfg.Hop = func(step hop.Step, _ hop.IDs) {
 		if name == "m3" && step == hop.Applying && c.slowM3.Swap(false) {
@@ -148,7 +149,7 @@ func report(watch clientv3.WatchChan) string {
 	}
 }
 
-// expect prints a labeled result, and fails the scene unless the result contains want.
+// expect prints the result, labeled with what. It fails the demonstration unless the result contains want.
 func (c *cluster) expect(what, result, want string) {
 	c.Show("%-29s %s", what, result)
 	scene.Check(strings.Contains(result, want), what+" "+want)

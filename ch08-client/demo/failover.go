@@ -88,13 +88,13 @@ const (
 	redirected  fault = "  × redirected"
 )
 
-// faults prints each request, and can make the next one fail.
+// faults prints each request of the v2 client, and can make the next request fail.
 type faults struct {
 	story     lang.Story
 	endpoints []string // in the client's shuffled order; printed as e1, e2 and e3
 	next      fault    // the fault to inject into the next request
 	picture   *v2Picture
-	call      string // label for the current call, used to name its frames in the picture
+	call      string // label for the current call, used to name its steps in the sequence diagram
 }
 
 func (f *faults) around(r *http.Request, send sender) (response *http.Response, err error) {

@@ -87,13 +87,13 @@ func firstCallConnects() (seen []string, err error) {
 	if _, err := kv.Put(context.Background(), &pb.PutRequest{Key: "hello", Value: "world"}); err != nil {
 		return seen, err
 	}
-	conn.WaitForStateChange(context.Background(), connectivity.Connecting) // the state can lag behind
+	conn.WaitForStateChange(context.Background(), connectivity.Connecting) // it may not be Ready yet
 	after := conn.GetState()
 	seen = append(seen, fmt.Sprintf("after NewClient: %v; after the first call: %v", before, after))
 	return seen, scene.Expect(before == connectivity.Idle && after == connectivity.Ready, "%v, then %v", before, after)
 }
 
-// newClient starts a new server and returns a client for it. Calling done shuts both down.
+// newClient starts a new server and returns a client for it. The returned function shuts both down.
 func newClient(options ...grpc.DialOption) (kv pb.KVClient, done func()) {
 	addr, stop := tinykv.Start(tinykv.NewServer())
 	kv, closeConn := tinykv.Connect(addr, options...)
@@ -139,7 +139,8 @@ func serverStream() (seen []string, err error) {
 	return seen, scene.Expect(slices.Equal(keys, []string{"a", "b", "c"}), "received %q", keys)
 }
 
-// receiveAll returns the keys in a snapshot. On an error, it also returns the keys received until then.
+// receiveAll returns the keys in a snapshot. If the stream fails, it returns the keys received so far
+// along with the error.
 func receiveAll(kv pb.KVClient) (keys []string, err error) {
 	stream, err := kv.Snapshot(context.Background(), &pb.SnapshotRequest{})
 	if err != nil {
@@ -251,7 +252,7 @@ func sharedConnection() (seen []string, err error) {
 	return seen, scene.Expect(connections.Load() == 1, "%d connections", connections.Load())
 }
 
-// stopping is a server whose Snapshot fails after the first key.
+// stopping simulates a server that is shutting down. Its Snapshot method fails after sending one key.
 type stopping struct{ pb.UnimplementedKVServer }
 
 func (stopping) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.KeyValue]) error {

@@ -108,7 +108,7 @@ func notWrittenYet() (seen []string, err error) {
 	return seen, scene.Expect(status.Code(err) == codes.Unimplemented, "Put: %v", err)
 }
 
-// concurrentServer is a server whose Get returns only once a second Get is running at the same time.
+// concurrentServer is a server whose Get blocks until a second Get is running at the same time.
 type concurrentServer struct {
 	*tinykv.Server
 	hand chan string // unbuffered, so a send succeeds only while another call is receiving
@@ -146,7 +146,7 @@ func callsMeet() (seen []string, err error) {
 	return append(seen, "two calls on one connection: one handler waited for the other"), nil
 }
 
-// slow is a server whose Get closes begun, and then blocks until release is closed.
+// slow is a server whose Get closes the begun channel, and then blocks until the release channel is closed.
 type slow struct {
 	*tinykv.Server
 	begun, release chan struct{}

@@ -25,7 +25,7 @@ type v2Picture struct {
 }
 
 // newV2Picture returns a picture that reads the store through a client of its own, so that those reads
-// are neither printed nor subject to the scene's faults.
+// are neither printed nor affected by the failures that the demonstration injects.
 func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture {
 	cfg := clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport}
 	observer := clientv2.NewKeysAPI(scene.Get(clientv2.New(cfg)))
@@ -36,7 +36,8 @@ func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture 
 	return &v2Picture{story: story, stored: stored}
 }
 
-// leaves appends a box for each key under node. It marks a job as wrong if it duplicates an earlier one.
+// leaves appends a diagram box for each key under node. If a box has the same text as an earlier one,
+// which means that a job was queued twice, the box is marked as wrong.
 func leaves(node *clientv2.Node, boxes []sequence.Box) []sequence.Box {
 	if !node.Dir {
 		box := keyBox(node)
@@ -49,7 +50,8 @@ func leaves(node *clientv2.Node, boxes []sequence.Box) []sequence.Box {
 	return boxes
 }
 
-// keyBox returns the box for a key. It abbreviates the long names that CreateInOrder gives to jobs.
+// keyBox returns the diagram box that shows a key and its value. It abbreviates the long key names that
+// CreateInOrder generates under /jobs.
 func keyBox(node *clientv2.Node) sequence.Box {
 	key := node.Key
 	if strings.HasPrefix(key, "/jobs/") {
@@ -58,7 +60,7 @@ func keyBox(node *clientv2.Node) sequence.Box {
 	return sequence.Box{Text: key + "=" + node.Value, Rev: int64(node.ModifiedIndex)}
 }
 
-// begin starts a new diagram with a lane for each of the parties.
+// begin starts a new sequence diagram, with one timeline for each of the given participants.
 func (p *v2Picture) begin(parties ...sequence.Party) {
 	p.told = nil
 	p.Diagram = sequence.New(p.story, v2Hint, func() []sequence.Row {
@@ -71,13 +73,14 @@ func (p *v2Picture) begin(parties ...sequence.Party) {
 
 // The following declarations draw the "keys" scene.
 
-// sending remembers a request for the next frame, shortened by dropping the options that do not matter.
+// sending records a request line for the next step of the diagram. It shortens the line by dropping the
+// path prefix and the options that do not matter.
 func (p *v2Picture) sending(line string) {
 	short := strings.NewReplacer("/v2/keys", "", "recursive=false", "", "sorted=false", "", "?", " ", "&", " ")
 	p.request = strings.Join(strings.Fields(short.Replace(line)), " ")
 }
 
-// returned draws the result of a call.
+// returned draws the result of a KeysAPI call as the diagram step with the given name.
 func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
 	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
 	sentence := keysSentences[name]
@@ -100,7 +103,8 @@ func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
 	p.Draw(name, c, sentence)
 }
 
-// waiting draws a watch request. For the first one, it also draws the response headers and the break.
+// waiting draws a watch request. For the first attempt, it also draws the response headers and the loss
+// of the connection.
 func (p *v2Picture) waiting(attempt int, response *http.Response) {
 	name := fmt.Sprint("wait ", attempt)
 	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
@@ -116,13 +120,13 @@ func (p *v2Picture) waiting(attempt int, response *http.Response) {
 	p.Draw("cut", broken, keysSentences["cut"])
 }
 
-// written draws another client's write.
+// written draws another client's write of the given node.
 func (p *v2Picture) written(node *clientv2.Node) {
 	c := sequence.Call{From: aWriter, To: aMember, Ask: keyBox(node).Text}
 	p.Draw("write "+node.Value, c, getsIndex.With(node.Value, node.ModifiedIndex))
 }
 
-// keysSentences holds the caption for each frame, indexed by the frame's name.
+// keysSentences holds the caption for each step of the "keys" diagram, indexed by the step's name.
 var keysSentences = map[string]lang.Text{
 	"create":  {EN: "Create is a PUT with the condition that the key does not exist.", ZH: "Create是一個PUT，條件是鍵還不存在。"},
 	"exists":  {EN: "The second time, the condition fails and the member rejects the request.", ZH: "成員檢查條件，拒絕了同樣的請求。"},
@@ -141,7 +145,7 @@ var keysSentences = map[string]lang.Text{
 
 func endpoint(host string) sequence.Party { return sequence.Named(host, lang.Text{}) }
 
-// attempt draws one request to one endpoint, including the fault f that it ran into.
+// attempt draws one request to one endpoint, including the failure f that was injected into it, if any.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {
 	c := sequence.Call{From: aClient, To: endpoint(host), Ask: method}
 	sentence := faultSentences[f].With(host)
@@ -172,7 +176,7 @@ func (p *v2Picture) attempt(call, host, method, password string, f fault, respon
 	p.Draw(call+" "+host, c, sentence)
 }
 
-// added draws the result that the caller got for adding a job.
+// added draws the result that the caller got when it tried to add a job to the queue.
 func (p *v2Picture) added(job string, err error) {
 	c := sequence.Call{From: aClient, Note: lang.Text{EN: "returns OK", ZH: "傳回OK"}}
 	result := "OK"

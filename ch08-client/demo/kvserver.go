@@ -25,7 +25,8 @@ var (
 	}
 )
 
-// playKVServer shows which requests are rejected before they reach the log, and which only when applied.
+// playKVServer shows which requests are rejected before they reach the log, and which ones fail only when
+// they are applied.
 func playKVServer(story lang.Story) error {
 	const call = 1 // distinguishes the client's proposals from the member's own
 	var proposed atomic.Int32

@@ -18,7 +18,8 @@ var (
 	stmScene     = lang.Text{EN: "3. An STM appends x to a value; another client writes in between:", ZH: "3. STM在值的後面加上x，另一個客戶端卻搶先寫入："}
 )
 
-// playLease shows a lease being renewed, and what each side sees when the renewals stop getting through.
+// playLease shows a lease being renewed, and what the lease's holder and an observer see when the renewals
+// stop getting through.
 func playLease(c *cluster) {
 	service, observer := c.client("service", "m1"), c.client("observer", "m1")
 	start := time.Now()
@@ -47,7 +48,8 @@ func playLease(c *cluster) {
 	scene.Check(event.Type == clientv3.EventTypeDelete, "the key is deleted with its lease")
 }
 
-// playLock shows sessions competing for a lock, and how the fencing token stops a holder that has lost it.
+// playLock shows sessions competing for a lock, and how the fencing token blocks writes from a session
+// that has lost the lock.
 func playLock(c *cluster) {
 	client := c.client("client", "m1")
 	l := &contenders{cluster: c, client: client, names: map[int64]string{}}

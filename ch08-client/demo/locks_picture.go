@@ -23,8 +23,9 @@ func contender(name string) sequence.Party {
 	return p
 }
 
-// contenders draws the sessions that compete for a lock. A session's lane is thick while it believes that
-// it holds the lock, and a row below the lanes shows the queue that is really in etcd.
+// contenders draws a sequence diagram of the sessions that compete for a lock. A session's timeline is
+// drawn as a thick line while that session believes that it holds the lock. A row below the timelines
+// shows the queue of lock keys that is really stored in etcd.
 type contenders struct {
 	*sequence.Diagram
 	cluster *cluster
@@ -32,7 +33,7 @@ type contenders struct {
 	names   map[int64]string // maps lease IDs to contenders' names
 }
 
-// begin starts a new diagram for the named contenders. The first numHolders of them start out believing
+// begin starts a new diagram for the named sessions. The first numHolders of them start out believing
 // that they hold the lock.
 func (l *contenders) begin(numHolders int, names ...string) {
 	var parties []sequence.Party
@@ -74,7 +75,7 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 		return
 	}
 
-	// Draw the request in a frame of its own, so that the lane turns thick only with the reply.
+	// Draw the request as a separate step, so that the session appears as a holder only with the reply.
 	l.Draw("ask "+name, c, joinsQueue.With(name))
 
 	result := <-locked
@@ -90,7 +91,7 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 	l.Draw("lock "+name, c, sentence)
 }
 
-// returned draws the result of a Lock call that had to wait, and passes that result through.
+// returned draws the result of a Lock call that had to wait. It returns its result argument unchanged.
 func (l *contenders) returned(name, result string) string {
 	c := sequence.Call{From: contender(name), To: theCluster, Reply: name + ": " + result}
 	sentence := findsNoKey.With(name)
@@ -118,8 +119,8 @@ func (l *contenders) wrote(name string, token int64, succeeded bool) {
 	l.Draw("write "+name, c, sentence.With(name, token))
 }
 
-// drawUnfenced adds an epilogue that appears only in the picture. A, which still believes that it holds
-// the lock, writes without its token and overwrites the real owner's data.
+// drawUnfenced adds an epilogue that appears only in the diagram. Session A, which still believes that it
+// holds the lock, writes without its fencing token and overwrites the real owner's data.
 func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	l.begin(2, "A", "D")
 	r := scene.Get(l.client.Txn(l.cluster.ctx).If(owner.IsOwner()).Then(clientv3.OpPut("data", "D")).Commit())
@@ -130,7 +131,8 @@ func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	l.Draw("no token", c, overwrites)
 }
 
-// commitOf returns the arrow for an STM attempt's commit, given the value of v that the attempt read.
+// commitOf returns the diagram arrow for the commit of one attempt at an STM transaction. The argument
+// read holds the value and revision that the attempt saw for the key "v".
 func commitOf(read sequence.Box, reply string) sequence.Call {
 	ask := fmt.Sprintf("if mod_revision=%d: put v=%sx", read.Rev, read.Text)
 	return sequence.Call{From: theSTM, To: theCluster, Ask: ask, Reply: reply}

@@ -21,11 +21,11 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// sceneTimeout keeps a scene from hanging if something that it waits for never happens.
+// sceneTimeout keeps a demonstration from hanging if something that it waits for never happens.
 const sceneTimeout = time.Minute
 
-// withV3 starts a member, and calls play with a v3 client for it. The member calls hook, if it is not nil,
-// at each step of a request.
+// withV3 starts a member, and calls play with a v3 client for that member. If hook is not nil, the member
+// calls it at each step of a request.
 func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, options ...grpc.DialOption) error {
 	return v3rpctest.Serve(hook, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}, DialOptions: options})
@@ -39,12 +39,12 @@ func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, o
 	})
 }
 
-// network is an HTTP transport that lets a scene intercept a v2 client's requests. It connects every host
-// name to the same member.
+// network is an HTTP transport that lets a demonstration intercept a v2 client's requests. It connects
+// every host name to the same member.
 type network struct {
 	*http.Transport
 
-	// around is called for each request. It calls send to pass the request on to the member.
+	// around is called for each request. It may call send to pass the request on to the member.
 	around func(r *http.Request, send sender) (*http.Response, error)
 }
 
@@ -54,8 +54,8 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return n.around(r, n.Transport.RoundTrip)
 }
 
-// withV2 starts a member, and calls play with a v2 client for it. play must set the network's around
-// function before it makes any request.
+// withV2 starts a member, and calls play with a v2 client for that member. The play function must set the
+// network's "around" field before it makes any request.
 func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *network) error) error {
 	return v3rpctest.Serve(nil, func(_ *etcdserver.EtcdServer, addr string) error {
 		n := &network{Transport: &http.Transport{
@@ -80,7 +80,8 @@ func cut(response *http.Response) {
 	response.Body = io.NopCloser(iotest.ErrReader(errors.New("the connection broke")))
 }
 
-// withPair starts a two-member cluster and calls play. m1 is the leader, and m2 reports its steps to hook.
+// withPair starts a two-member cluster and passes the members to play. Member m1 is the leader, and m2
+// calls hook at each step of a request.
 func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) error {
 	dir, err := os.MkdirTemp("", "ch08-scene-")
 	if err != nil {
@@ -93,7 +94,7 @@ func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) err
 	first := c.Config(filepath.Join(dir, "m1"), "m1", "m1", "m2")
 	first.InitialElectionTickAdvance = true
 	second := c.Config(filepath.Join(dir, "m2"), "m2", "m1", "m2")
-	second.ElectionTicks = 500 // long enough that it never campaigns during the scene
+	second.ElectionTicks = 500 // long enough that m2 never campaigns during the demonstration
 	second.Hop = hook
 
 	m1, err := c.Start(first)
@@ -104,8 +105,8 @@ func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) err
 	if err != nil {
 		return err
 	}
-	// Stop m2 first. Otherwise m1 would transfer the leadership to it while stopping, and m2 would then
-	// spend its whole long election timeout trying to transfer it back.
+	// Stop m2 first. Otherwise m1 would transfer the leadership to m2 while stopping, and m2 would then
+	// spend its whole long election timeout trying to transfer the leadership back.
 	defer c.Stop("m2")
 
 	<-m1.ReadyNotify()

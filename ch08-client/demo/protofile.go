@@ -12,7 +12,8 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// protoFileScene shows what a proto file defines, and which parts of that go over the wire (book §8.1.1):
+// protoFileScene shows what a proto file defines, and which parts of a message are sent over the wire
+// (book §8.1.1):
 //
 //	go run ./ch08-client protofile
 //

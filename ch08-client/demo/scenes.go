@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Scenes lists the chapter's scenes. The pages in ch08-client/book explain them.
+// Scenes lists the chapter's demonstrations. The pages in ch08-client/book explain them.
 var Scenes = []scene.Scene{
 	protoFileScene,
 	grpcServerScene,

@@ -32,7 +32,7 @@ func trace(story lang.Story, kind string) error {
 		}
 		defer c.Close()
 
-		// Connect first, so that the trace does not include the time for that.
+		// Connect first, so that the trace does not include the time that it takes to connect.
 		if _, err := c.Get(context.Background(), "k"); err != nil {
 			return err
 		}

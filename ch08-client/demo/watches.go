@@ -101,7 +101,7 @@ func playKubernetes(c *cluster) {
 	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
 	c.put(client, pods+"c", "2")
 
-	// resume reads the second page and starts the watch, and checks them against the expected results.
+	// resume reads the second page and starts the watch, and checks that both give the expected results.
 	resume := func(page, event string) {
 		after := string(first.Kvs[1].Key) + "\x00"
 		second := c.get(client, after, clientv3.WithRange(clientv3.GetPrefixRangeEnd(pods)), clientv3.WithRev(listed))

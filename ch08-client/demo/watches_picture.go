@@ -34,8 +34,8 @@ func change(kv *mvccpb.KeyValue) sequence.Box {
 // The following declarations draw the "client" scene.
 
 // resuming draws the messages of a watch that resumes after its stream breaks. The client's goroutines only
-// queue the messages, and the scene draws them once the caller has received the result. That makes the
-// order of the frames the same on every run.
+// queue the messages. They are drawn later, once the watch's caller has received the result, so that the
+// steps of the diagram are in the same order on every run.
 type resuming struct {
 	*sequence.Diagram
 	messages     chan sequence.Call
@@ -50,13 +50,14 @@ func (r *resuming) begin(story lang.Story) {
 	}, aClient, aMember, aWriter)
 }
 
-// sent queues the request that creates the watch.
+// sent adds the request that creates the watch to the queue of messages to be drawn.
 func (r *resuming) sent(create *pb.WatchCreateRequest) {
 	ask := fmt.Sprintf("Watch %s, StartRevision %d", create.Key, create.StartRevision)
 	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: ask}
 }
 
-// arrived queues a response from the member, which the scene may have decided to lose.
+// arrived adds a response from the member to the queue of messages to be drawn. If lost is true, the
+// response is drawn as never reaching the client.
 func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
 	var changes, revisions []string
 	for _, e := range response.Events {
@@ -84,7 +85,8 @@ func (r *resuming) put(value string, revision int64) {
 	r.Draw("put "+value, sequence.Call{From: aWriter, To: aMember, Ask: "Put b=" + value}, makesRevision.With(revision))
 }
 
-// reported draws the queued messages, now that they have resulted in the caller receiving events.
+// reported draws the queued messages. It is called once the watch's caller has received the given events,
+// which are added to the diagram too.
 func (r *resuming) reported(events []*clientv3.Event) {
 	for len(r.messages) > 0 {
 		c := <-r.messages
@@ -109,7 +111,8 @@ func (r *resuming) reported(events []*clientv3.Event) {
 	}
 }
 
-// watchSteps holds the frame name and the caption for each message, in the order in which they occur.
+// watchSteps holds the name and caption of the diagram step for each message of the watch, in the order
+// in which the messages occur.
 var watchSteps = []struct {
 	name     string
 	sentence lang.Text
@@ -143,7 +146,8 @@ func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 	}
 }
 
-// reportOf draws the result that a watch delivered, and then prints and checks it like expect.
+// reportOf draws the result that a watch delivered. It then prints the result, labeled with what, and
+// fails the demonstration unless the result contains want.
 func (c *cluster) reportOf(
 	d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text,
 ) {

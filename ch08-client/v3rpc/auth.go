@@ -37,8 +37,8 @@ type AuthService interface {
 	) (*pb.AuthRoleRevokePermissionResponse, error)
 }
 
-// authServer implements the Auth service. Each method forwards its request to the AuthService and
-// passes the result through complete.
+// authServer implements the Auth service. Each method forwards its request to the AuthService, and then
+// uses [complete] to fill in the response header or convert the error.
 type authServer struct {
 	stub.UnsafeAuthServer
 	hdr  header
@@ -69,7 +69,7 @@ func (s *authServer) AuthDisable(ctx context.Context, r *pb.AuthDisableRequest) 
 	return complete(s, resp, err)
 }
 
-// AuthStatus reports whether authentication is enabled (new in 3.5).
+// AuthStatus reports whether authentication is enabled. The method was added in etcd 3.5.
 func (s *authServer) AuthStatus(ctx context.Context, r *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
 	resp, err := s.auth.AuthStatus(ctx, r)
 	return complete(s, resp, err)

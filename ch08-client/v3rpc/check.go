@@ -7,11 +7,12 @@ import (
 
 // This file validates requests before they are proposed. It is the one place where this server may be
 // stricter than etcd 3.4, because a rejected request never enters the log. Once an entry is in the
-// log, every member of a mixed cluster has to apply it in the same way.
+// log, every member has to apply it in the same way, including members that run etcd itself.
 //
 // A client sees only the first error, so the order of the checks is part of the API. For a
-// transaction, the order is: the number of operations, the keys of the comparisons, the operations
-// in the success branch, those in the failure branch, and finally keys that are written twice.
+// transaction, the checks run in this order: the number of operations, the keys of the comparisons,
+// the operations in the success branch, the operations in the failure branch, and finally whether any
+// key is written twice.
 
 // checkRangeRequest rejects a request that has no key, or has an unknown sort order or sort target.
 // etcd 3.4 crashes on unknown sort options, and etcd 3.6 returns the same error as this function.
@@ -59,9 +60,10 @@ func checkTxnRequest(r *pb.TxnRequest, maxOps int) error {
 }
 
 // checkTxnShape checks the size of a transaction and validates each of its operations. The size is
-// the length of the longest of its three lists, and a nested transaction may use whatever is left of
-// maxOps. Every level uses up at least one operation, so maxOps also bounds the recursion. (A
-// transaction that is nested more deeply than that is not even decoded; see limit_txn.go.)
+// the length of the longest of its three lists (Compare, Success and Failure), and must not exceed
+// maxOps. A nested transaction may use whatever is left of maxOps. Every level uses up at least one
+// operation, so maxOps also bounds the recursion. (A transaction that is nested more deeply than that
+// is not even decoded; see limit_txn.go.)
 func checkTxnShape(r *pb.TxnRequest, maxOps int) error {
 	n := max(len(r.Compare), len(r.Success), len(r.Failure))
 	if n > maxOps {

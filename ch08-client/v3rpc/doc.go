@@ -30,10 +30,10 @@
 //
 // For speed, the package departs from the generated code in two ways. First, KV responses carry
 // key-value pairs exactly as they are stored, already encoded. The KV service therefore has its own
-// ServiceDesc, whose handlers return the response types of chapter 7, and package codec lets those
-// types encode themselves. Second, each method is wrapped in the interceptor when its service is
-// registered, so that a call does not have to look up its rules and counters.
+// ServiceDesc, whose handlers return the response types of chapter 7's package apply, and package codec
+// lets those types encode themselves. Second, each method is wrapped in the interceptor when its
+// service is registered, so that a call does not have to look up its rules and counters.
 //
 // A panic in a handler is not recovered, because a member with a broken invariant must stop serving.
-// No input from a client should be able to cause one.
+// No input from a client should be able to cause a panic.
 package v3rpc

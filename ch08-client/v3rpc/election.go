@@ -111,12 +111,13 @@ func (s *electionServer) Observe(
 		return err
 	}
 
-	// Observe does not report why it closed its channel, so read once more to get the error.
+	// e.Observe does not report why it closed its channel, so read the leader once more to get the error.
 	_, err = e.Leader(ctx)
 	return err
 }
 
-// resume reconstructs the election that the holder of the given leader key has won.
+// resume returns a handle for an election that the caller has already won. It rebuilds the handle from
+// the leader key that Campaign returned.
 func (s *electionServer) resume(ctx context.Context, leader *v3electionpb.LeaderKey) (*concurrency.Election, error) {
 	if leader == nil {
 		return nil, errNoLeaderGiven
@@ -128,7 +129,8 @@ func (s *electionServer) resume(ctx context.Context, leader *v3electionpb.Leader
 	return concurrency.ResumeElection(session, string(leader.Name), string(leader.Key), leader.Rev), nil
 }
 
-// election returns the named election for a caller that only reads it, and so needs no lease.
+// election returns a handle for the named election, without a lease. It is meant for callers that only
+// look up or observe the leader.
 func (s *electionServer) election(ctx context.Context, name []byte) (*concurrency.Election, error) {
 	session, err := s.session(ctx, noLease)
 	if err != nil {

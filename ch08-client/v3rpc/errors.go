@@ -17,12 +17,13 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// errNameTooLong has no counterpart in etcd 3.4, which crashes on such a name.
+// errNameTooLong rejects an overly long user or role name. It has no counterpart in etcd 3.4, which
+// crashes on such a name.
 var errNameTooLong = status.Error(codes.InvalidArgument, "etcdserver: the name of a user or role has more than 32768 bytes")
 
 // grpcErrors maps the errors of the lower layers to gRPC statuses. Any other error is sent with its
 // own text and the code Unknown. ErrTooManyRequests and auth.ErrNoPasswordUser are left out on
-// purpose, because every etcd since 3.3 sends them that way.
+// purpose, because every etcd since 3.3 sends them with the code Unknown.
 var grpcErrors = map[error]error{
 	membership.ErrIDRemoved:        rpctypes.ErrGRPCMemberNotFound,
 	membership.ErrIDNotFound:       rpctypes.ErrGRPCMemberNotFound,
@@ -101,8 +102,8 @@ func togRPCError(err error) error {
 }
 
 // learnerError returns the error with which a learner rejects a call. The status code depends on the
-// etcd version that the member emulates, because etcd 3.6 changed it, and the official client tries
-// another endpoint only if it sees the code that its own version uses.
+// etcd version that the member emulates, because etcd 3.6 changed the code. The official client tries
+// another endpoint only if it sees the code that etcd used in the client's own version.
 func learnerError(member RaftStatus) error {
 	if member.EmulatedVersion().Less(version.Version{Major: 3, Minor: 6}) {
 		return rpctypes.ErrGPRCNotSupportedForLearner

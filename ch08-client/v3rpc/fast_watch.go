@@ -27,7 +27,8 @@ type watchResponse struct {
 	frame  pb.WatchResponse
 	events []mvcc.Event
 
-	// header is the encoding of the most recent header, which had this revision and term.
+	// header caches the encoding of the most recent response header. The fields rev and term hold the
+	// revision and the Raft term in that header.
 	header []byte
 	rev    int64
 	term   uint64
@@ -52,7 +53,8 @@ func (a *watchResponse) AppendTo(b []byte) []byte {
 	return b
 }
 
-// isPlain reports whether the frame contains only a header and a watch ID, as nearly all frames do.
+// isPlain reports whether the response contains only a header and a watch ID, apart from its events.
+// That is true of nearly all responses.
 func (a *watchResponse) isPlain() bool {
 	f := &a.frame
 	return !f.Created && !f.Canceled && !f.Fragment && f.CompactRevision == 0 && f.CancelReason == ""
@@ -107,8 +109,9 @@ func (a *watchResponse) appendWholeFrame(b []byte) []byte {
 // eventSize returns the number of bytes that e adds to a response, including its tag and length.
 func eventSize(e mvcc.Event) int { return 1 + protowire.SizeBytes(len(e)) }
 
-// fittingEvents returns how many of the events fit into a response that has a frame of frameSize
-// bytes and must stay below limit bytes. The first event always counts, even if it is too large.
+// fittingEvents returns how many of the events fit into a response that must stay below limit bytes,
+// given that the rest of the response takes up frameSize bytes. The first event is always included,
+// even if it is too large.
 func fittingEvents(frameSize int, events []mvcc.Event, limit int) int {
 	size := frameSize
 	for i, e := range events {

@@ -41,9 +41,9 @@ const (
 	handshakeTimeout = 10 * time.Second
 
 	// streamWorkers is the number of long-lived goroutines that handle calls. If every call started a
-	// new goroutine, a sixth of its CPU time would go into growing the stack. A much larger pool would
-	// be slower too, because the stacks of idle workers drop out of the CPU cache. When all workers
-	// are busy, a call gets a goroutine of its own.
+	// new goroutine, a sixth of the call's CPU time would go into growing the stack. A much larger pool
+	// would be slower too, because the stacks of idle workers drop out of the CPU cache. When all
+	// workers are busy, a call gets a goroutine of its own.
 	streamWorkers = 128
 )
 
@@ -67,8 +67,8 @@ type Options struct {
 	// AdditionalGRPCOptions are applied last, so they can override the other settings.
 	AdditionalGRPCOptions []grpc.ServerOption
 
-	// WatchProgressInterval is how often an idle watcher gets a progress notification, if it asked for
-	// them. The default is DefaultWatchProgressInterval.
+	// WatchProgressInterval is how often progress notifications are sent to an idle watcher that has
+	// asked for them. The default is DefaultWatchProgressInterval.
 	WatchProgressInterval time.Duration
 
 	Hop           hop.Hook      // called at each step of a traced call; may be nil
@@ -76,16 +76,16 @@ type Options struct {
 	SlowCall      time.Duration // unary calls that take longer are logged; 0 disables the logging
 	HandlingTimes bool          // whether to keep a histogram of call durations for each method
 
-	// Closing Draining terminates all streams, which would otherwise hold up a graceful stop. If it is
-	// never closed, the streams are terminated when the member stops.
+	// Draining is a channel that the caller closes to terminate all streams, which would otherwise hold up
+	// a graceful stop. If it is never closed, the streams are terminated when the member stops.
 	Draining <-chan struct{}
 
-	// ElectionTimeout is the member's election timeout. After three of them without a leader, the
-	// server terminates the streams of clients that require one. The default is 1 second.
+	// ElectionTimeout is the member's election timeout. After three election timeouts without a leader,
+	// the server terminates the streams of clients that require a leader. The default is 1 second.
 	ElectionTimeout time.Duration
 }
 
-// MaxStreams returns MaxConcurrentStreams, with the default applied.
+// MaxStreams returns the limit on concurrent calls per connection: MaxConcurrentStreams, or its default.
 func (o Options) MaxStreams() uint32 {
 	if o.MaxConcurrentStreams == 0 || o.MaxConcurrentStreams == math.MaxUint32 {
 		return maxStreams

@@ -22,8 +22,8 @@ func newHeader(s EtcdServer) header {
 	}
 }
 
-// fill completes rh in place. It keeps the revision if the request's execution has set one, and
-// otherwise uses the store's current revision.
+// fill completes the response header rh in place. If executing the request has already set the
+// revision, fill keeps it. Otherwise it uses the store's current revision.
 func (h *header) fill(rh *pb.ResponseHeader) {
 	if rh == nil {
 		panic("v3rpc: response has no header")
@@ -34,7 +34,7 @@ func (h *header) fill(rh *pb.ResponseHeader) {
 	}
 }
 
-// identify fills in everything except the revision, and returns rh.
+// identify sets the cluster ID, the member ID and the Raft term in rh, and returns rh.
 func (h *header) identify(rh *pb.ResponseHeader) *pb.ResponseHeader {
 	rh.ClusterId = h.clusterID
 	rh.MemberId = h.memberID

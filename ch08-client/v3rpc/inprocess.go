@@ -14,10 +14,10 @@ import (
 
 // newInProcessClient returns a client that calls the server directly, without a network. Locks and
 // elections are implemented in the client library, and this client lets the server run that same code
-// for the Lock and Election services. It supports only the methods that they need.
+// for the Lock and Election services. It supports only the methods that locks and elections need.
 //
-// Its calls are validated by kvServer and authorized as the caller in their context, like any others.
-// Its background work stops when stopping is closed.
+// Its calls are validated by kvServer like any other call, and are authorized with the credentials in
+// their context. Its background work stops when the stopping channel is closed.
 func newInProcessClient(
 	kv *kvServer, lessor Lessor, watchable mvcc.Watchable, authorizer Authorizer, stopping <-chan struct{},
 ) *clientv3.Client {
@@ -92,8 +92,8 @@ type inProcessWatcher struct {
 
 // Watch delivers events until ctx is done, the events are compacted, or the caller loses permission
 // to read the keys. It ignores filters. It skips the initial permission check, because locks and
-// elections only watch keys that they have just read. Like any other watch, it keeps running if
-// authentication is enabled after it has started.
+// elections only watch keys that they have just read. Like any other watch, a watch that was started
+// while authentication was off keeps running when authentication is enabled.
 func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)

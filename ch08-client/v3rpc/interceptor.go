@@ -22,8 +22,8 @@ import (
 //  1. The call is counted in the metrics.
 //  2. A learner serves only the methods listed in servedByLearner.
 //  3. If the client requires a leader (metadata hasleader=true), the call is rejected while this
-//     member has none, and a stream is terminated after some time without one.
-//  4. While authentication is enabled, the caller must satisfy the method's rule in mayCall.
+//     member has no leader, and a stream is terminated if the member stays leaderless for some time.
+//  4. While authentication is enabled, the caller must satisfy the method's rule in the mayCall table.
 //  5. A stream is terminated when the server stops.
 //
 // A callTimer measures the whole call, including the handler.
@@ -67,7 +67,7 @@ type method struct {
 	caller          caller
 }
 
-// method looks up the rules for a method. It panics if the method is missing from mayCall.
+// method looks up the rules for a gRPC method. It panics if the method is missing from the mayCall table.
 func (g *interceptor) method(service, name string) method {
 	full := "/" + service + "/" + name
 	c, decided := g.mayCall[full]
@@ -123,11 +123,12 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 	return m
 }
 
-// serveUnary admits a call and runs its handler.
+// serveUnary checks that a unary call is allowed, and runs its handler.
 //
-// A connection that is serving a request is protected from being closed to make room for others (see
-// package limit). gRPC starts a call as soon as its headers arrive, and dec then waits for the request
-// body. The protection begins only after that, so a client cannot get it by sending headers alone.
+// When the server has too many connections, it closes some to make room for others, but it spares those
+// that are serving a request (see package limit). gRPC starts a call as soon as its headers arrive, and
+// the dec function then waits for the request body. The connection is protected only once the body has
+// arrived, so that a client cannot gain that protection by sending headers alone.
 func (g *interceptor) serveUnary(
 	srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error,
 ) (any, error) {
@@ -175,8 +176,9 @@ func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.Stream
 	return s
 }
 
-// serveStream runs the handler of a stream with a context that is canceled under rules 3 and 5. In
-// that case the client gets the reason for the cancellation instead of the handler's error.
+// serveStream runs the handler of a stream. The handler's context is canceled when the server stops,
+// or when the client requires a leader and the member has had none for some time. In those cases the
+// client gets the reason for the cancellation instead of the handler's error.
 func (g *interceptor) serveStream(srv any, handle grpc.StreamHandler, stream *countedStream) error {
 	ctx := g.ends.join(stream.ctx, wantsLeader(stream.ctx))
 	defer g.ends.leave(ctx)
@@ -189,7 +191,9 @@ func (g *interceptor) serveStream(srv any, handle grpc.StreamHandler, stream *co
 	return err
 }
 
-// admit applies rules 2 to 4.
+// admit returns an error if a call must be rejected (rules 2 to 4 of [interceptor]). That is the case
+// if this member is a learner and learners do not serve the method, if the client requires a leader and
+// there is none, or if the caller lacks permission.
 func (g *interceptor) admit(ctx context.Context, m method) error {
 	if !m.servedByLearner && g.raft.IsLearner() {
 		return learnerError(g.raft)
@@ -258,9 +262,9 @@ func (s *countedStream) SendMsg(m any) error {
 	return err
 }
 
-// RecvMsg receives a message, and protects the stream's connection (see serveUnary) after the first
-// message from a valid user. Merely opening a stream is not enough, because anyone can do that and
-// keep it open forever.
+// RecvMsg receives a message. After the first message from a valid user, it protects the stream's
+// connection from being closed to make room for other connections (see package limit). Merely opening a
+// stream does not earn that protection, because anyone can open a stream and keep it open forever.
 func (s *countedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err

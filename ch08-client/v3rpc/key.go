@@ -12,8 +12,8 @@ import (
 )
 
 // kvDesc describes the KV service to gRPC. It uses the names from the proto file, but its handlers
-// call the methods of RaftKV, which return chapter 7's response types instead of the generated ones.
-// RangeStream, which etcd 3.7 added, is not listed, so gRPC returns Unimplemented for it.
+// call the methods of RaftKV, which return the response types of package apply instead of the generated
+// ones. RangeStream, which etcd 3.7 added, is not listed, so gRPC returns Unimplemented for it.
 var kvDesc = grpc.ServiceDesc{
 	ServiceName: stub.KV_ServiceDesc.ServiceName,
 	HandlerType: (*RaftKV)(nil),
@@ -27,8 +27,8 @@ var kvDesc = grpc.ServiceDesc{
 	},
 }
 
-// unary returns a gRPC handler that decodes a request and passes it to call. The handler ignores
-// gRPC's interceptor argument, because this server wraps its methods itself (see interceptor).
+// unary returns a gRPC handler that decodes a request and passes it to the function call. The handler
+// ignores gRPC's interceptor argument, because this server wraps its methods itself (see [interceptor]).
 func unary[Server, Req, Resp any](call func(Server, context.Context, *Req) (*Resp, error)) grpc.MethodHandler {
 	return func(srv any, ctx context.Context, dec func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		req := new(Req)

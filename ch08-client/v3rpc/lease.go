@@ -113,8 +113,8 @@ func (s *leaseServer) LeaseKeepAlive(stream keepAliveStream) error {
 // keepAlive renews one lease and sends the response. If the lease does not exist, the response has a
 // TTL of 0 and the stream stays open.
 //
-// The header is filled in before the renewal. Otherwise the lease could be revoked in between, and
-// the response would claim that it was alive at a revision at which it was already gone.
+// The header is filled in before the renewal. If it were filled in afterward, the lease could be revoked
+// in between, and the response would claim that the lease was alive at a revision when it was already gone.
 func (s *leaseServer) keepAlive(stream keepAliveStream, id int64) error {
 	resp := &pb.LeaseKeepAliveResponse{Header: new(pb.ResponseHeader), ID: id}
 	s.hdr.fill(resp.Header)

@@ -15,12 +15,12 @@ import (
 // while it is still encoded, using a loop instead of recursion.
 
 // txnDepthLimit caps the nesting of transactions, however high --max-txn-ops is set. No client could
-// read the response to a deeper one, because protobuf decoders give up at 10,000 nested messages and
-// a response has two messages per level.
+// read the response to a more deeply nested transaction, because protobuf decoders give up at 10,000
+// nested messages and a response has two messages per level.
 const txnDepthLimit = 5000
 
-// decodeTxn uses gRPC's decoding function dec to decode a request into txn, unless measureTxn rejects
-// the request first.
+// decodeTxn decodes a request into txn, using gRPC's decoding function dec. It returns an error without
+// decoding the request if measureTxn finds that the transaction is too large.
 func decodeTxn(dec func(any) error, txn *pb.TxnRequest, maxOps int) error {
 	inspector := &txnInspector{txn: txn, maxOps: maxOps}
 	if err := dec(inspector); err != nil {
@@ -53,15 +53,16 @@ const (
 	fieldRequestTxn = 4 // RequestOp.request_txn
 )
 
-// txnPart is a transaction or an operation that measureTxn has entered but not yet left.
+// txnPart is a transaction or an operation that measureTxn is in the middle of scanning.
 type txnPart struct {
 	end     int // offset at which the message ends
 	entries int // for a transaction, the entries seen so far in all three of its lists
 }
 
 // measureTxn returns an error if the encoded TxnRequest b has too many operations or is nested too
-// deeply. It rejects only requests that checkTxnShape would reject too, and malformed ones. Those
-// cannot be left to the decoder, which is more lenient and might continue into an unmeasured part.
+// deeply. It rejects only malformed requests and requests that checkTxnShape would reject too.
+// Malformed requests cannot be left to the protobuf decoder, which is more lenient and might go on to
+// decode a part that has not been measured.
 func measureTxn(b []byte, maxOps int) error {
 	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost transaction may be empty
 
@@ -100,7 +101,7 @@ func measureTxn(b []byte, maxOps int) error {
 				return rpctypes.ErrGRPCTooManyOps
 			}
 
-			// Step back to the start of the field's contents, and measure those next.
+			// Step back to the start of the field's contents, so that they are scanned next.
 			_, _, tagSize := protowire.ConsumeTag(b[begin:])
 			inner, _ := protowire.ConsumeBytes(b[begin+tagSize:])
 			stack = append(stack, txnPart{end: at})

@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// recipes holds what the Lock and Election services share. They run the code of package concurrency
-// on the server, for callers such as curl that have no client library.
+// recipes holds the state that the Lock and Election services share. Both services run the code of
+// package concurrency on the server, for callers such as curl that have no client library.
 //
 // The caller supplies a lease and is responsible for renewing it. If the lease ID is 0, the server
 // grants a one-minute lease, which it does not renew. As in etcd 3.4, errors are sent with the code
@@ -23,7 +23,8 @@ type recipes struct {
 	ends       *streamEnds
 }
 
-// noLease is a placeholder lease ID for read-only calls. It is not 0, which would grant a new lease.
+// noLease is a placeholder lease ID for read-only calls. It is not 0, because a session created with
+// the ID 0 would grant itself a new lease.
 const noLease = -1
 
 func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Session, error) {
@@ -32,14 +33,14 @@ func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Sessio
 }
 
 // wait returns the context for a call that may block for a long time. Like the context of a stream,
-// it is canceled when the server stops, and it keeps the caller's identity after the token expires.
-// The caller must pass it to s.ends.leave when the call is over.
+// it is canceled when the server stops, and it keeps the client's identity after the client's auth
+// token expires. The handler must pass the context to s.ends.leave when the call is over.
 func (s *recipes) wait(ctx context.Context) *guardedContext {
 	return s.ends.join(s.authorizer.KeepIdentity(ctx), wantsLeader(ctx))
 }
 
-// reason returns the error to report for a call that failed with err. If the server canceled ctx, that
-// is the cause of the cancellation. Otherwise it is err.
+// reason returns the error to report for a call that failed with err. If the server canceled ctx, it
+// returns the server's reason for doing so. Otherwise it returns err.
 func reason(ctx *guardedContext, err error) error {
 	if cause := context.Cause(ctx); cause != nil && cause != context.Canceled && cause != context.DeadlineExceeded {
 		return cause

@@ -69,8 +69,8 @@ func (s *maintenanceServer) Hash(context.Context, *pb.HashRequest) (*pb.HashResp
 	return resp, nil
 }
 
-// HashKV returns a checksum of the key history up to r.Revision, or up to the current revision if that
-// is 0. Members that have applied the same entries return the same checksum.
+// HashKV returns a checksum of the key history up to r.Revision, or up to the current revision if
+// r.Revision is 0. Members that have applied the same entries return the same checksum.
 func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	h, rev, compactRev, err := s.stores.KV().HashByRev(r.Revision)
 	if err != nil {
@@ -121,7 +121,7 @@ const snapshotChunkBytes = 32 << 10
 
 // snapshotChunkTimeout is how long a client may take to accept one chunk before it is disconnected. A
 // stalled snapshot wastes disk space, because it keeps database pages from being reused, and after a
-// defragmentation it keeps the whole old file alive.
+// defragmentation it keeps the old database file's space from being freed.
 const snapshotChunkTimeout = 30 * time.Second
 
 // Snapshot streams a consistent copy of the database in chunks of 32 KiB. Each response includes the

@@ -64,8 +64,8 @@ var (
 type failureCounters struct{ receive, send prometheus.Counter }
 
 // countFailure counts a stream error, unless the client has gone away or the server is stopping. It
-// looks at the error's code as well as at ctx, because ctx is derived from gRPC's context and may be
-// canceled only a moment after gRPC has returned the error.
+// checks the error's code as well as ctx, because ctx is derived from gRPC's context and may not be
+// canceled until a moment after gRPC has returned the error.
 func countFailure(ctx context.Context, failures prometheus.Counter, err error) {
 	if code := codeOf(err); ctx.Err() == nil && code != codes.Canceled && code != codes.DeadlineExceeded {
 		failures.Inc()
@@ -111,7 +111,7 @@ func (m *methodCounters) finished(code codes.Code) {
 }
 
 // requestCounters counts calls by the API version that the client reports. A client can report any
-// string, so only maxClientVersions different ones are tracked, and the rest count as "unknown".
+// string, so at most maxClientVersions distinct versions are tracked, and the rest count as "unknown".
 type requestCounters struct {
 	kind    string
 	unknown prometheus.Counter
@@ -189,7 +189,7 @@ type callTimer struct {
 	measures bool          // whether to record durations in handlingSeconds
 }
 
-// wrap modifies desc so that each of its methods is timed, and returns it.
+// wrap modifies desc so that each of its methods is timed, and returns desc.
 func (s callTimer) wrap(desc *grpc.ServiceDesc) *grpc.ServiceDesc {
 	if blockingServices[desc.ServiceName] {
 		s.slow = 0

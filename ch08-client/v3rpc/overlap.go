@@ -22,8 +22,8 @@ import (
 //
 // etcd 3.4 misses two cases that are rejected here. It treats a range that ends in "\x00", which means
 // "all keys from here on", as empty. It also lets a nested transaction put a key that a later nested
-// transaction deletes. This check uses interval.Interval, as the code that executes the request does,
-// so the two cannot disagree about what a range covers.
+// transaction deletes. This check represents ranges with interval.Interval, as does the code that
+// executes the request, so the two cannot disagree about what a range covers.
 
 // write is a put of one key or a delete of a range of keys.
 type write struct {
@@ -41,7 +41,8 @@ func checkOverlaps(r *pb.TxnRequest) error {
 	return nil
 }
 
-// branchWrites returns every write that ops might perform, or an error if they violate I1 or I2.
+// branchWrites returns every write that ops might perform. It returns an error if two operations put
+// the same key (rule I1 above), or if one puts a key that another deletes (rule I2).
 func branchWrites(ops []*pb.RequestOp) ([]write, error) {
 	var writes []write
 	writers := 0
@@ -73,7 +74,8 @@ func branchWrites(ops []*pb.RequestOp) ([]write, error) {
 	return writes, nil
 }
 
-// appendTxnWrites appends the writes in both branches of r, and attributes them all to operation op.
+// appendTxnWrites appends the writes in both branches of the nested transaction r. It attributes them
+// all to op, which is the index of r in the enclosing branch.
 func appendTxnWrites(writes []write, r *pb.TxnRequest, op int) ([]write, error) {
 	for _, branch := range [2][]*pb.RequestOp{r.Success, r.Failure} {
 		inner, err := branchWrites(branch)
@@ -88,9 +90,10 @@ func appendTxnWrites(writes []write, r *pb.TxnRequest, op int) ([]write, error) 
 	return writes, nil
 }
 
-// conflict reports whether any two writes from different operations violate I1 or I2. It sorts the
-// writes by their first key and then makes a single pass. Comparing all pairs could take minutes,
-// because a one-megabyte request can hold a very large number of small operations.
+// conflict reports whether two different operations put the same key (rule I1 above), or one puts a
+// key that another deletes (rule I2). It sorts the writes by their first key and then makes a single
+// pass. Comparing all pairs could take minutes, because a one-megabyte request can hold a very large
+// number of small operations.
 func conflict(writes []write) bool {
 	slices.SortStableFunc(writes, func(a, b write) int {
 		if c := bytes.Compare(a.span.Begin(), b.span.Begin()); c != 0 {
@@ -126,9 +129,10 @@ func boolOrder(b bool) int {
 	return 0
 }
 
-// reach summarizes how far the deletes seen so far extend. Two deletes are enough for that. A put
-// conflicts only with deletes from other operations, so if the farthest-reaching delete belongs to
-// the put's own operation, the runner-up decides.
+// reach summarizes how far the deleted key ranges extend, as the conflict function scans a
+// transaction's writes in key order. It needs to remember only two deletes. A put conflicts only with
+// deletes from other operations, so the put is checked against the delete that extends farthest, unless
+// that delete belongs to the put's own operation. In that case it is checked against the runner-up.
 type reach struct {
 	first  *write // the delete that ends last
 	second *write // the delete that ends last among the operations other than first.op
@@ -149,7 +153,7 @@ func (r *reach) add(w *write) {
 	}
 }
 
-// covers reports whether a delete from a different operation includes the key of put.
+// covers reports whether the key that put writes is in a range that a different operation deletes.
 func (r *reach) covers(put *write) bool {
 	d := r.first
 	if d != nil && d.op == put.op {
@@ -158,7 +162,7 @@ func (r *reach) covers(put *write) bool {
 	return d != nil && d.span.Contains(put.span.Begin())
 }
 
-// endsAfter reports whether a's range extends beyond the end of b's.
+// endsAfter reports whether the key range of a ends after the key range of b.
 func endsAfter(a, b *write) bool {
 	aEnd, aBounded := a.span.End()
 	bEnd, bBounded := b.span.End()

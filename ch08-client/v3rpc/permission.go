@@ -12,17 +12,19 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// This file decides who may call each method while authentication is enabled (regression A3). etcd 3.4
-// leaves that to the individual handlers, and some of them lacked a check. Here the rules are in one
-// table, and a method that is missing from the table cannot be registered.
+// This file decides who may call each method while authentication is enabled (see A3 in
+// final/REGRESSIONS.md). etcd 3.4 leaves that to the individual handlers, and some of them lacked a
+// check. Here the rules are in one table, and a method that is missing from the table cannot be
+// registered.
 //
 // Once the revocation of a permission has been acknowledged, no member may honor that permission. A
 // member therefore catches up with the leader before it checks the caller, with these exceptions:
 //
-//   - The "local" rules are for calls that have to work during an outage.
-//   - A byRequest write needs no catching up, because its entry is rejected at apply time if users or
-//     roles have changed. etcd 3.4 makes no such comparison for the other kinds of entry.
-//   - A member that does not know yet that authentication is enabled catches up only for onlyRoot.
+//   - The rules localUser and localRoot are for calls that have to work during an outage.
+//   - A write under the rule byRequest needs no catching up, because its log entry is rejected at apply
+//     time if users or roles have changed. etcd 3.4 makes no such check for the other kinds of entry.
+//   - A member that does not yet know that authentication is enabled catches up only for methods under
+//     the rule onlyRoot.
 
 // caller is a rule that specifies who may call a method.
 type caller int
@@ -30,13 +32,14 @@ type caller int
 const (
 	anyCaller caller = iota // anyone, even without a token
 	anyUser                 // any authenticated user
-	localUser               // like anyUser, but the member does not catch up first
+	localUser               // like anyUser, but the member does not catch up with the leader first
 	onlyRoot                // a user with the root role
-	localRoot               // like onlyRoot, but the member catches up only if it has a leader
+	localRoot               // like onlyRoot, but the member catches up first only if it has a leader
 	byRequest               // EtcdServer decides, usually from the keys, users or roles in the request
 )
 
-// mayCall maps each method to its rule. REFERENCE.md compares the table with etcd 3.4.23.
+// mayCall maps each gRPC method to the rule for who may call it while authentication is enabled.
+// REFERENCE.md compares this table with etcd 3.4.23.
 var mayCall = map[string]caller{
 	"/etcdserverpb.KV/Range":       byRequest,
 	"/etcdserverpb.KV/Put":         byRequest,
@@ -52,7 +55,7 @@ var mayCall = map[string]caller{
 	"/etcdserverpb.Lease/LeaseTimeToLive": anyUser, // also needs read access to any keys it lists
 	"/etcdserverpb.Lease/LeaseLeases":     anyUser, // also needs read access to the keys of all leases
 
-	// Membership changes require root. EtcdServer checks that, because the v2 API uses it too.
+	// Membership changes require root. The check is in EtcdServer, because the v2 API needs it too.
 	"/etcdserverpb.Cluster/MemberAdd":     byRequest,
 	"/etcdserverpb.Cluster/MemberRemove":  byRequest,
 	"/etcdserverpb.Cluster/MemberUpdate":  byRequest,
@@ -165,7 +168,8 @@ func tokenOf(ctx context.Context) string {
 }
 
 // commonName returns the common name in the client's verified TLS certificate, or "" if there is none.
-// Calls through the JSON gateway never have one, because they arrive on the server's own connection.
+// Calls through the JSON gateway never have a certificate, because they arrive on the server's
+// connection to itself.
 func commonName(ctx context.Context) string {
 	p, ok := peer.FromContext(ctx)
 	if !ok {

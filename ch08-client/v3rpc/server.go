@@ -58,8 +58,8 @@ type Storage interface {
 	KV() mvcc.KV
 	Backend() backend.Backend
 
-	// Snapshot and Defrag forward to the backend. Unlike direct calls, they are safe even while a
-	// snapshot from the leader is replacing the backend.
+	// Snapshot and Defrag call the backend's methods of the same names. Unlike calling the backend
+	// directly, they are safe even while a snapshot from the leader is replacing the backend.
 	Snapshot() backend.Snapshot
 	Defrag() error
 }

@@ -44,23 +44,24 @@ func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan recei
 }
 
 // leaderlessTicks is how many election timeouts may pass without a leader before the server terminates
-// the streams of clients that require one.
+// the streams of clients that require a leader.
 const leaderlessTicks = 3
 
-// streamEnds terminates streams that would otherwise stay open. It terminates all of them when the
-// server stops, and those that require a leader when the member has lost its leader. It does so by
-// canceling the stream's context, with the status for the client as the cause.
+// streamEnds terminates streams that would otherwise stay open. When the server stops, it terminates
+// all streams. When the member has lost its leader, it terminates the streams whose clients require a
+// leader. To terminate a stream, it cancels the stream's context. The cause of the cancellation (see
+// context.Cause) is the gRPC error to send to the client.
 //
-// A single goroutine monitors all streams, and runs only while there are any.
+// A single goroutine monitors all the streams. It runs only while at least one stream is open.
 type streamEnds struct {
 	raft            RaftStatus
 	stopping        <-chan struct{} // closed when the member stops
-	draining        <-chan struct{} // closed when clients must leave ahead of a stop; may be nil
+	draining        <-chan struct{} // closed when a graceful shutdown begins; may be nil
 	electionTimeout time.Duration
 
 	mu      sync.Mutex
 	streams map[*guardedContext]struct{}
-	allGone chan struct{} // closed to stop monitorLeader; nil if that is not running
+	allGone chan struct{} // closed to stop the monitorLeader goroutine; nil if none is running
 }
 
 // guardedContext is the context of a stream that streamEnds may terminate.
@@ -83,7 +84,8 @@ func newStreamEnds(raft RaftStatus, stopping, draining <-chan struct{}, election
 	}
 }
 
-// join registers a new stream and returns its context. The caller must call leave when it is over.
+// join registers a new stream and returns its context. The caller must pass that context to e.leave
+// when the stream is over.
 func (e *streamEnds) join(ctx context.Context, needsLeader bool) *guardedContext {
 	g := &guardedContext{needsLeader: needsLeader}
 	g.Context, g.end = context.WithCancelCause(ctx)
@@ -111,7 +113,7 @@ func (e *streamEnds) leave(g *guardedContext) {
 }
 
 // monitorLeader terminates streams when the leader is lost or the server stops. It returns once the
-// server stops or allGone is closed, and join starts it again for the next stream.
+// server stops or allGone is closed. The join method starts it again when the next stream opens.
 func (e *streamEnds) monitorLeader(allGone chan struct{}) {
 	ticker := time.NewTicker(e.electionTimeout)
 	defer ticker.Stop()
@@ -139,8 +141,8 @@ func (e *streamEnds) monitorLeader(allGone chan struct{}) {
 	}
 }
 
-// endAll terminates all streams. It also records that monitorLeader is about to return, so that a
-// stream that joins later starts it again and is terminated in turn.
+// endAll terminates all streams. It also records that the monitorLeader goroutine is about to exit. If
+// another stream opens later, a new goroutine is therefore started, which terminates that stream too.
 func (e *streamEnds) endAll(allGone chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

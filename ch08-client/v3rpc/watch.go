@@ -23,15 +23,16 @@ import (
 )
 
 const (
-	// DefaultWatchProgressInterval is how often an idle watcher gets a progress notification by
-	// default, if it asked for them.
+	// DefaultWatchProgressInterval is the default time between the progress notifications sent to an
+	// idle watcher that has asked for them.
 	DefaultWatchProgressInterval = 10 * time.Minute
 
 	// minProgressInterval is a lower bound on the configured interval, to limit the load.
 	minProgressInterval = 100 * time.Millisecond
 )
 
-// watcherService is the handler type of watchDesc. Its stream is untyped, unlike the generated one.
+// watcherService is the interface that gRPC requires of the handler for watchDesc. Unlike the generated
+// interface, it takes an untyped stream.
 type watcherService interface {
 	Watch(stream grpc.ServerStream) error
 }
@@ -62,8 +63,8 @@ type watchServer struct {
 	hop              hop.Hook
 }
 
-// newWatchServer returns a Watch service for the store w. Watchers that accept fragments get large
-// responses in pieces, each of which is smaller than the largest request that the server receives.
+// newWatchServer returns a Watch service for the store w. For watchers that accept fragments, it splits
+// large responses into pieces, each smaller than the largest request that the server can receive.
 func newWatchServer(
 	hdr header, w mvcc.Watchable, authorizer Authorizer, maxRequestBytes int, progressInterval time.Duration,
 ) *watchServer {
@@ -104,21 +105,22 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 // One goroutine does nothing but receive requests, and the handler's goroutine does everything else.
 // That keeps the responses in order without a lock. The confirmation that a watcher was created comes
 // before its first event, no event follows the confirmation that it was canceled, and a progress
-// notification never overtakes an event (regression W1).
+// notification never overtakes an event (see W1 in final/REGRESSIONS.md).
 //
-// A slow client blocks only the handler's goroutine, in a send. In the meantime its requests wait in
-// the HTTP/2 buffers. Its events wait in the mvcc stream's bounded outbox, and once that is full, they
-// are read from the store's history later.
+// A slow client blocks only the handler's goroutine, in a send. In the meantime the client's requests
+// wait in the HTTP/2 buffers, and its events wait in a bounded queue in the mvcc stream. Events that do
+// not fit into that queue are read from the store's history later.
 //
 // A client gets no events after its permission has been revoked, unlike in etcd 3.4. If users or roles
 // have changed, a watcher's permission is checked again before its next response. Watchers that were
-// created while authentication was off are exempt, so that it can be turned on without downtime.
+// created while authentication was off are exempt, so that authentication can be turned on without
+// downtime.
 //
 // Invariants:
-//  1. watchers contains exactly the watchers whose creation has been reported to the client and whose
-//     cancellation has not.
+//  1. The watchers map contains exactly the watchers whose creation has been reported to the client and
+//     whose cancellation has not.
 //  2. The fragments of a response are sent consecutively, and all but the last one have the Fragment
-//     flag set (regression W8).
+//     flag set (see W8 in final/REGRESSIONS.md).
 type serverWatchStream struct {
 	hdr              *header
 	stream           grpc.ServerStream
@@ -141,7 +143,7 @@ type watcherState struct {
 	fragment       bool         // whether the client accepts fragmented responses
 	progressNotify bool         // whether the client wants periodic progress notifications
 	predatesAuth   bool         // whether authentication was off when the watcher was created
-	isQuiet        bool         // whether no events have been sent since the last tick
+	isQuiet        bool         // whether no events have been sent in the current progress interval
 }
 
 func (sws *serverWatchStream) close() {
@@ -182,7 +184,8 @@ func (sws *serverWatchStream) serve() error {
 	}
 }
 
-// catchUpRetry is how long catchUp waits before it tries again.
+// catchUpRetry is how long serverWatchStream.catchUp waits before it tries again to catch up with the
+// leader.
 const catchUpRetry = 100 * time.Millisecond
 
 // catchUp holds back a request to create a watcher until this member has applied all earlier changes
@@ -218,12 +221,12 @@ func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 }
 
 // create adds a watcher and confirms it to the client. If the watcher is rejected, the response has
-// the ID -1 and gives the reason, and the stream stays open. A watcher without a start revision gets
-// the events that follow the revision in the response header.
+// the ID -1 and gives the reason, and the stream stays open. If the request has no start revision, the
+// watcher gets all events after the revision in the confirmation's header.
 func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	sws.hop.AtCall(sws.stream.Context(), hop.Watched, 0)
 
-	// Read the version before checking the permission, so that a change in between is noticed later.
+	// Read the auth version before checking the permission, so that a change in between is noticed later.
 	authVersion := sws.authorizer.AuthVersion()
 	predatesAuth := !sws.authorizer.AuthEnabled()
 
@@ -261,7 +264,8 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 }
 
 // watch adds a watcher to the mvcc stream if the client may read its keys. The permission check and
-// the watcher use the same interval, so they cannot disagree about what it covers (regression A1).
+// the watcher use the same interval, so they cannot disagree about which keys are watched (see A1 in
+// final/REGRESSIONS.md).
 func (sws *serverWatchStream) watch(keys interval.Interval, o mvcc.WatchOptions) (mvcc.WatchID, error) {
 	if err := sws.authorizer.MayRead(sws.stream.Context(), keys); err != nil {
 		return mvcc.InvalidWatchID, togRPCError(err)
@@ -279,7 +283,8 @@ func watched(r *pb.WatchCreateRequest) interval.Interval {
 	return interval.New(key, r.RangeEnd)
 }
 
-// refusal returns the cancel reason to send for err, in the exact wording that clients recognize.
+// refusal returns the CancelReason to send for a watcher that was rejected with err, in the exact
+// wording that clients recognize.
 func refusal(err error) string {
 	for _, known := range []error{mvcc.ErrEmptyWatcherRange, mvcc.ErrWatcherDuplicateID} {
 		if errors.Is(err, known) {
@@ -327,9 +332,9 @@ func (sws *serverWatchStream) deliver() error {
 	return nil
 }
 
-// endForbidden cancels any recipient of responses that has lost its permission, and returns the IDs of
-// those watchers. The stream may have thousands of other watchers, which are not checked until there
-// is something to send them.
+// endForbidden checks the watchers that the responses are addressed to, cancels those that have lost
+// permission to read their keys, and returns the IDs of the canceled watchers. The stream may have
+// thousands of other watchers, which are not checked until there is something to send them.
 func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ended []mvcc.WatchID, err error) {
 	now := sws.authorizer.AuthVersion()
 	for _, r := range responses {
@@ -385,8 +390,9 @@ func (sws *serverWatchStream) forward(r mvcc.WatchResponse) error {
 	return sws.send()
 }
 
-// sendFragments splits events over as many responses as it takes to keep each one below fragmentBytes
-// (invariant 2). A single event is never split, however large it is.
+// sendFragments splits events over as many responses as it takes to keep each response below
+// fragmentBytes, and sends them consecutively (invariant 2 of [serverWatchStream]). A single event is
+// never split, however large it is.
 func (sws *serverWatchStream) sendFragments(events []mvcc.Event) error {
 	a := &sws.response
 	frameSize := a.frame.SizeVT()
@@ -401,8 +407,9 @@ func (sws *serverWatchStream) sendFragments(events []mvcc.Event) error {
 	return nil
 }
 
-// requestProgress asks the store for a progress notification for each watcher that wants them and has
-// had no events for a whole interval. Going through the store keeps them in order with the events.
+// requestProgress asks the store to send a progress notification to each watcher that wants such
+// notifications and has had no events for a whole interval. Going through the store keeps the
+// notifications in order with the events.
 func (sws *serverWatchStream) requestProgress() {
 	for _, id := range slices.Sorted(maps.Keys(sws.watchers)) {
 		if w := sws.watchers[id]; w.progressNotify {
@@ -414,8 +421,8 @@ func (sws *serverWatchStream) requestProgress() {
 	}
 }
 
-// begin resets sws.response for the given watcher and returns it. The header gets exactly the revision
-// rev, even if that is 0.
+// begin resets the reusable response, sws.response, for the watcher with the given ID, and returns that
+// response. The revision in its header is set to rev, even if rev is 0.
 func (sws *serverWatchStream) begin(id mvcc.WatchID, rev int64) *watchResponse {
 	a := &sws.response
 	if a.frame.Header == nil {

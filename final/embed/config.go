@@ -77,16 +77,16 @@ type Config struct {
 	TickMs                     uint // heartbeat interval (one Raft tick), in milliseconds
 	ElectionMs                 uint // election timeout in milliseconds; at least five ticks
 	InitialElectionTickAdvance bool // whether to shorten the first election timeout after a start
-	PreVote                    bool // whether to check that an election can be won before calling it
+	PreVote                    bool // whether to check that an election can be won before starting it
 
 	ListenPeerUrls, ListenClientUrls       []url.URL // where to listen for peers and for clients
 	AdvertisePeerUrls, AdvertiseClientUrls []url.URL // the URLs that peers and clients are told to use
 
-	// ListenClientHttpUrls, if set, serve the clients' HTTP requests, leaving only gRPC to
-	// ListenClientUrls. ListenMetricsUrls are additional URLs that serve only metrics and health probes.
+	// If ListenClientHttpUrls is set, HTTP requests from clients are served there, and ListenClientUrls
+	// serves only gRPC. ListenMetricsUrls are additional URLs that serve only metrics and health probes.
 	ListenClientHttpUrls, ListenMetricsUrls []url.URL
 
-	// These fields matter only when the member first starts. ClusterState is ClusterStateFlagNew to found
+	// These fields matter only when the member first starts. ClusterState is ClusterStateFlagNew to create
 	// a cluster, or ClusterStateFlagExisting to join one. InitialCluster lists the members in the form
 	// name=url,name=url,… and defaults to this member alone, at the default peer URL.
 	ClusterState        string
@@ -116,8 +116,8 @@ type Config struct {
 	// if that would free at least this much space.
 	BootstrapDefragThresholdMegabytes uint
 
-	// With lease checkpoints, the leader periodically replicates how much time long leases have left, so
-	// that a new leader does not reset them to their full TTL. With the second option, the checkpoints
+	// With lease checkpoints, the leader periodically replicates the remaining time of long-lived leases,
+	// so that a new leader does not reset them to their full TTL. With the Persist option, the checkpoints
 	// also survive a restart of the whole cluster.
 	ExperimentalEnableLeaseCheckpoint        bool
 	ExperimentalEnableLeaseCheckpointPersist bool
@@ -128,8 +128,8 @@ type Config struct {
 	CompactHashCheckEnabled bool          // whether to compare the hashes computed during compactions
 	CompactHashCheckTime    time.Duration // how often to compare those hashes
 
-	// ExperimentalWatchProgressNotifyInterval is how often an idle watch gets a progress notification, if
-	// it asked for them. Zero means 10 minutes.
+	// ExperimentalWatchProgressNotifyInterval is how often progress notifications are sent to an idle watch
+	// that has asked for them. Zero means 10 minutes.
 	ExperimentalWatchProgressNotifyInterval time.Duration
 
 	// ExperimentalWarningApplyDuration is how long applying an entry may take before a warning is logged.
@@ -182,9 +182,9 @@ type Config struct {
 	// elections, in the format of hop.File.
 	TraceFile string
 
-	// Hop and Inside let the cluster command show what a member is doing. Either may be nil. Hop is called
-	// at each step of a request. Inside returns the handler for /debug/inside/, which only root may use,
-	// and only from the same machine.
+	// Hop and Inside let this project's cluster command (final/cmd/cluster) show what a member is doing.
+	// Either may be nil. Hop is a tracing hook that is called at each step of a request. Inside returns the
+	// handler for /debug/inside/, which only root may use, and only from the same machine.
 	Hop    hop.Hook
 	Inside func(*etcdserver.EtcdServer) http.Handler
 
@@ -261,7 +261,7 @@ func mustURLs(s string) []url.URL {
 	return urls
 }
 
-// dataDir returns Dir, or its default, which depends on the name.
+// dataDir returns the data directory, which is Dir if that field is set, and NAME.etcd otherwise.
 func (c *Config) dataDir() string {
 	if c.Dir == "" {
 		return c.Name + ".etcd"
@@ -276,7 +276,8 @@ func (c *Config) InitialClusterFromName(name string) string {
 	return name + "=" + strings.Join(urlStrings(c.AdvertisePeerUrls), ","+name+"=")
 }
 
-// initialCluster returns InitialCluster, or its default, which depends on the name.
+// initialCluster returns InitialCluster. If that field is empty, it returns a one-member cluster that
+// consists of this member at the default peer URL.
 func (c *Config) initialCluster() string {
 	if c.InitialCluster == "" {
 		return c.Name + "=" + DefaultInitialAdvertisePeerURLs
@@ -291,7 +292,8 @@ func (c *Config) logger() *slog.Logger {
 	return c.Logger
 }
 
-// serverConfig translates c into the configuration for package etcdserver. It requires a valid c.
+// serverConfig translates c into the configuration for package etcdserver. The caller must have
+// validated c.
 func (c *Config) serverConfig(peers map[string][]string) etcdserver.ServerConfig {
 	return etcdserver.ServerConfig{
 		Name:       c.Name,

@@ -61,7 +61,7 @@ type Etcd struct {
 	monitor      *serve.Web
 	peers        *serve.Peers
 	self         *grpc.ClientConn // the JSON gateway's connection to this server, or nil if it is disabled
-	selfListener net.Listener     // the server's end of self
+	selfListener net.Listener     // accepts the JSON gateway's connection
 	errc         chan error
 	readyc       chan struct{}   // closed when the server starts serving clients
 	serving      context.Context // canceled by Close
@@ -106,7 +106,7 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 		return e, err
 	}
 
-	// Accept connections from peers before the member exists; serve.Peers explains why.
+	// Accept peer connections before the member exists, so that starting peers get a 503, not a timeout.
 	for i, l := range e.Peers {
 		if !secure(cfg.ListenPeerUrls[i]) {
 			e.peers.Serve(l)
@@ -195,7 +195,8 @@ func (e *Etcd) defragment() {
 	}
 }
 
-// start starts the member. Peers are served immediately, and clients as soon as the member is ready.
+// start starts the member. The server begins serving peers immediately, and serves clients as soon as the
+// member is ready.
 func (e *Etcd) start() {
 	lg := e.cfg.logger()
 	lg.Info("starting etcd", "version", version.Compatible, "inside-etcd", version.Own,
@@ -227,9 +228,9 @@ func (e *Etcd) start() {
 	e.wg.Go(e.run)
 }
 
-// run starts serving clients once the member is ready, and then waits to report the first fatal error.
-// The metrics URLs are served from the beginning, because their probes must be able to report that the
-// member is not ready yet.
+// run starts serving clients once the member is ready. It then waits for a fatal error, and reports it
+// through [Etcd.Err]. The metrics URLs are served from the beginning, because their health probes must be
+// able to report that the member is not ready yet.
 func (e *Etcd) run() {
 	if err := e.serveAll(e.metrics, e.cfg.ListenMetricsUrls, e.monitor.Serve, "ready to serve metrics"); err != nil {
 		e.fail(err)
@@ -279,8 +280,8 @@ func (e *Etcd) serveClients() error {
 	return e.serveAll(e.Clients, e.clientURLs, serveClient, "ready to serve client requests")
 }
 
-// serveAll calls serve for each listener, adding TLS if the corresponding URL requires it, and logs the
-// message ready for each.
+// serveAll passes each listener to the serve function, adding TLS if the corresponding URL requires it. For
+// each listener it also logs a line, whose message is the ready argument.
 func (e *Etcd) serveAll(listeners []net.Listener, urls []url.URL, serve func(net.Listener), ready string) error {
 	lg := e.cfg.logger()
 	for i, l := range listeners {
@@ -318,7 +319,8 @@ func (e *Etcd) fail(err error) {
 	}
 }
 
-// protect wraps h so that it rejects requests from other sites' web pages, if NoWebPages is set.
+// protect wraps h so that it rejects requests from other sites' web pages. If Config.NoWebPages is not
+// set, it returns h unchanged.
 func (e *Etcd) protect(h http.Handler) http.Handler {
 	if e.cfg.NoWebPages {
 		return etcdhttp.NoWebPages(e.cfg.logger(), h)
@@ -363,8 +365,9 @@ func (e *Etcd) clientHTTP() http.Handler {
 	return etcdhttp.Hosts(e.cfg.logger(), e.cfg.HostWhitelist, etcdhttp.CORS(e.cfg.CORS, h))
 }
 
-// isRoot reports whether r comes from root, or authentication is off. If v3 authentication is on, only
-// the v3 root counts. Otherwise anyone could make themselves root in an unprotected v2 API.
+// isRoot reports whether r comes from the root user. If authentication is off, every request counts as
+// coming from root. If v3 authentication is on, only the v3 root user counts, because anyone could make
+// themselves the v2 root user while the v2 API is unprotected.
 func (e *Etcd) isRoot(r *http.Request, v2Users *v2auth.Store) bool {
 	if !e.Server.AuthEnabled() {
 		return !e.cfg.EnableV2 || v2Users.MayManage(r)
@@ -437,7 +440,7 @@ func (e *Etcd) Close() {
 
 		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 		defer cancel()
-		e.Server.Backend().StopDefrag() // StopClients would wait for it, possibly for minutes
+		e.Server.Backend().StopDefrag() // StopClients would wait for a Defragment call, possibly for minutes
 		e.front.StopClients(ctx)
 		e.closeSelf()
 

@@ -18,7 +18,8 @@ import (
 // example, cert-file in the section peer-transport-security sets --peer-cert-file.
 var groups = map[string]string{"client-transport-security": "", "peer-transport-security": "peer-"}
 
-// inGroups maps the keys whose flag names do not follow that pattern.
+// inGroups gives the flag names for those keys in a configuration file whose flag is not simply the
+// section's prefix (see groups) followed by the key. It is indexed by SECTION.KEY.
 var inGroups = map[string]string{
 	"client-transport-security.allowed-hostname": "client-cert-allowed-hostname",
 	"peer-transport-security.allowed-hostname":   "peer-cert-allowed-hostname",
@@ -27,7 +28,7 @@ var inGroups = map[string]string{
 
 // setting is one entry in a configuration file.
 type setting struct {
-	key   string // as written in the file, or GROUP.KEY for a key in a section
+	key   string // as written in the file, or SECTION.KEY for a key in a section
 	flag  string // name of the flag that it sets
 	value yaml.Node
 }
@@ -43,8 +44,8 @@ func ConfigFromFile(path string) (*Config, error) {
 }
 
 // SetFromFile sets the flags in fs from a YAML file whose keys are flag names. It accepts everything that
-// etcd 3.4 does, and also accepts strings in place of numbers and lists. Like etcd it ignores unknown
-// keys, but it reports them to warn.
+// etcd 3.4 does, and also accepts strings in place of numbers and lists. Like etcd, it ignores unknown
+// keys, but it calls the warn function to report them.
 func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -75,7 +76,7 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 }
 
 // readSettings parses a configuration file. It omits keys that have no value. The settings are sorted by
-// key, and a later one overrides an earlier one for the same flag.
+// key. If two settings are for the same flag, the later one takes precedence.
 func readSettings(text []byte, warn func(string)) (settings []setting, err error) {
 	var file yaml.Node
 	if err := yaml.Unmarshal(text, &file); err != nil {
@@ -109,7 +110,8 @@ func readSettings(text []byte, warn func(string)) (settings []setting, err error
 }
 
 // dropOverriddenKeys keeps only the last occurrence of each key, in node and in everything below it.
-// YAML forbids repeated keys, but etcd accepts them, so people change a setting by appending a line.
+// YAML forbids repeated keys, but etcd accepts them, and people rely on that to change a setting by
+// appending a line.
 func dropOverriddenKeys(node *yaml.Node, warn func(string)) {
 	for _, child := range node.Content {
 		dropOverriddenKeys(child, warn)
@@ -131,8 +133,8 @@ func dropOverriddenKeys(node *yaml.Node, warn func(string)) {
 	}
 }
 
-// setFromYAML converts a YAML value to the text that it would have on the command line, and sets the flag
-// f to it. As in etcd, a duration that is given as a plain integer is in nanoseconds.
+// setFromYAML sets the flag f from a YAML value, which it first converts to the text that would be used on
+// the command line. As in etcd, a duration that is given as a plain integer is in nanoseconds.
 func setFromYAML(fs *pflag.FlagSet, f *pflag.Flag, value yaml.Node) error {
 	if value.Kind == yaml.AliasNode {
 		value = *value.Alias

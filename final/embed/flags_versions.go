@@ -12,7 +12,7 @@ import (
 )
 
 // noLongerExperimental lists the flags that had the prefix "experimental-" in earlier versions of etcd.
-// They are accepted with or without it.
+// They are accepted with or without that prefix.
 var noLongerExperimental = map[string]bool{
 	"backend-bbolt-freelist-type":          true,
 	"bootstrap-defrag-threshold-megabytes": true,
@@ -113,8 +113,8 @@ func (g *featureGates) String() string {
 func (*featureGates) Type() string { return "gates" }
 
 // unsupported lists etcd flags that this server does not implement, each with its default value and a hint
-// about what to do instead. Setting one to anything but its default is an error, because silently ignoring
-// it would surprise an operator more than a server that refuses to start.
+// about what to do instead. Setting one of these flags to anything but its default is an error. Refusing
+// to start is less surprising to an operator than silently ignoring the setting.
 var unsupported = []struct{ name, value, instead string }{
 	{"discovery", "", nameMembers},
 	{"discovery-srv", "", nameMembers},
@@ -151,8 +151,8 @@ var ignored = []string{
 	"discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
 }
 
-// ignoredWithValue is like ignored, but for flags that require a value. Most of them tune a feature that
-// this server does not have.
+// ignoredWithValue lists flags that require a value, and that are accepted but have no effect. Most of
+// them tune a feature that this server does not have.
 var ignoredWithValue = []string{
 	"discovery-fallback", "discovery-proxy", "discovery-dial-timeout", "discovery-request-timeout",
 	"discovery-keepalive-time", "discovery-keepalive-timeout", "discovery-cert", "discovery-key",
@@ -188,8 +188,8 @@ func declareUnsupported(fs *pflag.FlagSet) {
 func hide(fs *pflag.FlagSet, name string) { fs.Lookup(name).Hidden = true }
 
 // RefuseUnsupported checks a parsed [Config.FlagSet] for etcd flags that this server does not implement.
-// It reports harmless ones to warn, and returns an error that lists the others. It never includes their
-// values, which may be secret.
+// It calls the warn function to report harmless flags, and returns an error that lists the others. Neither
+// message includes the flags' values, which may be secret.
 func RefuseUnsupported(fs *pflag.FlagSet, warn func(string)) error {
 	var refused, unused []string
 	for _, f := range unsupported {

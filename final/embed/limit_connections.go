@@ -11,14 +11,15 @@ const (
 	// peers, as in etcd 3.4. The rest are available to clients.
 	reservedFiles = 150
 
-	// Peers may use a sixteenth of the file descriptors, within these bounds. The minimum comes out of
-	// reservedFiles, and covers the forty connections that a member of a busy seven-member cluster has.
-	// More are useful because a follower opens a connection for every lease renewal that is still pending.
+	// Peer connections may use a sixteenth of the file descriptors, within these bounds. The minimum is
+	// counted as part of reservedFiles, and covers the forty connections that a member of a busy
+	// seven-member cluster has. A higher limit is useful because a follower opens a connection for every
+	// lease renewal that is still pending.
 	minPeerConnections = 64
 	maxPeerConnections = 1024
 
-	// metricsConnections limits the connections to the metrics URLs. They have their own limit so that
-	// monitoring keeps working when clients have used up theirs.
+	// metricsConnections limits the connections to the metrics URLs. These URLs have a separate limit so
+	// that monitoring keeps working when clients have reached their own limit.
 	metricsConnections = 16
 )
 

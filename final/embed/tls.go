@@ -67,7 +67,8 @@ func (c *Config) urlsForClients() []url.URL {
 
 // checkEffect returns an error if info asks for certificates to be checked, but the rest of the
 // configuration makes that impossible. In that situation etcd 3.4 starts anyway and lets everyone in. The
-// side is "client" or "peer", and prefix is how the names of that side's basic TLS flags begin.
+// last two arguments are used to name flags in the error: side is "client" or "peer", and prefix is "--"
+// or "--peer-" respectively.
 func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) error {
 	var flag string
 	switch {
@@ -137,8 +138,10 @@ func (c *Config) prepareTLS() (err error) {
 	return nil
 }
 
-// prepared returns info completed with the shared TLS settings, after checking that its files can be
-// loaded. If auto is set and info has no certificate, it generates one in dir, under the data directory.
+// prepared returns a copy of info with the configured cipher suites and TLS versions filled in, after
+// checking that its files can be loaded. If auto is set and info has no certificate, it generates a
+// self-signed certificate in dir, which is relative to the data directory. If none of the listen URLs uses
+// TLS, it returns info unchanged.
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
 	if !slices.ContainsFunc(listen, secure) {
 		if info.CertFile != "" {

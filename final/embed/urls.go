@@ -85,8 +85,9 @@ func (c *Config) listenFlags() []listenFlag {
 	}
 }
 
-// ports finds the addresses that urls lists with two different schemes, such as http and https. Each of
-// those needs a single listener that serves both, so it is marked in mixed and appears in once only once.
+// ports finds the addresses that appear in urls with two different schemes, such as http and https. Such
+// an address needs a single listener that serves both schemes. The first result is urls without the second
+// URL for each of these addresses, and the second result is the set of these addresses.
 func ports(urls []url.URL) (once []url.URL, mixed map[string]bool) {
 	schemes := map[string]string{} // maps each address to its first scheme
 	mixed = map[string]bool{}

@@ -141,8 +141,9 @@ func (c *Config) checkCluster() error {
 	return nil
 }
 
-// checkNewMember checks that InitialCluster and AdvertisePeerUrls agree about this member. That matters
-// only on its first start, because afterward it reads the membership from its data directory.
+// checkNewMember checks that InitialCluster and AdvertisePeerUrls agree about this member's peer URLs. That
+// matters only when the member first starts, because afterward the membership is read from the data
+// directory.
 func (c *Config) checkNewMember() error {
 	peers, err := parseInitialCluster(c.initialCluster())
 	if err != nil {

@@ -26,8 +26,8 @@
 // just ahead of its own to be deleted:
 //
 //	jobs/694d…01   create revision 12   holds the lock
-//	jobs/694d…07   create revision 15   watches the key of 12
-//	jobs/694d…04   create revision 19   watches the key of 15
+//	jobs/694d…07   create revision 15   watches the key created at 12
+//	jobs/694d…04   create revision 19   watches the key created at 15
 //
 // Releasing the lock therefore wakes only one waiter, however many there are. An election uses the same
 // kind of queue, and the value of the oldest key identifies the leader.

@@ -27,7 +27,7 @@ type Election struct{ position }
 func NewElection(s *Session, name string) *Election { return &Election{newPosition(s, name)} }
 
 // ResumeElection returns a handle for an election that the session has already won, possibly in another
-// process. The leaderKey and leaderRev are the results of Key and Rev on the original handle.
+// process. The arguments leaderKey and leaderRev are the results of Key and Rev on the original handle.
 func ResumeElection(s *Session, name string, leaderKey string, leaderRev int64) *Election {
 	e := NewElection(s, name)
 	e.key, e.rev = leaderKey, leaderRev
@@ -54,7 +54,8 @@ func (e *Election) Proclaim(ctx context.Context, val string) error {
 }
 
 // Resign gives up the leadership. It does nothing if the session is not the leader. If ctx is done
-// first, Resign returns the context's error, but keeps trying in the background.
+// before the session's key is deleted, Resign returns the context's error, but keeps trying in the
+// background.
 func (e *Election) Resign(ctx context.Context) error {
 	if e.rev == 0 {
 		return nil
@@ -76,11 +77,13 @@ func (e *Election) Leader(ctx context.Context) (*clientv3.GetResponse, error) {
 // Key returns the key that represents the session in the election.
 func (e *Election) Key() string { return e.key }
 
-// Rev returns the create revision of the session's key if it has been elected, and 0 otherwise. It
-// increases from one leader to the next, so it can serve as a fencing token (see the package comment).
+// Rev returns the create revision of the session's key if the session has been elected, and 0 otherwise.
+// This revision increases from one leader to the next, so it can serve as a fencing token (see the
+// package comment).
 func (e *Election) Rev() int64 { return e.rev }
 
-// Header returns the header of the response in which the session was elected, or nil before then.
+// Header returns the header of the response in which the session was elected, or nil if it has not been
+// elected yet.
 func (e *Election) Header() *pb.ResponseHeader { return e.header }
 
 // Observe returns a channel that delivers the current leader, and then every change of the leader or its
@@ -114,9 +117,9 @@ type observer struct {
 	rev int64
 }
 
-// follow reports the current leader and its changes of value, and returns when that leader is gone. If
-// there is no leader, it returns once a candidate appears. Returning early is harmless, because the
-// caller calls it again and report suppresses duplicates.
+// follow reports the current leader and each change to the leader's value, and returns when that leader
+// is gone. If there is no leader, it returns once a candidate appears. Returning early is harmless,
+// because Observe calls follow in a loop and o.report suppresses duplicates.
 func (o *observer) follow(ctx context.Context) error {
 	now, err := o.client.Get(ctx, o.prefix, clientv3.WithFirstCreate()...)
 	if err != nil {

@@ -13,9 +13,9 @@ var (
 	// ErrLocked is returned by TryLock if another session holds the lock.
 	ErrLocked = errors.New("mutex: Locked by another session")
 
-	// ErrLockReleased is returned by Unlock if the session does not hold the lock. Either it was never
-	// locked, it was already unlocked, or the lease has expired. In the last case, some of the work was
-	// done without the lock's protection.
+	// ErrLockReleased is returned by Unlock if the session does not hold the lock. Either the mutex was
+	// never locked, it was already unlocked, or the lease has expired. In the last case, some of the
+	// caller's work was done without the lock's protection.
 	ErrLockReleased = errors.New("mutex: this session does not hold the lock")
 )
 
@@ -28,10 +28,10 @@ type Mutex struct{ position }
 // NewMutex returns a handle for the named lock, whose keys have the prefix name + "/".
 func NewMutex(s *Session, name string) *Mutex { return &Mutex{newPosition(s, name)} }
 
-// Lock blocks until the session holds the lock. If it already does, Lock succeeds without waiting. Such
-// calls are not counted, so a single Unlock releases the lock.
+// Lock blocks until the session holds the lock. If the session already holds it, Lock succeeds without
+// waiting. Repeated calls are not counted, so a single Unlock releases the lock.
 //
-// If ctx is done first, Lock leaves the queue, which may take up to half a second, and returns
+// If ctx is done first, Lock leaves the queue of waiters, which may take up to half a second, and returns
 // ctx.Err(). It returns [ErrSessionExpired] if the session expires while it is waiting, and
 // rpctypes.ErrLeaseNotFound if the lease was already gone and the session had not noticed yet.
 func (m *Mutex) Lock(ctx context.Context) error { return m.acquire(ctx, "") }
@@ -40,7 +40,7 @@ func (m *Mutex) Lock(ctx context.Context) error { return m.acquire(ctx, "") }
 func (m *Mutex) TryLock(ctx context.Context) error { return m.tryAcquire(ctx) }
 
 // Unlock releases the lock. It returns [ErrLockReleased] if the session did not hold it. If ctx is done
-// first, Unlock returns the context's error, but keeps trying in the background.
+// before the lock is released, Unlock returns the context's error, but keeps trying in the background.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev == 0 {
 		return ErrLockReleased
@@ -63,16 +63,17 @@ func (m *Mutex) IsOwner() clientv3.Cmp { return m.createdAt(m.rev) }
 // Key returns the key that represents the session in the lock's queue.
 func (m *Mutex) Key() string { return m.key }
 
-// Header returns the header of the response in which the lock was acquired, or nil before then.
+// Header returns the header of the response in which the lock was acquired, or nil if it has not been
+// acquired yet.
 func (m *Mutex) Header() *pb.ResponseHeader { return m.header }
 
-// NewLocker returns the named lock as a [sync.Locker], which excludes other goroutines that share it as
-// well as other sessions. Its methods cannot return errors, so they panic instead, for example if the
-// session expires.
+// NewLocker returns the named lock as a [sync.Locker]. It excludes not only other sessions, but also
+// other goroutines that use the same Locker. Its methods cannot return errors, so they panic instead,
+// for example if the session expires.
 func NewLocker(s *Session, name string) sync.Locker { return &locker{mutex: NewMutex(s, name)} }
 
 type locker struct {
-	local sync.Mutex // excludes the other goroutines; held for as long as mutex is
+	local sync.Mutex // excludes other goroutines; held for as long as the distributed lock is held
 	mutex *Mutex
 }
 

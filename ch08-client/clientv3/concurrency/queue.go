@@ -14,11 +14,11 @@ import (
 //
 //	P1  A session becomes the owner only by reading the queue. A single transaction must find that its
 //	    key still has the expected create revision, and that there is no older key.
-//	P2  If a session's key is deleted, it loses its place. It then rejoins at the back of the queue,
-//	    unless it has expired.
-//	P3  A call that fails to become the owner leaves no key in the queue. (The exception is a request
-//	    that timed out, and reaches the cluster after the cleanup. Its key stays until the session is
-//	    closed, or until the session acquires and releases this lock again.)
+//	P2  If a session's key is deleted, the session loses its place. It then rejoins at the back of the
+//	    queue, unless it has expired.
+//	P3  A call that fails to make the session the owner leaves no key in the queue. (The exception is a
+//	    request that times out and then reaches the cluster after the cleanup. Its key stays until the
+//	    session is closed, or until the session acquires and releases this lock again.)
 //	P4  A waiter watches only the key just ahead of its own, and reads the queue once when that key is
 //	    deleted.
 //	P5  The ownership condition (see createdAt) is never true for a session that is not the owner.
@@ -36,20 +36,20 @@ func newPosition(s *Session, name string) position {
 	return position{session: s, prefix: prefix, key: keyOf(prefix, s.lease)}
 }
 
-// view is what a session learned about its position from one read of the queue.
+// view is what a session learned about its place in the queue of a lock or election from a single read.
 type view struct {
 	header *pb.ResponseHeader
 	rev    int64  // create revision of the session's key, or 0 if the key does not exist
 	ahead  string // the key just ahead of the session's, or "" if there is none
 }
 
-// step is what a waiter has to do next.
+// step is what a session that is waiting for a lock or an election has to do next.
 type step int
 
 const (
 	join step = iota // add a key at the back of the queue
 	wait             // wait for the key ahead to be deleted, and then read the queue again
-	own              // stop, because the session is the owner
+	own              // stop, because the session is at the head of the queue
 )
 
 func (v view) next() step {
@@ -62,7 +62,8 @@ func (v view) next() step {
 	return own
 }
 
-// acquire joins the queue with the given value, and blocks until the session is the owner.
+// acquire adds the session's key to the queue with the given value, and blocks until that key is at the
+// head of the queue.
 func (p *position) acquire(ctx context.Context, value string) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -80,12 +81,13 @@ func (p *position) acquire(ctx context.Context, value string) error {
 	return p.session.reason(ctx, err)
 }
 
-// withdraw removes the key of a call that failed to become the owner (P3), continuing in the background
-// if necessary. If the session was already the owner through an earlier call, that key is left alone.
+// withdraw removes the session's key after a call has failed to reach the head of the queue (invariant
+// P3 of [position]), continuing in the background if necessary. If an earlier call had already made the
+// session the owner of the lock or election, the key is left alone.
 //
-// The argument joined is the key's create revision, or 0 if the call got no response and it is unknown.
-// If it is known, the deletion is conditional on it. Otherwise a delayed copy of the request could
-// delete a key that the session creates later.
+// The argument joined is the key's create revision, or 0 if that is unknown because the call got no
+// response. If the revision is known, the key is deleted only if it still has that create revision.
+// Without this check, a delayed copy of the request could delete a key that the session creates later.
 func (p *position) withdraw(ctx context.Context, joined int64) {
 	there := clientv3.Compare(clientv3.CreateRevision(p.key), ">", p.rev)
 	if joined > p.rev {
@@ -94,8 +96,8 @@ func (p *position) withdraw(ctx context.Context, joined int64) {
 	_, _ = p.session.remove(ctx, there)
 }
 
-// waitForTurn takes one step after another until the session is the owner. If a step fails, the returned
-// view still has the create revision of the session's key, if that is known.
+// waitForTurn joins the queue and waits until the session's key is at its head. If it fails, the
+// returned view still has the create revision of the session's key, if that revision is known.
 func (p *position) waitForTurn(ctx context.Context, value string) (v view, err error) {
 	if err := p.session.waitRemoved(ctx, p.key); err != nil {
 		return v, err
@@ -125,8 +127,8 @@ func (p *position) waitForTurn(ctx context.Context, value string) (v view, err e
 	return v, err
 }
 
-// join adds the session's key at the back of the queue, unless the key already exists. That makes it
-// idempotent, so it can safely be retried when a request gets no response.
+// join adds the session's key at the back of the queue, unless the key already exists. The request is
+// therefore idempotent, and can safely be retried when it gets no response.
 func (p *position) join(ctx context.Context, value string) (view, error) {
 	lasting, cancel := withGracePeriod(ctx)
 	defer cancel()
@@ -158,8 +160,9 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 	}
 }
 
-// look finds the key just ahead of the session's, which was created at rev. It returns an empty view if
-// the session's key has since been deleted or recreated.
+// look finds the key just ahead of the session's key in the queue. The argument rev is the create
+// revision of the session's key. If that key has since been deleted or recreated, look returns an empty
+// view.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(p.newestKey(clientv3.WithMaxCreateRev(rev - 1))).Commit()
@@ -172,7 +175,7 @@ func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	return view{header: r.Header, rev: rev, ahead: firstKey(r)}, nil
 }
 
-// errKeyDeleted is returned by write if the session's key no longer exists.
+// errKeyDeleted is returned by position.write if the session's key no longer exists.
 var errKeyDeleted = errors.New("the key in the queue was deleted")
 
 // write replaces the value of the session's key. It is never retried, because a delayed duplicate could
@@ -195,9 +198,9 @@ func (p *position) release(ctx context.Context) (found bool, err error) {
 	return found, err
 }
 
-// createdAt returns a condition that is true while the session's key is the one created at rev. If rev
-// is 0, the condition is never true (P5). Comparing with 0 would not achieve that, because 0 is the
-// create revision of a missing key.
+// createdAt returns a condition that is true while the session's key has the create revision rev. If rev
+// is 0, the condition is never true (invariant P5 of [position]). Comparing with 0 would not achieve
+// that, because 0 is the create revision of a missing key.
 func (p *position) createdAt(rev int64) clientv3.Cmp {
 	if rev == 0 {
 		rev = -1
@@ -218,7 +221,7 @@ func firstKey(r *clientv3.TxnResponse) string {
 	return ""
 }
 
-// tryAcquire makes the session the owner if the queue is empty, or if its key is already at the head.
+// tryAcquire takes the lock if the queue is empty, or if the session's key is already at its head.
 // Otherwise it returns ErrLocked.
 func (p *position) tryAcquire(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
@@ -258,9 +261,9 @@ func waitDeleted(ctx context.Context, client *clientv3.Client, key string, rev i
 	return watch(ctx, client, key, rev, notDeleted, clientv3.WithFilterPut())
 }
 
-// watch calls report for each event on key after revision rev, until report returns false. It also
-// returns nil when the caller should read the keys again and start over. That is the case after a
-// compaction, and when the member has lost its leader, since another member may be able to do better.
+// watch calls report for each event on key after revision rev, and returns nil once report returns false.
+// It also returns nil when the caller should read the keys again and start over. That is the case after
+// a compaction, and when the member has lost its leader, since another member may still have a leader.
 func watch(
 	ctx context.Context, client *clientv3.Client, key string, rev int64,
 	report func(*pb.ResponseHeader, *clientv3.Event) bool, opts ...clientv3.OpOption,

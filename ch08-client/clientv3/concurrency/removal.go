@@ -41,9 +41,10 @@ type removal struct {
 	err       error
 }
 
-// remove deletes the key that the condition there refers to, if that condition holds, and reports whether
-// it did. It waits for the outcome until the grace period after ctx is done. If the same removal is
-// already in progress, remove just waits for that one. A different removal of the key finishes first.
+// remove deletes a key if the given condition on that key holds, and reports whether the key was deleted.
+// It waits for the outcome for up to gracePeriod after ctx is done. If a removal with the same condition
+// is already in progress, remove just waits for its outcome. If a removal of the same key with another
+// condition is in progress, the new removal starts after it has finished.
 func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, err error) {
 	key := string(there.KeyBytes())
 	lasting, cancel := withGracePeriod(ctx)
@@ -67,9 +68,10 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, e
 	}
 }
 
-// run carries out the removal r once before, if not nil, has finished. It retries until it gets a
-// definite answer or the client is closed. It does not stop with the session, because the lease may
-// outlive the session, as it does for callers of the server's Lock service.
+// run carries out the removal r. If the argument before is not nil, run first waits for that earlier
+// removal to finish. It retries until it gets a definite answer or the client is closed. It does not stop
+// when the session ends, because the lease may outlive the session. That happens, for example, with the
+// sessions that the server's Lock service creates for its callers.
 func (s *Session) run(ctx context.Context, r, before *removal) {
 	defer close(r.done)
 	if before != nil {
@@ -97,7 +99,7 @@ func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp) (found bool
 	return err == nil && r.Succeeded, err
 }
 
-// waitRemoved waits for any removal of key that is in progress.
+// waitRemoved waits until any removal of key that is in progress has finished, or until ctx is done.
 func (s *Session) waitRemoved(ctx context.Context, key string) error {
 	s.mu.Lock()
 	r := s.removals[key]

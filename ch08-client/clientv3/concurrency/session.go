@@ -17,8 +17,9 @@ const defaultSessionTTL = 60
 // to that lease, so they are released automatically if the program dies.
 //
 // A lock is held by a session, not by a [Mutex] value. Two mutexes with the same session and name are the
-// same lock, so they do not exclude each other. Unlocking one releases both, and so can a failed Lock on
-// one. Goroutines that need to exclude each other should use separate sessions, or [NewLocker].
+// same lock, so they do not exclude each other. Unlocking either mutex releases both, and a failed Lock
+// call on either may do the same. Goroutines that need to exclude each other should use separate
+// sessions, or [NewLocker].
 type Session struct {
 	client *clientv3.Client
 	lease  clientv3.LeaseID
@@ -62,7 +63,8 @@ func WithContext(ctx context.Context) SessionOption {
 	return func(o *sessionOptions) { o.ctx = ctx }
 }
 
-// WithoutKeepAlive creates a session that does not renew its lease, because another program does.
+// WithoutKeepAlive makes the session skip renewing its lease. Use it when another program renews the
+// lease.
 func WithoutKeepAlive() SessionOption {
 	return func(o *sessionOptions) { o.orphan = true }
 }
@@ -126,8 +128,9 @@ func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }
 // over the renewals.
 func (s *Session) Orphan() { s.stop() }
 
-// Close revokes the session's lease, which immediately releases all of its locks and leaderships. It gives
-// up after one TTL, when the lease expires anyway. It is not an error if the lease is already gone.
+// Close revokes the session's lease, which immediately releases all of its locks and ends its leadership
+// in any election. Close gives up after one TTL, by which time the lease has expired anyway. It is not
+// an error if the lease is already gone.
 func (s *Session) Close() error {
 	s.stop()
 	ctx, cancel := context.WithTimeout(s.client.Ctx(), s.ttl)

@@ -12,8 +12,8 @@ import (
 // methods do not return errors. If a request fails, the transaction is aborted and NewSTM returns the
 // error.
 type STM interface {
-	// Get returns the value of the first of the given keys, or "" if it does not exist. The other keys
-	// are fetched in the same request, which makes later calls for them faster.
+	// Get returns the value of the first of the given keys, or "" if that key does not exist. The other
+	// keys are fetched in the same request, which makes later calls for them faster.
 	Get(keys ...string) string
 
 	// Put sets a key when the transaction commits. Later calls to Get see the new value.
@@ -91,11 +91,11 @@ type stm struct {
 	snapshot int64    // revision of the first read, or 0 if nothing has been read
 }
 
-// seen is the state of a key as an attempt fetched it.
+// seen is the state of a key as it was fetched during one attempt at a transaction.
 type seen struct {
 	value string
 	rev   int64 // mod revision, or 0 if the key does not exist
-	used  bool  // whether apply has read it; changes to a key that was only prefetched are no conflict
+	used  bool  // whether the transaction has read the key; merely prefetching it causes no conflict
 }
 
 func (s *stm) begin() {
@@ -105,11 +105,12 @@ func (s *stm) begin() {
 	s.snapshot = 0
 }
 
-// failed is the panic value that aborts apply when a request fails. It is recovered in attempt.
+// failed is the panic value that aborts the transaction's function when a request fails. The panic is
+// recovered in stm.attempt.
 type failed struct{ error }
 
-// attempt runs apply once and tries to commit. It returns nil, nil if the revision that it was reading
-// has been compacted, in which case the caller should start over.
+// attempt calls the apply function once and tries to commit its writes. It returns nil, nil if the
+// revision that was being read has been compacted, in which case the caller should start over.
 func (s *stm) attempt(apply func(STM) error) (r *clientv3.TxnResponse, err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -169,7 +170,8 @@ func (s *stm) write(key string, op clientv3.Op) {
 	s.writes[key] = op
 }
 
-// read fetches the keys, marks them all as used, and returns the state of the first.
+// read fetches the keys, records that the transaction has read them all, and returns the state of the
+// first key.
 func (s *stm) read(keys ...string) seen {
 	s.fetch(keys)
 	for _, key := range keys {
@@ -182,7 +184,7 @@ func (s *stm) read(keys ...string) seen {
 	return s.seen[keys[0]]
 }
 
-// fetch loads, in a single request, any of the keys that this attempt has not seen yet.
+// fetch loads, in a single request, those keys that the current attempt has not fetched yet.
 func (s *stm) fetch(keys []string) {
 	var missing []string
 	var ops []clientv3.Op
@@ -220,7 +222,7 @@ func (s *stm) remember(keys []string, r *clientv3.TxnResponse) {
 // which changes by other clients cause it to be retried:
 //
 //	level                  reads see                  retried after a change to
-//	SerializableSnapshot   a single revision          any key that it read or writes
+//	SerializableSnapshot   a single revision          any key that it read or wrote
 //	Serializable           a single revision          any key that it read
 //	RepeatableReads        each key as first read     any key that it read
 //	ReadCommitted          each key as first read     (never retried)
@@ -236,8 +238,9 @@ const (
 	ReadCommitted
 )
 
-// readOptions returns the options for the next read, which pin it to the snapshot if the isolation level
-// requires that. The read is still linearizable, because a lagging member may not have that revision yet.
+// readOptions returns the options for the next read. If the isolation level requires it, they make the
+// read use the same revision as the transaction's first read. The read is still linearizable, because a
+// lagging member may not have that revision yet.
 func (s *stm) readOptions() []clientv3.OpOption {
 	if s.snapshot == 0 || s.level > Serializable {
 		return nil

@@ -12,13 +12,13 @@
 //	}
 //
 // For example, suppose that SyncBase begins at revision 9, when a=1. While it is reading, another client
-// puts a=2 at revision 10. The base still contains a=1, and the first update is a=2, so no change is
+// puts a=2 at revision 10. SyncBase still reports a=1, and the first update is a=2, so no change is
 // missed or delivered twice.
 //
 // Both phases depend on the cluster's history. If a revision is compacted before it has been read, the
 // error is rpctypes.ErrCompacted, and the program has to start over with a new Syncer. Keys that were
-// deleted in the meantime are simply absent from the new base, so the program must remove them from its
-// copy itself, as `etcdctl make-mirror` does.
+// deleted in the meantime are simply absent from the new SyncBase results, so it is up to the program to
+// remove them from its copy, as `etcdctl make-mirror` does.
 package mirror
 
 import (
@@ -34,8 +34,8 @@ type Syncer interface {
 	// ctx does not count as an error.
 	SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, chan error)
 
-	// SyncUpdates watches for the changes that follow the base revision. Unless that revision was given
-	// to NewSyncer, SyncBase must have finished first, or SyncUpdates may panic.
+	// SyncUpdates watches for the changes after the revision at which SyncBase reads. Unless that
+	// revision was given to NewSyncer, SyncBase must have finished first, or SyncUpdates may panic.
 	SyncUpdates(ctx context.Context) clientv3.WatchChan
 }
 
@@ -45,11 +45,11 @@ const batch = 1000
 type syncer struct {
 	client *clientv3.Client
 	prefix string
-	rev    int64 // base revision, or 0 until it is known
+	rev    int64 // revision at which SyncBase reads, or 0 until it is known
 }
 
-// NewSyncer returns a Syncer for the keys that begin with prefix. Its base is revision rev, or the latest
-// revision if rev is 0.
+// NewSyncer returns a Syncer for the keys that begin with prefix. Its SyncBase method reads the keys as
+// of revision rev, or as of the latest revision if rev is 0.
 func NewSyncer(c *clientv3.Client, prefix string, rev int64) Syncer {
 	return &syncer{client: c, prefix: prefix, rev: rev}
 }
@@ -67,8 +67,8 @@ func (s *syncer) SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, ch
 	return base, failed
 }
 
-// read sends the keys to base, one batch at a time. Each batch starts just after the previous one's
-// last key.
+// read sends the keys to the base channel, one batch at a time. Each batch starts just after the last
+// key of the previous batch.
 func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) error {
 	from, end := s.prefix, clientv3.GetPrefixRangeEnd(s.prefix)
 	if from == "" {

@@ -30,7 +30,7 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// prefix translates between the program's keys and the cluster's.
+// prefix translates between the keys that the program sees and the keys that the cluster stores.
 //
 //	N1  A translated range covers the same keys that the original would cover if the program had the
 //	    cluster to itself. It never extends beyond the prefix.
@@ -38,7 +38,7 @@ import (
 //	    prefix itself, which does not correspond to any of the program's keys.
 type prefix string
 
-// key returns k with the prefix added, unless k is empty (N2).
+// key returns k with the prefix added. An empty key stays empty (invariant N2 of [prefix]).
 func (p prefix) key(k []byte) []byte {
 	if len(k) == 0 {
 		return nil
@@ -47,7 +47,7 @@ func (p prefix) key(k []byte) []byte {
 }
 
 // end translates the end of a range. An empty end, meaning a single key, stays empty. "\x00", meaning no
-// upper bound, becomes the end of the prefix (N1).
+// upper bound, becomes the end of the range of keys that have the prefix (invariant N1 of [prefix]).
 func (p prefix) end(end []byte) []byte {
 	switch {
 	case len(end) == 0:
@@ -102,7 +102,7 @@ type kv struct {
 }
 
 // NewKV returns a KV that adds the prefix p to keys in requests, and removes it from keys in responses.
-// It modifies inner's responses in place, so inner must not retain them.
+// It modifies the responses of the wrapped KV, inner, in place, so that KV must not retain them.
 func NewKV(inner clientv3.KV, p string) clientv3.KV { return &kv{inner, prefix(p)} }
 
 func (k *kv) Put(ctx context.Context, key, val string, opts ...clientv3.OpOption) (*clientv3.PutResponse, error) {
@@ -162,8 +162,8 @@ type watcher struct {
 	running sync.WaitGroup
 }
 
-// NewWatcher returns a Watcher for the keys under the prefix p. Closing it closes inner, so pass
-// client.Watcher rather than the client itself.
+// NewWatcher returns a Watcher for the keys under the prefix p. Closing it also closes the wrapped
+// Watcher, inner, so pass client.Watcher rather than the client itself.
 func NewWatcher(inner clientv3.Watcher, p string) clientv3.Watcher {
 	w := &watcher{Watcher: inner, prefix: prefix(p)}
 	w.ctx, w.cancel = context.WithCancel(context.Background())
@@ -189,8 +189,9 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOpti
 	return out
 }
 
-// pass forwards responses from inner to out, with the prefix removed, until inner is closed. Once ctx is
-// done or the watcher is closed, it no longer waits for the caller, who may have stopped reading.
+// pass forwards responses from the inner channel to the out channel, with the prefix removed from their
+// keys, until inner is closed. Once ctx is done or the watcher is closed, pass no longer waits for the
+// caller, who may have stopped reading.
 func (w *watcher) pass(ctx context.Context, inner clientv3.WatchChan, out chan<- clientv3.WatchResponse) {
 	defer close(out)
 	for r := range inner {
@@ -223,7 +224,7 @@ type lease struct {
 // are shared with the whole cluster.
 func NewLease(inner clientv3.Lease, p string) clientv3.Lease { return &lease{inner, []byte(p)} }
 
-// TimeToLive removes the prefix from the lease's keys, and omits keys that do not have it.
+// TimeToLive removes the prefix from the lease's keys, and omits keys that do not have the prefix.
 func (l *lease) TimeToLive(
 	ctx context.Context, id clientv3.LeaseID, opts ...clientv3.LeaseOption,
 ) (*clientv3.LeaseTimeToLiveResponse, error) {

@@ -11,11 +11,12 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// Request makes one request through c and waits for it to complete. A lease that it grants is left to
-// expire.
+// Request makes one request through c and waits for it to complete. If the request grants a lease, that
+// lease is left to expire.
 type Request func(ctx context.Context, c *clientv3.Client, key, value string) error
 
-// Requests maps each kind of request to an example. The watch is canceled as soon as it has been created.
+// Requests maps each kind of request to an example. The "watch" example cancels its watch as soon as the
+// watch has been created.
 var Requests = map[string]Request{
 	"del": func(ctx context.Context, c *clientv3.Client, key, _ string) error {
 		_, err := c.Delete(ctx, key)

@@ -1,5 +1,5 @@
-// Package tinykv is a small key-value server that implements tinykv.proto. The scenes that introduce gRPC
-// use it, along with the functions here that start a server and connect to it.
+// Package tinykv is a small key-value server that implements tinykv.proto. The demonstrations that
+// introduce gRPC use it, along with its helpers for starting a server and connecting to one.
 package tinykv
 
 import (
@@ -29,8 +29,8 @@ func Start(kv pb.KVServer) (addr string, stop func()) {
 	}
 }
 
-// Connect returns a client for the server at addr, without TLS. It panics if an option is invalid. If the
-// server is unreachable, that is not noticed until the first call.
+// Connect returns a client for the server at addr, without TLS. It panics if an option is invalid. An
+// unreachable server is not detected until the first call.
 func Connect(addr string, options ...grpc.DialOption) (kv pb.KVClient, closeConn func()) {
 	plain := grpc.WithTransportCredentials(insecure.NewCredentials())
 	conn, err := grpc.NewClient("passthrough:///"+addr, append([]grpc.DialOption{plain}, options...)...)

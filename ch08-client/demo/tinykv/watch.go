@@ -8,9 +8,9 @@ import (
 
 type watchStream = grpc.BidiStreamingServer[pb.WatchRequest, pb.WatchResponse]
 
-// Watch streams in both directions. A second goroutine receives the keys to watch, while this one sends
-// the changes. gRPC allows one goroutine to send while another receives, but not two to send concurrently.
-// etcd's serverWatchStream has the same structure.
+// Watch streams in both directions. A second goroutine receives the keys to watch, while the handler's own
+// goroutine sends the changes. gRPC allows one goroutine to send while another receives, but it does not
+// allow two goroutines to send concurrently. etcd's serverWatchStream has the same structure.
 func (s *Server) Watch(stream watchStream) error {
 	after := map[string]int64{} // maps each watched key to the revision at which its watch began
 	seen := s.revision()

@@ -1,6 +1,6 @@
 // Package codec encodes and decodes the messages of the v3 API for gRPC. The client and the server
-// both use it, so it imports neither. Some of chapter 7's responses can encode themselves, and the
-// codec recognizes those by their methods.
+// both use it, so it imports neither of them. Some of the server's responses (chapter 7) can encode
+// themselves, and the codec recognizes those responses by their methods.
 package codec
 
 import (
@@ -40,8 +40,8 @@ var _ encoding.CodecV2 = Codec{}
 // Name returns the content subtype for protobuf, as in "application/grpc+proto".
 func (Codec) Name() string { return "proto" }
 
-// selfEncoder is a message that can append its own encoding to a buffer. Chapter 7's responses do
-// that, because they contain key-value pairs that are stored already encoded.
+// selfEncoder is a message that can append its own encoding to a buffer. The server's responses
+// (chapter 7) do that, because they contain key-value pairs that are stored already encoded.
 type selfEncoder interface {
 	Size() int
 	AppendTo(b []byte) []byte
@@ -64,9 +64,9 @@ var responseBuffers = func() mem.BufferPool {
 	return pool
 }()
 
-// splitEncoder is a message that may have most of its encoding in memory already. Pieces returns that
-// part as list, along with the bytes that go before and after it. If list is nil, the message has to
-// be encoded in the usual way.
+// splitEncoder is a message that may already have most of its encoding in memory. Pieces returns the
+// encoding in three parts: list is the part that was already in memory, and the other two results are
+// the bytes that precede and follow it. If list is nil, the message has to be encoded in the usual way.
 type splitEncoder interface {
 	Pieces() (before, list, behind []byte)
 	Recycle()
@@ -86,7 +86,8 @@ type Inspector interface {
 	Inspect(encoded []byte) any
 }
 
-// Marshal encodes v into one buffer (C1), or returns the existing encoding (C4).
+// Marshal encodes v into a single buffer or, if v is already encoded, returns the existing bytes. See
+// rules C1 and C4 of [Codec].
 func (c Codec) Marshal(v any) (mem.BufferSlice, error) {
 	if m, ok := v.(splitEncoder); ok {
 		if before, list, behind := m.Pieces(); list != nil {
@@ -168,7 +169,7 @@ func encodeInto(b []byte, v any) error {
 	return nil
 }
 
-// Unmarshal decodes data into v. It keeps no reference to data (C3).
+// Unmarshal decodes data into v. It keeps no reference to data (rule C3 of [Codec]).
 func (c Codec) Unmarshal(data mem.BufferSlice, v any) error {
 	buf := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buf.Free()

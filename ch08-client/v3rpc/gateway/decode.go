@@ -10,7 +10,7 @@ import (
 )
 
 // maxDepth limits how deeply messages may be nested. It is well above what the server accepts by
-// default, which is 128 nested transactions (--max-txn-ops) of two messages each.
+// default, which is 128 nested transactions (--max-txn-ops) with two levels of messages for each.
 const maxDepth = 1000
 
 // decodeMessage sets the fields of m from a JSON object. It returns errors from encoding/json
@@ -49,7 +49,7 @@ func decodeField(text value, m protoreflect.Message, fd protoreflect.FieldDescri
 	}
 
 	if oneof := fd.ContainingOneof(); oneof != nil && m.WhichOneof(oneof) != nil {
-		// etcd 3.4 would pick one of the two at random.
+		// Two fields of the same oneof are set. etcd 3.4 would pick one of them at random.
 		return fmt.Errorf("%s: %s cannot be given together with %s",
 			m.Descriptor().FullName(), fd.Name(), m.WhichOneof(oneof).Name())
 	}

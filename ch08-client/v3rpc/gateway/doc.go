@@ -12,10 +12,10 @@
 // etcd 3.4's JSON format predates protobuf's current JSON mapping, and clients depend on its details.
 // This package therefore has a small codec of its own, built on encoding/json.
 //
-// In a request, a field may be named as in the proto file or in camelCase, which wins if both are
-// present. Unknown fields are ignored, and null is the same as leaving a field out. Numbers may be
-// quoted, and enums may be given by name or by number. For a value of the wrong type, the client gets
-// the error message from encoding/json.
+// In a request, a field may be named as in the proto file or in camelCase. If both forms are present,
+// the camelCase one wins. Unknown fields are ignored, and null is the same as leaving a field out.
+// Numbers may be quoted, and enums may be given by name or by number. For a value of the wrong type,
+// the client gets the error message from encoding/json.
 //
 // In a response, fields are named as in the proto file, and zero values are omitted except in a
 // oneof. 64-bit numbers are quoted and 32-bit numbers are not. Bytes are written in base64, and enums

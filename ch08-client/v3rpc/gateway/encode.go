@@ -91,7 +91,7 @@ func quote(s string) []byte {
 }
 
 // httpStatus maps gRPC status codes to the HTTP statuses that the official builds of etcd 3.4 use.
-// (Debian builds with an older gateway library, which sends 412 for FailedPrecondition.)
+// (Debian's build uses an older gateway library, which sends 412 for FailedPrecondition.)
 var httpStatus = map[codes.Code]int{
 	codes.OK:                 http.StatusOK,
 	codes.Canceled:           http.StatusRequestTimeout,

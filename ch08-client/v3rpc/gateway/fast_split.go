@@ -15,7 +15,8 @@ type value struct {
 	sizes []int32
 }
 
-// newValue indexes the brackets in text, which must be valid JSON.
+// newValue returns a value for text, which must be valid JSON. It records the size of every object and
+// array in the text.
 func newValue(text json.RawMessage) value {
 	v := value{text: text, sizes: make([]int32, len(text))}
 	var open []int
@@ -73,7 +74,8 @@ func (v value) at(begin int) value {
 	return value{text: v.text[begin:end:end], sizes: v.sizes[begin:end]}
 }
 
-// parts calls yield for each element of an array, or alternately for each name and value of an object.
+// parts calls yield for each element if v is an array. If v is an object, it calls yield for the name
+// and then the value of each member.
 func (v value) parts(yield func(value)) {
 	for i := 1; i < len(v.text)-1; i++ {
 		if bytes.IndexByte([]byte(" \t\r\n,:"), v.text[i]) >= 0 {
@@ -85,8 +87,8 @@ func (v value) parts(yield func(value)) {
 	}
 }
 
-// members returns the members of an object by name, or no members if v is null. For any other kind of
-// value, it returns the error that encoding/json would.
+// members returns the members of a JSON object, indexed by name. If v is null, it returns no members.
+// For any other kind of value, it returns the error from encoding/json.
 func (v value) members() (map[string]value, error) {
 	if v.text[0] != '{' {
 		var none map[string]json.RawMessage
@@ -110,7 +112,8 @@ func (v value) members() (map[string]value, error) {
 	return given, err
 }
 
-// elements returns the elements of an array. It treats null and other kinds of value as members does.
+// elements returns the elements of a JSON array. If v is null, it returns no elements. For any other
+// kind of value, it returns the error from encoding/json.
 func (v value) elements() (list []value, err error) {
 	if v.text[0] != '[' {
 		var none []json.RawMessage

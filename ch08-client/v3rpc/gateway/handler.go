@@ -31,7 +31,8 @@ type Handler struct {
 }
 
 // NewHandler returns a Handler that calls the server through conn. Each JSON value in a request body
-// is limited to maxBodyBytes. Because of base64, that should be about 4/3 of the request size limit.
+// is limited to maxBodyBytes. Because base64 expands keys and values, maxBodyBytes should be about 4/3
+// of the server's request size limit.
 func NewHandler(conn grpc.ClientConnInterface, maxBodyBytes int64, next http.Handler) *Handler {
 	return &Handler{conn: conn, maxBodyBytes: maxBodyBytes, next: next, routes: newRoutes()}
 }
@@ -70,9 +71,9 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 	in := newInput(r.Body, h.maxBodyBytes)
 	switch {
 	case rt.clientStreams:
-		// The stream may end before its body has been read. In HTTP/1 the connection must then be
-		// closed, or the rest of the body would be taken for the next request. An HTTP/2 connection
-		// stays open, because a proxy may be using it for other clients.
+		// The stream may end before the request body has been read. In HTTP/1 the connection must then
+		// be closed, or the rest of the body would be mistaken for the next request. An HTTP/2
+		// connection stays open, because a proxy may be using it for other clients.
 		if r.ProtoMajor == 1 {
 			w.Header().Set("Connection", "close")
 		}
@@ -123,7 +124,7 @@ func writeHeader(w http.ResponseWriter, md metadata.MD) {
 }
 
 // outgoing returns the context for the gRPC call that serves r. The context carries the caller's token
-// and metadata, and is canceled when r is, or when r's Grpc-Timeout expires. As in etcd, the metadata
+// and metadata. It is canceled when r is canceled or r's Grpc-Timeout expires. As in etcd, the metadata
 // key grpcgateway-accept marks the call as coming from a gateway.
 func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 	md := metadata.Pairs("grpcgateway-accept", r.Header.Get("Accept"))
@@ -148,7 +149,7 @@ func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 	return ctx, cancel, nil
 }
 
-// input reads a series of JSON values from a request body, and limits the size of each.
+// input reads a series of JSON values from a request body, and limits the size of each value.
 type input struct {
 	body    io.Reader
 	decoder *json.Decoder
@@ -200,7 +201,8 @@ func (in *input) next(kind protoreflect.MessageType) (protoreflect.Message, erro
 	return m, decodeMessage(newValue(text), m, 1)
 }
 
-// only reads the request of a method that takes just one. An empty body counts as an empty message.
+// only reads the request message for a method that takes a single request rather than a stream. An
+// empty body counts as an empty message.
 func (in *input) only(kind protoreflect.MessageType) (protoreflect.Message, error) {
 	m, err := in.next(kind)
 	switch {

@@ -83,7 +83,7 @@ func newRoutes() map[string]route {
 	return routes
 }
 
-// newRoute looks up a method in the generated protobuf descriptors. It panics if there is none.
+// newRoute looks up a method in the generated protobuf descriptors. It panics if there is no such method.
 func newRoute(method string) route {
 	name := strings.ReplaceAll(method[1:], "/", ".")
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))

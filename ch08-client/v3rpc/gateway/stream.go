@@ -33,8 +33,8 @@ func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input
 }
 
 // bidi calls a method that streams in both directions. It reads the first request before it responds,
-// so that it can still report an invalid one with an HTTP error status. The remaining requests are
-// read concurrently with the responses.
+// so that it can still report an invalid request with an HTTP error status. The remaining requests are
+// read while the responses are being written.
 func (h *Handler) bidi(
 	ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, in *input, rt route,
 ) error {
@@ -43,7 +43,7 @@ func (h *Handler) bidi(
 
 	first, err := in.next(rt.request)
 	if err != nil && err != io.EOF {
-		return err // not a gRPC status, so the code is Unknown, as in 3.4
+		return err // not a gRPC status, so the code is Unknown, as in etcd 3.4
 	}
 	emptyBody := err == io.EOF
 
@@ -79,8 +79,8 @@ func (h *Handler) bidi(
 	return err
 }
 
-// upload sends m and then the remaining requests from in. It stops at the end of the body, at the
-// first invalid request, or when the stream fails.
+// upload sends the request m on the gRPC stream, followed by the remaining requests from the HTTP body.
+// It stops at the end of the body, at the first invalid request, or when the stream fails.
 func upload(stream grpc.ClientStream, m protoreflect.Message, in *input, kind protoreflect.MessageType) {
 	var err error
 	for err == nil {
@@ -92,8 +92,9 @@ func upload(stream grpc.ClientStream, m protoreflect.Message, in *input, kind pr
 	_ = stream.CloseSend()
 }
 
-// forward writes each response as one line and flushes it. Each line must be passed to a single Write,
-// which net/http sends as a single HTTP chunk, because some clients parse every chunk as JSON.
+// forward writes each response from the gRPC stream to w as one line, and flushes it. Some clients parse
+// every HTTP chunk as JSON, so each line must be passed to a single Write, which net/http sends as a
+// single chunk.
 func forward(w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.MessageType) error {
 	header, err := stream.Header()
 	if err != nil {

@@ -28,7 +28,8 @@ const (
 	MetadataHopKey = "inside-hop"
 )
 
-// These are the metadata keys for the auth token. The JSON gateway and old clients use the second.
+// These are the metadata keys for the auth token. The JSON gateway and old clients use
+// TokenFieldNameSwagger.
 const (
 	TokenFieldNameGRPC    = "token"
 	TokenFieldNameSwagger = "authorization"
@@ -68,8 +69,8 @@ func ErrorDesc(err error) string {
 	return err.Error()
 }
 
-// byMessage indexes the known errors by message. The variables below depend on it through Error, so Go
-// initializes it first.
+// byMessage indexes the known errors by message. The Err… variables below depend on it through the
+// Error function, so Go initializes byMessage before them.
 var byMessage = func() map[string]EtcdError {
 	m := make(map[string]EtcdError, len(serverErrors))
 	for _, err := range serverErrors {

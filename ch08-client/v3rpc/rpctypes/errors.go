@@ -8,8 +8,8 @@ import (
 // These are the gRPC statuses that a server sends. Clients recognize them by their exact message, so a
 // message must never change. A test compares them with a recorded list.
 //
-// "not enough started members" and "too many requests" are actually sent with the code Unknown, as they
-// are by every etcd from 3.3 to 3.7. The client restores the code that is listed here.
+// The errors "not enough started members" and "too many requests" are actually sent with the code
+// Unknown, as they are by every etcd from 3.3 to 3.7. The client restores the code that is listed here.
 //
 // Where etcd versions disagree about a code, this list follows 3.4. Where a later version fixed the
 // spelling of a name, both spellings are provided.
@@ -47,8 +47,8 @@ var (
 	ErrGRPCClusterIdMismatch      = status.Error(codes.FailedPrecondition, "etcdserver: cluster ID mismatch")
 	ErrGRPCClusterIDMismatch      = ErrGRPCClusterIdMismatch // as spelled in etcd 3.6
 
-	// etcd 3.6 corrected the name of ErrGPRCNotSupportedForLearner and changed its code. Error maps
-	// both to ErrNotSupportedForLearner.
+	// etcd 3.6 corrected the name of ErrGPRCNotSupportedForLearner and changed its code. The Error
+	// function maps both variants to ErrNotSupportedForLearner.
 	ErrGRPCNotSupportedForLearner = status.Error(codes.FailedPrecondition, "etcdserver: rpc not supported for learner")
 
 	// Users, roles, tokens.
@@ -101,7 +101,8 @@ var (
 	ErrGRPCNoInflightDowngrade = status.Error(codes.FailedPrecondition, "etcdserver: no inflight downgrade job")
 )
 
-// serverErrors lists the statuses above, one for each distinct message. byMessage is built from it.
+// serverErrors lists the ErrGRPC… statuses, one for each distinct message. The byMessage map is built
+// from this list.
 var serverErrors = []error{
 	ErrGRPCEmptyKey, ErrGRPCKeyNotFound, ErrGRPCValueProvided, ErrGRPCLeaseProvided, ErrGRPCTooManyOps,
 	ErrGRPCDuplicateKey, ErrGRPCCompacted, ErrGRPCFutureRev, ErrGRPCNoSpace, ErrGRPCInvalidSortOption,

@@ -35,7 +35,7 @@ func newOptions() *options {
 // newFlagSet returns the server's flags together with this command's own, all bound to o.
 func newFlagSet(o *options) *pflag.FlagSet {
 	fs := o.cfg.FlagSet()
-	fs.Usage = func() {} // run prints either the usage or a one-line error, never both
+	fs.Usage = func() {} // the run function prints either the usage or a one-line error, never both
 	fs.StringVar(&o.log.level, "log-level", o.log.level,
 		"lowest severity to log: fatal, panic, error, warn, info or debug")
 	fs.StringSliceVar(&o.log.outputs, "log-outputs", o.log.outputs, "default (stderr), stdout, stderr, or files")
@@ -153,7 +153,8 @@ func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 
 const envPrefix = "ETCD_"
 
-// archVariable lets etcd run on unsupported platforms. This server does not need it, and ignores it.
+// archVariable is the environment variable that lets etcd run on unsupported platforms. This server does
+// not need it, and ignores it.
 const archVariable = "ETCD_UNSUPPORTED_ARCH"
 
 // envName returns the environment variable for a flag, such as ETCD_DATA_DIR for data-dir.
@@ -183,9 +184,9 @@ func variables(environ []string) (names []string, values map[string]string) {
 	return slices.Compact(names), values
 }
 
-// setFromEnvironment sets flags from the non-empty environment variables. It is an error if a flag is also
-// given on the command line, because it is unclear which value the operator wants. A warning about an
-// unknown variable gives only its name, since the value may be secret.
+// setFromEnvironment sets flags from the non-empty environment variables. It is an error to set a flag
+// both there and on the command line, because it is unclear which value the operator wants. A warning about
+// an unknown variable gives only the variable's name, since its value may be secret.
 func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) error {
 	var wrong, unknown []string
 	given := map[*pflag.Flag]bool{}
@@ -215,7 +216,8 @@ func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) 
 	return nil
 }
 
-// printVersion prints the same four lines as etcd, which tools parse, followed by this project's version.
+// printVersion prints the same four lines as etcd, because tools parse them. It then adds a line with this
+// project's own version.
 func printVersion(w io.Writer) {
 	fmt.Fprintf(w, "etcd Version: %s\n", version.Compatible)
 	fmt.Fprintf(w, "Git SHA: %s\n", gitSHA())

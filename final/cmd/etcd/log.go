@@ -21,7 +21,7 @@ type logOptions struct {
 }
 
 // newLogger returns a logger, and a variable through which its level can be changed later. It also installs
-// the logger as slog's default, for packages that are not given one.
+// the logger as slog's default, for packages that are not given a logger.
 func newLogger(o logOptions, stdout, stderr io.Writer) (*slog.Logger, *slog.LevelVar, error) {
 	first, err := parseLevel(o.level)
 	if err != nil {
@@ -77,7 +77,8 @@ func (o logOptions) check() error {
 	return nil
 }
 
-// json reports whether to log in JSON. --log-format decides if it is set, and --logger otherwise.
+// json reports whether to log in JSON. The --log-format flag decides if it is set. Otherwise the log is in
+// JSON only if --logger is zap.
 func (o logOptions) json() bool { return o.format == "json" || o.format == "" && o.logger == "zap" }
 
 // reportEnd reports a fatal error both in the log and as plain text on standard error. If the log itself

@@ -98,7 +98,7 @@ func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer, signal
 			e.Close()
 			if errors.Is(err, etcdserver.ErrRemoved) {
 				lg.Warn("this member was removed from its cluster and is exiting; to add it again, delete its data directory first")
-				return 0 // otherwise a service manager would keep restarting it
+				return 0 // otherwise a service manager would keep restarting the process
 			}
 			o.log.reportEnd(lg, stderr, err)
 			return 1

@@ -14,7 +14,8 @@ const (
 	stoppingState = "STOPPING=1"
 )
 
-// notify sends a state to the service manager. It does nothing unless NOTIFY_SOCKET is set.
+// notify sends a state, such as readyState, to the service manager (systemd). It does nothing unless
+// NOTIFY_SOCKET is set in environ.
 func notify(environ []string, state string) error {
 	socket := ""
 	for _, kv := range environ {

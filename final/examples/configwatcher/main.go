@@ -51,7 +51,7 @@ type watcher struct {
 	next   int64             // revision to watch from, or 0 if everything has to be read first
 }
 
-// run follows the settings until ctx is done. If it is called again, it resumes where it left off.
+// run keeps the settings up to date until ctx is done. If it is called again, it resumes where it left off.
 func (w *watcher) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if w.next == 0 {
@@ -92,7 +92,8 @@ func (w *watcher) read(ctx context.Context) error {
 	return nil
 }
 
-// change switches to the current values if they are valid, and reports the outcome.
+// change starts using the values last read from etcd, if they are valid. It passes the new settings, or the
+// reason for rejecting them, to w.report.
 func (w *watcher) change() {
 	s, err := parse(w.values)
 	if err == nil && s == w.inUse {

@@ -77,8 +77,8 @@ func putUntilAnswered(ctx context.Context, client *clientv3.Client, key, value s
 	}
 }
 
-// compact discards the history, and waits until every member has done so by making a linearizable read on
-// each. Otherwise a lagging member could still serve the old changes to the watcher.
+// compact discards the history. It then makes a linearizable read on each member, to wait until that member
+// has applied the compaction. Otherwise a lagging member could still serve the old changes to the watcher.
 func compact(ctx context.Context, client *clientv3.Client) error {
 	now, err := client.Get(ctx, prefix)
 	if err != nil {

@@ -73,8 +73,9 @@ func newRegistry(keys clientv2.KeysAPI) *registry {
 	return &registry{changes: clientv2.Follow(keys, directory, true)}
 }
 
-// next waits for the next change and updates the list. It reports whether it had to read the whole list,
-// which happens on the first call, and whenever the client has fallen too far behind the server.
+// next waits for the next change and updates the list of known instances. It reports whether it had to read
+// the whole list, which happens on the first call, and whenever the client has fallen too far behind the
+// server.
 func (r *registry) next(ctx context.Context) (all bool, err error) {
 	change, err := r.changes.Next(ctx)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"insideetcd/final/examples/playground"
 )
 
-// story registers a few instances, lets one of them die, and makes the client fall behind.
+// story runs the demo. It registers a few instances, lets one of them die, and then makes the client fall
+// so far behind that it has to read the list again.
 func story(ctx context.Context) error {
 	cluster, err := playground.Start()
 	if err != nil {
@@ -80,7 +81,8 @@ func story(ctx context.Context) error {
 	return until("10.0.0.2", "10.0.0.3", "10.0.0.4")
 }
 
-// waitFor waits until the registry lists exactly the wanted instances, and prints how it learned of them.
+// waitFor waits until the registry lists exactly the wanted instances. It prints them, and says whether the
+// registry learned of them from a single change or by reading the whole list again.
 func waitFor(ctx context.Context, web *registry, want []string) error {
 	for {
 		all, err := web.next(ctx)

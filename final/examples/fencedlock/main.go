@@ -6,7 +6,7 @@
 // Two workers pay money into the same account. Each takes the lock, reads the balance, adds to it and
 // writes it back. Between its read and its write, the first worker is paused for longer than its lease
 // lasts, as can happen with garbage collection, swapping or Ctrl-Z. The second worker then gets the lock.
-// When the first one wakes up, it is unaware of this and goes ahead with its write.
+// When the first worker wakes up, it is unaware that it has lost the lock and goes ahead with its write.
 package main
 
 import (
@@ -36,7 +36,8 @@ type worker struct {
 	balance int // the balance that it read after taking the lock
 }
 
-// enter acquires the lock and reads the balance. The lock expires two seconds after the last renewal.
+// enter creates a worker, which acquires the lock and reads the balance. The lock's lease expires two
+// seconds after its last renewal.
 func enter(ctx context.Context, client *clientv3.Client, name string) (*worker, error) {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(2))
 	if err != nil {
@@ -74,7 +75,7 @@ func (w *worker) pay(ctx context.Context, sum int, fenced bool) (accepted bool, 
 }
 
 // round has two workers pay 30 and 50 into an account that holds 100, and returns the final balance. It
-// calls meanwhile during the first worker's pause.
+// calls the function named meanwhile during the first worker's pause.
 func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile func() error) (string, error) {
 	if _, err := client.Put(ctx, account, "100"); err != nil {
 		return "", err

@@ -24,7 +24,7 @@ import (
 
 const (
 	electionName = "/scheduler/leader"
-	lastJob      = "/scheduler/last-job" // holds the last claimed job's number and its claimant's election key
+	lastJob      = "/scheduler/last-job" // holds the last job's number, and the election key of its scheduler
 	every        = 100 * time.Millisecond
 	ttlSeconds   = 2 // how long it takes to replace a scheduler that has died
 )
@@ -36,7 +36,8 @@ type scheduler struct {
 	ran    int // the last job that this scheduler has run
 }
 
-// work campaigns for the leadership and runs jobs, starting over whenever it loses, until ctx is done.
+// work campaigns for the leadership and runs jobs until ctx is done. Whenever the scheduler loses the
+// leadership, it campaigns again.
 func (s *scheduler) work(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := s.serve(ctx); err != nil && ctx.Err() == nil {

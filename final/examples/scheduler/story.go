@@ -9,7 +9,8 @@ import (
 	"insideetcd/final/examples/playground"
 )
 
-// story runs two schedulers. It stops etcd's leader first, and then the scheduler that is running the jobs.
+// story runs the demo with two schedulers. It first stops the etcd cluster's leader, and then stops the
+// scheduler that is running the jobs.
 func story(ctx context.Context) error {
 	cluster, err := playground.Start()
 	if err != nil {
@@ -65,7 +66,7 @@ func story(ctx context.Context) error {
 	return nil
 }
 
-// jobLog collects the jobs that the schedulers run, so that the story can check them.
+// jobLog collects the jobs that the schedulers run, so that the demo can check them.
 type jobLog struct {
 	ran  chan ran
 	last int // number of the latest job
@@ -76,7 +77,8 @@ type ran struct {
 	job int
 }
 
-// writer returns a scheduler's run function. It reports each job to the log, or gives up once alive is done.
+// writer returns the function that a scheduler calls to run a job. That function sends the job to the log,
+// but gives up if the alive context is done first.
 func (j *jobLog) writer(alive context.Context) func(by string, job int) {
 	return func(by string, job int) {
 		select {
@@ -86,7 +88,7 @@ func (j *jobLog) writer(alive context.Context) func(by string, job int) {
 	}
 }
 
-// expect waits for three more jobs, and checks that the named scheduler ran them and that none is a repeat.
+// expect waits for three more jobs, and checks that the named scheduler ran them and that no job ran twice.
 func (j *jobLog) expect(ctx context.Context, name string) error {
 	for range 3 {
 		var r ran

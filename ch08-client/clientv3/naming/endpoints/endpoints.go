@@ -54,7 +54,7 @@ type Update struct {
 	Endpoint Endpoint
 }
 
-// UpdateWithOpts is an [Update] together with options, such as a lease, for the put or delete behind it.
+// UpdateWithOpts is an [Update] together with options, such as a lease, for the underlying put or delete.
 type UpdateWithOpts struct {
 	Update
 	Opts []clientv3.OpOption
@@ -106,7 +106,8 @@ func NewManager(client *clientv3.Client, target string) (Manager, error) {
 	return &manager{client, target + "/"}, nil
 }
 
-// stored is the JSON form of an endpoint. Op is always Add, because a deleted endpoint has no value.
+// stored is the JSON form of an endpoint in etcd. Op is always Add, because an endpoint is removed by
+// deleting its key.
 type stored struct {
 	Op       Operation
 	Addr     string

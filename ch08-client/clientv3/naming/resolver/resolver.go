@@ -40,7 +40,7 @@ func NewBuilder(client *clientv3.Client) (resolver.Builder, error) {
 
 func (builder) Scheme() string { return "etcd" }
 
-// Build starts watching the service that target names. gRPC calls it when it first needs to connect.
+// Build starts watching the service named by target. gRPC calls it when it first needs to connect.
 func (b builder) Build(
 	target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
 ) (resolver.Resolver, error) {
@@ -64,7 +64,7 @@ type serviceResolver struct {
 	running sync.WaitGroup
 }
 
-// pause is how long to wait before starting over after a failure.
+// pause is how long the resolver waits after a failure before it lists and watches the servers again.
 const pause = time.Second
 
 func (r *serviceResolver) run(ctx context.Context) {
@@ -98,7 +98,7 @@ func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
 		}
 
 		state := resolver.State{}
-		for _, key := range slices.Sorted(maps.Keys(known)) { // sorted, so that all clients agree
+		for _, key := range slices.Sorted(maps.Keys(known)) { // so that all clients see the same order
 			state.Addresses = append(state.Addresses, known[key])
 		}
 		_ = r.conn.UpdateState(state) // gRPC returns an error for an empty list, but still applies it
