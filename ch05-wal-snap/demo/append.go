@@ -24,7 +24,7 @@ var (
 	}
 )
 
-// playAppend shows which disk calls Save makes, and then the bytes that it wrote.
+// playAppend shows which disk calls the log's Save method makes, and then the bytes that it wrote.
 func playAppend(story lang.Story) error {
 	story.Scene(appendCalls)
 	m := newMember(0, 2*largeSegment)

@@ -8,16 +8,16 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// A saveMoment captures the log's segment at one point during a Save.
+// A saveMoment captures the state of the log file at one point during a call to the log's Save method.
 type saveMoment struct {
-	save    int        // the number of the Save, counting from 1
+	save    int        // which call to Save this is, counting from 1
 	before  simdisk.Op // the disk call that is about to happen, or "return" at the end of the Save
 	segment simdisk.Listed
 }
 
 // drawSaves draws a frame for each moment, showing which records are buffered, written and synced.
-// The encoder's buffer cannot be inspected, so its contents are taken from whole, the final state
-// of the segment.
+// The log's write buffer cannot be inspected, so the buffered records are taken from the argument
+// whole, which holds the final contents of the log file.
 func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	story.Drawing("log", saveWords)
 	all, _ := recordsOf(whole)
@@ -26,7 +26,7 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 		written, _ := recordsOf(at.segment.Seen)
 		f := logFrame{Records: firstSaves(all, at.save), Read: endOf(synced), Written: endOf(written)}
 
-		// A power failure may leave only what was synced, whereas a kill leaves all that was written.
+		// A power failure may preserve only the synced records, but a kill preserves all written ones.
 		afterCut, cutState := restartOn(at.segment.Durable, 0)
 		afterCut.State = stateText(cutState)
 		afterCut.Lost = at.before == "return" && f.Read < f.Written
@@ -51,8 +51,9 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	}
 }
 
-// firstSaves returns the records up to the end of the given number of Saves, each of which ends
-// with a state record. To save space in the picture, it merges consecutive entries into one record.
+// firstSaves returns the records that the first few calls to Save wrote, where saves is the number
+// of calls. It relies on each call ending with a state record. To save space in the picture, it
+// merges consecutive entries into one record.
 func firstSaves(all []logRecord, saves int) (records []logRecord) {
 	isEntry := func(r logRecord) bool { return strings.Contains(r.Text, "/") }
 	for i, r := range all {

@@ -17,10 +17,10 @@ import (
 // A directory is one frame of the "directory" picture. It shows a member's files, and the result of
 // reading them.
 type directory struct {
-	Call  string    `json:"call,omitempty"` // the disk call after which the power fails, if it does
+	Call  string    `json:"call,omitempty"` // the disk call after which the power fails, if any
 	Files []file    `json:"files"`
-	Asked string    `json:"asked,omitempty"` // the function that reads the files, or "" for a restart
-	Found []outcome `json:"found,omitempty"` // its possible results
+	Asked string    `json:"asked,omitempty"` // the name of the function that reads the files, or "" for a restart
+	Found []outcome `json:"found,omitempty"` // the possible results of reading the files
 }
 
 // A file describes a file or, if its path ends in a slash, a directory.
@@ -31,18 +31,18 @@ type file struct {
 	Locked   bool   `json:"locked,omitempty"`
 	Gone     bool   `json:"gone,omitempty"` // whether it has just been removed
 
-	// These fields are set only for a segment.
+	// These fields are set only for a segment of the write-ahead log.
 	Records string `json:"records,omitempty"` // the labels of its records, separated by spaces
 	Synced  int    `json:"synced,omitempty"`  // how many of the records are on disk
 	Zeros   bool   `json:"zeros,omitempty"`   // whether unused space follows them
 
-	// Applied is set only for a database, and is its consistent index.
+	// Applied is the index of the last log entry applied to a database. It is unset for other files.
 	Applied int `json:"applied,omitempty"`
 }
 
 // An outcome is one result of reading a member's files.
 type outcome struct {
-	Text  string `json:"text"`            // the result, as the scene prints it
+	Text  string `json:"text"`            // the result, as the demo prints it
 	Wrong bool   `json:"wrong,omitempty"` // whether the member lost something without reporting an error
 }
 
@@ -77,8 +77,8 @@ func (m *member) directory() directory {
 	return d
 }
 
-// since returns d with the files added that were in an earlier frame but no longer exist, marked as
-// gone.
+// since returns d extended with the files that have been removed since the earlier frame, before.
+// Those files are marked as gone.
 func (d directory) since(before directory) directory {
 	for _, f := range before.Files {
 		if !slices.ContainsFunc(d.Files, func(now file) bool { return now.Path == f.Path }) {
@@ -90,21 +90,21 @@ func (d directory) since(before directory) directory {
 	return d
 }
 
-// gives returns d with the result of calling the function named asked, or of a restart if asked is
-// "".
+// gives returns a copy of d that shows text as the result of reading the files. The argument asked
+// names the function that read them, or is "" for a restart, and wrong marks a silent loss of data.
 func (d directory) gives(asked, text string, wrong bool) directory {
 	d.Asked = asked
 	d.Found = []outcome{{Text: text, Wrong: wrong}}
 	return d
 }
 
-// draw draws a frame for each disk call, showing the files after calls[i] and the restart results
-// found[i].
+// draw draws a frame for each disk call. Frame i shows the files after calls[i], along with found[i],
+// the possible results of a restart if the power fails at that point.
 func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string) {
 	story.Drawing("directory", withWords(directoryWords, map[string]lang.Text{"hint": powerCutHint}))
 
-	// Run the action once more, without a power failure. The hook sees the files before each call,
-	// which is how the previous call left them.
+	// Run the action once more, without a power failure. The hook runs before each call, so it sees
+	// the files as the previous call left them.
 	m := newMember(0, p.segmentBytes)
 	must(p.before(m))
 	var before []directory
@@ -116,8 +116,8 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	m.disk.SetBefore(nil)
 	after := append(before[1:], m.directory())
 
-	// After its last call, the action has succeeded. From then on, a power failure must make no
-	// difference.
+	// After its last disk call, the action has succeeded. From then on, a power failure must not
+	// change what a restart finds.
 	promised := result(p.restart(m))
 	for i, call := range calls {
 		d := after[i]
@@ -157,7 +157,7 @@ func drawSnapshots(story lang.Story) {
 	story.Draw("installed", m.directory(), isInstalled)
 }
 
-// afterCall holds the caption for each kind of disk call. The argument is the file's name.
+// afterCall holds the caption to show after each kind of disk call. The %s stands for the file's name.
 var afterCall = map[simdisk.Op]lang.Text{
 	simdisk.Remove: {
 		EN: "Any %s left by an earlier start is removed.",

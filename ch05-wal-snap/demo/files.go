@@ -20,7 +20,7 @@ var (
 	}
 )
 
-// playFiles shows which files a purge removes, and that a restart needs every one of the others.
+// playFiles shows which files a purge removes, and that a restart needs all of the remaining files.
 func playFiles(story lang.Story) error {
 	story.Scene(filesPurged)
 	m := memberWithFiles()

@@ -19,32 +19,33 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// A logFrame is one frame of the "log" picture. It shows the records in a segment, any damage to
-// them, and what a restart makes of the result. All offsets are in bytes from the start of the
-// segment.
+// A logFrame is one frame of the "log" picture. It shows the records in a log segment, any damage to
+// them, and what happens when a member restarts from that segment. All offsets are in bytes from the
+// start of the segment.
 type logFrame struct {
-	Records []logRecord `json:"records,omitempty"` // the records before any damage; sweep sets this only once
+	Records []logRecord `json:"records,omitempty"` // the undamaged records; [sweep] sets them only in its first frame
 	Read    int         `json:"read"`              // the offset up to which the decoder accepts the segment
 	Restart restart     `json:"restart"`
 
 	// These fields are set only if the segment is damaged.
 	Damage     string `json:"damage,omitempty"`     // the kind of damage, such as "cut" or "flip"
-	At         int    `json:"at,omitempty"`         // the offset at which it begins
+	At         int    `json:"at,omitempty"`         // the offset at which the damage begins
 	Bytes      string `json:"bytes,omitempty"`      // the damaged record, in hex
 	Zeros      int    `json:"zeros,omitempty"`      // the offset from which the file contains only zeros
-	Conditions []bool `json:"conditions,omitempty"` // see conditionsOf
-	Allocated  int    `json:"allocated,omitempty"`  // MiB that reading allocated, if that was excessive
+	Conditions []bool `json:"conditions,omitempty"` // which conditions for a torn record hold; see [conditionsOf]
+	Allocated  int    `json:"allocated,omitempty"`  // MiB allocated while reading the log, if that was excessive
 
-	// These fields are set only during a Save. Read is then the end of the synced records, and
-	// Restart is the outcome of a power failure.
+	// These fields are set only if the frame shows a call to Save. In that case, Read is the end of
+	// the synced records, and Restart is the outcome of restarting after a power failure.
 	Written int     `json:"written,omitempty"` // the end of the records that have been written
-	Killed  restart `json:"killed,omitzero"`   // the outcome of killing the process
+	Killed  restart `json:"killed,omitzero"`   // the outcome of restarting after the process is killed
 }
 
-// A logRecord describes one record for the picture.
+// A logRecord describes one record of the write-ahead log, for drawing. The record's frame consists
+// of a length field, the record itself, and padding.
 type logRecord struct {
-	Text  string `json:"text"` // a short label, such as "state" or "2/t1"
-	At    int    `json:"at"`   // the offset of its frame
+	Text  string `json:"text"` // a short label, such as "state", or "2/t1" for entry 2 of term 1
+	At    int    `json:"at"`   // the offset of the frame within the segment
 	Size  int    `json:"size"`
 	Bytes string `json:"bytes"` // the whole frame, in hex
 	Ends  [3]int `json:"ends"`  // the offsets within the frame at which the type, checksum and data end
@@ -54,11 +55,11 @@ type logRecord struct {
 
 // A restart is the outcome of calling durable.Log.Load on a log.
 type restart struct {
-	Verdict string   `json:"verdict"`          // starts, repairs or refuses
+	Verdict string   `json:"verdict"`          // "starts", "repairs" (the log, and then starts) or "refuses" (to start)
 	Reason  string   `json:"reason,omitempty"` // what was wrong with the log
 	Entries []string `json:"entries,omitempty"`
 	State   string   `json:"state,omitempty"`
-	Lost    bool     `json:"lost,omitempty"` // whether the member has forgotten something that it promised
+	Lost    bool     `json:"lost,omitempty"` // whether the member has forgotten something that it acknowledged
 }
 
 // These are the values of restart.Verdict.
@@ -83,8 +84,8 @@ func threeEntries() []byte {
 	return m.segment().Seen
 }
 
-// memberOn returns a new member whose log is a copy of segment. Pictures experiment on such a copy,
-// so that they do not disturb the member in the scene.
+// memberOn returns a new member whose log is a copy of segment. The drawing code experiments on such
+// copies, so that it does not disturb the member that the demo is using.
 func memberOn(segment []byte) *member {
 	m := newMember(0, largeSegment)
 	must(m.disk.MkdirAll(walDir))
@@ -93,14 +94,14 @@ func memberOn(segment []byte) *member {
 	return m
 }
 
-// recordsOf returns the records in segment that the decoder accepts, and the error that stopped it,
-// if any.
+// recordsOf returns the records in segment that can be decoded, and the error that stopped the
+// decoder, if any.
 func recordsOf(segment []byte) (records []logRecord, err error) {
 	const lengthEnd = 8
 	const typeEnd = lengthEnd + 2 // a tag and a one-byte value
 
 	err = memberOn(segment).wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
-		text, _ := recordText(rec) // malformed data will show up in the restart's verdict
+		text, _ := recordText(rec) // malformed data is reported when the restart fails on it
 		crcEnd := typeEnd + 1 + protowire.SizeVarint(uint64(rec.Crc))
 		records = append(records, logRecord{
 			Text:  text,
@@ -141,8 +142,8 @@ func endOf(records []logRecord) int {
 	return last.At + last.Size
 }
 
-// restartOn restarts a member on a copy of segment, pretending that its database has the given
-// consistent index. It returns the outcome and the HardState that the member found.
+// restartOn restarts a member on a copy of segment, pretending that its database has applied the
+// entries up to index applied. It returns the outcome and the HardState that the member found.
 func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 	m := memberOn(segment)
 	found, err := m.log.Load(raftpb.Snapshot{}, applied)
@@ -171,14 +172,16 @@ func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 	return r, found.HardState
 }
 
-// logOf returns the frame for an undamaged segment.
+// logOf returns the picture frame that shows an undamaged segment.
 func logOf(segment []byte) logFrame {
 	records, _ := recordsOf(segment)
 	r, _ := restartOn(segment, 0)
 	return logFrame{Records: records, Read: endOf(records), Restart: r}
 }
 
-// compare returns the frame for a segment that has the named kind of damage at offset at.
+// compare returns the picture frame that contrasts a damaged segment with its intact original. The
+// damage argument names the kind of damage, which begins at byte offset at. The applied argument is
+// the index of the last entry in the member's database.
 func compare(intact, damaged []byte, damage string, at int, applied uint64) logFrame {
 	f := logOf(intact)
 	saved := f.Restart.Entries
@@ -203,9 +206,10 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 	return f
 }
 
-// conditionsOf reports whether the record at offset at meets each of the conditions T1 to T3 that
-// package wal requires of a torn record (see isTornEntry there). The segment's trailing zeros begin
-// at offset zeros.
+// conditionsOf reports which of the three conditions for a torn (partly written) record hold for the
+// record at the offset given by at: it is incomplete (T1), only zeros follow it (T2), and its length
+// fields agree (T3). See isTornEntry in package wal. The zeros argument is the offset at which the
+// segment's trailing zeros begin.
 func conditionsOf(segment []byte, at, zeros int) []bool {
 	const lengthMask = 1<<56 - 1 // the top byte of a length field describes the padding
 	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])&lengthMask)
@@ -221,7 +225,8 @@ func conditionsOf(segment []byte, at, zeros int) []bool {
 	return []bool{incomplete, onlyZerosFollow, consistent}
 }
 
-// frame returns the frame for m, which must have come from memberWith(d).
+// frame returns the picture frame that shows the damage to m's log. The member m must have been
+// created by memberWith(d).
 func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	intact := threeEntries()
 	records, _ := recordsOf(intact)
@@ -288,7 +293,7 @@ var (
 	}
 )
 
-// These are the labels that the drawing uses. It replaces each {} with a value.
+// These are the labels for the "log" picture. The drawing code replaces each {} with a value.
 var (
 	recordWords = map[string]lang.Text{
 		"record":   {EN: "Record", ZH: "記錄"},
@@ -330,8 +335,7 @@ var (
 	})
 )
 
-// withWords returns a copy of common with the entries of own added, replacing any that have the
-// same key.
+// withWords merges two sets of labels into a new map. If a key is in both, the label in own wins.
 func withWords(common, own map[string]lang.Text) map[string]lang.Text {
 	all := maps.Clone(common)
 	maps.Copy(all, own)

@@ -24,10 +24,11 @@ const (
 	walDir       = "/member/wal"
 	snapDir      = "/member/snap"
 	smallSegment = 200  // a segment of this many bytes is full after three entries
-	largeSegment = 4096 // no scene fills a segment of this size
+	largeSegment = 4096 // no demo fills a segment of this size
 )
 
-// A member is a simulated disk with a log on it. Scenes can use the log at either of two levels.
+// A member is a simulated disk with a write-ahead log on it. A demo can access the log either through
+// package wal or through the higher-level package durable.
 type member struct {
 	disk *simdisk.Disk
 	wal  wal.Config   // for using package wal directly
@@ -69,8 +70,8 @@ func (m *member) create(last uint64) error {
 	return m.save(1, last)
 }
 
-// save saves entries first through last in term 1, one at a time. Each Save commits the previous
-// entry.
+// save saves the entries with indexes first through last, all in term 1, one at a time. Each entry is
+// saved with a HardState that commits the previous entry.
 func (m *member) save(first, last uint64) error {
 	for i := first; i <= last; i++ {
 		if err := m.log.Save(committed(i-1), []raftpb.Entry{{Index: i, Term: 1}}); err != nil {
@@ -155,8 +156,8 @@ func result(text string, err error) string {
 
 var numberInName = regexp.MustCompile(`[0-9a-f]{16}`)
 
-// short abbreviates the paths in text, by dropping the member's directory and the leading zeros in
-// names.
+// short abbreviates the paths in text, by dropping the member's directory and the leading zeros of
+// the numbers in file names.
 func short(text string) string {
 	text = strings.ReplaceAll(filepath.ToSlash(text), "/member/", "")
 	return numberInName.ReplaceAllStringFunc(text, func(n string) string {
@@ -169,8 +170,8 @@ var columns = lang.Text{
 	ZH: "左欄：對磁碟的每一次呼叫。右欄：如果在這次呼叫之後斷電，重新啟動時讀到什麼。",
 }
 
-// seeds is the number of times that each power failure is tried. Each try uses a different seed,
-// which decides which unsynced changes survive.
+// seeds is the number of times that each power failure is simulated. Each run uses a different
+// random seed, and so a different set of unsynced changes may survive.
 const seeds = 32
 
 // powerCuts is an experiment that repeats an action many times, cutting the power after each of its
@@ -178,7 +179,7 @@ const seeds = 32
 type powerCuts struct {
 	segmentBytes int64
 	before       func(*member) error                     // sets up the member
-	action       func(*member) error                     // is interrupted by the power failure
+	action       func(*member) error                     // does the work that the power failure interrupts
 	restart      func(*member) (found string, err error) // restarts the member and describes its state
 }
 
@@ -210,8 +211,8 @@ func (p powerCuts) show(story lang.Story) error {
 	return nil
 }
 
-// run performs the action on a new disk that stops after limit calls, or never if limit is -1. It
-// returns the calls that were executed.
+// run performs the action on a new disk, and returns the disk calls that were executed. The disk
+// simulates a crash after limit calls, unless limit is -1.
 func (p powerCuts) run(seed uint64, limit int) (m *member, calls []simdisk.Call, err error) {
 	m = newMember(seed, p.segmentBytes)
 	if err := p.before(m); err != nil {

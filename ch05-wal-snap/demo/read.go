@@ -66,7 +66,7 @@ func showReplaced(story lang.Story) {
 	story.Draw("replaced", logOf(m.segment().Seen), isReplaced)
 }
 
-// showRepair shows what ReadAll and then Repair make of a damaged log.
+// showRepair damages a log as described by d, and shows the results of ReadAll and then of Repair.
 func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
 	m := memberWith(d)
@@ -83,7 +83,8 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	}
 }
 
-// showLost shows a log that looks intact to ReadAll, but that ends before the database's last entry.
+// showLost shows a log that looks intact to ReadAll, but that is missing an entry which the database
+// has already applied.
 func showLost(story lang.Story, d damage) {
 	story.Scene(readLost)
 	m := memberWith(d)
@@ -97,8 +98,8 @@ func showLost(story lang.Story, d damage) {
 	story.Draw("lost", f, f.sentence())
 }
 
-// showLength shows what ReadAll makes of a corrupt length field. It also reports if ReadAll
-// allocates a huge buffer, which happens only if the decoder has been changed to trust the field.
+// showLength shows how ReadAll handles a corrupt length field. It also prints a message if ReadAll
+// allocates a huge buffer, which happens only if someone has changed the decoder to trust the field.
 func showLength(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
 	m := memberWith(d)
@@ -123,7 +124,7 @@ func (m *member) showReadAll(story lang.Story) {
 // damage describes how to corrupt a log, by overwriting part of it.
 type damage struct {
 	entry  int    // index of the entry in which the damage begins
-	offset int64  // position within that entry's frame
+	offset int64  // byte offset of the damage, counted from that entry's length field
 	bytes  []byte // what to write there
 }
 

@@ -26,13 +26,13 @@ var Scenes = []scene.Scene{
 	{Name: "cut", Section: "5.1.5", About: cutAbout, Play: playCut},
 	{Name: "snapshot", Section: "5.2", About: snapshotAbout, Play: playSnapshot},
 	{Name: "files", Section: "5.2", About: filesAbout, Play: playFiles},
-	// Chapter 2's Raft cannot run on this log. It does not save its commit index, so none of its
-	// snapshots would ever become valid.
+	// Chapter 2's Raft cannot run on this log. It does not save its commit index, and the log uses a
+	// snapshot only once a saved commit index has reached it.
 	simcmd.Scene("ch05-wal-snap",
 		lang.Text{EN: "whole clusters on this log, with power failures", ZH: "模擬整個叢集使用這份日誌，包括斷電"},
 		map[string]sim.Engine{"raft": simlog.On(raftengine.Engine{Tune: raftengine.DrawLimits}, new(simlog.Counts))}),
 }
 
-// must and check abort a scene when a call fails or an expectation is not met. They keep error
-// handling from hiding the calls that a scene is meant to show.
+// must and check abort a demo when a call fails or an expectation is not met. They keep error
+// handling from obscuring the calls that the demo is meant to show.
 var must, check = scene.Must, scene.Check

@@ -148,8 +148,8 @@ var (
 	}
 )
 
-// playCut shows that starting a new segment is safe against power failures, and when old ones are
-// purged.
+// playCut shows that starting a new segment is safe against power failures. It then shows that old
+// segments are purged only after a snapshot has been saved.
 func playCut(story lang.Story) error {
 	story.Scene(cutCalls)
 	cutting := powerCuts{

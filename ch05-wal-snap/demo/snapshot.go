@@ -27,8 +27,8 @@ var (
 	}
 )
 
-// dbPath is the member's database. Real databases are the subject of chapter 6, so this one is just a
-// single byte that holds its consistent index.
+// dbPath is the path of the member's database. Real databases are the subject of chapter 6, so here
+// the file is a single byte that holds the consistent index, the index of the last applied entry.
 const dbPath = snapDir + "/db"
 
 // playSnapshot shows which snapshot a restart uses after a power failure, after damage to a
@@ -90,8 +90,8 @@ func receiveSnapshot(m *member, index uint64) error {
 	return m.log.Save(committed(index), nil)
 }
 
-// showRestart restarts the member, and prints its snapshot files before and after. It returns a
-// description of what the restart found, and the database's consistent index afterward.
+// showRestart restarts the member, and lists its snapshot files before and after the restart. It
+// returns a description of what the member found, and the index of the last entry in its database.
 func showRestart(story lang.Story, m *member) (found string, index uint64, err error) {
 	story.Show("files:   %s", m.list(snapDir))
 	if found, err = loadSnapshot(m); err != nil {
@@ -104,8 +104,8 @@ func showRestart(story lang.Story, m *member) (found string, index uint64, err e
 	return found, index, err
 }
 
-// loadSnapshot restarts a member in the same order as the server does: first the snapshot, then the
-// database, and then the log. It returns a description of what it found.
+// loadSnapshot restarts a member, loading its state in the same order as the server does: first the
+// snapshot, then the database, and then the log. It returns a description of what it found.
 func loadSnapshot(m *member) (string, error) {
 	if err := m.start(); err != nil {
 		return "", err

@@ -25,7 +25,7 @@ var (
 	}
 )
 
-// playTear shows that a member can restart wherever a power failure cuts off its log.
+// playTear shows that a member can restart no matter where a power failure cuts off its log.
 func playTear(story lang.Story) error {
 	story.Scene(tearAll)
 	const firstSave = 64 // the bytes before this offset are synced by Create, so they cannot be torn
@@ -44,9 +44,9 @@ func playFlip(story lang.Story) error {
 	return nil
 }
 
-// sweep damages a log of three entries at each offset from first on, one at a time, and prints how
-// often the restart had each outcome. The damage function is given the log's bytes from that offset
-// on.
+// sweep restarts a member on many damaged copies of a three-entry log, one copy for each byte offset
+// starting at first, and prints how often each outcome occurred. To damage a copy, it calls damage
+// with the bytes from that offset to the end.
 func sweep(story lang.Story, kind string, first int, damage func(rest []byte)) (frames []logFrame) {
 	story.Drawing("log", withWords(logWords, map[string]lang.Text{"hint": sweepHint}))
 	intact := threeEntries()
@@ -58,7 +58,7 @@ func sweep(story lang.Story, kind string, first int, damage func(rest []byte)) (
 		damage(damaged[at:])
 		f := compare(intact, damaged, kind, at, 0)
 		if at > first {
-			f.Records = nil // they are the same in every frame
+			f.Records = nil // the records are the same as in the first frame
 		}
 		story.Draw(fmt.Sprint(kind, " ", at), f, f.sentence())
 		frames = append(frames, f)

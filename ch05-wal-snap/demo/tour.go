@@ -5,7 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Tour writes a log, damages it in two ways, and then shortens it with a snapshot.
+// Tour is the chapter's guided tour. It writes a log, damages it in two ways, and then shortens it
+// with a snapshot.
 var Tour = scene.Tour{
 	Chapter: "ch05-wal-snap",
 	Opening: lang.Text{

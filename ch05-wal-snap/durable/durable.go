@@ -34,12 +34,13 @@ type Config struct {
 	Dir           string       // parent of the snap directory, and by default of the wal directory
 	WALDir        string       // directory of the write-ahead log; defaults to Dir/wal
 	SegmentBytes  int64        // defaults to wal.DefaultSegmentBytes
-	KeepSegments  uint         // minimum number of segments that Purge keeps, or 0 to keep all
-	KeepSnapshots uint         // minimum number of snapshots that Purge keeps, or 0 to keep all
+	KeepSegments  uint         // minimum number of log segments that [Log.Purge] keeps, or 0 to keep all
+	KeepSnapshots uint         // minimum number of snapshots that [Log.Purge] keeps, or 0 to keep all
 	UnsafeNoFsync bool         // disables syncs of the log, so a power failure may lose entries
 }
 
-// A Log holds the write-ahead log and the snapshots of one member.
+// A Log holds the write-ahead log and the snapshots of one member. A snapshot is called valid once
+// the log contains both a record of it and a HardState that commits its index.
 //
 // Once Create or Load has returned, its methods are safe for concurrent use, with two exceptions.
 // Calls to Save must not overlap, because the order of their entries would be undefined. Nor may two
@@ -50,7 +51,7 @@ type Config struct {
 //	D1  A snapshot's file is on disk before the log records it, and older segments are removed only
 //	    after a synced HardState has made the snapshot valid. A restart therefore always finds either
 //	    the new snapshot or everything that it replaces.
-//	D2  A torn record is removed only if no synced entries are missing from the rest of the log.
+//	D2  A torn (partly written) record is removed only if the rest of the log has every synced entry.
 //	D3  Whenever Save succeeds, the log has no gaps. Every entry follows either another entry or a
 //	    valid snapshot.
 //	D4  Purge keeps the newest valid snapshot, and all newer ones, since those may soon become valid.
@@ -64,7 +65,7 @@ type Log struct {
 	mu       fileutil.Mutex // guards the following fields
 	commit   uint64         // the last HardState.Commit that was saved
 	recorded walpb.Snapshot // the newest snapshot that the log has a record of
-	valid    walpb.Snapshot // the newest valid snapshot, whose older segments have been unlocked
+	valid    walpb.Snapshot // the newest valid snapshot; the segments that it replaces have been unlocked
 }
 
 // New returns a Log for the directories in cfg, and creates the snapshot directory if necessary. The
@@ -98,7 +99,7 @@ func (l *Log) files() wal.Config {
 	return wal.Config{Logger: l.lg, FS: l.cfg.FS, SegmentBytes: l.cfg.SegmentBytes}
 }
 
-// setWAL adopts w, which must be open for appending.
+// setWAL makes w the Log's write-ahead log. The log w must be open for appending.
 func (l *Log) setWAL(w *wal.WAL) {
 	if l.cfg.UnsafeNoFsync {
 		w.SetUnsafeNoFsync()

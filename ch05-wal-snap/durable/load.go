@@ -27,19 +27,20 @@ func (f Found) LastIndex() uint64 {
 	return f.Snapshot.Metadata.Index
 }
 
-// NeverUsed reports whether the log has neither a snapshot nor a HardState. That means that the
-// member stopped before it finished its first Save, and so has not promised anything to anyone. It
-// can start afresh, and will overwrite any entries that are there.
+// NeverUsed reports whether the log has neither a snapshot nor a HardState. If so, the member stopped
+// before it finished its first Save, and has never cast a vote or acknowledged an entry. It can
+// safely start afresh, overwriting any entries in the log.
 func (f Found) NeverUsed() bool {
 	return f.Snapshot.Metadata.Index == 0 && f.HardState == (raftpb.HardState{})
 }
 
-// Exist reports whether a log exists. If it does, the member should call Load, and otherwise Create.
+// Exist reports whether a log exists on disk. If so, the member should call Load; otherwise it
+// should call Create.
 func (l *Log) Exist() bool { return l.files().Exist(l.WALDir()) }
 
 // Create creates a new log, with metadata that identifies its owner. It fails with
-// [wal.ErrLostEntries] if it finds a snapshot, because the member must then have had a log before,
-// and has lost its votes and acknowledged entries along with it.
+// [wal.ErrLostEntries] if it finds a snapshot. A snapshot shows that the member once had a log, and
+// has lost it along with the votes and acknowledged entries in it.
 func (l *Log) Create(metadata []byte) error {
 	s, err := l.snapshotter.Load()
 	if err == nil {
@@ -58,8 +59,8 @@ func (l *Log) Create(metadata []byte) error {
 	return nil
 }
 
-// LoadSnapshot returns the newest valid snapshot, or one with index 0 if there is none. A member that
-// has a database must bring it up to this snapshot with RecoverDB before it calls Load.
+// LoadSnapshot returns the newest valid snapshot (see [Log]), or an empty snapshot if there is none. A
+// member that has a database must then call RecoverDB with this snapshot before it calls Load.
 func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	if err := l.snapshotter.RemoveLeftovers(); err != nil {
 		return raftpb.Snapshot{}, err
@@ -80,16 +81,16 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 }
 
 // Load reads the log that follows the snapshot returned by LoadSnapshot, and opens it for saving. It
-// repairs a torn last record if necessary. If it fails, it leaves no files open.
+// repairs a torn (partly written) last record if necessary. If it fails, it leaves no files open.
 //
-// The consistentIndex is the last entry in the member's database, or 0 if it has no database. If the
-// log ends before that entry or before HardState.Commit, then synced entries have been lost, and Load
-// fails without modifying the log.
+// The consistentIndex is the index of the last entry applied to the member's database, or 0 if there
+// is no database. If the log ends before that entry or before HardState.Commit, then synced entries
+// have been lost, and Load fails without modifying the log.
 //
 // The entries in the database must have been committed, even if the HardState that said so was
 // never synced. Load therefore raises the returned Commit to at least consistentIndex. Otherwise a
-// new leader could wait forever for a majority to confirm those entries, while one member of that
-// majority waits for a snapshot that contains them.
+// new leader could wait forever for a majority to confirm those entries, while a member that it needs
+// for that majority waits for a snapshot that contains them.
 func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, error) {
 	found, w, err := l.read(snapshot, l.files().Open, consistentIndex)
 	if errors.Is(err, wal.ErrTorn) {
@@ -131,8 +132,9 @@ func (l *Log) read(snapshot raftpb.Snapshot, open opener, consistentIndex uint64
 	return found, w, nil
 }
 
-// repair removes a torn record and reads the log again. It first checks that the log would be
-// complete without that record (D2), because a log that has lost its end can look torn too.
+// repair removes a torn (partly written) last record and reads the log again. It first checks that
+// the log would be complete without that record (invariant D2 of [Log]), because a log that has lost
+// synced entries from its end can look torn too.
 func (l *Log) repair(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, *wal.WAL, error) {
 	_, rest, err := l.read(snapshot, l.files().OpenForRead, consistentIndex)
 	if err == nil {

@@ -7,13 +7,15 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// PurgeInterval is how often KeepPurged calls Purge. It is the same as in etcd.
+// PurgeInterval is how often KeepPurged calls Purge. etcd uses the same interval.
 const PurgeInterval = 30 * time.Second
 
-// Purge removes old segments and snapshots beyond the numbers that the Config asks to keep, but never
-// one that a restart needs (D4). It also removes received databases that are older than the valid
-// snapshot. Freeing gigabytes can be slow, so Purge does not block Save. It only logs errors, because
-// having too many old files is no reason to stop serving.
+// Purge removes old log segments and snapshots. It keeps at least as many as the Config specifies,
+// and never removes a file that a restart needs (invariant D4 of [Log]). It also removes databases
+// received from the leader that are older than the newest valid snapshot.
+//
+// Freeing gigabytes can be slow, so Purge does not block Save. It logs errors instead of returning
+// them, because having too many old files is no reason to stop serving.
 func (l *Log) Purge() {
 	l.mu.Lock()
 	valid := l.valid
@@ -56,8 +58,8 @@ func (l *Log) KeepPurged(ctx context.Context) {
 	}
 }
 
-// Prepare reserves disk space for the next segment in advance, so that the Save that fills the
-// current segment does not have to wait for it.
+// Prepare reserves disk space for the next log segment in advance, so that the Save that fills the
+// current segment does not have to wait for the space to be allocated.
 func (l *Log) Prepare() error { return l.wal.Prepare() }
 
 // KeepPrepared calls Prepare immediately and again whenever a new segment is started, until ctx is

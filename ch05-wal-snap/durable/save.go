@@ -10,7 +10,8 @@ import (
 )
 
 // Save appends entries and a HardState to the log, and syncs it as described for [wal.WAL.Save]. If
-// the HardState makes a snapshot valid, Save also allows the older segments to be purged.
+// the HardState commits the index of a recorded snapshot, Save also allows the segments that the
+// snapshot replaces to be purged.
 func (l *Log) Save(st raftpb.HardState, entries []raftpb.Entry) error {
 	if !l.saving.CompareAndSwap(false, true) {
 		panic("durable: two saves at the same time: the order of their entries is undefined")
@@ -38,8 +39,8 @@ func (l *Log) SaveSnapshot(snapshot raftpb.Snapshot) error {
 	return l.RecordSnapshot(file)
 }
 
-// A SnapshotFile is proof that a snapshot's file is on disk, so that it can be recorded in the log
-// (D1).
+// A SnapshotFile is proof that a snapshot's file is on disk. [Log.RecordSnapshot] requires one, so
+// that the log never records a snapshot before its file exists (invariant D1 of [Log]).
 type SnapshotFile struct{ record walpb.Snapshot }
 
 // SaveSnapshotFile writes a snapshot to its file. It may run concurrently with Save.
@@ -64,10 +65,11 @@ func (l *Log) RecordSnapshot(file SnapshotFile) error {
 	return l.release()
 }
 
-// release unlocks the segments that the newest recorded snapshot replaces, once that snapshot is
-// valid. The HardState that makes it valid is known to be on disk. If it was saved before the
-// snapshot was recorded, it was synced along with the record. Otherwise WAL.Save synced it (WAL
-// invariant 6).
+// release unlocks the segments that the newest recorded snapshot replaces, so that they can be
+// purged. It does nothing until a saved HardState has committed the snapshot's index.
+//
+// That HardState is always on disk by then. If it was saved before the snapshot was recorded, it was
+// synced along with the snapshot's record. Otherwise Save synced it (invariant 6 of [wal.WAL]).
 func (l *Log) release() error {
 	if l.recorded.Index == l.valid.Index || l.commit < l.recorded.Index {
 		return nil
@@ -94,13 +96,13 @@ func (l *Log) HasDB(index uint64) error {
 	return err
 }
 
-// HoldDB locks the database for the snapshot at index until it is installed. It must be called before
-// SaveSnapshot, because Purge may remove a database that is not locked.
+// HoldDB locks the database that was received with the snapshot at index, until the database is
+// installed. HoldDB must be called before SaveSnapshot, because Purge may remove an unlocked database.
 func (l *Log) HoldDB(index uint64) (*snap.HeldDB, error) { return l.snapshotter.HoldDB(index) }
 
-// RecoverDB brings the named database up to the snapshot that LoadSnapshot returned, and reports
-// whether it had to replace the database. It must be called before Load, while the database is
-// closed.
+// RecoverDB makes sure that the named database is at least as new as the snapshot that LoadSnapshot
+// returned, and reports whether it had to replace the database. It must be called before Load, while
+// the database is closed.
 func (l *Log) RecoverDB(snapshot raftpb.Snapshot, consistentIndex uint64, name string) (bool, error) {
 	return l.snapshotter.RecoverDB(snapshot, consistentIndex, name)
 }

@@ -14,8 +14,8 @@ const (
 	PrivateFileMode os.FileMode = 0o600
 )
 
-// isDirWriteable returns nil if files can be created in dir. The permission bits alone cannot answer
-// that, so it actually creates a file, and removes it again.
+// isDirWriteable returns nil if files can be created in dir. The permission bits alone are not
+// enough to tell, so it creates a file and then removes it.
 func isDirWriteable(fsys FS, dir string) error {
 	name := filepath.Join(dir, ".touch")
 	f, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE, PrivateFileMode)
@@ -26,8 +26,8 @@ func isDirWriteable(fsys FS, dir string) error {
 }
 
 // TouchDirAll creates dir and any missing parents, and checks that dir is writable. New directories
-// are private. Each one is synced in its parent, because a power failure could otherwise make it
-// disappear along with everything in it.
+// are accessible only to their owner. TouchDirAll syncs the parent of each new directory, because a
+// power failure could otherwise make the directory disappear along with everything in it.
 func TouchDirAll(dir string) error { return TouchDirAllIn(OS, dir) }
 
 // TouchDirAllIn is like [TouchDirAll], but uses the given file system.
@@ -38,7 +38,7 @@ func TouchDirAllIn(fsys FS, dir string) error {
 	return isDirWriteable(fsys, dir)
 }
 
-// MakeDirAllIn creates dir and any missing parents, and syncs each new directory in its parent. It
+// MakeDirAllIn creates dir and any missing parents, and syncs the parent of each new directory. It
 // leaves existing directories alone. The path must be clean, in the sense of filepath.Clean.
 func MakeDirAllIn(fsys FS, dir string) error {
 	_, err := fsys.ReadDir(dir)

@@ -43,7 +43,8 @@ func Preallocate(f *os.File, size int64) error {
 	return reserveAndExtend(f, info.Size(), size)
 }
 
-// extendTo grows f from have to want bytes, without reserving any blocks. It never shrinks the file.
+// extendTo grows f from its current length, have, to want bytes, without reserving any disk blocks.
+// It never shrinks the file.
 func extendTo(f *os.File, have, want int64) error {
 	if have >= want {
 		return nil
@@ -65,10 +66,11 @@ func SyncDir(dir string) error {
 	return d.Sync()
 }
 
-// A Mutex is a lock that may be held during a sync. It is built on a channel for the sake of tests
-// that run in virtual time (testing/synctest), where a slow sync is simulated by sleeping. Their
-// clock advances while goroutines are blocked on channels, but not while one is blocked on a
-// sync.Mutex, so a sleeper that held such a mutex would never wake up.
+// A Mutex is a lock that may be held while a file is being synced. It is built on a channel for the
+// sake of tests that run in virtual time (testing/synctest) and simulate a slow sync by sleeping.
+// The virtual clock advances while goroutines are blocked on channels, but not while a goroutine is
+// blocked on a sync.Mutex. A goroutine that slept while holding a contended sync.Mutex would
+// therefore never wake up.
 type Mutex chan struct{}
 
 // NewMutex returns an unlocked Mutex.

@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// flock takes a BSD lock. Like a Linux OFD lock, it belongs to the open file rather than the process.
+// flock locks f with flock(2). Like an open file description lock on Linux, the lock belongs to the
+// open file rather than to the process.
 func flock(f *os.File) error {
 	for {
 		err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)

@@ -7,7 +7,8 @@ import (
 )
 
 // reserve reserves size more bytes for f. It asks for contiguous blocks first, and then for any
-// blocks. It fails only if the disk is full, because not every file system supports F_PREALLOCATE.
+// blocks. It returns an error only if the disk is full. Other errors are ignored, because not every
+// file system supports F_PREALLOCATE.
 func reserve(f *os.File, size int64) error {
 	for _, flags := range []uint32{unix.F_ALLOCATECONTIG | unix.F_ALLOCATEALL, unix.F_ALLOCATEALL} {
 		store := unix.Fstore_t{Flags: flags, Posmode: unix.F_PEOFPOSMODE, Length: size}

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reserveAndExtend implements Preallocate for a file whose current length is have. If the file system
-// does not support fallocate, it only sets the length.
+// reserveAndExtend implements [Preallocate]. The have argument is the file's current length. If the
+// file system does not support fallocate, reserveAndExtend only sets the length.
 func reserveAndExtend(f *os.File, have, size int64) error {
 	for {
 		err := unix.Fallocate(int(f.Fd()), 0, 0, size)

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// PurgeOnce removes the oldest files in dir whose names end in suffix, until only keep of them are
-// left, and returns the paths that it removed. The names must sort from oldest to newest, as those of
-// segments and snapshots do.
+// PurgeOnce removes the oldest files in dir whose names end in suffix, until the number left equals
+// keep, and returns the paths that it removed. The names must sort from oldest to newest, as the
+// names of log segments and snapshots do.
 //
 // It stops at the first locked file. That file is still in use, and removing later ones would leave a
 // gap in the log.
@@ -55,7 +55,7 @@ const changeWhileOpen = runtime.GOOS != "windows"
 
 // RemoveUnlocked removes a file, unless it is locked, in which case the error wraps [ErrLocked].
 //
-// It holds the lock itself while it removes the file. Windows cannot remove an open file, so there it
+// It holds the file's lock during the removal. Windows cannot remove an open file, so on Windows it
 // releases the lock first, and the removal fails if another process opens the file in between.
 func RemoveUnlocked(fsys FS, path string) error {
 	f, err := fsys.TryLockFile(path, os.O_WRONLY, PrivateFileMode)

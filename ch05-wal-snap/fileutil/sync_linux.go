@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Fdatasync syncs a file's contents, along with only the metadata that is needed to read them, such
-// as the length but not the timestamps. For a preallocated file, this avoids a write to the
-// journal.
+// Fdatasync syncs a file's contents, along with only the metadata that is needed to read them. That
+// includes the length but not the timestamps. For a preallocated file, this avoids a write to the
+// file system's journal.
 func Fdatasync(f *os.File) error {
 	for {
 		err := unix.Fdatasync(int(f.Fd()))

@@ -30,8 +30,8 @@ import (
 // Invariants:
 //
 //	D1  A file whose name ends in .snap.db is complete and synced.
-//	D2  The file exists from the time the log records its snapshot until it is installed. A restart
-//	    therefore always finds either the new db, or the old db together with this file.
+//	D2  INDEX.snap.db exists from the time the log records its snapshot until it is installed. A
+//	    restart therefore always finds either the new db, or the old db together with INDEX.snap.db.
 //	D3  A file that is in use is locked, and a locked file is never removed.
 
 const (
@@ -44,7 +44,7 @@ var (
 	// been installed.
 	ErrNoDBSnapshot = errors.New("snap: no database was received with this snapshot")
 
-	// ErrEmptyDB means that the stream of a database ended before its first byte.
+	// ErrEmptyDB means that a peer sent a database of zero bytes.
 	ErrEmptyDB = errors.New("snap: a database of 0 bytes")
 )
 
@@ -52,11 +52,11 @@ var (
 func DBFileName(index uint64) string { return fmt.Sprintf("%016x%s", index, dbSuffix) }
 
 // SaveDBFrom reads a database from r and saves it for the snapshot at index. It returns the number
-// of bytes read. The snapshot must not be passed to Raft until SaveDBFrom has succeeded, which means
-// that the file is on disk. If there is already a database for this index, that one is kept.
+// of bytes read. The snapshot must not be passed to Raft until SaveDBFrom has succeeded, at which
+// point the file is on disk. If there is already a database for this index, the existing one is kept.
 //
-// If r fails with any error other than io.EOF, no file is left behind. It is therefore essential that
-// r does not report a broken connection as io.EOF.
+// If r fails with any error other than io.EOF, no file is left behind. The reader must therefore not
+// report a broken connection as io.EOF, or an incomplete database would be saved.
 func (s *Snapshotter) SaveDBFrom(r io.Reader, index uint64) (n int64, err error) {
 	begun := time.Now()
 	name := DBFileName(index)
@@ -146,8 +146,8 @@ func (s *Snapshotter) DBFilePath(index uint64) (string, error) {
 	return path, nil
 }
 
-// A HeldDB is a received database that is protected from removal until it is installed or closed
-// (D3).
+// A HeldDB is a database file that was received from the leader. The file is locked, which protects
+// it from removal until it is installed or the HeldDB is closed (invariant D3).
 type HeldDB struct {
 	s    *Snapshotter
 	path string
@@ -155,9 +155,9 @@ type HeldDB struct {
 }
 
 // HoldDB locks the database that was received for the snapshot at index. It must be called before
-// the log records that snapshot, or a purge could remove a file that a restart needs (D2). It is
-// therefore called by the loop that saves snapshots rather than by the apply loop, which may be far
-// behind.
+// the log records that snapshot, or a purge could remove a file that a restart needs (invariant D2).
+// For that reason, the server calls it from the loop that saves snapshots rather than from the loop
+// that applies entries, which may be far behind.
 func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -187,8 +187,8 @@ func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 func (d *HeldDB) Path() string { return d.path }
 
 // Install renames the held database to name, in the same directory, replacing the old database. No
-// process may be writing to the old one or, on Windows, have it open at all. If Install succeeds, the
-// change survives a power failure. The lock is released whether it succeeds or not.
+// process may be writing to the old database or, on Windows, even have it open. If Install succeeds,
+// the change survives a power failure. The lock is released in either case.
 func (d *HeldDB) Install(name string) error {
 	d.s.mu.Lock()
 	defer d.s.mu.Unlock()
@@ -221,8 +221,9 @@ func (d *HeldDB) Close() error {
 	return nil
 }
 
-// ReleaseSnapDBs removes the received databases that are older than the valid snapshot at index,
-// since no restart will need them. It skips those that are currently held (D3).
+// ReleaseSnapDBs removes the databases received for snapshots older than index, which must be the
+// index of the snapshot that a restart would use. No restart will need those databases. It skips any
+// database that is locked by [Snapshotter.HoldDB] (invariant D3).
 func (s *Snapshotter) ReleaseSnapDBs(index uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -264,9 +265,10 @@ func parseDBName(name string) (index uint64, ok bool) {
 // the member is starting from, and reports whether it had to replace the database. It must be called
 // while the database is closed.
 //
-// The consistentIndex is the last entry that the database contains. If that is below the snapshot's
-// index, the member crashed after recording a snapshot from the leader but before installing the
-// database that came with it. That database still exists (D2), so RecoverDB installs it now.
+// The consistentIndex is the index of the last entry applied to the database. If it is below the
+// snapshot's index, the member crashed after recording a snapshot from the leader but before
+// installing the database that came with the snapshot. The received database still exists (invariant
+// D2), so RecoverDB installs it now.
 func (s *Snapshotter) RecoverDB(
 	snapshot raftpb.Snapshot, consistentIndex uint64, name string,
 ) (replaced bool, err error) {
@@ -294,7 +296,7 @@ func (s *Snapshotter) RemoveLeftovers() error {
 	return fileutil.RemoveMatchingIn(s.fs, s.lg, s.dir, isTemporary)
 }
 
-// ErrStreamLength means that a database wrote more or fewer bytes than its Size method announced.
+// ErrStreamLength means that a [Database] wrote more or fewer bytes than its Size method reported.
 var ErrStreamLength = errors.New("snap: the length of the database differs from the announced length")
 
 // A Database is a consistent view of a database that can write itself out, such as a snapshot of the

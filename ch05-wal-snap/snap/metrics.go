@@ -7,7 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// diskBuckets range from 1 ms to 8 s. They match etcd's, so that existing dashboards work.
+// diskBuckets are histogram buckets from 1 ms to 8 s. They match the buckets that etcd uses, so that
+// existing dashboards work.
 var diskBuckets = prometheus.ExponentialBuckets(0.001, 2, 14)
 
 var (

@@ -159,7 +159,8 @@ func (s *Snapshotter) snapNames() ([]string, error) {
 }
 
 // loadSnap reads one snapshot file. If the file is corrupt, loadSnap renames it and returns nil with
-// no error. If it cannot be read at all, the problem may be temporary, so the file is left alone.
+// no error. If the file cannot be read at all, the problem may be temporary, so loadSnap leaves the
+// file alone and returns the error.
 func (s *Snapshotter) loadSnap(name string) (*raftpb.Snapshot, error) {
 	path := filepath.Join(s.dir, name)
 	b, err := fileutil.ReadFile(s.fs, path)
@@ -179,8 +180,9 @@ func (s *Snapshotter) loadSnap(name string) (*raftpb.Snapshot, error) {
 	return nil, nil
 }
 
-// Purge removes the oldest snapshot files until only keep are left, and returns their paths. It never
-// removes valid, which is the snapshot that a restart would use, or any newer snapshot.
+// Purge removes the oldest snapshot files until the number left equals keep, and returns the paths
+// that it removed. The valid argument identifies the snapshot that a restart would use. Purge never
+// removes that snapshot or any newer one.
 func (s *Snapshotter) Purge(valid walpb.Snapshot, keep uint) (removed []string, err error) {
 	names, err := s.snapNames()
 	if err != nil {
@@ -218,7 +220,7 @@ var unknownField = wire.AppendVarint(nil, 15, 0)
 
 // encode returns the contents of a snapshot file. etcd 3.4 mistakes a checksum of 0 for a missing
 // one, and rejects the file. One snapshot in 2^32 really has that checksum, so in that case encode
-// adds a meaningless field to change it.
+// adds a meaningless field to change the checksum.
 func encode(s raftpb.Snapshot) []byte {
 	data := s.AppendTo(make([]byte, 0, s.Size()))
 	crc := crc32.Checksum(data, castagnoli)
@@ -230,9 +232,9 @@ func encode(s raftpb.Snapshot) []byte {
 	return outer.AppendTo(make([]byte, 0, outer.Size()))
 }
 
-// decode parses and verifies the contents of a snapshot file. Unlike etcd 3.4, it needs no special
-// case for a checksum of 0. A zeroed file is rejected anyway, and a file that has lost only its
-// checksum fails the comparison.
+// decode parses and verifies the contents of a snapshot file. Unlike etcd 3.4, it accepts a checksum
+// of 0. That is safe because a file that is all zeros is rejected anyway, and a file in which only
+// the checksum was zeroed fails the checksum comparison.
 func decode(b []byte) (*raftpb.Snapshot, error) {
 	if len(b) == 0 {
 		return nil, ErrEmptySnapshot

@@ -54,16 +54,16 @@ func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	return w, nil
 }
 
-// staging describes where a new log is built. Once the log is complete, from is renamed to to. These
-// are the paths of the whole directory or, if the directory already existed, of the first segment.
+// staging describes where a new log is built before it gets its final name. Normally the whole
+// directory is renamed at the end. If the directory already existed, only the first segment is.
 type staging struct {
 	segment  string // temporary path of the first segment
-	from, to string
+	from, to string // temporary and final path of the directory or segment that is renamed
 }
 
 // chooseStaging decides where to build the log. If the log's directory already exists, the log is
-// built inside it, because it may be a mount point for --wal-dir, which can be neither removed nor
-// renamed. Such a directory must be empty, since any other files in it are not ours to delete.
+// built inside it, because the directory may be a mount point (given as --wal-dir), which can be
+// neither removed nor renamed. Such a directory must be empty, since files in it are not ours to delete.
 func (w *WAL) chooseStaging() (staging, error) {
 	name := segmentName{}.String()
 	entries, err := w.disk.ReadDir(w.dir)
@@ -84,8 +84,8 @@ func (w *WAL) chooseStaging() (staging, error) {
 	return staging{segment: segment, from: segment, to: filepath.Join(w.dir, name)}, nil
 }
 
-// buildFirst writes and syncs the log's first segment. It returns the encoder that it used, whose
-// offset and checksum are where the log continues.
+// buildFirst writes and syncs the log's first segment. It returns the encoder that it used, so that
+// the log can continue from that encoder's offset and checksum.
 func (w *WAL) buildFirst(stage staging) (*encoder, error) {
 	if err := w.disk.RemoveAll(stage.from); err != nil {
 		return nil, err
@@ -144,7 +144,8 @@ func (w *WAL) publish(stage staging) error {
 	return w.disk.SyncDir(filepath.Dir(stage.to))
 }
 
-// openFirst reopens the first segment under its final name, to append after what built has written.
+// openFirst reopens the first segment under its final name, and prepares to append to it. The built
+// argument is the encoder that wrote the segment.
 func (w *WAL) openFirst(built *encoder) error {
 	f, err := openSegment(w.disk, w.path(segmentName{}))
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 //     It is synced before the rename, so every segment that exists has a complete head.
 //  3. Rename the new segment, and sync the directory.
 //
-// If a crash happens before step 3, the old segment is still the last one. The next Save then cuts
-// again, and the temporary file is overwritten.
+// If a crash happens before step 3, the old segment is still the last one. The next Save then calls
+// cut again, which overwrites the temporary file.
 func (w *WAL) cut() error {
 	if err := w.finishTail(); err != nil {
 		return fmt.Errorf("finish a full segment: %w", err)
@@ -120,7 +120,7 @@ func (fp *filePipeline) prepare() error {
 }
 
 // Open hands over the spare file. If none is ready, Open creates one now. This is worth trying even
-// if prepare has failed, because disk space may have been freed since.
+// if an earlier call to prepare failed, because disk space may have been freed since.
 func (fp *filePipeline) Open() (spareFile, error) {
 	fp.mu.Lock()
 	defer fp.mu.Unlock()
@@ -179,7 +179,7 @@ func (w *WAL) Prepare() error { return w.fp.prepare() }
 // ctx is done. The owner of the log typically runs it in its own goroutine.
 func (w *WAL) KeepPrepared(ctx context.Context) {
 	for ctx.Err() == nil {
-		_ = w.Prepare() // a failure has already been logged, and the next cut will try again
+		_ = w.Prepare() // a failure has already been logged, and Save will retry when the segment is full
 		select {
 		case <-ctx.Done():
 		case <-w.fp.taken:

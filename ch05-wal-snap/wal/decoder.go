@@ -18,7 +18,7 @@ type source struct {
 	io.ReaderAt
 	path  string
 	size  int64  // size of the file when it was opened
-	index uint64 // first entry that the segment may contain, according to its name
+	index uint64 // index of the first entry that the segment may contain, according to its name
 }
 
 // readBytes is the size of the decoder's read buffer.
@@ -71,8 +71,8 @@ func (d *decoder) path() string { return d.brs[0].path }
 // decode returns the next record, or io.EOF at the end of the log. The record's Data is valid until
 // the next call.
 //
-// A record that looks damaged is read a second time, because another process may be writing the log.
-// In that case the first read may have seen a mixture of old and new bytes, which looks like a gap.
+// A record that looks damaged is read a second time. If another process is writing the log, the
+// first read may have seen a mixture of old and new bytes, which looks like a hole in the log.
 func (d *decoder) decode() (walpb.Record, error) {
 	rec, err := d.decodeOnce()
 	if err == nil || err == io.EOF {
@@ -162,8 +162,8 @@ func (d *decoder) record(recordBytes int64) (walpb.Record, error) {
 	return rec, nil
 }
 
-// next returns the next n bytes, or fewer along with an error. The bytes are valid until the next
-// call, because they are copied only if they do not fit in the reader's buffer.
+// next returns the next n bytes, or fewer along with an error. The result points into a buffer that
+// is reused, so it is valid only until the next call.
 func (d *decoder) next(n int) ([]byte, error) {
 	if n <= d.r.Size() {
 		b, err := d.r.Peek(n)
@@ -200,8 +200,8 @@ func (d *decoder) check(rec walpb.Record) error {
 }
 
 // requireZerosToEnd is called after a length field of zero. It returns io.EOF if the rest of the
-// segment is all zeros too, as in a preallocated file. Otherwise the zeros have replaced part of the
-// log, and treating them as its end would silently drop the records after them.
+// segment is all zeros too, as in a preallocated file. Otherwise the zeros have overwritten part of
+// the log, and treating them as the end of the log would silently drop the records after them.
 func (d *decoder) requireZerosToEnd() error {
 	var zero [pageBytes]byte
 	for {
@@ -219,8 +219,9 @@ func (d *decoder) requireZerosToEnd() error {
 	}
 }
 
-// damage returns a *DamageError for the frame at lastValidOff. The error is marked as torn if the
-// frame is in the last segment, comes after the segment's head, and looks like an interrupted write.
+// damage returns a *DamageError for the frame at lastValidOff. The error is marked as torn, and so
+// repairable, if the frame is in the last segment, comes after that segment's crc and metadata
+// records, and looks like an interrupted write.
 func (d *decoder) damage(reason error) error {
 	s := d.brs[0]
 	e := &DamageError{File: s.path, Offset: d.lastValidOff, Reason: reason}
@@ -228,7 +229,7 @@ func (d *decoder) damage(reason error) error {
 		return e
 	}
 
-	d.buf = nil // let go of one large buffer before allocating another (D2)
+	d.buf = nil // let go of one large buffer before allocating another (invariant D2)
 	tail := make([]byte, max(0, s.size-d.lastValidOff))
 	if _, err := s.ReadAt(tail, d.lastValidOff); err != nil && !isEnd(err) {
 		return d.readError(err)

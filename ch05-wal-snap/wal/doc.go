@@ -24,9 +24,9 @@
 //
 // The log is a directory of files called segments. A segment is named seq-index.wal, where seq is
 // its position in the sequence and index is the first entry that it may contain, each as 16 hex
-// digits. When a segment is full, the log continues in a new one, which is called a cut. Segments
-// are preallocated, so the last one ends in zeros, and a length field of zero marks the end of the
-// data. Each record is stored in a frame:
+// digits. When a segment is full, the log continues in a new one. That switch is called a cut.
+// Segments are preallocated, so the last one ends in zeros, and a length field of zero marks the end
+// of the data. Each record is stored in a frame:
 //
 //	 8 bytes           length bytes                                   pad bytes
 //	+---------------+------------------------------------------------+--------+

@@ -23,8 +23,8 @@ const (
 // Invariants:
 //
 //	E1  The contents of buf belong at offset in the file, so the log ends at offset + len(buf).
-//	E2  A write that happens before a flush ends on a page boundary. Pages go to the disk as a
-//	    whole, so a partly filled page would otherwise have to be written a second time.
+//	E2  Every write except a flush ends on a page boundary. Pages go to the disk as a whole, so a
+//	    partly filled page would otherwise have to be written a second time.
 //	E3  crc covers every record up to the end of the log.
 type encoder struct {
 	file   io.WriterAt
@@ -37,8 +37,8 @@ func newEncoder(file io.WriterAt, offset int64, crc uint32) *encoder {
 	return &encoder{file: file, offset: offset, crc: crc, buf: make([]byte, 0, pageBytes)}
 }
 
-// continueIn switches the encoder to another segment, whose head ends at offset. The buffer must be
-// empty. It is reused, so that a cut creates no garbage.
+// continueIn switches the encoder to another segment, in which it will append at offset. The
+// encoder's buffer must be empty. The buffer is reused, so that switching creates no garbage.
 func (e *encoder) continueIn(file io.WriterAt, offset int64, crc uint32) {
 	e.file, e.offset, e.crc = file, offset, crc
 }

@@ -65,7 +65,7 @@ func (e *DamageError) Error() string {
 		e.File, e.Offset, e.Reason)
 }
 
-// Is reports whether target is ErrTorn and the record is torn.
+// Is reports whether target is [ErrTorn] and the damage looks like an interrupted write.
 func (e *DamageError) Is(target error) bool { return target == ErrTorn && e.Torn }
 
 // Unwrap returns the reason, for example ErrCRCMismatch.
@@ -98,8 +98,8 @@ func (e sizeMismatch) Error() string {
 //
 // Pass the index of the last entry (or of the snapshot, if that is newer) as lastIndex, the
 // HardState's Commit as commit, and the index of the last entry applied to the database as
-// consistentIndex, or 0 if there is no database. An entry is always synced before either of the
-// last two numbers can reach it, so neither can exceed lastIndex unless synced entries were lost.
+// consistentIndex, or 0 if there is no database. An entry is always synced before commit or
+// consistentIndex can reach it, so neither can exceed lastIndex unless synced entries were lost.
 func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
 	proofs := []struct {
 		name  string

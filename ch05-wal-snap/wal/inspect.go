@@ -22,8 +22,8 @@ func (d *decoder) location() Location {
 }
 
 // Scan calls visit for every record of the log in dir, oldest first, after verifying the record's
-// checksum. If a segment is missing, it starts after the gap. The record's Data is valid only during
-// the call. Scan takes no locks, and stops at the first error.
+// checksum. If a segment is missing, Scan starts after the gap. The record's Data is valid only
+// during the call to visit. Scan takes no locks, and stops at the first error.
 func Scan(lg *slog.Logger, dir string, visit func(Location, walpb.Record) error) error {
 	return Config{Logger: lg}.Scan(dir, visit)
 }
@@ -55,13 +55,13 @@ func (c Config) Verify(dir string, snap walpb.Snapshot) error {
 }
 
 // ValidSnapshotEntries returns the snapshots that a member can start from, in the order in which the
-// log records them. A snapshot qualifies only if the last HardState commits its index. Otherwise the
-// member crashed before it had finished saving the Ready that contained the snapshot. A torn record
-// is treated as the end of the log, because it was never acknowledged.
+// log records them. A snapshot qualifies only if the last HardState has a Commit of at least the
+// snapshot's index. Otherwise the member crashed before it had finished saving the Ready that
+// contained the snapshot. A partly written last record is ignored, because it was never acknowledged.
 //
-// After such a crash, the member may receive the same entries one by one, and so commit the
-// snapshot's index after all. The snapshot is still left out if [Open] would then skip the segment
-// that holds its record.
+// After such a crash, the member may receive the snapshot's entries one by one, and so commit the
+// snapshot's index after all. Even then, the snapshot is left out if [Open], starting from that
+// index, would skip the segment that holds the snapshot's record.
 func ValidSnapshotEntries(lg *slog.Logger, dir string) ([]walpb.Snapshot, error) {
 	return Config{Logger: lg}.ValidSnapshotEntries(dir)
 }

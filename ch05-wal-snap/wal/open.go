@@ -71,7 +71,7 @@ func (c Config) OpenForRead(dir string, snap walpb.Snapshot) (*WAL, error) {
 	return w, nil
 }
 
-// reader returns a log whose files are not open yet.
+// reader returns a WAL that will read the log in dir starting at snap. It does not open any files.
 func (c Config) reader(dir string, snap walpb.Snapshot) *WAL {
 	c = c.withDefaults()
 	return &WAL{lg: c.Logger, disk: c.FS, dir: filepath.Clean(dir), start: snap, segmentBytes: c.SegmentBytes}

@@ -58,7 +58,7 @@ func (w *WAL) becomeWritable(d *decoder, log *replay) error {
 		return nil
 	}
 
-	// The segment may have been truncated, either by Repair or by a cut that a crash interrupted.
+	// The segment may have been truncated, either by Repair or by an interrupted switch to a new segment.
 	if err := w.tail().Preallocate(w.segmentBytes); err != nil {
 		return fmt.Errorf("wal: %w", err)
 	}
@@ -74,7 +74,7 @@ func (w *WAL) becomeWritable(d *decoder, log *replay) error {
 // syncWhatWasRead syncs the last segment, the log's directory, and that directory's parent. If the
 // previous process was killed before it could sync them, ReadAll may have read data that exists only
 // in the operating system's cache. The member is about to rely on that data, so it must be made to
-// survive a power failure (invariant 5).
+// survive a power failure (invariant 5 of [WAL]).
 func (w *WAL) syncWhatWasRead() error {
 	if err := w.tail().Sync(); err != nil {
 		return err
@@ -109,20 +109,20 @@ func scan(d *decoder, visit func(walpb.Record) error) error {
 type replay struct {
 	start     walpb.Snapshot // the snapshot to start from
 	countOnly bool           // whether to count the entries instead of keeping them
-	found     bool           // whether start's record has been read
+	found     bool           // whether the record of the start snapshot has been read
 
 	// baseTerm is the term of the entry that the log currently has at start.Index, or 0 if it has
-	// none. Once a HardState has made start valid, it is start.Term.
+	// none. Once a HardState has committed the start snapshot, baseTerm is start.Term.
 	baseTerm uint64
 
-	// replaced reports whether start appears to have replaced the entries in ents. They are not
-	// dropped until that is certain. See the snapshot method.
+	// replaced reports whether the start snapshot appears to have replaced the entries in ents. They
+	// are not dropped until that is certain. See [replay.snapshot].
 	replaced bool
 
 	metadata  []byte
 	state     raftpb.HardState
-	ents      []raftpb.Entry // the entries after start
-	length    uint64         // number of entries after start, even if countOnly is set
+	ents      []raftpb.Entry // the entries after the start snapshot
+	length    uint64         // number of those entries, even if countOnly is set
 	lastIndex uint64
 }
 
@@ -148,8 +148,8 @@ func (r *replay) record(rec walpb.Record) error {
 // hardState handles a state record.
 //
 // The checksum does not cover a record's type, so a flipped bit could turn an entry into a state, or
-// a state into an entry that overwrites others. Both hardState and entry therefore check that the
-// data is plausible. A real HardState consists of exactly its three fields and has a nonzero term.
+// a state into an entry that overwrites others. This method and [replay.entry] therefore check that
+// the data is plausible. A real HardState consists of exactly its three fields and has a nonzero term.
 func (r *replay) hardState(data []byte) error {
 	var st raftpb.HardState
 	if err := st.Unmarshal(data); err != nil {
@@ -160,7 +160,7 @@ func (r *replay) hardState(data []byte) error {
 	}
 
 	r.state = st
-	if r.found && r.start.Index <= st.Commit { // st makes the snapshot valid
+	if r.found && r.start.Index <= st.Commit { // st commits the start snapshot
 		r.dropReplaced()
 		r.baseTerm = r.start.Term
 	}
@@ -168,8 +168,8 @@ func (r *replay) hardState(data []byte) error {
 }
 
 // entry handles an entry record. An entry that the snapshot covers is not kept, but like any other
-// entry it overwrites all entries with higher indexes. (etcd 3.4 just skips it, which can bring a
-// former leader's overwritten entries back to life.)
+// entry it overwrites all entries with higher indexes. (etcd 3.4 just skips such an entry, which can
+// bring a former leader's overwritten entries back to life.)
 func (r *replay) entry(data []byte) error {
 	var e raftpb.Entry
 	if err := e.UnmarshalAliased(data); err != nil {
@@ -220,9 +220,9 @@ func (r *replay) place(e raftpb.Entry) error {
 //
 // If the log has no entry at the snapshot's index, or one with a different term, then the snapshot
 // came from the leader and replaced the whole log. Any entries after that index belong to a former
-// leader and must be dropped, but not yet. The member may have crashed between this record and the
-// HardState that makes the snapshot valid, and then carried on with its old log. That is the case if
-// an entry record comes next, so for now the entries are only marked as replaced.
+// leader and must be dropped, but not yet. The member may have crashed after writing this record but
+// before writing the HardState that commits the snapshot, and then carried on with its old log. In
+// that case an entry record comes next. So for now, the entries are only marked as replaced.
 func (r *replay) snapshot(data []byte) error {
 	var s walpb.Snapshot
 	if err := s.Unmarshal(data); err != nil {

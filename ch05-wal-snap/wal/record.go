@@ -53,8 +53,8 @@ const (
 	varintType = 0
 	bytesType  = 2
 
-	// crcFieldBytes is the space reserved for the checksum, which is encoded as a varint. Checksums
-	// of 2^28 and above, which are fifteen out of sixteen, need all five bytes.
+	// crcFieldBytes is the space reserved for the checksum, which is encoded as a varint. Fifteen out
+	// of sixteen checksums are at least 2^28, and so need all five bytes.
 	crcFieldBytes = 5
 )
 
@@ -154,8 +154,8 @@ type head struct {
 // recordBytes returns the length of the whole record.
 func (h head) recordBytes() int64 { return int64(h.bytes) + h.dataBytes }
 
-// parseHead parses the head of the record in b, which may be truncated. It reports false if b does
-// not begin with a complete head.
+// parseHead parses the fields that precede the data of the record in b. The record may be truncated.
+// parseHead reports false if b does not begin with a complete [head].
 func parseHead(b []byte) (h head, ok bool) {
 	typ, n := fieldVarint(b, 0, typeTag)
 	crc, n := fieldVarint(b, n, crcTag)
@@ -177,8 +177,8 @@ func parseHead(b []byte) (h head, ok bool) {
 }
 
 // fieldVarint expects b[at:] to begin with tag and a minimally encoded varint. It returns the value
-// and the offset just past it, or an offset of -1 if it finds anything else. Passing -1 as at also
-// yields -1, so that calls can be chained and checked once at the end.
+// and the offset just past it, or an offset of -1 if it finds anything else. If the offset passed in
+// is already -1, it returns -1 again, so that calls can be chained and checked once at the end.
 func fieldVarint(b []byte, at int, tag byte) (v uint64, end int) {
 	if at < 0 || at >= len(b) || b[at] != tag {
 		return 0, -1

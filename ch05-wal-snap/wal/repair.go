@@ -29,9 +29,9 @@ func (r RepairReport) String() string {
 	return fmt.Sprintf("cut %s off at byte %d (%v); the original is in %s", r.File, r.Offset, r.Reason, r.Backup)
 }
 
-// Repair removes a torn record from the end of the log in dir, after saving a copy of the last
-// segment with ".broken" added to its name. If that segment has any other kind of damage, Repair
-// changes nothing and returns a [*DamageError]. The log must not be open.
+// Repair removes a torn (partly written) record from the end of the log in dir, after saving a copy
+// of the last segment with ".broken" added to its name. If that segment has any other kind of damage,
+// Repair changes nothing and returns a [*DamageError]. The log must not be open.
 func Repair(lg *slog.Logger, dir string) (RepairReport, error) {
 	return Config{Logger: lg}.Repair(dir)
 }
@@ -73,8 +73,9 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 	return report, nil
 }
 
-// findDamage scans a segment. It returns the damage as its first result if the segment ends in a
-// torn record, and as an error if it is damaged in any other way. Both are nil if it is intact.
+// findDamage scans a segment. If the segment ends in a torn (partly written) record, findDamage
+// describes that record in its first result. It returns any other damage as an error. Both results
+// are nil if the segment is intact.
 func findDamage(f fileutil.File, path string) (*DamageError, error) {
 	size, err := f.Size()
 	if err != nil {

@@ -11,8 +11,9 @@ import (
 // MsgApp earlier (Raft thesis §10.2.1).
 //
 // Save syncs the log if there are entries, or if the term or the vote has changed. A change to
-// Commit alone is not synced, because a member can learn the commit index again after a crash,
-// unless the new Commit makes a snapshot valid.
+// Commit alone is normally not synced, because a member can learn the commit index again after a
+// crash. The exception is a Commit that reaches the index of the latest recorded snapshot, since
+// that makes the snapshot valid, meaning that a restart can use it.
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -27,7 +28,7 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 
 	mustSync := len(ents) > 0 || hasState && (st.Vote != w.state.Vote || st.Term != w.state.Term)
 	if w.state.Commit < w.snapshotIndex && w.snapshotIndex <= st.Commit {
-		// st makes a snapshot valid (invariant 6).
+		// st makes a snapshot valid (invariant 6 of WAL).
 		mustSync = true
 		if err := w.saveSnapshotCommit(st, ents); err != nil {
 			return w.fail(err)
@@ -51,13 +52,14 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 
 // saveSnapshotCommit writes an extra HardState that commits the latest snapshot, ahead of the
 // entries that Save is about to append. Those entries continue from the snapshot, not from the
-// entries already in the log. If they came first and a crash lost the HardState after them, a reader
-// would ignore the snapshot as invalid and find a gap in the log. (etcd 3.4 has this problem.)
+// entries already in the log. If the new entries were written first and a crash lost the HardState
+// after them, a restart would ignore the uncommitted snapshot and find a gap in the log. (etcd 3.4
+// has this problem.)
 func (w *WAL) saveSnapshotCommit(st raftpb.HardState, ents []raftpb.Entry) error {
 	if len(ents) == 0 {
 		return nil
 	}
-	st.Commit = w.snapshotIndex // no further, because a crash could still lose the entries
+	st.Commit = w.snapshotIndex // do not commit the new entries yet, since a crash could lose them
 	return w.append(st, true, nil)
 }
 
@@ -93,7 +95,7 @@ func (w *WAL) SaveSnapshot(s walpb.Snapshot) error {
 	// index in the next segment's name has to skip past them.
 	w.enti = max(w.enti, s.Index)
 
-	// Snapshot files are written concurrently with Save, so an older one may be recorded later.
+	// Snapshot files are written concurrently with Save, so snapshots may be recorded out of order.
 	w.snapshotIndex = max(w.snapshotIndex, s.Index)
 	return w.fail(w.sync())
 }

@@ -23,7 +23,7 @@ const (
 // segmentName is the file name of a segment.
 type segmentName struct {
 	seq   uint64 // position in the sequence of segments, starting at 0
-	index uint64 // first entry that the segment may contain
+	index uint64 // index of the first entry that the segment may contain
 }
 
 func (n segmentName) String() string {
@@ -104,8 +104,8 @@ func contiguous(dir string, names []segmentName) ([]segmentName, error) {
 	return names, nil
 }
 
-// createSegment creates and locks a file that consists of size zero bytes. If a crash has left a
-// file with the same name, createSegment empties it, but only after acquiring its lock.
+// createSegment creates and locks a file of the given size, filled with zeros. If a crash has left a
+// file with the same name, createSegment empties that file, but only after acquiring its lock.
 func createSegment(fsys fileutil.FS, path string, size int64) (fileutil.File, error) {
 	f, err := fsys.TryLockFile(path, os.O_RDWR|os.O_CREATE, fileutil.PrivateFileMode)
 	if err != nil {

@@ -47,8 +47,9 @@ func isTornEntry(tail []byte, offset int64) bool {
 	return hasLostSector(tail[lengthFieldBytes:end], offset+lengthFieldBytes)
 }
 
-// contradicts reports whether the record's head is intact and implies a length other than
-// recordBytes, the value in the length field. The part of the record that survived is in written.
+// contradicts reports whether the fields at the start of a record are intact and imply a length
+// other than recordBytes, the value in the length field. The written argument holds the part of the
+// record that reached the disk.
 func contradicts(written []byte, recordBytes int64) bool {
 	if recordBytes < int64(len(written)) {
 		written = written[:recordBytes]

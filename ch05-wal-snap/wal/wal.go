@@ -84,8 +84,8 @@ func (w *WAL) writable() error {
 	return nil
 }
 
-// fail remembers err if it is the log's first failure (invariant 2). It returns the first failure,
-// or nil if there has been none.
+// fail remembers err if it is the log's first failure, so that all later writes fail too (invariant 2
+// of [WAL]). It returns the first failure, or nil if there has been none.
 func (w *WAL) fail(err error) error {
 	if err != nil && w.failed == nil {
 		w.failed = fmt.Errorf("wal: %s can no longer be trusted to keep what is written, restart this member: %w",
@@ -94,7 +94,7 @@ func (w *WAL) fail(err error) error {
 	return w.failed
 }
 
-// Sync flushes everything that has been saved to disk.
+// Sync makes all the records that have been saved so far durable.
 func (w *WAL) Sync() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

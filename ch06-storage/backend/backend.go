@@ -16,7 +16,8 @@ import (
 // ErrInUse is returned by Open if another process holds the file.
 var ErrInUse = errors.New("data directory in use by another process")
 
-// A Backend is an open database file. Its methods are safe for concurrent use.
+// A Backend is an open database file. Writes accumulate in one long-running transaction, called the
+// batch, which is committed periodically. The methods of a Backend are safe for concurrent use.
 type Backend interface {
 	// ReadTx returns a new read transaction, which the caller must Lock before using it.
 	ReadTx() ReadTx
@@ -33,7 +34,7 @@ type Backend interface {
 	Snapshot() Snapshot
 
 	// Hash commits the batch and returns a CRC-32C of the names, keys and values of all buckets, in
-	// order. If ignore is not nil, the pairs for which it returns true are left out.
+	// order. If ignore is not nil, the key-value pairs for which it returns true are left out.
 	Hash(ignore func(bucket, key []byte) bool) (uint32, error)
 
 	// Size returns the size of the database in bytes, including free pages.
@@ -47,27 +48,28 @@ type Backend interface {
 	ConsistentIndex() uint64
 
 	// Defrag shrinks the file by rewriting it without its free pages, while reads and writes
-	// continue. Calls that arrive during a run wait for one more run, and share its result.
+	// continue. Calls that arrive while Defrag is running wait for it to finish, and then share a
+	// single further run and its result.
 	//
 	// An open snapshot keeps reading the old file, whose disk space is freed when the snapshot is
-	// closed. Windows cannot replace an open file, so there Defrag and all requests wait for the
-	// snapshot instead.
+	// closed. Windows cannot replace an open file, so on Windows, Defrag and all requests instead
+	// wait until the snapshot is closed.
 	Defrag() error
 
 	// DefragStep performs a single step of Defrag, for callers that need to control the timing. It
 	// starts a defragmentation if none is in progress. An error aborts the defragmentation.
 	DefragStep() (done bool, err error)
 
-	// StopDefrag aborts any running defragmentation and makes all later ones fail, in both cases
-	// with ErrDefragStopped. It must be called before another file is moved to the backend's path,
-	// or a defragmentation could overwrite that file. Close and Abandon call it.
+	// StopDefrag makes any running defragmentation, and all later ones, fail with ErrDefragStopped.
+	// It must be called before another file is moved to the backend's path, or a defragmentation
+	// could overwrite that file. Close and Abandon call it.
 	StopDefrag()
 
 	// ForceCommit writes all pending changes to disk.
 	ForceCommit()
 
-	// Close commits the batch and closes the file. All read transactions and snapshots must have
-	// ended. Calling Close again has no effect.
+	// Close commits the batch and closes the file. All read transactions and snapshots must already
+	// be closed. Calling Close again has no effect.
 	Close() error
 
 	// Abandon is like Close, but discards the batch, which leaves the file as a crash would.
@@ -82,7 +84,7 @@ type Config struct {
 	BatchLimit    int           // number of changes that triggers an immediate commit
 	DefragChunk   int           // number of bytes that one step of Defrag copies
 	DiskReserve   int64         // bytes of disk space that Defrag must leave free (Linux only)
-	FreelistType  string        // "array" (the default) or "map"
+	FreelistType  string        // how bbolt tracks free pages: "array" (the default) or "map"
 	MmapSize      int64         // bytes of address space to reserve for the file; see MmapSizeFor
 	LockTimeout   time.Duration // how long to wait for another process to close the file
 	Logger        *slog.Logger  // defaults to slog.Default()
@@ -115,8 +117,9 @@ func (c *Config) fillDefaults() {
 
 // backend implements Backend. It coordinates the batch, the readers and the goroutine that commits.
 //
-// Locks are acquired in this order: defragSem, defragMu, the batch lock, mu. Normally mu is held for
-// only a few instructions. The exception is excludeReaders, which uses it to keep readers out.
+// Locks are acquired in this order: defragSem, defragMu, the batch's mutex, mu. Normally mu is held
+// for only a few instructions. The exception is [backend.excludeReaders], which holds mu to block new
+// readers.
 type backend struct {
 	cfg   Config
 	db    *bolt.DB // a defragmentation replaces it while holding defragMu, the batch lock and mu
@@ -124,14 +127,14 @@ type backend struct {
 
 	mu        sync.Mutex               // guards view and published
 	view      *boltView                // the last commit, as new readers see it
-	published [numBuckets]bucketBuffer // the changes since then, as of the batch's last Unlock
+	published [numBuckets]bucketBuffer // the changes since that commit, as of the batch's last Unlock
 
 	consistentIndex atomic.Uint64
 	size, sizeInUse atomic.Int64
 
 	defragSem  chan struct{} // held for a whole run of Defrag; guards defragErr
-	defragRuns atomic.Int64  // number of runs that Defrag has started
-	defragErr  error         // result of the last run
+	defragRuns atomic.Int64  // number of defragmentations that Defrag has started
+	defragErr  error         // result of the last defragmentation
 
 	defragMu      sync.Mutex // held for one step of a defragmentation; guards defragStopped
 	defragStopped bool
@@ -226,11 +229,12 @@ func (b *backend) ConcurrentReadTx() ReadTx {
 	return tx
 }
 
-// beginView gives new readers a view of the last commit, with empty buffers. The caller must have
-// released the previous view, and must hold mu unless b is not yet in use.
+// beginView opens the bbolt read transaction that new readers will share, called the view, and
+// empties their buffers of uncommitted changes. The caller must have released the previous view, and
+// must hold b.mu unless b is not yet in use.
 //
-// It should be called after the next write transaction has begun. That is when bbolt reclaims the
-// pages that no reader needs, and an open view could keep some of them from being reclaimed.
+// Call it after beginning the next write transaction. When a write transaction begins, bbolt reclaims
+// the pages that no reader needs, and an open view could keep some of them from being reclaimed.
 func (b *backend) beginView() {
 	tx, err := b.db.Begin(false)
 	if err != nil {
@@ -240,7 +244,7 @@ func (b *backend) beginView() {
 	b.published = [numBuckets]bucketBuffer{}
 }
 
-// publish makes the writer's buffer visible to new readers.
+// publish makes the writer's uncommitted changes visible to new readers.
 func (b *backend) publish() {
 	b.mu.Lock()
 	b.batch.buf.publish(&b.published)
@@ -249,22 +253,23 @@ func (b *backend) publish() {
 
 // mapMayMove reports whether committing the batch could grow the file beyond its reserved address
 // space. bbolt then has to remap the file, and first waits for all read transactions to end, so a
-// commit with the shared view still open would deadlock. When mapMayMove returns false, reads can
-// safely continue during the commit.
+// commit would deadlock if the read transaction that readers share (b.view) were still open. When
+// mapMayMove returns false, reads can safely continue during the commit.
 func (b *backend) mapMayMove(newBytes int64, changes int) bool {
 	growth := maxGrowth(b.SizeInUse(), newBytes, changes, b.db.Info().PageSize)
 	return b.Size() > initialMmap(b.cfg)-growth
 }
 
-// excludeReaders locks mu to keep new readers out, and waits for the current readers to finish. The
-// caller must then call beginView and unlock mu.
+// excludeReaders locks b.mu to keep new readers out, and waits for the current readers to finish.
+// The caller must later call [backend.beginView] and then unlock b.mu.
 func (b *backend) excludeReaders() {
 	b.mu.Lock()
 	b.view.release()
 	<-b.view.closed
 }
 
-// scheduleCommit tells the run goroutine to commit the batch after the batch interval.
+// scheduleCommit tells the background goroutine, [backend.run], to commit the batch once the batch
+// interval has passed.
 func (b *backend) scheduleCommit() {
 	select {
 	case b.kick <- struct{}{}:
@@ -324,8 +329,8 @@ func (b *backend) Size() int64             { return b.size.Load() }
 func (b *backend) SizeInUse() int64        { return b.sizeInUse.Load() }
 func (b *backend) ConsistentIndex() uint64 { return b.consistentIndex.Load() }
 
-// recordSizes updates the sizes and their metrics from tx, the transaction of a batch that has just
-// begun. It does nothing if tx is nil, which is the case after the final commit.
+// recordSizes updates the database's cached sizes and their metrics. It reads them from tx, a write
+// transaction that has just begun. It does nothing if tx is nil, as it is after the final commit.
 func (b *backend) recordSizes(tx *bolt.Tx) {
 	if tx == nil {
 		return

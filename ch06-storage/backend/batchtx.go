@@ -32,9 +32,9 @@ type BatchTx interface {
 	// UnsafeDelete removes key, if it is present. The bucket must exist.
 	UnsafeDelete(bucket Bucket, key []byte)
 
-	// UnsafeSetConsistentIndex records that all Raft entries up to index will have been written by
-	// the time the lock is released. The index is committed together with their data. It must never
-	// decrease.
+	// UnsafeSetConsistentIndex records that all Raft entries up to index will have been applied by
+	// the time the lock is released. The index is committed together with the changes that those
+	// entries made. The index must never decrease.
 	UnsafeSetConsistentIndex(index uint64)
 
 	// Commit writes all pending changes to disk. The caller must not hold the lock.
@@ -47,21 +47,21 @@ type BatchTx interface {
 // batchTx implements BatchTx. Its mutex, called the batch lock, guards all of its fields.
 //
 // Invariants:
-//  1. Every put and delete by a caller since tx began is also in buf. The backend's view and
-//     published buffers together therefore show the contents of tx as of the last Unlock.
-//  2. index covers exactly the data in tx. It is set under the lock that guards the data, and is
-//     written to tx just before tx is committed. If it were stored or committed separately, a log
-//     entry could be skipped or applied twice after a crash (regression S1).
+//  1. Every put and delete by a caller since tx began is also in buf. Readers combine the last commit
+//     with that buffer, and so see the contents of tx as of the last Unlock.
+//  2. The index field identifies exactly the log entries whose changes are in tx. It is set under the
+//     lock that guards the data, and is written to tx just before tx is committed. If it were stored
+//     or committed separately, an entry could be skipped or applied twice after a crash (regression S1).
 type batchTx struct {
 	sync.Mutex
 	backend    *backend
-	tx         *bolt.Tx // nil once stopped
+	tx         *bolt.Tx // nil after the final commit or rollback
 	buf        writeBuffer
 	buckets    [numBuckets]*bolt.Bucket
 	cursors    [numBuckets]*bolt.Cursor // used only for Seek, because a write invalidates their position
 	pending    int                      // number of changes in tx
 	bytes      int64                    // total size of the keys and values put in tx
-	index      uint64                   // the consistent index
+	index      uint64                   // the consistent index, that is, the last Raft entry applied
 	indexDirty bool                     // whether index has changed since the last commit
 	defrag     *defrag                  // the running defragmentation, or nil; changing it also requires defragMu
 }
@@ -74,8 +74,8 @@ func (t *batchTx) begin() {
 	}
 	t.tx = tx
 
-	// Leave a long freelist out of the commit. That keeps commits small, at the price of making the
-	// next start scan the whole file to rebuild the list.
+	// If the list of free pages is long, do not write it to the file. That keeps commits small, at
+	// the price of making the next start scan the whole file to rebuild the list.
 	free := t.backend.db.Stats()
 	t.backend.db.NoFreelistSync = free.FreePageN+free.PendingPageN > maxFreelist
 
@@ -123,8 +123,8 @@ func (t *batchTx) abandon() {
 func (t *batchTx) isDirty() bool { return t.pending > 0 || t.indexDirty }
 
 // unsafeCommit writes the batch to disk and, unless stop is set, begins a new one. The caller must
-// hold the batch lock. If the commit fails, the process exits, because its memory is now ahead of a
-// disk that cannot be trusted. The lost changes are still in the write-ahead log.
+// hold the batch lock. If the commit fails, the process exits, because the state in memory is now
+// ahead of a disk that cannot be trusted. The lost changes are still in the write-ahead log.
 func (t *batchTx) unsafeCommit(stop bool) {
 	if t.tx == nil || (!t.isDirty() && !stop) {
 		return
@@ -139,7 +139,7 @@ func (t *batchTx) unsafeCommit(stop bool) {
 		t.indexDirty = false
 	}
 
-	// Either branch below ends up holding mu, with the old view released.
+	// Whether or not mapMayMove is true, this block locks b.mu and releases the readers' old view.
 	b := t.backend
 	mapMayMove := b.mapMayMove(t.bytes, t.pending)
 	if mapMayMove {
@@ -161,8 +161,8 @@ func (t *batchTx) unsafeCommit(stop bool) {
 	b.recordSizes(t.tx)
 }
 
-// write commits tx, or rolls it back if it contains no changes. That way a process that opens the
-// file and then decides not to use it leaves the file untouched.
+// write commits the bbolt transaction, or rolls it back if it contains no changes. Thanks to the
+// rollback, a process that opens the file and then decides not to use it leaves the file untouched.
 func (t *batchTx) write() {
 	start := time.Now()
 	cfg := t.backend.cfg
@@ -183,10 +183,10 @@ func (t *batchTx) write() {
 	t.backend.step("committed")
 }
 
-// fatal crashes the process without releasing the batch lock. It panics in a new goroutine because
-// a panic in this one would run deferred calls first, and one of those would unlock the batch. The
-// next writer would then panic on the closed transaction, and the operator would see that message
-// instead of the one about the disk.
+// fatal crashes the process without releasing the batch lock. It panics in a new goroutine, because
+// a panic in the caller's goroutine would run deferred calls first, and one of those would unlock the
+// batch. The next writer would then panic on the closed transaction, and the operator would see that
+// second panic instead of the message about the disk.
 func fatal(format string, args ...any) {
 	go panic(fmt.Sprintf(format, args...))
 	select {}
@@ -302,7 +302,7 @@ func (t *batchTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) 
 }
 
 // maxGrowth returns an upper bound on the number of bytes by which a commit can grow the file. In
-// the worst case every page in use is rewritten, and the new pairs fill their pages only halfway.
+// the worst case, every page in use is rewritten and the new data fills its pages only halfway.
 func maxGrowth(inUse, newBytes int64, changes, pageSize int) int64 {
 	const slack = 64 << 20 // bbolt enlarges the file in steps of 16 MiB
 	growth := inUse + 2*newBytes + 4*int64(changes)*int64(pageSize) + slack

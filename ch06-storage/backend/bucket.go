@@ -61,8 +61,8 @@ const (
 	// DefaultBatchLimit is the number of changes after which a batch is committed.
 	DefaultBatchLimit = 10_000
 
-	// DefaultDefragChunk is the number of bytes that one step of a defragmentation copies. A step
-	// copies more if that is necessary to include 16 pairs.
+	// DefaultDefragChunk is the number of bytes that one step of a defragmentation copies. If values
+	// are large, a step copies more, so that it includes at least 16 key-value pairs.
 	DefaultDefragChunk = 128 << 10
 
 	// DefaultLockTimeout is how long Open waits for another process to close the file.
@@ -110,9 +110,9 @@ func boltOptions(cfg Config) (*bolt.Options, error) {
 	return opts, nil
 }
 
-// initialMmap returns how many bytes of address space to reserve for the file. It returns 0, which
-// makes bbolt map memory as the file grows, on Windows (where the file would become as large as the
-// mapping) and when the size is too large for a 32-bit system.
+// initialMmap returns how many bytes of address space to reserve for the file. A result of 0 makes
+// bbolt map memory as the file grows. The result is 0 on Windows, where the file would become as
+// large as the mapping, and also if the size is too large for a 32-bit system.
 func initialMmap(cfg Config) int64 {
 	size := cfg.MmapSize
 	if size == 0 {

@@ -19,8 +19,8 @@ func lessKV(a, b kv) bool { return bytes.Compare(a.key, b.key) < 0 }
 // Invariants:
 //  1. The keys in seq are strictly ascending, and seq is only ever appended to. A copy of the slice
 //     header therefore always shows the same changes.
-//  2. A published tree never changes. It is a clone of the writer's tree, and the writer copies any
-//     shared node before modifying it.
+//  2. A tree that has been handed to readers never changes. It is a clone of the writer's tree, and
+//     the writer copies any shared node before modifying it.
 //  3. If a key is in both seq and tree, the change in tree is the newer one.
 type bucketBuffer struct {
 	seq  []kv
@@ -30,7 +30,7 @@ type bucketBuffer struct {
 // A writeBuffer is the writer's set of buffers, one for each bucket. It is guarded by the batch lock.
 type writeBuffer struct {
 	buckets [numBuckets]bucketBuffer
-	dirty   [numBuckets]bool // whether each bucket has changed since it was last published
+	dirty   [numBuckets]bool // whether each bucket has changes that readers cannot see yet
 }
 
 func (w *writeBuffer) put(b Bucket, key, val []byte) {
@@ -48,7 +48,7 @@ func (w *writeBuffer) set(b Bucket, change kv) {
 	w.dirty[b] = true
 }
 
-// append is a faster put for keys that arrive in ascending order.
+// append is like the put method, but faster. It requires the keys to arrive in ascending order.
 func (w *writeBuffer) append(b Bucket, key, val []byte) {
 	buf := &w.buckets[b]
 	if n := len(buf.seq); n > 0 && bytes.Compare(buf.seq[n-1].key, key) >= 0 {
@@ -59,8 +59,8 @@ func (w *writeBuffer) append(b Bucket, key, val []byte) {
 	w.dirty[b] = true
 }
 
-// publish updates the buffers in to, which are the ones that new readers see. The caller must hold
-// backend.mu.
+// publish makes the writer's changes visible to new readers. Its argument points to the buffers that
+// those readers use. The caller must hold backend.mu.
 func (w *writeBuffer) publish(to *[numBuckets]bucketBuffer) {
 	for b := range w.buckets {
 		if !w.dirty[b] {
@@ -74,8 +74,8 @@ func (w *writeBuffer) publish(to *[numBuckets]bucketBuffer) {
 	}
 }
 
-// reset empties the buffer after a commit. It allocates new slices, sized for a batch like the last
-// one, because readers may still be using the old ones.
+// reset empties the buffer after a commit. It allocates new slices, because readers may still be
+// using the old ones. Each new slice has room for as many changes as the old one held.
 func (w *writeBuffer) reset() {
 	for b := range w.buckets {
 		w.buckets[b] = bucketBuffer{seq: make([]kv, 0, len(w.buckets[b].seq))}
@@ -97,7 +97,7 @@ func (b *bucketBuffer) get(key []byte) (kv, bool) {
 	return kv{}, false
 }
 
-// search returns the position in seq of the first key >= key.
+// search returns the position in b.seq of the first change whose key is not less than key.
 func (b *bucketBuffer) search(key []byte) int {
 	return sort.Search(len(b.seq), func(i int) bool { return bytes.Compare(b.seq[i].key, key) >= 0 })
 }
@@ -126,7 +126,7 @@ func (b *bucketBuffer) between(key, end []byte) []kv {
 		return seq
 	}
 
-	// If a key is in both, keep the change from the tree. It comes first, and the sort is stable.
+	// If a key is in both seq and the tree, keep the tree's change. It comes first, and the sort is stable.
 	merged := append(fromTree, seq...)
 	slices.SortStableFunc(merged, func(x, y kv) int { return bytes.Compare(x.key, y.key) })
 	return slices.CompactFunc(merged, func(x, y kv) bool { return bytes.Equal(x.key, y.key) })

@@ -20,20 +20,21 @@ var (
 	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
 )
 
-// maxBacklogChunks is how large the queue of changes may grow, measured in chunks, before a step
-// makes writers wait for the copy to catch up.
+// maxBacklogChunks limits the backlog of writes that a defragmentation has yet to apply to its copy
+// of the database. The unit is Config.DefragChunk bytes. Beyond this limit, writers are made to wait
+// until the copy has caught up.
 const maxBacklogChunks = 32
 
-// maxPairBytes caps how much a single key-value pair counts toward the size of a chunk, so that a
-// chunk holds many pairs even when the values are large. Every commit rewrites the last leaf page of
-// the copy and can leave a hole behind. With only a few pairs per commit, those holes would make the
-// defragmented file much larger than its contents.
+// maxPairBytes caps how much a single key-value pair counts toward the size of a chunk, the amount
+// that a defragmentation copies in one commit. A chunk thus holds many pairs even when the values are
+// large. Every commit rewrites the last leaf page of the copy and can leave a hole behind. With only
+// a few pairs per commit, those holes would make the defragmented file much larger than its contents.
 const maxPairBytes = 8 << 10
 
-// busySyncBytes is how much is written to the copy between syncs while writers are active. A sync
-// of the write-ahead log may have to wait for a sync of the copy, so the latter must be kept short.
-// When there are no writers, speed matters more, and the copy is synced only when bbolt grows the
-// file, which it does every 16 MiB.
+// busySyncBytes is how much a defragmentation writes to its copy of the database between syncs, while
+// writers are active. A sync of the write-ahead log may have to wait for a sync of the copy, so syncs
+// of the copy must be kept short. When there are no writers, speed matters more, and the copy is
+// synced only when bbolt grows the file, which it does every 16 MiB.
 const busySyncBytes = 1 << 20
 
 // A defrag is the state of a running defragmentation.
@@ -61,7 +62,8 @@ const busySyncBytes = 1 << 20
 //
 // Invariants:
 //  1. The queue is appended to only under the batch lock, so it has the same order as the writes.
-//     Applying it to the copy yields the same pairs as the batch has, except for keys in remaining.
+//     Applying it to the copy yields the same pairs as in the batch, except for the keys that have
+//     yet to be copied (the remaining field).
 //  2. Until the rename, only the original file matters. If the process crashes, the next Open
 //     removes the unfinished copy.
 //  3. At the time of the rename, both files are on disk with the same pairs and the same consistent
@@ -80,14 +82,14 @@ type defrag struct {
 	unsyncedBytes int // bytes written to the copy since a step last synced it
 }
 
-// A keyRange is the part of a bucket that remains to be copied. Both bounds are inclusive. The upper
-// bound is the last key that the bucket had when the defragmentation began. Greater keys reach the
-// copy through the queue anyway, and without a fixed end the chunks might never catch up with a
-// writer that keeps appending.
+// A keyRange is the part of a bucket that a defragmentation has yet to copy. Both bounds are
+// inclusive. The upper bound is the last key that the bucket had when the defragmentation began.
+// Greater keys are new writes, which are forwarded to the copy anyway. Without a fixed end, the
+// copying might never catch up with a writer that keeps appending.
 type keyRange struct{ bucket, from, last []byte }
 
-// A change is an operation to apply to the copy. It is normally a put. If value is nil, it deletes
-// the key, and if key is nil too, it only creates the bucket.
+// A change is an operation to apply to a defragmentation's copy of the database. It is normally a
+// put. If value is nil, it deletes the key, and if key is nil too, it only creates the bucket.
 type change struct{ bucket, key, value []byte }
 
 // enqueue appends a change to the queue. It does nothing if d is nil, so that the batch can call it
@@ -104,7 +106,7 @@ func (b *backend) Defrag() error {
 	b.defragSem <- struct{}{}
 	defer func() { <-b.defragSem }()
 
-	// If another caller started a run while we were waiting, that run has done our work too.
+	// If another caller started a defragmentation while we were waiting, it has done our work too.
 	if b.defragRuns.CompareAndSwap(runsBefore, runsBefore+1) {
 		b.defragErr = b.runDefrag()
 	}
@@ -143,7 +145,7 @@ func (b *backend) DefragStep() (done bool, err error) {
 	case len(d.remaining) > 0:
 		err = b.copyChunk(d)
 	default:
-		// Everything has been copied. keepBlocks has to open the old file while it still has a name.
+		// Everything has been copied. Call keepBlocks now, while the old file can still be opened by name.
 		old := b.db
 		free := keepBlocks(b.cfg.Path)
 		err = b.switchFiles(d)
@@ -168,8 +170,8 @@ func (b *backend) StopDefrag() {
 	b.removeCopy()
 }
 
-// beginDefrag creates the empty copy, records which keys have to be copied, and makes the batch
-// start queuing its changes.
+// beginDefrag creates the empty file that the database will be copied to, and records which keys have
+// to be copied. From then on, the batch also queues each of its changes for the copy.
 func (b *backend) beginDefrag() error {
 	dst, err := createCopy(b.cfg)
 	if err != nil {
@@ -192,7 +194,8 @@ func (b *backend) beginDefrag() error {
 	})
 }
 
-// copyChunk writes the next chunk to the copy, along with the changes queued since the last step.
+// copyChunk copies the next chunk of key-value pairs to the new file, along with the changes that
+// writers have queued since the last step.
 //
 // Normally writers are blocked only while the chunk is read, not while it is written. But if they
 // produce changes faster than the copy absorbs them, the queue would grow without bound. When the
@@ -218,7 +221,7 @@ func (b *backend) copyChunk(d *defrag) error {
 	return b.writeCopy(d, queued, mustSync)
 }
 
-// enqueueChunk reads about size bytes of the remaining pairs from tx and appends them to the queue.
+// enqueueChunk reads about size bytes of uncopied key-value pairs from tx and appends them to the queue.
 // It reads them in key order, so that the copy's pages are filled one after another.
 func (d *defrag) enqueueChunk(tx *bolt.Tx, size int) {
 	for ; len(d.remaining) > 0; d.remaining = d.remaining[1:] {
@@ -236,15 +239,15 @@ func (d *defrag) enqueueChunk(tx *bolt.Tx, size int) {
 }
 
 // takeQueue returns the queued changes and leaves the queue empty. The result is valid until the
-// next step, which reuses its memory. The caller must hold the batch lock.
+// next step of the defragmentation, which reuses its memory. The caller must hold the batch lock.
 func (d *defrag) takeQueue() changes {
 	d.queue, d.spare = d.spare.emptied(), d.queue
 	return d.spare
 }
 
-// writeCopy applies the queued changes to the copy in one transaction, and syncs it if mustSync is
-// set. Only the final sync is needed for safety, because a crash before the rename discards the copy
-// anyway. The earlier ones just keep unsynced data from piling up.
+// writeCopy applies the queued changes to the copy of the database in one transaction, and syncs the
+// copy if mustSync is set. Only the final sync is needed for safety, because an unfinished copy is
+// discarded after a crash anyway. The earlier syncs just keep unsynced data from piling up.
 func (b *backend) writeCopy(d *defrag, queued changes, mustSync bool) error {
 	if b.freeBytes(b.cfg.Path)-int64(queued.size()) < b.cfg.DiskReserve {
 		return ErrNoSpaceForCopy
@@ -275,8 +278,9 @@ func (b *backend) writeCopy(d *defrag, queued changes, mustSync bool) error {
 	})
 }
 
-// switchFiles brings the copy fully up to date, and replaces the original file with it. It holds the
-// batch lock throughout, since a write in between would be missing from the copy (invariant 3).
+// switchFiles brings the defragmented copy fully up to date, and replaces the original file with it.
+// It holds the batch lock throughout, since a write in between would be missing from the copy
+// (invariant 3 of [defrag]).
 func (b *backend) switchFiles(d *defrag) error {
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()

@@ -12,9 +12,9 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// createCopy creates an empty database in the same directory as the original, with the same options.
-// It picks a new name every time. A fixed name could reopen a copy left behind by a crash, and so
-// bring back keys that have since been deleted (regression S5).
+// createCopy creates the empty database that a defragmentation will fill, in the same directory and
+// with the same options as the original. It picks a new name every time. With a fixed name, it could
+// reopen a copy left by a crash, and so bring back keys that have since been deleted (regression S5).
 func createCopy(cfg Config) (*bolt.DB, error) {
 	opts, err := boltOptions(cfg)
 	if err != nil {
@@ -38,7 +38,7 @@ func createCopy(cfg Config) (*bolt.DB, error) {
 // replaceFile renames dst over the original file and switches the backend to it. The caller must
 // hold the batch lock, and is responsible for closing the old database, which readers that have
 // already started continue to use. Except on Windows, dst stays open throughout, so no other process
-// gets a chance to lock it.
+// gets a chance to lock the new file.
 //
 // Any failure crashes the process. The next start then finds either the original or the copy at the
 // path, and both are complete.
@@ -62,7 +62,7 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 	b.step("renamed")
 	must(syncDir(filepath.Dir(b.cfg.Path)))
 
-	// Either branch ends up holding mu, with the old view released.
+	// Either way, b.mu is now locked and the readers' old view released. On Windows, excludeReaders did that.
 	if b.closeToRename {
 		opts, err := boltOptions(b.cfg)
 		must(err)
@@ -84,9 +84,10 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 // well below the 5 seconds for which etcdctl waits by default.
 const oldFileTimeout = 2 * time.Second
 
-// closeOldFile closes the replaced file once its last reader has finished, and then calls free. That
-// normally takes only a moment, so the disk space is available again when Defrag returns. But the
-// reader may be a backup that takes minutes, in which case the work finishes in the background.
+// closeOldFile closes the file that a defragmentation has replaced, once its last reader has finished,
+// and then calls free to release its disk space. That normally takes only a moment, so the space is
+// available when Defrag returns. But the last reader may be a backup that takes minutes, in which case
+// closeOldFile returns early and the work finishes in the background.
 func (b *backend) closeOldFile(old *bolt.DB, free func()) {
 	closed := make(chan struct{})
 	go func() {

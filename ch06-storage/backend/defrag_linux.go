@@ -9,8 +9,8 @@ import (
 )
 
 // keepBlocks opens a file that is about to be replaced, to keep its disk blocks allocated after
-// bbolt closes it. Otherwise the kernel would free them all in one go, which for 1 GB on ext4 stalls
-// syncs of the write-ahead log for 300 ms.
+// bbolt closes it. Otherwise the kernel would free all the blocks at once. For a 1 GB file on ext4,
+// that stalls syncs of the write-ahead log for 300 ms.
 //
 // The returned function shrinks the file gradually and then closes it. It leaves the contents alone
 // if the file still has a name or is open elsewhere.

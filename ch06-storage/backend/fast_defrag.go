@@ -6,9 +6,9 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// changes is a list of changes whose keys and values share one reusable buffer. If each were
-// allocated separately, a defragmentation would produce as much garbage as the database is large,
-// and the garbage collector would slow down requests.
+// A changes value is a list of changes whose keys and values share one reusable buffer. If each key
+// and value were allocated separately, a defragmentation would produce garbage equal to the size of
+// the database, and the garbage collector would slow down requests.
 type changes struct {
 	all  []change
 	data []byte
@@ -29,9 +29,9 @@ func (c *changes) size() int { return len(c.data) }
 // emptied returns an empty list that reuses c's memory.
 func (c *changes) emptied() changes { return changes{c.all[:0], c.data[:0]} }
 
-// readAhead reads the next chunk without holding the batch lock, and throws the result away. This
-// brings the chunk's pages into memory, so that writers do not have to wait for the disk when
-// copyChunk reads them again under the lock.
+// readAhead reads the next chunk that the defragmentation will copy, without holding the batch lock,
+// and throws the result away. This brings the chunk's pages into memory, so that writers do not have
+// to wait for the disk when [backend.copyChunk] reads the pages again under the lock.
 func (b *backend) readAhead(d *defrag) {
 	_ = b.db.View(func(tx *bolt.Tx) error { // View fails only if the file is closed
 		if d.mappedBytes > unmapBytes {

@@ -4,5 +4,6 @@ package backend
 
 import bolt "go.etcd.io/bbolt"
 
-// unmapPages does nothing on this system, which reclaims the memory when it needs it.
+// unmapPages does nothing on this platform. The operating system reclaims the file's resident pages
+// when it needs the memory.
 func unmapPages(*bolt.Tx) {}

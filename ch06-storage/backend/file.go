@@ -13,8 +13,9 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// A File is a database file that is open for reading only. Tools use it, and so does Open, to check
-// a file before writing to it. While it is open, other processes can read the file but not write it.
+// A File is a database file that is open for reading only. It is used by offline tools, and by [Open]
+// to check a file before writing to it. While a File is open, other processes can read the file but
+// not write it.
 type File struct {
 	path string
 	db   *bolt.DB
@@ -30,8 +31,9 @@ type FileInfo struct {
 	Tx       uint64 // ID of the bbolt transaction that committed the state
 	Freelist bool   // whether the file holds a list of its free pages
 
-	// FreelistErr describes the damage to that list, or is nil. Reading does not need the list, but
-	// File.RepairFreelist must be called before bbolt opens the file for writing.
+	// FreelistErr describes any damage to the list of free pages, or is nil. Reading does not need
+	// the list, but a damaged one must be fixed with [File.RepairFreelist] before the file is opened
+	// for writing.
 	FreelistErr error
 
 	meta meta
@@ -102,8 +104,8 @@ func prepare(cfg Config) error {
 // RepairFreelist does nothing if the freelist of f is intact. Otherwise it logs a warning and
 // repairs the file at path, which must be f itself or an unchanged copy of f.
 //
-// The repair is a commit that keeps the tree and has no freelist. When bbolt opens such a file for
-// writing, it rebuilds the list from the pages that the tree does not use.
+// The repair writes a new meta page that points to the same tree but to no freelist. When bbolt opens
+// such a file for writing, it rebuilds the freelist from the pages that the tree does not use.
 func (f *File) RepairFreelist(path string, lg *slog.Logger) error {
 	if f.info.FreelistErr == nil {
 		return nil
@@ -134,9 +136,9 @@ func overwrite(path string, data []byte, offset int64) error {
 const sector = 512
 
 // finishCreation repairs a new file whose creation was interrupted by a power failure, by repeating
-// bbolt's initial write. It recognizes such a file by three signs: it is no longer than that write,
-// it has no valid meta page, and each of its sectors is either correctly written or still zero. No
-// data can be lost, because any commit would have added a fifth page.
+// bbolt's initial write of four pages. It recognizes such a file by three signs: the file is at most
+// four pages long, it has no valid meta page, and each of its sectors is either correctly written or
+// still zero. No data can be lost, because any commit would have added a fifth page.
 func finishCreation(path string, size int64, lg *slog.Logger) error {
 	image := initialImage(os.Getpagesize())
 	if size > int64(len(image)) {

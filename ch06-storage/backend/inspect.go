@@ -2,8 +2,8 @@ package backend
 
 // The functions in this file let the demos draw the backend's internals. A server does not use them.
 
-// IsBuffered reports whether tx would find key in its buffer, without looking in the file. The
-// transaction must come from ReadTx or ConcurrentReadTx, and must be locked.
+// IsBuffered reports whether tx would find key among the uncommitted changes in memory, without
+// looking in the file. The transaction must come from ReadTx or ConcurrentReadTx, and must be locked.
 func IsBuffered(tx ReadTx, bucket Bucket, key []byte) bool {
 	_, ok := tx.(*concurrentReadTx).bufs[bucket].get(key)
 	return ok

@@ -20,7 +20,7 @@ var ErrDamaged = errors.New("the database file is damaged")
 //     large enough for its elements.
 //  3. No page is used twice.
 //  4. Keys are ascending, within a page and from page to page.
-//  5. The root contains buckets, and buckets contain no buckets.
+//  5. The root bucket contains only buckets, and those contain no nested buckets.
 //
 // The freelist can be derived from the tree, so a file whose freelist is damaged still passes.
 // The damage is reported in FileInfo.FreelistErr.
@@ -59,15 +59,16 @@ func damaged(offset uint64, err error) error {
 	return fmt.Errorf("%w: at offset %d: %w; restore it from a snapshot or from another member", ErrDamaged, offset, err)
 }
 
-// newestMeta returns the meta that bbolt would use, which is the newer of the valid ones.
+// newestMeta returns the meta page that bbolt would use. Of the file's two meta pages, that is the
+// newest one that is valid.
 func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 	if size == 0 {
 		return meta{}, errors.New("the file is empty, nothing was ever stored in it")
 	}
 
 	first, err := metaAt(file, 0)
-	// The second meta is one page into the file. If the first is damaged, the page size is unknown,
-	// so every possible size has to be tried.
+	// The second meta page starts one page into the file. If the first is damaged, the page size is
+	// unknown, so every possible size has to be tried.
 	offsets := []int64{int64(first.pageSize)}
 	if err != nil {
 		offsets = offsets[:0]
@@ -106,7 +107,7 @@ func metaAt(file io.ReaderAt, offset int64) (meta, error) {
 	return parseMeta(b[pageHeaderSize:])
 }
 
-// A checker holds the state of a depth-first walk through the tree.
+// A checker holds the state of a depth-first traversal that checks a bbolt file's pages for damage.
 type checker struct {
 	file    io.ReaderAt
 	meta    meta
@@ -149,7 +150,8 @@ func (k keyBounds) contains(key []byte) bool {
 
 func (c *checker) offset(id uint64) uint64 { return id * uint64(c.meta.pageSize) }
 
-// claim marks a page and its overflow pages as used, and fails if one of them already is.
+// claim marks a page and its overflow pages as used. It fails if any of them is out of range or has
+// already been marked.
 func (c *checker) claim(id, overflow uint64) error {
 	if id < 2 || overflow >= c.meta.pages || id+overflow >= c.meta.pages {
 		return fmt.Errorf("page %d and %d pages after it, of %d", id, overflow, c.meta.pages)
@@ -164,9 +166,9 @@ func (c *checker) claim(id, overflow uint64) error {
 	return nil
 }
 
-// pageBytes gives access to the contents of a page. If the page has overflow pages, only the first
-// is kept in memory, and the rest are read on demand. They mostly contain large values, which are
-// not checked.
+// pageBytes gives access to the contents of a bbolt page. If the page continues in overflow pages,
+// only its first page is kept in memory. The overflow pages are read on demand, since they mostly
+// contain large values, which do not need to be checked.
 type pageBytes struct {
 	page
 	file   io.ReaderAt
@@ -217,8 +219,8 @@ func (c *checker) tree(id uint64, bounds keyBounds, visit leafVisitor) error {
 // A leafVisitor checks the value of one element in a leaf page.
 type leafVisitor func(p *pageBytes, key []byte, e element) error
 
-// elements checks that p's elements lie within the page and that their keys are in order, and then
-// descends into them.
+// elements checks that the elements of page p lie within the page and that their keys are in order.
+// It then checks the values or subtrees that they point to.
 func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, visit leafVisitor) error {
 	fail := func(format string, args ...any) error { return damaged(p.offset, fmt.Errorf(format, args...)) }
 	if p.kind != branchPage && p.kind != leafPage {
@@ -272,8 +274,9 @@ func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bound
 	return nil
 }
 
-// bucketOfRoot is the leafVisitor for the root bucket, whose elements must all be buckets. A bucket
-// either has pages of its own or, if it is small, is stored inline in the element's value.
+// bucketOfRoot checks one element of the root bucket, which must itself be a bucket. A bucket either
+// has pages of its own or, if it is small, is stored inline in the element's value. The method is
+// used as a [leafVisitor].
 func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	if !e.isBucket {
 		return damaged(p.offset, fmt.Errorf("page %d: top-level key %q is not a bucket", p.id, name))
@@ -304,7 +307,8 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	return c.elements(within, new(pageBuffer), keyBounds{}, pairOfBucket)
 }
 
-// pairOfBucket is the leafVisitor for all other buckets, which must not contain nested buckets.
+// pairOfBucket checks that an element of a bucket other than the root is a plain key-value pair, and
+// not a nested bucket. It is used as a [leafVisitor].
 func pairOfBucket(p *pageBytes, key []byte, e element) error {
 	if e.isBucket {
 		return damaged(p.offset, fmt.Errorf("page %d: key %x holds a bucket within a bucket", p.id, key))
@@ -313,7 +317,7 @@ func pairOfBucket(p *pageBytes, key []byte, e element) error {
 }
 
 // freelist checks the list of free pages that starts on page id, and returns the number of pages
-// that the list itself takes up. It must be called after the tree has claimed its pages.
+// that the list itself takes up. It must be called after the tree's pages have been marked as used.
 func (c *checker) freelist(id uint64) (listPages uint64, err error) {
 	if id >= c.meta.pages {
 		return 0, fmt.Errorf("there are %d pages", c.meta.pages)

@@ -9,7 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// ErrLaterVersion is returned by Open for a file that a later etcd has written.
+// ErrLaterVersion is returned by Open for a file that was written by a later version of etcd.
 var ErrLaterVersion = errors.New("the database was written by a later version of etcd")
 
 // laterVersionKeys lists keys that only later versions of etcd write. Version 3.5 records whether a
@@ -25,10 +25,10 @@ var laterVersionKeys = []struct {
 	{BucketCluster, "downgrade", "3.5"},
 }
 
-// termAndConfState lists two keys in which etcd 3.5 stores the term and the membership as of the
-// consistent index. They are no reason to reject a file, because the 3.5 tools also write them when
-// they restore a snapshot, and 3.4 can use the result. But they become stale as soon as the index
-// changes, so the batch deletes them whenever it writes the index.
+// termAndConfState lists two keys in which etcd 3.5 stores the Raft term and the membership as of the
+// last applied entry. These keys are no reason to reject a file, because the 3.5 tools also write
+// them when restoring a snapshot, and 3.4 can use the result. But they become stale as soon as
+// another entry is applied, so the backend deletes them whenever it writes the consistent index.
 var termAndConfState = [][]byte{[]byte("term"), []byte("confState")}
 
 const (
@@ -41,7 +41,8 @@ const (
 	maxRestoredVersion = "3.5.0"
 )
 
-// checkVersion returns an error if a 3.4 server must not write to the file.
+// checkVersion returns an error if the file comes from a later version of etcd, so that a 3.4 server
+// must not write to it.
 func checkVersion(tx *bolt.Tx) error {
 	const wayOut = "open it with that version, or start a new cluster from it with 'etcdctl snapshot restore'"
 	for _, mark := range laterVersionKeys {

@@ -34,8 +34,8 @@ var (
 		"The number of open bbolt read transactions.")
 )
 
-// histogram registers a histogram with count buckets. The first ends at start seconds, and each
-// further bound is twice the previous one.
+// histogram registers a histogram with count buckets. The upper bound of the first bucket is start,
+// in seconds, and each further bound is twice the previous one.
 func histogram(name, help string, start float64, count int) prometheus.Histogram {
 	return promauto.NewHistogram(prometheus.HistogramOpts{
 		Name: name, Help: help, Buckets: prometheus.ExponentialBuckets(start, 2, count),

@@ -8,8 +8,8 @@ import (
 
 // A bbolt file consists of equally sized pages. Pages 0 and 1 are meta pages, each of which points
 // to the root of one committed tree. A commit first writes its changes to free pages, and then
-// overwrites the older meta page. Whenever a crash happens, at least one of the two therefore still
-// points to a complete tree. The layouts are as follows:
+// overwrites the older meta page. No matter when a crash happens, at least one meta page therefore
+// still points to a complete tree. The layouts are as follows:
 //
 //	header   page number, kind, number of elements, number of overflow pages (16 bytes)
 //	meta     magic, version, page size, root page, freelist page, page count, transaction, FNV-64a
@@ -67,7 +67,7 @@ func (p page) append(b []byte) []byte {
 	return number.AppendUint32(b, uint32(p.overflow))
 }
 
-// meta describes one committed state.
+// meta holds the contents of a bbolt meta page, which describes one committed state of the file.
 type meta struct {
 	pageSize uint32
 	root     uint64 // root page of the bucket that contains all other buckets
@@ -147,7 +147,7 @@ type element struct {
 	isBucket bool   // in a leaf, whether the value is a bucket
 }
 
-// parseElement reads element i, which is at the start of b.
+// parseElement parses the i'th element of a page of the given kind. The element is at the start of b.
 func parseElement(kind uint16, i int, b []byte) element {
 	own := uint64(pageHeaderSize + i*elementSize) // stored offsets are relative to the element
 	if kind == branchPage {

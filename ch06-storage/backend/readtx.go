@@ -8,13 +8,14 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// A ReadTx reads a fixed state of the database. It sees every change that the batch had made by its
-// last Unlock before the ReadTx was locked, and no later ones. The slices that it returns point into
-// the memory map or the write buffer, so they are valid only until Unlock and must not be modified.
+// A ReadTx reads a fixed state of the database. When it is locked, it sees all the changes that
+// writers have finished by unlocking the [BatchTx], committed or not. It never sees later changes.
+// The slices that it returns point into the memory map or the write buffer, so they are valid only
+// until Unlock and must not be modified.
 //
 // A ReadTx is not safe for concurrent use. It blocks neither the writer nor other readers. While it
 // is locked, however, old pages cannot be reused and a file that Defrag has replaced cannot be
-// freed, so it must not be held while waiting for a client.
+// freed, so a ReadTx must not stay locked while waiting for a client.
 type ReadTx interface {
 	// Lock begins the transaction.
 	Lock()
@@ -65,7 +66,8 @@ func (v *boltView) release() {
 	close(v.closed)
 }
 
-// concurrentReadTx implements ReadTx by combining a view with the changes buffered on top of it.
+// concurrentReadTx implements ReadTx. It combines a view of the last commit with the uncommitted
+// changes that have been buffered since.
 type concurrentReadTx struct {
 	backend *backend
 	view    *boltView // nil while the transaction is not locked
@@ -121,12 +123,13 @@ func (t *concurrentReadTx) UnsafeGet(bucket Bucket, key []byte) []byte {
 	return t.committed(bucket, key)
 }
 
-// maxSteps is how far the committed method moves the cursor forward before it gives up and searches
-// from the root of the tree. A search costs about as much as ten steps.
+// maxSteps is how many keys [concurrentReadTx.committed] moves its cursor forward before it gives up
+// and searches from the root of the tree. A search costs about as much as ten such moves.
 const maxSteps = 4
 
-// committed looks up key among the committed pairs. When keys are read in ascending order, the next
-// key is usually just after the previous one, so it tries a few steps forward before searching.
+// committed looks up key in the last commit, ignoring buffered changes. When keys are read in
+// ascending order, each is usually just after the previous one, so the method moves the cursor forward
+// a few times before it resorts to a full search.
 func (t *concurrentReadTx) committed(bucket Bucket, key []byte) []byte {
 	c := t.cursor(bucket)
 	if c == nil {
@@ -156,7 +159,8 @@ func (t *concurrentReadTx) committed(bucket Bucket, key []byte) []byte {
 	return v
 }
 
-// unmapBytes is how many bytes of keys and values a long scan reads between calls to unmapPages.
+// unmapBytes is how many bytes of keys and values a long scan reads before it calls [unmapPages] to
+// release the memory that they occupy.
 const unmapBytes = 32 << 20
 
 func (t *concurrentReadTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit int64) (keys, vals [][]byte) {
@@ -166,9 +170,9 @@ func (t *concurrentReadTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit 
 	return collect(limit, func(fn func(k, v []byte) bool) { t.visit(bucket, key, endKey, fn) })
 }
 
-// UnsafeForEach implements ReadTx. It may read the whole file, as it does on every start, so it
-// periodically unmaps the pages that it has read. Slices that the visitor has kept remain valid,
-// because their pages are mapped again on demand.
+// UnsafeForEach implements ReadTx. A call may read the whole file, as happens at every startup, so it
+// periodically unmaps the pages that it has read to limit memory use. Slices that the visitor has
+// kept remain valid, because their pages are mapped again on demand.
 func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) error {
 	visited := 0 // bytes since the last call of unmapPages
 	return forEach(visitor, func(fn func(k, v []byte) bool) {
@@ -187,7 +191,7 @@ func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte
 // committed pairs with the buffered changes, which take precedence.
 func (t *concurrentReadTx) visit(bucket Bucket, key, end []byte, fn func(k, v []byte) bool) {
 	changes := t.bufs[bucket].between(key, end)
-	var c *bolt.Cursor // a separate cursor, because fn may move t's by calling UnsafeGet
+	var c *bolt.Cursor // a separate cursor, because fn may move t's cursor by calling UnsafeGet
 	if committed := t.view.buckets[bucket]; committed != nil {
 		c = committed.Cursor()
 	}
@@ -250,7 +254,8 @@ func visitCommitted(c *bolt.Cursor, key, end []byte, fn func(k, v []byte) bool) 
 	}
 }
 
-// one returns a single pair in the form of a range result, which is empty if val is nil.
+// one returns a single key-value pair in the form that UnsafeRange returns. The result is empty if
+// val is nil.
 func one(key, val []byte) (keys, vals [][]byte) {
 	if val == nil {
 		return nil, nil
@@ -258,7 +263,8 @@ func one(key, val []byte) (keys, vals [][]byte) {
 	return [][]byte{key}, [][]byte{val}
 }
 
-// collect returns the pairs that visit produces. If limit is positive, it stops after that many.
+// collect returns the key-value pairs that the visit function produces. If limit is positive, it
+// stops after that many pairs.
 func collect(limit int64, visit func(fn func(k, v []byte) bool)) (keys, vals [][]byte) {
 	visit(func(k, v []byte) bool {
 		keys, vals = append(keys, k), append(vals, v)
@@ -267,7 +273,8 @@ func collect(limit int64, visit func(fn func(k, v []byte) bool)) (keys, vals [][
 	return keys, vals
 }
 
-// forEach passes the pairs that visit produces to visitor, and stops at the first error.
+// forEach calls visitor for each key-value pair that the iterator function visit produces. It stops
+// at the first error and returns it.
 func forEach(visitor func(k, v []byte) error, visit func(fn func(k, v []byte) bool)) (err error) {
 	visit(func(k, v []byte) bool {
 		err = visitor(k, v)

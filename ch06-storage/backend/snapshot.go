@@ -31,8 +31,8 @@ type snapshot struct {
 func (b *backend) Snapshot() Snapshot {
 	b.batch.Commit()
 
-	// Holding mu keeps Defrag from replacing db. It cannot be locked earlier, because Commit needs
-	// it.
+	// Holding b.mu keeps Defrag from replacing b.db. The mutex cannot be locked any earlier, because
+	// Commit locks it too.
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	tx, err := b.db.Begin(false)

@@ -25,8 +25,8 @@ var (
 // backendLeftover is the name of a copy that an interrupted defragmentation might have left behind.
 const backendLeftover = "db.tmp.123"
 
-// playBackend shows how the batch runs ahead of the file, and that a defragmentation ignores an old
-// copy.
+// playBackend shows that readers see writes before they are committed to the file. It then shows that
+// a defragmentation ignores a copy of the file left over from an interrupted one.
 func playBackend(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
@@ -72,7 +72,7 @@ func playBackend(story lang.Story) error {
 }
 
 // openCopy opens a second storage on a copy of the named file, to see what would survive a crash.
-// The caller must remove it.
+// The caller must call remove on the result.
 func (s *storage) openCopy(name string) *storage {
 	dir, err := os.MkdirTemp(s.dir, "crashed")
 	must(err)
@@ -82,7 +82,7 @@ func (s *storage) openCopy(name string) *storage {
 	return crashed
 }
 
-// copyFile copies the named file from the storage's directory to the path to.
+// copyFile copies the named file in the storage's directory to the given destination path.
 func (s *storage) copyFile(name, to string) {
 	bytes, err := os.ReadFile(filepath.Join(s.dir, name))
 	must(err)

@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A batchFrame is one frame of the "batch" picture. It shows each of the places where a record can
-// be.
+// A batchFrame is one frame of the "batch" picture. It shows each place where a record can be: the
+// buffer that readers use, the open write transaction (the batch), and the file.
 type batchFrame struct {
 	Step   lang.Text    `json:"step"`
 	Read   batchRecords `json:"read"`            // what a reader gets
@@ -27,17 +27,17 @@ type batchFrame struct {
 	Gone   batchRecords `json:"gone"`          // records that were removed in an earlier step
 }
 
-// batchRecords maps revisions to labels such as "a=1". In a set of changes, an empty label is a
-// removal.
+// batchRecords maps revisions to labels such as "a=1". If the map describes changes, an empty label
+// means that the record is removed.
 type batchRecords map[int64]string
 
-// A batchPlace is the contents of a file or of the batch.
+// A batchPlace describes the contents of a database file or of the uncommitted write transaction.
 type batchPlace struct {
 	Records batchRecords `json:"records"`
-	Index   uint64       `json:"index"` // the consistent index
+	Index   uint64       `json:"index"` // the index of the last applied log entry
 }
 
-// A batchPicture draws the frames of the backend scene.
+// A batchPicture draws the frames for the demo in [playBackend].
 type batchPicture struct {
 	story lang.Story
 	s     *storage
@@ -50,7 +50,8 @@ func newBatchPicture(story lang.Story, s *storage) *batchPicture {
 	return &batchPicture{story: story, s: s, keys: map[int64][]byte{}, gone: batchRecords{}}
 }
 
-// draw adds a frame for the storage's current state, in which a reader has gotten the result read.
+// draw adds a frame for the storage's current state. The read argument is the result of a read, which
+// the frame shows too.
 func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Text) {
 	if p.story.Picture == nil {
 		return
@@ -73,7 +74,7 @@ func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Te
 	f.Batch = p.batch(f.File.Records)
 
 	// Records never change, so a record that is in both the file and the batch is being removed. If
-	// one reappears later, a planted bug has brought it back.
+	// it reappears later, one of the labs' deliberate bugs has brought it back.
 	for rev, saved := range f.File.Records {
 		if _, isRemoved := f.Batch.Records[rev]; isRemoved {
 			p.gone[rev] = saved

@@ -66,7 +66,7 @@ func playBbolt(story lang.Story) error {
 	image := f.bytes()
 	must(f.Close())
 	metaPage := image[newest%2*pageSize:] // commits alternate between pages 0 and 1
-	clear(metaPage[48:80])                // the second half of the meta, which includes its checksum
+	clear(metaPage[48:80])                // the second half of the metadata, including its checksum
 	must(os.WriteFile(f.path, image, 0o600))
 	f.open()
 	f.draw(story, bboltCut, image, nil, bboltSurvive)
@@ -135,8 +135,8 @@ func (f *boltFile) commit(n, size int, key func(i int) []byte) int64 {
 // pageLetters abbreviates bbolt's page types.
 var pageLetters = map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}
 
-// pages returns a letter for each page of the file, with an asterisk for each that has changed
-// since before.
+// pages returns a letter for the type of each page in the file. An asterisk marks the pages that
+// differ from before, which holds the file's earlier contents.
 func (f *boltFile) pages(before []byte) (line string) {
 	now := f.bytes()
 	must(f.View(func(tx *bolt.Tx) error {

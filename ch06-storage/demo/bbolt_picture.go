@@ -37,9 +37,9 @@ type bboltPage struct {
 	Records []int64 `json:"records,omitempty"` // in a leaf, the revisions of its records
 }
 
-// draw adds a frame for the file's current state. It finds the pages that were just written by
-// comparing the file with before. If reader is not nil, the frame includes the tree that the reader
-// sees.
+// draw adds a frame for the file's current state. The before argument holds the file's earlier
+// contents, which are used to find the pages that were just written. If reader is not nil, the frame
+// includes the tree that the reader sees.
 func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader *bolt.Tx, sentence lang.Text) {
 	frame := bboltFrame{Step: step}
 	now := f.bytes()
@@ -81,8 +81,8 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 	story.Draw(step.EN, frame, sentence)
 }
 
-// follow fills in the description of page id and all pages below it, by parsing the file's contents
-// in image.
+// follow fills in the description of page id and all pages below it. The image argument holds the
+// contents of the file.
 func (frame *bboltFrame) follow(image []byte, id int, isRoot bool) {
 	page := &frame.Pages[id]
 	keys, below := backend.InspectPage(image[id*pageSize:])

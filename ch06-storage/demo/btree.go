@@ -14,7 +14,7 @@ var btreeCost = lang.Text{
 // playBtree shows why etcd batches its writes and orders its records by revision, by counting the
 // pages that bbolt writes for 100 changes.
 func playBtree(story lang.Story) error {
-	// cost makes the changes in the given number of commits, and returns how many pages were written.
+	// cost makes 100 changes, spread over the given number of commits, and returns the pages written.
 	cost := func(order string, commits int, key func(clientKey int) []byte) (pages int64) {
 		f := openBoltFile()
 		defer f.remove()

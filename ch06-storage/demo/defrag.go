@@ -17,7 +17,8 @@ var defragSteps = lang.Text{
 	ZH: "碎片整理每一步複製兩個鍵值，寫入同時繼續進行：",
 }
 
-// playDefrag runs a defragmentation step by step, to show how writes in between reach the copy.
+// playDefrag runs a defragmentation step by step, to show how writes made between the steps reach the
+// new file.
 func playDefrag(story lang.Story) error {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
@@ -63,8 +64,8 @@ func playDefrag(story lang.Story) error {
 	return nil
 }
 
-// openWithTinyChunks opens a backend whose defragmentation copies only two of the scene's pairs per
-// step.
+// openWithTinyChunks opens a backend whose defragmentation copies only four bytes per step, which is
+// two of the demo's key-value pairs.
 func openWithTinyChunks(path string) backend.Backend {
 	b, err := backend.Open(backend.Config{
 		Path:        path,
@@ -87,8 +88,8 @@ func leasesOf(b backend.Backend) string {
 	return cmp.Or(strings.Join(pairs, " "), "-")
 }
 
-// leasesOfCopy lists the pairs in the defragmentation's copy. That file is locked, so it reads a
-// duplicate.
+// leasesOfCopy lists the key-value pairs in the lease bucket of the file that a defragmentation is
+// writing. That file is locked, so leasesOfCopy reads a duplicate of it.
 func leasesOfCopy(dir string) string {
 	copies, err := filepath.Glob(filepath.Join(dir, "db.tmp.*"))
 	must(err)

@@ -25,7 +25,7 @@ var (
 	}
 )
 
-// playEvent shows what events contain, and how far back the history lets a client watch.
+// playEvent shows what v2 events contain, and how far back in the event history a client can watch.
 func playEvent(story lang.Story) error {
 	s := v2store.New()
 	p := newV2Picture(story, eventFrames, 4)

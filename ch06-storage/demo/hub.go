@@ -19,7 +19,7 @@ var (
 	}
 )
 
-// playHub shows which watchers get an event, and what happens to one whose client is slow.
+// playHub shows which v2 watchers get an event, and what happens to a watcher whose client is slow.
 func playHub(story lang.Story) error {
 	p := newV2Picture(story, hubFrames, 7)
 	if err := showReceivers(p); err != nil {

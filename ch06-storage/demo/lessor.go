@@ -26,8 +26,8 @@ var (
 	}
 )
 
-// playLessor shows what happens to a lease when the leader changes, both with and without
-// checkpoints.
+// playLessor shows what happens to a lease when the leader changes. It does so both with and without
+// checkpoints, which record the lease's remaining time in the Raft log.
 func playLessor(story lang.Story) error {
 	story.Drawing("leases", leaseWords)
 	story.Scene(lessorChange)
@@ -126,8 +126,8 @@ const (
 	electionTimeout = time.Second
 )
 
-// A cluster models two of the three members in the lessor scene. It stands in for Raft, by deciding
-// which member has a quorum and by applying each entry to both.
+// A cluster models two of the three members in the lease demo. It stands in for Raft, by deciding
+// which member has a quorum and by applying each log entry to both members.
 type cluster struct {
 	story          lang.Story
 	clock          clock
@@ -180,8 +180,8 @@ func (c *cluster) elect(m *member) {
 	m.lessor.Promote(electionTimeout)
 }
 
-// grant applies two entries. The first grants the lease, and the second attaches the key "lock" to
-// it.
+// grant applies two log entries to both members. The first grants the lease, and the second attaches
+// the key "lock" to the lease.
 func (c *cluster) grant(ttlSeconds int64) error {
 	for _, m := range []*member{c.s1, c.s2} {
 		if _, err := m.lessor.Grant(leaseID, ttlSeconds); err != nil {

@@ -10,15 +10,15 @@ import (
 )
 
 // A leaseFrame is one frame of the "leases" picture. It shows a single lease from the point of view
-// of the client and of two members. All times are in seconds since the start of the run. The scene
-// fills in the results of its own calls, and draw gets the rest from the lessors.
+// of the client and of two members. All times are in seconds since the start of the run. The demo
+// fills in the results of its own calls, and [cluster.draw] reads the rest from the members' lessors.
 type leaseFrame struct {
-	Run      string  `json:"run"` // the part of the scene: "", "long" or "checkpoints"
+	Run      string  `json:"run"` // the part of the demo: "", "long" or "checkpoints"
 	Step     string  `json:"step"`
 	Now      float64 `json:"now"`
 	TTL      int64   `json:"ttl"`
-	Promised float64 `json:"promised"`          // until when the client has been promised the lease
-	Asked    bool    `json:"asked,omitempty"`   // whether a lessor asked for a quorum in this step
+	Promised float64 `json:"promised"`          // the time until which the client may rely on the lease
+	Asked    bool    `json:"asked,omitempty"`   // whether a member checked its leadership with a quorum in this step
 	Refused  bool    `json:"refused,omitempty"` // whether this step was a renewal that failed
 	Lock     string  `json:"lock"`              // the value of the key "lock" on S2
 
@@ -29,18 +29,18 @@ type leaseFrame struct {
 // A leaseHolder describes what one member's lessor knows about the lease.
 type leaseHolder struct {
 	Name       string  `json:"name"`
-	Knows      bool    `json:"knows"` // whether the lease exists on this member
-	Primary    bool    `json:"primary"`
-	CutOff     bool    `json:"cutOff,omitempty"`     // whether it acts as primary although it has no quorum
+	Knows      bool    `json:"knows"`                // whether the lease exists on this member
+	Primary    bool    `json:"primary"`              // whether the member acts as leader, and so expires leases
+	CutOff     bool    `json:"cutOff,omitempty"`     // whether the member acts as leader without a quorum
 	Checkpoint int64   `json:"checkpoint,omitempty"` // seconds left at the last checkpoint
 	Expiry     float64 `json:"expiry,omitempty"`
 	Since      float64 `json:"since"`              // when Expiry was last set
 	Sum        string  `json:"sum,omitempty"`      // how Expiry was calculated, such as "6 + 10"
-	Extended   float64 `json:"extended,omitempty"` // the extra time that a promotion added to it
+	Extended   float64 `json:"extended,omitempty"` // the extra time added to Expiry when the member became leader
 }
 
-// A leaseFault marks a period in which the lease ends too early or lasts too long, because of a
-// planted bug.
+// A leaseFault marks a period in which the lease ends too early or lasts too long. That happens only
+// if one of the labs' deliberate bugs has been planted in the code.
 type leaseFault struct {
 	Row  string    `json:"row"` // "client" or the name of a member
 	From float64   `json:"from"`
@@ -72,13 +72,14 @@ func (c *cluster) draw(step string) {
 	f.Asked, f.Refused = false, false
 }
 
-// updateHolder updates h, which describes m as of the previous frame, to match m's lessor.
+// updateHolder brings h up to date with member m's lessor. On entry, h describes m as of the previous
+// frame.
 func (c *cluster) updateHolder(h *leaseHolder, m *member) {
 	l := m.lessor.Lookup(leaseID)
 	h.Knows = l != nil
 	if l == nil {
-		// Without a lease there is no way to tell whether the lessor is primary, so leave that
-		// unchanged.
+		// Without a lease there is no way to tell whether the lessor is the primary, so leave
+		// h.Primary unchanged.
 		h.Expiry = 0
 		return
 	}
@@ -107,8 +108,9 @@ func (c *cluster) updateHolder(h *leaseHolder, m *member) {
 	}
 }
 
-// judged returns f with Fault set if S2 is the primary and has the wrong expiry time. That time
-// must be no earlier than the client was promised, and no later than the last checkpoint allows.
+// judged returns a copy of f, with Fault set if member S2 is the leader and has the wrong expiry time
+// for the lease. The lease must not expire before the time promised to the client, nor later than the
+// last checkpoint allows.
 func (f leaseFrame) judged() leaseFrame {
 	s2 := f.Members[1]
 	end := max(s2.Expiry, f.Now)

@@ -24,7 +24,8 @@ var (
 	mvccCompact = lang.Text{EN: "A compaction at revision %d:", ZH: "在revision %d壓縮："}
 )
 
-// playMVCC follows the records and the key index through writes, reads, a crash and compactions.
+// playMVCC shows how the stored records and the in-memory key index change during writes, reads, a
+// crash and compactions.
 func playMVCC(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
@@ -89,8 +90,8 @@ func playMVCC(story lang.Story) error {
 	return nil
 }
 
-// applySizes applies the scene's log entries for the key "size", from the consistent index up to
-// last.
+// applySizes applies the demo's log entries for the key "size". It starts with the first entry that
+// the store has not applied yet, and stops after the entry with index last.
 func applySizes(s *storage, last uint64) {
 	sizes := map[uint64]string{2: "M", 3: "", 4: "L"} // the value in each entry, where "" is a deletion
 	for s.ConsistentIndex() < last {

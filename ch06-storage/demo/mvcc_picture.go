@@ -25,7 +25,7 @@ type history struct {
 // A commit records how far the store had gotten when the backend last committed.
 type commit struct {
 	Rev   int64  `json:"rev"`
-	Index uint64 `json:"index"` // the consistent index
+	Index uint64 `json:"index"` // the index of the last applied log entry
 }
 
 func (s *storage) reached() commit { return commit{Rev: s.Rev(), Index: s.ConsistentIndex()} }
@@ -39,7 +39,7 @@ type record struct {
 	Value   string `json:"value"`
 	Created int64  `json:"created"` // 0 for a tombstone
 	Version int64  `json:"version"`
-	Found   bool   `json:"found,omitempty"` // whether the frame's read returns it
+	Found   bool   `json:"found,omitempty"` // whether the read shown in the frame returns this record
 
 	// These fields are set only in a frame that shows a compaction.
 	Gone   bool      `json:"gone,omitempty"`   // whether the record has been removed
@@ -47,8 +47,8 @@ type record struct {
 	Why    lang.Text `json:"why,omitzero"`     // why it is or is not needed
 }
 
-// historyOf returns a frame for the store's current state. If read is not 0, the frame marks the
-// records that a read at that revision returns.
+// historyOf returns a frame for the store's current state. If the read argument is not 0, it is a
+// revision, and the frame marks the records that a read at that revision returns.
 func historyOf(s *storage, saved commit, read int64) history {
 	h := history{Rev: s.Rev(), Saved: saved, Read: read, Keys: map[string][][]string{}}
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: read})

@@ -23,7 +23,7 @@ var (
 	}
 )
 
-// playNode shows files and directories, compare-and-swap, and TTLs.
+// playNode demonstrates the v2 store's files and directories, compare-and-swap, and TTLs.
 func playNode(story lang.Story) error {
 	var now clock
 	s := v2store.NewWithClock(now.now)

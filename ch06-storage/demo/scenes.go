@@ -1,6 +1,6 @@
 // Package demo contains the demos for chapter 6. Each demo, called a scene, is in the file of the
-// same name, and prints what happens as it uses a real store. The v2 scenes share the helpers in
-// v2.go, and the v3 scenes those in storage.go. The tour in tour.go plays a few of the scenes.
+// same name, and prints what happens as it uses a real store. The helpers for the v2 scenes are in
+// v2.go, and the helpers for the v3 scenes are in storage.go. The tour in tour.go plays a few scenes.
 //
 // A scene can also produce a picture for the browser, as a series of frames that hold plain data.
 // The files whose names end in _picture.go build those frames, and JavaScript in final/companion
@@ -102,18 +102,18 @@ var Scenes = []scene.Scene{
 	},
 }
 
-// must and check abort a scene when a call fails or an expectation is not met. They keep error
-// handling from hiding the calls that a scene is meant to show.
+// must and check abort a demo when a call fails or an expectation is not met. They keep error
+// handling from obscuring the calls that the demo is meant to show.
 var must, check = scene.Must, scene.Check
 
-// A clock is a fake clock that counts the seconds since a scene began. It moves only when the scene
+// A clock is a fake clock that counts the seconds since a demo began. It moves only when the demo
 // sets it.
 type clock float64
 
 func (c *clock) now() time.Time { return second(float64(*c)) }
 
-// second returns the time n seconds after the start of a scene. Scenes start in 2020, because the
-// v2 store treats an expiry time before 2000 as never.
+// second returns the time n seconds after the start of a demo. Demos start in the year 2020, because
+// the v2 store takes an expiry time before the year 2000 to mean "never expires".
 func second(n float64) time.Time {
 	start := time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
 	return start.Add(time.Duration(n * float64(time.Second)))

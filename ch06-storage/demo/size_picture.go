@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A pageStrip is one frame of the "strips" picture, which the size and btree scenes share. It shows
-// a line of pages, some of which are highlighted (drawn in ink).
+// A pageStrip is one frame of the "strips" picture, which the size and btree demos share. It shows a
+// row of database pages, some of which are highlighted.
 type pageStrip struct {
 	Label lang.Text `json:"label"`
 	Note  lang.Text `json:"note"`
@@ -19,7 +19,7 @@ type pageStrip struct {
 	Free  bool      `json:"free,omitempty"` // whether to draw the other pages as free space
 }
 
-// add appends a page to the strip.
+// add appends a page to the strip, and highlights the page if isInk is true.
 func (s *pageStrip) add(isInk bool) {
 	if last := len(s.Ink) - 1; isInk && last >= 0 && s.Ink[last][1] == s.Pages {
 		s.Ink[last][1]++ // extend the last range
@@ -29,7 +29,7 @@ func (s *pageStrip) add(isInk bool) {
 	s.Pages++
 }
 
-// A sizeMoment holds the texts for one step of the size scene.
+// A sizeMoment holds the name, label and caption for one step of the demo in [playSize].
 type sizeMoment struct {
 	name            string
 	label, sentence lang.Text

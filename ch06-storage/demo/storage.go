@@ -29,14 +29,14 @@ type storage struct {
 	now func() time.Time // the lessor's clock
 }
 
-// openStorage returns an empty storage, which the caller must remove. The storage starts no
-// goroutines, so the caller commits, compacts, syncs watchers and expires leases itself.
+// openStorage returns an empty storage, on which the caller must eventually call remove. The storage
+// starts no goroutines, so it is up to the caller to commit, compact, sync watchers and expire leases.
 func openStorage(now func() time.Time) *storage {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
 
-	// Create the file with a fixed page size, so that scenes print the same on every machine. The
-	// backend would use the machine's page size, but keeps that of an existing file.
+	// Create the file with a fixed page size, so that the demos print the same output everywhere. The
+	// backend uses the machine's page size for a new file, but keeps the page size of an existing one.
 	db, err := bolt.Open(filepath.Join(dir, "db"), 0o600, &bolt.Options{PageSize: pageSize, NoFreelistSync: true})
 	must(err)
 	must(db.Close())
@@ -108,7 +108,7 @@ func (s *storage) value(key string, rev int64) string {
 	return string(res.KVs[0].Value())
 }
 
-// pairs lists all keys and their values at revision rev, where 0 means the current one.
+// pairs lists all keys and their values at revision rev, where 0 means the current revision.
 func (s *storage) pairs(rev int64) string {
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: rev})
 	must(err)

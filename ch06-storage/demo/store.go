@@ -27,8 +27,8 @@ var (
 	}
 )
 
-// playStore shows the different writes, and that members expire the same keys in the same order,
-// regardless of their clocks and of whether they were recovered from a snapshot.
+// playStore shows the kinds of write that the v2 store supports. It then shows that members expire
+// the same keys in the same order, even if their clocks differ or they were restored from a snapshot.
 func playStore(story lang.Story) error {
 	story.Scene(storeWrites)
 	s := v2store.New("/0", "/1")
@@ -83,7 +83,8 @@ func showEqualExpiries(p *v2Picture) {
 	check(order4 == order5, "both members have the same events")
 }
 
-// expire applies a SYNC entry for second 5, and returns the paths that expired, in order.
+// expire deletes the keys that have expired by second 5 of the demo, as a SYNC entry from the leader
+// would. It returns their paths in the order in which they were deleted.
 func expire(s v2store.Store) string {
 	w, err := s.Watch("/", recursive, stream, 0)
 	must(err)
@@ -96,8 +97,9 @@ func expire(s v2store.Store) string {
 	return strings.Join(paths, " ")
 }
 
-// competeForLock applies three entries to a new store whose clock shows now. Client A takes a lock,
-// the leader announces its time with a SYNC entry, and client B tries to take the lock.
+// competeForLock creates a store whose clock is set to the given time, and applies three log entries
+// to it. Client A takes a lock, the leader announces its own time with a SYNC entry, and client B
+// tries to take the lock.
 func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 	s := v2store.NewWithClock(now.now, "/0", "/1")
 	p.members = append(p.members, v2Member{name: member, clock: &now, store: s})

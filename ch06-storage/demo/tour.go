@@ -5,8 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Tour shows how the v3 store keeps the history of its keys, and how crashes and watchers depend on
-// it.
+// Tour is the chapter's guided tour. It shows how the v3 store keeps the history of its keys, how it
+// recovers from a crash, and how slow watchers catch up from that history.
 var Tour = scene.Tour{
 	Chapter: "ch06-storage",
 	Opening: lang.Text{

@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last of
-// them has handled a request.
+// A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last store
+// in the list has handled a request.
 type v2Frame struct {
 	Request  string       `json:"request,omitempty"`
 	Response string       `json:"response,omitempty"`
@@ -27,7 +27,7 @@ type v2State struct {
 	Index uint64   `json:"index"`
 	InHub int      `json:"inHub"` // the number of watchers
 	Nodes []v2Node `json:"nodes"` // all nodes, with each directory before its children
-	Slots []v2Slot `json:"slots"` // a selection of the history's slots, most important first
+	Slots []v2Slot `json:"slots"` // some slots of the event history's ring buffer, most important first
 	Front int      `json:"front"` // the slot of the oldest event
 	Back  int      `json:"back"`  // the slot that will be written next
 }
@@ -39,10 +39,10 @@ type v2Node struct {
 	Value    string  `json:"value,omitempty"`
 	Created  uint64  `json:"created"`
 	Modified uint64  `json:"modified"`
-	Expires  float64 `json:"expires,omitempty"` // in seconds since the start of the scene
+	Expires  float64 `json:"expires,omitempty"` // in seconds since the start of the demo
 }
 
-// A v2Slot describes one slot in the history's ring buffer, and the event in it.
+// A v2Slot describes one slot in the ring buffer of past events, and the event in that slot.
 type v2Slot struct {
 	Slot    int     `json:"slot"`
 	Index   uint64  `json:"index,omitempty"` // 0 if the slot is empty
@@ -81,15 +81,15 @@ type v2Member struct {
 	store v2store.Store
 }
 
-// A v2Picture prints the steps of a v2 scene, and draws a frame for each.
+// A v2Picture prints the steps of a v2 demo, and draws a frame for each step.
 type v2Picture struct {
 	lang.Story
 	sentences map[string]lang.Text // the caption for each frame, by name
 	members   []v2Member
 	watchers  []*v2Watcher
 	recent    int    // how many of the newest events to draw, or 0 to leave out the history
-	broken    string // set by a failed expect
-	ended     bool   // whether a broken frame has been drawn, after which the captions would be untrue
+	broken    string // what to mark as wrong, after a check by [v2Picture.expect] has failed
+	ended     bool   // whether such a failure has been drawn; drawing then stops, as later captions would be wrong
 }
 
 func newV2Picture(story lang.Story, sentences map[string]lang.Text, recent int) *v2Picture {
@@ -103,16 +103,17 @@ func (p *v2Picture) show(frame, request, response string) {
 	p.draw(frame, request, response)
 }
 
-// showWatchers is like show, for a response that lists who got which events. It leaves the response
-// out of the frame, because the picture already shows that on the watchers themselves.
+// showWatchers is like [v2Picture.show], but for a response that lists which watchers got which
+// events. It leaves the response out of the frame, because the picture already shows each watcher's
+// events next to the watcher.
 func (p *v2Picture) showWatchers(frame, request, response string) {
 	show(p.Story, request, response)
 	p.draw(frame, request, "")
 }
 
-// expect checks a rule that a planted bug might break. If the rule does not hold, the next frame
-// marks place as wrong, gets the "damage" caption, and ends the picture. A place is a path, a
-// watcher or an event.
+// expect checks a condition that one of the labs' deliberate bugs might violate. If holds is false,
+// the next frame is the last one, shows the caption named "damage", and marks place as wrong. The
+// place argument names a path, a watcher or an event.
 func (p *v2Picture) expect(holds bool, place string) {
 	if !holds {
 		p.broken = place
@@ -137,8 +138,9 @@ func (p *v2Picture) draw(frame, request, response string) {
 	p.Draw(frame, f, sentence)
 }
 
-// state describes the member's store, including up to recent of its newest events. It gets at the
-// store's internals by decoding a snapshot, which contains the whole tree and the whole history.
+// state describes the member's store, including its newest events, whose number is limited by the
+// recent argument. To see the store's internals, it decodes a snapshot, which contains the whole tree
+// and the whole event history.
 func (m v2Member) state(recent int) v2State {
 	var saved struct {
 		Root       savedNode

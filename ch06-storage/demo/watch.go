@@ -36,7 +36,8 @@ var (
 
 var watchKeys = interval.New([]byte("a"), []byte("c"))
 
-// playWatch follows watchers as they move between the synced, unsynced and victim states.
+// playWatch follows watchers as they move between three states: synced (up to date), unsynced
+// (catching up), and victim (waiting for a slow client to make room).
 func playWatch(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
@@ -110,8 +111,8 @@ func showSnapshot(story lang.Story) {
 	w.take()
 }
 
-// watching runs the steps of the watch scene on a store with a single stream. After each step, it
-// prints how many watchers are in each state.
+// The watching type runs the steps of the watch demo on a store with a single stream. After each
+// step, it prints how many watchers are in each state.
 type watching struct {
 	story  lang.Story
 	store  *storage
@@ -138,7 +139,7 @@ func (w *watching) watchFrom(rev int64) error {
 	return err
 }
 
-// sync lets all unsynced watchers catch up, as the sync loop would in a server.
+// sync lets all watchers that are behind catch up, as a background goroutine would in a server.
 func (w *watching) sync() {
 	for w.store.SyncWatchers() {
 	}

@@ -12,11 +12,11 @@ import (
 // A watchFrame is one frame of the "watchers" picture. It shows the store's history, how far each
 // watcher has gotten in it, and the responses that are on their way to the client.
 type watchFrame struct {
-	Follower  bool  `json:"follower,omitempty"` // whether this is the follower in the last part of the scene
+	Follower  bool  `json:"follower,omitempty"` // whether the store is the follower in the last part of the demo
 	Rev       int64 `json:"rev"`
 	Compacted int64 `json:"compacted"`
 	Bytes     int   `json:"bytes"` // the size of the responses waiting in the stream
-	Limit     int   `json:"limit"` // the most that the stream can hold
+	Limit     int   `json:"limit"` // the number of bytes that the stream can hold
 
 	History  []watchEvent `json:"history,omitempty"`
 	Watchers []watchRow   `json:"watchers,omitempty"`
@@ -34,7 +34,7 @@ type watchEvent struct {
 
 func (e watchEvent) String() string { return fmt.Sprintf("%s@%d", e.Key, e.Rev) }
 
-// A watchRow describes one watcher. Every watcher in this scene watches [a,c) from revision 2.
+// A watchRow describes one watcher. Every watcher in the demo watches the keys [a,c) from revision 2.
 type watchRow struct {
 	Name     string       `json:"name"`
 	State    string       `json:"state"`
@@ -87,8 +87,8 @@ func (w *watching) draw(step string) {
 	w.story.Draw(name, f, f.sentence(step))
 }
 
-// recordNewPuts brings w.history up to date. Each revision in this scene is a single put, and the
-// first is 2.
+// recordNewPuts brings w.history up to date. It relies on each revision in the demo being a single
+// put, starting with revision 2.
 func (w *watching) recordNewPuts() {
 	for rev := int64(len(w.history)) + 2; rev <= w.store.Rev(); rev++ {
 		res, err := w.store.Range(interval.All(), mvcc.RangeOptions{Rev: rev})
@@ -118,8 +118,8 @@ func (w *watching) frame(hasTaken bool) watchFrame {
 		History:   w.history,
 	}
 
-	// The stream forgets a canceled watcher as soon as its final response is taken. Show it one
-	// last time.
+	// The stream forgets a canceled watcher as soon as its final response is taken. Show that watcher
+	// one last time.
 	if last := len(w.taken) - 1; hasTaken && last >= 0 && w.taken[last].CompactRevision != 0 {
 		stream.Watchers = append(stream.Watchers, mvcc.WatcherState{ID: w.taken[last].WatchID, State: "gone"})
 	}
@@ -138,8 +138,8 @@ func (w *watching) frame(hasTaken bool) watchFrame {
 	return f
 }
 
-// findFaults sets Lost and Twice by comparing what the watcher was sent with the history. Both stay
-// empty unless the store has a planted bug.
+// findFaults sets Lost and Twice by comparing the events sent to the watcher with the history of puts.
+// Both fields stay empty unless one of the labs' deliberate bugs has been planted in the store.
 func (row *watchRow) findFaults(history []watchEvent) {
 	sent := map[string]int{}
 	for _, e := range slices.Concat(row.Received, row.Waiting) {
@@ -188,8 +188,8 @@ func (f watchFrame) sentence(step string) lang.Text {
 }
 
 // watchSentences holds the captions for steps other than puts, keyed by the step and the watcher's
-// state after it. The arguments are the watcher's name, its next revision, the store's revision and
-// the compact revision.
+// state after that step. Each caption is a format string whose arguments are the watcher's name, its
+// next revision, the store's revision and the compact revision.
 var watchSentences = map[[2]string]lang.Text{
 	{"watch", "unsynced"}: {
 		EN: "%[1]s watches [a,c) from revision %[2]d, in the past: it is unsynced.",

@@ -21,7 +21,7 @@ import (
 // Invariants:
 //  1. Intervals that contain the same keys have the same shape. For example, New turns [k, k+0x00)
 //     into the point k, and [k, e) with e <= k into the empty set.
-//  2. begin is the smallest key in the set, and end is set only if the shape is bounded.
+//  2. The begin field is the smallest key in the set. The end field is set only if the shape is bounded.
 type Interval struct {
 	shape shape
 	begin []byte

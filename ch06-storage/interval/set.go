@@ -41,13 +41,13 @@ func (s Set) Covers(iv Interval) bool {
 	return found && part.endsWithOrAfter(iv)
 }
 
-// A Seeker searches a sorted collection of keys. It returns the smallest key that is not less than
-// from, or false if there is none.
+// A Seeker searches a sorted collection of keys. It returns the smallest key that is greater than or
+// equal to its argument, and reports whether there is such a key.
 type Seeker func(from []byte) (key []byte, found bool)
 
-// CoversAll reports whether every key of a collection is in the set. When it finds a key in one part
-// of the set, it skips all other keys in that part. Its cost therefore depends on the number of parts
-// that hold keys, and not on the number of keys.
+// CoversAll reports whether the set contains every key of the collection that seek searches. When it
+// finds a key in one of the set's intervals, it skips all other keys in that interval. Its cost
+// therefore depends on the number of intervals that hold keys, and not on the number of keys.
 func (s Set) CoversAll(seek Seeker) bool {
 	var from []byte
 	for {
@@ -67,7 +67,7 @@ func (s Set) CoversAll(seek Seeker) bool {
 	}
 }
 
-// partContaining returns the part of the set that contains key, if there is one.
+// partContaining returns the interval of the set that contains key, if there is one.
 func (s Set) partContaining(key []byte) (part Interval, found bool) {
 	i := sort.Search(len(s.parts), func(i int) bool { return bytes.Compare(s.parts[i].begin, key) > 0 })
 	if i == 0 {
@@ -76,7 +76,7 @@ func (s Set) partContaining(key []byte) (part Interval, found bool) {
 	return s.parts[i-1], s.parts[i-1].EndsAfter(key)
 }
 
-// reaches reports whether key is in iv, or is the first key after it.
+// reaches reports whether key is in iv, or is the first key after the end of iv.
 func (iv Interval) reaches(key []byte) bool {
 	if iv.EndsAfter(key) {
 		return true
@@ -87,7 +87,8 @@ func (iv Interval) reaches(key []byte) bool {
 	return bytes.Equal(iv.end, key)
 }
 
-// extendedTo returns the union of iv and next, which must begin inside iv or exactly where it ends.
+// extendedTo returns the union of iv and next. The interval next must begin inside iv or exactly
+// where iv ends.
 func (iv Interval) extendedTo(next Interval) Interval {
 	if iv.endsWithOrAfter(next) {
 		return iv

@@ -190,8 +190,8 @@ func (n *node[V]) withoutFirst() (rest, first *node[V]) {
 	return n.balanced(), first
 }
 
-// balanced restores invariants 2 and 3 after the height of one child has changed by one, and
-// returns the node that replaces n.
+// balanced rebalances n's subtree after the height of one child has changed by one, which restores
+// invariants 2 and 3 of [Tree]. It returns the node that takes n's place.
 func (n *node[V]) balanced() *node[V] {
 	switch n.balance() {
 	case -2:

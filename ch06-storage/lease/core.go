@@ -11,7 +11,8 @@ import (
 	"github.com/google/btree"
 )
 
-// These errors never reach a client. The lessor removes their cause and retries the renewal.
+// These errors never reach a client. When a renewal fails with one of them, the lessor deals with the
+// cause and then retries.
 var (
 	errExpired      = errors.New("lease has expired and is waiting to be revoked")
 	errCheckpointed = errors.New("lease has a checkpoint that must be cleared first")
@@ -25,15 +26,15 @@ type lease struct {
 	remaining int64                    // seconds left at the last checkpoint, or 0 if there is none
 	items     *btree.BTreeG[LeaseItem] // attached keys, in order
 
-	// These fields are used only on the primary.
+	// These fields are used only on the primary, which is the Raft leader's lessor.
 	expiry         time.Time // the zero time means that the lease does not expire
 	offer          timer     // when to offer the lease to the server for revocation
 	checkpoint     timer     // when the next checkpoint is due
 	checkpointSent bool      // whether a checkpoint has been proposed since the last renewal
 }
 
-// spareNodes is shared by the trees of all leases. Otherwise each tree would allocate a free list of
-// its own, which is larger than a typical lease.
+// spareNodes is the free list of B-tree nodes that all leases share for their sets of keys. Otherwise
+// each lease would allocate a free list of its own, which is larger than a typical lease.
 var spareNodes = btree.NewFreeListG[LeaseItem](btree.DefaultFreeListSize)
 
 func (l *lease) expired(now time.Time) bool {
@@ -43,20 +44,23 @@ func (l *lease) expired(now time.Time) bool {
 // core keeps track of all leases. It has no locks, no goroutines and no clock. The caller passes in
 // the current time, which must never go backward.
 //
+// Only the primary, which is the Raft leader's lessor, expires leases. It does so by offering each
+// expired lease to the server, which then proposes to revoke the lease.
+//
 // Invariants:
-//  1. A key belongs to at most one lease: items[k] is l if and only if l is in leases and l.items
+//  1. A key belongs to at most one lease: c.items[k] is l if and only if l is in c.leases and l.items
 //     contains k.
-//  2. A lease's id, ttl, remaining and items change only in restore, grant, revoke, setRemaining,
-//     attach, detach and assign, and never in a way that depends on the time or on being primary.
-//     They are therefore the same on all members that have applied the same entries.
-//  3. On the primary, every lease has an expiry time and is queued in offers for that time or a
+//  2. A lease's id, ttl, remaining and items fields change only in the methods restore, grant, revoke,
+//     setRemaining, attach, detach and assign, and never in a way that depends on the time or on being
+//     primary. They are therefore the same on all members that have applied the same entries.
+//  3. On the primary, every lease has an expiry time and is in the offers queue for that time or a
 //     later one, so it is never offered early. On other members, no lease has an expiry time and
 //     both queues are empty.
 //  4. An expired lease stays expired until it is revoked or the primary is demoted. It cannot be
 //     renewed, because the server may be about to delete its keys.
 //  5. An expired lease is offered again and again until it is revoked, in case a proposal is lost.
-//  6. The primary's checkpoints never understate the time that a lease has left. If a late
-//     checkpoint from an earlier primary does, the primary sends a correction.
+//  6. A checkpoint, which records a lease's remaining time in the Raft log, never understates that
+//     time. If a delayed checkpoint from an earlier primary does, the primary sends a correction.
 type core struct {
 	minTTL             int64         // in seconds
 	checkpointInterval time.Duration // 0 disables checkpoints
@@ -112,7 +116,7 @@ func (c *core) add(id ID, ttl, remaining int64) *lease {
 	return l
 }
 
-// revoke removes the lease and its items.
+// revoke removes the lease and forgets which keys were attached to it.
 func (c *core) revoke(id ID) error {
 	l := c.leases[id]
 	if l == nil {
@@ -131,8 +135,8 @@ func (c *core) revoke(id ID) error {
 	return nil
 }
 
-// keys returns the keys of a lease in ascending order. Revoking the lease deletes them in this
-// order, which determines their sub revisions, so it must be the same on all members.
+// keys returns the keys of a lease in ascending order. Revoking the lease deletes the keys in this
+// order, which determines their sub revisions, so the order must be the same on all members.
 func (c *core) keys(id ID) (keys []string, err error) {
 	l := c.leases[id]
 	if l == nil {
@@ -147,7 +151,7 @@ func (c *core) keys(id ID) (keys []string, err error) {
 	return keys, nil
 }
 
-// seek returns the smallest key of a lease that is not less than from.
+// seek returns the smallest key attached to the lease that is greater than or equal to the given key.
 func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
 	l := c.leases[id]
 	if l == nil {
@@ -218,7 +222,8 @@ func (c *core) release(item LeaseItem) {
 	delete(c.items, item)
 }
 
-// mustOwn checks invariant 1 for an item that is about to be removed from l.
+// mustOwn panics unless item and l refer to each other (invariant 1 of [core]). It is called just
+// before the item is removed from l.
 func (c *core) mustOwn(l *lease, item LeaseItem) {
 	owns := l.items.Has(item)
 	if !owns || c.items[item] != l || c.leases[l.id] != l {
@@ -227,8 +232,9 @@ func (c *core) mustOwn(l *lease, item LeaseItem) {
 	}
 }
 
-// setRemaining applies a checkpoint, or clears it if remaining is 0. It leaves the expiry time
-// alone, because the primary knows that more precisely than any checkpoint does.
+// setRemaining applies a checkpoint, which records how many seconds a lease has left. A value of 0
+// clears the checkpoint. The lease's expiry time is left alone, because the leader knows that time
+// more precisely than any checkpoint does.
 func (c *core) setRemaining(id ID, remaining int64, now time.Time) (*lease, error) {
 	l := c.leases[id]
 	if l == nil {
@@ -237,7 +243,7 @@ func (c *core) setRemaining(id ID, remaining int64, now time.Time) (*lease, erro
 
 	l.remaining = remaining
 	if c.primary && c.checkpointInterval > 0 && remaining > 0 && seconds(remaining) < l.expiry.Sub(now) {
-		c.checkpoints.set(l, now) // invariant 6
+		c.checkpoints.set(l, now) // the checkpoint is too short, so send a correction (invariant 6)
 	}
 	return l, nil
 }

@@ -8,23 +8,25 @@ import (
 )
 
 const (
-	// revokeRate is the maximum number of leases offered per second. Each one becomes a Raft
-	// entry, so without a limit a mass expiry would crowd out the writes of clients.
+	// revokeRate is the maximum number of expired leases per second that the server is asked to
+	// revoke. Each revocation is a Raft entry, so without a limit a mass expiry would crowd out the
+	// writes of clients.
 	revokeRate = 1000
 
-	// promotedRate is the maximum number of leases that expire per second after a promotion. It is
-	// lower than revokeRate, to leave room for leases that are granted later.
+	// promotedRate is the maximum number of leases that expire per second after this member becomes
+	// the leader. It is lower than revokeRate, to leave room for leases that are granted later.
 	promotedRate = revokeRate * 3 / 4
 
-	// retryInterval is how long to wait before offering an expired lease again.
+	// retryInterval is how long to wait before asking the server again to revoke an expired lease.
 	retryInterval = 3 * time.Second
 )
 
 // This file contains the primary's time-dependent logic, which maintains invariant 3 of core.
 
-// start sets the expiry time of a lease and queues it. It never moves the expiry time backward.
-// Otherwise a renewal right after a promotion would cancel the extension (see promote), even though
-// the old primary may still be renewing the lease.
+// start sets the expiry time of a lease, and schedules its revocation and its next checkpoint. It
+// never moves the expiry time backward. Otherwise a renewal right after a change of leader would
+// cancel the extra time that [core.promote] added, even though the old leader may still be renewing
+// the lease.
 func (c *core) start(l *lease, expiry, now time.Time) {
 	if expiry.After(l.expiry) {
 		l.expiry = expiry
@@ -33,8 +35,9 @@ func (c *core) start(l *lease, expiry, now time.Time) {
 	c.scheduleCheckpoint(l, now)
 }
 
-// life returns how long a lease should live after a promotion. If checkpoints are disabled, it
-// ignores any checkpoint left by an earlier primary, because renewals would not have cleared it.
+// life returns how long a lease should live after this member becomes the leader. That is the time
+// left at the lease's last checkpoint, or else its full TTL. If checkpoints are disabled, any
+// checkpoint from an earlier leader is ignored, because later renewals would not have cleared it.
 func (c *core) life(l *lease) time.Duration {
 	if c.checkpointInterval > 0 && l.remaining > 0 {
 		return seconds(l.remaining)
@@ -42,9 +45,10 @@ func (c *core) life(l *lease) time.Duration {
 	return seconds(l.ttl)
 }
 
-// promote makes this lessor the primary, and gives every lease an expiry time. Only the old primary
-// knew when each lease was last renewed, so each one gets its full TTL (or its checkpoint) again,
-// plus extend, which covers the time during which the old primary may still be renewing leases.
+// promote makes this lessor the primary, the one that expires leases, and gives every lease an expiry
+// time. Only the old primary knew when each lease was last renewed, so each lease gets its full TTL
+// again, or the time left at its last checkpoint. The extend argument is added to that, to cover the
+// period during which the old primary may still be renewing leases.
 //
 // On its own, that would make all leases with the same TTL expire at the same moment. To spread them
 // out, each lease expires at least one second after the one that is promotedRate places ahead of it.
@@ -65,15 +69,16 @@ func (c *core) promote(now time.Time, extend time.Duration) {
 	}
 }
 
-// leaseLife is a lease together with its sort keys. The keys are computed in advance to keep the
-// sort fast, because clients are blocked during a promotion.
+// A leaseLife is a lease together with the values by which [core.sortedByLife] sorts it. They are
+// computed in advance to keep the sort fast, because clients are blocked while a new leader sorts its
+// leases.
 type leaseLife struct {
 	life time.Duration
 	id   ID
 	l    *lease
 }
 
-// sortedByLife returns all leases, the shortest life first.
+// sortedByLife returns all leases in ascending order of their lifetime, as computed by [core.life].
 func (c *core) sortedByLife() []leaseLife {
 	list := make([]leaseLife, 0, len(c.leases))
 	for id, l := range c.leases {
@@ -102,7 +107,8 @@ func (c *core) demote() {
 }
 
 // renew extends a lease and returns its TTL in seconds. If it returns errExpired or errCheckpointed,
-// the caller should try again later. The caller sets cleared once it has cleared the checkpoint.
+// the caller should try again later. After errCheckpointed, the caller must first clear the lease's
+// checkpoint through the Raft log, and then pass true for cleared.
 func (c *core) renew(id ID, now time.Time, cleared bool) (ttl int64, err error) {
 	l := c.leases[id]
 	switch {
@@ -121,8 +127,8 @@ func (c *core) renew(id ID, now time.Time, cleared bool) (ttl int64, err error) 
 	return l.ttl, nil
 }
 
-// expired returns up to limit leases that are due to be offered, earliest first, and schedules each
-// of them to be offered again.
+// expired returns up to limit expired leases that the server should now be asked to revoke, earliest
+// first. Each one will be returned again after retryInterval, unless it has been revoked by then.
 func (c *core) expired(now time.Time, limit int) (list []*Lease) {
 	for len(list) < limit {
 		l := c.offers.first()
@@ -134,7 +140,7 @@ func (c *core) expired(now time.Time, limit int) (list []*Lease) {
 				uint64(l.id), now, l.expiry, c.primary))
 		}
 
-		c.offers.set(l, now.Add(retryInterval)) // invariant 5
+		c.offers.set(l, now.Add(retryInterval)) // in case the revocation is lost (invariant 5)
 		list = append(list, l.snapshot(now))
 	}
 	return list
@@ -146,13 +152,14 @@ func (c *core) isExpired(id ID, now time.Time) bool {
 	return l != nil && l.expired(now)
 }
 
-// A checkpoint records how many whole seconds a lease has left. A value of 0 clears the previous one.
+// A checkpoint records how many whole seconds a lease has left. A value of 0 clears the lease's
+// previous checkpoint.
 type checkpoint struct {
 	id        ID
 	remaining int64
 }
 
-// dueCheckpoints returns at most limit checkpoints that are due.
+// dueCheckpoints returns up to limit checkpoints that should now be sent through the Raft log.
 func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 	for len(list) < limit {
 		l := c.checkpoints.first()
@@ -169,12 +176,12 @@ func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 	return list
 }
 
-// checkpointValue returns the checkpoint that the members should have for l. A lease that still has
-// its full TTL left (or more, after a promotion) needs none, so the result is 0.
+// checkpointValue returns the number of seconds that a checkpoint of l should record as remaining. A
+// lease that has at least its full TTL left needs no checkpoint, so the result is then 0.
 func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 	left := l.expiry.Sub(now)
 	if left <= 0 {
-		return l.remaining // it is about to be revoked
+		return l.remaining // the lease is about to be revoked, so leave its checkpoint unchanged
 	}
 	remaining = ceilSeconds(left)
 	if remaining >= l.ttl {
@@ -183,8 +190,8 @@ func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 	return remaining
 }
 
-// scheduleCheckpoint schedules the lease's next checkpoint for one interval from now. A lease that
-// expires before then gets none, because it would not be worth a Raft entry.
+// scheduleCheckpoint schedules the lease's next checkpoint for one interval from now. If the lease
+// will expire before then, no checkpoint is scheduled, because it would not be worth a Raft entry.
 func (c *core) scheduleCheckpoint(l *lease, now time.Time) {
 	if c.checkpointInterval > 0 && l.expiry.Sub(now) > c.checkpointInterval {
 		c.checkpoints.set(l, now.Add(c.checkpointInterval))

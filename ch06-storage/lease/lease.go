@@ -22,8 +22,8 @@ const (
 	// time.Duration.
 	MaxTTL = 9_000_000_000
 
-	// Forever is the remaining time of every lease on a member that is not the primary, because
-	// leases do not expire there.
+	// Forever is the remaining time of every lease on a member that is not the leader, because only
+	// the leader expires leases.
 	Forever = time.Duration(math.MaxInt64)
 )
 
@@ -49,13 +49,13 @@ type Lease struct {
 	TTL          int64 // in seconds, as granted
 	RemainingTTL int64 // seconds left at the last checkpoint, or 0 if there is none
 
-	// Remaining is the time until the lease expires, or Forever if this member is not the primary.
+	// Remaining is the time until the lease expires, or Forever if this member is not the leader.
 	// It is zero or negative if the lease has expired but has not been revoked yet.
 	Remaining time.Duration
 }
 
 // MinTTL returns the shortest TTL that a server should grant, in seconds. It leaves enough time to
-// elect a new leader before a lease expires. With 10 ticks of 100 ms each, the result is 2.
+// elect a new leader before a lease expires. For 10 election ticks of 100 ms each, it returns 2.
 func MinTTL(electionTicks int, heartbeat time.Duration) int64 {
 	return ceilSeconds(time.Duration(3*electionTicks/2) * heartbeat)
 }
@@ -97,7 +97,8 @@ func (l *lease) persistTo(tx backend.BatchTx) {
 	tx.UnsafePut(backend.BucketLease, recordKey(l.id), l.record())
 }
 
-// readRecord restores one lease. Its TTL is raised to this server's minimum.
+// readRecord restores one lease from its key and value in the "lease" bucket. A TTL below this
+// server's minimum is raised to the minimum.
 func (c *core) readRecord(k, v []byte) error {
 	damaged := func(what string) error {
 		return fmt.Errorf("lease: record of lease %x is damaged (%s): restore the member from a snapshot", k, what)
@@ -119,8 +120,8 @@ func (c *core) readRecord(k, v []byte) error {
 	return nil
 }
 
-// initAndRecover loads all leases from a backend, and returns a core that is not primary. The leases
-// have no keys yet: the store attaches those as it loads them.
+// initAndRecover loads all leases from a backend into a new core, which is not yet the primary and so
+// expires nothing. The leases have no keys yet. The store attaches each key as it loads it.
 func initAndRecover(b backend.Backend, minTTL int64) (*core, error) {
 	c := newCore(minTTL)
 	tx := b.BatchTx()

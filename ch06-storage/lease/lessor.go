@@ -26,16 +26,22 @@ type TxnDelete interface {
 	Abort()
 }
 
-// RangeDeleter begins a TxnDelete. The server's implementation also updates the consistent index.
+// A RangeDeleter begins the transaction that deletes a lease's keys. In the server's implementation,
+// that transaction also records the index of the Raft entry being applied.
 type RangeDeleter func() TxnDelete
 
-// Checkpointer proposes checkpoints, and returns once this member has applied them or ctx is done.
-// Every member calls [Lessor.Checkpoint] when it applies the proposal.
+// A Checkpointer proposes checkpoints, which record how long leases have left, to the Raft log. It
+// returns once this member has applied them or ctx is done. Every member calls [Lessor.Checkpoint]
+// when it applies the proposal.
 type Checkpointer func(ctx context.Context, r *pb.LeaseCheckpointRequest) error
 
-// A Lessor manages the leases of one member (book §6.2.3). It is safe for concurrent use. The methods
-// from Grant to Assign change replicated state, so they may be called only while applying an entry
-// or loading the store. They return ErrLeaseNotFound if the lease that they refer to does not exist.
+// A Lessor manages the leases of one member (book §6.2.3). It is safe for concurrent use.
+//
+// The lessor of the Raft leader is called the primary, and only the primary renews and expires leases.
+// It offers each expired lease to the server, which then proposes to revoke the lease.
+//
+// The methods from Grant to Assign change replicated state, so they may be called only while applying
+// an entry or loading the store. They return ErrLeaseNotFound if the given lease does not exist.
 type Lessor interface {
 	// Grant creates a lease that lasts for at least ttlSeconds. A TTL below the minimum is raised
 	// to the minimum. It returns ErrLeaseNotFound if id is NoLease, ErrLeaseTTLTooLarge if the TTL
@@ -67,9 +73,9 @@ type Lessor interface {
 	Leases() []*Lease
 
 	// Promote makes this lessor the primary, and is called when its member becomes the leader.
-	// Every lease gets its full TTL again (or its checkpoint, if it has one), plus extend. The
-	// extension covers the time during which the old primary may still be renewing leases, which
-	// is one election timeout. Expiry times are spread out, so that not too many fall together.
+	// Every lease gets its full TTL again (or the time left at its last checkpoint), plus extend.
+	// The extension covers the time during which the old primary may still be renewing leases, which
+	// is one election timeout. Expiry times are spread out, so that not too many coincide.
 	Promote(extend time.Duration)
 	// Demote undoes Promote. Afterward, no lease expires on this member.
 	Demote()
@@ -77,34 +83,35 @@ type Lessor interface {
 	// expired, Renew waits until it is revoked or the leader changes. It returns ErrLeaseNotFound,
 	// ErrNotPrimary (also after Stop), or an error from ctx, the Checkpointer or the Leadership.
 	//
-	// A member may not know yet that it has lost the leadership. If a Leadership has been set,
-	// Renew checks it, and one confirmation covers all renewals for the duration of extend (see
-	// Promote). Otherwise, the caller must confirm the leadership before calling Renew.
+	// A member may not know yet that it has lost the leadership. If SetLeadership has been called,
+	// Renew confirms the leadership, and one confirmation covers all renewals for the duration that
+	// was passed to Promote. Otherwise, the caller must confirm the leadership before calling Renew.
 	Renew(ctx context.Context, id ID) (ttlSeconds int64, err error)
-	// ExpiredLeasesC returns the channel on which expired leases are offered, at a rate of up to
-	// 1,000 per second. A lease is offered again every 3 seconds until it is revoked, and cannot be
-	// renewed in the meantime.
+	// ExpiredLeasesC returns the channel on which expired leases are offered to the server for
+	// revocation, at a rate of up to 1,000 per second. A lease is offered again every 3 seconds until
+	// it is revoked, and cannot be renewed in the meantime.
 	ExpiredLeasesC() <-chan []*Lease
 	// IsExpired reports whether the lease has expired but has not been revoked yet.
 	IsExpired(id ID) bool
 	// ConfirmExpired is like IsExpired, but confirms the leadership first. The server calls it
 	// just before proposing a revocation. If the process was paused after the offer, the lease may
-	// have been renewed since, either by another leader or by this one after a second promotion
+	// have been renewed since, either by another leader or by this member after being reelected
 	// (regression L1). It returns an error if the leadership cannot be confirmed.
 	ConfirmExpired(ctx context.Context, id ID) (bool, error)
 
-	// Expired returns up to 500 leases that are due to be offered. It replaces ExpiredLeasesC
-	// when Config.Manual is set.
+	// Expired returns up to 500 expired leases that the caller should now propose to revoke. It
+	// replaces ExpiredLeasesC when Config.Manual is set.
 	Expired() []*Lease
 	// DueCheckpoints returns up to 1,000 checkpoints for the caller to propose, or nil if none
 	// are due.
 	DueCheckpoints() *pb.LeaseCheckpointRequest
 
-	// SetLeadership sets the means of confirming the leadership. Until it is called, nothing is
-	// confirmed. A confirmation must take less time than the extension passed to Promote.
+	// SetLeadership tells the lessor how to confirm that its member is still the leader. Until it is
+	// called, the lessor skips that check. A confirmation must take less time than the extension
+	// passed to Promote.
 	SetLeadership(ls Leadership)
 
-	// SetRangeDeleter tells Revoke how to delete keys. It must be called before any are attached.
+	// SetRangeDeleter tells Revoke how to delete keys. It must be called before any keys are attached.
 	SetRangeDeleter(rd RangeDeleter)
 	// SetCheckpointer enables checkpoints.
 	SetCheckpointer(cp Checkpointer)
@@ -124,9 +131,9 @@ type Config struct {
 	// CheckpointPersist writes checkpoints to the backend, so that they survive a restart.
 	CheckpointPersist bool
 
-	// OnWrite, if set, is called with the batch lock held, after Grant or Checkpoint has written a
-	// record. The server uses it to commit the consistent index together with the record. (Even
-	// without that, applying such an entry twice would be harmless. See regression L6.)
+	// OnWrite, if set, is called with tx still locked, after Grant or Checkpoint has written a lease's
+	// record. The server uses it to commit the index of the applied Raft entry together with the
+	// record. (Even without that, applying such an entry twice would be harmless. See regression L6.)
 	OnWrite func(tx backend.BatchTx)
 
 	// Now returns the current time. The default is time.Now.
@@ -149,10 +156,12 @@ func (c *Config) fillDefaults() {
 	}
 }
 
-// lessor adds locks, a clock, the bucket and a goroutine (runLoop) to core.
+// lessor implements [Lessor]. It wraps a [core], adding locks, a clock, storage in the backend, and a
+// background goroutine (runLoop).
 //
-// The locks are acquired in this order: the store's locks, the batch lock, and mu. mu must not be
-// held while a transaction begins or ends, because the store calls Assign at the end of one.
+// The locks are acquired in this order: the store's locks, the backend's batch lock, and mu. The
+// store calls Assign, which locks mu, at the end of a transaction, so mu must not be held while a
+// transaction begins or ends.
 type lessor struct {
 	lg  *slog.Logger
 	cfg Config
@@ -164,17 +173,17 @@ type lessor struct {
 	checkpointer Checkpointer
 	term         context.Context // done when this lessor is no longer primary
 	endTerm      context.CancelFunc
-	waiting      map[ID]chan struct{} // closed to wake up the renewals of an expired lease
+	waiting      map[ID]chan struct{} // closed to wake up the Renew calls that wait on an expired lease
 	stopped      bool
 
 	leadership     Leadership
 	extend         time.Duration // the extension passed to the last Promote
 	confirmedUntil time.Time     // renewals before this time will survive a change of leader
 
-	confirming chan struct{} // semaphore that allows one confirmation at a time
+	confirming chan struct{} // semaphore that allows one leadership confirmation at a time
 
 	// checkpointing is write-locked while checkpoints are collected and proposed. A renewal holds
-	// the read lock, so that no new checkpoint can slip in after it has cleared the old one.
+	// the read lock, so that no new checkpoint can slip in after the renewal has cleared the old one.
 	checkpointing sync.RWMutex
 
 	expiredC chan []*Lease
@@ -230,7 +239,8 @@ func (s *lessor) SetCheckpointer(cp Checkpointer) {
 	s.core.setCheckpointInterval(s.checkpointInterval(), s.cfg.Now())
 }
 
-// checkpointInterval returns 0 if checkpoints are disabled. The caller must hold mu.
+// checkpointInterval returns the time between two checkpoints of a lease, or 0 if checkpoints are
+// disabled. The caller must hold mu.
 func (s *lessor) checkpointInterval() time.Duration {
 	if s.checkpointer == nil {
 		return 0
@@ -238,7 +248,8 @@ func (s *lessor) checkpointInterval() time.Duration {
 	return s.cfg.CheckpointInterval
 }
 
-// write calls fn with the batch lock and mu held. If fn asks for it, write then saves the lease.
+// write calls fn with both the backend's batch lock and s.mu held. If fn succeeds and sets persist,
+// write then saves the returned lease to the backend.
 func (s *lessor) write(fn func(c *core) (l *lease, persist bool, err error)) error {
 	tx := s.batchTx()
 	tx.Lock()
@@ -326,7 +337,8 @@ func (s *lessor) beginDelete() TxnDelete {
 	return rd()
 }
 
-// recordTxn is the transaction of a lessor that has no store, and therefore no keys to delete.
+// recordTxn is the [TxnDelete] for a lessor that has no key-value store. There are no keys to delete,
+// so it only holds the backend's lock while the lease's own record is deleted.
 type recordTxn struct {
 	tx   backend.BatchTx
 	done bool
@@ -351,7 +363,7 @@ func (s *lessor) keysOf(id ID) ([]string, error) {
 	return s.core.keys(id)
 }
 
-// forget removes the lease from memory and wakes the renewals that wait for it.
+// forget removes the lease from memory, and wakes any Renew calls that are waiting for it to be revoked.
 func (s *lessor) forget(id ID) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,26 +8,29 @@ import (
 )
 
 const (
-	// tickInterval is how often the goroutine looks for expired leases. Noticing an expiry this
-	// late is acceptable, because a TTL is only a minimum.
+	// tickInterval is how often the background goroutine looks for expired leases. Noticing an
+	// expiry up to one interval late is acceptable, because a TTL is only a minimum.
 	tickInterval = 500 * time.Millisecond
-	// offersPerTick is the number of offers per tick that adds up to revokeRate.
+	// offersPerTick is how many expired leases are handed to the server per tick, so that the total
+	// per second is revokeRate.
 	offersPerTick = int(revokeRate * tickInterval / time.Second)
-	// checkpointsPerRequest limits the size of raft entries.
+	// checkpointsPerRequest is the most checkpoints that go into one Raft entry, to limit its size.
 	checkpointsPerRequest = 1000
 )
 
 func (s *lessor) ExpiredLeasesC() <-chan []*Lease { return s.expiredC }
 
-// offer is a list of expired leases, and the term in which it is valid.
+// An offer is a list of expired leases for the server to revoke. It is valid until the term context
+// is done, which happens when this member stops being the leader.
 type offer struct {
 	leases []*Lease
 	term   context.Context
 }
 
-// runLoop is the lessor's background goroutine. It makes a new offer only after the server has taken
-// the previous one, and withdraws a pending offer when the lessor is demoted. The server may take an
-// offer just before that happens, which is why it must call ConfirmExpired.
+// runLoop is the lessor's background goroutine. It periodically sends checkpoints, and offers expired
+// leases to the server for revocation. It makes a new offer only after the server has received the
+// previous one, and withdraws a pending offer if this member stops being the leader. The server may
+// receive an offer just before that happens, which is why the server must call ConfirmExpired.
 func (s *lessor) runLoop() {
 	defer close(s.done)
 	ticker := time.NewTicker(tickInterval)
@@ -65,8 +68,8 @@ func (s *lessor) nextOffer() offer {
 	return offer{leases: s.core.expired(s.cfg.Now(), offersPerTick), term: s.term}
 }
 
-// sendCheckpoints proposes all the checkpoints that are due, one batch at a time. The checkpoints of
-// a batch that fails are sent again after one checkpoint interval.
+// sendCheckpoints proposes all the checkpoints that are due, one batch at a time. If a batch fails,
+// its leases get new checkpoints after one checkpoint interval.
 func (s *lessor) sendCheckpoints() {
 	for {
 		n, err := s.sendCheckpointBatch()
@@ -95,8 +98,8 @@ func (s *lessor) DueCheckpoints() *pb.LeaseCheckpointRequest {
 	return r
 }
 
-// nextCheckpoints returns the checkpoints that are due, the Checkpointer to send them with, and the
-// term in which they are valid. All three are nil if nothing is due.
+// nextCheckpoints returns the checkpoints that are due, the Checkpointer to send them with, and a
+// context that is done when this member stops being the leader. All three are nil if nothing is due.
 func (s *lessor) nextCheckpoints() (*pb.LeaseCheckpointRequest, Checkpointer, context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// queue is a min-heap of leases, ordered by time. Each lease remembers its position in the heap, so
-// moving or removing one needs no search and takes O(log n) time.
+// A queue is a min-heap of leases, ordered by the time at which each is due. Each lease remembers its
+// position in the heap, so moving or removing a lease needs no search and takes O(log n) time.
 //
 // Invariants:
-//  1. leases[i] has position i+1 in this queue; a lease that is not in it has position 0.
+//  1. leases[i] has position i+1 in this queue; a lease that is not in the queue has position 0.
 //  2. leases[0] is the lease that is due first. Ties go to the smallest ID, which keeps simulations
 //     deterministic.
 type queue struct {

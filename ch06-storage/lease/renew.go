@@ -39,8 +39,9 @@ func (s *lessor) Renew(ctx context.Context, id ID) (int64, error) {
 	}
 }
 
-// tryRenew makes one attempt to renew a lease. If it returns errExpired, the changed channel will be
-// closed when it is worth trying again.
+// tryRenew makes one attempt to renew a lease. The cleared argument says whether the caller has
+// already cleared the lease's checkpoint. If tryRenew returns errExpired, it also returns a channel
+// that will be closed when it is worth trying again.
 func (s *lessor) tryRenew(id ID, cleared bool) (ttlSeconds int64, changed <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +57,7 @@ func (s *lessor) tryRenew(id ID, cleared bool) (ttlSeconds int64, changed <-chan
 	return ttlSeconds, changed, err
 }
 
-// waitFor returns a channel that is closed when the lease is revoked or the primary changes. The
+// waitFor returns a channel that is closed when the lease is revoked or the leader changes. The
 // caller must hold mu.
 func (s *lessor) waitFor(id ID) <-chan struct{} {
 	if s.waiting[id] == nil {
@@ -65,8 +66,9 @@ func (s *lessor) waitFor(id ID) <-chan struct{} {
 	return s.waiting[id]
 }
 
-// clearCheckpointAndRenew clears the lease's checkpoint on all members before renewing it. Otherwise
-// the next primary would trust the old checkpoint, and expire the lease sooner than promised.
+// clearCheckpointAndRenew clears the lease's checkpoint on all members, and then renews the lease. A
+// checkpoint records the time left before the renewal. If it were not cleared, the next leader would
+// trust it and expire the lease sooner than promised.
 func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-chan struct{}, error) {
 	s.checkpointing.RLock()
 	defer s.checkpointing.RUnlock()
@@ -102,11 +104,12 @@ func (s *lessor) Demote() {
 	s.core.demote()
 }
 
-// changeTerm cancels everything that the primary has in progress. It also wakes up waiting renewals,
-// which then fail after a demotion and may succeed after a promotion. The caller must hold mu.
+// changeTerm cancels everything that the lessor has in progress on behalf of the leader. It also wakes
+// up waiting calls to Renew, which then fail if this member has lost the leadership, and may succeed
+// if it has just gained it. The caller must hold mu.
 func (s *lessor) changeTerm() {
 	s.endTerm()
-	// Require a new confirmation, which also waits until the entries of other leaders are applied.
+	// Make the next renewal confirm the leadership, which also waits for other leaders' entries to be applied.
 	s.confirmedUntil = time.Time{}
 	for id, waiting := range s.waiting {
 		close(waiting)
@@ -120,7 +123,7 @@ func (s *lessor) changeTerm() {
 type Leadership interface {
 	// ConfirmLeadership returns nil once a quorum has confirmed that this member is the leader,
 	// and everything committed up to that point has been applied. A confirmation from before the
-	// call does not count. It must return when ctx is done.
+	// call does not count. The method must return promptly when ctx is done.
 	ConfirmLeadership(ctx context.Context) error
 }
 
@@ -128,10 +131,11 @@ type Leadership interface {
 var errUnconfirmed = errors.New("leadership must be confirmed first")
 
 // A renewal promises that the lease will live for another TTL, even if the leader changes. Suppose
-// that another leader is elected just after a confirmation begins. It never hears of the renewals
-// that we accept afterward, but when it is promoted it gives every lease its TTL plus extend. A
-// renewal is therefore safe as long as it happens within extend of the start of a confirmation, and
-// one confirmation per election timeout covers all renewals (regressions L1 and L2).
+// that another leader is elected just after we begin to confirm our leadership. It never hears of the
+// renewals that we accept afterward, but it gives every lease its full TTL plus an extension (the
+// extend argument of Promote). A renewal is therefore safe if the time since the start of the last
+// confirmation is less than that extension. So one confirmation per election timeout covers all
+// renewals (regressions L1 and L2).
 //
 // etcd 3.4.23 does not confirm renewals at all. The first fix, in a later 3.4 release, confirmed
 // every one of them, which was slow.
@@ -149,14 +153,15 @@ func (s *lessor) SetLeadership(ls Leadership) {
 	s.confirmedUntil = time.Time{}
 }
 
-// mayRenew reports whether a renewal can proceed without a new confirmation. The caller must hold
-// mu, and must renew before releasing it, because the process could be paused at any moment.
+// mayRenew reports whether a renewal can proceed without confirming the leadership again. The caller
+// must hold mu, and must renew before releasing it, because the process could be paused at any moment.
 func (s *lessor) mayRenew(now time.Time) bool {
 	return s.leadership == nil || !s.core.primary || now.Before(s.confirmedUntil)
 }
 
-// confirm confirms the leadership on behalf of all the renewals that are waiting for it. A nil result
-// means only that the caller should try again. If the lessor was demoted meanwhile, the retry fails.
+// confirm checks with a quorum that this member is still the leader, on behalf of all waiting
+// renewals. A nil result means only that the caller should retry its renewal. If the member has lost
+// the leadership in the meantime, the retry fails.
 func (s *lessor) confirm(ctx context.Context) error {
 	select {
 	case s.confirming <- struct{}{}:
@@ -179,8 +184,8 @@ func (s *lessor) confirm(ctx context.Context) error {
 	return s.recordConfirmation(began, term, ls.ConfirmLeadership(ctx))
 }
 
-// recordConfirmation records the result of a confirmation that started at the given time. It ignores
-// the result if the term has ended since then.
+// recordConfirmation records err, the result of a leadership confirmation that started at the given
+// time. It ignores the result if the term context is done, meaning that the leadership has changed.
 func (s *lessor) recordConfirmation(began time.Time, term context.Context, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -25,9 +25,9 @@ func (s *Store) Compact(rev int64) (<-chan struct{}, error) {
 		return nil, ErrFutureRev
 	}
 
-	// Commit the compaction's revision before any record is removed. After a crash in the middle,
-	// the store needs it both to resume the compaction and to work out its current revision, whose
-	// only record may be gone by then (regression S6).
+	// Commit the compact revision before removing any record. After a crash midway, the store needs it
+	// both to resume the compaction and to work out the current revision, since the current
+	// revision's only record may have been removed by then (regression S6).
 	tx := s.b.BatchTx()
 	tx.Lock()
 	tx.UnsafePut(backend.BucketMeta, backend.MetaScheduledCompactRev, Revision{Main: rev}.AppendTo(nil))
@@ -44,11 +44,11 @@ func (s *Store) Compact(rev int64) (<-chan struct{}, error) {
 // at rev.
 type compaction struct {
 	rev          int64
-	olderReaders <-chan struct{} // closed when no open transaction can read before rev any longer
+	olderReaders <-chan struct{} // closed once all transactions that can read revisions before rev have ended
 	done         chan struct{}
 
-	from    []byte    // backend key at which the next chunk begins
-	began   time.Time // when the first chunk began
+	from    []byte    // backend key of the next record to examine
+	began   time.Time // when the removal of records began
 	removed int       // number of records removed so far
 }
 
@@ -100,8 +100,8 @@ func (s *Store) await(c <-chan struct{}) bool {
 	}
 }
 
-// pause sleeps between two chunks to leave time for other work. It returns false if the store is
-// closed in the meantime.
+// pause sleeps between two chunks of a compaction, to leave time for other work. It returns false if
+// the store is closed in the meantime.
 func (s *Store) pause() bool {
 	timer := time.NewTimer(s.cfg.CompactionSleepInterval)
 	defer timer.Stop()
@@ -138,8 +138,8 @@ type unneeded struct {
 	rev Revision
 }
 
-// removeUnneeded processes the next chunk of records up to the compact revision, and reports whether
-// there are more. After the last chunk it marks the compaction as finished.
+// removeUnneeded examines the next chunk of records up to the compact revision, and removes those that
+// are obsolete. It reports whether more chunks remain, and otherwise marks the compaction as finished.
 func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	start := time.Now()
 	if c.began.IsZero() {
@@ -168,9 +168,9 @@ func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	return false
 }
 
-// findUnneeded examines one chunk of records, starting at the backend key from, and returns those
-// that can be removed. It also returns the key at which the next chunk begins, or nil if this was the
-// last.
+// findUnneeded examines one chunk of records, starting at the given backend key, and returns the
+// records that a compaction at compactRev can remove. It also returns the key at which the next chunk
+// begins, or nil if this chunk was the last.
 func (s *Store) findUnneeded(from []byte, compactRev int64) (found []unneeded, next []byte) {
 	tx := s.b.ConcurrentReadTx()
 	defer tx.Unlock()
@@ -192,8 +192,8 @@ func (s *Store) findUnneeded(from []byte, compactRev int64) (found []unneeded, n
 }
 
 // remove deletes records from both the backend and the key index. If last is set, it also records in
-// the backend that the compaction has finished. It yields the batch lock to any writer that is
-// waiting, so a writer is delayed by one deletion rather than by the whole chunk.
+// the backend that the compaction has finished. Between deletions, it yields the backend's write lock
+// to any waiting writer, so that the writer is delayed by one deletion rather than by all of them.
 func (s *Store) remove(found []unneeded, compactRev int64, last bool) {
 	tx := s.b.BatchTx()
 	tx.Lock()

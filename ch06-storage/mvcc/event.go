@@ -31,13 +31,13 @@ func (e Event) IsDelete() bool {
 	return len(e) > 1 && e[0] == fieldEventType<<3 && e[1] == byte(mvccpb.Event_DELETE)
 }
 
-// KV returns the key-value that the event is about, which points into e. For a deletion, only the key
-// and the mod revision are set.
+// KV returns the key-value that the event is about. The result shares memory with e. For a deletion,
+// only the key and the mod revision are set.
 func (e Event) KV() mvccpb.RawKeyValue { return e.field(fieldEventKV) }
 
-// PrevKV returns the key-value as it was before the event's transaction, which points into e. It
-// returns nil if the key did not exist then, if that revision has been compacted, or if the watcher
-// did not set WatchOptions.PrevKV.
+// PrevKV returns the key-value as it was before the event's transaction. The result shares memory with
+// e. It is nil if the key did not exist before the transaction, if the earlier revision has been
+// compacted, or if the watcher did not set WatchOptions.PrevKV.
 func (e Event) PrevKV() mvccpb.RawKeyValue { return e.field(fieldEventPrevKV) }
 
 // Decode returns the event as a message that shares no memory with e.
@@ -102,8 +102,8 @@ func eventOf(rev Revision, record mvccpb.RawKeyValue) Event {
 	return append(appendEventFrame(b, rev, len(record)), record...)
 }
 
-// appendEventFrame appends the bytes of an event that come before its key-value, which is size bytes
-// long. The type of a put is zero, and so is omitted.
+// appendEventFrame appends the part of an encoded event that precedes its key-value. The size argument
+// is the key-value's length. For a put, the event type is zero and so is left out of the encoding.
 func appendEventFrame(b []byte, rev Revision, size int) []byte {
 	if rev.Tombstone {
 		b = appendInt(b, fieldEventType, int64(mvccpb.Event_DELETE))

@@ -15,8 +15,8 @@ const (
 	maxBlockBytes = 16 << 10
 )
 
-// A block holds a run of adjacent keys with their histories, and a summary that allows them to be
-// counted without looking at each one.
+// A block is a part of the in-memory key index. It holds a run of adjacent keys with their histories,
+// and a summary that allows the keys to be counted without looking at each one.
 //
 // For example, here is a block of three keys, the second of which has been deleted:
 //
@@ -26,18 +26,18 @@ const (
 //
 //	live 2   newest 9
 //
-// A count at revision 9 or later can simply use live. A count at revision 8 cannot tell from the
-// summary what revision 9 changed, so it has to look at all three keys.
+// A count at revision 9 or later can simply use the live field. A count at revision 8 cannot tell
+// from the summary what revision 9 changed, so it has to look at all three keys.
 //
 // Invariants:
 //  1. The keys are strictly ascending, and each has a history. Only the first block of a tree may
 //     be empty.
-//  2. live is the number of keys whose newest revision is a put.
-//  3. No key in the block has a revision above newest. It is only an upper bound, because undoing
-//     or removing a revision does not lower it.
-//  4. Unless leased is set, the newest record of each live key consists of just its name, revisions,
-//     version and value. One flag for the whole block, which is never cleared, is good enough
-//     because keys with leases tend to share a prefix.
+//  2. The live field is the number of keys whose newest revision is a put.
+//  3. No key in the block has a revision above the newest field. The field is only an upper bound,
+//     because undoing or removing a revision does not lower it.
+//  4. Unless the leased flag is set, the newest record of each existing key consists of just its
+//     name, revisions, version and value. The flag covers the whole block and is never cleared. That
+//     is good enough, because keys with leases tend to share a prefix.
 type block struct {
 	live   int
 	newest int64
@@ -93,8 +93,8 @@ func (b *block) remove(i int) {
 	b.keys = slices.Delete(b.keys, i, i+1)
 }
 
-// updateCounts updates the summary after the i'th key has changed. The caller passes in whether the
-// key was live before the change.
+// updateCounts updates the block's live and newest fields after the i'th key has changed. The wasLive
+// argument says whether the key existed before the change.
 func (b *block) updateCounts(i int, wasLive bool) {
 	switch isLive := b.keys[i].isLive(); {
 	case isLive && !wasLive:
@@ -105,8 +105,9 @@ func (b *block) updateCounts(i int, wasLive bool) {
 	b.newest = max(b.newest, b.keys[i].newest.Main)
 }
 
-// countLive returns how many of the keys at positions [i, j) exist at revision at, and how many steps
-// it took to find out. Counting a whole block that has not changed since at takes only one step.
+// countLive returns how many of the keys at positions [i, j) exist at the given revision, and how many
+// keys it had to look at. If the range is the whole block and the block has not changed since that
+// revision, countLive uses the stored count, and reports having looked at one key.
 func (b *block) countLive(i, j int, at int64) (n int64, looked int) {
 	if i == 0 && j == len(b.keys) && b.newest <= at {
 		return int64(b.live), 1
@@ -119,8 +120,8 @@ func (b *block) countLive(i, j int, at int64) (n int64, looked int) {
 	return n, j - i
 }
 
-// appendKeyOnly appends the record of the i'th key at rev, minus its value. It returns false if the
-// index does not know enough to reconstruct that record.
+// appendKeyOnly appends the record of the i'th key at rev, without its value. It returns false if the
+// block lacks the information to reconstruct that record, which must then be read from disk.
 func (b *block) appendKeyOnly(to []byte, i int, rev Revision) ([]byte, bool) {
 	if key := &b.keys[i]; !b.leased && key.newest == rev {
 		return appendHead(to, rev, key.open(), b.name(i)), true
@@ -133,7 +134,7 @@ func (b *block) isFull(key []byte, limit int) bool {
 	return len(b.keys) >= limit || len(b.keys) > 0 && len(b.names)+len(key) > maxBlockBytes
 }
 
-// split moves the keys from position at onward to a new block, and returns that block.
+// split moves the keys at the given position and after it to a new block, and returns that block.
 func (b *block) split(at int) *block {
 	begin := len(b.names)
 	if at == 0 {

@@ -20,14 +20,15 @@ type outboxSlot struct {
 }
 
 // A joiner concatenates two lists of events. It caches the last result, because watchers of the same
-// keys ask for the same concatenation one after another, and can then share a single list:
+// keys ask for the same concatenation one after another, and can then share a single list. In this
+// example, each event is shown as its revision:
 //
 //	[5.0] and [6.0] → [5.0 6.0]            for the first watcher
 //	[5.0] and [6.0] → the same list        for all the others
 //	[5.0 6.0] and [7.0] → [5.0 6.0 7.0]    extended in place if there is room
 //
-// Lists are compared by address. The receiver may keep the lists that it takes, so the joiner is
-// reset whenever the outbox is emptied.
+// Lists are compared by address. The stream's receiver may keep the lists that it is given, so the
+// joiner is reset whenever the receiver takes the waiting responses.
 type joiner struct {
 	first, second []Event // the arguments of the last call
 	list          []Event // their concatenation, or nil if it is too large for one response

@@ -13,8 +13,8 @@ import (
 // This file fetches the records for a range. It reads them in the order in which they are stored on
 // disk, and copies them once, into a buffer (an arena) that the server can send as it is.
 
-// copyRecords copies records out of the backend into a single arena. If ro.FrameTag is set, each
-// record is preceded by the tag and its length, which makes the arena a valid protobuf encoding:
+// copyRecords copies records out of the backend into a single buffer. If ro.FrameTag is set, each
+// record is preceded by that tag and the record's length, which makes the buffer valid protobuf:
 //
 //	12 0c | 0a 01 61 …   12 0d | 0a 01 62 …      tag, length, record; tag, length, record
 //	        └ KVs[0]             └ KVs[1]
@@ -48,9 +48,9 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 	return RangeResult{KVs: kvs}
 }
 
-// arenas holds the memory of large results that have been sent, as *[]byte. Allocating ten megabytes
-// for each list costs about as much as copying the list, because the memory has to be cleared and the
-// garbage collector runs every few lists.
+// arenas is a pool of *[]byte buffers from large range results that have already been sent. Allocating
+// ten megabytes for each result would cost about as much as copying the result, because the memory has
+// to be cleared and the garbage collector would run after every few results.
 var arenas sync.Pool
 
 // minPooledBytes is the smallest result for which it is worth checking the pool.
@@ -67,14 +67,14 @@ func newArena(size int) []byte {
 	return make([]byte, 0, size)
 }
 
-// Recycle offers the Framed memory of a RangeResult to later ranges, which will overwrite it. No part
-// of the result may be used afterward. Calling Recycle is optional.
+// Recycle makes the Framed buffer of a [RangeResult] available for reuse by later calls to Range, which
+// will overwrite it. No part of the result may be used afterward. Calling Recycle is optional.
 func Recycle(framed []byte) {
 	arenas.Put(&framed)
 }
 
-// lookUp returns the records for revs, which is in key order. It fetches them in revision order,
-// because that is how the backend stores them.
+// lookUp returns the record for each of revs, in the same order as revs, which is sorted by key. It
+// fetches the records in revision order, however, because that is how the backend stores them.
 func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue {
 	kvs := make([]mvccpb.RawKeyValue, len(revs))
 	if slices.IsSortedFunc(revs, Revision.Compare) {
@@ -95,8 +95,8 @@ func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue 
 	return kvs
 }
 
-// lookUpKeysOnly fills the gaps that treeIndex.keysOnly left in kvs, by fetching the unknown records
-// and stripping their values.
+// lookUpKeysOnly completes the result of [treeIndex.keysOnly]. It fetches the records listed in
+// unknown, which the index could not reconstruct, and stores them in kvs without their values.
 func lookUpKeysOnly(kvs []mvccpb.RawKeyValue, unknown []unknownRecord, record func(Revision) []byte) {
 	slices.SortFunc(unknown, func(a, b unknownRecord) int { return a.rev.Compare(b.rev) })
 	var memory []byte

@@ -10,7 +10,7 @@ import (
 // This file speeds up opening a store. The batches of records that restore.go reads are sorted by key
 // here, and merged into the key index one block at a time.
 
-// flush adds the batch to the key index, and empties it.
+// flush adds the batch of records that have been read so far to the key index, and empties the batch.
 func (r *restorer) flush() {
 	changes := r.batch
 	if !slices.IsSortedFunc(r.batch, func(a, b restoredChange) int { return bytes.Compare(a.key, b.key) }) {
@@ -71,7 +71,7 @@ func (r *restorer) commonPrefix() int {
 type restoredChange struct {
 	key    []byte
 	rev    Revision
-	open   generation // the key's open generation after the change
+	open   generation // the key's create revision and version after the change
 	leased bool       // whether the record has a lease, or anything else that the index does not store
 }
 
@@ -94,8 +94,8 @@ func (x *treeIndex) restore(changes []restoredChange) {
 	}
 }
 
-// neighbors returns the block that key belongs to and the block after it. If there is no such block,
-// next is the zero treeItem.
+// neighbors returns the block that key belongs to and the block after it. If the key's block is the
+// last one, next is the zero treeItem.
 func (x *treeIndex) neighbors(key []byte) (p, next treeItem) {
 	p, _, _ = x.find(key)
 	x.tree.AscendGreaterOrEqual(p, func(at treeItem) bool {
@@ -108,8 +108,8 @@ func (x *treeIndex) neighbors(key []byte) (p, next treeItem) {
 	return p, next
 }
 
-// merge replaces p with a block that also contains the given changes, all of which must be in p's
-// range. If one block is not enough, it creates several of about the same size.
+// merge replaces block p with a block that also contains the given changes, all of which must be in
+// p's key range. If one block is not enough, merge creates several blocks of about the same size.
 func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) {
 	atMost := len(p.keys) + len(changes)
 	blocks := (atMost + x.blockLimit - 1) / x.blockLimit

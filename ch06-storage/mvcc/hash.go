@@ -25,17 +25,17 @@ func (s *Store) Hash() (sum uint32, rev int64, err error) {
 
 // HashByRev implements [KV].
 //
-// Two members that have compacted at the same revision may not have removed the same records yet. To
-// get the same result anyway, the hash skips every record up to the compact revision that is not a
-// key's live version, as etcd 3.4 does. That includes a tombstone at the compact revision itself,
-// which 3.4 removes but this store keeps (regression S7).
+// Two members that have compacted at the same revision may not have removed the same records yet. So
+// that they still get the same hash, records up to the compact revision are skipped unless they hold
+// a key's value as of rev, as in etcd 3.4. In particular, a tombstone at the compact revision itself
+// is skipped, since etcd 3.4 removes such a tombstone but this store keeps it (regression S7).
 func (s *Store) HashByRev(rev int64) (sum uint32, currentRev, compactRev int64, err error) {
 	return s.BeginHash(rev)()
 }
 
 // BeginHash splits HashByRev into two steps. It captures the store's state now, and returns a
 // function that does the slow work of hashing that state. The caller must call the function exactly
-// once. Until then, later compactions cannot remove any records.
+// once. Until it does, compactions that start after BeginHash cannot remove any records.
 func (s *Store) BeginHash(rev int64) (finish func() (sum uint32, currentRev, compactRev int64, err error)) {
 	txn := s.newReadTxn()
 	txn.begin()
@@ -65,7 +65,7 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 	}
 	if !s.kvindex.anyLive(rev) {
 		// If no key exists at rev, etcd 3.4 does not filter at all, and hashes whatever the
-		// compaction left on disk. Those are the records that were live at the compact revision.
+		// compaction left on disk, namely the records that were current at the compact revision.
 		h.liveAt = h.compactRev
 	}
 
@@ -81,8 +81,8 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 type historyHash struct {
 	kvindex    *treeIndex
 	upTo       int64 // last revision to include
-	compactRev int64 // records up to this revision are included only if they are live at liveAt
-	liveAt     int64
+	compactRev int64 // records up to this revision are included only if a read at liveAt returns them
+	liveAt     int64 // see compactRev
 	crc        hash.Hash32
 }
 

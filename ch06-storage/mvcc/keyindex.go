@@ -6,15 +6,17 @@ import (
 	"sort"
 )
 
-// A generation describes a key's life since it was last created. A generation is open until the key
-// is deleted. Only the open one is tracked, since the key's next record needs these two numbers.
+// A generation is one lifetime of a key, from its creation to its deletion. It is called open while
+// the key still exists. Only the open generation is tracked, because the key's next record has to
+// include these two numbers.
 type generation struct {
 	created int64 // main revision of the put that created the key
 	ver     int64 // number of puts since then, including that one
 }
 
-// A keyIndex is the history of one key. It holds the revisions at which the key changed, and the open
-// generation. Earlier generations need no structure of their own, because tombstones separate them.
+// A keyIndex is the history of one key. It holds the revisions at which the key changed. Each lifetime
+// of the key is called a generation, and ends with a deletion, called a tombstone (†). Only the open,
+// or current, generation needs a structure of its own, because tombstones delimit the earlier ones.
 //
 // For example, suppose that a key is put at revisions 2 and 4, deleted at 5, put at 8, deleted and
 // put again within transaction 9, and finally deleted at 11:
@@ -36,17 +38,17 @@ type generation struct {
 //	C = 11: removes … 9.1              11.0† stays until C = 12, which removes the whole key
 //
 // In most stores, most keys are put only once, and nearly every read wants the newest revision. That
-// revision is therefore stored inline, and everything else is in past, which is usually nil. A key
-// that has been put once takes 24 bytes in addition to its name.
+// revision is therefore stored inline, and everything else is in the past field, which is usually
+// nil. A key that has been put once takes 24 bytes in addition to its name.
 //
 // Invariants:
 //  1. The revisions are strictly ascending.
 //  2. Every generation begins with a put, unless a compaction has removed all of its puts and left
 //     only its tombstone.
 //  3. There is an open generation if and only if the newest revision is a put.
-//  4. Every key in the key index has at least one revision, so newest is not zero.
-//  5. past is nil if it would add no information, that is, if there are no older revisions and the
-//     open generation (if any) began with newest.
+//  4. Every key in the key index has at least one revision, so the newest field is not zero.
+//  5. The past field is nil if it would add no information, that is, if there are no older revisions
+//     and the open generation (if any) began with the newest revision.
 type keyIndex struct {
 	newest Revision
 	past   *keyPast
@@ -58,7 +60,7 @@ type keyPast struct {
 	older []Revision // all revisions except the newest, oldest first
 }
 
-// open returns the open generation, or the zero value if there is none.
+// open returns the key's current [generation], or the zero value if the key does not currently exist.
 func (ki *keyIndex) open() generation {
 	switch {
 	case !ki.isLive():
@@ -72,7 +74,7 @@ func (ki *keyIndex) open() generation {
 // isLive reports whether the key currently exists, that is, whether its newest change is a put.
 func (ki *keyIndex) isLive() bool { return ki.newest.Main != 0 && !ki.newest.Tombstone }
 
-// put records a put at rev, and returns the updated open generation.
+// put records a put at rev, and returns the key's current [generation] after the put.
 func (ki *keyIndex) put(rev Revision) generation {
 	open := ki.open()
 	if open.ver == 0 {
@@ -83,7 +85,7 @@ func (ki *keyIndex) put(rev Revision) generation {
 	return open
 }
 
-// tombstone records a deletion at rev, which closes the open generation.
+// tombstone records a deletion at rev, which ends the key's current [generation].
 func (ki *keyIndex) tombstone(rev Revision) {
 	if !ki.isLive() {
 		panic(fmt.Sprintf("mvcc: deletion at %v of a key that does not exist: %v", rev, ki.revs()))
@@ -91,11 +93,12 @@ func (ki *keyIndex) tombstone(rev Revision) {
 	ki.append(rev, generation{})
 }
 
-// append makes rev the newest revision, and open the open generation.
+// append adds rev as the key's newest revision, and sets the key's current [generation] to the one
+// given.
 func (ki *keyIndex) append(rev Revision, open generation) {
 	switch {
 	case ki.newest.Main == 0 && (rev.Tombstone || open == generation{rev.Main, 1}):
-		ki.newest = rev // there is no need for past (invariant 5)
+		ki.newest = rev // ki.past can stay nil (invariant 5)
 		return
 	case ki.past == nil:
 		ki.past = new(keyPast)
@@ -111,7 +114,8 @@ func (ki *keyIndex) append(rev Revision, open generation) {
 	ki.past.open = open
 }
 
-// undo removes the newest change, and restores before as the open generation.
+// undo removes the key's newest change. The argument is the [generation] that the key had before that
+// change, which undo restores.
 func (ki *keyIndex) undo(before generation) {
 	if ki.past == nil || len(ki.past.older) == 0 {
 		*ki = keyIndex{}
@@ -125,7 +129,7 @@ func (ki *keyIndex) undo(before generation) {
 	ki.dropEmptyPast()
 }
 
-// dropEmptyPast frees ki.past if it no longer adds any information (invariant 5).
+// dropEmptyPast frees ki.past if it no longer adds any information (invariant 5 of [keyIndex]).
 func (ki *keyIndex) dropEmptyPast() {
 	if len(ki.past.older) > 0 {
 		return
@@ -147,8 +151,8 @@ func (ki *keyIndex) revs() []Revision {
 	return append(slices.Clone(ki.past.older), ki.newest)
 }
 
-// newestAt returns the key's newest revision as of main revision at, which may be a tombstone. It
-// reports false if the key has no revision that old.
+// newestAt returns the key's newest revision as of the given main revision. The result may be a
+// tombstone. newestAt reports false if the key has no revision that old.
 func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	if ki.newest.Main <= at { // the common case
 		return ki.newest, ki.newest.Main != 0
@@ -164,21 +168,21 @@ func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	return older[n-1], true
 }
 
-// live returns the revision of the record that a read at main revision at should see. It reports
-// false if the key did not exist at that time.
+// live returns the revision of the record that a read at the given main revision should see. It
+// reports false if the key did not exist at that time.
 func (ki *keyIndex) live(at int64) (Revision, bool) {
 	rev, ok := ki.newestAt(at)
 	return rev, ok && !rev.Tombstone
 }
 
-// needs reports whether the key's change rev must be kept when the store is compacted at compactRev.
+// needs reports whether the key's change at rev must be kept when the store is compacted at compactRev.
 func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 	// Changes at or after compactRev can still be read or watched. An earlier change is needed only
 	// if it is the put that a read at compactRev returns.
 	//
-	// This rule deliberately looks at single changes rather than whole generations. That way it
-	// keeps a tombstone at compactRev itself (regression S7), and a put that shares its transaction
-	// with a deletion (regression S9).
+	// This rule deliberately looks at single changes rather than whole lifetimes of the key. That way
+	// it keeps a tombstone at compactRev itself (regression S7), and also keeps a put that is in the
+	// same transaction as a deletion (regression S9).
 	if rev.Main >= compactRev {
 		return true
 	}
@@ -187,8 +191,8 @@ func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 }
 
 // forget removes a revision that is no longer needed. The newest revision can be removed only when no
-// older ones are left. Compaction satisfies this, because it proceeds from oldest to newest, and no
-// change is needed for longer than the tombstone that follows it.
+// older ones are left. Compaction meets this requirement, because it removes revisions from oldest to
+// newest, and once a tombstone is no longer needed, neither is any change before it.
 func (ki *keyIndex) forget(rev Revision) {
 	if ki.newest == rev && (ki.past == nil || len(ki.past.older) == 0) {
 		*ki = keyIndex{}
@@ -220,7 +224,7 @@ func (p *keyPast) dropOlder(i int) {
 	}
 }
 
-// generations returns the key's revisions, grouped by generation. It is used by demos and tools.
+// generations returns the key's revisions, grouped by [generation]. It is used by demos and tools.
 func (ki *keyIndex) generations() [][]Revision {
 	var all [][]Revision
 	revs := ki.revs()

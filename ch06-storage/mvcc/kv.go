@@ -19,13 +19,13 @@ var (
 // RangeOptions control how an interval is read. The zero value reads all of its keys and values at
 // the current revision.
 type RangeOptions struct {
-	Limit    int64 // maximum number of keys to return; there is no limit unless it is positive
-	Rev      int64 // revision to read at; the view's own revision is used unless it is positive
+	Limit    int64 // maximum number of keys to return; zero or negative means no limit
+	Rev      int64 // revision to read at; zero or negative means the transaction's current revision
 	Count    bool  // return only the number of keys
 	KeysOnly bool  // omit the values
 
-	// FrameTag, if nonzero, asks for RangeResult.Framed to be set. It is the protobuf tag of the
-	// repeated field in which the caller is going to send the records.
+	// FrameTag, if nonzero, asks for the result to include the records as ready-made protobuf, in
+	// RangeResult.Framed. It is the tag of the repeated field in which the caller will send them.
 	FrameTag byte
 }
 
@@ -35,15 +35,15 @@ type RangeResult struct {
 	// of them retains them all.
 	KVs []mvccpb.RawKeyValue
 
-	// Framed is the memory that KVs points into, and is set only if RangeOptions.FrameTag was. Each
-	// record in it is preceded by the tag and its length, so it can be sent without further
-	// encoding. A caller that has finished with the result may pass Framed to Recycle.
+	// Framed is the buffer that KVs points into, and is set only if RangeOptions.FrameTag is nonzero.
+	// Each record in it is preceded by that tag and the record's length, so the buffer can be sent
+	// without further encoding. A caller that has finished with the result may Recycle the buffer.
 	Framed []byte
 
 	// Count is the number of keys in the interval, regardless of the limit.
 	Count int64
 
-	// Rev is the revision of the view, even if the keys were read at an older one.
+	// Rev is the transaction's current revision, even if the keys were read at an older revision.
 	Rev int64
 }
 
@@ -120,10 +120,11 @@ type KV interface {
 
 	// Compact makes all revisions before rev unreadable, and returns once that fact is on disk. The
 	// obsolete records are removed in the background, and the returned channel is closed when they
-	// are gone. It stays open if the store is closed first.
+	// are gone. If the store is closed before then, the channel is never closed.
 	//
 	// If rev is in the future, Compact returns ErrFutureRev. If the store is already compacted at
-	// rev or later, it returns ErrCompacted, along with a channel for the earlier compactions.
+	// rev or later, Compact returns ErrCompacted, along with a channel that is closed when the
+	// earlier compactions have finished.
 	//
 	// A caller that is applying a Raft entry must set the consistent index in Config.OnCompact or
 	// after Compact returns, never before. Repeating a compaction after a crash is harmless, but
@@ -137,8 +138,8 @@ type KV interface {
 	// ConsistentIndex returns the index of the last Raft entry that was applied.
 	ConsistentIndex() uint64
 
-	// Hash returns a checksum of the whole database except for the consistent index, and the
-	// current revision.
+	// Hash returns a checksum of the whole database, leaving out only the consistent index. It also
+	// returns the current revision.
 	Hash() (hash uint32, rev int64, err error)
 
 	// HashByRev returns a checksum of the history up to rev, or up to the current revision if rev

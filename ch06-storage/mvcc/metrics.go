@@ -81,7 +81,7 @@ func histogram(name, help string, start float64, count int) prometheus.Histogram
 	})
 }
 
-// countOps counts the operations of a transaction that has ended.
+// countOps adds the operations of a finished transaction to the metrics.
 func countOps(ranges, puts, deletes int) {
 	rangeTotal.Add(int64(ranges))
 	putTotal.Add(int64(puts))

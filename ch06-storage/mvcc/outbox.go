@@ -7,37 +7,39 @@ const (
 	// that consecutive responses share is counted only once.
 	outboxBytes = 4 << 20
 
-	// responseBytes is the size charged for a response, in addition to its events.
+	// responseBytes is the overhead that each response counts toward outboxBytes, on top of its events.
 	responseBytes = 48
 
-	// smallOutbox is the capacity, in responses, up to which an outbox always keeps its memory.
+	// smallOutbox is the capacity, in responses, up to which an outbox always reuses its slice. A
+	// larger slice is released when it is mostly unused.
 	smallOutbox = 256
 )
 
-// An outbox holds the responses that a stream's receiver has not taken yet. When it is full, it
-// refuses a response instead of blocking, so a slow receiver cannot slow down the writer.
+// An outbox holds the responses that the reader of a watch stream, called the receiver, has not taken
+// yet. When the outbox is full, it refuses a response instead of blocking, so a slow receiver cannot
+// slow down the writer.
 //
 // Invariants:
 //  1. Responses are taken in the order in which they were added.
 //  2. The outbox holds at most limit bytes, except that an empty outbox accepts a response of any
 //     size, because the events of a transaction cannot be split.
-//  3. If a response has been refused, or a watcher's final response is waiting, the next take
-//     reports needsFollowUp.
-//  4. If responses are waiting and the outbox is not held, ready has been signaled.
+//  3. If a response has been refused, or a watcher's final response is waiting, the next call to
+//     [outbox.take] reports needsFollowUp.
+//  4. If responses are waiting and the outbox is not locked, the ready channel has been signaled.
 //  5. Events that are merged into their watcher's earlier response overtake the responses added in
-//     between. They never overtake a response without events, however, because such a response
-//     makes a statement about everything before it.
+//     between. They never overtake a response without events, however, because such a response (a
+//     progress report, for example) makes a statement about everything before it.
 type outbox struct {
 	limit int
 	ready chan struct{} // has a capacity of 1
 
 	mu            sync.Mutex // guards the following fields
 	waiting       []WatchResponse
-	taken         []WatchResponse // the result of the last take, which the receiver may still be using
-	bytes         int             // size charged for the waiting responses
-	events        int             // number of events in them
-	counted       int             // how many of those the pendingEvents metric includes
-	newest        []Event         // the list of events that was last charged to bytes
+	taken         []WatchResponse // the result of the last call to take; the receiver may still be using it
+	bytes         int             // size of the waiting responses, as counted against limit
+	events        int             // number of events in the waiting responses
+	counted       int             // how many of those events the pendingEvents metric includes
+	newest        []Event         // the list of events whose size was last added to bytes
 	needsFollowUp bool            // see invariant 3
 	closed        bool
 
@@ -50,8 +52,8 @@ func newOutbox(limit int) *outbox {
 	return &outbox{limit: limit, ready: make(chan struct{}, 1), round: 1}
 }
 
-// hold locks the outbox until release is called. The receiver gets everything that is added in
-// between together, and is signaled only once.
+// hold locks the outbox until [outbox.release] is called. All the responses that are added in between
+// reach the stream's receiver together, and the receiver is signaled only once.
 func (o *outbox) hold() { o.mu.Lock() }
 
 // release signals the receiver if responses are waiting, and unlocks the outbox.
@@ -72,8 +74,9 @@ func (o *outbox) count() {
 	o.counted = o.events
 }
 
-// add adds a response, or returns false if it does not fit. The caller must hold the outbox. If r has
-// events, last must point to the watcher's slot, which add uses to merge responses and then updates.
+// add adds a response to the outbox, or returns false if it does not fit. The caller must have locked
+// the outbox with [outbox.hold]. If r has events, the last argument must point to the position of the
+// watcher's previous response. add merges r into that response if it can, and updates the position.
 func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	cost := 0
 	if len(r.Events) > 0 && !isSameList(o.newest, r.Events) {
@@ -109,8 +112,8 @@ func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	return true
 }
 
-// join returns the events of the response in slot last, followed by those of r. It reports false if
-// the two responses cannot be merged.
+// join returns the events of the watcher's previous response, whose position is given by last,
+// followed by the events of r. It reports false if the two responses cannot be merged.
 func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok bool) {
 	if len(r.Events) == 0 || last.round != o.round || last.at < o.joinFrom || last.at >= len(o.waiting) {
 		return nil, false
@@ -118,13 +121,14 @@ func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok boo
 	return o.joiner.join(o.waiting[last.at].Events, r.Events)
 }
 
-// take empties the outbox. It also reports whether the stream has to follow up, either by resuming
-// watchers whose responses were refused, or by removing a watcher whose final response was taken.
+// take empties the outbox and returns its responses. It also reports whether the stream has to follow
+// up, either by resuming watchers whose responses did not fit, or by removing a watcher whose final
+// response was taken.
 func (o *outbox) take() (responses []WatchResponse, needsFollowUp bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	// Reuse the slice from the previous take, unless it is left over from a burst.
+	// Reuse the slice from the previous call, unless a burst has left it much larger than needed.
 	clear(o.taken)
 	free := o.taken[:0]
 	if cap(free) > smallOutbox && len(o.waiting) < cap(free)/4 {

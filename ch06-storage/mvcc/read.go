@@ -6,11 +6,11 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// readers counts the open read transactions that began between two calls to Compact, so that the
-// second compaction can wait for them to end. It is guarded by Store.mu.
+// A readers value counts the open read transactions that began between two calls to Compact, so that
+// the second compaction can wait for them to end. It is guarded by Store.mu.
 type readers struct {
 	open   int
-	sealed bool          // whether new transactions are now counted elsewhere
+	sealed bool          // whether the second call has happened, so that no more transactions are added
 	gone   chan struct{} // closed once sealed is set and open is zero
 }
 
@@ -33,9 +33,9 @@ func (r *readers) seal() {
 // storeTxnRead implements TxnRead.
 //
 // Its revision is fixed before its backend transaction begins, so the backend transaction contains
-// at least all changes up to that revision. It may contain later ones too, but the key index never
-// points to those. The backend transaction begins only when the first record is read, so a read that
-// needs no records, such as a count, never starts one.
+// at least all changes up to that revision. It may contain later changes too, but a lookup in the key
+// index never leads to them. The backend transaction begins only when the first record is read, so a
+// read that needs no records, such as a count, never starts a backend transaction.
 type storeTxnRead struct {
 	s        *Store
 	tx       backend.ReadTx
@@ -115,9 +115,9 @@ func (t *storeTxnRead) record(rev Revision) []byte {
 	return t.pin().UnsafeGet(backend.BucketKey, t.scratch)
 }
 
-// rangeKeys implements Range for both kinds of transaction, where rev is the transaction's revision.
-// It calls record to fetch each record, and copies the results because their bytes are valid only
-// until the transaction ends.
+// rangeKeys implements Range for both read and write transactions, where rev is the transaction's
+// revision. It fetches each record with the given function, and copies the records because their
+// bytes are valid only until the transaction ends.
 func rangeKeys(
 	x *treeIndex, record func(Revision) []byte, firstRev, rev int64, iv interval.Interval, ro RangeOptions,
 ) (RangeResult, error) {

@@ -49,7 +49,7 @@ func encodePut(rev Revision, open generation, key, value []byte, lease int64) en
 }
 
 // appendHead appends the fields of a put's record that come before the value. These are exactly the
-// fields that the key index knows.
+// fields that the in-memory key index stores too.
 func appendHead(b []byte, rev Revision, open generation, key []byte) []byte {
 	b = appendBytes(b, fieldKey, key)
 	b = appendInt(b, fieldCreateRevision, open.created)

@@ -33,9 +33,9 @@ func (s *Store) requireBuckets() error {
 // restore rebuilds the key index and the store's revisions from the backend.
 //
 // The records alone are not enough to determine the current revision, because a compaction may have
-// removed the newest one if it was a tombstone. The compact revision therefore counts too. So does
-// that of a compaction that was only scheduled, since it may have removed the record and then been
-// interrupted.
+// removed the newest record if it was a tombstone. The current revision is therefore taken to be at
+// least the compact revision. That applies even to a compaction that was scheduled but never finished,
+// since it may have removed the record before it was interrupted.
 func (s *Store) restore() error {
 	if err := s.requireBuckets(); err != nil {
 		return err
@@ -73,14 +73,14 @@ const (
 	// restoreBatch is the maximum number of records that are added to the key index together.
 	restoreBatch = 128 << 10
 
-	// restoreBytes limits the total size of their keys, although a single key may exceed it.
+	// restoreBytes limits the total size of those records' keys, although a single key may exceed it.
 	restoreBytes = 16 << 20
 )
 
 // A restorer loads the history from disk into the key index. The records arrive in revision order,
-// but the index is in key order. Adding them one at a time would touch a different block for each
-// record, and miss the processor's cache every time. Instead they are collected in batches and sorted
-// by key, so that each block is updated once per batch (see fast_restore.go).
+// but the index is in key order. Adding the records one at a time would touch a different block of the
+// index for each, and miss the processor's cache every time. Instead they are collected in batches and
+// sorted by key, so that each block is updated once per batch (see fast_restore.go).
 type restorer struct {
 	s      *Store
 	limit  int    // maximum length of batch
@@ -90,7 +90,7 @@ type restorer struct {
 	sorted []restoredChange // scratch space for sorting batch
 }
 
-// add validates the next pair from the "key" bucket, and adds it to the batch.
+// add validates the next record from the "key" bucket, and adds it to the restorer's current batch.
 func (r *restorer) add(k, v []byte) error {
 	if r.last != nil && bytes.HasPrefix(k, r.last) {
 		return fmt.Errorf("%w: revision %x is a put and a deletion", backend.ErrDamaged, r.last)

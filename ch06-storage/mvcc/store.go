@@ -15,7 +15,7 @@ const (
 	// DefaultCompactionBatchLimit is how many records a compaction examines between pauses.
 	DefaultCompactionBatchLimit = 1000
 
-	// DefaultCompactionSleepInterval is how long each of those pauses lasts.
+	// DefaultCompactionSleepInterval is how long a compaction pauses between batches of records.
 	DefaultCompactionSleepInterval = 10 * time.Millisecond
 
 	// firstRevision is the revision of an empty store.
@@ -36,7 +36,7 @@ type Config struct {
 	CompactionSleepInterval time.Duration
 
 	// Manual disables the store's goroutines. The owner must then call CompactStep to remove
-	// compacted records, and SyncWatchers to serve unsynced watchers.
+	// compacted records, and SyncWatchers to let watchers that are behind catch up.
 	Manual bool
 
 	// OnCommit, if not nil, is called at the end of every transaction that changed something. It
@@ -44,12 +44,13 @@ type Config struct {
 	// can begin. It may read from the store, but must not write to it.
 	OnCommit func(rev int64, changes []Change)
 
-	// OnCompact, if not nil, is called with the batch locked when a compaction is recorded in it.
-	// This lets the caller set the consistent index atomically with the compaction.
+	// OnCompact, if not nil, is called with the backend's write transaction still locked, just after a
+	// compaction has been recorded in it. This lets the caller set the consistent index (the index of
+	// the last applied Raft entry) atomically with the compaction.
 	OnCompact func(backend.BatchTx)
 
-	// Hop, if not nil, is told when a revision is stored and when a watch response is taken, so
-	// that requests can be traced.
+	// Hop, if not nil, is a tracing hook. It is called when a revision is stored and when a watch
+	// response is taken from its stream.
 	Hop hop.Hook
 }
 
@@ -62,8 +63,9 @@ type Config struct {
 //     a compaction, because each record is removed from both while the batch is locked.
 //  3. compactRev <= currentRev, and no record is removed that a read at compactRev or later needs.
 //
-// Locks are acquired in this order: writeMu, the batch lock, mu. A goroutine that has a backend read
-// transaction open must not wait for the first two, because a commit may be waiting for that reader.
+// Locks are acquired in this order: writeMu, the backend's batch lock, mu. A goroutine that has a
+// backend read transaction open must not wait for either of the first two locks, because a commit may
+// be waiting for that goroutine.
 type Store struct {
 	lg      *slog.Logger
 	b       backend.Backend
@@ -136,8 +138,9 @@ func (s *Store) Rev() int64 {
 	return s.currentRev
 }
 
-// Generations returns the revisions of key that compaction has not yet removed, grouped by generation
-// and oldest first. It is meant for demos and tools.
+// Generations returns the revisions of key that compaction has not yet removed, oldest first. They are
+// grouped by generation, meaning one lifetime of the key from creation to deletion. It is meant for
+// demos and tools.
 func (s *Store) Generations(key []byte) [][]Revision { return s.kvindex.generations(key) }
 
 // SetConsistentIndex implements [KV]. The index reaches the disk with the next commit.

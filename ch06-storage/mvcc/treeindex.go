@@ -20,8 +20,8 @@ import (
 // removes anything.
 //
 // The keys are grouped into blocks (see fast_block.go) so that they can be counted quickly, and the
-// blocks are kept in a B-tree. Each block is responsible for the range from its treeItem's from up
-// to that of the next block. The first block's range has no lower bound, and that block is never
+// blocks are kept in a B-tree. Each block is responsible for the keys from its own lower bound
+// (treeItem.from) up to the next block's lower bound. The first block has no lower bound and is never
 // removed, so every possible key belongs to some block.
 type treeIndex struct {
 	mu         sync.RWMutex
@@ -30,7 +30,8 @@ type treeIndex struct {
 	blockLimit int // maximum number of keys in a block
 }
 
-// A treeItem pairs a block with the lower bound of its range, which may be less than its first key.
+// A treeItem pairs a block with the lower bound of its key range. The bound may be less than the
+// block's first key.
 type treeItem struct {
 	from []byte
 	*block
@@ -56,7 +57,7 @@ func (x *treeIndex) find(key []byte) (p treeItem, i int, found bool) {
 	return p, i, found
 }
 
-// mustFind is like find, but panics if the key is not in the index.
+// mustFind is like [treeIndex.find], but panics if the key is not in the index.
 func (x *treeIndex) mustFind(key []byte, why string) (treeItem, int) {
 	p, i, found := x.find(key)
 	if !found {
@@ -65,8 +66,8 @@ func (x *treeIndex) mustFind(key []byte, why string) (treeItem, int) {
 	return p, i
 }
 
-// findOrAdd is like find, but adds the key if it is missing. It stores a copy of the key, because the
-// caller may reuse its buffer.
+// findOrAdd is like [treeIndex.find], but adds the key if it is missing. It stores a copy of the key,
+// because the caller may reuse its buffer.
 func (x *treeIndex) findOrAdd(key []byte) (*block, int) {
 	p, i, found := x.find(key)
 	if found {
@@ -83,7 +84,7 @@ func (x *treeIndex) findOrAdd(key []byte) (*block, int) {
 
 // addToFull splits the full block b to make room for key at position i, and returns where the key
 // ended up. It normally splits the block in half. But if the key goes at the very end, it gets a new
-// block to itself, because keys are often added in order and would leave every block half empty.
+// block to itself. Keys are often added in order, and halving would then leave every block half empty.
 func (x *treeIndex) addToFull(b *block, i int, key []byte) (*block, int) {
 	at := len(b.keys) / 2
 	if i == len(b.keys) {
@@ -110,9 +111,9 @@ func (x *treeIndex) historyOf(key []byte) *keyIndex {
 	return nil
 }
 
-// put records a put of key at rev. It returns the key's open generation after the put, and also the
-// one before it, which undo needs. The caller sets leased if the record has a lease, in which case
-// the record cannot be reconstructed from the index alone.
+// put records a put of key at rev. It returns the key's current [generation] both after and before the
+// put. The earlier one is needed to undo the put. The leased argument must be true if the record has a
+// lease, in which case the record cannot be reconstructed from the index alone.
 func (x *treeIndex) put(key []byte, rev Revision, leased bool) (open, before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -124,7 +125,8 @@ func (x *treeIndex) put(key []byte, rev Revision, leased bool) (open, before gen
 	return open, before
 }
 
-// tombstone records a deletion of key at rev. It returns the generation that it closed, for undo.
+// tombstone records a deletion of key at rev. It returns the [generation] that the deletion ended,
+// which is needed to undo the deletion.
 func (x *treeIndex) tombstone(key []byte, rev Revision) (before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -146,7 +148,8 @@ func (x *treeIndex) undo(key []byte, before generation) {
 	x.removeIfEmpty(b, i)
 }
 
-// needs reports whether key's change rev must be kept when the store is compacted at compactRev.
+// needs reports whether the change to key at rev must be kept when the store is compacted at
+// compactRev.
 func (x *treeIndex) needs(key []byte, rev Revision, compactRev int64) bool {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -154,7 +157,8 @@ func (x *treeIndex) needs(key []byte, rev Revision, compactRev int64) bool {
 	return ki != nil && ki.needs(rev, compactRev)
 }
 
-// forget removes key's change rev during a compaction, and the key itself if no other change is left.
+// forget removes the change to key at rev during a compaction. If the key has no other changes left,
+// forget removes the key as well.
 func (x *treeIndex) forget(key []byte, rev Revision) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -165,7 +169,7 @@ func (x *treeIndex) forget(key []byte, rev Revision) {
 	x.removeIfEmpty(b, i)
 }
 
-// removeIfEmpty removes key i from p if its history is empty. If that leaves the block empty or
+// removeIfEmpty removes the i'th key from block p if its history is empty. If that leaves p empty or
 // small, the block is removed or merged with a neighbor.
 func (x *treeIndex) removeIfEmpty(p treeItem, i int) {
 	if p.keys[i].newest.Main != 0 {
@@ -226,8 +230,9 @@ func (x *treeIndex) len() int {
 // at its keys.
 const chunkSteps = 512
 
-// Revisions returns the revisions of the records that a read of iv at revision at should see, in key
-// order. If limit is positive, it returns at most that many. The total ignores the limit.
+// Revisions returns the revisions of the records that a read of iv at the given revision should see,
+// in key order. If limit is positive, it returns at most that many. The total is the number of records
+// that there would be without the limit.
 func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Revision, total int64) {
 	if iv.IsPoint() {
 		if rev, ok := x.liveRevision(iv.Begin(), at); ok {
@@ -251,8 +256,9 @@ type unknownRecord struct {
 // keyOnlyBytes is an estimate of a record's size without its value, used for preallocation.
 const keyOnlyBytes = 48
 
-// keysOnly is like Revisions, but for a read that needs no values. It builds the records directly
-// from the index where it can. The others are left nil in kvs, and are listed in unknown.
+// keysOnly is like [treeIndex.Revisions], but for a read that needs no values. Where it can, it builds
+// the records directly from the index. The remaining records are left nil in kvs, and are listed in
+// unknown so that the caller can read them from disk.
 func (x *treeIndex) keysOnly(
 	iv interval.Interval, at, limit int64,
 ) (kvs []mvccpb.RawKeyValue, unknown []unknownRecord, total int64) {
@@ -284,7 +290,8 @@ func (x *treeIndex) wanted(iv interval.Interval, at, limit int64) (wanted, total
 	return total, total
 }
 
-// visitLive calls fn for each key in iv that exists at revision at, and stops after wanted keys.
+// visitLive calls fn for each key in iv that exists at the given revision. It stops once it has
+// visited the wanted number of keys.
 func (x *treeIndex) visitLive(iv interval.Interval, at, wanted int64, fn func(b *block, i int, rev Revision)) {
 	if wanted == 0 {
 		return
@@ -306,7 +313,7 @@ func (x *treeIndex) visitLive(iv interval.Interval, at, wanted int64, fn func(b 
 	})
 }
 
-// count returns the number of keys in iv that exist at revision at.
+// count returns the number of keys in iv that exist at the given revision.
 func (x *treeIndex) count(iv interval.Interval, at int64) (total int64) {
 	x.visit(iv, func(b *block, i, j int) (looked int, more bool) {
 		n, looked := b.countLive(i, j, at)
@@ -316,14 +323,14 @@ func (x *treeIndex) count(iv interval.Interval, at int64) (total int64) {
 	return total
 }
 
-// keys returns the keys in iv that exist at revision at. They point into the index, so they must not
-// be modified, and are valid only until a key is added to or removed from the index.
+// keys returns the keys in iv that exist at the given revision. They share memory with the index, so
+// they must not be modified, and are valid only until a key is added to or removed from the index.
 func (x *treeIndex) keys(iv interval.Interval, at int64) (keys [][]byte) {
 	x.visitLive(iv, at, math.MaxInt64, func(b *block, i int, _ Revision) { keys = append(keys, b.name(i)) })
 	return keys
 }
 
-// anyLive reports whether any key exists at revision at.
+// anyLive reports whether any key exists at the given revision.
 func (x *treeIndex) anyLive(at int64) (found bool) {
 	x.visit(interval.All(), func(b *block, i, j int) (looked int, more bool) {
 		n, looked := b.countLive(i, j, at)
@@ -333,13 +340,14 @@ func (x *treeIndex) anyLive(at int64) (found bool) {
 	return found
 }
 
-// isLive reports whether a read of key at revision at returns rev.
+// isLive reports whether rev identifies the record that a read of key would return. The last argument
+// is the revision of that read.
 func (x *treeIndex) isLive(key []byte, rev Revision, at int64) bool {
 	found, ok := x.liveRevision(key, at)
 	return ok && found == rev
 }
 
-// liveRevision is like Revisions, but for a single key.
+// liveRevision is like [treeIndex.Revisions], but for a single key.
 func (x *treeIndex) liveRevision(key []byte, at int64) (Revision, bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -354,7 +362,7 @@ func (x *treeIndex) liveRevision(key []byte, at int64) (Revision, bool) {
 type blockVisitor func(b *block, i, j int) (looked int, more bool)
 
 // visit calls fn for each block that overlaps iv, in order, passing the positions of the keys that
-// are in iv. It releases the lock between chunks.
+// are in iv. It releases the lock periodically, so that a long scan does not block writers.
 func (x *treeIndex) visit(iv interval.Interval, fn blockVisitor) {
 	switch {
 	case iv.IsEmpty():
@@ -374,9 +382,9 @@ func (x *treeIndex) visit(iv interval.Interval, fn blockVisitor) {
 	}
 }
 
-// visitChunk does up to chunkSteps of visit's work, starting at the key from. If there is more to do,
-// it returns the key at which to resume. It locates the end of the interval in advance, so that it
-// does not have to compare keys along the way.
+// visitChunk does part of the work of [treeIndex.visit], starting at the given key and stopping after
+// about chunkSteps steps. If there is more to do, it returns the key at which to resume. It locates
+// the end of the interval in advance, so that it does not have to compare keys along the way.
 func (x *treeIndex) visitChunk(iv interval.Interval, from []byte, fn blockVisitor) (next []byte, isMore bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

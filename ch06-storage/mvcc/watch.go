@@ -35,7 +35,7 @@ const (
 // WatchOptions control which events a watcher receives. The zero value asks for all future changes.
 type WatchOptions struct {
 	ID       WatchID // the ID to give the watcher, or AutoWatchID
-	StartRev int64   // first revision to report, or 0 to start after the current one
+	StartRev int64   // first revision to report, or 0 to start after the current revision
 	PrevKV   bool    // include each key's previous value in its events
 	NoPut    bool    // omit puts
 	NoDelete bool    // omit deletions
@@ -51,7 +51,7 @@ type WatchResponse struct {
 	Events []Event
 
 	// Revision is the store's revision at the time of the response. In a progress response, it is a
-	// promise that all events up to that revision are earlier in the stream (regression W1).
+	// promise that all events up to that revision have appeared earlier in the stream (regression W1).
 	Revision int64
 
 	// CompactRevision is nonzero if the watcher has been canceled because the next revision that it
@@ -101,7 +101,8 @@ type WatchStream interface {
 	// watcher from the reported revision, which is too early.
 	RequestProgressAll()
 
-	// Rev returns the revision up to which synced watchers have been sent all their events.
+	// Rev returns the revision up to which all events have been sent to the watchers that are not
+	// still catching up.
 	Rev() int64
 
 	// Close cancels all watchers and discards their responses. Calling it again has no effect.

@@ -13,13 +13,14 @@ import (
 
 // A watchHub keeps track of a store's watchers, decides which responses they get, and puts those into
 // the streams' outboxes. It has no lock, goroutine or clock of its own. WatchableStore supplies them.
+// See [watchState] for what it means for a watcher to be synced, unsynced or a victim.
 //
 // Invariants:
-//  1. Every active watcher is in exactly one of synced, unsynced and its stream's victims, as
-//     indicated by its state.
+//  1. Every active watcher is in exactly one of three places, as indicated by its state: the synced
+//     group, the unsynced tree, or its stream's list of victims.
 //  2. Synced watchers have been sent everything up to rev, and each commit advances rev by one.
 //  3. A watcher stays in its stream's watchers map until it is canceled or its final response has
-//     been taken. The stream's slow field counts those that are unsynced or victims.
+//     been taken. The stream's slow field counts its watchers that are unsynced or victims.
 type watchHub struct {
 	rev      int64
 	synced   *watcherGroup
@@ -45,9 +46,9 @@ func newWatchHub(rev int64) *watchHub {
 	}
 }
 
-// add registers a new watcher. One that starts at a future revision counts as synced right away,
-// because all of its events will come from later commits. Its wants method filters out those before
-// the start revision (regression W3).
+// add registers a new watcher. A watcher that starts at a future revision counts as synced (up to
+// date) right away, because all of its events will come from later commits. [watcher.wants] filters
+// out the events before its start revision (regression W3).
 func (h *watchHub) add(w *watcher, startRev int64) {
 	h.nextSeq++
 	w.seq, w.minRev = h.nextSeq, startRev
@@ -73,7 +74,8 @@ func (h *watchHub) cancelWatcher(w *watcher) {
 	delete(w.stream.watchers, w.id)
 }
 
-// classify files a detached watcher under synced or unsynced, depending on its minRev.
+// classify adds w to the synced watchers if it is up to date, and to the unsynced watchers if it needs
+// past events. The watcher must not currently be in any set.
 func (h *watchHub) classify(w *watcher) {
 	if w.minRev > h.rev {
 		h.synced.add(w)
@@ -88,7 +90,7 @@ func (h *watchHub) classify(w *watcher) {
 	h.addSlow(w, 1)
 }
 
-// addVictim turns w into a victim that will resume at minRev.
+// addVictim sets w aside as a [victim] because its stream is full. It will later resume at minRev.
 func (h *watchHub) addVictim(w *watcher, minRev int64) {
 	h.detach(w)
 	w.moveTo(minRev)
@@ -102,8 +104,8 @@ func (h *watchHub) addVictim(w *watcher, minRev int64) {
 	h.addSlow(w, 1)
 }
 
-// detach removes a watcher from the set that it is in, and marks it as gone until it is added to
-// another.
+// detach removes a watcher from the set that it is in, whether synced, unsynced or victims. The
+// watcher's state is [gone] until it is added to another set.
 func (h *watchHub) detach(w *watcher) {
 	switch st := w.stream; w.state {
 	case synced:
@@ -132,11 +134,12 @@ func (h *watchHub) addSlow(w *watcher, n int) {
 	slowWatcherTotal.Add(int64(n))
 }
 
-// offer puts a response without events on a stream, and reports whether it fit. The receiver does not
-// see it until flush is called.
+// offer tries to add a response without events to a stream's outbox, and reports whether it fit. The
+// stream's receiver does not see the response until [watchHub.flush] is called.
 func (h *watchHub) offer(st *watchStream, r WatchResponse) bool { return h.offerEvents(st, r, nil) }
 
-// offerEvents is like offer, but r may have events, in which case last is the watcher's outbox slot.
+// offerEvents is like [watchHub.offer], but r may have events. In that case, the last argument must
+// point to the position of the watcher's previous response in the outbox.
 func (h *watchHub) offerEvents(st *watchStream, r WatchResponse, last *outboxSlot) bool {
 	if !st.held {
 		st.held = true
@@ -146,8 +149,8 @@ func (h *watchHub) offerEvents(st *watchStream, r WatchResponse, last *outboxSlo
 	return st.box.add(r, last)
 }
 
-// flush releases the outboxes that responses have been offered to. Each receiver thus gets all of a
-// commit's responses together.
+// flush unlocks the outboxes that [watchHub.offer] and [watchHub.offerEvents] have locked. Each
+// stream's receiver thus gets all of a commit's responses together.
 func (h *watchHub) flush() {
 	for i, st := range h.held {
 		st.held = false
@@ -162,8 +165,8 @@ type pastReader interface {
 	previousRecord(Change) mvccpb.RawKeyValue
 }
 
-// commit sends the changes of a transaction to the synced watchers. It consults past at most once per
-// change, and only if a watcher has asked for previous values.
+// commit sends the changes of a transaction to the watchers that are up to date. It uses the
+// pastReader at most once per change, and only if a watcher has asked for previous values.
 func (h *watchHub) commit(rev int64, changes []Change, past pastReader) {
 	if rev != h.rev+1 {
 		panic(fmt.Sprintf("mvcc: commit of revision %d reaches the watchers after revision %d (invariant 2)",
@@ -204,7 +207,8 @@ func eventsOf(changes []Change) []Event {
 	return events
 }
 
-// match adds the transaction's i'th event to w's batch, and remembers w for deliver.
+// match adds the transaction's i'th event to the events collected for w, and remembers w so that
+// [watchHub.deliver] will send them.
 func (h *watchHub) match(w *watcher, i int, plain, withPrev []Event) {
 	if w.batch.isEmpty() {
 		h.matched = append(h.matched, w)
@@ -215,8 +219,8 @@ func (h *watchHub) match(w *watcher, i int, plain, withPrev []Event) {
 	w.batch.add(i, plain)
 }
 
-// deliver sends each matched watcher its events. A watcher whose events do not fit becomes a
-// victim.
+// deliver sends each watcher the events that [watchHub.match] collected for it. If the events do not
+// fit in the stream's outbox, the watcher is set aside as a [victim].
 func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	for i, w := range h.matched {
 		list := plain
@@ -233,8 +237,8 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	h.flush()
 }
 
-// resumeVictims lets a stream's victims start catching up. It is called after the receiver has
-// emptied the outbox.
+// resumeVictims lets the watchers that were set aside because their stream was full (see [victim])
+// start catching up. It is called after the stream's receiver has emptied the outbox.
 func (h *watchHub) resumeVictims(st *watchStream) {
 	for len(st.victims) > 0 {
 		w := st.victims[len(st.victims)-1]
@@ -244,7 +248,7 @@ func (h *watchHub) resumeVictims(st *watchStream) {
 	h.progressAll(st)
 }
 
-// progress sends w a progress response, provided that it is synced and does not start in the future.
+// progress sends w a progress response, provided that w is up to date and does not start in the future.
 func (h *watchHub) progress(w *watcher) {
 	if w.state == synced && w.minRev <= h.rev+1 {
 		h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev})
@@ -252,9 +256,9 @@ func (h *watchHub) progress(w *watcher) {
 	}
 }
 
-// progressAll answers the stream's pending RequestProgressAll, if there is one. It waits until all of
-// the stream's watchers are synced. Otherwise the response could overtake events up to its revision,
-// and a client that resumed from that revision would miss them (regression W1).
+// progressAll answers the stream's pending RequestProgressAll, if there is one. It does nothing until
+// all of the stream's watchers have caught up. Otherwise the response could overtake events up to its
+// revision, and a client that resumed from that revision would miss them (regression W1).
 func (h *watchHub) progressAll(st *watchStream) {
 	if !st.progressRequested || st.slow > 0 || st.closed {
 		return
@@ -275,9 +279,9 @@ func (h *watchHub) progressAll(st *watchStream) {
 	h.flush()
 }
 
-// storeReplaced reclassifies the watchers after the store's contents have been replaced by a snapshot
-// at revision rev. Synced watchers are not sent events that they have already seen (regression W2),
-// and watchers that start in the future keep waiting (regression W5).
+// storeReplaced works out again which watchers are up to date, after the store's contents have been
+// replaced by a snapshot at revision rev. No watcher is sent events that it has already seen
+// (regression W2), and watchers that start in the future keep waiting (regression W5).
 func (h *watchHub) storeReplaced(rev int64) {
 	seen := h.rev
 	h.rev = rev
@@ -301,16 +305,18 @@ func (h *watchHub) storeReplaced(rev int64) {
 	}
 }
 
-// A syncPass is one sweep of the sync loop through the history. It runs from the oldest revision that
-// any watcher needs to the revision that the store had when the pass began. A pass never moves
-// backward, so a steady supply of new watchers with old start revisions cannot starve the others.
+// A syncPass is one sweep through the history, on behalf of watchers that are catching up. It runs
+// from the oldest revision that any watcher needs to the revision that the store had when the pass
+// began. A pass never moves backward, so a steady supply of new watchers with old start revisions
+// cannot starve the other watchers.
 type syncPass struct {
 	next int64 // next revision to read
 	end  int64 // last revision of the pass
 }
 
-// nextUnsynced returns up to limit watchers for the sync loop to serve next, sorted by minRev. It
-// starts a new pass if the current one has no watchers left, and returns nil if none are unsynced.
+// nextUnsynced returns up to limit watchers that are behind and should be served next, sorted by the
+// next revision that they need. It starts a new [syncPass] if the current pass has no watchers left.
+// It returns nil if no watcher is waiting to catch up.
 func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 	pick := func(w *watcher) bool {
 		if w.minRev > h.pass.end || len(next) == limit {
@@ -328,17 +334,18 @@ func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 	return next
 }
 
-// advance sends each watcher the events that readChunk collected for it, and moves it past the chunk.
+// advance sends each watcher the events that [Store.readChunk] collected for it from a chunk of
+// history, and moves the watcher past that chunk.
 func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	for _, w := range watchers {
 		batch := w.batch.take(nil)
 		w.last = outboxSlot{} // never merge a chunk of history into an earlier response
 		r := WatchResponse{WatchID: w.id, Events: batch, Revision: h.rev}
 		switch {
-		case w.state != unsynced: // it was canceled while the chunk was being read
+		case w.state != unsynced: // w was canceled while the chunk was being read
 		case w.minRev < chunk.compactRev:
 			h.endCompacted(w, chunk.compactRev)
-		case w.minRev > chunk.end: // the chunk ended before the revision that it needs
+		case w.minRev > chunk.end: // the chunk ended before the revision that w needs
 		case len(batch) > 0 && !h.offerEvents(w.stream, r, &w.last):
 			h.addVictim(w, w.minRev)
 		default:
@@ -356,9 +363,9 @@ func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 }
 
 // endCompacted cancels a watcher whose next revision has been compacted, and sends it a final
-// response. If that does not fit, the watcher becomes a victim and gets the response later
-// (regression W4). Its ID stays in use until the response has been taken, because the client could
-// otherwise mistake the response for the end of a new watcher with the same ID.
+// response. If that response does not fit in the outbox, the watcher becomes a [victim] and gets the
+// response later (regression W4). The watcher's ID stays in use until the response has been taken,
+// because the client could otherwise think that the response cancels a new watcher with the same ID.
 func (h *watchHub) endCompacted(w *watcher, compactRev int64) {
 	if h.offer(w.stream, WatchResponse{WatchID: w.id, CompactRevision: compactRev, Revision: h.rev}) {
 		h.end(w)

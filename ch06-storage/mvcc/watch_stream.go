@@ -18,10 +18,10 @@ type watchStream struct {
 	held              bool // whether the hub currently has box locked
 	watchers          map[WatchID]*watcher
 	nextID            WatchID
-	victims           []*watcher
-	slow              int  // number of watchers that are unsynced or victims
-	progressRequested bool // whether a RequestProgressAll is waiting to be answered
-	progressPending   bool // whether the answer to one may still be in the outbox
+	victims           []*watcher // watchers that are waiting for room in the outbox
+	slow              int        // number of watchers that are catching up or waiting for room
+	progressRequested bool       // whether a RequestProgressAll is waiting to be answered
+	progressPending   bool       // whether the answer to such a request may still be in the outbox
 	closed            bool
 }
 
@@ -58,8 +58,8 @@ func (st *watchStream) Watch(iv interval.Interval, o WatchOptions) (WatchID, err
 }
 
 // withdrawProgress is called after a watcher has been added. If a response to RequestProgressAll is
-// still in the outbox, the client would wrongly take it to cover the new watcher too. The response is
-// therefore removed, and sent again once it is true for all watchers.
+// still in the outbox, the client would wrongly assume that it covers the new watcher too. The
+// response is therefore removed, and sent again once all watchers have caught up.
 func (st *watchStream) withdrawProgress() {
 	if !st.progressPending {
 		return
@@ -104,8 +104,8 @@ func (st *watchStream) Cancel(id WatchID) error {
 
 func (st *watchStream) Chan() <-chan struct{} { return st.box.ready }
 
-// Take implements WatchStream. It locks the store only if there is something to follow up, and only
-// after releasing the outbox, because the holder of the store's lock may be waiting for the outbox.
+// Take implements WatchStream. It locks the store only if some watchers have to be resumed or removed.
+// It unlocks the outbox first, because the holder of the store's lock may be waiting for the outbox.
 func (st *watchStream) Take() []WatchResponse {
 	responses, needsFollowUp := st.box.take()
 	for i := range responses {
@@ -117,9 +117,9 @@ func (st *watchStream) Take() []WatchResponse {
 	return responses
 }
 
-// taken follows up on a Take. It frees the IDs of watchers whose final responses were taken, and
-// resumes the victims. It checks that a watcher is really gone, because its ID may have been canceled
-// and given to a new watcher in the meantime.
+// The taken method finishes a call to Take. It frees the IDs of watchers whose final responses were
+// taken, and resumes the watchers that were waiting for room in the outbox. Before freeing an ID, it
+// checks that the watcher has really ended, because the ID may have been given to a new watcher since.
 func (st *watchStream) taken(responses []WatchResponse) {
 	st.s.mu.Lock()
 	defer st.s.mu.Unlock()
@@ -177,7 +177,7 @@ type StreamState struct {
 // WatcherState describes how far a watcher has gotten.
 type WatcherState struct {
 	ID    WatchID
-	State string // "synced", "unsynced", "victim", or "gone" if its final response is waiting
+	State string // "synced", "unsynced" or "victim" (see the package doc), or "gone" if its final response is waiting
 	Next  int64  // the first revision that the watcher has not been sent
 }
 

@@ -7,23 +7,24 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// syncLimits bounds the work in one round of the sync loop.
+// syncLimits bounds the work in one round of the sync loop, the goroutine that reads past events for
+// watchers that are behind.
 //
-// Each round reads one chunk of history on behalf of several unsynced watchers. It normally does so
-// without holding WatchableStore.mu, so that the writer and other watchers can continue. But then a
-// busy writer could stay ahead of the loop forever. Once the watchers have nearly caught up, a
-// smaller chunk is therefore read with the lock held.
+// Each round reads one chunk of history on behalf of several such watchers. It normally does so
+// without holding WatchableStore.mu, so that the writer and other watchers can continue. But a busy
+// writer could then stay ahead of the loop forever. So once the watchers have nearly caught up, the
+// loop reads a smaller chunk with the lock held.
 type syncLimits struct {
 	watchers  int        // maximum number of watchers served in one round
 	nearLag   int64      // watchers fewer than this many revisions behind have nearly caught up
-	far, near chunkLimit // limits for a chunk that is read without and with the lock
+	far, near chunkLimit // limits for chunks read without the lock (far) and with the lock (near)
 }
 
-// A chunkLimit bounds the size of a chunk of history. A chunk can exceed it by one revision, because
-// the events of a transaction are never split.
+// A chunkLimit bounds how much history is read at a time for watchers that are catching up. A chunk
+// can exceed the limit by one revision, because the events of a transaction are never split.
 type chunkLimit struct {
 	bytes      int // total size of the records read
-	deliveries int // number of events, counted once for each watcher that gets them
+	deliveries int // number of events, counting an event once for each watcher that gets it
 }
 
 var defaultSyncLimits = syncLimits{
@@ -33,7 +34,7 @@ var defaultSyncLimits = syncLimits{
 	near:     chunkLimit{bytes: 64 << 10, deliveries: 4 << 10},
 }
 
-// scanRecords is the number of records that history fetches from the backend at a time.
+// scanRecords is the number of records that [storeTxnRead.history] fetches from the backend at a time.
 const scanRecords = 256
 
 // A historyChunk describes the part of the history that readChunk has read.
@@ -52,8 +53,9 @@ func (s *WatchableStore) wakeSyncLoop() {
 	}
 }
 
-// syncWatchersLoop is the sync loop. Whenever it is woken, it runs rounds until no unsynced watchers
-// are left. Every round makes progress, by either advancing its watchers or making them victims.
+// syncWatchersLoop is the goroutine that helps watchers catch up, also called the sync loop. Whenever
+// it is woken, it calls SyncWatchers until no watchers are left to serve. Every call makes progress,
+// by either advancing some watchers or setting them aside because their streams are full.
 func (s *WatchableStore) syncWatchersLoop() {
 	for {
 		select {
@@ -71,9 +73,9 @@ func (s *WatchableStore) syncWatchersLoop() {
 	}
 }
 
-// SyncWatchers runs one round of the sync loop, in which some unsynced watchers are sent a chunk of
-// history. It returns false if there are no unsynced watchers. Only the owner of a store that was
-// opened with Config.Manual needs to call it.
+// SyncWatchers sends a chunk of past events to some of the watchers that are behind. It returns false
+// if no watchers are waiting to catch up. A background goroutine normally calls it, so only the owner
+// of a store that was opened with Config.Manual needs to.
 func (s *WatchableStore) SyncWatchers() bool {
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -87,8 +89,9 @@ func (s *WatchableStore) SyncWatchers() bool {
 	return len(watchers) > 0
 }
 
-// planRound chooses the watchers for the next round, and the revision that they should reach. If they
-// have nearly caught up, it serves them itself while it still holds the lock, and sets isServed.
+// planRound chooses the watchers that SyncWatchers will serve next, and the revision that they should
+// reach. If those watchers have nearly caught up, planRound serves them itself while it still holds
+// the lock, and sets isServed.
 func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,8 +106,9 @@ func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServe
 	return watchers, target, false
 }
 
-// readChunk reads the history up to revision target, or until it reaches the limit, and adds the
-// events that each watcher wants to that watcher's batch. The watchers must be sorted by minRev.
+// readChunk reads the history up to the target revision, or until it reaches the limit, and adds the
+// events that each watcher wants to that watcher's batch. The watchers must be sorted by minRev, the
+// next revision that they need.
 func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) historyChunk {
 	t := s.newReadTxn()
 	t.begin()
@@ -132,8 +136,8 @@ func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) h
 	return chunk
 }
 
-// A matcher distributes records to the batches of the watchers that want them. It encodes each
-// record's event only once, however many watchers get it.
+// A matcher turns past records into events, and adds each event to the next response of every watcher
+// that wants it. It encodes each event only once, however many watchers get it.
 type matcher struct {
 	group *watcherGroup
 	t     *storeTxnRead
@@ -170,8 +174,8 @@ func (m *matcher) add(rev Revision, record mvccpb.RawKeyValue) {
 	}
 }
 
-// history yields the records of revisions from through to, inclusive and in order. The records are
-// valid until the transaction ends.
+// history yields the records whose revisions are in the inclusive range [from, to], in order. The
+// records are valid until the transaction ends.
 func (t *storeTxnRead) history(from, to int64) iter.Seq2[Revision, mvccpb.RawKeyValue] {
 	return func(yield func(Revision, mvccpb.RawKeyValue) bool) {
 		next := Revision{Main: max(0, from)}.AppendTo(nil)
@@ -193,8 +197,8 @@ func (t *storeTxnRead) history(from, to int64) iter.Seq2[Revision, mvccpb.RawKey
 }
 
 // previousRecord returns the record that the key had before the transaction containing rev. The
-// result is valid until t ends. As in etcd 3.4, it is nil if the previous revision has been compacted
-// or if the change created the key, even when the same transaction had just deleted it.
+// result is valid until t ends. As in etcd 3.4, the result is nil if the previous revision has been
+// compacted, or if the change created the key, even when the same transaction had just deleted that key.
 func (t *storeTxnRead) previousRecord(rev Revision, record mvccpb.RawKeyValue) mvccpb.RawKeyValue {
 	before := rev.Main - 1
 	created := !rev.Tombstone && record.CreateRevision() == rev.Main

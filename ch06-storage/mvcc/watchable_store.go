@@ -11,12 +11,13 @@ import (
 )
 
 // A WatchableStore is like a [Store], but can also be watched. It is safe for concurrent use. It
-// wraps the hub, which decides what each watcher is sent, with a lock and the sync loop.
+// wraps a [watchHub], which decides what each watcher is sent. It adds a lock, and a goroutine (the
+// sync loop) that reads past events for watchers that are behind.
 //
-// Locks are acquired in this order: those of Store, reading, mu, an outbox. A read transaction may
-// begin while mu is held, but mu must not be acquired while one is open. That could deadlock,
-// because the holder of mu may be waiting for a commit, which in turn may be waiting for the open
-// transaction.
+// Locks are acquired in this order: the Store's locks, s.reading, s.mu, and an outbox's lock. A read
+// transaction may begin while mu is held, but mu must not be acquired while a read transaction is
+// open. That could deadlock, because the holder of mu may be waiting for a commit, which in turn may
+// be waiting for the open transaction.
 type WatchableStore struct {
 	lg          *slog.Logger
 	cfg         Config
@@ -31,7 +32,7 @@ type WatchableStore struct {
 	mu  sync.Mutex // guards hub, and all streams and watchers
 	hub *watchHub
 
-	reading sync.Mutex // held by the sync loop while it uses store
+	reading sync.Mutex // held by the sync loop while it reads from the store
 	wake    chan struct{}
 	stop    chan struct{}
 	once    sync.Once
@@ -77,15 +78,16 @@ func (s *WatchableStore) open(b backend.Backend) (*Store, error) {
 	return NewStore(s.lg, b, cfg)
 }
 
-// notify passes a transaction's changes to the hub. It runs while the transaction still holds the
-// write lock, so no compaction can start and make the previous records unreadable.
+// notify sends a transaction's changes to the watchers. It runs while the transaction still holds the
+// write lock, so no compaction can start and make the keys' previous values unreadable.
 func (s *WatchableStore) notify(rev int64, changes []Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hub.commit(rev, changes, s.store.Load())
 }
 
-// WatcherCounts holds a count for each state that a watcher can be in.
+// WatcherCounts holds a count for each state that a watcher can be in: synced (up to date), unsynced
+// (catching up), or victim (waiting for room in its stream).
 type WatcherCounts struct{ Synced, Unsynced, Victims int }
 
 // Watchers returns the number of watchers in each state, across all streams.
@@ -105,11 +107,12 @@ func (s *WatchableStore) WatcherMoves() WatcherCounts {
 }
 
 // Restore replaces the store's contents with those of b, typically a snapshot from the leader.
-// Existing watchers are kept. Each receives the events that it has not seen yet, or is canceled if
-// those have been compacted.
+// Existing watchers are kept. Each watcher receives the events that it has not seen yet, or is canceled
+// if those events have been compacted.
 //
 // The caller must ensure that no write transaction is open during the call. Open read transactions
-// continue to use the old backend. The caller may close that backend afterward, which waits for them.
+// continue to use the old backend. The caller may close that backend afterward, in which case closing
+// blocks until those transactions have ended.
 func (s *WatchableStore) Restore(b backend.Backend) error {
 	store, err := s.open(b)
 	if err != nil {
@@ -144,18 +147,19 @@ func (s *WatchableStore) FirstRev() int64 { return s.store.Load().FirstRev() }
 // Rev returns the current revision.
 func (s *WatchableStore) Rev() int64 { return s.store.Load().Rev() }
 
-// Write begins a write transaction. Ending the transaction sends its events to the synced watchers.
+// Write begins a write transaction. Ending it sends its events to the watchers that are up to date.
 func (s *WatchableStore) Write() TxnWrite { return s.store.Load().Write() }
 
 // Commit writes all pending changes to disk.
 func (s *WatchableStore) Commit() { s.store.Load().Commit() }
 
-// Read begins a read transaction, which keeps its backend even if Restore replaces it.
+// Read begins a read transaction. The transaction keeps using the same backend even if Restore
+// replaces the store's backend.
 func (s *WatchableStore) Read() TxnRead {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
 	t := s.store.Load().Read().(*storeTxnRead)
-	t.pin() // so that closing a backend that Restore has replaced waits for t
+	t.pin() // begin the backend transaction now, so that closing a replaced backend waits for t
 	return t
 }
 

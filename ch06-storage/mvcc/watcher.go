@@ -22,7 +22,7 @@ import (
 type watchState uint8
 
 const (
-	// A gone watcher has been canceled, either by its client or by a compaction.
+	// A watcher in state gone has been canceled, either by its client or by a compaction.
 	gone watchState = iota
 
 	// A synced watcher is up to date, and is sent its events as each transaction ends.
@@ -37,16 +37,17 @@ const (
 )
 
 // A watcher watches one interval of keys on behalf of one stream. Its mutable fields are guarded by
-// WatchableStore.mu, except that the sync loop owns batch while the watcher is unsynced.
+// WatchableStore.mu. The exception is the batch field, which the sync loop owns while the watcher is
+// unsynced. See [watchState] for the states.
 //
 // Invariants:
 //  1. The watcher has been sent all of its events before minRev, once each and in order, and none
-//     from minRev on. To keep commits cheap, minRev is not updated while the watcher is synced. Its
-//     effective value is then at least the hub's revision plus one.
+//     from minRev on. To keep commits cheap, minRev is not updated while the watcher is synced. The
+//     effective minRev of a synced watcher is at least the hub's revision plus one.
 //  2. minRev never decreases, and is never below the start revision that the client requested
 //     (regressions W2, W3).
 //  3. An event is put on the stream only after all of the watcher's earlier events. As long as any
-//     of those are missing, the watcher is unsynced or a victim.
+//     earlier event is missing, the watcher is unsynced or a victim.
 type watcher struct {
 	id       WatchID
 	seq      uint64 // numbers all watchers in the order of their creation
@@ -72,8 +73,8 @@ func (w *watcher) wants(rev int64, isDelete bool) bool {
 	return rev >= w.minRev && !w.noPut
 }
 
-// moveTo records that the watcher has been sent everything before minRev. The caller must detach the
-// watcher first, because the set of unsynced watchers is sorted by minRev.
+// moveTo records that the watcher has been sent everything before minRev. The caller must call
+// [watchHub.detach] first, because the hub keeps the watchers that are catching up sorted by minRev.
 func (w *watcher) moveTo(minRev int64) {
 	if minRev < w.minRev {
 		panic(fmt.Sprintf("mvcc: watcher %d would fall back from revision %d to %d (invariant 2)",
@@ -82,8 +83,8 @@ func (w *watcher) moveTo(minRev int64) {
 	w.minRev = minRev
 }
 
-// An eventBatch collects the events for one response. As long as they are adjacent in the
-// transaction's list of events, it stores only their range, so that watchers can share that list.
+// An eventBatch collects the events for one response. As long as the events are adjacent in the
+// transaction's list of events, it stores only their index range, so that watchers can share that list.
 type eventBatch struct {
 	from, to int
 	copied   []Event // used instead of the range if the events are not adjacent
@@ -106,7 +107,8 @@ func (b *eventBatch) add(i int, list []Event) {
 // isEmpty reports whether the batch has no events.
 func (b *eventBatch) isEmpty() bool { return b.to == 0 && b.copied == nil }
 
-// take returns the events and empties the batch.
+// take returns the batch's events and empties the batch. The list argument must be the one that was
+// passed to [eventBatch.add], if any.
 func (b *eventBatch) take(list []Event) []Event {
 	events := b.copied
 	if events == nil {

@@ -20,9 +20,9 @@ func (s *watcherSet) remove(w *watcher) {
 	s.list = s.list[:last]
 }
 
-// A watcherGroup indexes watchers by the keys that they watch. Watchers of a single key are in a map,
-// and watchers of a range are in an interval tree, where all those with the same range share a node.
-// Finding the watchers of a key therefore stays fast, however many are watching other keys.
+// A watcherGroup indexes watchers by the keys that they watch. Watchers of a single key are in a map.
+// Watchers of a range are in an interval tree, where all watchers of the same range share a node.
+// Finding the watchers of a key therefore stays fast, no matter how many watchers other keys have.
 type watcherGroup struct {
 	keyWatchers map[string]*watcherSet
 	ranges      interval.Tree[*watcherSet]

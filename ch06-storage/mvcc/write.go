@@ -33,7 +33,7 @@ type storeTxnWrite struct {
 type pendingChange struct {
 	rev    Revision
 	data   encodedChange
-	before generation // the key's open generation before the change, for undoing it
+	before generation // the key's create revision and version before the change, for undoing the change
 }
 
 // Write waits for any other write transaction to end, and then begins a new one. The caller must End
@@ -68,7 +68,8 @@ func (t *storeTxnWrite) Range(iv interval.Interval, ro RangeOptions) (RangeResul
 	return rangeKeys(t.s.kvindex, t.record, t.firstRev, t.Rev(), iv, ro)
 }
 
-// record returns the record at rev, which is either one of the transaction's own or in the batch.
+// record returns the record at rev. It is either one of this transaction's own changes, or comes from
+// the backend.
 func (t *storeTxnWrite) record(rev Revision) []byte {
 	if rev.Main > t.beginRev {
 		return t.changes[rev.Sub].data.record
@@ -107,10 +108,10 @@ func (t *storeTxnWrite) DeleteRange(iv interval.Interval) (n, rev int64) {
 	return int64(len(keys)), t.Rev()
 }
 
-// End writes the changes to the batch and releases the locks. The order matters in two ways. All
-// changes and the consistent index must be in the batch before it is unlocked, because it can be
-// committed at any moment after that. And it must be unlocked before the revision advances, so that
-// a reader at the new revision can find the records.
+// End writes the changes to the backend's batch and releases the locks. The order matters in two ways.
+// First, all changes and the consistent index must be in the batch before the batch is unlocked,
+// because it can be committed at any moment after that. Second, the batch must be unlocked before the
+// revision advances, so that a reader at the new revision can find the records.
 func (t *storeTxnWrite) End() {
 	if t.done {
 		return

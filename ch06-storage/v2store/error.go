@@ -5,9 +5,9 @@ import (
 	"net/http"
 )
 
-// These are the v2 error codes, which clients depend on. The 100s describe operations that were
-// rejected, the 200s malformed requests, the 300s failures of the server, and the 400s watches that
-// cannot be served.
+// These are the v2 error codes, which clients depend on. Codes in the 100s mean a rejected operation,
+// codes in the 200s a malformed request, codes in the 300s a server failure, and codes in the 400s a
+// watch that cannot be served.
 const (
 	EcodeKeyNotFound   = 100
 	EcodeTestFailed    = 101
@@ -34,9 +34,9 @@ const (
 	EcodeEventIndexCleared = 401
 )
 
-// codes gives the message and the HTTP status for each code. A status of 0 stands for 400, the most
-// common one. Codes that have no named constant are no longer returned, but their numbers must not
-// be reused.
+// codes gives the message and the HTTP status for each error code. A status of 0 stands for 400, the
+// most common status. Codes that have no named constant are no longer returned, but their numbers
+// must not be reused.
 var codes = map[int]struct {
 	message string
 	status  int

@@ -44,8 +44,8 @@ type NodeExtern struct {
 	Expiration *time.Time    `json:"expiration,omitempty"`
 	TTL        int64         `json:"ttl,omitempty"` // in seconds, rounded up
 	Nodes      []*NodeExtern `json:"nodes,omitempty"`
-	// ModifiedIndex and CreatedIndex are 0 for the root and the namespaces, which have always
-	// existed.
+	// ModifiedIndex and CreatedIndex are 0 for the root and the predefined top-level directories,
+	// which have always existed.
 	ModifiedIndex uint64 `json:"modifiedIndex,omitempty"`
 	CreatedIndex  uint64 `json:"createdIndex,omitempty"`
 }
@@ -67,7 +67,7 @@ func (e *Event) IsCreated() bool {
 func (e *Event) Index() uint64 { return e.Node.ModifiedIndex }
 
 // concerns reports whether a watcher of nodePath should get e from the history. That is the case if
-// e happened at that path, if it happened below the path and recursive is set, or if it removed a
+// e happened at that path, if e happened below the path and recursive is set, or if e removed a
 // directory above the path.
 func (e *Event) concerns(nodePath string, recursive bool) bool {
 	key := e.Node.Key

@@ -9,7 +9,7 @@ import (
 // writes, such as membership changes.
 const historyCapacity = 1000
 
-// An EventHistory holds the most recent events from all namespaces, in order (book §6.1.2). It is
+// An EventHistory holds the most recent events from the whole store, in order (book §6.1.2). It is
 // guarded by the store's worldLock.
 type EventHistory struct {
 	Queue eventQueue
@@ -26,7 +26,7 @@ type EventHistory struct {
 //  1. 0 <= Front, Back < Capacity and Size <= Capacity = len(Events).
 //  2. Back = (Front + Size) mod Capacity.
 //
-// The buffer is saved as it is, with null for each unused slot.
+// In a saved store, the whole buffer appears as JSON, with null for each unused slot.
 type eventQueue struct {
 	Events   []*Event
 	Size     int
@@ -56,8 +56,8 @@ func (q *eventQueue) insert(e *Event) {
 	}
 }
 
-// scan returns the first event at or after index that concerns nodePath, or all such events if all is
-// set. It skips refreshes.
+// scan returns the first event at or after index that concerns nodePath. If the all argument is true,
+// it returns every such event. It skips events that only refresh a TTL.
 //
 // It matches slightly more events than a waiting watcher would have been sent. It includes events
 // for hidden nodes, and it includes the removal of a directory above nodePath even if nodePath did
@@ -85,7 +85,8 @@ func (h *EventHistory) scan(nodePath string, recursive bool, index uint64, all b
 // at returns the i'th oldest event.
 func (q *eventQueue) at(i int) *Event { return q.Events[(q.Front+i)%q.Capacity] }
 
-// valid reports whether a queue that was decoded from a saved store satisfies the invariants.
+// valid reports whether a queue that was decoded from a saved store satisfies the invariants of
+// [eventQueue].
 func (q *eventQueue) valid() bool {
 	if q.Capacity <= 0 || len(q.Events) != q.Capacity || q.Size < 0 || q.Size > q.Capacity {
 		return false

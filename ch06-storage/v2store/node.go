@@ -63,8 +63,9 @@ func (n *node) isHidden() bool { return strings.HasPrefix(n.name(), "_") }
 
 func (n *node) isPermanent() bool { return n.ExpireTime.Equal(Permanent) }
 
-// mismatch describes how the file differs from the expected value and index, as "[want != got]" for
-// each, or returns "" if it matches. An empty prevValue or a zero prevIndex matches anything.
+// mismatch describes how the file differs from the expected value and index, with one "[want != got]"
+// for each difference. It returns "" if the file matches. An empty prevValue or a zero prevIndex
+// matches anything.
 func (n *node) mismatch(prevValue string, prevIndex uint64) string {
 	var wrong []string
 	if prevValue != "" && prevValue != n.Value {
@@ -120,16 +121,16 @@ func (n *node) deeperThan(levels int) *node {
 	return nil
 }
 
-// These are values for the depth argument of repr.
+// These are values for the depth argument of [node.repr].
 const (
 	itself     = 0
 	oneLevel   = 1
 	everything = -1
 )
 
-// repr returns a copy of the node for use in a response. It includes depth levels of descendants,
-// or all of them if depth is negative. Children are always sorted by name, because clients may ask
-// for that order and are not promised any other.
+// repr returns a copy of the node for use in a response. The copy includes descendants down to the
+// given depth, or all descendants if depth is negative. Children are always sorted by name. Clients
+// may ask for that order, and clients that do not ask are not promised any particular order.
 func (n *node) repr(depth int, now time.Time) *NodeExtern {
 	// Allocate the copy together with the string that its Value points to.
 	shown := &struct {
@@ -188,7 +189,7 @@ func (n *node) setParents(parent *node) {
 }
 
 // check validates a subtree that was decoded from JSON and belongs at nodePath. It returns an error
-// if any node is nil or violates invariant 2.
+// if any node is nil, or has a Path that does not match its place in the tree (invariant 2 of [node]).
 func (n *node) check(nodePath string) error {
 	if n.Path != nodePath {
 		return fmt.Errorf("the node at %s says that its path is %s", nodePath, n.Path)

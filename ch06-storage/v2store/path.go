@@ -21,7 +21,7 @@ func (s *store) descend(nodePath string) (n *node, rest string) {
 }
 
 // internalGet returns the node at a clean path. If it fails, the error's Cause is the shortest
-// prefix of the path that is either missing or a file where a directory is needed.
+// prefix of the path that either does not exist, or is a file where a directory is needed.
 func (s *store) internalGet(nodePath string) (*node, error) {
 	n, rest := s.descend(nodePath)
 	switch {
@@ -34,8 +34,8 @@ func (s *store) internalGet(nodePath string) (*node, error) {
 	return nil, NewError(EcodeKeyNotFound, path.Join(n.Path, missing), s.CurrentIndex)
 }
 
-// findWritable is like internalGet, but rejects the root and the namespaces, which cannot be
-// modified.
+// findWritable is like internalGet, but rejects the root and the predefined top-level directories
+// (the namespaces), which cannot be modified.
 func (s *store) findWritable(nodePath string) (*node, error) {
 	if s.readonlySet[nodePath] {
 		return nil, NewError(EcodeRootROnly, "/", s.CurrentIndex)
@@ -43,9 +43,10 @@ func (s *store) findWritable(nodePath string) (*node, error) {
 	return s.internalGet(nodePath)
 }
 
-// makeDirs creates the missing ancestors of nodePath, and returns its parent. The deepest existing
-// ancestor is n, and below is the rest of nodePath after it. The new directories' paths are
-// substrings of nodePath, because separate copies could take gigabytes for a single very deep path.
+// makeDirs creates the missing ancestors of nodePath, and returns nodePath's parent. The argument n is
+// the deepest ancestor that exists, and the argument below is the part of nodePath after n. The new
+// directories' paths are substrings of nodePath, because separate copies could take gigabytes for a
+// single very deep path.
 func (s *store) makeDirs(n *node, nodePath, below string) *node {
 	for {
 		_, rest, more := strings.Cut(below, "/")
@@ -71,8 +72,8 @@ func isBelow(nodePath, dir string) bool {
 		(dir == "/" || nodePath[len(dir)] == '/')
 }
 
-// isHidden reports whether nodePath is omitted from a listing of dir, because one of its elements
-// after dir begins with an underscore. The path must be dir itself or a descendant of it.
+// isHidden reports whether nodePath is omitted from a listing of dir, which is the case if one of its
+// elements after dir begins with an underscore. nodePath must be dir itself or a descendant of dir.
 func isHidden(nodePath, dir string) bool {
 	return strings.Contains(path.Join("/", nodePath[len(dir):]), "/_")
 }

@@ -18,13 +18,13 @@ const (
 	maxDepth     = 1000
 	maxPathBytes = 32 << 10
 
-	// maxSavedDepth is the deepest tree that can be recovered. Go's JSON decoder allows 10,000 levels
-	// of nesting, and each level of the tree takes two.
+	// maxSavedDepth is the depth of the deepest tree that can be loaded from JSON. Go's decoder allows
+	// 10,000 levels of nesting, and each level of the tree takes two.
 	maxSavedDepth = 4998
 )
 
-// ErrTooDeep is returned when saving a store that is too deep to be recovered. That can happen only
-// if entries were proposed without calling [CheckSavable].
+// ErrTooDeep is returned when saving a store whose tree is too deep to be loaded again. That can happen
+// only if writes were proposed without calling [CheckSavable].
 var ErrTooDeep = errors.New("v2store: the tree is too deep: it could not be read back from JSON")
 
 // CheckSavable returns an error for a write that would not survive saving and recovering the store.

@@ -10,13 +10,13 @@ import (
 )
 
 // Stats counts operations by kind and outcome. It is saved with the store, so the counts survive a
-// restart. Writes go through the log, so their counts are the same on all members. The counts for
-// Get are local to a member, and include the server's own reads. They are updated atomically, since
-// Gets run concurrently.
+// restart. Writes go through the Raft log, so their counts are the same on all members. The counts for
+// Get are local to a member, and include the server's own reads. Those counts are updated atomically,
+// since calls to Get run concurrently.
 //
 // Each operation is counted once, and a rejected one always counts as a failure. This differs from
-// etcd 3.4, which counts some rejected updates and deletes as successes, and counts a create below
-// a file as a failed set as well.
+// etcd 3.4, which counts some rejected updates and deletes as successes. etcd 3.4 also counts an
+// attempt to create a node under a file as both a failed create and a failed set.
 type Stats struct {
 	GetSuccess              uint64 `json:"getsSuccess"`
 	GetFail                 uint64 `json:"getsFail"`
@@ -36,7 +36,7 @@ type Stats struct {
 	Watchers                uint64 `json:"watchers"`
 }
 
-// count increments success if err is nil, and fail otherwise.
+// count increments *success if err is nil, and *fail otherwise.
 func count(success, fail *uint64, err error) {
 	if err != nil {
 		atomic.AddUint64(fail, 1)
@@ -113,7 +113,8 @@ func reportRead(recursive bool, err error) {
 
 func reportWrite(action string, err error) { report(writesTotal, writesFailedTotal, action, err) }
 
-// report increments total for every operation, and also failed if err is not nil.
+// report increments the total counter for the action. If err is not nil, it also increments the
+// counter of failures.
 func report(total, failed *prometheus.CounterVec, action string, err error) {
 	total.WithLabelValues(action).Inc()
 	if err != nil {

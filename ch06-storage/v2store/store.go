@@ -9,9 +9,9 @@ import (
 // CurrentVersion is the version of the saved JSON format. It has not changed since etcd 0.5.
 const CurrentVersion = 2
 
-// A Store is a v2 tree. Its methods are safe for concurrent use. When it rejects an operation, the
-// error has type [*Error]. The events that it returns are shared with the history and with
-// watchers, so a caller that wants to modify one must Clone it first.
+// A Store is etcd's v2 data store, a tree of files and directories. Its methods are safe for concurrent
+// use. When it rejects an operation, the error has type [*Error]. The events that it returns are shared
+// with the history and with watchers, so a caller that wants to modify an event must Clone it first.
 type Store interface {
 	// Version returns the version of the saved JSON format.
 	Version() int
@@ -76,13 +76,13 @@ type Store interface {
 	DeleteExpiredKeys(cutoff time.Time)
 
 	// HasTTLKeys reports whether any node has an expiry time. If none does, the leader need not
-	// propose SYNC entries.
+	// propose the periodic SYNC entries that trigger DeleteExpiredKeys.
 	HasTTLKeys() bool
 }
 
 // TTLOptionSet controls the expiry of a node that is being written.
 type TTLOptionSet struct {
-	// ExpireTime is when the node expires. Any time before the year 2000 means never.
+	// ExpireTime is when the node expires. Any time before the year 2000 means that it never expires.
 	ExpireTime time.Time
 
 	// Refresh changes only the expiry time. The value is kept, and watchers are not notified.
@@ -95,7 +95,7 @@ type TTLOptionSet struct {
 //  1. CurrentIndex advances by exactly one for each successful write and each expired node, and at no
 //     other time.
 //  2. The newest event in the history, if there is one, happened at CurrentIndex.
-//  3. The namespaces exist and are directories.
+//  3. The namespaces (the top-level directories passed to New) exist and are directories.
 //  4. ttlKeyHeap contains exactly those nodes in the tree that have an expiry time.
 type store struct {
 	Root           *node
@@ -110,7 +110,8 @@ type store struct {
 	readonlySet map[string]bool // paths of the root and the namespaces
 }
 
-// New returns an empty store that has the given namespaces, such as "/0" and "/1".
+// New returns a store that is empty except for the given namespaces, such as "/0" and "/1". These are
+// top-level directories that cannot be replaced or removed.
 func New(namespaces ...string) Store { return newStore(time.Now, namespaces...) }
 
 // NewWithClock is like [New], but uses clock instead of time.Now to compute the TTLs in responses.
@@ -191,8 +192,9 @@ func (s *store) JsonStats() []byte {
 	return stats.json()
 }
 
-// commit completes a write by advancing the index and publishing e (invariants 1 and 2). If the write
-// removed a node from the tree, the caller passes that node as removed.
+// commit completes a write by advancing the index and publishing e to the history and the watchers
+// (invariants 1 and 2 of [store]). The removed argument is the node that the write removed from the
+// tree, or nil.
 func (s *store) commit(e *Event, removed *node) *Event {
 	s.CurrentIndex++
 	if e.Index() != s.CurrentIndex {

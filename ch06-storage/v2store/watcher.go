@@ -7,10 +7,10 @@ const watchBuffer = 100
 
 // A Watcher receives the events for a path (book §6.1.3).
 type Watcher interface {
-	// EventChan returns a channel that delivers the events in order. The channel is closed after
-	// Remove, after the first event if the watcher is not a stream, and when the receiver is so slow
-	// that the channel overflows. A stream therefore ends rather than skipping events, and the client
-	// can watch again from the index after the last event that it got.
+	// EventChan returns a channel that delivers the events in order. The channel is closed in three
+	// cases: after Remove, after the first event if the watcher is not a stream, and when the receiver
+	// is so slow that the channel overflows. A stream therefore ends instead of skipping events, and
+	// the client can watch again from the index after the last event that it got.
 	EventChan() <-chan *Event
 
 	// StartIndex returns the store's index at the time that the watch began.
@@ -47,8 +47,8 @@ func (w *watcher) Remove() {
 	w.hub.remove(w)
 }
 
-// send delivers e without blocking (invariant 2). It removes the watcher if the channel is full, or
-// if the watcher wanted only one event.
+// send delivers e without blocking (invariant 2 of [watcher]). It removes the watcher if the channel is
+// full, or if the watcher wanted only one event.
 func (w *watcher) send(e *Event) {
 	select {
 	case w.eventChan <- e:

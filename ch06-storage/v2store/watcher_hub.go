@@ -9,9 +9,9 @@ import (
 // (book §6.1.3).
 //
 // Watchers are grouped by path. An event goes to the watchers of its own path and of each directory
-// above it, so an event for /a/b/c looks up /, /a, /a/b and /a/b/c. Its cost therefore depends on
-// its depth, and not on the number of unrelated watchers. When a directory is removed, the hub also
-// looks up the path of every node that was in it.
+// above it, so for an event at /a/b/c the hub looks up /, /a, /a/b and /a/b/c. The cost therefore
+// depends on the depth of the path, and not on the number of unrelated watchers. When a directory is
+// removed, the hub also looks up the path of every node that was in it.
 //
 // The history is guarded by the store's worldLock. The watchers have their own mutex, because
 // clients can remove them at any time. If both locks are needed, worldLock is acquired first.
@@ -30,8 +30,8 @@ func hubOf(history *EventHistory) *watcherHub {
 }
 
 // watch returns a watcher for the events at or after index. If the history has matching events, the
-// watcher gets the first one immediately, or all of them if it is a stream. Their EtcdIndex is set to
-// storeIndex, the store's current index.
+// watcher immediately gets the first of them, or all of them if stream is set. The EtcdIndex of those
+// events is set to storeIndex, the store's current index.
 func (h *watcherHub) watch(nodePath string, recursive, stream bool, index, storeIndex uint64) (*watcher, error) {
 	past, err := h.EventHistory.scan(nodePath, recursive, index, stream)
 	if err != nil {
@@ -64,7 +64,8 @@ func (h *watcherHub) watch(nodePath string, recursive, stream bool, index, store
 	return w, nil
 }
 
-// notify publishes a new event. If the event removed a node from the tree, removed is that node.
+// notify publishes a new event. The removed argument is the node that the event removed from the
+// tree, or nil.
 func (h *watcherHub) notify(e *Event, removed *node) {
 	h.EventHistory.addEvent(e)
 	if e.Refresh {
@@ -165,10 +166,10 @@ func (h *watcherHub) watcherCount() int {
 	return h.count
 }
 
-// replace switches to the history from a snapshot, when the store jumps forward from index.
-// Watchers are sent the events that they have skipped. If the new history does not go back far
-// enough for a watcher, the watcher is removed, so that it does not keep waiting for an event that
-// has already happened.
+// replace switches to the history from a snapshot. The index argument is the store's index before the
+// snapshot was loaded, and watchers are sent the events that have happened since. If the new history
+// does not go back far enough for a watcher, the watcher is removed, so that it does not keep waiting
+// for an event that has already happened.
 func (h *watcherHub) replace(history *EventHistory, index uint64) {
 	h.EventHistory = history
 	h.mutex.Lock()

@@ -100,7 +100,7 @@ func (s *store) internalCreate(action, nodePath string, dir bool, value string, 
 	index := s.CurrentIndex + 1
 	e := newEvent(action, nodePath, index, index)
 
-	// If rest is empty, the node already exists, and descend has returned it rather than its parent.
+	// If rest is empty, the node already exists, and descend has returned the node itself, not its parent.
 	parent, rest := s.descend(nodePath)
 	switch old := parent; {
 	case rest != "" && !parent.isDir():
@@ -177,8 +177,8 @@ func (s *store) Delete(nodePath string, dir, recursive bool) (e *Event, err erro
 	return s.remove(Delete, n), nil
 }
 
-// CompareAndDelete implements Store. It needs no special check for the namespaces, because compare
-// rejects all directories.
+// CompareAndDelete implements Store. It needs no special check for the read-only top-level
+// directories, because [store.compare] rejects all directories.
 func (s *store) CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (e *Event, err error) {
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()
@@ -197,8 +197,8 @@ func (s *store) CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (
 	return s.remove(CompareAndDelete, n), nil
 }
 
-// DeleteExpiredKeys applies a SYNC entry. The cutoff comes from the entry, and hence from the
-// leader's clock, so it is the same on all members.
+// DeleteExpiredKeys implements Store. It is called to apply a SYNC entry, in which the leader
+// announces its current time. That time is the cutoff, so the cutoff is the same on all members.
 func (s *store) DeleteExpiredKeys(cutoff time.Time) {
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()
@@ -218,7 +218,7 @@ func (s *store) remove(action string, n *node) *Event {
 
 	n.detach()
 	if s.ttlKeyHeap.Len() > 0 {
-		n.walk(func(m *node) { s.ttlKeyHeap.set(m, Permanent) }) // invariant 4
+		n.walk(func(m *node) { s.ttlKeyHeap.set(m, Permanent) }) // take them out of the heap (invariant 4)
 	}
 	return s.commit(e, n)
 }

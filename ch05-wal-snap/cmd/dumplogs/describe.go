@@ -65,7 +65,7 @@ func describeEntry(e raftpb.Entry) string {
 		return describeV2(*v2)
 	}
 	hideSecrets(v3.ProtoReflect())
-	// Unlike v3.String, Marshal leaves out unknown fields, which might be secret.
+	// Unlike v3.String, prototext.Marshal leaves out unknown fields, which might hold secrets.
 	text, err := prototext.Marshal(v3)
 	if err != nil {
 		return unknown
@@ -73,8 +73,8 @@ func describeEntry(e raftpb.Entry) string {
 	return string(text)
 }
 
-// hideSecrets overwrites the passwords and tokens in m and in its nested messages. It does not look
-// into lists, because no request has a secret there.
+// hideSecrets overwrites the passwords and tokens in m and in its nested messages. It skips repeated
+// fields, because no request has a secret in one.
 func hideSecrets(m protoreflect.Message) {
 	for field, value := range m.Range {
 		name := strings.ToLower(string(field.Name()))

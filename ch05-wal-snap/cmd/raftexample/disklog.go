@@ -18,7 +18,9 @@ type diskLog struct {
 	owner string // stored as the log's metadata, to detect a directory that belongs to another member
 }
 
-const keepFiles = 5 // number of segments and of snapshots to keep, even if they are not needed
+// keepFiles is the minimum number of log segments, and of snapshot files, that a purge leaves on
+// disk, even if a restart does not need them.
+const keepFiles = 5
 
 var _ raftexample.Log = (*diskLog)(nil)
 
@@ -55,7 +57,7 @@ func (l *diskLog) load() (found durable.Found, err error) {
 	if err != nil {
 		return found, err
 	}
-	found, err = l.Log.Load(snapshot, 0) // this store has no database, and so no consistent index
+	found, err = l.Log.Load(snapshot, 0) // raftexample has no database, so its consistent index is 0
 	if err == nil && string(found.Metadata) != l.owner {
 		return durable.Found{}, fmt.Errorf("name the right directory with -dir, or the right member with -id: "+
 			"%w: %s belongs to %q, but this is %q",

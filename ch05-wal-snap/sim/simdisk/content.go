@@ -29,8 +29,8 @@ func (m *image) resize(size int64) {
 	}
 }
 
-// readAt copies the bytes at offset into b, and returns how many there were before the end of the
-// file.
+// readAt copies the bytes at offset into b, stopping at the end of the file, and returns the number
+// of bytes copied.
 func (m *image) readAt(b []byte, offset int64) (n int) {
 	n = int(max(0, min(int64(len(b)), m.size-offset)))
 	clear(b[:n])
@@ -57,19 +57,20 @@ func (c *change) apply(m *image) {
 	}
 }
 
-// content is a file without its name, like an inode.
+// A content is a file without its name, like an inode.
 //
 // Invariants:
 //
-//	C1  Unless dropped is set, applying pending to durable, in order, yields seen.
+//	C1  Applying the pending changes to the durable image, in order, yields the seen image, unless
+//	    a failed sync has dropped some changes.
 type content struct {
 	id       uint64
-	seen     image // what processes read
-	durable  image // what is on the disk
-	pending  []change
-	reserved int64 // disk space that the file occupies, in bytes
-	dropped  bool  // whether a failed sync has marked unwritten pages as clean
-	lockedBy *file // the handle that holds the lock, if any
+	seen     image    // what processes read
+	durable  image    // what is on the disk
+	pending  []change // changes that have not been synced yet
+	reserved int64    // disk space that the file occupies, in bytes
+	dropped  bool     // whether a failed sync has marked unwritten pages as clean
+	lockedBy *file    // the handle that holds the lock, if any
 }
 
 func (n *content) write(b []byte, offset int64) {
@@ -98,7 +99,8 @@ func (n *content) sync() {
 	n.pending = nil
 }
 
-// failSync writes some of the pending sectors and marks all of them as clean.
+// failSync simulates a failed sync. Only some of the pending changes reach the disk, but all of them
+// stop being pending, so a later sync does not retry the rest.
 func (n *content) failSync(loss Loss, random uint64) {
 	n.durable = n.afterPowerCut(loss, random)
 	n.pending = nil

@@ -14,11 +14,12 @@ import (
 // A node is either a *directory or a *content.
 type node any
 
-// A directory maps names to nodes. Processes see the names in seen, and those in durable are on disk.
+// A directory maps names to files and subdirectories. The seen map holds the names that processes
+// see, and the durable map holds the names that are on disk.
 //
 // Invariants:
 //
-//	N1  Applying pending to durable, in order, yields seen.
+//	N1  Applying the pending changes to the durable map, in order, yields the seen map.
 type directory struct {
 	id      uint64
 	seen    map[string]node
@@ -30,9 +31,9 @@ func newDirectory(id uint64) *directory {
 	return &directory{id: id, seen: map[string]node{}, durable: map[string]node{}}
 }
 
-// A nameChange renames a node. If from is empty it creates the node instead, and if to is empty it
-// removes the node. As in a journaling file system, it survives a power failure entirely or not at
-// all.
+// A nameChange renames a file or directory. If the from field is empty it creates the node instead,
+// and if the to field is empty it removes the node. As in a journaling file system, the change
+// survives a power failure either entirely or not at all.
 type nameChange struct {
 	from, to string
 	node     node
@@ -53,8 +54,8 @@ func (t *directory) change(c nameChange) {
 	t.pending = append(t.pending, c)
 }
 
-// nth returns how many pending changes before the i'th involve the same names. It lets otherwise
-// identical changes get different random numbers.
+// nth returns how many of the changes before t.pending[i] have the same old and new names as that
+// change. The count lets otherwise identical changes get different random numbers.
 func (t *directory) nth(i int) (n uint64) {
 	for _, c := range t.pending[:i] {
 		if c.from == t.pending[i].from && c.to == t.pending[i].to {
@@ -92,8 +93,8 @@ func (d *Disk) find(path string) node {
 	return at
 }
 
-// parent returns the directory that contains path, and the last element of path, which need not
-// exist.
+// parent returns the directory that contains path, and the last element of path. The directory must
+// exist, but path itself need not.
 func (d *Disk) parent(path string) (*directory, string, error) {
 	t, ok := d.find(filepath.Dir(filepath.Clean(path))).(*directory)
 	if !ok {

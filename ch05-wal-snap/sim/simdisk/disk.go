@@ -103,7 +103,7 @@ func (d *Disk) newID(path string) uint64 {
 }
 
 // begin runs the SetBefore hook for c, locks d.mu, and checks that the disk has not been stopped. It
-// returns with the lock held even if it fails, so the caller must always unlock it.
+// returns with d.mu held even if it fails, so the caller must always unlock d.mu.
 func (d *Disk) begin(c Call) error {
 	if hook := d.before.Load(); hook != nil {
 		if err := (*hook)(c); err != nil {
@@ -182,18 +182,18 @@ func (d *Disk) handle(n *content, c Call, flag int, lock bool) (fileutil.File, e
 }
 
 // Stop simulates a crash. Every call except Close then fails, until Restart or PowerCut is called.
-// The caller must shut down whatever was using the disk before that, because cleanup code that ran
-// later would act on the files of the next run.
+// Before calling either of them, the caller must shut down whatever was using the disk. Otherwise
+// its cleanup code could run after the restart and act on the files of the next run.
 func (d *Disk) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stopped = true
 }
 
-// Restart brings the disk back after its processes were killed. Old handles stay invalid and their
-// locks are released, but the cache is preserved. The exception is a file whose sync failed. Its
-// pages were marked as clean and may since have been evicted, in which case the contents on disk
-// reappear.
+// Restart makes the disk usable again after a crash that killed its processes but not the machine.
+// Old handles stay invalid and their locks are released, but the operating system's cache is
+// preserved. The exception is a file whose sync failed. Its cached pages were marked as clean and
+// may since have been evicted, in which case the file reverts to what is on disk.
 func (d *Disk) Restart() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -206,8 +206,8 @@ func (d *Disk) Restart() {
 	})
 }
 
-// PowerCut brings the disk back after a power failure. The cache is lost, and only some of the
-// pending changes survive.
+// PowerCut makes the disk usable again after a power failure. The operating system's cache is lost,
+// and only some of the unsynced changes survive.
 func (d *Disk) PowerCut(loss Loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -11,7 +11,7 @@ type file struct {
 	disk     *Disk
 	content  *content
 	path     string
-	epoch    uint64 // the disk's epoch when the file was opened
+	epoch    uint64 // the disk's restart count when the file was opened
 	readOnly bool
 	closed   bool
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Listed describes the state of a file or directory, both in the cache and on disk.
+// Listed describes the state of a file or directory, both in the operating system's cache and on disk.
 type Listed struct {
 	Path          string
 	IsDir         bool

@@ -6,14 +6,15 @@ import (
 	"slices"
 )
 
-// A Loss is a model of which pending writes to a file can survive a power failure.
+// A Loss is a model of which unsynced writes to a file can survive a power failure.
 type Loss uint8
 
 const (
-	// InOrder keeps the writes in the order in which they were made, up to some arbitrary byte.
+	// InOrder keeps a prefix of the writes, in the order they were made. The prefix may end at any byte.
 	InOrder Loss = iota
 
-	// AnyOrder treats each sector independently. It may be old, new, in between, or torn.
+	// AnyOrder treats each sector independently. A sector may end up with its old contents, its
+	// newest contents, a version in between, or a mixture of two versions.
 	AnyOrder
 )
 
@@ -52,8 +53,8 @@ func (n *content) afterPowerCut(loss Loss, random uint64) image {
 	return n.anySectors(random)
 }
 
-// prefix implements InOrder. It applies a random number of the pending changes, and then part of the
-// next one.
+// prefix returns the file as a power failure could leave it under the [InOrder] model. It applies a
+// random number of the unsynced changes, and then part of the next one.
 func (n *content) prefix(random uint64) image {
 	m := n.durable.clone()
 	whole := reduce(mix(random, 1), len(n.pending)+1)
@@ -68,10 +69,11 @@ func (n *content) prefix(random uint64) image {
 	return m
 }
 
-// anySectors implements AnyOrder. It picks one of the lengths that the file has had since the last
-// sync, and for each sector one of the contents that the sector has had.
+// anySectors returns the file as a power failure could leave it under the [AnyOrder] model. It picks
+// one of the lengths that the file has had since the last sync. For each sector, it then picks one
+// of the versions that the sector has had.
 func (n *content) anySectors(random uint64) image {
-	kept := reduce(mix(random, 1), len(n.pending)+1) // the length is as it was after this many changes
+	kept := reduce(mix(random, 1), len(n.pending)+1) // the file gets the length it had after this many changes
 	m := n.durable.clone()
 	for _, sector := range n.changedSectors() {
 		now := n.sector(sector, kept, mix(random, 2, uint64(sector)))
@@ -104,8 +106,8 @@ func (n *content) changedSectors() []int64 {
 	return slices.Sorted(maps.Keys(sectors))
 }
 
-// sector chooses the surviving contents of one sector. That is usually one of its possible
-// versions, but occasionally a torn mixture of a version and the one before it.
+// sector chooses the contents of one sector after a power failure. The result is usually one of the
+// versions that the sector has had, but occasionally a mixture of two consecutive versions.
 func (n *content) sector(sector int64, kept int, random uint64) []byte {
 	versions, low, high := n.versions(sector, kept)
 	v := low + reduce(mix(random, 1), high-low+1)
@@ -116,11 +118,13 @@ func (n *content) sector(sector int64, kept int, random uint64) []byte {
 	return append(slices.Clone(versions[v][:torn]), versions[v-1][torn:]...)
 }
 
-// versions returns every version of the sector since the last sync, and the inclusive range of those
-// that can survive if the file's length is as it was after the first kept changes.
+// versions returns every version that the sector has had since the last sync. It also returns the
+// inclusive range [low, high] of the versions that can survive a power failure, assuming that the
+// file ends up with the length that it had after the first few pending changes, namely pending[:kept].
 //
-// If a truncation that cut into the sector survived, the versions before it cannot. If it was lost,
-// the versions after it cannot, because they may have been written to different disk blocks.
+// If a truncation that affects the sector survived, then no earlier version can survive. If the
+// truncation was lost, then no later version can, because the later versions may have been written
+// to different disk blocks.
 func (n *content) versions(sector int64, kept int) (versions [][]byte, low, high int) {
 	begin := sector * sectorBytes
 	now := make([]byte, sectorBytes)

@@ -6,22 +6,23 @@ import (
 	"insideetcd/ch05-wal-snap/durable"
 )
 
-// ownSnapshot tracks a snapshot that the server has made itself, while it is being saved. That takes
-// two steps, and other saves may happen in between. At most one of made and file is set.
+// ownSnapshot tracks the saving of a snapshot that the server has made itself, as opposed to one from
+// the leader. Saving takes two steps, writing the file and recording it in the log, and entries may
+// be saved in between. At most one of the fields made and file is set.
 type ownSnapshot struct {
 	made  *sim.Snapshot         // a snapshot whose file has yet to be written
 	file  *durable.SnapshotFile // a file that has yet to be recorded in the log
-	saves int                   // number of saves since the file was written
+	saves int                   // number of calls to Save since the file was written
 }
 
-// held is an in-memory copy of the entries that the log contains after a snapshot.
+// The held type is an in-memory copy of the entries that the log contains after a snapshot.
 type held struct {
 	base    uint64 // the snapshot's index
 	entries []sim.Entry
 }
 
-// covers reports whether the log contains the last entry of s, which means that the server made s
-// itself. Raft never installs a snapshot from the leader if it already has that entry.
+// covers reports whether the log contains the last entry of snapshot s. If so, the server made s
+// itself, because Raft never installs a snapshot from the leader whose last entry it already has.
 func (h *held) covers(s sim.Snapshot) bool {
 	at := s.Index - h.base - 1 // wraps around to a huge number if s is not after base
 	return at < uint64(len(h.entries)) && h.entries[at].Term == s.Term
@@ -42,7 +43,7 @@ func (d *Disk) Save(s sim.Save) error {
 		}
 	}
 
-	// Background work can also happen between a snapshot from the leader and its HardState.
+	// Background work can also happen between saving a snapshot from the leader and saving its HardState.
 	if err := d.backgroundWork(); err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (d *Disk) finishSnapshot() error {
 // backgroundWork randomly performs some of the tasks that a real member runs concurrently with Save.
 func (d *Disk) backgroundWork() error {
 	if d.random.IntN(3) == 0 {
-		_ = d.log.Prepare() // the next cut will try again, and report any error
+		_ = d.log.Prepare() // Save will try again when it needs a new segment, and report any error
 	}
 	if d.random.IntN(4) == 0 {
 		d.log.Purge()

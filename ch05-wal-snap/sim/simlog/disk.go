@@ -6,16 +6,15 @@
 //
 //   - In a power failure, unsynced writes survive only up to some byte.
 //   - If the process is killed, the operating system's cache survives.
-//   - If the call (typically a sync) fails with an I/O error, the server stops without retrying, and
-//     its machine is restarted.
+//   - If the disk call (typically a sync) fails with an I/O error, the server stops without
+//     retrying, and its machine is restarted.
 //
 // The seed also decides when a member's background work happens between saves. That work consists of
 // saving its own snapshots, preparing the next segment, and purging old files (see background.go).
 //
 // After a crash, the server loads its log just as a real member does, and repairs it if it is torn.
 // The simulator compares the result with what was saved, and then continues to check Raft's
-// invariants. At the end, a single order of all requests must explain every response that the
-// clients received.
+// invariants. At the end, it checks that the responses that the clients received are linearizable.
 package simlog
 
 import (
@@ -46,11 +45,11 @@ type Numbers struct {
 	Interrupted  int64 // crashes in the middle of a save
 	Repaired     int64 // restarts that had to repair the log
 	Snapshots    int64
-	Late         int64 // snapshots that had a save between their two steps
-	BetweenSteps int64 // crashes between the two steps of a snapshot
+	Late         int64 // snapshots for which Save was called between writing the file and recording it
+	BetweenSteps int64 // crashes between writing a snapshot's file and recording it in the log
 	Restarts     int64 // restarts that were interrupted by another crash
 
-	// Moments counts the faults that struck each kind of call, in the same order as moments.
+	// Moments counts the faults injected into each kind of disk call. It is indexed like [moments].
 	Moments [len(moments)]int64
 
 	// Calls is a hash of a disk's sequence of calls, for checking that runs are deterministic. For
@@ -58,7 +57,7 @@ type Numbers struct {
 	Calls uint64
 }
 
-// moments lists the kinds of disk call that a fault can strike.
+// moments lists the kinds of disk call into which a fault can be injected.
 var moments = [...]simdisk.Op{
 	simdisk.Create, simdisk.Open, simdisk.Write, simdisk.Truncate, simdisk.Preallocate,
 	simdisk.Sync, simdisk.Datasync, simdisk.Rename, simdisk.Remove, simdisk.SyncDir,
@@ -70,7 +69,7 @@ type Counts struct {
 	sum Numbers
 }
 
-// Sum returns the sum so far.
+// Sum returns the totals accumulated so far.
 func (c *Counts) Sum() Numbers {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +106,7 @@ type Disk struct {
 	counts  *Counts
 	numbers Numbers
 	backups int          // number of backup files that repairs have left in the log's directory
-	calls   int          // number of calls that will succeed before the fault, or negative if none is scheduled
+	calls   int          // disk calls left before the scheduled fault, or negative if no fault is scheduled
 	fault   func() error // triggers the scheduled fault
 }
 
@@ -131,7 +130,8 @@ func newDisk(id, seed uint64, counts *Counts) (*Disk, error) {
 	return d, d.log.Create([]byte("member"))
 }
 
-// before is the simulated disk's hook. It counts down to the scheduled fault, and then triggers it.
+// before runs ahead of each call to the simulated disk. It counts down to the scheduled fault, and
+// then triggers it.
 func (d *Disk) before(c simdisk.Call) error {
 	d.numbers.Calls = crc64.Update(d.numbers.Calls, calls, []byte(c.String()))
 	moment := slices.Index(moments[:], c.Op)
@@ -189,8 +189,9 @@ func (d *Disk) start() (sim.Stored, error) {
 	return stored, nil
 }
 
-// Crash implements sim.Disk. If whole is set, the saves in writing complete first, and the fault can
-// strike only the background work that follows them.
+// Crash implements sim.Disk. The writing argument holds the saves that are in progress at the time
+// of the crash. If whole is true, those saves complete first, and the crash can interrupt only the
+// background work that follows them.
 func (d *Disk) Crash(writing []sim.Save, whole bool) (sim.Stored, error) {
 	d.numbers.Crashes++
 	kill := d.random.IntN(3) == 0
@@ -258,8 +259,9 @@ func (d *Disk) end(kill bool) {
 	d.disk.PowerCut(simdisk.InOrder)
 }
 
-// requireSameAfterPowerCut simulates a power failure right after a start. The server has already
-// acted on what it found, so the next start must find the same.
+// requireSameAfterPowerCut simulates a power failure right after the server has started, and checks
+// that the next start loads the same state. This matters because the server may already have acted
+// on the state that it found.
 func (d *Disk) requireSameAfterPowerCut(found sim.Stored) error {
 	d.end(false)
 	again, err := d.start()
@@ -282,9 +284,10 @@ func (d *Disk) write(writing []sim.Save) error {
 	return nil
 }
 
-// scheduleFault chooses a fault and the call that it will strike. It returns whether the crash should
-// still count as a mere kill. An I/O error never does, because afterward the cache may contain pages
-// that were never written, so the machine has to be restarted too.
+// scheduleFault chooses a fault, either a crash or an I/O error, and the disk call at which it will
+// happen. The kill argument says whether the caller plans to kill only the process rather than cut
+// the power, and the result is the updated plan. It is always false for an I/O error, because the
+// cache may then contain pages that were never written, so the machine has to be restarted too.
 func (d *Disk) scheduleFault(kill bool) bool {
 	d.calls = d.random.IntN(1 + d.random.IntN(12)) // favor small numbers, since most saves make two calls
 	d.fault = func() error {

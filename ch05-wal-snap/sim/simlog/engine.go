@@ -19,7 +19,8 @@ var (
 	_ sim.ConfigAdjuster   = Engine{}
 )
 
-// On wraps engine in an [Engine]. Several engines may share the same counts.
+// On returns an [Engine] that runs engine on this chapter's log. Several engines may share the same
+// counts.
 func On(engine sim.Engine, counts *Counts) Engine { return Engine{engine, counts} }
 
 // Name implements sim.Engine.
@@ -77,10 +78,11 @@ func toRaftSnapshot(s sim.Snapshot) raftpb.Snapshot {
 }
 
 // An Owner is a simulated server that has a database in addition to its log, as an etcd member
-// does. A fault may interrupt any of its methods, which must then return the disk's error.
+// does. A disk fault may interrupt any of its methods, which must then return the disk's error.
 type Owner interface {
-	// Recover brings the database up to the snapshot that the server is starting from, and returns
-	// its consistent index. It is called between durable.Log.LoadSnapshot and durable.Log.Load.
+	// Recover makes the database at least as new as the snapshot that the server is starting from,
+	// and returns the index of the last entry applied to the database. It is called between
+	// durable.Log.LoadSnapshot and durable.Log.Load.
 	Recover(snapshot raftpb.Snapshot) (consistentIndex uint64, err error)
 
 	// Hold locks the database that came with a snapshot from the leader. It is called before the

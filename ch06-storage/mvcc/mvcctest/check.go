@@ -39,7 +39,8 @@ type Watch struct {
 	NoDelete bool
 
 	// Through, if nonzero, is a revision whose events must all have arrived, because the test waited
-	// for them. Beyond it, an event counts as missing only if a later event or progress has arrived.
+	// for them. An event after that revision counts as missing only if a later event or progress
+	// response has arrived.
 	Through int64
 }
 
@@ -66,7 +67,7 @@ func (v Violation) String() string {
 }
 
 // Check compares the responses on a stream with the history, and returns all violations that affect
-// w, or nil if there are none. It ignores responses to other watches.
+// the watch w, or nil if there are none. It ignores responses to other watches.
 func Check(h *History, w Watch, stream []Response) []Violation {
 	c := &checker{h: h, w: w, sentIn: map[int]int{}, reached: w.StartRev - 1}
 	for at, r := range stream {
@@ -215,7 +216,8 @@ func (c *checker) requireAtomic(i int, rev int64) {
 	}
 }
 
-// requireContent checks that e was requested, and that it matches known, the event in the history.
+// requireContent checks that the watch asked for event e, and that e has the same contents as the
+// corresponding event in the history, known.
 func (c *checker) requireContent(e, known *mvccpb.Event) {
 	if !c.w.wants(known) {
 		c.violated(Faithful, "not asked for: %s", show(e))
@@ -251,8 +253,8 @@ func (c *checker) missed() {
 	}
 }
 
-// due yields the positions of the events up to rev that the watch should have gotten but did not. It
-// skips those that have already been reported as missing.
+// due yields the positions of the events up to rev that the watch should have received but did not.
+// It skips events that have already been reported as missing.
 func (c *checker) due(rev int64) func(yield func(int) bool) {
 	return func(yield func(int) bool) {
 		first, _ := c.h.at(c.w.StartRev)

@@ -11,8 +11,8 @@ import (
 //
 // Invariants:
 //  1. The events are sorted by mod revision, and within a transaction by the order of the changes.
-//  2. Each event's PrevKv is the key-value from before its transaction, whether or not a watch would
-//     be sent it.
+//  2. Each event's PrevKv is the key-value from before its transaction, even if a real watch would
+//     not receive that value.
 type History struct {
 	events    []*mvccpb.Event
 	live      map[string]*mvccpb.KeyValue // the keys that exist after the last event
@@ -23,7 +23,8 @@ type History struct {
 func NewHistory() *History { return &History{live: map[string]*mvccpb.KeyValue{}} }
 
 // Add appends the events of one transaction. They must all have the same mod revision, which must be
-// greater than that of all earlier events. Add ignores their PrevKv fields, and computes its own.
+// greater than that of all earlier events. Add ignores their PrevKv fields, and works out the previous
+// values itself.
 func (h *History) Add(events ...*mvccpb.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -83,7 +84,7 @@ func (h *History) Rev() int64 {
 	return h.events[len(h.events)-1].Kv.ModRevision
 }
 
-// at returns the positions [from, to) of the events at revision rev.
+// at returns the range of positions in h.events, [from, to), that holds the events at revision rev.
 func (h *History) at(rev int64) (from, to int) {
 	from = sort.Search(len(h.events), func(i int) bool { return h.events[i].Kv.ModRevision >= rev })
 	to = from
