@@ -10,8 +10,9 @@
 //	   ▼
 //	(2 3 4)                              plain again
 //
-// The functions never modify their input. They return a new configuration, which takes effect only
-// when package raft installs it, or an error that explains why the change is not possible.
+// The functions never modify their input. They return either a new configuration or an error that
+// explains why the change is not possible. The new configuration takes effect only when package raft
+// installs it.
 package confchange
 
 import (
@@ -30,8 +31,8 @@ type Changer struct {
 	LastIndex uint64 // the last index in the log, where the leader starts probing a new member
 }
 
-// Simple applies changes that add or remove at most one voter in total. No joint configuration is
-// needed for that, because if two sets differ by only one voter, their majorities always overlap.
+// Simple applies changes that add or remove at most one voter in total. Such changes need no joint
+// configuration, because if two sets differ by only one voter, their majorities always overlap.
 func (c Changer) Simple(ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.ProgressMap, error) {
 	if c.Tracker.Joint() {
 		return refuse(errors.New("a simple change must wait until the joint configuration has ended"))
@@ -133,8 +134,9 @@ func (c Changer) draft() *draft {
 	return d
 }
 
-// apply makes the given changes, leaving the outgoing voters as they are. It skips changes whose NodeID
-// is 0, which is how the application marks those that it has rejected.
+// apply makes the given changes to the draft, without touching the outgoing voters of a joint
+// configuration. It skips changes whose NodeID is 0, which is how the application marks a change that
+// it has rejected.
 func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 	had := len(d.config.Voters[0])
 	for _, cc := range ccs {
@@ -149,7 +151,7 @@ func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 		case pb.ConfChangeRemoveNode:
 			d.remove(cc.NodeID)
 		case pb.ConfChangeUpdateNode:
-			// This concerns only the application.
+			// An update matters only to the application, and does not affect the configuration.
 		default:
 			return fmt.Errorf("unknown type of configuration change: %d", cc.Type)
 		}
@@ -160,7 +162,7 @@ func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 	return nil
 }
 
-// voter makes id an incoming voter.
+// voter makes id a voter. In a joint configuration, id joins the incoming (new) set of voters.
 func (d *draft) voter(id uint64) {
 	d.member(id).IsLearner = false
 	delete(d.config.Learners, id)
@@ -168,8 +170,8 @@ func (d *draft) voter(id uint64) {
 	d.config.Voters[0][id] = struct{}{}
 }
 
-// learner makes id a learner. If id is still an outgoing voter, it goes into LearnersNext instead,
-// because a member cannot be a voter and a learner at the same time.
+// learner makes id a learner. A member cannot be a voter and a learner at the same time, so if id is
+// still an outgoing voter of a joint configuration, it is added to LearnersNext instead.
 func (d *draft) learner(id uint64) {
 	pr := d.member(id)
 	delete(d.config.Voters[0], id)
@@ -189,8 +191,9 @@ func (d *draft) remove(id uint64) {
 	d.dropNonMember(id)
 }
 
-// member returns the progress of id, creating it if necessary. A new member starts out as recently
-// active. Otherwise the leader might fail a quorum check before the member has had time to respond.
+// member returns the Progress of member id, creating it if necessary. A new member starts out as
+// recently active, because otherwise the leader might fail a quorum check before the member has had
+// time to respond.
 func (d *draft) member(id uint64) *tracker.Progress {
 	pr, ok := d.progress[id]
 	if !ok {
@@ -200,7 +203,7 @@ func (d *draft) member(id uint64) *tracker.Progress {
 	return pr
 }
 
-// dropNonMember removes the progress of id unless it is still a voter or learner.
+// dropNonMember deletes the Progress of node id, unless that node is still a voter or a learner.
 func (d *draft) dropNonMember(id uint64) {
 	_, learner := d.config.Learners[id]
 	if !learner && !d.config.Voters.Contains(id) {
@@ -224,7 +227,7 @@ func (d *draft) finish() (tracker.Config, tracker.ProgressMap, error) {
 }
 
 // Restore builds the configuration described by cs, which usually comes from a snapshot. It ignores the
-// members in c.Tracker, and uses only its limits on in-flight messages.
+// members in c.Tracker, and uses only the tracker's limits on in-flight messages.
 func Restore(c Changer, cs pb.ConfState) (tracker.Config, tracker.ProgressMap, error) {
 	c.Tracker = tracker.MakeProgressTracker(c.Tracker.MaxInflight, c.Tracker.MaxInflightBytes)
 	if len(cs.VotersOutgoing) > 0 && len(cs.Voters) == 0 {
@@ -272,7 +275,8 @@ func check(c tracker.Config, progress tracker.ProgressMap) error {
 	return checkProgress(c, progress)
 }
 
-// checkProgress returns an error unless progress contains exactly the members of c, in the right roles.
+// checkProgress returns an error unless progress contains exactly the members of c, and agrees with c
+// about which of them are learners.
 func checkProgress(c tracker.Config, progress tracker.ProgressMap) error {
 	for id, pr := range progress {
 		_, learner := c.Learners[id]

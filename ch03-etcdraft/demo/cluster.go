@@ -11,8 +11,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A cluster is a set of raftexample servers connected by an in-memory network, for the scenes of section
-// 3.3. Their clocks never tick during a scene, so elections and timeouts happen only if the scene causes them.
+// A cluster is a set of raftexample servers connected by an in-memory network, for the scenes of book §3.3.
+// The servers' clocks never tick during a scene, so elections and timeouts happen only if the scene causes them.
 type cluster struct {
 	members     map[uint64]*raftexample.Server
 	queues      map[uint64]chan pb.Message // each member's incoming messages
@@ -46,8 +46,8 @@ func startCluster(configs ...raftexample.Config) *cluster {
 
 func address(id uint64) string { return fmt.Sprintf("http://member%d", id) }
 
-// elect makes member 1 the leader by sending it a MsgTimeoutNow. It returns that member once all members know
-// of it.
+// elect makes member 1 the leader by sending it a MsgTimeoutNow. It waits until every member has recognized
+// the new leader, and then returns member 1.
 func (c *cluster) elect() *raftexample.Server {
 	first := c.members[1]
 	term := statusOf(first).Term
@@ -61,16 +61,16 @@ func (c *cluster) elect() *raftexample.Server {
 	return first
 }
 
-// catchUp waits until member id has applied as many entries as the other member. Correct reads do not need
-// this, but it makes the output repeatable when a bug has been planted in the read path.
+// catchUp waits until member id has applied as many entries as the other member. Reads are correct without
+// this wait. It is there to keep the output repeatable when a bug has been planted in the read path.
 func (c *cluster) catchUp(id, other uint64) {
 	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// statusOf returns a member's status. The member responds only between Readies, so this also waits for it to
-// finish the one that it is handling.
+// statusOf returns a member's status. A member does not respond while it is handling a Ready, so statusOf
+// also has the effect of waiting until the current Ready has been handled.
 func statusOf(member *raftexample.Server) raftexample.Status {
 	return scene.Get(member.Status(background))
 }

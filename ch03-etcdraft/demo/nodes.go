@@ -42,8 +42,8 @@ type node struct {
 
 func restart(c *raft.Config) node { return node{raft.RestartNode(c), c.Storage.(*raft.MemoryStorage)} }
 
-// leader starts node 1 and makes it the leader of term 2, by pretending that node 2 has voted for it and has
-// acknowledged its empty entry.
+// leader starts node 1 and makes it the leader of term 2. It does so by pretending that node 2 has voted for
+// node 1, and has acknowledged the empty entry that every new leader appends.
 func leader(c *raft.Config) node {
 	n := restart(c)
 	must(n.Campaign(background))

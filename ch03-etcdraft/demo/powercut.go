@@ -16,8 +16,8 @@ var snapshotArrives = lang.Text{
 	ZH: "節點只有1個條目，收到索引100的快照。第一次寫入之後就斷電：",
 }
 
-// A lastWriteLog simulates a power failure. Once failing is set, one more write succeeds, and all later ones
-// fail.
+// A lastWriteLog is a Log that simulates a power failure. Once its failing field is set, one more write
+// succeeds, and all later writes fail.
 type lastWriteLog struct {
 	raftexample.Log
 	*sequence.Diagram

@@ -19,8 +19,8 @@ var twoPuts = lang.Text{
 	ZH: "只有一個節點的叢集。Put x=1成功；Put x=2的時候磁碟故障：",
 }
 
-// A shownLog wraps a Log to print what it saves, and can be made to fail. Its step method prints the other
-// steps of each proposal, so that the output shows the order of all of them.
+// A shownLog wraps a Log so that it prints what it saves and can be made to fail. Its step method prints the
+// other stages of each proposal, so the output shows where the save falls among them.
 type shownLog struct {
 	raftexample.Log
 	*sequence.Diagram
@@ -47,7 +47,7 @@ func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
 	return err
 }
 
-// step is the member's tracing hook.
+// step is the member's tracing hook. It prints a line when a put is appended, applied or acknowledged.
 func (l *shownLog) step(step hop.Step, of hop.IDs) {
 	switch {
 	case !l.shown.Load():
@@ -69,7 +69,7 @@ func playRaftNode(s lang.Story) error {
 	c := startCluster(raftexample.Config{Log: disk, Hop: disk.step})
 	member := c.elect()
 	finishReady := func() {
-		// The Get is answered while a Ready is being handled, and the status only after that.
+		// Get returns while a Ready is still being handled; statusOf waits until that Ready is done.
 		scene.Get(member.Get(background, "x"))
 		statusOf(member)
 	}
@@ -80,7 +80,7 @@ func playRaftNode(s lang.Story) error {
 	scene.Get(member.Put(background, "x", "1"))
 	finishReady()
 	disk.broken.Store(true)
-	_, _ = member.Put(background, "x", "2") // if this succeeds, step prints that
+	_, _ = member.Put(background, "x", "2") // an unexpected success is printed by disk.step
 	<-member.Done()
 	s.Show("stopped: %v", member.Err())
 	c.stop()

@@ -14,7 +14,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// These are the parties in the diagrams of the raftexample scenes.
+// These are the participants in the sequence diagrams of the raftexample scenes.
 var (
 	clients  = sequence.Party{Name: lang.Text{EN: "Clients", ZH: "客戶端"}}
 	raftNode = sequence.Named("raftNode", lang.Text{EN: "one goroutine", ZH: "一個goroutine"})
@@ -23,8 +23,8 @@ var (
 	aLeader  = sequence.Named("Leader", lang.Text{})
 )
 
-// onDisk returns a row that shows what a restart would load from log. The log has no lock, so its member must
-// either be idle or be the caller.
+// onDisk returns a diagram row that shows what a restart would load from log. The log has no lock, so onDisk
+// must be called either on the goroutine of the member that owns the log, or while that member is idle.
 func onDisk(log raftexample.Log) sequence.Row {
 	saved := scene.Get(log.Load())
 	row := sequence.Row{Name: lang.Text{EN: "On disk", ZH: "磁碟上"}}
@@ -50,7 +50,7 @@ func (l *shownLog) rows() []sequence.Row {
 	return []sequence.Row{onDisk(l.Log), told}
 }
 
-// drawStep draws the step of a put that step has just printed.
+// drawStep adds one stage of a put to the diagram. The step method calls it after printing that stage.
 func (l *shownLog) drawStep(step hop.Step, of hop.IDs) {
 	put := l.answers + 1
 	entry := fmt.Sprintf("%d/t%d", of.Index, of.Term)
@@ -111,8 +111,8 @@ func (r *requests) begin(s lang.Story) {
 	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))
 }
 
-// rows shows the applied index of m1 and of the member that responded last. It leaves out any other member,
-// whose progress depends on the scheduler and so would differ between runs.
+// rows shows the applied index of member 1 and of the member that responded most recently. It leaves out the
+// other members, because their progress depends on the scheduler and would differ between runs.
 func (r *requests) rows() []sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
@@ -122,7 +122,8 @@ func (r *requests) rows() []sequence.Row {
 	return []sequence.Row{row}
 }
 
-// draw draws a request to member id and its response. It is a violation if a member that is cut off succeeds.
+// draw adds a request to member id, and its response, to the diagram. If the request succeeded even though the
+// member is cut off, the call is marked as wrong.
 func (r *requests) draw(name string, id uint64, request string, status int, answer string, sentence lang.Text) {
 	c := sequence.Call{From: clients, To: memberParty(id), Ask: request, Reply: fmt.Sprint(status, " ", answer)}
 	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
@@ -148,8 +149,8 @@ func (r *requests) drawCut() {
 
 // ---------- kvstore ----------
 
-// A snapshotLog remembers what was on the disk just before a snapshot was saved. The scene needs that for a
-// frame, but the member takes the snapshot before the scene gets a chance to look.
+// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. The scene draws that
+// state, but cannot read it directly, because by then the member has already taken the snapshot.
 type snapshotLog struct {
 	raftexample.Log
 	before *sequence.Row
@@ -160,7 +161,8 @@ func (l *snapshotLog) SaveSnapshot(snapshot pb.Snapshot) error {
 	return l.Log.SaveSnapshot(snapshot)
 }
 
-// row returns the contents of the disk. The first call after a snapshot returns the contents before it.
+// row returns a diagram row that shows the contents of the disk. The first call after a snapshot has been
+// saved shows the contents as they were just before that snapshot.
 func (l *snapshotLog) row() sequence.Row {
 	row := onDisk(l.Log)
 	if l.before != nil {
@@ -169,7 +171,8 @@ func (l *snapshotLog) row() sequence.Row {
 	return row
 }
 
-// storeRows returns rows that show a member's key-value pairs, the addresses that it knows, and its log.
+// storeRows returns diagram rows that show a member's key-value pairs, the member addresses that it knows, and
+// its log.
 func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
 	pairs := sequence.Row{Name: lang.Text{EN: "Pairs", ZH: "鍵與值"}}
 	for _, key := range []string{"owner", "x"} {
@@ -199,7 +202,8 @@ func drawClaim(d *sequence.Diagram, client string, refused bool) {
 	d.Draw(client, c, sentence)
 }
 
-// drawRecovery draws a member loading its log after a restart. It is a violation if the learner's address is lost.
+// drawRecovery draws a member loading its log after a restart. If the member has lost the learner's address,
+// the call is marked as wrong.
 func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
 	found := fmt.Sprintf("snapshot %d, entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
 	c := sequence.Call{From: raftNode, To: theDisk, Ask: "restart: Load", Reply: found, Wrong: !hasAddress}

@@ -17,8 +17,9 @@ func rulerOf(disk *raft.MemoryStorage) script.Ruler {
 	return r
 }
 
-// handling returns a frame that shows the node after it has completed the first done parts of rd. A Node does
-// not expose its unstable entries, but until Advance they are the same as the Entries of the Ready.
+// handling returns a frame that shows the node partway through handling rd. The parts argument lists the steps
+// involved, and done is how many of them are complete. A Node does not expose its unstable entries, so the frame
+// shows rd.Entries, which are the same entries until Advance is called.
 func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Ruler {
 	status := n.Status()
 	r := rulerOf(n.disk).Running(status.BasicStatus)
@@ -30,8 +31,8 @@ func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Rule
 	return r
 }
 
-// drawCommit draws the leader's handling of rd. It continues beyond the printed output, up to the Ready in
-// which the entry is committed.
+// drawCommit draws the leader's handling of rd. The drawing goes further than the scene's printed output, and
+// ends with the Ready in which the proposed entry is committed.
 func drawCommit(s lang.Story, n node, planner *raft.Planner, rd raft.Ready, plan raft.Plan) {
 	parts := script.PlannedParts(rd, plan)
 	s.Draw("leader ready", n.handling(rd, parts, 0), isProposed)

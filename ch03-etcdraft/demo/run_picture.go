@@ -12,7 +12,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// These are the goroutines around a Node, as drawn by the scenes "run" and "calls".
+// These are the goroutines that use or run a Node, as they appear in the diagrams of the "run" and "calls" scenes.
 var (
 	callers = sequence.Party{
 		Name: lang.Text{EN: "Callers", ZH: "呼叫者"},
@@ -83,7 +83,7 @@ func (g goroutines) proposed(name, word string, err error, sentence lang.Text) {
 	g.Draw(name, proposeCall(word, err), sentence)
 }
 
-// notTaken draws a call to Propose that never reached the node's goroutine.
+// notTaken draws a call to Propose whose proposal never reached the node's goroutine.
 func (g goroutines) notTaken(name, word string, err error, sentence lang.Text) {
 	c := proposeCall(word, err)
 	c.Via = ""
@@ -91,23 +91,24 @@ func (g goroutines) notTaken(name, word string, err error, sentence lang.Text) {
 	g.Draw(name, c, sentence)
 }
 
-// taken draws the application receiving a Ready. Its lane stays thick until the scene resets g.Thick.
+// taken draws the application receiving a Ready. To show that the application is busy with that Ready, its lane
+// in the diagram is drawn as a thick line until the scene clears g.Thick.
 func (g goroutines) taken(name string, rd raft.Ready, sentence lang.Text) {
 	g.Thick = []sequence.Party{application}
 	g.Draw(name, sequence.Call{From: loop, To: application, Ask: "Ready: " + contents(rd), Via: "readyc"}, sentence)
 }
 
-// finish handles a Ready, and draws it together with its Advance.
+// finish handles rd, and draws the Ready and the matching call to Advance as one request and reply.
 func (g goroutines) finish(name string, rd raft.Ready, sentence lang.Text) {
 	c := sequence.Call{From: loop, To: application, Ask: "Ready: " + contents(rd), Reply: "Advance"}
-	g.node.finish(rd) // must come after contents, because Advance lets raft reuse rd.Messages
+	g.node.finish(rd) // must follow contents(rd), because Advance lets raft reuse rd.Messages
 	g.Thick = []sequence.Party{application}
 	g.Draw(name, c, sentence)
 	g.Thick = nil
 }
 
-// votesTaken draws the application receiving a candidate's Ready. It is a violation if the vote requests are
-// missing.
+// votesTaken draws the application receiving a candidate's Ready. If the Ready contains no vote requests, it is
+// marked as wrong.
 func (g goroutines) votesTaken(rd raft.Ready) {
 	c := sequence.Call{
 		From:  loop,
@@ -124,7 +125,8 @@ func (g goroutines) votesTaken(rd raft.Ready) {
 	g.Draw("votes", c, sentence)
 }
 
-// dropped draws a proposal that raft has dropped. It is a violation if Propose did not report that.
+// dropped draws a proposal that raft has dropped, and for which Propose returned err. If err is nil, the caller
+// was not told about the drop, so the call is marked as wrong.
 func (g goroutines) dropped(err error) {
 	c := proposeCall("b", err)
 	c.Wrong = err == nil
@@ -135,8 +137,8 @@ func (g goroutines) dropped(err error) {
 	g.Draw("dropped", c, sentence)
 }
 
-// contents returns a short label for rd. It describes only the first nonempty one of Entries, CommittedEntries,
-// ReadStates and Messages.
+// contents returns a short label for rd. The label describes only the first of these fields that is not empty:
+// Entries, CommittedEntries, ReadStates and Messages.
 func contents(rd raft.Ready) string {
 	switch {
 	case len(rd.Entries) > 0:

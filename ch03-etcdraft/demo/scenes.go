@@ -3,8 +3,8 @@
 //
 // The scenes for sections 3.1 and 3.2 drive a single node by hand (nodes.go), and those for section 3.3
 // run raftexample on an in-memory network (cluster.go). Scenes with several nodes are scripts, which
-// package script plays. The files named *_picture.go produce the frames that the companion draws in a
-// browser, and can be skipped.
+// package script plays. The files named *_picture.go produce the frames that the companion, the project's
+// browser interface, draws for each scene. You can skip them.
 package demo
 
 import (
@@ -115,7 +115,7 @@ var must = scene.Must
 
 var background = context.Background()
 
-// expect returns an error unless holds is true. The string describes the property that the scene checks.
+// expect returns an error if holds is false. The what argument describes the property being checked.
 func expect(holds bool, what string) error {
 	if !holds {
 		return errors.New("does not hold: " + what)

@@ -9,7 +9,8 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// withTerms returns a frame that shows disk, and the result of calling Term for each of the indexes.
+// withTerms returns a frame that shows the contents of disk, along with what disk.Term returns for each of the
+// given indexes.
 func withTerms(disk *raft.MemoryStorage, indexes ...uint64) script.Ruler {
 	r := script.RulerOf(disk)
 	r.Terms = map[uint64]string{}
@@ -27,8 +28,8 @@ func withTerms(disk *raft.MemoryStorage, indexes ...uint64) script.Ruler {
 	return r
 }
 
-// drawAnswer draws the Ready that responds to a candidate whose log lacks the compacted entry 3. Granting
-// the vote is shown as a violation.
+// drawAnswer draws the Ready in which the node responds to a candidate whose log lacks entry 3, an entry that
+// the node has compacted. If the node grants its vote, the frame is marked as wrong.
 func drawAnswer(s lang.Story, disk *raft.MemoryStorage, rd raft.Ready) {
 	r := withTerms(disk, 3)
 	r.Ready = script.Parts(rd)

@@ -27,7 +27,8 @@ import (
 // Index is an index in the Raft log.
 type Index uint64
 
-// String returns the number, or ∞ for the committed index of an empty set of voters.
+// String returns the index as a decimal number. It returns "∞" for math.MaxUint64, which is the
+// committed index of an empty set of voters.
 func (i Index) String() string {
 	if i == math.MaxUint64 {
 		return "∞"
@@ -128,13 +129,13 @@ func (c MajorityConfig) VoteResult(votes map[uint64]bool) VoteResult {
 // majority returns the smallest number of voters that is more than half of the set.
 func (c MajorityConfig) majority() int { return len(c)/2 + 1 }
 
-// Describe returns a bar chart of the voters' acknowledged indexes, for debugging. Each bar has one x
-// for every voter that is further behind. In this example, the index of voter 3 is unknown:
+// Describe returns a bar chart of the voters' acknowledged indexes, for debugging. A voter's bar has
+// one x for every other voter that is further behind. In this example, the index of voter 3 is unknown:
 //
-//	     idx
-//	>    100    (id=1)
-//	x>   103    (id=2)
-//	?      0    (id=3)
+//	       idx
+//	x>     100    (id=1)
+//	xx>    103    (id=2)
+//	?        0    (id=3)
 func (c MajorityConfig) Describe(l AckedIndexer) string {
 	if len(c) == 0 {
 		return "no voters"
@@ -197,8 +198,8 @@ func (c JointConfig) CommittedIndex(l AckedIndexer) Index {
 	return min(c[0].CommittedIndex(l), c[1].CommittedIndex(l))
 }
 
-// VoteResult returns the state of an election. It is won once it is won in both sets, and lost as
-// soon as it is lost in either.
+// VoteResult returns the state of an election. The candidate has to win in both sets, so the election
+// is lost as soon as it is lost in either set.
 func (c JointConfig) VoteResult(votes map[uint64]bool) VoteResult {
 	in, out := c[0].VoteResult(votes), c[1].VoteResult(votes)
 	switch {

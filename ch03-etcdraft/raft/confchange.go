@@ -12,7 +12,7 @@ func isConfChange(e pb.Entry) bool {
 	return e.Type == pb.EntryConfChange || e.Type == pb.EntryConfChangeV2
 }
 
-// decodeConfChange decodes a configuration change of either version, and returns it in version 2 form.
+// decodeConfChange decodes the ConfChange or ConfChangeV2 in e, and returns it as a ConfChangeV2.
 func decodeConfChange(e pb.Entry) (pb.ConfChangeV2, error) {
 	var v2 pb.ConfChangeV2
 	var err error
@@ -29,9 +29,10 @@ func decodeConfChange(e pb.Entry) (pb.ConfChangeV2, error) {
 	return v2, nil
 }
 
-// checkConfChange validates e if it is a configuration change that is about to be appended at the
-// given index. As in etcd 3.4, a rejected change is not reported as an error. It is replaced with an
-// empty entry, so that the other entries in the proposal keep their indexes.
+// checkConfChange validates e, which is about to be appended at the given index. It does nothing
+// unless e is a configuration change. As in etcd 3.4, a rejected change is not reported as an error.
+// Instead, e is replaced with an empty entry, so that the other entries in the proposal keep their
+// indexes.
 func (r *raft) checkConfChange(e *pb.Entry, index uint64) {
 	if !isConfChange(*e) {
 		return
@@ -95,9 +96,10 @@ func (r *raft) applyConfChange(cc pb.ConfChangeV2) pb.ConfState {
 	return config.ConfState()
 }
 
-// adjustToMembers updates the leader after a membership change. It cancels a transfer whose target is
-// no longer a voter, and starts sending the log to new members. The quorum may have become smaller,
-// so it also checks whether any waiting entries or reads can now be committed or confirmed.
+// adjustToMembers updates the leader's state after a membership change. It cancels a leadership
+// transfer whose target is no longer a voter, and starts sending the log to new members. Because the
+// quorum may have become smaller, it also checks whether more entries can now be committed and
+// whether waiting reads can be answered.
 func (r *raft) adjustToMembers() {
 	own := r.prs.Progress[r.id]
 	if (own == nil || own.IsLearner) && r.stepDownOnRemoval {
@@ -116,8 +118,8 @@ func (r *raft) adjustToMembers() {
 	r.answerConfirmedReads()
 }
 
-// leaveJointIfDue appends the entry that ends a joint configuration, if the configuration has
-// AutoLeave set and the leader has applied the change that began it.
+// leaveJointIfDue makes the leader append the entry that ends a joint configuration. It does so only
+// if the configuration has AutoLeave set and the leader has applied the change that created it.
 func (r *raft) leaveJointIfDue() {
 	if r.state != StateLeader || !r.prs.AutoLeave || r.pendingConfIndex > r.raftLog.applied {
 		return

@@ -14,7 +14,7 @@ import (
 // None stands in for a node ID when there is no leader or no vote. It is not a valid member ID.
 const None uint64 = 0
 
-// noLimit is a size limit that no size exceeds.
+// noLimit is the value of a size limit that means "unlimited".
 const noLimit uint64 = math.MaxUint64
 
 // ReadOnlyOption selects how a leader verifies that it is still the leader before it serves a read.
@@ -24,8 +24,8 @@ const (
 	// ReadOnlySafe sends a round of heartbeats and waits for a quorum to respond. It is the default.
 	ReadOnlySafe ReadOnlyOption = iota
 
-	// ReadOnlyLeaseBased skips that round if a quorum has responded recently. It is safe only if the
-	// members' clocks run at similar rates, and it requires CheckQuorum (Raft thesis §6.4.1).
+	// ReadOnlyLeaseBased skips the heartbeats if a quorum has responded recently. It is safe only if
+	// the members' clocks run at similar rates, and it requires CheckQuorum (Raft thesis §6.4.1).
 	ReadOnlyLeaseBased
 )
 
@@ -60,17 +60,18 @@ type Config struct {
 	// first entry is included regardless of its size. If zero, MaxSizePerMsg is used.
 	MaxCommittedSizePerReady uint64
 
-	// MaxUncommittedEntriesSize limits how many bytes of proposed data a leader may hold that it has
-	// not yet delivered as committed. Further proposals fail with ErrProposalDropped. A leader that
-	// holds no such data accepts a proposal of any size. If zero, there is no limit.
+	// MaxUncommittedEntriesSize limits how many bytes of proposed data a leader may have accepted but
+	// not yet returned in Ready.CommittedEntries. Proposals that would exceed the limit fail with
+	// ErrProposalDropped, except that a leader with no such data accepts a proposal of any size. If
+	// zero, there is no limit.
 	MaxUncommittedEntriesSize uint64
 
 	// MaxInflightMsgs limits the number of unacknowledged append messages per follower. It must be
 	// at least 1.
 	MaxInflightMsgs int
 
-	// MaxInflightBytes limits the total size of the data in those messages. If zero, there is no
-	// limit. Otherwise it must be at least MaxSizePerMsg.
+	// MaxInflightBytes limits the total size of the data in a follower's unacknowledged append
+	// messages. If zero, there is no limit. Otherwise it must be at least MaxSizePerMsg.
 	MaxInflightBytes uint64
 
 	// MaxBatchDelay limits how long a busy leader collects new proposals while its followers are
@@ -102,13 +103,13 @@ type Config struct {
 	// meant for applications that do their own checks.
 	DisableConfChangeValidation bool
 
-	// StepDownOnRemoval makes a leader step down as soon as it has applied a change that removes it
-	// or turns it into a learner. Otherwise it remains the leader until another node is elected.
+	// StepDownOnRemoval makes a leader step down as soon as it has applied its own removal or its
+	// demotion to learner. Without this setting, it remains the leader until another node is elected.
 	StepDownOnRemoval bool
 
-	// OnContradiction is called when a Node stops because its leader contradicts its log (see
+	// OnContradiction is called when a Node stops because its log conflicts with its leader's (see
 	// [Contradiction]). From then on the Node behaves as it does after Stop. The function must not
-	// block. If it is nil, the Node panics instead, and the process exits.
+	// block. If OnContradiction is nil, the Node panics instead, and the process exits.
 	OnContradiction func(*Contradiction)
 
 	// Hop is an optional tracing hook. It is called when a leader appends entries, counts an
@@ -116,7 +117,7 @@ type Config struct {
 	Hop hop.Hook
 
 	// RandIntn returns a random number in [0, n), which is used for the election timeout. If nil, a
-	// randomly seeded source is used. A simulator supplies its own to make runs repeatable.
+	// randomly seeded source is used. A simulator supplies its own function to make runs repeatable.
 	RandIntn func(n int) int
 }
 

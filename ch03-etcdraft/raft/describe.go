@@ -32,8 +32,8 @@ func DescribeSnapshot(s pb.Snapshot) string {
 	return fmt.Sprintf("Index:%d Term:%d ConfState:%s", m.Index, m.Term, DescribeConfState(m.ConfState))
 }
 
-// DescribeEntry returns a one-line description of e. It begins with the index and the term, so "3/t2"
-// means index 3, term 2. Configuration changes are shown in decoded form.
+// DescribeEntry returns a one-line description of e. The description begins with the index and the
+// term, as in "3/t2" for index 3, term 2. Configuration changes are shown in decoded form.
 func DescribeEntry(e pb.Entry) string {
 	data := fmt.Sprintf("%q", e.Data)
 	if isConfChange(e) {
@@ -55,8 +55,9 @@ func DescribeEntries(ents []pb.Entry) string {
 	return b.String()
 }
 
-// DescribeMessage returns a one-line description of m. The "Log:" part identifies the entry that
-// precedes those in an append message, or the candidate's last entry in a vote request.
+// DescribeMessage returns a one-line description of m. For an append message, the "Log:" part
+// identifies the entry that precedes the new entries. For a vote request, it identifies the
+// candidate's last entry.
 func DescribeMessage(m pb.Message) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "S%d → S%d %s Term:%d", m.From, m.To, m.Type, m.Term)

@@ -115,8 +115,8 @@
 //   - A vote or an acknowledgment is a promise, so it must not be sent until Entries and HardState
 //     are on disk. Messages that promise nothing may be sent during the fsync. These are
 //     heartbeats, reads, and everything that a leader sends (Raft thesis §10.2.1). The exception is
-//     a Ready that changes Term or Vote, whose messages all have to wait, because they rest on an
-//     election that is not on disk yet.
+//     a Ready that changes Term or Vote. All of its messages have to wait, because they depend on
+//     a term or a vote that is not on disk yet.
 //   - ApplyConfChange must be called for every configuration change in CommittedEntries before
 //     Advance is called, because raft then considers those entries applied and may start an
 //     election. Another goroutine may still be applying ordinary entries at that point.

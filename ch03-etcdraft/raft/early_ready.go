@@ -18,11 +18,12 @@ import (
 // remains the leader while the other members commit entries without it. If the application does not
 // ask for early Readies, their contents are included in the next regular Ready.
 
-// isPromise reports whether m asserts something that must still be true after this node crashes.
+// isPromise reports whether m asserts something that must still be true after this node crashes. Such
+// a message cannot be sent until the state that it describes is on disk.
 //
-// That includes a vote request, because it describes the candidate's log. If the candidate crashed
-// and lost the end of that log, it might still count votes that were granted on the strength of the
-// lost entries. (etcd 3.6 sends vote requests without waiting.)
+// A vote request counts as a promise, because it describes the candidate's log. If the candidate
+// crashed and lost the end of that log, it might still count votes that were granted on the strength
+// of the lost entries. (etcd 3.6 sends vote requests without waiting for the disk.)
 func isPromise(m pb.Message) bool {
 	return m.Type == pb.MsgAppResp || m.Type == pb.MsgVote ||
 		m.Type == pb.MsgVoteResp || m.Type == pb.MsgPreVoteResp
@@ -36,17 +37,17 @@ func (r *raft) maySendEarly(m pb.Message) bool {
 }
 
 // diskLags reports whether the leader's own disk still lacks entries that were already committed at
-// the previous quorum check. It also records the current commit index for next time, so it must be
-// called exactly once per check.
+// the previous quorum check. It also records the current commit index for the next comparison, so it
+// must be called exactly once per quorum check.
 func (r *raft) diskLags() bool {
 	lacks := r.raftLog.stableIndex() < r.written && !r.isOnlyVoter()
 	r.written = r.raftLog.committed
 	return lacks
 }
 
-// mostAdvanced returns the best target for a leadership transfer, or None if there is none. It picks
-// the voter with the longest log among the other voters that have responded since the last quorum
-// check.
+// mostAdvanced returns the best target for a leadership transfer, or None if there is no suitable
+// target. Of the other voters that have responded since the last quorum check, it picks the one that
+// has acknowledged the most entries.
 func (r *raft) mostAdvanced() (best uint64) {
 	most := uint64(0)
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) {

@@ -9,8 +9,8 @@ import (
 )
 
 // CampaignType distinguishes a pre-vote, an ordinary election, and an election that is part of a
-// leadership transfer. The vote requests of a transfer carry their type in Context, which tells the
-// voters that the current leader has asked to be replaced.
+// leadership transfer. During a transfer, the vote requests carry the campaign type in their Context
+// field, which tells the voters that the current leader has asked to be replaced.
 type CampaignType string
 
 const (
@@ -19,7 +19,7 @@ const (
 	campaignTransfer    CampaignType = "CampaignTransfer"
 )
 
-// handleHup starts an election, or a pre-vote if those are enabled.
+// handleHup handles a MsgHup by starting an election, or a pre-vote if Config.PreVote is set.
 func (r *raft) handleHup(pb.Message) error {
 	if r.preVote {
 		r.hup(campaignPreElection)
@@ -58,8 +58,8 @@ func (r *raft) hup(t CampaignType) {
 }
 
 // unappliedConfChange returns the index of the first configuration change that is committed but not
-// yet applied, or 0 if there is none. An entry counts as applied only after Advance, or once the
-// application has compacted it.
+// yet applied, or 0 if there is none. An entry counts as applied only once the application has called
+// Advance for it or has compacted it.
 func (r *raft) unappliedConfChange() (index uint64) {
 	l := r.raftLog
 	note := func(e pb.Entry) bool {
@@ -99,8 +99,8 @@ func (r *raft) campaign(t CampaignType) {
 	}
 	request.Index, request.LogTerm = r.raftLog.lastIndex(), r.raftLog.lastTerm()
 
-	// The node counts its own vote before the vote is on disk. That is safe because any messages
-	// that result from it are sent only after the HardState in the same Ready has been saved.
+	// The node counts its own vote before the vote is on disk. That is safe because any resulting
+	// messages are sent only after the HardState in the same Ready has been saved.
 	if r.countVote(r.id, true) != quorum.VotePending {
 		return
 	}
@@ -117,8 +117,8 @@ func (r *raft) campaign(t CampaignType) {
 // and only if the candidate's log is at least as up to date as its own (Raft §5.2, §5.4.1).
 //
 // Learners vote too, because a learner may have been promoted by a change that it has not applied
-// yet. If it refused and the others needed its vote for a majority, no leader could be elected, and
-// so it would never learn of its promotion.
+// yet. If the learner refused to vote and a majority was impossible without it, no leader could be
+// elected, and so the learner would never find out about its promotion.
 func (r *raft) handleVote(m pb.Message) error {
 	// The node is free to vote if it is repeating its earlier vote, if it has neither voted nor seen
 	// a leader in this term, or if this is a pre-vote for a future term.
@@ -163,8 +163,9 @@ func (r *raft) handleVoteResp(m pb.Message) error {
 	return nil
 }
 
-// countVote records a vote and returns the state of the election. If that vote decides the election,
-// the node moves on to its next role.
+// countVote records a vote and returns the state of the election. If the vote decides the election,
+// the node changes its role: a winning pre-candidate becomes a candidate, a winning candidate becomes
+// the leader, and a node that has lost becomes a follower.
 func (r *raft) countVote(from uint64, granted bool) quorum.VoteResult {
 	r.prs.RecordVote(from, granted)
 	yes, no, result := r.prs.TallyVotes()
@@ -184,8 +185,9 @@ func (r *raft) countVote(from uint64, granted bool) quorum.VoteResult {
 }
 
 // handleCheckQuorum makes the leader step down if it has not heard from a majority since the last
-// check. Another leader may have been elected by now, and clients should go and find it (Raft thesis
-// §6.2). A leader that still has a quorum but whose own disk is stuck transfers its leadership.
+// check. Another leader may have been elected by now, and clients should turn to that leader instead
+// (Raft thesis §6.2). If the leader still has a quorum but its own disk is stuck, it transfers its
+// leadership to another voter.
 func (r *raft) handleCheckQuorum(pb.Message) error {
 	if pr := r.prs.Progress[r.id]; pr != nil {
 		pr.RecentActive = true

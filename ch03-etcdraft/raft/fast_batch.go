@@ -9,10 +9,10 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// batch collects a Node's proposals and passes them to raft as a single message. The cost of
-// replication depends mostly on the number of messages and fsyncs, and very little on the number of
-// entries in each. A follower forwards a whole batch in one message, and a leader sends it out in one
-// append. (etcd sends each proposal separately.)
+// A batch collects a Node's proposals and passes them to raft as a single message. This pays off
+// because the cost of replication depends mostly on the number of messages and fsyncs, and very
+// little on how many entries each of them covers. A follower forwards a whole batch in one message,
+// and a leader replicates it in one append message. (etcd sends each proposal separately.)
 //
 // A busy leader holds the next batch back until its followers have stored the previous one, so
 // batches grow with the load. When the load is light, nothing waits.
@@ -22,7 +22,8 @@ import (
 //	acknowledged                   a … h
 //
 // Invariants:
-//  1. Proposals reach raft in the order in which they arrived, and each gets its batch's result.
+//  1. Proposals reach raft in the order in which they arrived, and each proposer receives the result
+//     of the whole batch.
 //  2. No proposal is held back for longer than maxDelay, even if the quorum is slow or missing.
 type batch struct {
 	raft     *raft
@@ -34,7 +35,7 @@ type batch struct {
 	timer     *time.Timer // nil until the batch has to wait
 
 	prev, last uint64 // the previous batch was appended at the indexes in (prev, last]
-	busyFor    int    // for how many more batches the leader counts as busy
+	busyFor    int    // the number of batches left until the leader no longer counts as busy
 }
 
 // A leader counts as busy if one of its last busyBatches batches had at least busyEntries entries.
@@ -44,10 +45,10 @@ const (
 	busyEntries = 8
 )
 
-// add adds a proposal to the batch. Some proposals are passed to raft on their own instead, so that
-// their fate does not affect the others: those that might exceed the limit on uncommitted data, and
-// those that raft has to validate. When tracing is on, so are forwarded proposals, because a batch
-// does not record where its entries came from.
+// add adds a proposal to the batch. Some proposals bypass the batch and go to raft on their own, so
+// that a rejection does not affect the other proposals. These are the proposals that might exceed the
+// limit on uncommitted data, and those that raft has to validate. When tracing is on, forwarded
+// proposals also bypass the batch, because a batch does not record where its entries came from.
 func (b *batch) add(p *proposal) {
 	size := payload(p.m.Entries)
 	if size > 0 && b.raft.uncommittedSize+b.bytes+size > b.raft.maxUncommittedSize {
@@ -82,8 +83,9 @@ func (b *batch) proposeEach(m pb.Message) (err error) {
 	return err
 }
 
-// proposeIfDue passes the batch to raft and returns nil, unless the batch should wait. In that case it
-// returns a timer channel, and the caller must call propose when the timer fires.
+// proposeIfDue passes the batch to raft and returns nil, unless the batch should be held back (see
+// mustWait). In that case it returns a timer channel, and the caller must call b.propose when the
+// timer fires.
 func (b *batch) proposeIfDue() <-chan time.Time {
 	if len(b.proposals) == 0 || !b.mustWait() {
 		b.propose()
@@ -97,8 +99,8 @@ func (b *batch) proposeIfDue() <-chan time.Time {
 
 // mustWait reports whether a busy leader should hold the batch back, because the previous batch is
 // not committed yet or some member is still storing it. The leader does not wait for a member that
-// lacks even older entries, since that member is slow or down. A single voter never waits, because
-// its proposals pile up anyway while it writes to disk.
+// also lacks entries from before the previous batch, since that member is slow or down. A leader that
+// is the only voter never waits, because proposals pile up anyway while it writes to disk.
 func (b *batch) mustWait() bool {
 	if b.busyFor == 0 || b.maxDelay == 0 || b.raft.state != StateLeader || b.raft.isOnlyVoter() {
 		return false

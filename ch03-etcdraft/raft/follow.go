@@ -17,8 +17,8 @@ func (r *raft) heardFromLeader(m pb.Message) {
 	r.lead = m.From
 }
 
-// handleAppendEntries appends the entries in m, provided that the log contains the entry that
-// precedes them, which m.Index and m.LogTerm identify. Otherwise it rejects the message.
+// handleAppendEntries appends the entries in m to the log, provided that the log already contains the
+// preceding entry, identified by m.Index and m.LogTerm. Otherwise it rejects the message.
 func (r *raft) handleAppendEntries(m pb.Message) error {
 	r.heardFromLeader(m)
 	l := r.raftLog
@@ -30,7 +30,7 @@ func (r *raft) handleAppendEntries(m pb.Message) error {
 		return nil
 	}
 	if !l.matchTerm(m.Index, m.LogTerm) {
-		// If a snapshot is waiting, the response to it will tell the leader where to continue.
+		// If a snapshot has been set aside, its acknowledgment will tell the leader where to continue.
 		if r.waitingSnap == nil {
 			r.refuseAppend(m)
 		}
@@ -70,9 +70,10 @@ func (r *raft) checkCommitted(m pb.Message) {
 	}
 }
 
-// refuseAppend rejects an append message, and includes a hint at the last entry on which the two
-// logs might agree. Terms never decrease along a log, so none of the leader's entries up to m.Index
-// has a term above m.LogTerm, and any of ours that does can be skipped.
+// refuseAppend rejects an append message. The rejection includes a hint, which is the last entry on
+// which the two logs might agree. Terms never decrease along a log, so none of the leader's entries up
+// to m.Index has a term above m.LogTerm. The hint can therefore skip all local entries with a higher
+// term.
 func (r *raft) refuseAppend(m pb.Message) {
 	hint := r.raftLog.findConflictByTerm(min(m.Index, r.raftLog.lastIndex()), m.LogTerm)
 	hintTerm, err := r.raftLog.term(hint)
@@ -112,7 +113,8 @@ func (r *raft) handleHeartbeat(m pb.Message) error {
 //
 // The membership in a snapshot takes effect immediately. If the application is still applying older
 // entries, one of them could be a configuration change, which would then be applied on top of the
-// newer membership. (That is what happens in etcd.) The snapshot is therefore set aside until Advance.
+// newer membership. (That is what happens in etcd.) In that situation, handleSnapshot therefore sets
+// the snapshot aside until the application calls Advance.
 func (r *raft) handleSnapshot(m pb.Message) error {
 	r.heardFromLeader(m)
 	if r.raftLog.applying > r.raftLog.applied {
@@ -128,8 +130,9 @@ func (r *raft) handleSnapshot(m pb.Message) error {
 	return nil
 }
 
-// handleWaitingSnapshot handles a snapshot that was set aside, provided that no entries are being
-// applied anymore. It discards the snapshot if the node's term or role has changed in the meantime.
+// handleWaitingSnapshot handles the snapshot that handleSnapshot has set aside, if there is one and
+// the application has finished applying entries. It discards the snapshot if the node's term or role
+// has changed in the meantime.
 func (r *raft) handleWaitingSnapshot() {
 	if m := r.waitingSnap; m != nil && r.raftLog.applying <= r.raftLog.applied {
 		r.waitingSnap = nil
@@ -143,7 +146,7 @@ func (r *raft) handleWaitingSnapshot() {
 // did so.
 //
 // The snapshot does not have to list this node as a member, because the node may have been added by
-// a later entry. (etcd ignores such a snapshot, so a new member there has to wait for the next one.)
+// a later entry. (etcd ignores such a snapshot, so a new etcd member has to wait for the next one.)
 func (r *raft) restore(s pb.Snapshot) bool {
 	at := s.Metadata
 	switch {
@@ -195,8 +198,8 @@ func (r *raft) dropProposal(pb.Message) error {
 // the leader's commit index is beyond the end of the node's log, or the leader has a different entry
 // at an index that the node knows to be committed.
 //
-// This means that one of the two has lost part of its log, or was restored from a backup. If both
-// continued, the loss would become permanent, so an operator has to decide which log is right.
+// This means that one of the two nodes has lost part of its log, or was restored from a backup. If
+// both kept running, the loss would become permanent, so an operator has to decide which log is right.
 type Contradiction struct {
 	Node, Leader uint64 // the IDs of the two nodes
 	Term         uint64 // the leader's term

@@ -5,11 +5,11 @@ import pb "insideetcd/ch03-etcdraft/raftpb"
 // A stepFunc handles one type of message in one role.
 type stepFunc func(r *raft, m pb.Message) error
 
-// numMessageTypes is the number of message types that this version knows.
+// numMessageTypes is the number of message types that this package knows about.
 const numMessageTypes = int(pb.MsgPreVoteResp) + 1
 
-// handlers is indexed by role and message type. A message that has no handler in the node's current
-// role is ignored.
+// handlers holds the function that handles each type of message in each role. A message that has no
+// handler for the node's current role is ignored.
 var handlers = handlerTable()
 
 // handlerTable builds the handlers table. (etcd expresses the same rules as one switch statement per
@@ -105,7 +105,7 @@ func (r *raft) stepInTerm(m pb.Message) error {
 
 // checkTerm compares the term of m with this node's, and reports whether m should be handled.
 // A message from an earlier term is not handled. A message from a later term normally makes the node
-// a follower in that term (Raft figure 2, rules for all servers).
+// a follower in that term (Raft paper, Figure 2, "Rules for Servers: All Servers").
 func (r *raft) checkTerm(m pb.Message) bool {
 	switch {
 	case m.Term == 0 || m.Term == r.Term:
@@ -116,7 +116,7 @@ func (r *raft) checkTerm(m pb.Message) bool {
 	}
 
 	// The message is from a later term. A candidate must not disturb a working leader, unless that
-	// leader asked it to take over.
+	// leader has asked the candidate to take over.
 	switch m.Type {
 	case pb.MsgVote, pb.MsgPreVote:
 		if r.inLease() && CampaignType(m.Context) != campaignTransfer {
@@ -128,9 +128,9 @@ func (r *raft) checkTerm(m pb.Message) bool {
 
 	switch m.Type {
 	case pb.MsgPreVote:
-		// The request names a term that has not begun yet.
+		// A pre-vote request names a term that has not begun yet, so do not adopt it.
 	case pb.MsgPreVoteResp:
-		// So does a granted pre-vote. Only a rejection carries the sender's real term.
+		// A granted pre-vote also names a future term. Only a rejection carries the sender's real term.
 		if m.Reject {
 			r.becomeFollower(m.Term, None)
 		}
@@ -145,9 +145,9 @@ func (r *raft) checkTerm(m pb.Message) bool {
 }
 
 // adoptCandidateTerm makes the node a follower in a candidate's term, without resetting the election
-// timer. Only a message from a leader or a granted vote should do that (Raft figure 2, rules for
-// followers). Otherwise a candidate that lacks entries, and so cannot win, could keep delaying the
-// campaign of a node that can. (etcd does reset the timer.)
+// timer. The timer should be reset only when the node hears from a leader or grants a vote (Raft
+// paper, Figure 2, "Rules for Servers: Followers"). Otherwise a candidate that lacks entries, and so
+// cannot win, could keep delaying the campaign of a node that could win. (etcd does reset the timer.)
 func (r *raft) adoptCandidateTerm(term uint64) {
 	elapsed := r.electionElapsed
 	wasLeader := r.state == StateLeader
@@ -158,12 +158,12 @@ func (r *raft) adoptCandidateTerm(term uint64) {
 }
 
 // inLease reports whether this node should ignore candidates because it has heard from its leader
-// within the last election timeout. An election could then only depose a working leader (Raft thesis
-// §4.2.3, §6.2).
+// within the last election timeout. In that situation, an election could only depose a working leader
+// (Raft thesis §4.2.3, §6.2).
 //
-// Lease-based reads depend on this promise, so it has to survive a restart. When they are enabled,
-// a node also ignores candidates for the first election timeout after it starts, because it may have
-// responded to a leader just before it went down.
+// Lease-based reads rely on followers ignoring candidates in this way, even across a restart. When
+// such reads are enabled, a node therefore also ignores candidates for the first election timeout
+// after it starts, because it may have responded to a leader just before it went down.
 func (r *raft) inLease() bool {
 	if r.readOnly.option == ReadOnlyLeaseBased && r.ticksUp < r.electionTimeout {
 		return true
@@ -172,19 +172,19 @@ func (r *raft) inLease() bool {
 }
 
 // answerLowerTerm handles a message from an earlier term, in most cases by telling the sender the
-// current term (Raft figure 2, AppendEntries receiver 1).
+// current term (Raft paper, Figure 2, rule 1 for the receiver of AppendEntries).
 //
-// A node that was cut off may come back with a higher term than the leader's, and then ignores the
-// leader's messages. It may also be unable to force an election, because of leases or pre-votes, or
-// because it is a learner. Responding makes the leader step down, so that one is elected in a term
-// that this node accepts. (etcd responds only if CheckQuorum or PreVote is set. Without them, a
-// learner whose term was raised by a removed member never follows its leader again.)
+// A node that was cut off may come back with a higher term than the leader's, and will then ignore the
+// leader's messages. The node may also be unable to force an election, because of leases or pre-votes,
+// or because it is a learner. Its response makes the leader step down, so that a leader can be elected
+// in a term that this node accepts. (etcd responds only if CheckQuorum or PreVote is set. Without
+// those settings, a learner whose term was raised by a removed member never follows its leader again.)
 func (r *raft) answerLowerTerm(m pb.Message) {
 	switch m.Type {
 	case pb.MsgApp, pb.MsgHeartbeat:
 		r.send(pb.Message{To: m.From, Type: pb.MsgAppResp})
 	case pb.MsgVoteResp:
-		// This vote took longer than a whole election. Allow more time for the next one.
+		// This vote arrived after its election had ended, so give the current election more time.
 		r.voteTicks += r.electionTimeout
 	case pb.MsgPreVote:
 		r.send(pb.Message{To: m.From, Type: pb.MsgPreVoteResp, Reject: true})

@@ -9,8 +9,8 @@ import (
 
 // A Node is a member of a Raft cluster (book §3.2). Create one with [StartNode] or [RestartNode].
 //
-// Its methods are safe for concurrent use. Those that take a context and return an error return the
-// context's error if it is done first, and ErrStopped if the node has been stopped.
+// Its methods are safe for concurrent use. If a method takes a context and returns an error, it returns
+// the context's error if the context is done first, and ErrStopped if the node has been stopped.
 type Node interface {
 	// Tick advances the logical clock by one tick. It never blocks. If 128 ticks are already waiting
 	// to be handled, the new one is dropped.
@@ -23,13 +23,13 @@ type Node interface {
 	// Propose blocks while no leader is known, and returns once this node has appended, forwarded or
 	// dropped the proposal. In the last case it returns ErrProposalDropped.
 	//
-	// A nil error does not guarantee that the entry will be committed, and an error from ctx does
-	// not guarantee that it will not.
+	// A nil error does not guarantee that the entry will be committed. Conversely, the entry may
+	// still be committed after Propose has returned the context's error.
 	Propose(ctx context.Context, data []byte) error
 
 	// ProposeInTerm is like Propose, but drops the proposal unless this node is the leader of the
-	// given term. Use it for decisions that are valid only while this node leads, and so must not be
-	// forwarded to its successor. It does not exist in etcd.
+	// given term. Use it for decisions that are valid only while this node is the leader, and so must
+	// not be forwarded to the next leader. This method does not exist in etcd.
 	ProposeInTerm(ctx context.Context, term uint64, data []byte) error
 
 	// ProposeConfChange proposes a configuration change, without waiting to see whether it is
@@ -47,7 +47,7 @@ type Node interface {
 	// EarlyReady returns a channel that delivers, between a Ready and its Advance, the output that
 	// does not depend on the disk. These values contain only SoftState, ReadStates and Messages,
 	// and need no Advance. Using the channel is optional, because anything that is not received
-	// from it is included in the next Ready. It does not exist in etcd.
+	// from it is included in the next Ready. This method does not exist in etcd.
 	EarlyReady() <-chan Ready
 
 	// Advance tells the node that the application has finished with the last Ready. The package
@@ -59,13 +59,13 @@ type Node interface {
 	// every change in CommittedEntries. To reject a change, set its NodeID to 0 first.
 	ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState
 
-	// TransferLeadership asks the leader, lead, to transfer leadership to transferee. It does not
-	// wait for the outcome.
+	// TransferLeadership asks the current leader, whose ID is lead, to transfer leadership to
+	// transferee. It does not wait for the outcome.
 	TransferLeadership(ctx context.Context, lead, transferee uint64)
 
 	// ReadIndex starts a linearizable read. The result appears in a later Ready, as a ReadState
 	// whose RequestCtx is rctx. The request may be lost, in which case the caller should retry.
-	// Every attempt needs a unique rctx, because the response to an earlier one may be stale.
+	// Every attempt needs a unique rctx, because the response to an earlier attempt may be stale.
 	ReadIndex(ctx context.Context, rctx []byte) error
 
 	// Status returns a copy of the node's current state, or the zero Status after Stop.
@@ -86,8 +86,8 @@ type Node interface {
 // tickBuffer is how many ticks may wait while the node is busy.
 const tickBuffer = 128
 
-// node implements Node (book §3.2.1). The RawNode belongs to the goroutine that executes run, and the
-// other methods communicate with that goroutine over channels.
+// node implements Node (book §3.2.1). Its RawNode belongs to the goroutine that executes the run
+// method, and the other methods communicate with that goroutine over channels.
 //
 //	Propose ────── propc ────┐
 //	Step, … ────── recvc ────┤            ┌── readyc ───▶ application
@@ -109,8 +109,9 @@ type node struct {
 	stop        chan struct{}
 	status      chan chan Status
 
-	// proposals is a pool of *proposal. A proposal is returned to it only once its result has been
-	// read. If the caller gives up early, run may still write the result, so it cannot be reused.
+	// proposals is a pool of *proposal. A proposal is returned to the pool only once its result has
+	// been read. If the caller gives up early, the run goroutine may still write the result, so that
+	// proposal cannot be reused.
 	proposals sync.Pool
 	batch     batch
 
@@ -122,18 +123,18 @@ type node struct {
 
 var _ Node = (*node)(nil)
 
-// A proposal is a MsgProp together with a channel on which run reports the result.
+// A proposal is a MsgProp together with a channel on which the node's goroutine reports the result.
 type proposal struct {
 	m      pb.Message
 	entry  [1]pb.Entry // backs m.Entries in the common case of a single entry
-	result chan error  // buffered, so that run never waits for the caller
+	result chan error  // buffered, so that the node's goroutine never waits for the caller
 }
 
 func newProposal() any { return &proposal{result: make(chan error, 1)} }
 
-// StartNode starts one member of a new cluster. Every initial member must be given the same peers,
-// including itself. StartNode panics if c is invalid, peers is empty, or c.Storage already has a log.
-// To restart a node or to join an existing cluster, use [RestartNode].
+// StartNode starts one member of a new cluster. Every initial member must be given the same list of
+// peers, which includes the member itself. StartNode panics if c is invalid, peers is empty, or
+// c.Storage already has a log. To restart a node or to join an existing cluster, use [RestartNode].
 func StartNode(c *Config, peers []Peer) Node {
 	if len(peers) == 0 {
 		panic("raft: StartNode needs the first members; to join or rejoin a cluster, call RestartNode")
@@ -178,8 +179,8 @@ func start(rn *RawNode, c *Config) Node {
 	return n
 }
 
-// end is deferred by run. It closes done and, if run panicked with a Contradiction, passes that to
-// the application's callback.
+// end is deferred by the run method. It closes n.done. If run panicked with a Contradiction, end
+// passes that value to Config.OnContradiction, if one was set.
 func (n *node) end() {
 	if n.onContradiction == nil {
 		close(n.done)
@@ -196,12 +197,12 @@ func (n *node) end() {
 	}
 }
 
-// run is the node's main loop, and the only code that touches rn.
+// run is the node's main loop, and the only code that touches n.rn.
 //
-// A nil channel is never ready, so run disables a case of its select by leaving the channel nil. It
-// offers a Ready only when the previous one has been advanced, and until then it offers early Readies
-// and waits for Advance. It accepts proposals only while this node is a member and knows the leader,
-// which is why Propose blocks at other times.
+// Operations on a nil channel block forever, so the loop disables a case of its select statement by
+// leaving the channel nil. It offers a Ready only after the application has called Advance for the
+// previous one, and until then it offers only early Readies. It accepts proposals only while this node
+// is a member and knows who the leader is, which is why Propose blocks at other times.
 func (n *node) run() {
 	defer n.end()
 	var (
@@ -257,7 +258,8 @@ func (n *node) run() {
 	}
 }
 
-// logLeaderChange logs a message if the leader is no longer before. It returns the current leader.
+// logLeaderChange logs a message if the current leader differs from the previous leader, whose ID is
+// passed in before. It returns the current leader.
 func (n *node) logLeaderChange(before uint64) uint64 {
 	r := n.rn.raft
 	switch {
@@ -272,8 +274,8 @@ func (n *node) logLeaderChange(before uint64) uint64 {
 	return r.lead
 }
 
-// maxProposalsAtOnce limits how many proposals run takes in a row, so that a flood of them cannot
-// starve ticks and messages.
+// maxProposalsAtOnce limits how many proposals the node's main loop accepts in a row, so that a flood
+// of proposals cannot starve ticks and messages.
 const maxProposalsAtOnce = 256
 
 // takeProposals adds p to the batch, along with any other proposals that are already waiting, so that
@@ -335,14 +337,14 @@ func (n *node) ProposeInTerm(ctx context.Context, term uint64, data []byte) erro
 	}
 }
 
-// release returns p to the pool. Either its result must have been read, or it must never have been
-// sent.
+// release returns p to the pool. It may be called only if p's result has been read, or if p was never
+// sent to the node's goroutine.
 func (n *node) release(p *proposal) {
 	p.entry[0], p.m = pb.Entry{}, pb.Message{}
 	n.proposals.Put(p)
 }
 
-// sendProposal hands p to the run goroutine, without waiting for the result.
+// sendProposal hands p to the node's goroutine, without waiting for the result.
 func (n *node) sendProposal(ctx context.Context, p *proposal) error {
 	select {
 	case n.propc <- p:
@@ -365,7 +367,7 @@ func (n *node) ProposeConfChange(ctx context.Context, cc pb.ConfChangeI) error {
 func (n *node) Step(ctx context.Context, m pb.Message) error {
 	switch {
 	case IsLocalMsg(m.Type):
-		return nil // a peer must not send it
+		return nil // local messages must not come from a peer
 	case m.Type == pb.MsgProp:
 		return n.sendProposal(ctx, &proposal{m: m, result: make(chan error, 1)})
 	default:
@@ -373,7 +375,7 @@ func (n *node) Step(ctx context.Context, m pb.Message) error {
 	}
 }
 
-// send hands m to the run goroutine.
+// send hands m to the node's goroutine.
 func (n *node) send(ctx context.Context, m pb.Message) error {
 	select {
 	case n.recvc <- m:
@@ -407,7 +409,7 @@ func (n *node) ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState {
 }
 
 func (n *node) TransferLeadership(ctx context.Context, lead, transferee uint64) {
-	// From is the transferee, as in the messages that etcd's servers forward.
+	// The From field names the transferee rather than the sender, as it does in etcd.
 	_ = n.send(ctx, pb.Message{Type: pb.MsgTransferLeader, From: transferee, To: lead})
 }
 

@@ -7,9 +7,9 @@ import (
 )
 
 // A Planner works out which parts of a Ready an application may send and apply while it is still
-// writing that Ready to disk. The answer depends on earlier Readies, so the Planner must be shown
-// every one, including those from Node.EarlyReady. The zero value is ready to use for a node that has
-// just started.
+// writing that Ready to disk. The answer depends on earlier Readies, so every Ready must be passed to
+// the Plan method, including those from Node.EarlyReady. The zero value is a valid Planner for a node
+// that has just started.
 //
 // Invariants:
 //
@@ -44,9 +44,9 @@ type Plan struct {
 	SendAfterSave  []pb.Message
 
 	// ConfChange is the index of the last configuration change in CommittedEntries, or 0 if there is
-	// none. The application must call ApplyConfChange for it before calling Advance. Messages do not
-	// have to wait for the change, because the node cannot campaign, and so cannot count votes among
-	// the wrong members, until Advance (invariant I7 of raft).
+	// none. The application must call ApplyConfChange for that change before calling Advance. Messages
+	// do not have to wait for the change. The node cannot campaign until Advance, so there is no risk
+	// that it counts votes among the wrong members (invariant I7 of the raft type).
 	ConfChange uint64
 }
 
@@ -80,8 +80,8 @@ func (p *Planner) hasUnsavedPromise(st pb.HardState) bool {
 	return !IsEmptyHardState(st) && (st.Term != p.saved.Term || st.Vote != p.saved.Vote)
 }
 
-// countStored returns how many of rd's committed entries are already on disk. The rest either are in
-// rd.Entries or follow rd.Snapshot, neither of which has been saved yet.
+// countStored returns how many of rd's committed entries are already on disk. The remaining entries
+// have to wait for rd to be saved, because they are in rd.Entries or come after rd.Snapshot.
 func countStored(rd Ready) int {
 	n := len(rd.CommittedEntries)
 	switch {
@@ -98,8 +98,8 @@ func countStored(rd Ready) int {
 	return int(min(uint64(n), unsaved-first))
 }
 
-// lastConfChange returns the index of the last configuration change in committed, or 0 if there is
-// none.
+// lastConfChange returns the index of the last configuration change among the given entries, or 0 if
+// there is none.
 func lastConfChange(committed []pb.Entry) uint64 {
 	for i := len(committed) - 1; i >= 0; i-- {
 		if isConfChange(committed[i]) {
@@ -110,8 +110,8 @@ func lastConfChange(committed []pb.Entry) uint64 {
 }
 
 // Log is the application's durable copy of the Raft log. Once a method has returned nil, the data
-// must survive a crash. After an error the application should stop, because it no longer knows what
-// is on the disk.
+// that it saved must survive a crash. After an error the application should stop, because it no longer
+// knows what is on the disk.
 type Log interface {
 	// SaveSnapshot saves a snapshot. After a restart, the snapshot must be used only if the commit
 	// index in a saved HardState covers it.
@@ -126,7 +126,7 @@ type Log interface {
 //
 // The snapshot is saved before the HardState whose commit index covers it. In the opposite order, a
 // crash between the two writes would leave a commit index beyond the end of the log, and the node
-// could never start again (regression S13).
+// could never start again (see regression test S13).
 func SaveReady(rd Ready, log Log, storage *MemoryStorage) error {
 	if !IsEmptySnap(rd.Snapshot) {
 		if err := log.SaveSnapshot(rd.Snapshot); err != nil {

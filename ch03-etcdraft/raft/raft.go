@@ -36,11 +36,11 @@ func (st StateType) String() string {
 // MarshalJSON writes the constant's name as a JSON string.
 func (st StateType) MarshalJSON() ([]byte, error) { return json.Marshal(st.String()) }
 
-// raft is the state machine that implements the algorithm (book §3.1.5). Its input is the messages
-// passed to Step. Its output accumulates in readStates, msgs and raftLog until RawNode collects it
-// into a Ready. The field names follow the book and figure 2 of the Raft paper.
+// raft is the state machine that implements the algorithm (book §3.1.5). Its input consists of the
+// messages passed to Step. Its output accumulates in readStates, msgs and raftLog until RawNode
+// collects it into a Ready. The field names follow the book and Figure 2 of the Raft paper.
 //
-// Invariants (check verifies all but I5 after every step):
+// Invariants (the check method verifies all but I5 after every step):
 //
 //	I1. applied ≤ committed ≤ last index (invariant 1 of raftLog).
 //	I2. Term, committed and applied never decrease.
@@ -51,7 +51,7 @@ func (st StateType) MarshalJSON() ([]byte, error) { return json.Marshal(st.Strin
 //	I6. pendingConfIndex is at most the last index.
 //	I7. A candidate's commit index does not change. A node applies all committed configuration
 //	    changes before it campaigns, so the set of voters stays the same while it counts their
-//	    votes (regression R4).
+//	    votes (see regression test R4).
 type raft struct {
 	id uint64
 
@@ -61,9 +61,9 @@ type raft struct {
 	raftLog *raftLog
 
 	// prs holds the active configuration and, on the leader, the progress of each member. As in
-	// etcd, a configuration change takes effect when it is applied, whereas in Raft thesis §4.1 it
-	// does so when it is appended. That is safe because a leader allows only one unapplied change at
-	// a time, and no node campaigns before it has applied all committed ones (regression R4).
+	// etcd, a configuration change takes effect when it is applied, not when it is appended as in
+	// Raft thesis §4.1. That is safe because a leader allows only one unapplied change at a time, and
+	// no node campaigns before it has applied all committed changes (see regression test R4).
 	prs        tracker.ProgressTracker
 	maxMsgSize uint64 // Config.MaxSizePerMsg
 
@@ -116,7 +116,7 @@ type raft struct {
 	disableConfChangeValidation bool
 	stepDownOnRemoval           bool
 
-	checked checkpoint // the state at the last call to check
+	checked checkpoint // the state as of the last call to the check method
 	logger  Logger
 	hop     hop.Hook
 }
@@ -255,7 +255,7 @@ func (r *raft) becomeCandidate() {
 
 // becomeLeader makes a candidate the leader and appends an empty entry. A leader can commit the
 // entries of earlier terms, and thereby learn the true commit index, only by committing an entry of
-// its own term. The empty entry lets it do so without waiting for a proposal (Raft §5.4.2, §8).
+// its own term. The empty entry lets the leader do so without waiting for a proposal (Raft §5.4.2, §8).
 func (r *raft) becomeLeader() {
 	if r.state != StateCandidate {
 		r.logger.Panicf("%x: %s of term %d cannot become leader", r.id, r.state, r.Term)
@@ -274,8 +274,9 @@ func (r *raft) becomeLeader() {
 }
 
 // resetProgress initializes a new leader's view of one member. The leader does not know yet how much
-// of the log a follower has, so it probes with the entry after its own last one, and lets a
-// rejection tell it where to continue (nextIndex in Raft figure 2).
+// of the log a follower has, so it starts by assuming that the follower has everything up to last.
+// If that is wrong, the follower's rejection tells the leader where to continue (see nextIndex in
+// Figure 2 of the Raft paper).
 func (r *raft) resetProgress(id uint64, pr *tracker.Progress, last uint64) {
 	pr.Match, pr.Next = 0, last+1
 	pr.ResetState(tracker.StateProbe)
@@ -288,9 +289,9 @@ func (r *raft) resetProgress(id uint64, pr *tracker.Progress, last uint64) {
 
 // tick advances logical time by one tick, and starts an election if the election timer has expired.
 //
-// A node does not campaign while it is writing entries to disk. Its vote requests would have to wait
-// for the write, and if the disk is stuck, all it would achieve is a higher term, which would later
-// depose a working leader.
+// A node does not campaign while it is writing entries to disk, because its vote requests would have
+// to wait for the write. If the disk were stuck, campaigning would only raise the node's term, and the
+// higher term would later depose a working leader.
 func (r *raft) tick() {
 	r.ticksUp++
 	if r.state == StateLeader {
@@ -307,9 +308,10 @@ func (r *raft) tick() {
 
 // timedOut reports whether the election timer has expired.
 //
-// Raft assumes that the timeout is much longer than a vote takes (Raft §5.6). With slow disks that
-// is not true, and every election would time out before its votes arrive. While there is no leader,
-// the timeout therefore grows with voteTicks, up to five times its normal length.
+// Raft assumes that the timeout is much longer than the time needed to collect votes (Raft §5.6). With
+// slow disks that assumption fails, and every election would time out before its votes arrived. While
+// there is no leader, the timeout therefore grows with r.voteTicks, the estimated duration of a vote,
+// up to five times its normal length.
 func (r *raft) timedOut() bool {
 	timeout := r.randomizedElectionTimeout
 	if r.lead == None {
@@ -318,9 +320,9 @@ func (r *raft) timedOut() bool {
 	return r.electionElapsed >= timeout
 }
 
-// tickHeartbeat is the leader's version of tick. It sends heartbeats when they are due. Once per
-// election timeout, it also abandons any unfinished leadership transfer and, if CheckQuorum is set,
-// checks that a quorum is still responding.
+// tickHeartbeat advances a leader's clock by one tick, and sends heartbeats when they are due. Once
+// per election timeout, it also abandons any unfinished leadership transfer and, if CheckQuorum is
+// set, checks that a quorum is still responding.
 func (r *raft) tickHeartbeat() {
 	r.heartbeatElapsed++
 	r.electionElapsed++
@@ -358,7 +360,8 @@ func (r *raft) send(m pb.Message) {
 	r.msgs = append(r.msgs, m)
 }
 
-// checkpoint records the state that check needs in order to notice an illegal change.
+// A checkpoint is a copy of part of a node's state. The raft.check method compares the current state
+// with the previous checkpoint in order to detect illegal changes.
 type checkpoint struct {
 	term, vote         uint64
 	committed, applied uint64
@@ -371,7 +374,7 @@ func (c checkpoint) campaigns() bool {
 }
 
 // check panics if one of raft's invariants is violated, because a node in an impossible state must
-// not send any more messages. It takes only a few comparisons, so it is always enabled.
+// not send any more messages. The check takes only a few comparisons, so it is always enabled.
 func (r *raft) check() {
 	l := r.raftLog
 	now := checkpoint{
@@ -411,7 +414,7 @@ func (r *raft) panicInvariant(format string, args ...any) {
 	r.logger.Panicf("raft %x: broken invariant "+format, append([]any{r.id}, args...)...)
 }
 
-// roles maps each role to the trace step that reports it.
+// roles maps each role to the tracing event that is reported when a node enters that role.
 var roles = [numStates]hop.Step{
 	StateFollower:     hop.Follower,
 	StatePreCandidate: hop.PreCandidate,

@@ -10,8 +10,8 @@ import (
 // scanBytes limits how many bytes of entries raftLog.scan reads at a time.
 const scanBytes = 1 << 20
 
-// raftLog presents Storage and unstable as a single log, and tracks how much of it is committed and
-// applied (book §3.1.4, Raft figure 2).
+// raftLog combines the saved entries in Storage and the unsaved entries in unstable into a single log,
+// and tracks how much of that log is committed and applied (book §3.1.4; Raft paper, Figure 2).
 //
 //	first      applied    committed       last
 //	  ├───────────┼───────────┼─────────────┤
@@ -39,8 +39,8 @@ type raftLog struct {
 	logger          Logger
 }
 
-// newLog returns a raftLog backed by storage. Everything before the first stored entry is covered by
-// a snapshot, so it starts out as committed and applied.
+// newLog returns a raftLog backed by storage. The entries before the first stored entry are covered by
+// a snapshot, so they count as committed and applied from the start.
 func newLog(storage Storage, maxNextEntsSize uint64, logger Logger) *raftLog {
 	first, err := storage.FirstIndex()
 	if err != nil {
@@ -107,7 +107,7 @@ func (l *raftLog) appliedTo(i uint64) {
 	l.applying = max(l.applying, i)
 }
 
-// acceptApplying records that ents, a result of nextEnts, have been handed to the application.
+// acceptApplying records that ents, which nextEnts returned, have been handed to the application.
 func (l *raftLog) acceptApplying(ents []pb.Entry) {
 	if len(ents) == 0 {
 		return
@@ -144,8 +144,9 @@ func (l *raftLog) nextIndex() uint64 {
 	return next
 }
 
-// checkStored panics unless Storage reaches up to where unstable begins (invariant U2). It catches an
-// application that calls Advance without having stored the Ready's entries.
+// checkStored panics if there is a gap between the end of Storage and the first unstable entry
+// (invariant U2 of the unstable type). This catches an application that calls Advance without having
+// stored the Ready's entries.
 func (l *raftLog) checkStored() {
 	last, err := l.storage.LastIndex()
 	if err != nil {
@@ -169,7 +170,7 @@ func (l *raftLog) firstIndex() uint64 {
 	return i
 }
 
-// lastIndex returns the index of the last entry, or that of the snapshot if the log has no entries.
+// lastIndex returns the index of the last entry, or the snapshot's index if the log has no entries.
 func (l *raftLog) lastIndex() uint64 {
 	if i, ok := l.unstable.maybeLastIndex(); ok {
 		return i
@@ -214,8 +215,8 @@ func (l *raftLog) matchTerm(i, t uint64) bool {
 	return err == nil && got == t
 }
 
-// isUpToDate reports whether a log whose last entry has the given index and term is at least as up to
-// date as this one. If so, it contains every committed entry that this log does (Raft §5.4.1).
+// isUpToDate reports whether another log, whose last entry has the given index and term, is at least
+// as up to date as l. If so, the other log contains every committed entry that l does (Raft §5.4.1).
 func (l *raftLog) isUpToDate(index, term uint64) bool {
 	lastTerm := l.lastTerm()
 	return term > lastTerm || term == lastTerm && index >= l.lastIndex()
@@ -232,9 +233,9 @@ func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	return 0
 }
 
-// findConflictByTerm searches backward from index, and returns the index of the first entry it finds
-// whose term is at most term. The entries that it skips cannot match a log that has the given term at
-// the given index. If it finds no such entry, it returns firstIndex-1. For example:
+// findConflictByTerm searches backward from the given index for an entry whose term is no higher than
+// the given term, and returns that entry's index, or firstIndex-1 if there is no such entry. The
+// entries that it skips cannot match a log that has the given term at the given index. For example:
 //
 //	index   1 2 3 4 5 6 7 8 9
 //	term    1 3 3 3 5 5 5 5 5
@@ -249,8 +250,8 @@ func (l *raftLog) findConflictByTerm(index, term uint64) uint64 {
 	return index
 }
 
-// entries is like slice, but returns the entries from lo to the end of the log. It returns nil if lo
-// is beyond the end.
+// entries returns the entries from index lo to the end of the log, or nil if lo is beyond the end. The
+// size limit and the errors are the same as for the slice method.
 func (l *raftLog) entries(lo, maxSize uint64) ([]pb.Entry, error) {
 	if lo > l.lastIndex() {
 		return nil, nil
@@ -259,7 +260,7 @@ func (l *raftLog) entries(lo, maxSize uint64) ([]pb.Entry, error) {
 }
 
 // stableIndex returns the last index up to which the log is known to be on disk. While a snapshot is
-// pending, only the entries that have been applied count.
+// waiting to be saved, that is the applied index.
 func (l *raftLog) stableIndex() uint64 {
 	if l.unstable.snapshot != nil {
 		return l.applied
@@ -269,7 +270,7 @@ func (l *raftLog) stableIndex() uint64 {
 
 // slice returns the entries in [lo, hi), limited to maxSize bytes except that the first entry is
 // always included. It returns ErrCompacted if lo has been compacted, and panics on any other failure.
-// It copies the entries only if the range spans both Storage and unstable.
+// It copies the entries only if the range includes both stored and unstable entries.
 func (l *raftLog) slice(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 	if first, last := l.firstIndex(), l.lastIndex(); lo > hi || hi > last+1 {
 		l.logger.Panicf("entries [%d, %d) requested from a log that holds [%d, %d]", lo, hi, first, last)
@@ -318,7 +319,7 @@ func (l *raftLog) scan(lo, hi uint64, visit func(pb.Entry) bool) error {
 	return nil
 }
 
-// snapshot returns the newest snapshot, pending or stored.
+// snapshot returns the newest snapshot, whether or not it has been saved to Storage yet.
 func (l *raftLog) snapshot() (pb.Snapshot, error) {
 	if l.unstable.snapshot != nil {
 		return *l.unstable.snapshot, nil

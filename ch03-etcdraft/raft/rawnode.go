@@ -40,7 +40,7 @@ const (
 )
 
 // A RawNode is a member of a cluster that runs entirely on the caller's goroutine. It is not safe for
-// concurrent use; [Node] is the variant that is.
+// concurrent use. If several goroutines need access, use a [Node] instead.
 //
 // Invariants:
 //
@@ -73,8 +73,8 @@ func NewRawNode(config *Config) (*RawNode, error) {
 }
 
 // Bootstrap initializes the log of a new cluster. It appends one configuration change per peer and
-// commits them in term 1, without an election. Every initial member must be given the same peers, so
-// that all logs start with the same entries. Bootstrap fails if the node already has a log.
+// commits these entries in term 1, without an election. Every initial member must be given the same
+// peers, so that all logs start with the same entries. Bootstrap fails if the node already has a log.
 //
 // The configuration takes effect immediately. The changes also appear in the first Ready, and applying
 // them a second time is harmless.
@@ -147,7 +147,8 @@ func (rn *RawNode) proposeEntry(e pb.Entry) error {
 	return err
 }
 
-// confChangeEntry encodes cc as an entry. A version 1 change keeps the format that etcd 3.3 expects.
+// confChangeEntry encodes cc as a log entry. A ConfChange is not converted to a ConfChangeV2, so that
+// etcd 3.3 can still read it.
 func confChangeEntry(cc pb.ConfChangeI) (e pb.Entry, err error) {
 	e.Type, e.Data, err = pb.MarshalConfChange(cc)
 	if err != nil {
@@ -158,7 +159,7 @@ func confChangeEntry(cc pb.ConfChangeI) (e pb.Entry, err error) {
 
 // ApplyConfChange makes a committed configuration change take effect. It returns the new membership,
 // which the application should record in its next snapshot. To reject a committed change, the
-// application sets its NodeID to 0 before calling ApplyConfChange.
+// application sets the change's NodeID to 0 before calling ApplyConfChange.
 func (rn *RawNode) ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState {
 	cs := rn.raft.applyConfChange(cc.AsV2())
 	return &cs
@@ -192,8 +193,8 @@ func (rn *RawNode) Ready() Ready {
 	return rd
 }
 
-// newReady builds the next Ready without changing any state. It has no effect until it is passed to
-// acceptReady.
+// newReady builds the next Ready without changing any state. The node considers that Ready delivered
+// only once it has been passed to acceptReady.
 func (rn *RawNode) newReady() Ready {
 	r := rn.raft
 	rd := Ready{
@@ -248,9 +249,9 @@ func (rn *RawNode) acceptReady(rd Ready) {
 	rn.out = rd
 }
 
-// Advance tells the node that the application has finished with the last Ready. Its Entries must be
-// in Storage by now, and its CommittedEntries are considered applied. The argument is ignored, and
-// exists only for compatibility with etcd.
+// Advance tells the node that the application has finished with the last Ready. That Ready's Entries
+// must already be in Storage, and its CommittedEntries count as applied from now on. The argument is
+// ignored, and exists only for compatibility with etcd.
 func (rn *RawNode) Advance(Ready) {
 	r := rn.raft
 	if !rn.handedOut {

@@ -22,7 +22,7 @@ type ReadState struct {
 // §6.4). Heartbeats are sent in numbered rounds, and a round confirms all the reads that arrived
 // before it began. One round can thus serve many reads, and a late response to an old round cannot
 // confirm a new read. (etcd identifies a round by the request's own bytes, so a retried request could
-// be confirmed by late responses to the first attempt. See regression R1.)
+// be confirmed by late responses to the first attempt. See regression test R1.)
 //
 //	reads          a   b          c   d
 //	rounds      ───┬──────────────┬───────────▶
@@ -38,14 +38,14 @@ type ReadState struct {
 // after it responds, even across a restart, so no other leader can be elected in that time. The
 // lease is measured from the start of the round and is a quarter shorter than the election timeout.
 // It is therefore safe as long as no member's clock runs more than a third faster than the leader's
-// (Raft thesis §6.4.1). (etcd relies on CheckQuorum alone, whose evidence can be two election
-// timeouts old.) A leader gives up its lease when it tells another node to take over, because the
-// members do not ignore that candidate.
+// (Raft thesis §6.4.1). (etcd relies on CheckQuorum alone, which may be based on responses that are
+// two election timeouts old.) A leader gives up its lease when it tells another node to take over,
+// because the members do not ignore that node's vote requests.
 //
 // Invariants:
 //
 //  1. Every read waits for a round that began after the read arrived.
-//  2. Rounds never decrease along the queue, so the confirmed reads are always at its front.
+//  2. Round numbers never decrease along the queue, so the confirmed reads are always at its front.
 type readOnly struct {
 	option ReadOnlyOption
 
@@ -77,8 +77,9 @@ func newReadOnly(c *Config) readOnly {
 	return ro
 }
 
-// reset discards all reads and restarts the numbering of rounds. A late response to an old round
-// cannot be mistaken for a new one, because it carries an earlier term and is ignored.
+// reset discards all waiting reads and restarts the numbering of heartbeat rounds. A late response to
+// an old round cannot be mistaken for a response to a new round, because it carries an earlier term and
+// is ignored.
 func (ro *readOnly) reset(electionTicks int) {
 	clear(ro.acks)
 	*ro = readOnly{option: ro.option, acks: ro.acks}
@@ -94,16 +95,16 @@ func (ro *readOnly) holdsLease() bool { return ro.now < ro.leaseUntil }
 // endLease gives up the lease, and disables leases for the rest of the term.
 func (ro *readOnly) endLease() { ro.leaseTicks, ro.leaseUntil = 0, 0 }
 
-// addRequest queues a read for the next round. It reports whether that round can begin right away,
-// which it can if no other round is in progress.
+// addRequest queues a read for the next round of heartbeats. It reports whether that round can begin
+// right away, which is the case if no other round is in progress.
 func (ro *readOnly) addRequest(m pb.Message, index uint64) bool {
 	ro.readIndexQueue = append(ro.readIndexQueue, readIndexStatus{req: m, index: index, round: ro.round + 1})
 	return ro.round == ro.confirmed
 }
 
-// nextRound begins a new round and returns the context to put in its heartbeats. It returns nil if no
-// round is needed, because no reads are waiting and leases are not in use. The new round also covers
-// the reads of earlier rounds, whose heartbeats may have been lost.
+// nextRound begins a new round of heartbeats, and returns the context to put in those heartbeats. It
+// returns nil if no round is needed, because no reads are waiting and leases are not in use. The new
+// round also covers the reads that are waiting for earlier rounds, whose heartbeats may have been lost.
 func (ro *readOnly) nextRound() []byte {
 	if len(ro.readIndexQueue) == 0 && ro.leaseTicks == 0 {
 		return nil
@@ -116,14 +117,14 @@ func (ro *readOnly) nextRound() []byte {
 	return binary.BigEndian.AppendUint64(nil, ro.round)
 }
 
-// waiting reports whether any read is waiting for a round that has not begun yet.
+// waiting reports whether any read is waiting for a round of heartbeats that has not begun yet.
 func (ro *readOnly) waiting() bool {
 	n := len(ro.readIndexQueue)
 	return n > 0 && ro.readIndexQueue[n-1].round > ro.round
 }
 
-// advance records that a quorum has acknowledged the given round. It extends the lease, and removes
-// and returns the reads that are now confirmed.
+// advance records that a quorum has acknowledged the given round of heartbeats, and extends the lease
+// if leases are in use. It removes the reads that are now confirmed from the queue, and returns them.
 func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 	if newRounds := int(confirmed) - int(ro.confirmed); newRounds > 0 {
 		if ro.leaseTicks > 0 {
@@ -142,8 +143,8 @@ func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 	return taken
 }
 
-// AckedIndex returns the last round that a member has acknowledged. It lets package quorum compute
-// the last confirmed round in the same way that it computes the commit index.
+// AckedIndex returns the last round of heartbeats that a member has acknowledged. Treating rounds as
+// indexes lets package quorum compute the last confirmed round just as it computes the commit index.
 func (ro *readOnly) AckedIndex(id uint64) (quorum.Index, bool) {
 	round, ok := ro.acks[id]
 	return quorum.Index(round), ok
@@ -163,7 +164,8 @@ func (r *raft) handleReadIndex(m pb.Message) error {
 	return nil
 }
 
-// releasePendingReadIndexMessages starts the reads that were waiting for the term's first commit.
+// releasePendingReadIndexMessages starts the reads that were waiting for the leader to commit an entry
+// of its own term.
 func (r *raft) releasePendingReadIndexMessages() {
 	early := r.readOnly.waitingForCommit
 	r.readOnly.waitingForCommit = nil
@@ -186,8 +188,8 @@ func (r *raft) startRead(m pb.Message) {
 	}
 }
 
-// requestID returns the ID under which a read is traced. It is the read's context interpreted as a
-// number, or 0 if the context is not 8 bytes long.
+// requestID returns the ID that identifies a read in traces. The ID is the read's context interpreted
+// as a number, or 0 if the context is not 8 bytes long.
 func requestID(m pb.Message) uint64 {
 	if len(m.Entries) == 0 || len(m.Entries[0].Data) != 8 {
 		return 0
@@ -200,8 +202,8 @@ func (r *raft) isOnlyVoter() bool {
 	return r.prs.IsSingleton() && r.prs.Voters.Contains(r.id)
 }
 
-// confirmReads records a member's response to a heartbeat, whose context holds the round number, and
-// answers any reads that this confirms.
+// confirmReads records a member's response to a heartbeat, and answers any reads that are confirmed
+// as a result. The context argument comes from the response, and holds the number of the round.
 func (r *raft) confirmReads(from uint64, context []byte) {
 	ro := &r.readOnly
 	if len(context) != 8 || ro.round == ro.confirmed {
@@ -213,8 +215,8 @@ func (r *raft) confirmReads(from uint64, context []byte) {
 	r.answerConfirmedReads()
 }
 
-// answerConfirmedReads answers the reads whose round a quorum has acknowledged, and begins the next
-// round if other reads are waiting for it.
+// answerConfirmedReads answers each read for which a quorum has acknowledged a round of heartbeats. If
+// other reads are waiting for the next round, it begins that round.
 func (r *raft) answerConfirmedReads() {
 	ro := &r.readOnly
 	ro.acks[r.id] = ro.round
@@ -244,7 +246,7 @@ func (r *raft) answerRead(m pb.Message, index uint64) {
 }
 
 // forwardReadIndex forwards a local read request to the leader. A request from another node is
-// dropped, because it was meant for a leader and this node no longer is one.
+// dropped, because it was meant for the leader, and this node is no longer the leader.
 func (r *raft) forwardReadIndex(m pb.Message) error {
 	if r.lead == None || m.From != None && m.From != r.id {
 		return r.dropReadIndex(m)

@@ -25,9 +25,9 @@ type Ready struct {
 	// SoftState is the node's new role and leader, or nil if neither has changed.
 	*SoftState
 
-	// HardState is the node's new term, vote and commit index, or empty if none has changed. It must
-	// be saved before Messages are sent, but not before the Entries and Snapshot that its Commit
-	// covers.
+	// HardState is the node's new term, vote and commit index, or empty if none of them has changed.
+	// It must be saved before Messages are sent. It must not reach the disk ahead of any Entries or
+	// Snapshot that its Commit covers.
 	pb.HardState
 
 	// ReadStates are the responses to ReadIndex calls. Each read must wait until its Index has been
@@ -61,13 +61,13 @@ type Ready struct {
 // IsEmptyHardState reports whether st is the zero value.
 func IsEmptyHardState(st pb.HardState) bool { return st == pb.HardState{} }
 
-// IsEmptySnap reports whether sp is empty, which is how a Ready or a message says that it carries no
-// snapshot.
+// IsEmptySnap reports whether sp is empty. A Ready or a message that carries no snapshot has an empty
+// one in its Snapshot field.
 func IsEmptySnap(sp pb.Snapshot) bool { return sp.Metadata.Index == 0 }
 
 // MustSync reports whether an fsync is needed when the HardState changes from prev to st and entsnum
-// entries are appended. Other nodes rely on a node's term, vote and log surviving a crash (Raft
-// figure 2, persistent state). The commit index may be lost, because the leader sends it again.
+// entries are appended. Other nodes rely on a node's term, vote and log surviving a crash (Raft paper,
+// Figure 2, "Persistent state"). Losing the commit index is harmless, because the leader sends it again.
 func MustSync(st, prev pb.HardState, entsnum int) bool {
 	return entsnum != 0 || st.Vote != prev.Vote || st.Term != prev.Term
 }

@@ -49,8 +49,8 @@ func (r *raft) appendEntry(ents []pb.Entry) {
 	r.raftLog.append(ents)
 }
 
-// acknowledgeOwnEntries records how much of the log has reached the leader's own disk. The leader
-// counts toward a quorum only for those entries, just like any other member.
+// acknowledgeOwnEntries records how much of the log has reached the leader's own disk. Like any other
+// member, the leader counts toward an entry's quorum only once it has saved that entry.
 func (r *raft) acknowledgeOwnEntries() {
 	if pr := r.prs.Progress[r.id]; pr != nil && pr.MaybeUpdate(r.raftLog.stableIndex()) {
 		r.maybeCommit()
@@ -60,11 +60,11 @@ func (r *raft) acknowledgeOwnEntries() {
 
 // maybeCommit advances the commit index to the last entry that a quorum has stored, provided that
 // this entry belongs to the current term. An entry from an earlier term can still be overwritten
-// even if a quorum has it, so it is only ever committed along with a newer one (Raft §5.4.2).
+// even if a quorum has it, so it is only ever committed along with a newer entry (Raft §5.4.2).
 //
 // A leader that is the only voter commits an entry before it is on disk, so that a single Ready can
-// both write and apply it. That is safe because the application saves Entries before it applies
-// CommittedEntries, and because other members are only ever told durableCommit.
+// both write and apply the entry. That is safe because the application saves Entries before it applies
+// CommittedEntries, and because other members are not told of the commit yet (see durableCommit).
 func (r *raft) maybeCommit() {
 	i := r.prs.Committed()
 	if r.isOnlyVoter() {
@@ -87,8 +87,8 @@ func (r *raft) announceCommit() {
 }
 
 // durableCommit returns the highest commit index that is safe to reveal to other members. It leaves
-// out the entries that a single voter has committed but not yet written. If the voter crashed, it
-// would lose those entries, while a learner might already have applied them.
+// out the entries that a sole voter has committed but not yet written to disk. If that voter crashed,
+// it would lose those entries, while a learner might already have applied them.
 func (r *raft) durableCommit() uint64 {
 	stored, committed := r.raftLog.stableIndex(), r.raftLog.committed
 	if committed <= stored {
@@ -97,8 +97,8 @@ func (r *raft) durableCommit() uint64 {
 	return min(committed, max(stored, r.prs.Committed()))
 }
 
-// bcastAppend sends every member that is not paused the entries that it lacks, or just the new commit
-// index if it lacks none.
+// bcastAppend sends each member the entries that it lacks, or just the new commit index if it lacks
+// none. It skips the members for which sending is paused (see tracker.Progress.IsPaused).
 func (r *raft) bcastAppend() {
 	r.announced = max(r.announced, r.durableCommit())
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) {
@@ -108,8 +108,8 @@ func (r *raft) bcastAppend() {
 	})
 }
 
-// needsAppend reports whether there is a reason to send the member an append message, which is the
-// case if it is being probed, lacks entries, or has not been sent the current commit index.
+// needsAppend reports whether there is a reason to send a member an append message. That is the case
+// if the member is in StateProbe, lacks entries, or has not been sent the current commit index.
 func (r *raft) needsAppend(pr *tracker.Progress) bool {
 	return pr.State == tracker.StateProbe ||
 		pr.Next <= r.raftLog.lastIndex() ||
@@ -117,9 +117,9 @@ func (r *raft) needsAppend(pr *tracker.Progress) bool {
 }
 
 // sendAppend sends a member as many entries as fit in one message, starting at pr.Next, and reports
-// whether it sent anything (book §3.1.5). If the member is paused, the message has no entries and
-// serves only to find out whether earlier ones arrived. If pr.Next has been compacted, sendAppend
-// tries to send a snapshot instead.
+// whether it sent anything (book §3.1.5). If pr.IsPaused is true, the message has no entries and serves
+// only to find out whether earlier messages arrived. If the entry at pr.Next has been compacted,
+// sendAppend tries to send a snapshot instead.
 func (r *raft) sendAppend(to uint64, pr *tracker.Progress) bool {
 	l := r.raftLog
 	prev := pr.Next - 1
@@ -206,9 +206,9 @@ func (r *raft) handleAppendResp(m pb.Message) error {
 }
 
 // handleRefusal handles a rejected append by moving pr.Next back to where the two logs might agree.
-// The rejection carries the index and term of a follower's entry (see refuseAppend). The leader skips
-// all of its own entries that have a higher term, so each round trip goes back by a whole term rather
-// than by one entry (see the end of Raft §5.3).
+// The rejection carries the index and term of one of the follower's entries (see refuseAppend). The
+// leader skips all of its own entries that have a higher term, so each round trip goes back by a whole
+// term rather than by one entry (see the end of Raft §5.3).
 func (r *raft) handleRefusal(m pb.Message, pr *tracker.Progress) {
 	hint := m.RejectHint
 	if m.LogTerm > 0 { // versions of etcd before 3.5 send no term with the hint
@@ -225,8 +225,8 @@ func (r *raft) handleRefusal(m pb.Message, pr *tracker.Progress) {
 	}
 }
 
-// handleAgreement records that the follower's log matches up to m.Index, commits whatever that
-// allows, and sends the follower more entries.
+// handleAgreement records that a follower's log matches the leader's up to m.Index. It commits any
+// entries that have thereby reached a quorum, and sends the follower more entries.
 func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 	advanced := pr.MaybeUpdate(m.Index)
 	if advanced {
@@ -259,15 +259,15 @@ func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 }
 
 // canReplicateAfterSnapshot reports whether a member that was sent a snapshot is ready for entries
-// again. It is if it has that snapshot, or any other one that the leader's log can continue from. The
-// second case matters because a transport may deliver an older snapshot than raft asked for, and the
-// call to ReportSnapshot may never come.
+// again. The member is ready if it has that snapshot, or any other snapshot from which the leader's log
+// can continue. The second case matters because a transport may deliver an older snapshot than raft
+// asked for, and may never call ReportSnapshot.
 func (r *raft) canReplicateAfterSnapshot(pr *tracker.Progress) bool {
 	return pr.Match >= pr.PendingSnapshot || pr.Match+1 >= r.raftLog.firstIndex()
 }
 
-// fillWindow sends append messages until the member is up to date or has too many in flight. This is
-// also how a member learns of a commit that happened while it was paused.
+// fillWindow sends append messages to a member until it is up to date or too many messages are in
+// flight. This is also how a member learns of a commit that happened while sending to it was paused.
 func (r *raft) fillWindow(to uint64, pr *tracker.Progress) {
 	for !pr.IsPaused() && r.needsAppend(pr) && r.sendAppend(to, pr) {
 	}
@@ -307,8 +307,8 @@ func (r *raft) handleHeartbeatResp(m pb.Message) error {
 	return nil
 }
 
-// handleUnreachable goes back to probing a member, because the messages in flight to it have
-// probably been lost.
+// handleUnreachable handles the transport's report that a member is unreachable. It puts the member
+// back in StateProbe, because the messages in flight to it have probably been lost.
 func (r *raft) handleUnreachable(m pb.Message) error {
 	if pr := r.prs.Progress[m.From]; pr != nil && pr.State == tracker.StateReplicate && m.From != r.id {
 		pr.BecomeProbe()
@@ -317,8 +317,8 @@ func (r *raft) handleUnreachable(m pb.Message) error {
 }
 
 // handleSnapStatus handles the transport's report that a snapshot was sent or could not be sent.
-// Only the member itself can confirm that it has the snapshot, so it stays paused until it responds
-// to the snapshot or to a heartbeat.
+// Only the member itself can confirm that it has the snapshot, so the leader sends it no entries until
+// it responds to the snapshot or to a heartbeat.
 func (r *raft) handleSnapStatus(m pb.Message) error {
 	pr := r.prs.Progress[m.From]
 	if pr == nil || pr.State != tracker.StateSnapshot {
@@ -349,8 +349,8 @@ func (r *raft) fitsUncommitted(size uint64) bool {
 	return size == 0 || r.uncommittedSize == 0 || r.uncommittedSize+size <= r.maxUncommittedSize
 }
 
-// reduceUncommittedSize subtracts the size of entries that have been delivered as committed. It stops
-// at zero, because the entries of earlier leaders were never added.
+// reduceUncommittedSize subtracts the size of newly committed entries from r.uncommittedSize. The
+// result is clamped at zero, because entries appended by earlier leaders were never added to the total.
 func (r *raft) reduceUncommittedSize(ents []pb.Entry) {
 	if r.uncommittedSize > 0 {
 		r.uncommittedSize -= min(r.uncommittedSize, payload(ents))

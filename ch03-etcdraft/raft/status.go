@@ -19,8 +19,8 @@ type BasicStatus struct {
 	LeadTransferee uint64 // the target of a leadership transfer in progress, or None
 }
 
-// Status extends BasicStatus with the active configuration and the progress of each member. Progress
-// is set only on the leader.
+// Status extends BasicStatus with the active configuration and the progress of each member. The
+// Progress field is set only on the leader.
 type Status struct {
 	BasicStatus
 	Config   tracker.Config
@@ -51,7 +51,7 @@ func (r *raft) getStatus() Status {
 }
 
 // LogStatus describes the extent of a node's log, including the entries that are not saved yet. It is
-// used by drawings and invariant checkers, and does not exist in etcd.
+// used by the demos' drawings and by invariant checkers, and does not exist in etcd.
 type LogStatus struct {
 	First, Last uint64 // the indexes of the first and last entries
 	LastTerm    uint64 // the term of entry Last

@@ -33,7 +33,7 @@ type Storage interface {
 	// is gone, because an append message includes the term of the preceding entry (Raft §5.3).
 	Term(i uint64) (uint64, error)
 
-	// LastIndex returns the index of the last entry, or that of the snapshot if no entry follows it.
+	// LastIndex returns the index of the last entry, or the snapshot's index if there are no entries.
 	LastIndex() (uint64, error)
 
 	// FirstIndex returns the index of the first entry that has not been compacted, or LastIndex+1 if
@@ -78,8 +78,8 @@ func limitSize(ents []pb.Entry, maxSize uint64) []pb.Entry {
 }
 
 // MemoryStorage is a Storage that keeps everything in memory. An application uses it alongside a
-// write-ahead log. It writes to the log on disk first and to the MemoryStorage second, so that raft
-// never treats an entry as stable while it could still be lost.
+// write-ahead log, and writes each entry to the log on disk first and to the MemoryStorage second.
+// That way raft never treats an entry as stable while it could still be lost.
 //
 // The first element of ents is a dummy entry, which has no data and only records the index and term
 // of the last compacted entry. After appending entries 1 to 5 and calling Compact(3), it looks like
@@ -219,7 +219,7 @@ func (ms *MemoryStorage) ApplySnapshot(snap pb.Snapshot) error {
 }
 
 // Save stores the Snapshot, Entries and HardState of rd. The caller must have written them to disk
-// first; [SaveReady] does both.
+// first. [SaveReady] performs both steps.
 func (ms *MemoryStorage) Save(rd Ready) error {
 	if !IsEmptySnap(rd.Snapshot) {
 		if err := ms.ApplySnapshot(rd.Snapshot); err != nil {
@@ -235,9 +235,9 @@ func (ms *MemoryStorage) Save(rd Ready) error {
 	return ms.SetHardState(rd.HardState)
 }
 
-// CreateSnapshot stores and returns a new snapshot. The data is the application's state after it has
-// applied entry i, and cs is the membership at that point, or nil if it has not changed since the
-// previous snapshot. The log is left as it is; call Compact to discard entries.
+// CreateSnapshot stores and returns a new snapshot. The data argument is the application's state after
+// it has applied entry i, and cs is the membership at that point, or nil if the membership has not
+// changed since the previous snapshot. The log is left as it is; call Compact to discard entries.
 //
 // CreateSnapshot returns ErrSnapOutOfDate if the stored snapshot already covers i, and ErrCompacted if
 // the term of entry i is no longer known. It panics if i is beyond the last entry.

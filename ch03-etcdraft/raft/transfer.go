@@ -9,8 +9,8 @@ import (
 // brings the target's log up to date, and then tells the target to start an election immediately. If
 // the target has not taken over within an election timeout, the leader resumes normal operation.
 
-// handleTransferLeader starts a transfer to m.From, replacing any transfer in progress. A request to
-// transfer to the leader itself just cancels the transfer in progress, although a target that has
+// handleTransferLeader starts a leadership transfer to m.From, replacing any transfer in progress. If
+// m.From is the leader itself, the transfer in progress is simply canceled, although a target that has
 // already been told to campaign will still do so.
 func (r *raft) handleTransferLeader(m pb.Message) error {
 	target := m.From
@@ -35,8 +35,8 @@ func (r *raft) handleTransferLeader(m pb.Message) error {
 	return nil
 }
 
-// maybeSendTimeoutNow tells the target to campaign if it has the leader's entire log, and reports whether it
-// did so.
+// maybeSendTimeoutNow tells the target of a leadership transfer to campaign, provided that the target
+// has the leader's entire log. It reports whether it sent the message.
 func (r *raft) maybeSendTimeoutNow(target uint64, pr *tracker.Progress) bool {
 	if pr.Match != r.raftLog.lastIndex() {
 		return false

@@ -2,7 +2,8 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// entryChunk is the minimum capacity of unstable.entries, which saves an allocation per proposal.
+// entryChunk is the minimum capacity of unstable.entries. Allocating room for several entries at a
+// time avoids an allocation for each proposal.
 const entryChunk = 32
 
 // unstable holds the part of the log that is not in Storage yet: new entries, and possibly a snapshot
@@ -18,9 +19,9 @@ const entryChunk = 32
 // The next Ready hands out entries 6 to 8. While the application is writing them, entry 9 is
 // proposed. Advance then calls stableTo for entry 8, which leaves offset at 9 and only entry 9 here.
 //
-// Now suppose that a new leader replaces entries 7 and 8 during the write. What reaches the disk is
-// the old entries, so the new ones must stay here. That is why stableTo takes a term as well as an
-// index: it finds a different term at index 8, and does nothing. (This is the ABA problem.)
+// Now suppose that a new leader replaces entries 7 and 8 during the write. The old entries are the
+// ones that reach the disk, so the new ones must stay here. That is why stableTo takes a term as well as
+// an index: it finds a different term at index 8, and does nothing. (This is the ABA problem.)
 //
 // Invariants:
 //
@@ -42,13 +43,14 @@ type unstable struct {
 	offsetInProgress uint64
 }
 
-// newUnstable returns an empty unstable for a Storage that ends before offset.
+// newUnstable returns an unstable that holds no entries. The offset is one past the last index in
+// Storage.
 func newUnstable(offset uint64, logger Logger) unstable {
 	return unstable{offset: offset, offsetInProgress: offset, logger: logger}
 }
 
-// maybeFirstIndex returns the first index of the log if a snapshot is pending. The log then starts
-// right after the snapshot, no matter what Storage still holds.
+// maybeFirstIndex returns the first index of the log if u holds a snapshot, and false otherwise. With
+// a snapshot, the log starts right after the snapshot's index, no matter what Storage still holds.
 func (u *unstable) maybeFirstIndex() (uint64, bool) {
 	if u.snapshot == nil {
 		return 0, false
@@ -56,7 +58,7 @@ func (u *unstable) maybeFirstIndex() (uint64, bool) {
 	return u.snapshot.Metadata.Index + 1, true
 }
 
-// maybeLastIndex returns the last index of the log if u holds any entries or a snapshot.
+// maybeLastIndex returns the last index of the log, or false if u holds neither entries nor a snapshot.
 func (u *unstable) maybeLastIndex() (uint64, bool) {
 	if n := len(u.entries); n > 0 {
 		return u.offset + uint64(n) - 1, true
@@ -67,7 +69,8 @@ func (u *unstable) maybeLastIndex() (uint64, bool) {
 	return 0, false
 }
 
-// maybeTerm returns the term of entry i if u holds that entry, or a snapshot that ends with it.
+// maybeTerm returns the term of entry i. It returns false unless u holds either that entry or a
+// snapshot that ends with it.
 func (u *unstable) maybeTerm(i uint64) (uint64, bool) {
 	if u.snapshot != nil && i == u.snapshot.Metadata.Index {
 		return u.snapshot.Metadata.Term, true
@@ -87,15 +90,15 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 		u.grow(len(ents))
 		u.entries = append(u.entries, ents...)
 	case first <= u.offset:
-		// The new entries replace everything here, and possibly some entries in Storage too. Moving
-		// offset back hides those until the application overwrites them for the next Ready.
+		// The new entries replace everything in u, and possibly some entries in Storage too. Moving
+		// offset back hides those stored entries until the application overwrites them.
 		u.logger.Infof("the unstable log now starts at index %d", first)
 		u.offset, u.offsetInProgress = first, first
 		u.entries = append(make([]pb.Entry, 0, max(len(ents), entryChunk)), ents...)
 	case first < end:
 		u.logger.Infof("new entries overwrite the unstable log from index %d on", first)
 		u.offsetInProgress = min(u.offsetInProgress, first)
-		kept := u.entries[: first-u.offset : first-u.offset] // U4: no capacity is left, so append copies
+		kept := u.entries[: first-u.offset : first-u.offset] // forces append to copy (invariant U4)
 		u.entries = append(kept, ents...)
 	default:
 		u.logger.Panicf("invariant U1: append at index %d leaves a gap after %d", first, end-1)
@@ -157,7 +160,8 @@ func (u *unstable) acceptInProgress() {
 	u.offsetInProgress = u.offset + uint64(len(u.entries))
 }
 
-// inProgress reports whether the application is writing entries.
+// inProgress reports whether any entries have been handed to the application for writing and have not
+// yet been confirmed as saved.
 func (u *unstable) inProgress() bool { return u.offsetInProgress > u.offset }
 
 // slice returns the entries in [lo, hi), and panics unless u holds all of them. The result has no

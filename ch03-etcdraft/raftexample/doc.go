@@ -16,7 +16,7 @@
 //	                    └────────────────────────────────────────────────────────────┘
 //
 // Only that goroutine touches anything inside the box, so none of it needs a lock. Other goroutines send
-// it functions to run, and each of them waits for its result on a channel of its own. A raftNode has no
+// it functions to run, and each caller waits for its result on a channel of its own. A raftNode has no
 // goroutine and no clock, so tests can drive it directly.
 //
 // # The life of a PUT
@@ -34,8 +34,8 @@
 //  1. The read method adds the request to the list of waiting reads.
 //  2. The requestReadIndex method asks the leader, once for all waiting reads, which index they have to
 //     wait for. The leader confirms that it is still the leader before it responds.
-//  3. The index arrives in ReadStates. Once this member has applied it, the member looks up the key and
-//     responds to the client. Nothing is written to the log.
+//  3. The index arrives in ReadStates. Once this member has applied the entry at that index, it looks up
+//     the key and responds to the client. Nothing is written to the log.
 //
 // # Handling a Ready
 //

@@ -22,8 +22,8 @@ const maxValueBytes = 1 << 20
 //	DELETE /members/ID          removes a member
 //	GET    /status              returns the state of this member
 //
-// Status 503 means that the request was not executed, and 504 that it may have been. Status 409 means that
-// a membership change is invalid, and 410 that this member has been removed.
+// Status 503 means that the request was not executed, and 504 means that its outcome is unknown. Status 409
+// means that a membership change is invalid, and 410 means that this member has been removed.
 type httpKVAPI struct {
 	store *Server
 }

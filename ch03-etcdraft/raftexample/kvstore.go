@@ -73,9 +73,9 @@ type Result struct {
 // unnecessary. A member loads its snapshot when it starts, and raft sends it to any member that needs
 // entries that have been compacted.
 
-// snapshotIsDue reports whether it is time for a new snapshot. That is the case after snapCount entries,
-// and also if the membership has changed since the last snapshot, because a new member that can no longer
-// be sent the start of the log needs a snapshot that includes it.
+// snapshotIsDue reports whether it is time for a new snapshot. That is the case once snapCount entries have
+// been applied since the last snapshot. It is also the case if the membership has changed since then, because
+// a new member that has to catch up from a snapshot needs one that lists it as a member.
 func (n *raftNode) snapshotIsDue() bool {
 	membersChanged := n.snapshotIndex > 0 && n.confIndex > n.snapshotIndex
 	return membersChanged || n.appliedIndex-n.snapshotIndex >= n.snapCount

@@ -24,11 +24,11 @@ type Saved struct {
 }
 
 // ErrLost means that entries or a snapshot are missing from the log. The member must not start, because it
-// may have acknowledged them, and the cluster may be relying on that.
+// may have acknowledged the missing data, and the cluster may be counting on its copy.
 var ErrLost = errors.New("raftexample: the log has lost entries")
 
 // isNew reports whether the member has yet to complete its first save. A crash during that save may leave
-// entries without a HardState. The member has told nobody about those, so they can be ignored.
+// entries without a HardState. The member has told nobody about those entries, so they can be ignored.
 func (s Saved) isNew() bool { return raft.IsEmptyHardState(s.HardState) }
 
 // storage returns a MemoryStorage that holds the saved state.
@@ -80,7 +80,7 @@ type MemoryLog struct {
 	records []record
 }
 
-// A record holds either a snapshot, some entries, or a HardState.
+// A record holds exactly one of the following: a snapshot, some entries, or a HardState.
 type record struct {
 	snapshot *pb.Snapshot
 	entries  []pb.Entry

@@ -17,8 +17,8 @@ var (
 )
 
 // applyConfChange applies a committed membership change to raft, the store and the Transport, and returns
-// the ID of the request that proposed it. If the store rejects the change, it is still passed to raft, but
-// with NodeID 0, which makes it a no-op.
+// the ID of the request that proposed it. If the store rejects the change, the change is still passed to
+// raft, but with NodeID set to 0, which makes it a no-op.
 func (n *raftNode) applyConfChange(e pb.Entry) (request uint64, err error) {
 	var cc pb.ConfChange
 	err = cc.Unmarshal(e.Data)
@@ -64,9 +64,9 @@ func (s *kvstore) applyConfChange(cc pb.ConfChange) {
 	s.members[cc.NodeID] = string(cc.Context)
 }
 
-// addresses returns the addresses of the other members. It starts from Config.Peers and overrides those
-// with the addresses in the log. A new member depends on Config.Peers, because it has to respond to its
-// leader before it has applied any entries.
+// addresses returns the addresses of the other members. It starts with the addresses in Config.Peers, and
+// overrides them with any that were recorded in the log. A new member depends on Config.Peers, because it
+// has to respond to its leader before it has applied any entries.
 func (n *raftNode) addresses() map[uint64]string {
 	all := maps.Clone(n.initial)
 	if all == nil {
@@ -80,7 +80,8 @@ func (n *raftNode) addresses() map[uint64]string {
 	return all
 }
 
-// proposeConfChange proposes a membership change, and calls answer once it has taken effect.
+// proposeConfChange proposes a membership change, and calls the answer function once the change has taken
+// effect or has failed.
 //
 // If an earlier change is still pending, the leader replaces this one with an empty entry. That entry has no
 // request ID, so the caller gets ErrTimeout.

@@ -11,13 +11,14 @@ import (
 )
 
 // A raftNode holds all the logic of a member, but has no goroutine, clock or lock, and so is not safe for
-// concurrent use. Its inputs are tick, process, propose, proposeConfChange, read, and the transport's
-// reports. After providing input, the caller must call settle, which does the resulting work.
+// concurrent use. It receives input through the tick, process, propose, proposeConfChange and read methods,
+// and through the transport's delivery reports. After providing input, the caller must call the settle
+// method, which does the resulting work.
 //
 // Invariants:
 //
 //	N1. A write succeeds only after its entry is on a majority of disks and has been applied here.
-//	N2. Entries are applied to kvstore in order, each exactly once. The last one is at appliedIndex.
+//	N2. Entries are applied to kvstore in order, each exactly once. appliedIndex is the index of the last.
 //	N3. After a save has failed, nothing more is sent, applied or acknowledged.
 type raftNode struct {
 	id          uint64

@@ -18,12 +18,12 @@ import (
 // A request or its response can be lost, and a new leader knows nothing about requests to the old one. The
 // request is then retried, and the retry also covers the reads that have arrived since. It must therefore
 // have a new ID. Otherwise a late response to the first attempt would be accepted for those newer reads,
-// and they could return stale values (regression R1).
+// and they could return stale values (see regression test R1).
 //
 // Invariants:
 //
-//	G1. Every read in requested arrived before the current attempt was sent.
-//	G2. attempt is 0 if and only if requested is empty.
+//	G1. Every read in the requested list arrived before the outstanding request was sent.
+//	G2. The attempt field is 0 if and only if the requested list is empty.
 type reads struct {
 	waiting   []read
 	requested []read
@@ -42,7 +42,7 @@ type read struct {
 }
 
 // leadership identifies a leader together with its term. The term matters because a node that has been
-// deposed and elected again has forgotten the earlier requests.
+// deposed and elected again has forgotten the ReadIndex requests that it received in its earlier term.
 type leadership struct{ lead, term uint64 }
 
 func (n *raftNode) leadership() leadership {
@@ -50,13 +50,14 @@ func (n *raftNode) leadership() leadership {
 	return leadership{lead: s.Lead, term: s.Term}
 }
 
-// read starts a linearizable read of key, and calls answer with the result.
+// read starts a linearizable read of key. The answer function is called later with the result.
 func (n *raftNode) read(key string, answer func(Result, error)) {
 	n.reads.waiting = append(n.reads.waiting, read{key: key, answer: answer, until: n.now + n.requestTicks})
 }
 
 // requestReadIndexIfDue sends a ReadIndex request if reads are waiting and no request is outstanding. It
-// retries an outstanding request if the leader has changed (regression R2) or retryTicks have passed.
+// retries an outstanding request if retryTicks ticks have passed, or if the leader has changed (see
+// regression test R2).
 func (n *raftNode) requestReadIndexIfDue() {
 	r := &n.reads
 	switch now := n.leadership(); {
@@ -71,8 +72,8 @@ func (n *raftNode) requestReadIndexIfDue() {
 	}
 }
 
-// requestReadIndex sends one request on behalf of all unconfirmed reads. It records the leader and term as
-// they were before the request, so that any change before the response arrives is noticed.
+// requestReadIndex sends one ReadIndex request on behalf of all unconfirmed reads. It records the current
+// leader and term, so that the request can be retried if either changes before the response arrives.
 func (n *raftNode) requestReadIndex(now leadership) {
 	r := &n.reads
 	r.requested = append(r.requested, r.waiting...)

@@ -84,7 +84,7 @@ func (c Config) withDefaults() (Config, error) {
 func (c Config) requestTicks() int { return max(1, int(c.RequestTimeout/c.Tick)) }
 
 // raftConfig returns the settings for package raft. PreVote and CheckQuorum keep a member that was cut off
-// from deposing the leader when it reconnects, and StepDownOnRemoval makes a removed leader give way.
+// from deposing the leader when it reconnects, and StepDownOnRemoval makes a removed leader step down.
 func (c Config) raftConfig(storage raft.Storage, applied uint64) *raft.Config {
 	return &raft.Config{
 		ID:                        c.ID,
@@ -163,8 +163,8 @@ func (s *Server) Stop() {
 // Done returns a channel that is closed when the member has stopped, whether because of Stop or an error.
 func (s *Server) Done() <-chan struct{} { return s.done }
 
-// Err returns the error that stopped the member, or nil if Stop did. It must not be called until Done is
-// closed.
+// Err returns the error that stopped the member, or nil if it was stopped by a call to Stop. Err must not be
+// called until the Done channel is closed.
 func (s *Server) Err() error { return s.err }
 
 // run is the member's main loop, and the only code that touches n.
@@ -191,11 +191,12 @@ func (s *Server) run(n *raftNode) {
 	}
 }
 
-// maxInputs limits how many inputs are handled in a row, so that a flood of them cannot starve the ticks.
+// maxInputs limits how many functions from Server.inbox are run in a row, so that a flood of requests and
+// messages cannot starve the ticks.
 const maxInputs = 256
 
-// takeMore handles any other inputs that are already waiting, so that they can share one Ready and one write
-// to disk.
+// takeMore runs any other functions that are already waiting in s.inbox, so that their effects can share one
+// Ready and one write to disk.
 func (s *Server) takeMore(n *raftNode) {
 	for range maxInputs {
 		select {
@@ -213,8 +214,9 @@ type outcome struct {
 	err error
 }
 
-// call runs ask on the member's goroutine, and waits until the answer function that it is given has been
-// called. The result channel is buffered, so the goroutine never blocks on a caller that has given up.
+// call runs the ask function on the member's goroutine, passing it a callback named answer. It waits until
+// that callback is invoked, and returns the callback's arguments. The result channel is buffered, so the
+// member's goroutine never blocks on a caller that has given up.
 func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Result, error))) (Result, error) {
 	c := make(chan outcome, 1)
 	answer := func(r Result, err error) { c <- outcome{Result: r, err: err} }
@@ -239,7 +241,7 @@ func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Res
 	}
 }
 
-// send hands input to the member's goroutine, without waiting for it to finish running.
+// send hands the input function to the member's goroutine, without waiting for the function to finish.
 func (s *Server) send(ctx context.Context, input func(*raftNode)) error {
 	select {
 	case s.inbox <- input:
@@ -262,8 +264,8 @@ func (s *Server) Put(ctx context.Context, key, val string) (Result, error) {
 	return s.propose(ctx, kv{Key: []byte(key), Val: []byte(val)})
 }
 
-// CompareAndSwap is like Put, but stores val only if the current value is old. A missing key matches the
-// empty string. A mismatch is reported in Result.Refused, and is not an error.
+// CompareAndSwap is like Put, but stores val only if the key's current value equals the old argument. A
+// missing key matches the empty string. A mismatch is reported in Result.Refused, and is not an error.
 func (s *Server) CompareAndSwap(ctx context.Context, key, old, val string) (Result, error) {
 	return s.propose(ctx, kv{Key: []byte(key), Val: []byte(val), If: true, Old: []byte(old)})
 }
@@ -273,7 +275,7 @@ func (s *Server) propose(ctx context.Context, c kv) (Result, error) {
 }
 
 // AddMember adds a member with the given ID and address, or updates the address of an existing one. A learner
-// receives the log but does not vote. To promote it, call AddMember again with learner set to false.
+// receives the log but does not vote. To promote a learner, call AddMember again with learner set to false.
 func (s *Server) AddMember(ctx context.Context, id uint64, address string, learner bool) error {
 	cc := pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: id, Context: []byte(address)}
 	if learner {

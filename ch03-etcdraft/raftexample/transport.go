@@ -15,9 +15,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A Transport sends messages to the other members. It may lose, delay and reorder them, because raft resends
-// whatever is needed. It must not deliver a message twice, because a forwarded proposal would then become
-// two entries.
+// A Transport sends messages to the other members. It is allowed to lose, delay and reorder messages, because
+// raft resends whatever is needed. It must not deliver a message twice, because a forwarded proposal would
+// then become two entries.
 type Transport interface {
 	// Start makes the Transport deliver incoming messages to r. It is called once, before Send, but
 	// possibly after SetPeers.
@@ -28,7 +28,7 @@ type Transport interface {
 
 	// Send queues messages without blocking, and does not retain the slice. The Transport calls
 	// ReportUnreachable if a delivery fails, and ReportSnapshot for every MsgSnap. It must make those
-	// calls from another goroutine, because they wait for the one that is calling Send.
+	// calls from another goroutine, because they wait for the goroutine that is calling Send.
 	Send(messages []pb.Message)
 
 	// Stop shuts the Transport down, and waits until it has stopped sending.
@@ -170,7 +170,8 @@ func (t *HTTPTransport) deliver(p *httpPeer) {
 	}
 }
 
-// report tells raft about the outcome of sending m, if it failed or was a snapshot.
+// report tells raft if m could not be delivered. If m is a snapshot, it also reports whether the snapshot
+// was sent successfully.
 func (t *HTTPTransport) report(m pb.Message, err error) {
 	if err != nil {
 		t.lg.Debug("a message was not delivered", "to", m.To, "type", m.Type, "error", err)
@@ -189,8 +190,8 @@ func (t *HTTPTransport) post(p *httpPeer, m pb.Message, timeout time.Duration) e
 	ctx, cancel := context.WithTimeout(p.ctx, timeout)
 	defer cancel()
 	b := m.AppendTo(make([]byte, 0, m.Size()))
-	// With a bytes.Reader, net/http can retry the request. A POST is not idempotent, so it does that
-	// only if it knows that the server has not seen the request (RFC 9110 §9.2.2).
+	// With a bytes.Reader as the body, net/http can retry the request. A POST is not idempotent, so
+	// net/http retries only if it knows that the server has not seen the request (RFC 9110 §9.2.2).
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.address+raftPath, bytes.NewReader(b))
 	if err != nil {
 		return err

@@ -99,8 +99,8 @@ func (c ConfChangeV2) AsV1() (ConfChange, bool) { return ConfChange{}, false }
 // AsV2 returns c itself.
 func (c ConfChangeV2) AsV2() ConfChangeV2 { return c }
 
-// EnterJoint reports in ok whether c enters a joint configuration. If it does, autoLeave reports
-// whether raft leaves that configuration automatically.
+// EnterJoint reports whether c enters a joint configuration (ok) and, if so, whether raft will leave
+// that configuration automatically (autoLeave).
 func (c ConfChangeV2) EnterJoint() (autoLeave, ok bool) {
 	switch c.Transition {
 	case ConfChangeTransitionAuto:
@@ -112,8 +112,8 @@ func (c ConfChangeV2) EnterJoint() (autoLeave, ok bool) {
 	}
 }
 
-// LeaveJoint reports whether c leaves a joint configuration, which it does if it is empty apart from
-// its Context.
+// LeaveJoint reports whether c is a request to leave a joint configuration. That is the case if all of
+// its fields other than Context are empty.
 func (c ConfChangeV2) LeaveJoint() bool {
 	return c.Transition == ConfChangeTransitionAuto && len(c.Changes) == 0
 }
@@ -173,9 +173,9 @@ func ConfChangesToString(changes []ConfChangeSingle) string {
 	return b.String()
 }
 
-// MarshalConfChange returns the Type and Data of the log entry that carries c. A ConfChange is encoded
-// as version 1, so that older members can read it. A nil c yields an EntryConfChangeV2 with no data,
-// which leaves a joint configuration.
+// MarshalConfChange returns the Type and Data of the log entry that carries c. A ConfChange is not
+// converted to a ConfChangeV2, so that older members can read it. A nil c yields an EntryConfChangeV2
+// with no data, which is a request to leave a joint configuration.
 func MarshalConfChange(c ConfChangeI) (EntryType, []byte, error) {
 	if c == nil {
 		return EntryConfChangeV2, nil, nil

@@ -62,8 +62,8 @@ func (e *Entry) decode(d wire.Decoder) error {
 }
 
 // HardState is the state that a member must save before it sends any message that depends on it (Raft
-// figure 2, "persistent state"). Otherwise it could vote twice in one term after a crash. The saved
-// Commit is allowed to lag behind the real commit index.
+// paper, Figure 2, "Persistent state"). Otherwise the member could vote twice in one term after a
+// crash. The saved Commit is allowed to lag behind the real commit index.
 type HardState struct {
 	Term   uint64 `json:"term"`
 	Vote   uint64 `json:"vote"` // the member voted for in Term, or 0 if none

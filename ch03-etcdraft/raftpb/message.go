@@ -4,7 +4,7 @@ import "insideetcd/ch01-intro/api/wire"
 
 // A Message is a request or a response between two members, or an input that a node sends to itself.
 // All types of message share this one struct, and Type determines which fields are used. The main
-// types correspond to the RPCs in Raft figure 2.
+// types correspond to the RPCs in Figure 2 of the Raft paper.
 type Message struct {
 	Type MessageType `json:"type"`
 	To   uint64      `json:"to"`
@@ -40,7 +40,7 @@ const (
 	MsgVote           MessageType = 5  // the RequestVote RPC
 	MsgVoteResp       MessageType = 6  // the response to MsgVote
 	MsgSnap           MessageType = 7  // the InstallSnapshot RPC
-	MsgHeartbeat      MessageType = 8  // replaces the paper's AppendEntries RPC without entries
+	MsgHeartbeat      MessageType = 8  // a heartbeat, which in the paper is an empty AppendEntries RPC
 	MsgHeartbeatResp  MessageType = 9  // the response to MsgHeartbeat
 	MsgUnreachable    MessageType = 10 // reports that a message was not delivered (local)
 	MsgSnapStatus     MessageType = 11 // reports whether a snapshot was delivered (local)

@@ -10,7 +10,7 @@ type Snapshot struct {
 }
 
 // SnapshotMetadata identifies the last entry that a snapshot covers. It also records the membership at
-// that point, because the entries that established it may have been compacted.
+// that point, because the entries that established the membership may have been compacted.
 type SnapshotMetadata struct {
 	ConfState ConfState `json:"conf_state"`
 	Index     uint64    `json:"index"`
@@ -70,7 +70,7 @@ func (m *SnapshotMetadata) decode(d wire.Decoder) error {
 
 // ConfState lists the members of a cluster. Usually only Voters and Learners are set. In a joint
 // configuration (Raft §6), every decision needs a majority of both Voters and VotersOutgoing, and
-// LearnersNext lists the outgoing voters that will become learners when it ends.
+// LearnersNext lists the outgoing voters that will become learners when the joint configuration ends.
 type ConfState struct {
 	Voters         []uint64 `json:"voters,omitempty"`
 	Learners       []uint64 `json:"learners,omitempty"`

@@ -4,7 +4,7 @@ import "fmt"
 
 // Inflights is a sliding window of the append messages that have been sent to a follower but not yet
 // acknowledged (book §3.1.5). It limits both their number and their total size, so that the leader
-// does not flood a slow follower. Each message is recorded in a ring buffer by its last index.
+// does not flood a slow follower. A ring buffer records the index of the last entry in each message.
 //
 // This window has room for 4 messages. Three were sent, and the follower has acknowledged index 14:
 //
@@ -13,8 +13,8 @@ import "fmt"
 //
 // Invariants:
 //
-//	F1. count ≤ size, and only the most recent message can take bytes over maxBytes.
-//	F2. The indexes increase, beginning at start.
+//	F1. count ≤ size, and only the most recent message can push the total size above maxBytes.
+//	F2. The recorded indexes increase, beginning with the one in buffer[start].
 type Inflights struct {
 	start    int    // the position in buffer of the oldest message
 	count    int    // the number of messages in flight
@@ -47,7 +47,8 @@ func (in *Inflights) Full() bool {
 // Count returns the number of messages in flight.
 func (in *Inflights) Count() int { return in.count }
 
-// Indexes returns the last index of each message in flight, oldest first. It is used by drawings.
+// Indexes returns the index of the last entry in each message in flight, oldest first. It is used by
+// the demos' drawings.
 func (in *Inflights) Indexes() (all []uint64) {
 	for i := range in.count {
 		all = append(all, in.buffer[(in.start+i)%len(in.buffer)].index)
@@ -74,8 +75,8 @@ func (in *Inflights) Add(index, bytes uint64) {
 	in.bytes += bytes
 }
 
-// grow doubles the ring buffer, up to size. The buffer starts out small because most followers never
-// have more than a few messages in flight.
+// grow doubles the length of the ring buffer, up to a maximum of in.size. The buffer starts out small
+// because most followers never have more than a few messages in flight.
 func (in *Inflights) grow() {
 	grown := make([]inflight, min(max(1, 2*len(in.buffer)), in.size))
 	n := copy(grown, in.buffer[in.start:])
@@ -83,8 +84,8 @@ func (in *Inflights) grow() {
 	in.start, in.buffer = 0, grown
 }
 
-// FreeLE removes the messages whose last index is less than or equal to index, which the follower has
-// acknowledged.
+// FreeLE records that the follower has acknowledged the entries up to the given index. It removes every
+// message whose last entry has that index or a lower one.
 func (in *Inflights) FreeLE(index uint64) {
 	for in.count > 0 && in.buffer[in.start].index <= index {
 		in.bytes -= in.buffer[in.start].bytes

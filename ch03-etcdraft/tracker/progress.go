@@ -19,7 +19,8 @@ const (
 	// StateReplicate means that the leader streams entries without waiting for each response.
 	StateReplicate
 
-	// StateSnapshot means that the leader has sent a snapshot, and sends no entries until it arrives.
+	// StateSnapshot means that the leader has sent a snapshot, and sends no entries until the
+	// snapshot has arrived or failed.
 	StateSnapshot
 )
 
@@ -34,7 +35,7 @@ func (s StateType) String() string {
 }
 
 // Progress is a leader's view of one member: how much of the log the member has, and how the leader is
-// sending it the rest. Match and Next are called matchIndex and nextIndex in Raft figure 2.
+// sending it the rest. Match and Next are called matchIndex and nextIndex in Figure 2 of the Raft paper.
 //
 //	                 the member accepts a probe
 //	StateProbe ───────────────────────────────────────▶ StateReplicate
@@ -72,8 +73,8 @@ type Progress struct {
 	sentCommit uint64
 }
 
-// ResetState switches to the given state and forgets the messages in flight. They may have been lost,
-// so it also forgets the commit index that they carried.
+// ResetState switches to the given state and forgets the messages in flight. Those messages may have
+// been lost, so ResetState also forgets that they carried a commit index to the member.
 func (pr *Progress) ResetState(state StateType) {
 	pr.State = state
 	pr.ProbeSent = false
@@ -85,8 +86,8 @@ func (pr *Progress) ResetState(state StateType) {
 // ProbeAcked records that the member has responded, which allows the leader to send another probe.
 func (pr *Progress) ProbeAcked() { pr.ProbeSent = false }
 
-// BecomeProbe switches to StateProbe. Probing starts after Match or, if the member has just been sent
-// a snapshot, after that snapshot.
+// BecomeProbe switches to StateProbe. The first probe starts with the entry after pr.Match or, if the
+// member has just been sent a snapshot, with the entry after that snapshot.
 func (pr *Progress) BecomeProbe() {
 	snapshot := pr.PendingSnapshot // 0 if none was sent
 	pr.ResetState(StateProbe)
@@ -95,8 +96,8 @@ func (pr *Progress) BecomeProbe() {
 }
 
 // BecomeReplicate switches to StateReplicate, starting with the first entry that the member lacks. The
-// member has responded to the last probe or snapshot, so the commit index in that message still counts
-// as sent, up to Match.
+// member has responded to the last probe or snapshot, so it has received the commit index in that
+// message. BecomeReplicate therefore keeps that index in sentCommit, capped at pr.Match.
 func (pr *Progress) BecomeReplicate() {
 	commit := min(max(pr.sentCommit, pr.PendingSnapshot), pr.Match)
 	pr.ResetState(StateReplicate)
@@ -110,8 +111,8 @@ func (pr *Progress) BecomeSnapshot(index uint64) {
 	pr.PendingSnapshot = index
 }
 
-// MaybeUpdate records that the member has acknowledged the entries up to n. It reports whether that
-// advanced Match, which a stale or duplicate response does not.
+// MaybeUpdate records that the member has acknowledged the entries up to index n. It reports whether
+// pr.Match has advanced, which is not the case for a stale or duplicate response.
 func (pr *Progress) MaybeUpdate(n uint64) bool {
 	pr.Next = max(pr.Next, n+1)
 	if n <= pr.Match {

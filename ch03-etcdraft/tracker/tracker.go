@@ -22,7 +22,7 @@ type Config struct {
 	Voters quorum.JointConfig
 
 	// AutoLeave reports whether raft leaves the joint configuration automatically, rather than
-	// waiting for the application to propose that.
+	// waiting for the application to propose leaving it.
 	AutoLeave bool
 
 	Learners map[uint64]struct{}
@@ -81,7 +81,7 @@ func ascending(set map[uint64]struct{}) []uint64 {
 }
 
 // A ProgressTracker holds a node's active configuration. A leader also uses it to track the progress of
-// each member, and a candidate to count its votes.
+// each member, and a candidate uses it to count votes.
 type ProgressTracker struct {
 	Config
 	Progress ProgressMap
@@ -128,8 +128,8 @@ func (p *ProgressTracker) AckedIndex(id uint64) (quorum.Index, bool) {
 // Committed returns the highest index that a quorum is known to have.
 func (p *ProgressTracker) Committed() uint64 { return uint64(p.Voters.CommittedIndex(p)) }
 
-// Visit calls f for each member in order of ID. The fixed order keeps raft deterministic, which
-// iterating over the map would not.
+// Visit calls f for each member in order of ID. The fixed order keeps raft deterministic, whereas
+// iterating over the map would visit the members in random order.
 func (p *ProgressTracker) Visit(f func(id uint64, pr *Progress)) {
 	for _, id := range p.order {
 		f(id, p.Progress[id])
@@ -145,7 +145,8 @@ func (p *ProgressTracker) QuorumActive() bool {
 	return p.Voters.VoteResult(votes) == quorum.VoteWon
 }
 
-// VoterNodes returns the voters of both sets in ascending order.
+// VoterNodes returns the IDs of all voters in ascending order, including the outgoing voters of a joint
+// configuration.
 func (p *ProgressTracker) VoterNodes() []uint64 { return ascending(p.Voters.IDs()) }
 
 // ResetVotes discards the votes of the previous election.

@@ -66,7 +66,7 @@ func playPipelineHandler(w *world) {
 }
 
 // raftWithTenEntries creates a raft node for member 2 whose log ends at index 10. It returns a function that passes
-// a message to that node, and records the panic if there is one.
+// a message to that node and, if the node panics, records the panic as an event to print.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
 	at := pb.SnapshotMetadata{Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}}}
@@ -124,8 +124,8 @@ func playStreamHandler(w *world) {
 
 	w.Scene(goodStream)
 	one.addPeer(two)
-	// Keep the two members from ever dialing at the same moment. Whichever result came last would decide
-	// whether the peer counts as active, so the output would vary.
+	// Keep the two members from ever dialing at the same moment. Otherwise the dial that finished last
+	// would decide whether the peer counts as active, and the output would vary.
 	w.pass(10 * time.Millisecond)
 	two.addPeer(one)
 	w.pass(140 * time.Millisecond)

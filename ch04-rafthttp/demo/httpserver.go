@@ -47,7 +47,7 @@ var httpServerSteps = []scene.Step{
 	}},
 }
 
-// serve runs a server on a loopback port until stop is called.
+// serve runs server on a loopback port. It returns the server's address and a function that stops the server.
 func serve(server *http.Server) (addr string, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -61,7 +61,8 @@ func serve(server *http.Server) (addr string, stop func()) {
 	}
 }
 
-// newClient returns a client that shares no connections with other clients, and a function that closes them.
+// newClient returns an HTTP client that shares no connections with other clients, and a function that closes the
+// client's idle connections.
 func newClient() (c *http.Client, done func()) {
 	t := &http.Transport{}
 	return &http.Client{Transport: t}, t.CloseIdleConnections

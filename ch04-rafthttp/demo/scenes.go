@@ -4,8 +4,8 @@
 // Most scenes run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
 // is usually a stub that only records the calls that it receives (stub_member.go), and sometimes a raft node
 // (raft_member.go). In the order of the book, these scenes are in timeouts.go, peers.go, channels.go,
-// streams.go, snapshots.go and handlers.go. The files named *_picture.go produce the frames that the companion
-// draws in a browser, and can be skipped.
+// streams.go, snapshots.go and handlers.go. The files named *_picture.go produce the frames that the companion,
+// the project's browser interface, draws for each scene. You can skip them.
 //
 // The scenes in httpserver.go and roundtripper.go are different. They use only net/http, over loopback.
 package demo

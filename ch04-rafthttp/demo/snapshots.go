@@ -62,7 +62,8 @@ func playSnapshot(w *world) {
 	one.draw(three, "given up", isGivenUp)
 }
 
-// sendSnapshot starts sending a snapshot. It announces a database of size bytes, whatever the reader really holds.
+// sendSnapshot starts sending a snapshot. It declares the database to be size bytes long, regardless of how many
+// bytes the reader really holds.
 func (m *stubMember) sendSnapshot(to ids.ID, index uint64, database io.Reader, size int64) *rafthttp.SnapshotMessage {
 	s := rafthttp.NewSnapshotMessage(addressed(m.ID, to, snapshotAt(index)), io.NopCloser(database), size)
 	f := m.w.departs(s.Message)

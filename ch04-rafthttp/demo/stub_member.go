@@ -21,8 +21,8 @@ const (
 	removedID ids.ID = 9 // a former member of the cluster
 )
 
-// A stubMember is a Transport and its HTTP server, without raft or a disk behind them. It records the calls that
-// the Transport would make to those.
+// A stubMember is a Transport and its HTTP server, without a raft node or a disk behind them. It stands in for
+// both, and records the calls that the Transport makes.
 type stubMember struct {
 	*rafthttp.Transport
 	w        *world
@@ -35,7 +35,7 @@ type stubMember struct {
 	down     bool
 }
 
-// noChannel is shown for a message whose recipient the Transport does not know.
+// noChannel is printed in place of a channel name when the Transport does not know a message's recipient.
 const noChannel = "no channel"
 
 func host(id ids.ID) string { return "member" + id.String() }
@@ -79,7 +79,8 @@ func (m *stubMember) addPeer(other *stubMember) {
 	m.w.settle()
 }
 
-// send sends a message, and prints the channel that it took and the events that it caused.
+// send sends a message. It prints which channel (such as a stream or the pipeline) carried the message, followed
+// by the events that the message caused.
 func (m *stubMember) send(to ids.ID, msg pb.Message) {
 	channel := m.sendQuietly(to, msg)
 	m.showSent(to, describe(msg), channel)
@@ -90,7 +91,8 @@ func (m *stubMember) showSent(to ids.ID, what, channel string) {
 	m.w.Show("%s → %s  %s  [%s]", m.ID, to, what, channel)
 }
 
-// sendQuietly sends a message without printing anything, and returns the channel that it took.
+// sendQuietly sends a message without printing anything, and returns the name of the channel (such as a stream or
+// the pipeline) that carried it.
 func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 	m.channel = noChannel
 	f := m.w.departs(addressed(m.ID, to, msg))
@@ -104,7 +106,8 @@ func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 	return m.channel
 }
 
-// flood sends consecutive entries, starting at index first, until the given channel stops accepting them.
+// flood sends one MsgApp after another, with consecutive indexes starting from the given one, until the named
+// channel stops accepting them.
 func (m *stubMember) flood(to ids.ID, first uint64, channel string) {
 	index := first
 	for m.sendQuietly(to, appendOf(index)) == channel {
@@ -115,7 +118,8 @@ func (m *stubMember) flood(to ids.ID, first uint64, channel string) {
 	m.w.settle()
 }
 
-// Process records an incoming message. For a proposal it then blocks, as a raft node without a leader would.
+// Process records an incoming message. If the message is a proposal, Process then blocks until ctx is done, as a
+// raft node without a leader would.
 func (m *stubMember) Process(ctx context.Context, msg pb.Message) error {
 	m.w.arrives(msg)
 	if m.process != nil {

@@ -29,8 +29,8 @@ func playServer(w *world) {
 	w.Show("silent client: %s", sendHeader(w, ""))
 }
 
-// sendHeader starts a request, and then appends more to its header every two seconds. It continues until the server
-// closes the connection or an hour has passed, and describes which of the two happened.
+// sendHeader starts a request, and then appends the given text to one of its header lines every two seconds. It
+// continues until the server closes the connection or an hour has passed, and returns a description of the outcome.
 func sendHeader(w *world, more string) (outcome string) {
 	conn, err := w.net.Host("client").DialContext(context.Background(), "tcp", addr(1))
 	must(err)

@@ -5,7 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Tour shows the channels that carry raft's messages, why there are several, and what a lost message costs.
+// Tour shows the different ways in which raft's messages travel between members, why there is more than one, and
+// what happens when a message is lost.
 var Tour = scene.Tour{
 	Chapter: "ch04-rafthttp",
 	Opening: lang.Text{

@@ -28,7 +28,7 @@ type world struct {
 	film
 }
 
-// inWorld returns a scene function that runs play in a new world, and stops all members afterward.
+// inWorld returns a scene function that calls the play function with a new world, and stops all members afterward.
 func inWorld(play func(*world)) func(lang.Story) error {
 	return func(story lang.Story) error {
 		w := &world{Story: story, net: memnet.New()}
@@ -40,7 +40,7 @@ func inWorld(play func(*world)) func(lang.Story) error {
 	}
 }
 
-// note records an event, which the next call to settle prints. It may be called from any goroutine.
+// note records an event, to be printed by the next call to w.settle. It may be called from any goroutine.
 func (w *world) note(format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,7 +70,7 @@ func (w *world) pass(d time.Duration) {
 func (w *world) connect(a, b *stubMember) {
 	a.addPeer(b)
 	b.addPeer(a)
-	w.pass(150 * time.Millisecond) // b rejected a's first attempt, and a retries after 100ms
+	w.pass(150 * time.Millisecond) // the first dial from a to b was rejected, and is retried after 100ms
 }
 
 // term is the leader's term in all scenes.
@@ -184,8 +184,8 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 	return r
 }
 
-// ask sends r, and records the response under the label what. If the response is a stream, it returns its body.
-// Otherwise it returns http.NoBody.
+// ask sends r, and records the response as an event to print, using the what argument as its label. If the response
+// is a stream, ask returns the response body. Otherwise it returns http.NoBody.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 	w.mu.Lock()
 	w.asked = what

@@ -46,8 +46,9 @@ var ErrMemberRemoved = errors.New("the member has been permanently removed from 
 // noVersion is the version assumed for a member that sends no version header, like etcd before 2.1.
 var noVersion = version.Version{Major: 2}
 
-// checkVersionCompatibility returns an error if the headers show that the sender is too old for this
-// member or requires a newer version than this one, or if a version cannot be parsed.
+// checkVersionCompatibility returns an error if the version headers show that the sender is too old for
+// this member, or that this member is too old for the sender. It also returns an error if a version
+// cannot be parsed.
 func checkVersionCompatibility(h http.Header) error {
 	server, err := versionIn(h, versionHeader)
 	if err != nil {
@@ -94,7 +95,8 @@ func compareMinor(a, b version.Version) int {
 	return 0
 }
 
-// checkStreamSupport returns an error if the peer is older than etcd 2.1, which introduced these streams.
+// checkStreamSupport returns an error if the headers show that the peer is older than etcd 2.1, the
+// first version to support the streams that this package uses.
 func checkStreamSupport(h http.Header) error {
 	v, err := versionIn(h, versionHeader)
 	if err != nil {
@@ -131,8 +133,8 @@ func (t *Transport) newRequest(
 	return req, nil
 }
 
-// checkRequest performs the checks that all three handlers share: the method, the versions and the cluster
-// ID. If it returns false, it has already written an error response.
+// checkRequest checks a request's method, version headers and cluster ID. The pipeline, stream and snapshot
+// handlers all call it. If it returns false, it has already written an error response.
 func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method string) bool {
 	if r.Method != method {
 		w.Header().Set("Allow", method)
@@ -153,8 +155,8 @@ func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method 
 	return true
 }
 
-// refuse rejects a request. It sends the text of public to the client, and logs reason, which may contain
-// more detail.
+// refuse rejects a request with the given status. The client receives only the text of the public error.
+// The reason argument, which may contain more detail, is written to the log.
 func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, status int, public, reason error) {
 	t.lg.Log(r.Context(), levelOf(reason), "refused a peer", "path", r.URL.Path, "remote", r.RemoteAddr,
 		"from", truncate(r.Header.Get(fromHeader)), "status", status, "error", reason)
@@ -162,10 +164,11 @@ func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, status int, p
 	http.Error(w, public.Error(), status)
 }
 
-// levelOf returns the level at which to log a failure. Two failures are normal in a healthy cluster, and so
-// are not warnings: a member that is starting does not know its peers until it has applied the membership
-// entries, and a member that is stopping shuts down raft before its transport. The first is matched by
-// its text, because that is all that the other end of the connection receives.
+// levelOf returns the level at which to log a failure. Most failures are warnings, but two are normal in a
+// healthy cluster. A member that is starting does not know its peers until it has applied the membership
+// entries (errPeerUnknown), and a member that is stopping shuts down raft before its transport
+// (raft.ErrStopped). errPeerUnknown is matched by its text, because only the text reaches the other end of
+// the connection.
 func levelOf(reason error) slog.Level {
 	if strings.Contains(fmt.Sprint(reason), errPeerUnknown.Error()) || errors.Is(reason, raft.ErrStopped) {
 		return slog.LevelInfo
@@ -188,8 +191,8 @@ func sender(h http.Header) (ids.ID, bool) {
 	return id, err == nil && id != 0
 }
 
-// allowMessage reports whether m passes checkMessage. If it does not, allowMessage writes the error
-// response.
+// allowMessage reports whether m may be passed to raft, as determined by checkMessage. If it returns false,
+// it has already written an error response.
 func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.Message) bool {
 	err := t.checkMessage(m)
 	switch {
@@ -211,8 +214,8 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 }
 
 // processPosted checks a message from a POST request and passes it to raft. If it returns false, it has
-// already written an error response. If raft rejects the message, it responds with the text in failed and
-// aborts the handler.
+// already written an error response. If raft rejects the message, processPosted sends the failed argument
+// as the error text, and then aborts the handler by panicking with http.ErrAbortHandler.
 func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.Message, failed string) bool {
 	if !t.allowMessage(w, r, &m) {
 		return false
@@ -236,7 +239,8 @@ type postedKey struct{}
 // one. Messages on a stream, by contrast, come from a peer URL that this member dialed itself.
 func IsPosted(ctx context.Context) bool { return ctx.Value(postedKey{}) != nil }
 
-// addRemoteFromRequest remembers the address of an unknown sender, because raft may need to respond to it.
+// addRemoteFromRequest remembers the address of r's sender if that member is not known yet, because raft may
+// need to send it a response.
 func (t *Transport) addRemoteFromRequest(r *http.Request) {
 	from, ok := sender(r.Header)
 	urls := r.Header.Get(peerURLsHeader)

@@ -24,7 +24,7 @@ const (
 	MaxMessageBytes = 512 << 20
 
 	frameBytes    = 256 << 10 // how much an encoder buffers before it writes
-	keptBytes     = 1 << 20   // the largest buffer that an encoder holds on to after a flush
+	keptBytes     = 1 << 20   // the largest buffer that an encoder keeps for reuse after a flush
 	firstReadSize = 1 << 20   // the most memory allocated for a message before its bytes arrive
 )
 
@@ -36,13 +36,13 @@ func isLinkHeartbeatMessage(m *pb.Message) bool {
 	return m.Type == pb.MsgHeartbeat && m.From == 0 && m.To == 0
 }
 
-// frames buffers encoded messages, so that many small ones can go out in a single write.
+// A frames value buffers encoded messages, so that many small messages can be sent in a single write.
 type frames struct {
 	w   io.Writer
 	buf []byte
 }
 
-// spill flushes the buffer if it holds at least frameBytes.
+// spill flushes the buffer if it has grown to frameBytes bytes or more.
 func (f *frames) spill() error {
 	if len(f.buf) < frameBytes {
 		return nil
@@ -95,7 +95,8 @@ func readBytes(r io.Reader, n uint64) ([]byte, error) {
 	}
 }
 
-// unexpected converts io.EOF to io.ErrUnexpectedEOF, for use in the middle of a message.
+// unexpected converts io.EOF to io.ErrUnexpectedEOF. It is applied to errors that occur in the middle of
+// a message, where the stream must not end.
 func unexpected(err error) error {
 	if err == io.EOF {
 		return io.ErrUnexpectedEOF
@@ -103,8 +104,8 @@ func unexpected(err error) error {
 	return err
 }
 
-// A messageEncoder writes the format of the message stream, which is also used for the message at the
-// start of a snapshot request:
+// A messageEncoder writes each message as a length followed by its protobuf encoding. This format is used
+// on streams of type streamTypeMessage, and for the message at the start of a snapshot request:
 //
 //	repeat { uint64 length, big-endian; raftpb.Message }
 type messageEncoder struct{ frames }
@@ -134,7 +135,7 @@ func (d *messageDecoder) decode() (m pb.Message, err error) {
 }
 
 // readMessage reads and decodes a message that is n bytes long. It allocates a new buffer each time,
-// because the message's byte slices point into it.
+// because the decoded message's byte slices point into that buffer.
 func readMessage(r io.Reader, n uint64) (m pb.Message, err error) {
 	b, err := readBytes(r, n)
 	if err != nil {

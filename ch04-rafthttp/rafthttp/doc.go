@@ -1,5 +1,5 @@
 // Package rafthttp carries raft messages between the members of a cluster over HTTP (book §4.2, §4.3).
-// It uses the same wire protocol as etcd 3.4, so a cluster can mix members of both kinds.
+// It uses the same wire protocol as etcd 3.4, so members that use it can share a cluster with etcd.
 //
 // # Streams, the pipeline and snapshots
 //

@@ -54,7 +54,7 @@ func Listener(l net.Listener) net.Listener {
 type pipelineHandler struct {
 	tr       *Transport
 	held     *atomic.Int64 // the total size so far of all the bodies that are being read
-	maxBytes int64         // the limit on held, and therefore also on any single body
+	maxBytes int64         // the limit on that total, and therefore also on any single body
 }
 
 var (
@@ -106,10 +106,10 @@ type streamHandler struct {
 	tr *Transport
 }
 
-// ServeHTTP checks the request, and passes the connection to the peer's writer.
+// ServeHTTP checks the request, and then hands the connection to the streamWriter for the requesting peer.
 func (h *streamHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
-		// Set the version even on error responses, because a dialer gives up without it.
+		// Set the version even on error responses, because the dialing member gives up without it.
 		w.Header().Set(versionHeader, version.Compatible)
 	}
 	if !h.tr.checkRequest(w, r, http.MethodGet) {
@@ -133,8 +133,8 @@ func (h *streamHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Writer:  w,
 		flusher: control,
 		Closer:  closed,
-		// Leave a moment for the end of the response to be written. If it were cut off, the peer's
-		// TLS layer would report a corrupt record.
+		// Leave a moment for the end of the response to be written. If the response were cut off,
+		// the peer's TLS layer would report a corrupt record.
 		interrupt: func() { _ = control.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) },
 	})
 	<-closed.c
@@ -195,10 +195,11 @@ func (c *closeNotifier) Close() error {
 //
 // Invariants:
 //
-//  1. The database is on disk before raft receives the message, because the server loads it as soon as
-//     raft accepts the snapshot.
-//  2. At most one snapshot per sender, and at most maxReceiving in total, are received at a time, so
-//     that they cannot fill the disk. Any others are rejected, and their senders retry later.
+//  1. The database is on disk before raft receives the message, because the server loads the database as
+//     soon as raft accepts the snapshot.
+//  2. At any time, the handler is receiving at most one snapshot from each sender and at most maxReceiving
+//     in total, so that snapshots cannot fill the disk. Any others are rejected, and their senders retry
+//     later.
 type snapshotHandler struct {
 	tr *Transport
 
@@ -212,8 +213,8 @@ func newSnapshotHandler(t *Transport) *snapshotHandler {
 	return &snapshotHandler{tr: t, receiving: map[string]bool{}}
 }
 
-// begin reserves a slot for a snapshot from the given sender, and reports whether one was available. If
-// so, the caller must release it by calling end.
+// begin reserves a slot for a snapshot from the given sender, and reports whether a slot was available. If
+// it returns true, the caller must release the slot by calling h.end.
 func (h *snapshotHandler) begin(from string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -296,7 +297,7 @@ func (h *snapshotHandler) receive(w http.ResponseWriter, r *http.Request, from s
 	h.tr.lg.Info("received a snapshot", "from", ids.ID(m.From), "index", index, "bytes", n)
 
 	// The request's context may already be canceled. Nothing is read while the database is being
-	// synced, and after ConnReadTimeout net/http treats that as if the sender had disconnected.
+	// synced, and after ConnReadTimeout without a read, net/http assumes that the sender is gone.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), snapshotResponseTimeout)
 	defer cancel()
 	if err := h.tr.process(ctx, m); err != nil {

@@ -13,8 +13,8 @@ import (
 // The readers in this file protect a member from a peer that sends too much, sends too slowly, or stops
 // reading. You do not need them to understand how messages are delivered.
 
-// A budgetReader fails once it and the other readers that share its budget have together read more than
-// maxBytes. Calling release returns its bytes to the budget.
+// A budgetReader shares a limit on the number of bytes read with other budgetReaders. Read fails once they
+// have together read more than maxBytes. The release method subtracts this reader's bytes from the total.
 type budgetReader struct {
 	r        io.Reader
 	budget   *atomic.Int64 // the bytes held by all readers
@@ -65,14 +65,15 @@ func (s *minRateReader) Read(b []byte) (int, error) {
 			return 0, fmt.Errorf("rafthttp: the sender sent only %d bytes in %v", s.got, now.Sub(s.since))
 		}
 		s.since, s.got = now, 0
-		_ = s.control.SetReadDeadline(now.Add(2 * minRatePeriod)) // if unsupported, there is none to extend
+		_ = s.control.SetReadDeadline(now.Add(2 * minRatePeriod)) // if unsupported, there is no deadline to extend
 	}
 	n, err := s.r.Read(b)
 	s.got += n
 	return n, err
 }
 
-// A watchedReader wraps a request body so that watch can tell whether it is still being read.
+// A watchedReader wraps the body of a snapshot request, so that its watch method can tell whether the body
+// is still being read.
 type watchedReader struct {
 	r        io.Reader
 	read     atomic.Int64  // the number of bytes read so far
@@ -93,8 +94,8 @@ func (w *watchedReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// watch calls cancel if the receiver stops reading, or takes too long to respond after the last byte. It
-// returns once it has done so, or when ctx is done.
+// watch calls cancel if the receiver of the snapshot stops reading, or takes too long to respond after the
+// last byte. It returns after calling cancel, or when ctx is done.
 func (w *watchedReader) watch(ctx context.Context, cancel context.CancelCauseFunc) {
 	for {
 		limit := snapshotStall

@@ -9,18 +9,18 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// maxQueuedBytes limits the total size of the messages in one mailbox. It matches the most that the
-// server lets raft have in flight to one member, which is 512 appends of 512 KiB.
+// maxQueuedBytes limits the total size of the messages in one mailbox. It equals the amount of data that
+// the etcd server lets raft have in flight to one member, which is 512 append messages of 512 KiB each.
 const maxQueuedBytes = 256 << 20
 
 // A mailbox is a queue that limits both the number of messages and their total size. An empty mailbox
 // accepts a message of any size. Unlike a buffered channel, a mailbox allocates memory only when it is
-// used, which matters because each peer has several and most of them are usually empty.
+// used, which matters because each peer has several mailboxes and most of them are usually empty.
 //
 // Invariants:
 //
-//  1. Whenever the queue holds a message, either ready holds a token, or a goroutine has taken the
-//     token and is about to call next.
+//  1. Whenever the queue holds a message, either the ready channel holds a token, or a goroutine has
+//     taken the token and is about to call the next method.
 //  2. The elements of queue[:head] are zero, so they keep no data alive.
 type mailbox struct {
 	maxMessages int
@@ -30,7 +30,7 @@ type mailbox struct {
 	mu    sync.Mutex
 	queue []pb.Message
 	head  int   // the position of the oldest message in queue
-	bytes int64 // the total weight of the queued messages
+	bytes int64 // the total size of the queued messages, as estimated by the weight function
 }
 
 func newMailbox(messages int) *mailbox {
@@ -62,7 +62,7 @@ func (b *mailbox) put(m pb.Message) bool {
 }
 
 // next moves the oldest message into m, or returns false if the mailbox is empty. A goroutine that
-// receives from ready must call next afterward, or the remaining messages could be left unnoticed.
+// receives from b.ready must call this method afterward. Otherwise the queued messages could go unnoticed.
 func (b *mailbox) next(m *pb.Message) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -101,7 +101,7 @@ func (b *mailbox) wake() {
 }
 
 const (
-	keptMessages  = 1024 // the largest capacity that an empty queue holds on to
+	keptMessages  = 1024 // the largest capacity that an empty queue keeps for reuse
 	messageWeight = 256  // the approximate size of a pb.Message, without its data
 	entryWeight   = 64   // the approximate size of a pb.Entry, without its data
 )
@@ -116,7 +116,7 @@ func weight(m *pb.Message) int64 {
 }
 
 // A dropLog logs that messages are being dropped because a queue is full. An unresponsive peer can cause
-// thousands of drops per second, so it logs only when the dropping starts and when it ends.
+// thousands of drops per second, so a dropLog writes a line only when the dropping starts and when it ends.
 type dropLog struct {
 	lg       *slog.Logger
 	receiver string // who is too slow, such as "the peer" or "raft"
@@ -130,8 +130,8 @@ func (d *dropLog) dropped(m *pb.Message) {
 	}
 }
 
-// delivered records that a message was queued successfully. It is cheap unless messages have been
-// dropped recently.
+// delivered records that a message was queued successfully, and logs a line if a period of dropping
+// messages has come to an end. It is cheap unless messages have been dropped recently.
 func (d *dropLog) delivered() {
 	if count, lasted, over := d.incident.Ended(); over {
 		d.lg.Info("no longer dropping messages: "+d.receiver+" has caught up",

@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// These metrics have the same names, labels and buckets as etcd's, so that its dashboards work. The
-// exception is refused, which etcd 3.4.23 does not have.
+// These metrics have the same names, labels and buckets as etcd's, so that dashboards made for etcd keep
+// working. The exception is refused_messages_total, which etcd 3.4.23 does not have.
 var (
 	activePeers = gauge("active_peers", "Whether a peer is active: 1 or 0.", "Local", "Remote")
 	knownPeers  = gauge("known_peers",

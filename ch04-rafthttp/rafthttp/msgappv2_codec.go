@@ -31,8 +31,8 @@ const (
 	msgTypeApp           uint8 = 2
 )
 
-// streamPosition is the position at which the previous append ended. The encoder and the decoder each
-// keep one, and must update it identically for every message.
+// streamPosition is the term and log index at which the previous MsgApp on a stream ended. The encoder
+// and the decoder each keep a position, and must update it identically for every message.
 type streamPosition struct{ term, index uint64 }
 
 // continues reports whether m begins where the previous append ended, in the same term. If so, the
@@ -41,7 +41,7 @@ func (s streamPosition) continues(m *pb.Message) bool {
 	return s.index == m.Index && s.term == m.LogTerm && m.LogTerm == m.Term
 }
 
-// advance moves the position to the end of m, which was sent in the long form.
+// advance moves the position to the end of m, a message that was sent in full (frame type msgTypeApp).
 func (s *streamPosition) advance(m *pb.Message) {
 	s.term, s.index = m.Term, m.Index
 	if n := len(m.Entries); n > 0 {
@@ -85,7 +85,7 @@ func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 }
 
 // A msgAppV2Decoder reads the msgappv2 format. It needs the IDs of both members, because the short form
-// omits the sender and the recipient.
+// of an append (frame type msgTypeAppEntries) omits the sender and the recipient.
 type msgAppV2Decoder struct {
 	r             io.Reader
 	local, remote uint64
@@ -120,7 +120,8 @@ func (d *msgAppV2Decoder) decode() (m pb.Message, err error) {
 	return m, unexpected(err)
 }
 
-// decodeAppEntries reads an append in the short form.
+// decodeAppEntries reads an append that was sent in the short form, which contains only the entries and
+// the commit index. The other fields come from the decoder's state.
 func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 	m = pb.Message{Type: pb.MsgApp, From: d.remote, To: d.local, Term: d.term, LogTerm: d.term, Index: d.index}
 	n, err := readUint64(d.r, &d.scratch)

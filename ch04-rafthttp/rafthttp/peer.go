@@ -25,27 +25,29 @@ type Peer interface {
 	// update replaces the peer's URLs.
 	update(urls []url.URL)
 
-	// attachOutgoingConn hands over a stream that the other member has opened. The Peer becomes
-	// responsible for closing it.
+	// attachOutgoingConn gives the Peer a stream that the other member has opened. The Peer becomes
+	// responsible for closing the stream.
 	attachOutgoingConn(conn *outgoingConn)
 
-	// activeSince returns the time at which the peer became reachable, or the zero time if it is not.
+	// activeSince returns the time at which the peer became reachable, or the zero time if it is
+	// unreachable.
 	activeSince() time.Time
 
 	// stop shuts the peer down, and waits until it has stopped sending and delivering messages.
 	stop()
 }
 
-// outcome is the result of channel.put.
+// An outcome is the result of trying to queue a message on a stream or the pipeline (see [channel]).
 type outcome int
 
 const (
 	accepted     outcome = iota // the message has been queued
 	full                        // the channel's queue is full, so the message must be dropped
-	disconnected                // the channel has no connection, so the next one should be tried
+	disconnected                // the channel has no connection, so the next channel should be tried
 )
 
-// The channel names that are reported by Transport.Trace and Transport.Channel.
+// These are the names of the ways in which a message can be sent, as reported by Transport.Trace and
+// Transport.Channel.
 const (
 	ChannelMsgApp   = "stream msgapp"
 	ChannelMessage  = "stream message"
@@ -54,7 +56,7 @@ const (
 	ChannelNone     = "dropped"
 )
 
-// A channel is one way of sending messages to a peer: a stream or the pipeline.
+// A channel is one way of sending messages to a peer: a stream or the pipeline. It is not a Go channel.
 type channel interface {
 	name() string
 	open() bool               // reports whether the channel has a connection or needs none
@@ -65,8 +67,9 @@ type channel interface {
 //
 // Invariants:
 //
-//  1. A message goes to the first suitable channel that has a connection, even if that channel is
-//     full. Overflowing into the next channel would reorder messages whenever the load is high.
+//  1. A message goes to the first suitable channel (a stream or the pipeline) that has a connection,
+//     even if that channel is full. Overflowing into the next channel would reorder messages whenever
+//     the load is high.
 //  2. A message that is dropped because its channel is full is reported to raft.
 //  3. Messages from one stream reach raft in order. The exception is proposals, which have a
 //     separate queue because raft does not accept them while it has no leader.
@@ -145,7 +148,7 @@ func (p *peer) deliver(queue *mailbox) {
 }
 
 // logResult logs when raft starts rejecting this peer's messages, and when it accepts them again. The
-// err argument is the result of processing a message of type typ.
+// err argument is the error that raft returned for a message of type typ.
 func (p *peer) logResult(typ pb.MessageType, err error) {
 	if err == nil {
 		if count, lasted, over := p.refused.Ended(); over {
@@ -158,7 +161,8 @@ func (p *peer) logResult(typ pb.MessageType, err error) {
 	}
 }
 
-// channels returns the channels that can carry m, in order of preference.
+// channels returns the ways in which m can be sent, in order of preference: streams first, and then the
+// pipeline.
 func (p *peer) channels(m *pb.Message) []channel {
 	switch {
 	case isMsgSnap(m): // even without a database, a snapshot is too large for a stream
@@ -197,7 +201,7 @@ func (p *peer) sendSnap(m *SnapshotMessage) {
 	p.mu.Lock()
 	refused := p.paused || p.stopped
 	if !refused {
-		// Start the task under the lock, so that it cannot begin after stop has started waiting.
+		// Start the goroutine under the lock, so that it cannot begin after p.stop has started waiting.
 		p.tasks.Go(func() { p.snapSender.send(m) })
 	}
 	p.mu.Unlock()
@@ -250,7 +254,7 @@ func (p *peer) stop() {
 
 // A remote is a member that is not in the local configuration yet, but that raft has to respond to.
 // For example, a node that is catching up can receive entries from a leader that joined the cluster
-// later than anything in its own log. A remote has only a pipeline, and no streams.
+// after the last entry in the node's log. A remote has only a pipeline, and no streams.
 type remote struct {
 	id       ids.ID
 	tr       *Transport
@@ -356,8 +360,8 @@ func (s *peerStatus) activeSince() time.Time {
 	return s.since
 }
 
-// A urlPicker chooses among a member's URLs. It keeps using one URL until that fails, and then moves on
-// to the next.
+// A urlPicker chooses among a member's URLs. It keeps using the same URL until a request to it fails, and
+// then moves on to the next URL.
 type urlPicker struct {
 	mu     sync.Mutex
 	urls   []url.URL
@@ -383,8 +387,8 @@ func (p *urlPicker) pick() (url.URL, bool) {
 	return p.urls[p.picked], true
 }
 
-// unreachable reports that u has failed. The picker moves on to the next URL, unless another goroutine
-// has already reported the same failure.
+// unreachable records that a request to u has failed. The picker moves on to the next URL, unless it has
+// already done so because another goroutine reported the same failure.
 func (p *urlPicker) unreachable(u url.URL) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -75,7 +75,8 @@ func (p *pipeline) stop() {
 	p.wg.Wait()
 }
 
-// handle is the loop of one worker. It sends queued messages, one at a time, until the pipeline stops.
+// handle is the main loop of one worker goroutine. It sends queued messages, one at a time, until the
+// pipeline stops.
 func (p *pipeline) handle() {
 	var m pb.Message
 	for {
@@ -147,8 +148,8 @@ func (p *pipeline) post(body []byte) error {
 	return err
 }
 
-// checkPostResponse closes the response to a POST to /raft or /raft/snapshot, and returns an error
-// unless its status is 204. Status 403 means that this member has been removed from the cluster.
+// checkPostResponse checks the response to a POST to /raft or /raft/snapshot, and closes its body. It returns
+// an error unless the status is 204. Status 403 means that this member has been removed from the cluster.
 func (t *Transport) checkPostResponse(resp *http.Response, peer ids.ID) error {
 	// Read the body, so that the connection can be reused.
 	text, err := io.ReadAll(io.LimitReader(resp.Body, errorBodyBytes))

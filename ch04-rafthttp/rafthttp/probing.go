@@ -169,8 +169,8 @@ func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	return ProbeStatus{Healthy: true, RoundTrip: took, ClockSkew: reply.Now.Sub(start.Add(took / 2))}, nil
 }
 
-// record stores the result of a probe, and logs any change in the peer's health or clock skew. A failed
-// probe keeps the measurements of the last successful one.
+// record stores the result of a probe, and logs any change in the peer's health or clock skew. If the probe
+// failed, the round-trip time and clock skew of the last successful probe are kept.
 func (p *probe) record(s ProbeStatus, err error) {
 	p.mu.Lock()
 	before, probed := p.status, p.probed
@@ -201,7 +201,7 @@ func (p *probe) record(s ProbeStatus, err error) {
 }
 
 // Probed returns the results of the latest probes of a peer. Streams and the pipeline use separate
-// connections, which are probed separately because a firewall, for example, may affect only one kind.
+// connections, which are probed separately because a firewall, for example, may affect only one of the two.
 func (t *Transport) Probed(id ids.ID) (stream, pipeline ProbeStatus) {
 	return t.streamProber.status(id), t.pipelineProber.status(id)
 }

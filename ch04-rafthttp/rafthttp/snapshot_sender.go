@@ -43,8 +43,8 @@ func NewSnapshotMessage(m pb.Message, db io.ReadCloser, size int64) *SnapshotMes
 // Done returns a channel that is closed when the snapshot has been sent or has failed.
 func (m *SnapshotMessage) Done() <-chan struct{} { return m.done }
 
-// Err returns the reason why sending failed, or nil if it succeeded. It must not be called until Done is
-// closed.
+// Err returns the reason why sending failed, or nil if it succeeded. It must not be called until the Done
+// channel is closed.
 func (m *SnapshotMessage) Err() error { return m.err }
 
 // errNotSent means that no attempt was made to send a snapshot.
@@ -134,7 +134,7 @@ func (s *snapshotSender) send(m *SnapshotMessage) {
 		}
 		sentFailures.WithLabelValues(to).Inc()
 		snapshotSendFailures.WithLabelValues(to).Inc()
-		// Report the peer as unreachable first. ReportSnapshot then makes raft probe it again.
+		// Report the peer as unreachable first. ReportSnapshot then makes raft probe the peer again.
 		s.tr.Raft.ReportUnreachable(m.To)
 		s.tr.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 		return

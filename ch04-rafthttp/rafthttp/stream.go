@@ -23,7 +23,8 @@ const (
 	ProbingPrefix      = RaftPrefix + "/probing"
 )
 
-// endpoint returns the stream's path, to which the receiver appends its own ID.
+// endpoint returns the URL path for this type of stream. The member that requests the stream appends its
+// own ID to the path.
 func (t streamType) endpoint() string {
 	if t == streamTypeMsgAppV2 {
 		return RaftStreamPrefix + "/msgapp"
@@ -37,8 +38,8 @@ const (
 	ConnReadTimeout  = 5 * time.Second
 	ConnWriteTimeout = 5 * time.Second
 
-	// heartbeatInterval is the time between link heartbeats. It is short enough that a late one does
-	// not make the receiver's read time out.
+	// heartbeatInterval is the time between the keepalive messages on a stream (see linkHeartbeat). It
+	// is short enough that the receiver's read does not time out even if one of them is late.
 	heartbeatInterval = ConnReadTimeout / 3
 
 	// These are the capacities of each peer's queues, in messages.

@@ -25,8 +25,8 @@ import (
 //  1. There is at most one connection at a time.
 //  2. Attempts to connect are at least DialRetryInterval apart. After repeated failures the interval
 //     grows, by a factor of up to maxRetryFactor.
-//  3. If recvc or propc is full, the message is dropped. A slow raft node therefore never keeps the
-//     stream from being read.
+//  3. If the queue for an incoming message (recvc or propc) is full, the message is dropped. A slow raft
+//     node therefore never keeps the stream from being read.
 type streamReader struct {
 	peerID ids.ID
 	typ    streamType
@@ -70,7 +70,7 @@ func (t *Transport) startStreamReader(p *peer, typ streamType) *streamReader {
 	return r
 }
 
-// stop closes the stream, and waits for run to exit.
+// stop closes the stream, and waits for the reader's goroutine to exit.
 func (cr *streamReader) stop() {
 	cr.cancel()
 	<-cr.done
@@ -97,8 +97,9 @@ func (cr *streamReader) run() {
 	}
 }
 
-// retryInterval returns the time between attempts after the given number of consecutive failures. It
-// starts at base, and doubles with each failure after the third, up to maxRetryFactor times base.
+// retryInterval returns the time between connection attempts after the given number of consecutive
+// failures. The interval starts at base, and doubles with each failure after the third, up to
+// maxRetryFactor times base.
 func retryInterval(base time.Duration, failures int) time.Duration {
 	factor := 1
 	for ; failures > 3 && factor < maxRetryFactor; failures-- {
@@ -122,7 +123,7 @@ func (cr *streamReader) waitUntil(at time.Time) {
 	}
 }
 
-// once opens a stream and reads until it breaks. It reports whether the stream was opened.
+// once opens a single stream and reads from it until it breaks. It reports whether the stream was opened.
 func (cr *streamReader) once() bool {
 	ctx, cancel := context.WithCancel(cr.ctx)
 	defer cancel()
@@ -181,7 +182,7 @@ func (cr *streamReader) check(resp *http.Response, u url.URL) error {
 			return err
 		}
 		return nil
-	case http.StatusGone: // this member has been removed, but did not know it yet
+	case http.StatusGone: // this member has been removed from the cluster
 		cr.picker.unreachable(u)
 		cr.tr.reportCriticalError(ErrMemberRemoved)
 		return ErrMemberRemoved
@@ -209,8 +210,8 @@ func (cr *streamReader) decodeLoop(body io.Reader) error {
 	}
 }
 
-// take queues an incoming message for raft. It discards link heartbeats and messages that fail
-// checkMessage.
+// take queues an incoming message for raft. It discards the stream's keepalive messages (see
+// linkHeartbeat), and any message that checkMessage rejects.
 func (cr *streamReader) take(m pb.Message) {
 	cr.mu.Lock()
 	paused := cr.paused

@@ -18,10 +18,10 @@ import (
 //
 // Invariants:
 //
-//  1. Only the run goroutine writes to a connection or closes it.
+//  1. Only the goroutine that executes the run method writes to a connection or closes it.
 //  2. The writer accepts messages only while it has a connection. When the connection ends, any queued
-//     messages are dropped and reported to raft, so a new connection never carries stale ones.
-//  3. A link heartbeat is sent every heartbeatInterval.
+//     messages are dropped and reported to raft, so a new connection never carries stale messages.
+//  3. A keepalive message (linkHeartbeat) is sent every heartbeatInterval.
 type streamWriter struct {
 	lg     *slog.Logger
 	peerID ids.ID
@@ -37,7 +37,7 @@ type streamWriter struct {
 	msgc    *mailbox      // the queue for conn, or nil if there is no connection
 	conn    *outgoingConn // the current connection, or nil
 
-	connc chan *outgoingConn // delivers new connections to run
+	connc chan *outgoingConn // delivers new connections to the writer's goroutine
 	stopc chan struct{}
 	done  chan struct{}
 }
@@ -97,7 +97,7 @@ func (w *streamWriter) attach(c *outgoingConn) bool {
 	}
 }
 
-// stop shuts the writer down, interrupting any write in progress, and waits for run to exit.
+// stop shuts the writer down, interrupting any write in progress, and waits for its goroutine to exit.
 func (w *streamWriter) stop() {
 	w.mu.Lock()
 	if !w.stopped {
@@ -129,8 +129,8 @@ func (w *streamWriter) run() {
 // errReplaced means that the peer has opened a new stream. It does not count as a failure.
 var errReplaced = errors.New("the peer has opened another stream")
 
-// serve writes to c until it breaks, the writer is stopped, or a new connection arrives. In the last
-// case it returns the new connection.
+// serve writes to c until the connection breaks, the writer is stopped, or a new connection arrives. In
+// the last case it returns the new connection.
 func (w *streamWriter) serve(c *outgoingConn) (next *outgoingConn) {
 	inbox := w.begin(c)
 	if inbox == nil {
@@ -174,7 +174,9 @@ func (w *streamWriter) finish(c *outgoingConn, inbox *mailbox, err error) {
 	w.lg.Info("closed a stream to a peer", "peer", w.peerID, "stream", w.typ, "reason", err)
 }
 
-// write sends queued messages and link heartbeats over c. It returns for the same reasons as serve.
+// write sends the messages in inbox over c, along with periodic keepalive messages. It returns when the
+// connection breaks, the writer is stopped, or a new connection arrives. In the last case it returns the
+// new connection and errReplaced.
 func (w *streamWriter) write(c *outgoingConn, inbox *mailbox) (next *outgoingConn, err error) {
 	enc := w.typ.encoder(&countingWriter{w: c.Writer, count: w.sent})
 	heartbeat := time.NewTicker(heartbeatInterval)

@@ -21,9 +21,9 @@ import (
 // Raft is the interface through which a Transport talks to the local member. Its methods must be safe
 // for concurrent use.
 type Raft interface {
-	// Process handles an incoming message. The Transport has already checked that it is addressed to
-	// this member and does not come from a removed one. Process may block, but must return when ctx
-	// is done.
+	// Process handles an incoming message. The Transport has already checked that the message is
+	// addressed to this member and does not come from a removed member. Process may block, but must
+	// return when ctx is done.
 	Process(ctx context.Context, m pb.Message) error
 
 	// IsIDRemoved reports whether the given member has been removed from the cluster.
@@ -44,8 +44,8 @@ type Transporter interface {
 	// paths below it.
 	Handler() http.Handler
 
-	// Send queues messages for delivery, without blocking. It drops those whose To field is 0 or
-	// names an unknown member. The caller may reuse the slice, but not the data in the messages.
+	// Send queues messages for delivery, without blocking. It drops any message whose To field is 0
+	// or names an unknown member. The caller may reuse the slice, but not the data in the messages.
 	Send(m []pb.Message)
 
 	// SendSnapshot starts sending a snapshot and its database, without blocking. The channel m.Done
@@ -63,7 +63,7 @@ type Transporter interface {
 	// RemovePeer removes a member, and waits until its streams have stopped delivering messages.
 	RemovePeer(id ids.ID)
 
-	// RemoveAllPeers removes all peers and remotes.
+	// RemoveAllPeers removes all members that were added with AddPeer or AddRemote.
 	RemoveAllPeers()
 
 	// UpdatePeer replaces the URLs of a member.
@@ -84,10 +84,11 @@ type Transporter interface {
 //
 // Invariants:
 //
-//  1. Another member is either a peer or a remote, never both.
+//  1. Another member is either a [peer] or a [remote] (a member that is not in the local configuration
+//     yet), never both.
 //  2. The Transport holds no lock while it stops a peer or calls into raft.
-//  3. At most maxLearned remotes have been learned from incoming requests. Learning one more evicts
-//     the oldest.
+//  3. At most maxLearned of the remotes have addresses that were learned from incoming requests.
+//     Learning one more address evicts the oldest of those remotes.
 type Transport struct {
 	Logger *slog.Logger // if nil, slog.Default is used
 
@@ -109,7 +110,8 @@ type Transport struct {
 	// Transport drops the error if the channel is not ready, so the channel should be buffered.
 	ErrorC chan error
 
-	// Trace, if set, is told which channel each outgoing message takes. It must not block.
+	// Trace, if set, is called for each outgoing message with the name of the channel that carries
+	// it, such as ChannelPipeline. It must not block.
 	Trace func(to ids.ID, m *pb.Message, channel string)
 
 	lg         *slog.Logger
@@ -133,9 +135,9 @@ const (
 	defaultRetryInterval = 100 * time.Millisecond
 	maxLearned           = 16
 
-	// pipelineIdle is how long the pipeline keeps an idle connection. The other member closes it
-	// after ConnReadTimeout, and a request sent at that very moment would be lost, so this side
-	// closes it a little earlier.
+	// pipelineIdle is how long the pipeline keeps an idle connection. The other member closes an idle
+	// connection after ConnReadTimeout, and a request sent at that very moment would be lost, so this
+	// side closes the connection a little earlier.
 	pipelineIdle = ConnReadTimeout * 9 / 10
 )
 
@@ -194,7 +196,7 @@ func (t *Transport) Handler() http.Handler {
 	return mux
 }
 
-// Send implements Transporter by passing each message to its peer or remote.
+// Send implements Transporter by passing each message to the [peer] or [remote] for its recipient.
 func (t *Transport) Send(messages []pb.Message) {
 	for i := range messages {
 		m := &messages[i]
@@ -231,7 +233,7 @@ func (t *Transport) SendSnapshot(m *SnapshotMessage) {
 	t.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 }
 
-// AddPeer implements Transporter. If the member was a remote until now, the peer replaces it.
+// AddPeer implements Transporter. If the member was known only as a [remote], the new peer replaces it.
 func (t *Transport) AddPeer(id ids.ID, urls []string) {
 	where := t.parseURLs(id, urls)
 	t.mu.Lock()
@@ -257,8 +259,8 @@ func (t *Transport) AddPeer(id ids.ID, urls []string) {
 // AddRemote implements Transporter.
 func (t *Transport) AddRemote(id ids.ID, urls []string) { t.addRemote(id, urls, false) }
 
-// addRemote adds a remote unless the member is already known. The learned flag marks an address that
-// came from an incoming request; the number of those is limited (invariant 3).
+// addRemote adds a [remote] unless the member is already known. The learned argument is true if the URLs
+// came from an incoming request. At most maxLearned such remotes are kept (invariant 3 of Transport).
 func (t *Transport) addRemote(id ids.ID, urls []string, learned bool) {
 	where := t.parseURLs(id, urls)
 	if len(where) == 0 {
@@ -287,7 +289,7 @@ func (t *Transport) addRemote(id ids.ID, urls []string, learned bool) {
 }
 
 // detachRemote removes a remote from the Transport and returns it, or nil if there is none. The caller
-// must hold t.mu, and must stop the remote after releasing it.
+// must hold t.mu, and must stop the remote after releasing the lock.
 func (t *Transport) detachRemote(id ids.ID) *remote {
 	g := t.remotes[id]
 	delete(t.remotes, id)
@@ -377,8 +379,8 @@ func (t *Transport) Stop() {
 	t.closeIdle()
 }
 
-// CutPeer simulates a network partition. Until MendPeer is called, it drops outgoing messages to the
-// peer and messages that arrive on its streams. The connections stay open, and probes are unaffected.
+// CutPeer simulates a network partition. Until MendPeer is called, the Transport drops messages to the peer,
+// as well as messages that arrive on the peer's streams. The connections stay open, and probes are unaffected.
 func (t *Transport) CutPeer(id ids.ID) { t.setPaused(id, true) }
 
 // MendPeer undoes CutPeer.
@@ -390,8 +392,8 @@ func (t *Transport) setPaused(id ids.ID, paused bool) {
 	}
 }
 
-// Channel returns the name of the channel that a message of the given type to the given peer would take
-// at this moment.
+// Channel reports how a message of the given type would be sent to the given peer at this moment. It returns
+// the name of a stream or of the pipeline, such as ChannelMsgApp, or ChannelNone if the peer is unknown.
 func (t *Transport) Channel(id ids.ID, typ pb.MessageType) string {
 	if p := t.peer(id); p != nil {
 		for _, ch := range p.channels(&pb.Message{Type: typ}) {

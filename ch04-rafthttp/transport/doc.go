@@ -30,6 +30,6 @@
 //
 // # Where to start reading
 //
-// The book's section needs only timeout.go, and url.go explains the URL schemes. The remaining files
-// deal with TLS: tlsinfo.go (the settings), listener.go, verify.go (the checks) and selfcert.go.
+// For book §4.1 you need only timeout.go, and url.go explains the URL schemes. The remaining files deal
+// with TLS: tlsinfo.go (the settings), listener.go, verify.go (the checks) and selfcert.go.
 package transport

@@ -96,8 +96,8 @@ func (t *tlsListener) handshake(c net.Conn) {
 
 	secured := tls.Server(&helloConn{Conn: c}, t.config)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		// It is not a rejection if the client hung up, or if this side closed the connection to
-		// make room for a new one.
+		// Do not count the failure as a rejection if the client hung up, or if this side closed the
+		// connection to make room for a new one.
 		if !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.EOF) {
 			rejected.Inc()
 			t.lg.Warn("rejected connection", "remote-addr", c.RemoteAddr().String(), "error", err)
@@ -131,8 +131,8 @@ func (t *tlsListener) Close() error {
 	return err
 }
 
-// A helloConn remembers the protocols offered in the client's hello message, which crypto/tls does not
-// keep.
+// A helloConn is a connection that remembers the application protocols offered in the TLS ClientHello
+// message, because crypto/tls does not keep that list.
 type helloConn struct {
 	net.Conn
 	offered []string

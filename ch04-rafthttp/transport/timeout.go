@@ -11,8 +11,8 @@ import (
 )
 
 // A timeoutConn applies a timeout to each read and write. If the caller sets an earlier deadline, that
-// takes precedence. Otherwise each call would push back a server's deadline for the whole request, and a
-// client could hold the connection forever by sending one byte at a time.
+// deadline takes precedence. Without this rule, each call would push back a server's deadline for the whole
+// request, and a client could hold the connection forever by sending one byte at a time.
 type timeoutConn struct {
 	net.Conn
 	read, write limit
@@ -30,7 +30,8 @@ type limit struct {
 	userDeadline time.Time // the deadline set by the caller, or the zero time for none
 }
 
-// begin computes the deadline for a call that is about to start, and passes it to set.
+// begin computes the deadline for a read or write that is about to start, and installs it by calling the
+// set function.
 func (l *limit) begin(set func(time.Time) error) error {
 	if l.perCall == 0 {
 		return nil
@@ -45,8 +46,8 @@ func (l *limit) begin(set func(time.Time) error) error {
 	return set(at)
 }
 
-// setUserDeadline records the caller's deadline. It also passes it to set, so that it applies to any call
-// already in progress.
+// setUserDeadline records the caller's deadline. It also installs the deadline by calling the set function,
+// so that the deadline applies to any read or write that is already in progress.
 func (l *limit) setUserDeadline(end time.Time, set func(time.Time) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,7 +110,7 @@ func (l timeoutListener) Accept() (net.Conn, error) {
 // an in-memory network.
 type Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// Client holds the settings for NewTransport. Any timeout that is 0 is disabled.
+// Client holds the settings for NewTransport. A timeout of 0 means no limit.
 type Client struct {
 	TLS         TLSInfo
 	DialTimeout time.Duration // limits the time to open a connection

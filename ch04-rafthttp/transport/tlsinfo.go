@@ -66,8 +66,8 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	base.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return load(info.CertFile, info.KeyFile)
 	}
-	// The server's order of preference decides. HTTP/2 comes first, because a proxy that offers both
-	// protocols needs it for gRPC.
+	// The server's order of preference determines the protocol. HTTP/2 comes first, because a proxy
+	// that offers both protocols needs HTTP/2 for gRPC.
 	base.NextProtos = []string{"h2", "http/1.1"}
 
 	var trusted []*x509.Certificate
@@ -93,8 +93,8 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	return base, nil
 }
 
-// RequiresClientCert reports whether clients must present a certificate. Any setting that checks client
-// certificates implies that they must. As in etcd, so does merely specifying a trusted CA.
+// RequiresClientCert reports whether clients must present a certificate. A certificate is required if any
+// setting that checks client certificates is in use. As in etcd, that includes merely specifying a trusted CA.
 func (info TLSInfo) RequiresClientCert() bool {
 	return info.ClientCertAuth || info.TrustedCAFile != "" ||
 		info.AllowedCN != "" || info.AllowedHostname != "" || info.CRLFile != ""

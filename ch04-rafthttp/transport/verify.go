@@ -41,7 +41,7 @@ func (info TLSInfo) verifyClient(
 }
 
 // verify checks the other side's certificate against the allowed names and the revocation list. Both ends
-// of a connection do this, because a member also entrusts its data to the peers that it dials.
+// of a connection perform this check, because a member also entrusts its data to the peers that it dials.
 func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificate) error {
 	cert := state.PeerCertificates[0]
 	if !allows(info.AllowedCN, func(name string) bool { return name == cert.Subject.CommonName }) {
@@ -57,9 +57,9 @@ func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificat
 	return checkRevoked(info.CRLFile, state.VerifiedChains, trusted)
 }
 
-// allows reports whether a comma-separated list is empty or contains a name for which matches is true. It
-// also tries the whole list as a single name, because etcd 3.4 accepts only one name, and that name may
-// contain a comma, as in "Acme, Inc.".
+// allows reports whether a comma-separated list of names is empty or contains a name that satisfies the
+// matches function. It also tries the whole list as a single name, because etcd 3.4 accepts only one name,
+// and that name may contain a comma, as in "Acme, Inc.".
 func allows(list string, matches func(name string) bool) bool {
 	if list == "" {
 		return true
@@ -78,8 +78,9 @@ type resolver interface {
 }
 
 // checkAddress returns an error unless the client is connecting from an address that its certificate
-// covers. The certificate may list the address itself, a host name that resolves to it, or the name that a
-// reverse lookup returns for it. A certificate that lists no addresses or hosts is valid everywhere.
+// covers. The certificate may list the address itself, a host name that resolves to the address, or the name
+// that a reverse lookup of the address returns. A certificate that lists no addresses or hosts is valid
+// everywhere.
 func checkAddress(ctx context.Context, dns resolver, cert *x509.Certificate, remote net.Addr) error {
 	from, err := netip.ParseAddrPort(remote.String())
 	if err != nil || len(cert.IPAddresses)+len(cert.DNSNames) == 0 {
@@ -94,8 +95,8 @@ func checkAddress(ctx context.Context, dns resolver, cert *x509.Certificate, rem
 		ErrWrongAddress, ip, cert.IPAddresses, cert.DNSNames)
 }
 
-// resolves reports whether a forward or reverse DNS lookup connects ip to one of the hosts. The lookups run
-// concurrently, so that one that hangs cannot use up the handshake's whole timeout.
+// resolves reports whether a forward or reverse DNS lookup associates ip with one of the hosts. The lookups
+// run concurrently, so that a single hanging lookup cannot use up the handshake's whole timeout.
 func resolves(ctx context.Context, dns resolver, hosts []string, ip string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -120,8 +121,8 @@ func resolves(ctx context.Context, dns resolver, hosts []string, ip string) bool
 	return false
 }
 
-// covers reports whether name matches one of the hosts. As in etcd, but unlike in VerifyHostname, a wildcard
-// matches any number of labels, so *.svc covers pod.set.svc.
+// covers reports whether name matches one of the hosts. As in etcd, a wildcard matches any number of labels,
+// so *.svc covers pod.set.svc. (In x509.Certificate.VerifyHostname, a wildcard matches only one label.)
 func covers(hosts []string, name string) bool {
 	name = strings.ToLower(strings.TrimSuffix(name, "."))
 	return slices.ContainsFunc(hosts, func(host string) bool {
@@ -135,9 +136,9 @@ func covers(hosts []string, name string) bool {
 //nolint:staticcheck // Only the deprecated parser reads version 1 lists; see readCRL.
 type revocationList = pkix.TBSCertificateList
 
-// checkRevoked returns an error if every chain to a trusted CA contains a revoked certificate, whether the
-// peer's own or an intermediate CA's. It reads the file each time, so that changes take effect immediately.
-// If the file cannot be read, every certificate is rejected.
+// checkRevoked returns an error if every chain to a trusted CA contains a revoked certificate, which may belong
+// to the peer itself or to an intermediate CA. It reads the revocation file on every call, so that changes take
+// effect immediately. If the file cannot be read, every certificate is rejected.
 func checkRevoked(file string, chains [][]*x509.Certificate, trusted []*x509.Certificate) error {
 	lists, err := readCRL(file)
 	if err != nil {
@@ -152,11 +153,12 @@ func checkRevoked(file string, chains [][]*x509.Certificate, trusted []*x509.Cer
 	return err
 }
 
-// revokedIn returns an error if one of the lists contains the serial number of a certificate in the chain.
+// revokedIn returns an error if one of the revocation lists contains the serial number of a certificate in the
+// chain.
 //
 // Serial numbers are unique only per issuer, so a list from a known CA applies only to that CA's
-// certificates. A list from an unknown issuer applies to all of them, because ignoring it could let revoked
-// clients in. The signatures of the lists are not checked, since their file is as trusted as the CA file.
+// certificates. A list from an unknown issuer applies to every certificate, because ignoring the list could let
+// revoked clients in. The lists' signatures are not checked, because their file is trusted just as the CA file is.
 func revokedIn(chain []*x509.Certificate, lists []revocationList, known []*x509.Certificate) error {
 	for _, list := range lists {
 		var name pkix.Name

@@ -10,7 +10,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A cluster is a set of members and a network, in which messages wait until a command delivers or drops them.
+// A cluster is a set of members connected by a simulated network. Messages wait in the network until a script
+// command delivers or drops them.
 type cluster struct {
 	out     *bytes.Buffer
 	options scenario.Words
@@ -21,13 +22,13 @@ type cluster struct {
 	events  happened
 }
 
-// happened collects the events that the next frame of the drawing has to show.
+// happened is the set of events that the next frame of the drawing has to show.
 type happened struct {
 	arrived, lost []pb.Message
 	answers       []answer
 }
 
-// An answer is a read index that member id has received.
+// An answer is a read index, together with the ID of the member that received it.
 type answer struct {
 	id uint64
 	raft.ReadState
@@ -87,7 +88,7 @@ func (c *cluster) run(verb string, args scenario.Words) error {
 	return nil
 }
 
-// runAt runs a command whose first argument was the member id.
+// runAt runs a script command that is directed at the member with the given ID.
 func (c *cluster) runAt(id uint64, verb string, args scenario.Words) error {
 	m := c.members[id]
 	if m == nil {
@@ -123,7 +124,7 @@ func (c *cluster) runAt(id uint64, verb string, args scenario.Words) error {
 	return nil
 }
 
-// elect makes m campaign and delivers all messages, printing only the outcome.
+// elect makes m campaign, and delivers all the resulting messages. It prints only the outcome of the election.
 func (c *cluster) elect(m *member) error {
 	before := c.out.Len()
 	must(m.node.Campaign())

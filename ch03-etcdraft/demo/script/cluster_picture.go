@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// An overview is a frame of the "progress" drawing. It shows the log of every member, a table with more of their
-// state, and the messages between them.
+// An overview is one frame of the drawing named "progress". It shows each member's log, a table with further
+// details about each member, and the messages between the members.
 type overview struct {
 	Columns []string `json:"columns"`
 	Rows    []row    `json:"rows"`
@@ -37,7 +37,7 @@ type row struct {
 	Answered []any    `json:"answered,omitempty"` // the name and index of a read that was just answered
 	Cut      bool     `json:"cut,omitempty"`      // whether the member is isolated
 	Broken   bool     `json:"broken,omitempty"`   // whether the member has violated a rule
-	Fault    string   `json:"fault,omitempty"`    // a key in overviewWords, if no cell shows the violation
+	Fault    string   `json:"fault,omitempty"`    // the overviewWords key of a violation that no cell shows
 
 	voters, state string // used to detect changes between frames
 }
@@ -103,8 +103,8 @@ func (p *painter) overviewOf(c *cluster) overview {
 	return o
 }
 
-// lines formats messages as in a script's output, except that entries are reduced to their indexes and snapshots
-// omit their membership.
+// lines formats each message as it appears in a script's output, except that it shows only the indexes of
+// entries and omits the membership of snapshots.
 func lines(messages []pb.Message) (all []string) {
 	for _, m := range messages {
 		var indexes []uint64
@@ -157,14 +157,14 @@ func (p *painter) paintCluster(c *cluster, err error) {
 		fault = isNotElected.With(p.command[1])
 	}
 
-	// Caption the frame with the most important thing that there is to say.
+	// Use the first caption that applies. They are listed in order of importance.
 	caption := cmp.Or(fault, answer,
 		p.commandCaption(), o.changeCaption(before), messageCaption(events), networkCaption(c.network))
 	p.draw(verb, o, caption)
 }
 
-// followReads updates the list of unanswered reads. If a read has just been answered, it returns a caption for
-// that. If the answer was stale, it also returns the ID of the member that gave it.
+// followReads updates each member's list of unanswered reads. If a read has just been answered, followReads
+// returns a caption that says so. If the answer was stale, it also returns the ID of the member that gave it.
 func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text, stale uint64) {
 	if p.command[0] == "read" {
 		request := read{name: p.command[2]}
@@ -187,8 +187,9 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 	return sentence, raft.None
 }
 
-// findFault looks for two leaders in one term, and for a member that ignores a stale leader instead of telling it
-// the new term. It marks the members involved, and returns a caption for the violation, if there is one.
+// findFault looks for two kinds of violation: two leaders in the same term, and a member that ignores a stale
+// leader instead of telling it the new term. If it finds one, it marks the members involved and returns a caption
+// that describes the violation.
 func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) {
 	for i, r := range o.Rows {
 		if r.Role == "leader" && i != o.Leader && r.Term == o.Rows[o.Leader].Term {
@@ -248,7 +249,8 @@ func (o overview) changeCaption(before overview) lang.Text {
 	return cmp.Or(leader, role, voters, state, commit)
 }
 
-// messageCaption returns a caption for the first message that arrived or, if none did, the first that was lost.
+// messageCaption returns a caption for the first message that arrived. If none arrived, the caption describes the
+// first message that was lost.
 func messageCaption(events happened) lang.Text {
 	if len(events.arrived) == 0 && len(events.lost) > 0 {
 		return isLost.With(name(events.lost[0].From), name(events.lost[0].To))
@@ -263,7 +265,7 @@ func messageCaption(events happened) lang.Text {
 	return sentence.With(name(m.From), name(m.To), m.Index, m.LogTerm, m.Type)
 }
 
-// networkCaption returns a caption for the newest message in the network. It is the caption of last resort.
+// networkCaption returns a caption for the newest message in the network. It is used when no other caption applies.
 func networkCaption(network []pb.Message) lang.Text {
 	if len(network) == 0 {
 		return isQuiet

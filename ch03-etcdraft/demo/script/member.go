@@ -36,7 +36,7 @@ func newMember(out io.Writer) *member {
 	return &member{out: out, disk: raft.NewMemoryStorage(), did: func(string, raft.Ready) {}}
 }
 
-// run runs a command for one member.
+// run executes one script command on this member.
 func (m *member) run(verb string, args scenario.Words) error {
 	if m.node == nil && verb != "start" {
 		scenario.Failf("the member is not running")
@@ -88,7 +88,8 @@ func (m *member) run(verb string, args scenario.Words) error {
 	return nil
 }
 
-// start starts a new process. Like a real server, it sees only the snapshot and the entries that follow it.
+// start starts or restarts the member's node, discarding all of its in-memory state. As on a real server, the new
+// node sees only the snapshot and the entries that follow it.
 func (m *member) start(id uint64, options scenario.Words) {
 	snap, err := m.disk.Snapshot()
 	must(err)
@@ -149,7 +150,8 @@ func (m *member) persist(part string) error {
 	return nil
 }
 
-// sync handles rd completely: it saves, sends, applies and advances.
+// sync performs every step of handling rd: it saves the Ready, sends its messages, applies its committed entries,
+// and calls Advance.
 func (m *member) sync(rd raft.Ready) {
 	m.did("ready", rd)
 	m.reads = append(m.reads, rd.ReadStates...)

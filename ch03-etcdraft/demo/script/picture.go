@@ -10,8 +10,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A view selects the drawing for a script. It shows either the log of one member in detail (ruler_picture.go) or
-// an overview of the whole cluster (cluster_picture.go).
+// A view selects how a script is drawn: either as the log of one member in detail (ruler_picture.go), or as an
+// overview of the whole cluster (cluster_picture.go).
 type view struct {
 	member uint64 // the member to show in detail, or 0 for the overview
 
@@ -38,8 +38,9 @@ var views = map[string]view{
 	"transfer":              {columns: []string{"voters", "match"}},
 }
 
-// A painter draws a frame after each command that changes something. Frames are named after their position in
-// the script, so "4.2 deliver" belongs to the second command of the fourth paragraph. A nil painter draws nothing.
+// A painter draws a frame after each script command that changes something. Frames are named after their position
+// in the script. For example, "4.2 deliver" belongs to the second command of the fourth paragraph. A nil painter
+// draws nothing.
 type painter struct {
 	view
 	story           lang.Story
@@ -79,14 +80,14 @@ func (p *painter) beginCommand(command scenario.Words) {
 	}
 }
 
-// paintRound draws the state after one round of the settle command.
+// paintRound draws the cluster after one of the rounds in which the "settle" command delivers messages.
 func (p *painter) paintRound(c *cluster) {
 	if p != nil && !slices.Contains(p.command, "quietly") {
 		p.paint(c, nil)
 	}
 }
 
-// paint draws the state after a command, which returned err.
+// paint draws the state of the cluster after a command. The err argument is the command's result.
 func (p *painter) paint(c *cluster, err error) {
 	switch {
 	case p == nil:
@@ -97,7 +98,8 @@ func (p *painter) paint(c *cluster, err error) {
 	}
 }
 
-// draw adds a frame. If the current command has already produced one of the same name, it appends a number.
+// draw adds a frame. If the current command has already produced a frame with the same name, draw appends a number
+// to the name to make it unique.
 func (p *painter) draw(what string, state any, sentence lang.Text) {
 	name := fmt.Sprintf("%d.%d %s", p.paragraph, p.line, what)
 	p.names[name]++
@@ -107,8 +109,8 @@ func (p *painter) draw(what string, state any, sentence lang.Text) {
 	p.story.Draw(name, state, sentence)
 }
 
-// A Box is a log entry in a frame, and holds its index, term and text. It is an array rather than a struct to
-// keep the JSON small, because a frame contains many of them.
+// A Box represents a log entry in a frame of a drawing, and holds the entry's index, term and text. A frame
+// contains many boxes, so Box is an array rather than a struct to keep the JSON small.
 type Box [3]any
 
 // Boxes converts entries to the form used in frames.

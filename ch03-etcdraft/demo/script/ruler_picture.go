@@ -11,8 +11,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A Ruler is a frame of the "ruler" drawing. It shows one node's log laid out by index, and the Ready that the
-// node's application is handling.
+// A Ruler is one frame of the drawing named "ruler", which lays out a node's log by index, like the marks on a
+// ruler. It also shows the Ready that the node's application is handling.
 type Ruler struct {
 	Storage  []Box             `json:"storage"` // the stored entries, starting with the dummy entry
 	Snapshot uint64            `json:"snapshot,omitempty"`
@@ -87,7 +87,8 @@ func saving(rd raft.Ready) Part {
 	return part("save", "Entries", positions(rd.Entries), "HardState", hardState)
 }
 
-// advancing returns the Advance step. It shows the last of rd.Entries, which Advance passes to stableTo.
+// advancing returns the Part for the call to Advance. It shows the last entry in rd.Entries, because that is the
+// entry that Advance passes to raft's stableTo method to mark the log as saved.
 func advancing(rd raft.Ready) Part {
 	return part("advance", "stableTo", positions(rd.Entries[max(0, len(rd.Entries)-1):]))
 }
@@ -128,8 +129,8 @@ func receivers(messages []pb.Message) string {
 	return strings.Join(all, " ")
 }
 
-// rulerOf returns a frame that shows the member selected by the view. If that member has violated a rule, it marks
-// the entry involved and also returns a caption for the violation.
+// rulerOf returns a frame that shows the member selected by the painter's view. If that member has violated one of
+// raft's rules, rulerOf marks the entry involved and also returns a caption for the violation.
 func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 	m := c.members[p.member]
 	r = RulerOf(m.disk).Running(m.node.BasicStatus())
@@ -145,7 +146,7 @@ func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 		fault = sentence
 	}
 
-	// An entry may leave unstable only after it has been saved.
+	// An entry may leave the unstable part of the log only after it has been saved.
 	for _, e := range p.ruler.Unstable {
 		if index := e[0].(uint64); index < r.Offset && !slices.Contains(r.Storage, e) {
 			broken(index, isNeverSaved.With(index, e[1]))
@@ -162,7 +163,7 @@ func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 		}
 	}
 
-	// Raft must not count an entry as applied that the state machine has never seen.
+	// Raft must not count an entry as applied if the state machine has never seen it.
 	if r.Applied > m.applied {
 		broken(m.applied+1, isSkipped.With(m.applied+1))
 	}
@@ -198,11 +199,11 @@ func (p *painter) paintMember(c *cluster) {
 	}
 }
 
-// paintReady draws a Ready when it is handed out, and again after each step that had something to do. The what
-// argument is "ready" or the name of the step.
+// paintReady draws a frame when rd is handed to the application, and another after each step of handling rd that
+// had any work to do. The what argument is "ready" for the first frame, and the name of the step for the others.
 func (p *painter) paintReady(c *cluster, what string, rd raft.Ready) {
 	r, fault := p.rulerOf(c)
-	// A sync command continues with the Ready that an earlier ready command has already drawn.
+	// Skip the "elect" command, and any Ready that an earlier "ready" command has already drawn.
 	if p.command[0] == "elect" || what == "ready" && r.Ready != nil {
 		return
 	}

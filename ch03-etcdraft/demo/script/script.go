@@ -67,9 +67,9 @@ import (
 //go:embed testdata
 var files embed.FS
 
-// Play runs the named script. It returns the script's text, with its comments in the story's language and with
-// the output of this run. If the script has a drawing, Play adds its frames to the story. It returns an error if
-// a command is invalid or the output differs from what the script expects.
+// Play runs the named script. It returns the text of the script, with the comments in the story's language and
+// the output that this run produced. If the script has a drawing, Play adds the frames to the story. Play returns
+// an error if a command is invalid or if the output differs from what the script expects.
 func Play(story lang.Story, name string) (output string, err error) {
 	text, err := files.ReadFile("testdata/" + name + ".txt")
 	if err != nil {
@@ -101,8 +101,8 @@ func (p *player) play(commands string) (string, error) {
 	return scenario.Execute(commands, &p.out, p.execute)
 }
 
-// execute runs one command. If raft returns an error or panics, that is printed but does not fail the
-// script, because some scripts provoke it on purpose.
+// execute runs one command. An error or a panic from raft is printed but does not fail the script, because some
+// scripts provoke these on purpose.
 func (p *player) execute(command scenario.Words) {
 	defer func() {
 		switch v := recover().(type) {

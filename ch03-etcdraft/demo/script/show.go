@@ -13,7 +13,8 @@ import (
 // lost is printed in front of a message that does not arrive.
 const lost = "✗"
 
-// describe formats a message. For a heartbeat that confirms reads, or its response, it adds the round number.
+// describe formats a message. If the message is a heartbeat that confirms reads, or the response to such a
+// heartbeat, the text includes the number of the heartbeat round.
 func describe(m pb.Message) string {
 	text := raft.DescribeMessage(m)
 	if len(m.Context) == 8 {
@@ -45,7 +46,7 @@ func (m *member) showProgress() {
 	fmt.Fprint(m.out, all)
 }
 
-// showLine prints the member's state on one line. A bar in the log marks the commit index.
+// showLine prints the member's state on one line. A "|" among the log entries marks the commit index.
 func (m *member) showLine() {
 	s, log := m.node.BasicStatus(), m.node.LogStatus()
 	fmt.Fprintf(m.out, "S%d %-17s term %d vote %-2s lead %-2s log",
@@ -61,8 +62,8 @@ func (m *member) showLine() {
 	fmt.Fprintln(m.out)
 }
 
-// drawLog prints a table with one column per entry. It shows whether the entry is in Storage or in unstable, and
-// marks the applied and committed indexes.
+// drawLog prints a table with one column per log entry. The table shows whether each entry is in Storage, in the
+// unstable part of the log, or in both, and marks the applied and committed indexes.
 func (m *member) drawLog() {
 	s, log := m.node.BasicStatus(), m.node.LogStatus()
 	stored, err := m.disk.LastIndex()

@@ -1,5 +1,5 @@
-// Package sequence produces the frames of a sequence diagram for the companion. The diagram shows who calls
-// whom, in which order, and the state after each call. The scenes of chapters 3 and 8 use it.
+// Package sequence produces the frames of a sequence diagram, which the companion draws in a browser. The diagram
+// shows who calls whom, in which order, and the state after each call. The scenes of chapters 3 and 8 use it.
 package sequence
 
 import (
@@ -8,11 +8,12 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Party is a participant in a diagram, such as a goroutine, a client or a member. Each has its own lane.
+// A Party is a participant in a diagram, such as a goroutine, a client or a member. Each party is drawn as a line
+// of its own, called a lane. A thick lane highlights a state of the party, such as being busy or being the leader.
 type Party struct {
 	Name  lang.Text `json:"name"`
 	Note  lang.Text `json:"note,omitzero"`
-	Thick lang.Text `json:"thick,omitzero"` // the legend that explains why the lane is drawn thick
+	Thick lang.Text `json:"thick,omitzero"` // the legend that says what a thick lane means for this party
 }
 
 // Named returns a party whose name is the same in all languages.
@@ -20,8 +21,8 @@ func Named(name string, note lang.Text) Party {
 	return Party{Name: lang.Text{EN: name, ZH: name}, Note: note}
 }
 
-// A Call is a request from one party to another, together with its reply. Either of the two may be empty. A
-// Call without To is an event that happens at From, and is described by Note.
+// A Call is a request (Ask) from one party to another, together with its Reply. Either one may be empty. If To is
+// not set, the Call represents an event that happens at From, and Note describes that event.
 type Call struct {
 	From  Party     `json:"-"`
 	To    Party     `json:"-"`
@@ -30,11 +31,11 @@ type Call struct {
 	Reply string    `json:"reply,omitempty"`
 	Note  lang.Text `json:"note,omitzero"`
 
-	// Lost is "ask" or "reply" if that message does not arrive, and "party" if From crashes or is
-	// disconnected.
+	// Lost is "ask" if the request does not arrive, "reply" if the reply does not arrive, and "party"
+	// if From crashes or is disconnected.
 	Lost string `json:"lost,omitempty"`
 
-	// Wrong marks a call that violates a rule, which happens when a bug has been planted.
+	// Wrong marks a call that violates a rule, which happens when a bug has been planted in the code.
 	Wrong bool `json:"wrong,omitempty"`
 }
 
@@ -44,7 +45,7 @@ type Row struct {
 	Boxes []Box     `json:"boxes,omitempty"`
 }
 
-// A Box is one value in a Row. A page can highlight it by referring to its Text.
+// A Box is one value in a Row. A documentation page can highlight a box by referring to its Text.
 type Box struct {
 	Text  string `json:"text"`
 	Rev   int64  `json:"rev,omitempty"`
@@ -53,7 +54,8 @@ type Box struct {
 	Wrong bool   `json:"wrong,omitempty"`
 }
 
-// A Frame adds one call to a diagram. The drawing gets the earlier calls from the earlier frames.
+// A Frame adds one call to a diagram. It does not repeat the earlier calls, which the drawing takes from the
+// earlier frames.
 type Frame struct {
 	Call
 	Parties []Party `json:"parties,omitempty"` // set only in the first frame of a diagram
@@ -62,7 +64,7 @@ type Frame struct {
 	Rows    []Row   `json:"rows"`
 }
 
-// A Diagram records the calls among a fixed set of parties. A scene may draw several, one after another.
+// A Diagram records the calls among a fixed set of parties. A scene may draw several diagrams, one after another.
 type Diagram struct {
 	Thick []Party // the parties whose lanes will be thick in the following frames
 
@@ -78,7 +80,7 @@ func New(story lang.Story, hint lang.Text, rows func() []Row, parties ...Party) 
 	return &Diagram{story: story, parties: parties, rows: rows}
 }
 
-// Draw adds a frame that shows c and is explained by sentence. It does nothing if the story is not being drawn.
+// Draw adds a frame that shows c, with sentence as its caption. It does nothing if the story is not being drawn.
 func (d *Diagram) Draw(name string, c Call, sentence lang.Text) {
 	if d.story.Picture == nil {
 		return

@@ -28,8 +28,8 @@ func (Engine) ChangesMembers() bool { return true }
 // Name returns "raft".
 func (Engine) Name() string { return "raft" }
 
-// Start starts a node from the contents of its disk. If those are inconsistent, raft panics, and Start
-// returns the panic as an error.
+// Start starts a node from the contents of its disk. If the stored state is inconsistent, raft panics, and
+// Start returns the panic as an error.
 func (e Engine) Start(cfg sim.Config, disk sim.Stored) (n sim.Node, err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -101,15 +101,16 @@ type node struct {
 	sending     []sending
 }
 
-// sending is a snapshot that has been sent but not yet reported to raft.
+// A sending value tracks a snapshot that has been sent, but whose outcome has not been reported to raft yet.
 type sending struct {
 	to    uint64
 	ticks int // the ticks left until it is reported
 }
 
-// Tick advances raft's clock, and does two of the application's periodic jobs. A leader that is no longer a
-// voter would otherwise stay in charge until another node is elected, so Tick transfers its leadership. Tick
-// also reports each snapshot as sent after reportTicks, whether or not it has arrived.
+// Tick advances raft's clock, and does two of the application's periodic jobs. First, if this node is the
+// leader but is no longer a voter, Tick transfers its leadership, because it would otherwise remain the leader
+// until another node is elected. Second, Tick reports each outgoing snapshot as sent once reportTicks ticks
+// have passed, whether or not the snapshot has arrived.
 func (n *node) Tick() {
 	n.rn.Tick()
 	if voters := n.store.conf.Voters; n.leads() && !slices.Contains(voters, n.id) {
@@ -147,8 +148,8 @@ func (n *node) Transfer(to uint64) {
 
 func (n *node) leads() bool { return n.rn.BasicStatus().RaftState == raft.StateLeader }
 
-// Compact records a snapshot of the state machine. It is saved with the next Ready, and only then is the log
-// compacted.
+// Compact records a snapshot of the state machine. The snapshot is saved with the next Ready, and only then is
+// the log compacted.
 func (n *node) Compact(index uint64, state []byte) {
 	term, err := n.store.Term(index)
 	if errors.Is(err, raft.ErrCompacted) {
@@ -162,7 +163,8 @@ func (n *node) Compact(index uint64, state []byte) {
 	}
 }
 
-// A readyRecord travels inside a sim.Ready, and tells Saved and Applied what that Ready stood for.
+// A readyRecord is stored in the Engine field of a sim.Ready. When the simulator passes that sim.Ready back to
+// the Saved and Applied methods, the record tells them which raft.Ready it was made from.
 type readyRecord struct {
 	rd           raft.Ready
 	needsAdvance bool         // whether rd is a regular Ready from raft, which needs an Advance
@@ -205,7 +207,8 @@ func (n *node) earlyReady() (sim.Ready, bool) {
 }
 
 // translate converts t to the simulator's form of a Ready. It leaves out the committed entries that the state
-// machine applied before a restart. The simulator applies the rest only after the save.
+// machine had already applied before a restart. The simulator applies the remaining entries only after it has
+// saved the Ready.
 func (n *node) translate(t readyRecord) sim.Ready {
 	rd := t.rd
 	committed := rd.CommittedEntries

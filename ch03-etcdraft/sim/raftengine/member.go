@@ -9,8 +9,8 @@ import (
 )
 
 // Node extends sim.Node for an application that manages the membership itself, as the etcd server does. Such
-// an application uses version 1 configuration changes, which the engine leaves alone. The application must
-// call ApplyConfChange when it reaches such an entry, before it applies the next one.
+// an application uses entries of type EntryConfChange, which the engine does not apply. The application must
+// call ApplyConfChange when it reaches such an entry, before it applies the next entry.
 type Node interface {
 	sim.Node
 	ProposeConfChange(cc pb.ConfChange) error
@@ -63,14 +63,16 @@ func WithSnapshot(m sim.Message, s pb.Snapshot) sim.Message {
 	return m
 }
 
-// Change proposes a random membership change, using draw as the seed. The change may affect one member or
-// several, and may be simple or joint. Many of these changes are invalid, which tests that raft rejects them.
+// Change proposes a random membership change, using the draw argument as the seed. The change may affect one
+// member or several, and may be simple or joint. Many of these changes are invalid on purpose, to test that
+// raft rejects them.
 func (n *node) Change(draw uint64) error {
 	rnd := rand.New(rand.NewPCG(draw, 0))
 	return n.rn.ProposeConfChange(drawChange(rnd, n.servers, n.store.conf))
 }
 
-// changeTypes lists the types that drawChange picks from. Adding a voter is twice as likely as the others.
+// changeTypes lists the types of change that drawChange picks from. ConfChangeAddNode appears twice, so that it
+// is twice as likely as each of the other types.
 var changeTypes = []pb.ConfChangeType{
 	pb.ConfChangeAddNode, pb.ConfChangeAddNode, pb.ConfChangeAddLearnerNode, pb.ConfChangeRemoveNode,
 }

@@ -14,7 +14,7 @@ type message pb.Message
 
 func (m message) String() string { return raft.DescribeMessage(pb.Message(m)) }
 
-// Describe returns the details of a message that the simulator's drawings show.
+// Describe returns the details of m that appear in the simulator's drawings.
 func (Engine) Describe(m sim.Message) sim.Contents {
 	body, _ := m.Body.(message) // stays empty if an application has wrapped the body in its own type
 	c := sim.Contents{
@@ -79,8 +79,8 @@ func toRaft(ents []sim.Entry) []pb.Entry {
 	return out
 }
 
-// confChange decodes the configuration change in e. It returns false unless e is of version 2, because version
-// 1 changes are left to the application (see Node).
+// confChange decodes the configuration change in e. It returns false unless e is of type EntryConfChangeV2,
+// because entries of type EntryConfChange are left to the application (see [Node]).
 func confChange(e pb.Entry) (cc pb.ConfChangeV2, ok bool) {
 	if e.Type != pb.EntryConfChangeV2 {
 		return cc, false
@@ -94,7 +94,8 @@ func toSimSnapshot(s pb.Snapshot) *sim.Snapshot {
 	return &sim.Snapshot{Index: m.Index, Term: m.Term, State: s.Data, Engine: m.ConfState}
 }
 
-// ToRaftSnapshot converts a snapshot that this engine gave to the simulator back to raft's form.
+// ToRaftSnapshot converts s from the simulator's form back to raft's. The snapshot must have been created by
+// this engine.
 func ToRaftSnapshot(s sim.Snapshot) pb.Snapshot {
 	conf, _ := s.Engine.(pb.ConfState)
 	return pb.Snapshot{Data: s.State, Metadata: pb.SnapshotMetadata{Index: s.Index, Term: s.Term, ConfState: conf}}

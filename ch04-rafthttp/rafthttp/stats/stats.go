@@ -1,6 +1,6 @@
-// Package stats collects the statistics about messages between members that the v2 API serves at
-// /v2/stats/self and /v2/stats/leader. The JSON uses the same names and units as etcd's. All types are
-// safe for concurrent use.
+// Package stats collects statistics about the messages between members. The v2 API serves them at
+// /v2/stats/self and /v2/stats/leader, as JSON that uses the same names and units as etcd's. All types
+// are safe for concurrent use.
 package stats
 
 import (
@@ -78,7 +78,7 @@ type counts struct {
 	Success uint64 `json:"success"`
 }
 
-// Succ records a message that was sent successfully and took d.
+// Succ records that a message was sent successfully, and that sending it took the duration d.
 func (fs *FollowerStats) Succ(d time.Duration) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -238,7 +238,8 @@ func (w *window) add(now time.Time, bytes int) {
 	w.total++
 }
 
-// rates returns the recent number of requests per second and of bytes per second.
+// rates returns the number of requests per second and the number of bytes per second, averaged over the
+// requests in the window.
 func (w *window) rates(now time.Time) (requests, bytes float64) {
 	n := min(w.total, windowLen)
 	if n == 0 || now.Sub(w.at[(w.total-1)%windowLen]) > stale {
