@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package model
 
-// Events advances the watcher by one revision at a time.
+// Events returns the events that w has not received yet, and the watcher advanced past them. This
+// version steps through the history one revision at a time.
 func (s *Store) Events(w Watcher) ([]*mvccpb.Event, Watcher, error) {
 	if w.Next < s.compacted {
 		return nil, w, ErrCompacted

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package model
 
-// put builds the new version of the key by modifying a copy of the old one.
+// put writes a key at revision rev. This solution builds the new key-value pair by modifying a copy of
+// the old one.
 func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	r = r.CloneVT()
 	resp := &pb.PutResponse{}
@@ -30,7 +31,8 @@ func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	return resp
 }
 
-// deleteRange deletes the keys and builds the response in a single loop.
+// deleteRange deletes the keys in an interval at revision rev. This version builds the response in the
+// same loop.
 func (s *Store) deleteRange(r *pb.DeleteRangeRequest, rev int64) *pb.DeleteRangeResponse {
 	resp := &pb.DeleteRangeResponse{}
 	for _, kv := range s.find(r.Key, r.RangeEnd, rev) {

@@ -4,7 +4,7 @@
 // accept more than one correct answer.
 package paper
 
-// electionTimeout starts a pre-vote or an election, using if-else instead of an early return.
+// electionTimeout starts a pre-vote or an election. This version uses if-else instead of an early return.
 func (s *Server) electionTimeout() {
 	if s.role == Candidate {
 		s.fire(RuleCandidates4)
@@ -18,7 +18,8 @@ func (s *Server) electionTimeout() {
 	}
 }
 
-// onRequestVote handles each reason for refusing first, and grants the vote if none applies.
+// onRequestVote responds to a request for a vote. This version checks each reason for refusing first,
+// and grants the vote if none applies.
 func (s *Server) onRequestVote(m Message) {
 	request := m.Body.(*RequestVote)
 	if s.votedFor != 0 && s.votedFor != m.From {
@@ -36,7 +37,8 @@ func (s *Server) onRequestVote(m Message) {
 	s.reply(m, &RequestVoteReply{VoteGranted: true})
 }
 
-// upToDate compares the two logs by the positions of their last entries.
+// upToDate reports whether a candidate's log is at least as up-to-date as the server's own. This
+// version compares the positions of the two logs' last entries.
 func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
 	mine := position2{s.log.lastTerm(), s.log.last()}
 	return !position2{lastLogTerm, lastLogIndex}.before(mine)
@@ -49,7 +51,8 @@ func (p position2) before(o position2) bool {
 	return p.term < o.term || p.term == o.term && p.index < o.index
 }
 
-// onRequestVoteReply records the vote, and then counts all votes again.
+// onRequestVoteReply records a vote, and makes the server the leader if it now has a majority. This
+// version recounts all the votes each time.
 func (s *Server) onRequestVoteReply(m Message) {
 	p := s.peer(m.From)
 	p.voteGranted = p.voteGranted || m.Body.(*RequestVoteReply).VoteGranted
@@ -66,7 +69,8 @@ func (s *Server) onRequestVoteReply(m Message) {
 	}
 }
 
-// becomeLeader builds a new list of peers, and appends the empty entry before it changes the role.
+// becomeLeader makes the server the leader. This version builds a new list of peers, and appends the
+// new term's empty entry before it changes the server's role.
 func (s *Server) becomeLeader() {
 	next := s.log.last() + 1
 	peers := make([]peer, 0, len(s.peers))

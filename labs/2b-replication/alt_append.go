@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package paper
 
-// store checks and appends the entries one at a time.
+// store adds the leader's entries to the log, and returns false rather than replace a committed entry.
+// This version checks and appends the entries one at a time.
 func (s *Server) store(entries []Entry) (ok bool) {
 	for _, e := range entries {
 		if term, has := s.log.term(e.Index); has && term != e.Term {

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package paper
 
-// advanceCommitIndex tries each index in turn, following Figure 2 of the Raft paper literally.
+// advanceCommitIndex commits the entries that a majority has stored. This version tries each index in
+// turn, following Figure 2 of the Raft paper literally.
 func (s *Server) advanceCommitIndex() {
 	for n := s.log.last(); n > s.commitIndex && s.log.holds(n, s.currentTerm); n-- {
 		copies := 0
@@ -21,7 +22,8 @@ func (s *Server) advanceCommitIndex() {
 	}
 }
 
-// backUp first computes the range of indexes for which it expects a refusal, and ignores any other.
+// backUp moves nextIndex back after a follower has rejected AppendEntries. This version first computes
+// the range of indexes for which it expects a rejection, and ignores rejections outside that range.
 func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	lowest := p.matchIndex + 1
 	if p.probing {

@@ -5,8 +5,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
-// rule's name, by which the planted bugs in labs/bugs refer to it.
+// These are the rules that the lab's tests cite when they fail. Each rule begins with its name,
+// followed by a colon. The bugs that are planted to check the tests (see labs/bugs) refer to the rules
+// by these names.
 var (
 	ruleMajority = explain.Rule(lang.Text{
 		EN: "majority: the leader commits the highest index that more than half of all servers have saved, and it uses matchIndex to count its own copy too (Raft Figure 2, Leaders 4; book §2.2)",

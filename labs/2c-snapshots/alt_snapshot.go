@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package paper
 
-// Compact detects an index that is already compacted by checking whether the log still has that entry.
+// Compact replaces the log up to index with a snapshot of state. To detect that index has already been
+// compacted, this version checks whether the log still has that entry.
 func (s *Server) Compact(index uint64, state []byte) error {
 	if s.lastApplied < index {
 		return fmt.Errorf("compact up to %d: entries are applied only up to %d", index, s.lastApplied)
@@ -15,8 +16,8 @@ func (s *Server) Compact(index uint64, state []byte) error {
 	return nil
 }
 
-// onInstallSnapshot queues its reply first. That is safe because the reply is held back until the state
-// has been saved.
+// onInstallSnapshot handles a snapshot from the leader. This version queues the reply first, which is
+// safe because the reply is not sent until the server's state has been saved.
 func (s *Server) onInstallSnapshot(m Message) {
 	s.followLeader(m.From)
 	r := m.Body.(*InstallSnapshot)

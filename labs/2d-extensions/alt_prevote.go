@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package paper
 
-// onPreVote uses s.reply for a refusal, and builds the message by hand only for a grant.
+// onPreVote responds to a pre-vote request. This version uses s.reply to refuse, and builds the message
+// by hand only when it grants the pre-vote.
 func (s *Server) onPreVote(m Message) {
 	if ask := m.Body.(*PreVote); s.mayHaveLeader() || !s.upToDate(ask.LastLogIndex, ask.LastLogTerm) {
 		s.reply(m, &PreVoteReply{})
@@ -16,7 +17,8 @@ func (s *Server) onPreVote(m Message) {
 	s.out.SendAfterSave = append(s.out.SendAfterSave, grant)
 }
 
-// startPreVote resets the necessary fields directly, instead of becoming a follower first.
+// startPreVote asks the other servers whether they would vote for this server. This version resets the
+// necessary fields directly, instead of becoming a follower first.
 func (s *Server) startPreVote() {
 	s.role = PreCandidate
 	s.leader = 0

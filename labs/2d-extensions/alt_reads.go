@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package paper
 
-// confirmedRound counts the leader as having acknowledged the current round, without storing that.
+// confirmedRound returns the latest round of heartbeats that a majority has replied to. This version
+// treats the leader as having replied to the current round, without recording such a reply.
 func (s *Server) confirmedRound() uint64 {
 	return reachedByMajority(s, func(p *peer) uint64 {
 		if p.id == s.ID {

@@ -6,7 +6,7 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// refuseAppend sends the rejection without logging it.
+// refuseAppend rejects an append message that does not match the log. This version writes no log message.
 func (r *raft) refuseAppend(m pb.Message) {
 	answer := pb.Message{Type: pb.MsgAppResp, To: m.From, Index: m.Index, Reject: true}
 	answer.RejectHint = r.raftLog.findConflictByTerm(m.Index, m.LogTerm)

@@ -6,7 +6,8 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// isUpToDate handles equal and different terms as separate cases.
+// isUpToDate reports whether a log that ends at the given index and term is at least as up-to-date as
+// l. This version handles equal and different terms as separate cases.
 func (l *raftLog) isUpToDate(index, term uint64) bool {
 	mine := l.lastTerm()
 	if term == mine {
@@ -15,7 +16,8 @@ func (l *raftLog) isUpToDate(index, term uint64) bool {
 	return mine < term
 }
 
-// findConflict counts how many of the entries match the log.
+// findConflict returns the index of the first of the entries that does not match the log, or 0 if they
+// all match. This version finds it by counting the matching entries.
 func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	agree := 0
 	for agree < len(ents) && l.matchTerm(ents[agree].Index, ents[agree].Term) {
@@ -27,7 +29,8 @@ func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	return ents[agree].Index
 }
 
-// findConflictByTerm searches backward by recursion instead of a loop.
+// findConflictByTerm searches backward from index for an entry whose term is at most term. This version
+// uses recursion instead of a loop.
 func (l *raftLog) findConflictByTerm(index, term uint64) uint64 {
 	if last := l.lastIndex(); index > last {
 		return l.findConflictByTerm(last, term)

@@ -6,8 +6,9 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// truncateAndAppend allocates a new array whenever it replaces entries, so that the entries in an earlier
-// Ready are never overwritten.
+// truncateAndAppend appends ents, replacing any existing entries from their first index on. This version
+// allocates a new array whenever it replaces entries, so that the entries in an earlier Ready are never
+// overwritten.
 func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	first, end := ents[0].Index, u.offset+uint64(len(u.entries))
 	if first > end {
@@ -29,7 +30,8 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	u.entries = append(append([]pb.Entry(nil), kept...), ents...)
 }
 
-// stableTo does nothing unless the entry that was written is still among the unstable entries.
+// stableTo removes the entries up to index i, now that they have been written to disk. It does nothing
+// unless the entry with index i and term t is still among the unstable entries.
 func (u *unstable) stableTo(i, t uint64) {
 	if i < u.offset || i >= u.offset+uint64(len(u.entries)) {
 		return

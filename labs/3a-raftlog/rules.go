@@ -5,8 +5,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
-// rule's name, by which the planted bugs in labs/bugs refer to it.
+// These are the rules that the lab's tests cite when they fail. Each rule begins with its name,
+// followed by a colon. The bugs that are planted to check the tests (see labs/bugs) refer to the rules
+// by these names.
 var (
 	ruleInvariants = explain.Rule(lang.Text{
 		EN: "the numbered invariants in the comments on raftLog and unstable: 1 to 3, and U1 to U5 (ch03-etcdraft/raft/raftlog.go, ch03-etcdraft/raft/unstable.go)",

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package raft
 
-// confChangeRefusal validates the change first, and only then checks whether another one is pending.
+// confChangeRefusal returns the reason for refusing a configuration change, or "" to accept it. This
+// version validates the change first, and only then checks whether another change is pending.
 func (r *raft) confChangeRefusal(e pb.Entry) string {
 	cc, err := decodeConfChange(e)
 	if err == nil {

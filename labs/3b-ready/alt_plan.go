@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package raft
 
-// Plan starts with a plan in which everything waits for the save, and then moves forward what it can.
+// Plan decides which messages and committed entries in rd must wait until rd has been saved. This
+// version first assumes that everything must wait, and then picks out what can be handled immediately.
 func (p *Planner) Plan(rd Ready) (plan Plan) {
 	plan = Plan{
 		ApplyAfterSave: rd.CommittedEntries,

@@ -4,8 +4,8 @@
 // accept more than one correct answer.
 package tracker
 
-// IsPaused does not need to switch on the state, because ResetState clears the fields that belong to the
-// other states.
+// IsPaused reports whether the leader must stop sending entries to this member for now. This version
+// does not switch on the state, because ResetState clears the fields that belong to the other states.
 func (pr *Progress) IsPaused() bool {
 	return pr.State == StateSnapshot || pr.ProbeSent || pr.Inflights.Full()
 }

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package raft
 
-// noteSent advances Next by the number of entries, instead of reading the index of the last one.
+// noteSent updates a member's progress after ents have been sent to it. This version advances Next by
+// the number of entries, instead of reading the index of the last entry.
 func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	pr.ProbeSent = pr.State == tracker.StateProbe
 	if pr.State == tracker.StateReplicate && len(ents) > 0 {
@@ -13,7 +14,8 @@ func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	}
 }
 
-// fillWindow uses recursion instead of a loop.
+// fillWindow sends append messages until the member is up to date or has too many of them in flight.
+// This version uses recursion instead of a loop.
 func (r *raft) fillWindow(to uint64, pr *tracker.Progress) {
 	if r.needsAppend(pr) && !pr.IsPaused() && r.sendAppend(to, pr) {
 		r.fillWindow(to, pr)

@@ -5,8 +5,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
-// rule's name, by which the planted bugs in labs/bugs refer to it.
+// These are the rules that the lab's tests cite when they fail. Each rule begins with its name,
+// followed by a colon. The bugs that are planted to check the tests (see labs/bugs) refer to the rules
+// by these names.
 var (
 	ruleForward = explain.Rule(lang.Text{
 		EN: "forwarding: a follower forwards only its own reads, and only if it knows the leader (task 3C.1)",

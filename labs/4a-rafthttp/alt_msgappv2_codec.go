@@ -10,13 +10,15 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// continues compares m with the header that the receiver would rebuild from the short form.
+// continues reports whether m begins where the previous append ended, in the same term, so that it can
+// be sent without a header. This version compares m with the header that the receiver would rebuild.
 func (s streamPosition) continues(m *pb.Message) bool {
 	rebuilt := [3]uint64{s.term, s.term, s.index}
 	return rebuilt == [3]uint64{m.Term, m.LogTerm, m.Index}
 }
 
-// encode updates the stream position in one place, for both the short and the full form.
+// encode writes m to the stream. This version updates the stream position in one place, whether m is
+// written in full or in the short form, which omits the header.
 func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 	if isLinkHeartbeatMessage(m) {
 		e.buf = append(e.buf, msgTypeLinkHeartbeat)
@@ -44,7 +46,8 @@ func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 	return e.spill()
 }
 
-// decodeAppEntries reads each entry into a buffer of its own, so that no memory is shared.
+// decodeAppEntries reads an append message that was sent without a header. This version reads each entry
+// into a buffer of its own, so that the entries share no memory.
 func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 	m = pb.Message{Type: pb.MsgApp, From: d.remote, To: d.local, Term: d.term, LogTerm: d.term, Index: d.index}
 	n, err := readUint64(d.r, &d.scratch)

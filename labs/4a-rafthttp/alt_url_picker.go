@@ -6,7 +6,8 @@ package rafthttp
 
 import "net/url"
 
-// unreachable rotates the list so that the failed address comes last.
+// unreachable switches to the next URL if u is the current one. This version rotates the list so that
+// the failed URL comes last.
 func (p *urlPicker) unreachable(u url.URL) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

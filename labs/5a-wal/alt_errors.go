@@ -6,7 +6,8 @@ package wal
 
 import "fmt"
 
-// CheckComplete applies the same check to each of the two indexes in turn.
+// CheckComplete returns an error if the log ends before the commit index or the consistent index. This
+// version uses one helper function for both checks.
 func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
 	beyond := func(index uint64, witness string) error {
 		if index <= lastIndex {

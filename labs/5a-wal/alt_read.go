@@ -11,9 +11,10 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// place truncates the list at the entry's position, and then appends the entry.
+// place adds e to the entries read so far. This version truncates the list at the position of e, and
+// then appends e.
 func (r *replay) place(e raftpb.Entry) error {
-	before := e.Index - r.start.Index - 1 // the number of entries that precede it
+	before := e.Index - r.start.Index - 1 // the number of entries that precede e
 	if before > r.length {
 		return fmt.Errorf("entry %d follows entry %d: %w", e.Index, r.start.Index+r.length, ErrSliceOutOfRange)
 	}

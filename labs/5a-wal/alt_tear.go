@@ -9,7 +9,8 @@ import (
 	"encoding/binary"
 )
 
-// isTornEntry finds the last nonzero byte, and decides based on where in the record that byte is.
+// isTornEntry reports whether the record at the start of tail was only partly written. This version
+// finds the last nonzero byte, and decides based on where that byte lies relative to the record.
 func isTornEntry(tail []byte, offset int64) bool {
 	last := len(tail) - 1
 	for last >= 0 && tail[last] == 0 {
@@ -54,7 +55,7 @@ func contradicts(written []byte, recordBytes int64) bool {
 	return !endsHere || recordBytes <= int64(len(written))
 }
 
-// hasLostSector checks each of the file's sectors that lies entirely within the record.
+// hasLostSector reports whether a record at the given file offset contains a whole disk sector of zeros.
 func hasLostSector(record []byte, offset int64) bool {
 	for sector := (offset + sectorBytes - 1) / sectorBytes; ; sector++ {
 		begin := sector*sectorBytes - offset

@@ -15,7 +15,8 @@ func (w *WAL) finishTail() error {
 	return err
 }
 
-// fillHead closes the spare file in a deferred call.
+// fillHead writes and syncs the first records of a new segment in the spare file. This version closes
+// the file in a deferred call.
 func (w *WAL) fillHead(spare spareFile) (enc *encoder, err error) {
 	defer func() { err = errors.Join(err, spare.Close()) }()
 	enc = newEncoder(spare.File, 0, w.encoder.crc)

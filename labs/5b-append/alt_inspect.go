@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package wal
 
-// ValidSnapshotEntries reads the log twice, first to find the last state and then to collect the snapshots.
+// ValidSnapshotEntries returns the snapshot records in the log that a restart can use. This version reads
+// the log twice, first to find the last HardState and then to collect the snapshots.
 func (c Config) ValidSnapshotEntries(dir string) (valid []walpb.Snapshot, err error) {
 	var last raftpb.HardState
 	for _, wanted := range []int64{StateType, SnapshotType} {

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package wal
 
-// Save decides whether to sync by comparing with the old state, and handles all failures in one place.
+// Save appends the entries and the state to the log. This version decides whether to sync by comparing
+// the new state with the old one, and handles all failures in one place.
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package snap
 
-// LoadNewestAvailable puts the log's snapshot records in a set, instead of searching the list each time.
+// LoadNewestAvailable loads the newest snapshot that matches one of the log's snapshot records. This
+// version puts the records in a set, instead of searching the list for each snapshot.
 func (s *Snapshotter) LoadNewestAvailable(walSnaps []walpb.Snapshot) (*raftpb.Snapshot, error) {
 	named := map[walpb.Snapshot]bool{}
 	for _, w := range walSnaps {

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package mvcc
 
-// generations splits the revisions from newest to oldest, so it finds the last generation first.
+// generations splits the key's revisions into generations, each of which runs from the key's creation to
+// its deletion, if any. This version works backward from the newest revision.
 func (ki *keyIndex) generations() [][]Revision {
 	var all [][]Revision
 	revs := ki.revs()
@@ -19,7 +20,8 @@ func (ki *keyIndex) generations() [][]Revision {
 	return all
 }
 
-// open first handles a key that does not exist, and then looks at whether the key has a past.
+// open returns the key's current generation, or the zero value if the key does not exist. This version
+// handles a missing key first, and only then looks at ki.past.
 func (ki *keyIndex) open() generation {
 	if ki.newest.Main == 0 || ki.newest.Tombstone {
 		return generation{}
@@ -30,7 +32,8 @@ func (ki *keyIndex) open() generation {
 	return generation{created: ki.newest.Main, ver: 1}
 }
 
-// put computes the key's new generation from the open one, and then records the revision.
+// put records a write of the key at rev, and returns the updated generation. This version computes that
+// generation from the current one before it records the revision.
 func (ki *keyIndex) put(rev Revision) generation {
 	before := ki.open()
 	after := generation{created: rev.Main, ver: before.ver + 1}
@@ -41,7 +44,8 @@ func (ki *keyIndex) put(rev Revision) generation {
 	return after
 }
 
-// newestAt does a linear search, starting at the newest revision.
+// newestAt returns the key's newest change at or before revision at, and reports whether there is one.
+// This version does a linear search, starting at the newest change.
 func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	revs := ki.revs()
 	for i := len(revs) - 1; i >= 0; i-- {
@@ -52,8 +56,8 @@ func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	return Revision{}, false
 }
 
-// needs keeps a change below the compact revision only if it is a put that no other change up to that
-// revision has superseded.
+// needs reports whether a compaction at compactRev must keep the change rev. A change before compactRev
+// is kept only if it is a put that no later change up to compactRev has superseded.
 func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 	if rev.Main < compactRev && rev.Tombstone {
 		return false

@@ -12,7 +12,8 @@ func (h *watchHub) progress(w *watcher) {
 	h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev})
 }
 
-// deliver serves the matched watchers in reverse order.
+// deliver sends a transaction's events to the watchers that they match. This version goes through the
+// watchers in reverse order.
 func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	defer h.flush()
 	for _, w := range slices.Backward(h.matched) {
@@ -29,7 +30,8 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	h.matched = slices.Delete(h.matched, 0, len(h.matched))
 }
 
-// advance completely handles each watcher, including the flush, before it moves on to the next.
+// advance sends each watcher its events from a chunk of the history, and moves it past the chunk. This
+// version finishes with each watcher, including the flush, before it turns to the next.
 func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	h.pass.next = chunk.end + 1
 	for _, w := range watchers {

@@ -5,8 +5,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
-// rule's name, by which the planted bugs in labs/bugs refer to it.
+// These are the rules that the lab's tests cite when they fail. Each rule begins with its name,
+// followed by a colon. The bugs that are planted to check the tests (see labs/bugs) refer to the rules
+// by these names.
 var (
 	ruleProgress = explain.Rule(lang.Text{
 		EN: "progress: a synced watcher, even one that starts at the next revision, gets a response with its ID and the hub's revision, if there is room; `h.flush` makes it visible (task 6B.1; book §6.2.2)",

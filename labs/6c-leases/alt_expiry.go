@@ -12,7 +12,9 @@ func (c *core) life(l *lease) time.Duration {
 	return seconds(n)
 }
 
-// expired removes the due leases from the queue, and schedules their next offers in a second loop.
+// expired returns up to limit expired leases for the caller to revoke, and schedules each of them to be
+// returned again after retryInterval. This version first removes the leases from the queue, and
+// reschedules them in a second loop.
 func (c *core) expired(now time.Time, limit int) (list []*Lease) {
 	for l := c.offers.first(); l != nil && len(list) < limit && !now.Before(l.offer.at); l = c.offers.first() {
 		if !l.expired(now) {

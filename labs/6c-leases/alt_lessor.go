@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package lease
 
-// Revoke removes the lease from memory before it deletes the record.
+// Revoke deletes a lease and its keys. This version removes the lease from memory before it deletes the
+// lease's record from the backend.
 func (s *lessor) Revoke(id ID) error {
 	if _, err := s.keysOf(id); err != nil {
 		return err

@@ -5,8 +5,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
-// rule's name, by which the planted bugs in labs/bugs refer to it.
+// These are the rules that the lab's tests cite when they fail. Each rule begins with its name,
+// followed by a colon. The bugs that are planted to check the tests (see labs/bugs) refer to the rules
+// by these names.
 var (
 	ruleLife = explain.Rule(lang.Text{
 		EN: "life after a promotion: it is the checkpoint if checkpoints are enabled and there is one, and otherwise the full TTL; convert it with `seconds`, and leave it to the caller to add extend (task 6C.1; book §6.2.3)",

@@ -6,7 +6,8 @@ package membership
 
 import "insideetcd/ch01-intro/ids"
 
-// RemoveMember updates the maps in memory before it updates the stores.
+// RemoveMember removes a member from the cluster. This version updates the maps in memory before it
+// updates the backend and the v2 store.
 func (c *RaftCluster) RemoveMember(id ids.ID) {
 	places := c.stores()
 	c.mu.Lock()

@@ -23,7 +23,8 @@ func (c *RaftCluster) UpdateConfChange(id ids.ID, peerURLs []string) raftpb.Conf
 	return cc
 }
 
-// validate expresses all of its checks as a single switch statement.
+// validate returns an error if cc cannot be applied to the given members. This version expresses all of
+// the checks as a single switch statement.
 func validate(cc raftpb.ConfChange, members map[ids.ID]*Member, removed map[ids.ID]bool) error {
 	ctx, err := decodeContext(cc)
 	adds := cc.Type == raftpb.ConfChangeAddNode || cc.Type == raftpb.ConfChangeAddLearnerNode

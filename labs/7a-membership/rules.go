@@ -5,8 +5,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
-// rule's name, by which the planted bugs in labs/bugs refer to it.
+// These are the rules that the lab's tests cite when they fail. Each rule begins with its name,
+// followed by a colon. The bugs that are planted to check the tests (see labs/bugs) refer to the rules
+// by these names.
 var (
 	ruleUpdate = explain.Rule(lang.Text{
 		EN: "an update is only a proposal: it is a ConfChangeUpdateNode for the ID, whose context is the member with a sorted copy of the URLs (task 7A.1; book §7.2)",

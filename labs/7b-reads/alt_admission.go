@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package admission
 
-// Read assumes that the first step is to catch up, and replaces that step if the read does not need it.
+// Read starts a read and returns its first step. This version assumes that the member must first catch
+// up with the leader, and replaces that step if the read is not linearizable.
 func (c *Control) Read(needs Freshness) (Read, Step) {
 	r := Read{c: c, needs: needs}
 	step := Step{Do: CatchUp}
@@ -14,7 +15,8 @@ func (c *Control) Read(needs Freshness) (Read, Step) {
 	return r, step
 }
 
-// CaughtUp handles the successful case first.
+// CaughtUp returns the next step of a read after the member has tried to catch up with the leader. This
+// version handles the successful case first.
 func (r *Read) CaughtUp(err error) Step {
 	if err == nil {
 		return r.identify()
@@ -22,7 +24,8 @@ func (r *Read) CaughtUp(err error) Step {
 	return refuse(cmp.Or(r.refusal, err))
 }
 
-// Identified tracks a denied permission separately from an error in the read itself.
+// Identified continues a read after the caller has been identified: it checks the caller's permission
+// and performs the read. This version tracks a denied permission separately from an error in the read.
 func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) error, do func() error) Step {
 	if err != nil {
 		return refuse(err)

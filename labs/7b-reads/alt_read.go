@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package etcdserver
 
-// linearizableReadLoop leaves the waiting in each round to the helper catchUp.
+// linearizableReadLoop serves linearizable reads in rounds, in which all waiting reads share one read
+// index. This version moves the waiting for that index into the catchUp method.
 func (r *readers) linearizableReadLoop() {
 	for {
 		select {
@@ -29,7 +30,8 @@ func (r *readers) catchUp(changed <-chan struct{}) error {
 	return r.applied.wait(r.callers.running, index)
 }
 
-// awaitAnswer calls itself again after a response that belongs to another round, instead of looping.
+// awaitAnswer waits for the response to any of the given ReadIndex requests. If it receives a response
+// to some other request, this version calls itself again instead of looping.
 func (r *readers) awaitAnswer(
 	attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{}, deadline context.Context,
 ) (index uint64, answered bool, err error) {

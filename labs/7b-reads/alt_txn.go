@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package apply
 
-// IsTxnSerializable searches the operations twice instead of counting them.
+// IsTxnSerializable reports whether a transaction has at least one operation and consists only of
+// serializable reads. This version searches the operations twice instead of counting them.
 func IsTxnSerializable(r *pb.TxnRequest) bool {
 	local := func(op *pb.RequestOp) bool { return op.GetRequestRange().GetSerializable() }
 	return anyOp(r, local) && !anyOp(r, func(op *pb.RequestOp) bool { return !local(op) })

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package concurrency
 
-// IsOwner builds a condition that is always false from the fact that a version is never negative.
+// IsOwner returns a transaction condition that is true while m holds the lock. If m has not acquired the
+// lock, this solution returns "version < 0", which is always false.
 func (m *Mutex) IsOwner() clientv3.Cmp {
 	if m.rev == 0 {
 		return clientv3.Compare(clientv3.Version(m.key), "<", 0)
@@ -12,7 +13,8 @@ func (m *Mutex) IsOwner() clientv3.Cmp {
 	return clientv3.Compare(clientv3.CreateRevision(m.key), "=", m.rev)
 }
 
-// Unlock returns ErrLockReleased from one place, whether it is the token or the key that is missing.
+// Unlock releases the lock. This version returns ErrLockReleased from a single place, both if m has not
+// acquired the lock and if its key has been deleted.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev > 0 {
 		if found, err := m.release(ctx); found || err != nil {

@@ -4,7 +4,8 @@
 // accept more than one correct answer.
 package concurrency
 
-// release returns early if the key could not be removed.
+// release deletes the session's key, and reports whether the key still existed. This version returns
+// early if the deletion fails.
 func (p *position) release(ctx context.Context) (found bool, err error) {
 	if found, err = p.session.remove(ctx, p.createdAt(p.rev)); err != nil {
 		return false, err
@@ -13,7 +14,8 @@ func (p *position) release(ctx context.Context) (found bool, err error) {
 	return found, nil
 }
 
-// tryAcquire reads the oldest key in both branches of the transaction, and then checks whether it is its own.
+// tryAcquire takes the lock without waiting, or returns ErrLocked. This version reads the oldest key in
+// both branches of the transaction, and then checks whether that key is the session's own.
 func (p *position) tryAcquire(ctx context.Context) error {
 	if ctx.Err() != nil || p.session.waitRemoved(ctx, p.key) != nil {
 		return ctx.Err()
@@ -35,7 +37,8 @@ func (p *position) tryAcquire(ctx context.Context) error {
 	return ErrLocked
 }
 
-// look reads the whole queue with a single Get instead of a transaction.
+// look finds the key just ahead of the session's key in the queue of waiters. This version reads the
+// whole queue with a single Get instead of a transaction.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	oldestFirst := clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)
 	r, err := p.session.client.Get(ctx, p.prefix, clientv3.WithPrefix(), oldestFirst)
@@ -52,7 +55,8 @@ func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	return view{}, nil
 }
 
-// waitDeleted skips put events in its callback, instead of having the server filter them out.
+// waitDeleted waits until key is deleted. This version skips put events in its callback, instead of
+// having the server filter them out.
 func waitDeleted(ctx context.Context, client *clientv3.Client, key string, rev int64) error {
 	return watch(ctx, client, key, rev, func(_ *pb.ResponseHeader, e *clientv3.Event) bool {
 		return e.Type == clientv3.EventTypePut

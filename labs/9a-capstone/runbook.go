@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// forms lists every line that a runbook may contain. $X is a placeholder for one of the members $A, $B
-// and $C. No form has a free argument, so a submitted runbook cannot refer to an arbitrary file, address
-// or program.
+// forms lists every command that a student's runbook (a script for repairing the cluster) may contain.
+// $X is a placeholder for one of the members $A, $B and $C. All other arguments are fixed, so a
+// submitted runbook cannot refer to an arbitrary file, address or program.
 var forms = []string{
 	"cluster stop $X",
 	"cluster kill $X",
@@ -34,10 +34,10 @@ var forms = []string{
 
 const maxCommands = 30
 
-// command is one line of a runbook.
+// command is one line of a runbook, the script with which a student repairs the cluster.
 type command struct {
 	line int    // the line number, starting at 1
-	form string // one of forms
+	form string // the element of forms that the line matches
 	role string // the member that replaces $X, or "" if the form has no $X
 }
 

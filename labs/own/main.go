@@ -1,5 +1,6 @@
-// Command own is the labs program together with the judge for "Build your own etcd" (see README.md).
-// Running `go run ./labs start own DIR` builds it into the new workspace, where students call it ./labs.
+// Command own is the labs program together with the judge that tests students' nodes in "Build your own
+// etcd" (see README.md). Running `go run ./labs start own DIR` builds this command in the new workspace,
+// where students run it as ./labs.
 package main
 
 import (

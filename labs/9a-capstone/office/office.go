@@ -37,12 +37,12 @@ func (o Office) Seat(ctx context.Context, order Order) (int, error) {
 	return seat, nil
 }
 
-// Sell sells the next free seat to an order and returns its number. If the order already has a seat, Sell
-// returns that one. If Sell returns an error from the cluster, the seat may or may not have been sold.
+// Sell sells the next free seat to an order and returns the seat number. If the order already has a seat,
+// Sell returns that seat. After an error from the cluster, the seat may or may not have been sold.
 func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	for {
-		// Every sale changes lastKey. Because it is read first, checking that it has not changed also
-		// guarantees that the later reads are still valid.
+		// Every sale changes lastKey, so read that key first. If the transaction below finds it
+		// unchanged, then everything else that was read in between is still valid too.
 		last, err := o.KV.Get(ctx, lastKey)
 		if err != nil {
 			return 0, err
@@ -69,8 +69,8 @@ func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	}
 }
 
-// number returns the numeric value of the key that a read found, and the revision at which it was last
-// modified. Both are 0 if the key does not exist.
+// number returns the integer stored in the first key of a Get response, and the revision at which that
+// key was last modified. Both are 0 if the response contains no key.
 func number(found []*mvccpb.KeyValue) (n int, modRevision int64) {
 	if len(found) == 0 {
 		return 0, 0

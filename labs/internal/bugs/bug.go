@@ -23,7 +23,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Bug is a planted bug, as stored in the JSON files in labs/bugs.
+// Bug is a planted bug: a deliberate mistake in the project's code that a test must catch. The bugs are
+// stored in the JSON files in labs/bugs.
 type Bug struct {
 	ID      string `json:"id"`      // a unique name, such as "ch06-tombstone-dropped"
 	Package string `json:"package"` // a directory relative to the module root, such as "ch06-storage/mvcc"
@@ -55,7 +56,8 @@ type Bug struct {
 // Path returns the path of the file that the bug changes, relative to the module root.
 func (b Bug) Path() string { return b.Package + "/" + b.File }
 
-// Plant applies the bug to o. It returns an error if the code has changed so that the bug no longer fits.
+// Plant applies the bug to the overlay o. It returns an error if the code has changed so that b.Find no
+// longer occurs exactly once.
 func (b Bug) Plant(o *overlay.Overlay) error { return o.Replace(b.Path(), b.Find, b.Replace) }
 
 // Test returns the directory and the name of the test that must catch the bug.
@@ -74,7 +76,8 @@ func (b Bug) Name() string {
 	return strings.TrimPrefix(strings.TrimSpace(name), "regression ")
 }
 
-// All returns every planted bug in the clone at root, ordered by file name and then by position.
+// All returns every planted bug in the checkout at root, ordered by the name of its JSON file and then
+// by its position in that file.
 func All(root string) ([]Bug, error) {
 	clone := os.DirFS(root)
 	names, _ := fs.Glob(clone, "labs/bugs/*.json") // sorted; the pattern is valid
@@ -149,8 +152,8 @@ func Select(all []Bug, ids []string) ([]Bug, error) {
 	return selected, nil
 }
 
-// Sample returns a pseudorandom selection of n bugs. The selection is determined by the string by, such
-// as a commit hash, so the same string always selects the same bugs.
+// Sample returns a pseudorandom selection of n bugs. The last argument, for example a commit hash, acts
+// as the seed, so the same string always selects the same bugs.
 func Sample(all []Bug, n int, by string) []Bug {
 	weight := func(b Bug) []byte {
 		sum := sha256.Sum256([]byte(by + "\x00" + b.ID))

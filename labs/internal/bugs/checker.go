@@ -23,7 +23,7 @@ type Verdict string
 const (
 	Caught       Verdict = "caught"
 	Survived     Verdict = "survived"       // the test passes despite the bug
-	Stale        Verdict = "stale"          // the bug no longer fits the code
+	Stale        Verdict = "stale"          // the code has changed, so the bug cannot be planted
 	NoBuild      Verdict = "does not build" // the code does not compile with the bug
 	TimedOut     Verdict = "timeout"        // the test hangs or prints too much
 	RuleNotNamed Verdict = "rule not named" // the test fails, but no assertion names the bug's rule
@@ -48,8 +48,8 @@ const timeLimit = 60 * time.Second
 type Checker struct {
 	Root string
 
-	// Planted and Clean are the options for the builds with and without a bug. If either sets Keep,
-	// Check must not be called concurrently.
+	// Planted and Clean are the build options with and without a bug, respectively. If the Keep field
+	// of either is set, Check must not be called concurrently.
 	Planted, Clean runner.Options
 
 	mu    sync.Mutex
@@ -118,8 +118,8 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 	return nil
 }
 
-// CheckAll checks the bugs concurrently, using the given number of workers. It calls seen with each
-// result in the order of all, and stops at the first error.
+// CheckAll checks the bugs concurrently, using the given number of workers. It passes the results to the
+// seen callback in the same order as the bugs, and stops at the first error.
 func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen func(Result)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -166,8 +166,8 @@ func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen fun
 	return context.Cause(ctx)
 }
 
-// passesWithout returns an error unless the test passes without any bug. It runs each test only once,
-// however many bugs name it.
+// passesWithout returns an error unless the test passes when no bug is planted. The result is cached, so
+// a test that is responsible for several bugs is run only once.
 func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags []string) error {
 	key := strings.Join(append([]string{folder, test}, flags...), " ")
 	h.mu.Lock()
@@ -212,7 +212,7 @@ func judge(b Bug, result runner.Result) Verdict {
 		return Survived
 	case runner.TimedOut, runner.TooMuchOutput:
 		return TimedOut
-	case runner.Failed: // the output decides
+	case runner.Failed: // the verdict depends on the output, which is examined below
 	default:
 		return RuleNotNamed
 	}
@@ -222,8 +222,8 @@ func judge(b Bug, result runner.Result) Verdict {
 		return TimedOut
 	}
 
-	// A panic counts only if its own message names the rule. That is true of an invariant check in the
-	// code, but not of an accidental crash.
+	// A panic counts as catching the bug only if the panic message names the rule. An invariant check
+	// in the code produces such a message, but an accidental crash does not.
 	if message := panicked.FindString(output); message != "" {
 		output = message
 	} else if !assertion.MatchString(output) {
@@ -235,8 +235,8 @@ func judge(b Bug, result runner.Result) Verdict {
 	return Caught
 }
 
-// mentions reports whether text contains the name of a rule as whole words. The name of a test counts
-// too. For example, TestRegression_S7_… mentions "S7", and TestLaterTermOverwrites mentions "later term
+// mentions reports whether text contains the name of a rule as whole words, or as part of the name of a
+// test. For example, TestRegression_S7_… mentions "S7", and TestLaterTermOverwrites mentions "later term
 // overwrites".
 func mentions(text, rule string) bool {
 	word := regexp.MustCompile(`(?i)(^|[^\pL\pN])` + regexp.QuoteMeta(rule) + `($|[^\pL\pN])`)

@@ -17,15 +17,15 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// Effect describes how a program behaves when a planted bug removes one of its rules.
+// Effect describes how a planted bug changes the behavior of a program.
 type Effect struct {
 	Status  runner.Status
 	Changes []string // a short diff of the program's output, or nil if the output is the same
 }
 
-// Without runs the program b.Show twice, first without the bug and then with it, and compares the
-// output in the reader's language. The second run is considered to hang if it takes longer than twice
-// the first run plus grace.
+// Without shows what happens without the rule that b breaks. It runs the program b.Show twice, first
+// without the bug and then with it, and compares the output in the reader's language. The second run
+// times out after twice the duration of the first, plus the grace period.
 func Without(ctx context.Context, root string, b Bug, reader lang.Language, grace time.Duration) (Effect, error) {
 	planted := overlay.New(root)
 	if err := b.Plant(planted); err != nil {
@@ -70,8 +70,8 @@ func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.
 // because they contain addresses and paths that vary from run to run and from machine to machine.
 var stack = regexp.MustCompile(`(?m)^(\[signal .*\n|goroutine \d+ .*\n(.+\n)*\n?)`)
 
-// changes finds the first paragraph in which two outputs differ, and returns a diff of it as formatted
-// by compare. It returns nil if there is no difference.
+// changes finds the first paragraph in which two outputs differ, and returns a diff of that paragraph
+// (see [compare]). It returns nil if there is no difference.
 func changes(before, after string) []string {
 	old, now := paragraphs(before), paragraphs(after)
 	for i := range max(len(old), len(now)) {
@@ -103,10 +103,10 @@ func at(all [][]string, i int) []string {
 }
 
 // compare returns a short diff of two lists of lines. Removed lines begin with "- " and added lines with
-// "+ ". For context, it keeps the headline and the line before each change, and it replaces the
-// unchanged lines in between with "…".
+// "+ ". For context, it keeps the opening lines (see [headline]) and the line before each change, and
+// it replaces the unchanged lines in between with "…".
 func compare(old, now []string) (lines []string) {
-	shown := 0 // the lines of old before this index have been dealt with
+	shown := 0 // the lines in old[:shown] have already been added or skipped
 
 	// keep adds old[from:to] as context, marking any gap before it.
 	keep := func(from, to int) {
@@ -139,8 +139,8 @@ func compare(old, now []string) (lines []string) {
 	return lines
 }
 
-// headline returns the number of lines that introduce a paragraph. This is the first line, plus any
-// "# " comments that directly follow it, as in a shell script.
+// headline returns the number of lines that introduce a paragraph: the first line, plus any lines
+// directly after it that begin with "# ", like comments in a shell script.
 func headline(paragraph []string) int {
 	n := 1
 	for n < len(paragraph) && strings.HasPrefix(paragraph[n], "# ") {

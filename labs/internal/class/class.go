@@ -36,8 +36,8 @@ type Subject interface {
 	// submission's fault.
 	Grade(ctx context.Context, files fs.FS, student string) (report.Report, error)
 
-	// Inputs returns a string that covers everything that the grade depends on, apart from the clone
-	// and the student's ID. A saved report is reused as long as this string stays the same.
+	// Inputs returns a string that captures everything that the grade depends on, apart from the
+	// project's own code and the student's ID. A saved report is reused while this string is unchanged.
 	Inputs(files fs.FS) (string, error)
 
 	// Sources returns the files of a submission that are compared for similarity.
@@ -50,11 +50,11 @@ type Subject interface {
 	Close()
 }
 
-// Class grades one subject for all students.
+// Class grades one assignment for all students.
 type Class struct {
 	Subject  Subject
-	Root     string        // the root of the clone
-	In       lang.Language // the language of the table
+	Root     string        // the root of the teacher's clone of this project
+	In       lang.Language // the language of the table of results
 	Students []string      // the IDs of all students in the class
 	Journal  string        // the file in which finished reports are saved
 	Progress io.Writer     // receives one line for each submission
@@ -82,8 +82,9 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	return table, c.compare(table.graded())
 }
 
-// gradeAll fills in the reports of the rows. It grades two submissions concurrently only if each can
-// have its own core, because an endless loop in one must not cause a timeout in the other.
+// gradeAll grades the submission of each row and stores the report in that row. It grades two
+// submissions concurrently only if each can have its own CPU core, because an endless loop in one
+// submission must not cause a timeout in the other.
 func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	version, err := module.Digest(c.Root)
 	if err != nil {
@@ -117,9 +118,9 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	return group.Wait()
 }
 
-// collect returns a row for each submission in dir, and one for each student who handed in nothing. If
-// several submissions claim to be from the same student, each gets a row. Otherwise a classmate could
-// displace a student's work by submitting under their ID.
+// collect returns a row for each submission in dir, and a row for each student who handed in nothing. If
+// several submissions claim to be from the same student, each gets a row. Otherwise someone could
+// displace a classmate's work by submitting under that classmate's ID.
 func (c Class) collect(dir string) (Table, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -150,8 +151,9 @@ func (c Class) collect(dir string) (Table, error) {
 	return append(table, unassigned...), nil
 }
 
-// owner returns the student who made the submission at the path name. A file name that is a student's
-// ID takes precedence over the ID recorded inside, so the teacher can fix a wrong ID by renaming the file.
+// owner returns the ID of the student who made the submission at the given path. If the file name is a
+// student's ID, it takes precedence over the ID recorded in the submission, so the teacher can fix a
+// wrong ID by renaming the file.
 func (c Class) owner(name string) (string, error) {
 	files, closer, err := lab.Open(name)
 	if err != nil {
@@ -177,8 +179,8 @@ func (c Class) owner(name string) (string, error) {
 	return "", texts.Errorf(texts.NoOwner)
 }
 
-// grade fills in the row for the submission at the path name. It reports whether the result was taken
-// from the journal of an earlier run.
+// grade grades the submission at the given path and stores the result in row. It reports whether it
+// reused a result that an earlier run had saved in the journal.
 func (c Class) grade(
 	ctx context.Context, reports *journal.Journal[report.Report], name string, row *Row,
 ) (resumed bool, err error) {

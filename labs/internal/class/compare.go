@@ -2,11 +2,12 @@ package class
 
 import "insideetcd/labs/internal/similar"
 
-// notablePercent is the similarity at or above which the table's notes list the shared lines.
+// notablePercent is the similarity, in percent, at or above which a class's results list the lines that
+// two solutions share.
 const notablePercent = 70
 
-// compare records in each row how much code the submission shares with the reference, and how much
-// with the most similar submission by another student.
+// compare records in each row how much code the submission shares with the reference solution, and how
+// much it shares with the most similar submission by another student.
 func (c Class) compare(rows Table) error {
 	baseline, reference, err := c.Subject.Baseline()
 	if err != nil {

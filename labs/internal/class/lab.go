@@ -23,8 +23,8 @@ type Lab struct {
 	Grader grade.Grader
 	Key    course.Key
 
-	// The reference is built on the first call to Grade, so that nothing has to be compiled if all
-	// reports come from the journal.
+	// The reference solution is built on the first call to Grade, so that nothing has to be compiled
+	// if all reports were saved by an earlier run.
 	building sync.Once
 	err      error // the result of that build
 }
@@ -62,8 +62,8 @@ func (c *Lab) Inputs(files fs.FS) (string, error) {
 	return inputs, err
 }
 
-// Baseline implements [Subject]. It derives the baseline from the starter code, the reference and the
-// lab's alternative solution.
+// Baseline implements [Subject]. The code that the similarity check ignores consists of the starter
+// code, and of whatever the reference solution and the lab's alternative solution have in common.
 func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
 	l := c.Grader.Lab
 	clone := os.DirFS(c.Grader.Root)
@@ -93,7 +93,7 @@ func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
 	return baseline, baseline.Read(reference), nil
 }
 
-// Sources implements [Subject]. It returns the files that contain the functions of the tasks.
+// Sources implements [Subject]. It returns the files that contain the functions that students write.
 func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
 	files, err := c.Grader.Lab.Files(c.Grader.Root)
 	sources := similar.Files{}

@@ -25,7 +25,7 @@ type Row struct {
 
 	Closest     string        // the student with the most similar submission
 	InClosest   similar.Share // the code shared with that submission
-	InReference similar.Share // the code shared with the reference
+	InReference similar.Share // the code shared with the reference solution
 
 	submissions int           // the number of submissions attributed to this student
 	files       similar.Files // the source files to compare
@@ -40,8 +40,8 @@ func headings(in lang.Language) []string { return strings.Split(texts.ClassColum
 
 func (r *Row) name() string { return strings.TrimSpace(r.Student + "  " + r.File) }
 
-// cells returns the text of the row for each of the headings. A row that was not graded has empty
-// cells rather than zeros.
+// cells returns the text of each of the row's columns. A row that was not graded has empty cells
+// rather than zeros.
 func (r *Row) cells() []string {
 	cells := []string{r.Student, strconv.Itoa(r.Report.Points())}
 	for _, part := range report.Parts {
@@ -65,7 +65,7 @@ func (r *Row) notes(in lang.Language) []string {
 		notes = append(notes, fmt.Sprintf(texts.HandedInTwice.In(in), r.submissions))
 	}
 
-	// Mention the first item with each status that suggests more than an ordinary mistake.
+	// These statuses suggest more than an ordinary mistake. Mention the first item that has each.
 	for _, status := range []string{"tampered", "unsafe", "refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
@@ -84,8 +84,8 @@ func (r *Row) notes(in lang.Language) []string {
 	return notes
 }
 
-// Write writes the table in one of the [report.Formats]. The formats for teaching platforms end up in
-// front of students, so they contain only the reports and omit the similarity comparison.
+// Write writes the table in one of the [report.Formats]. Students get to see the formats for teaching
+// platforms, so those formats contain only the reports and omit the similarity comparison.
 func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	switch format {
 	case "text":

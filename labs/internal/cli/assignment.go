@@ -10,8 +10,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// addAssignment applies an assignment to an existing workspace, as if it had been given to the start
-// command. It does not touch the student's own files.
+// addAssignment applies an assignment file from the teacher to an existing workspace, as if the file had
+// been passed to the start command. It does not touch the student's own files.
 func (p *program) addAssignment(file string) error {
 	l, state, err := p.workspace()
 	if err != nil {
@@ -24,7 +24,7 @@ func (p *program) addAssignment(file string) error {
 	state.Student = a.Student
 	state.Values = a.Labs[l.ID]
 
-	// These two steps depend on the variant, so they have to be checked again.
+	// These two steps depend on the values in the assignment, so they have to be checked again.
 	state.Done = slices.DeleteFunc(state.Done, func(id string) bool {
 		return id == l.Variant.ID || id == l.Checkpoint().ID
 	})

@@ -71,7 +71,7 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// bugs returns the root of the clone and all of its planted bugs.
+// bugs returns the root of the project's clone, and all the planted bugs that are listed there.
 func (p *program) bugs() (clone string, all []bugs.Bug, err error) {
 	if clone, err = p.clone(); err == nil {
 		all, err = bugs.All(clone)
@@ -91,7 +91,7 @@ func (p *program) showBug(r bugs.Result) {
 	p.show("  " + folder + "." + test)
 }
 
-// tail returns the last lines of a test's output, omitting those about tests that started or passed.
+// tail returns the last lines of a test's output, omitting lines that only say that a test started or passed.
 func tail(text string, lines int) string {
 	all := slices.DeleteFunc(strings.Split(strings.TrimSpace(text), "\n"), func(line string) bool {
 		line = strings.TrimSpace(line)
@@ -105,9 +105,9 @@ func tail(text string, lines int) string {
 
 func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n", "\n  | ") }
 
-// runWithout implements the without command, which shows what a rule is for. It plants a bug that removes
-// the rule, and shows how a program's output changes. If there are arguments after the bug's ID, it
-// passes them to `go run` instead of running the bug's own program.
+// runWithout implements the "without" command, which shows what a rule is for. It plants a bug that
+// removes the rule, and shows how the output of the bug's demo program changes. If there are arguments
+// after the bug's ID, it passes them to `go run` instead of running that demo.
 func runWithout(ctx context.Context, p *program, args []string) error {
 	flags := p.flags("without")
 	if err := parse(flags, args[:min(len(args), 1)]); err != nil {

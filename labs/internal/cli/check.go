@@ -21,8 +21,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// runCheck implements the check command. It exits with status 0 even if a test fails, because `go run`
-// would otherwise append "exit status 1" to the explanation.
+// runCheck implements the check command. The command exits with status 0 even if a test fails, because
+// `go run` would otherwise print "exit status 1" after the explanation of the failure.
 func runCheck(ctx context.Context, p *program, args []string) error {
 	set := p.flags("check")
 	watch := set.Bool("watch", false, texts.FlagWatch.In(p.in))
@@ -78,7 +78,7 @@ func (p *program) fingerprint(l lab.Lab) (string, error) {
 	for _, f := range files {
 		info, err := os.Stat(filepath.Join(p.root, filepath.FromSlash(f)))
 		if err != nil {
-			fmt.Fprintln(&b, f, "is missing") // an editor may be in the middle of replacing it
+			fmt.Fprintln(&b, f, "is missing") // an editor may be in the middle of replacing the file
 			continue
 		}
 		fmt.Fprintln(&b, f, info.ModTime(), info.Size())
@@ -86,8 +86,9 @@ func (p *program) fingerprint(l lab.Lab) (string, error) {
 	return b.String(), nil
 }
 
-// overlayFor returns the overlay with which a test is run, which is the same as in grading. The lab's
-// tests run on the student's functions, whereas the student's own test runs on the reference.
+// overlayFor returns the overlay for running the named test in the same way as in grading. The lab's
+// tests run on the student's functions, whereas the test that the student wrote runs on the reference
+// solution.
 func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.Overlay, error) {
 	o := overlay.New(state.Clone)
 	workspace := os.DirFS(p.root)
@@ -130,8 +131,8 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 	return binary, err
 }
 
-// warnOfImports prints a warning for each file with an import that grading would refuse. The check
-// command itself allows any import, which helps with debugging.
+// warnOfImports prints a warning for each file that imports a package that is not allowed in grading.
+// The check command itself allows any import, which helps with debugging.
 func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
 	grader := grade.Grader{Root: state.Clone, Lab: l, In: p.in}
 	files, err := l.Submitted(state.Clone)
@@ -157,7 +158,7 @@ type outcome struct {
 func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string) (outcome, error) {
 	limit := binary.TimeLimit()
 	if test == l.Hidden.Test {
-		limit = max(limit, time.Minute) // it runs many seeds
+		limit = max(limit, time.Minute) // this test runs with many seeds
 	}
 
 	limits := runner.Limits{Time: limit + 2*time.Second}
@@ -168,8 +169,8 @@ func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string)
 	return outcome{result, failing(test, result.Output)}, err
 }
 
-// check runs the test named only, or if that is empty, all tests up to the first one that does not
-// pass. It records the failure in the workspace's state for the trace and hint commands.
+// check runs the test with the given name. If the name is empty, it runs all tests up to the first one
+// that does not pass. It records a failure in the workspace's state for the trace and hint commands.
 func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
@@ -220,9 +221,9 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 // runSteps runs the tests of the lab's steps in order, up to the first one that does not pass. It takes
 // the IDs of the steps that had passed before, and returns the updated list.
 //
-// Steps that have already passed are run again, because a later change may have broken them. Usually
-// that takes milliseconds. Tests that run in real time take seconds, so for those it starts at the first
-// unfinished step and repeats the earlier ones last.
+// Steps that have already passed are run again, because a later change may have broken them. That
+// usually takes milliseconds. If the tests run in real time, however, it takes seconds, so runSteps
+// then starts at the first unfinished step and repeats the earlier steps last.
 func runSteps(
 	ctx context.Context, binary *runner.Binary, l lab.Lab, before []string,
 ) (ran []outcome, done []string, err error) {
@@ -247,7 +248,8 @@ func runSteps(
 	return ran, done, nil
 }
 
-// progress prints a line for each step, marking the finished ones and the one with the ID now.
+// progress prints a line for each of the lab's steps. It marks the finished steps, as well as the
+// current step, whose ID is the last argument.
 func (p *program) progress(l lab.Lab, state lab.State, now string) {
 	for _, t := range l.Steps() {
 		mark := "·"
@@ -298,7 +300,7 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 	if o.Status == runner.Todo {
 		if t, err := l.Task(o.Task); err == nil {
 			p.showTask(t)
-		} else { // what is missing is the student's own test
+		} else { // the unwritten function is the student's own test, not part of a task
 			p.say(texts.MoreWork, l.Folder, l.Mutants.File, l.Questions.File)
 		}
 		return
@@ -309,7 +311,7 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 		p.showCase(c)
 	} else {
 		fmt.Fprintln(p.out, grade.Reason(o.Result, p.in))
-		files, _ := l.Submitted(state.Clone) // build would have failed on this error
+		files, _ := l.Submitted(state.Clone) // p.build would already have reported an error
 		p.typed(texts.Where, placesIn(files, o.Output)...)
 	}
 	p.showValues(l, current(l, state), state)
@@ -333,13 +335,14 @@ func (p *program) showCase(c explain.Case) {
 	p.row(texts.Rule, c.Rule)
 }
 
-// watchLine matches the command for watching a failed simulation, which package clusters logs.
+// watchLine matches the line that package clusters logs when a simulation fails. The line contains a
+// command for replaying the simulation in a browser.
 var watchLine = regexp.MustCompile(`: watch: (go run .*)`)
 
 var stackFrame = regexp.MustCompile(`(?m)^\t((\S+\.go):\d+)`)
 
-// placesIn returns the first five positions in the given files that appear in the stack traces in a
-// test's output.
+// placesIn searches the stack traces in a test's output, and returns the first five file:line positions
+// that are in one of the given files.
 func placesIn(files []string, output string) (places []string) {
 	for _, m := range stackFrame.FindAllStringSubmatch(output, -1) {
 		if slices.Contains(files, m[2]) && !slices.Contains(places, m[1]) && len(places) < 5 {
@@ -352,7 +355,7 @@ func placesIn(files []string, output string) (places []string) {
 // storyBegins matches the empty log line that precedes each [explain.Story].
 var storyBegins = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
 
-// runTrace implements the trace command. It reruns the test that failed at the last check.
+// runTrace implements the trace command. It reruns the test that failed in the last check command.
 func runTrace(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
@@ -396,7 +399,7 @@ func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test st
 	}
 
 	if c, found := explain.Find(result.Output); found {
-		// If the log consists of just this failure's story, there is no need to print the story again.
+		// If the log above already shows the steps that led to the failure, do not print them again.
 		last := c.Given[strings.LastIndex(c.Given, "\n")+1:]
 		if stories <= 1 && strings.Contains(steps, last) {
 			c.Given = ""

@@ -32,12 +32,12 @@ import (
 
 // program holds the state that all commands share.
 type program struct {
-	root string        // the root of the clone or workspace in which the command was started
+	root string        // the root of the clone or student workspace in which the command was started
 	out  io.Writer     // receives the command's output
 	in   lang.Language // the user's language
 
-	commands []command // the commands that are available in this tree
-	isTrack  bool      // whether this is a workspace of the track, where the program is run as ./labs
+	commands []command // the commands that are available under root
+	isTrack  bool      // whether root is a "Build your own etcd" workspace, where the program is ./labs
 	langFlag string    // the value of the -lang flag, or "" if it was not given
 }
 
@@ -82,8 +82,8 @@ func commandNames() (names []string) {
 	return names
 }
 
-// withoutArguments adapts a command that takes no arguments. If it is given any, including -h, it
-// prints the list of commands instead.
+// withoutArguments adapts a function that takes no command-line arguments into a command. If the command
+// is given any arguments, even -h, it prints the list of commands instead of calling run.
 func withoutArguments(run func(context.Context, *program) error) func(context.Context, *program, []string) error {
 	return func(ctx context.Context, p *program, args []string) error {
 		if len(args) > 0 {
@@ -98,8 +98,9 @@ func withoutArguments(run func(context.Context, *program) error) func(context.Co
 // already been reported.
 var errReported = errors.New("error already reported")
 
-// Main runs the command given by the process's arguments, and exits with status 1 if it fails. The
-// judge is nil except in the program labs/own (see [track.Judge]).
+// Main runs the command given by the process's arguments, and exits with status 1 if the command fails.
+// The judge j tests the nodes that students write for "Build your own etcd" (see [track.Judge]). Every
+// program except labs/own passes nil.
 func Main(j track.Judge) {
 	judge = j
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -180,9 +181,9 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 			return err
 		}
 	}
-	state, _ := lab.ReadState(os.DirFS(p.root)) // a clone has no state
+	state, _ := lab.ReadState(os.DirFS(p.root)) // only a workspace has a state file
 	if p.langFlag == "" {
-		_ = p.in.Set(state.Lang) // if this is empty, the language of the environment stays in effect
+		_ = p.in.Set(state.Lang) // if Lang is empty, the environment's language stays in effect
 	}
 
 	err = c.run(ctx, p, args[1:])
@@ -203,8 +204,9 @@ func (p *program) command(name string) (command, bool) {
 	return command{}, false
 }
 
-// nearest returns the commands that the user may have meant by a mistyped name. This is all that cobra
-// is used for here, because it requires two dashes for flags and has help in only one language.
+// nearest returns the commands that the user may have meant by a mistyped name. This is the only use of
+// package cobra in the program, because cobra requires two dashes before a flag and prints its help in
+// only one language.
 func (p *program) nearest(typed string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, c := range p.commands {
@@ -248,10 +250,10 @@ func parse(set *flag.FlagSet, args []string) error {
 	return errReported
 }
 
-// cache returns the path of a file or directory that a command keeps for its next run. Git ignores it.
+// cache returns the path of a file or directory that a command keeps for its next run. Git ignores the path.
 func (p *program) cache(name string) string { return filepath.Join(p.root, ".cache", "labs", name) }
 
-// labs returns the root of the clone and all of its labs.
+// labs returns the root of the project's clone, and all the labs that are defined there.
 func (p *program) labs() (clone string, labs []lab.Lab, err error) {
 	if clone, err = p.clone(); err == nil {
 		labs, err = lab.Load(clone)
@@ -259,8 +261,8 @@ func (p *program) labs() (clone string, labs []lab.Lab, err error) {
 	return clone, labs, err
 }
 
-// clone returns the root of the clone, which supplies the tests and the reference. In a workspace, that
-// is the clone that the workspace was created from.
+// clone returns the root of the project's clone, which supplies the tests and the reference solution. In
+// a student's workspace, it returns the clone from which the workspace was created.
 func (p *program) clone() (string, error) {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if errors.Is(err, lab.ErrNoWorkspace) {
@@ -311,7 +313,7 @@ func (p *program) say(text lang.Text, args ...any) {
 // show prints text that needs no translation, wrapped to the width of the page.
 func (p *program) show(text string) { fmt.Fprintln(p.out, texts.Page(text)) }
 
-// labelColumns is the width of the labels that row and typed print.
+// labelColumns is the width of the labels that [program.row] and [program.typed] print.
 const labelColumns = 10
 
 // row prints a label, followed by text that is wrapped to fit in the column to its right.
@@ -325,7 +327,8 @@ func (p *program) row(label lang.Text, text string) {
 	}
 }
 
-// typed is like row, but for commands and paths. It never wraps a line, so that users can copy it.
+// typed is like [program.row], but is meant for text that the user may type, such as commands and paths.
+// It never wraps a line, so that the line can be copied.
 func (p *program) typed(label lang.Text, lines ...string) {
 	for _, line := range lines {
 		fmt.Fprintln(p.out, lang.Pad(label.In(p.in), labelColumns)+line)

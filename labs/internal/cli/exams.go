@@ -76,8 +76,9 @@ func runFault(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// runExam implements the exam command, which writes an exam sheet and its solutions. The traces are
-// derived from the name of the output directory, so that each group or retake can get different ones.
+// runExam implements the exam command, which writes an exam sheet and its solutions. The questions are
+// about execution traces, whose seeds are derived from the name of the output directory. Each group or
+// retake can therefore get different traces.
 func runExam(ctx context.Context, p *program, args []string) error {
 	set := p.flags("exam")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))

@@ -28,11 +28,11 @@ type grading struct {
 	submission string // the path of a single submission
 	all        string // the directory with the submissions of a whole class
 	class      string // the CSV file that lists the students
-	lab        string // the ID of a lab, or of a stage of the track
+	lab        string // the ID of a lab, or of a stage of "Build your own etcd"
 	student    string
 	format     string // one of report.Formats
-	languages  string // the file that describes how to build a node in each programming language
-	fault      bool   // whether to grade "find the fault" instead of the lab
+	languages  string // the file that describes how to build a student's node in each programming language
+	fault      bool   // whether to grade the "find the fault" exercise instead of the lab
 
 	key     course.Key
 	sandbox sandbox.Level
@@ -60,13 +60,13 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		return err
 	}
 
-	// Only the program labs/own can grade a stage of the track, so hand the command over to it.
+	// Only the program labs/own can grade a stage of "Build your own etcd", so hand the command over.
 	if g.isStage() && judge == nil {
 		command := []string{"run", "insideetcd/" + track.Folder, "grade", "-lang", p.in.String()}
 		return p.attach(exec.Command("go", append(command, args...)...))
 	}
 
-	// In a workspace of the track, the default is the highest stage that has passed.
+	// In a "Build your own etcd" workspace, the default is the highest stage that has passed.
 	if p.isTrack && g.lab == "" {
 		state, _ := lab.ReadState(os.DirFS(p.root))
 		g.lab = slices.Max(append(state.Done, track.ID+".1"))
@@ -90,8 +90,8 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		return err
 	}
 
-	// A single report in any other format is requested by a teaching platform, whose locale says
-	// nothing about the reader, so it stays in English.
+	// A single report in a format other than text is meant for a teaching platform. The platform's
+	// locale says nothing about the reader's language, so such a report stays in English.
 	if g.format == "text" || g.all != "" {
 		g.in = p.in
 	}
@@ -131,10 +131,10 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox, Fault: g.fault}, err
 }
 
-// isStage reports whether g names a stage of the track rather than a lab.
+// isStage reports whether g names a stage of "Build your own etcd" rather than a lab.
 func (g grading) isStage() bool { return strings.HasPrefix(g.lab, track.ID) }
 
-// subject returns the lab or stage that g names. The caller must close it.
+// subject returns a grader for the lab or stage that g names. The caller must close the grader.
 func (p *program) subject(g grading) (class.Subject, error) {
 	if !g.isStage() {
 		grader, err := p.grader(g.lab, g)
@@ -250,7 +250,8 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	return table.Write(w, g.format, g.in)
 }
 
-// runQuestion implements the question command, which shows the student's trace and the questions about it.
+// runQuestion implements the question command. It shows the execution trace that is generated for this
+// student, and the questions about that trace.
 func runQuestion(ctx context.Context, p *program, args []string) error {
 	set := p.flags("question")
 	student := set.String("student", "", texts.FlagStudent.In(p.in))

@@ -11,8 +11,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// runGradebook implements the gradebook command. It reads the weights from the timetables in TEACHERS.md,
-// so that the guide and the program cannot disagree.
+// runGradebook implements the gradebook command. It reads the weight of each assignment from the course
+// timetables in TEACHERS.md, so that the teachers' guide and the program cannot disagree.
 func runGradebook(_ context.Context, p *program, args []string) error {
 	set := p.flags("gradebook")
 	class := set.String("class", "", texts.FlagClass.In(p.in))

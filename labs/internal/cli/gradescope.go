@@ -20,9 +20,10 @@ import (
 //go:embed gradescope
 var gradescopeScripts embed.FS
 
-// gradescopeZip returns the zip file from which Gradescope builds the autograder for a lab. It contains
-// Gradescope's two scripts, the latest commit of the clone at root, and the modules that the code
-// depends on. Uncommitted files are left out, so a key that is lying in the clone does not leak.
+// gradescopeZip returns the zip file from which Gradescope builds the autograder for a lab. The file
+// contains the two scripts that Gradescope runs, the latest commit of the clone at root, and the modules
+// that the code depends on. Uncommitted files are left out, so that the teacher's secret key does not
+// leak if it is stored in the clone.
 func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)

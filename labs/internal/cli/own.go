@@ -22,7 +22,8 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// judge checks a student's node. It is nil except in the program labs/own (see [track.Judge]).
+// judge tests the node that a student writes for "Build your own etcd" (see [track.Judge]). It is nil
+// except in the program labs/own.
 var judge track.Judge
 
 // trackCommands returns the commands that ./labs offers in a workspace of "Build your own etcd".
@@ -38,7 +39,7 @@ func trackCommands() []command {
 	}
 }
 
-// own extends program with what the commands need in a workspace of the track.
+// own extends [program] with the state that the commands need in a "Build your own etcd" workspace.
 type own struct {
 	*program
 	track     lab.Lab
@@ -46,7 +47,8 @@ type own struct {
 	languages track.Languages
 }
 
-// inTrack turns a method of own into a command, which first loads the workspace and the track.
+// inTrack turns a method of type [own] into a command. Before it calls the method, the command loads the
+// workspace's state and the description of "Build your own etcd".
 func inTrack(run func(*own, context.Context, []string) error) func(context.Context, *program, []string) error {
 	return func(ctx context.Context, p *program, args []string) error {
 		o := &own{program: p}
@@ -67,7 +69,8 @@ func inTrack(run func(*own, context.Context, []string) error) func(context.Conte
 	}
 }
 
-// startTrack creates a workspace for the track in dir, with starter code in the given programming language.
+// startTrack creates a "Build your own etcd" workspace in dir, with starter code in the given programming
+// language.
 func (p *program) startTrack(ctx context.Context, clone, dir, language string) error {
 	p.say(texts.BuildingJudge)
 	if err := track.Start(ctx, dir, language, lab.State{Clone: clone, Lang: p.langFlag}); err != nil {
@@ -104,7 +107,7 @@ func (o *own) task(command string, args []string) (lab.Task, error) {
 	return o.track.Tasks[n-1], nil
 }
 
-// next implements the next command, which describes a stage and lists what to read for it.
+// next implements the "next" command, which describes a stage and lists what to read for it.
 func (o *own) next(_ context.Context, args []string) error {
 	t, err := o.task("next", args)
 	if err != nil {
@@ -129,7 +132,7 @@ func (o *own) next(_ context.Context, args []string) error {
 	return nil
 }
 
-// hint implements the hint command. It defaults to the stage that failed at the last check.
+// hint implements the hint command. By default, it gives a hint for the stage that failed most recently.
 func (o *own) hint(_ context.Context, args []string) error {
 	failed, _, _ := strings.Cut(o.state.Failed, "/")
 	if len(args) == 0 && failed != "" {
@@ -142,8 +145,8 @@ func (o *own) hint(_ context.Context, args []string) error {
 	return o.showHint(t, o.state)
 }
 
-// check implements the check command, which runs the checks of a stage up to the first one that fails.
-// The argument may also select a single check, as STAGE/CHECK.
+// check implements the check command, which runs the tests of a stage (see [track.Check]) up to the first
+// one that fails. The argument may also select a single test, in the form STAGE/CHECK.
 func (o *own) check(ctx context.Context, args []string) error {
 	set := o.flags("check")
 	thorough := set.Bool("thorough", false, texts.FlagThorough.In(o.in))
@@ -223,7 +226,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 	return o.state.Write(o.root)
 }
 
-// failed saves a failed check for the trace and hint commands, and explains it.
+// failed explains a failed check to the student, and saves the failure for the trace and hint commands.
 func (o *own) failed(stage, check string, v track.Verdict) error {
 	f := v.Failure
 	text, err := json.Marshal(f)
@@ -264,7 +267,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 	}
 
 	var f track.Failure
-	text, _ := os.ReadFile(o.cache("failure.json")) // if it is missing, Unmarshal fails
+	text, _ := os.ReadFile(o.cache("failure.json")) // if the file is missing, Unmarshal fails
 	if o.state.Failed == "" || json.Unmarshal(text, &f) != nil {
 		o.say(texts.NothingFailed)
 		return nil
@@ -285,8 +288,8 @@ func (o *own) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
-// goRun builds one of the clone's programs and runs it in the current directory, passing it the root of
-// the clone with the -root flag.
+// goRun builds one of the project's programs and runs it in the current directory. It passes the root of
+// the project's clone to the program in the -root flag.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	o.say(texts.Compiling)
 	built := o.cache(filepath.Base(program) + ".exe")
@@ -302,8 +305,8 @@ func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	return o.attach(exec.Command(built, slices.Insert(args, at, "-root", o.state.Clone)...))
 }
 
-// attach runs a program connected to the user's terminal. The command needs no context, because the
-// terminal sends Ctrl-C to it directly.
+// attach runs cmd with its input and output connected to the user's terminal. It needs no context for
+// cancellation, because the terminal sends Ctrl-C directly to the child process.
 func (p *program) attach(cmd *exec.Cmd) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, p.out, os.Stderr
 	err := cmd.Run()
@@ -313,7 +316,8 @@ func (p *program) attach(cmd *exec.Cmd) error {
 	return err
 }
 
-// cluster implements the cluster command, which runs final/cmd/cluster with the student's node.
+// cluster implements the cluster command, which uses final/cmd/cluster to run the student's program as a
+// cluster of real processes.
 func (o *own) cluster(ctx context.Context, args []string) error {
 	program, err := o.languages.Local(ctx, o.root)
 	if err != nil {

@@ -11,10 +11,11 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// addPrivate makes the rest of the command run in a copy of the clone, with the teacher's private
-// directory of tests and bugs copied over it. It does nothing if private is empty.
+// addPrivate copies the project's clone, and then copies the teacher's private directory of tests and
+// bugs over that copy. The rest of the command runs in the copy. If private is empty, addPrivate does
+// nothing.
 //
-// An overlay would not be enough, because it affects only the compiler, and not the code that reads
+// A build overlay would not be enough, because it affects only the compiler, and not the code that reads
 // lab.json or the planted bugs. The copy always has the same path, so that cached builds and saved
 // results remain valid.
 func (p *program) addPrivate(private string) error {
@@ -31,7 +32,7 @@ func (p *program) addPrivate(private string) error {
 
 	// Replace any previous copy, but keep its cache.
 	p.root = p.cache("private")
-	old, _ := os.ReadDir(p.root) // it does not exist the first time
+	old, _ := os.ReadDir(p.root) // the directory does not exist the first time
 	for _, e := range old {
 		if e.Name() == ".cache" {
 			continue

@@ -14,8 +14,9 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// runReveal implements the reveal command, which compares the student's files with the reference. Tasks
-// that have not passed yet are emptied on both sides, so that their solutions are not given away.
+// runReveal implements the reveal command, which compares the student's files with the reference
+// solution. The functions of tasks that have not passed yet are emptied in both versions, so that their
+// solutions are not given away.
 func runReveal(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
@@ -57,8 +58,8 @@ func runReveal(_ context.Context, p *program) error {
 	return nil
 }
 
-// difference returns a unified diff between the two versions of a file. It ignores Windows line endings,
-// and the comment about tracing calls that the starter code contains.
+// difference returns a unified diff between the student's version of a file and the reference version.
+// It ignores Windows line endings, and the comment in the starter code that lists optional tracing calls.
 func difference(mine, reference *overlay.Overlay, file string) (string, error) {
 	a, err := mine.Read(file)
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// scenes maps each lab to a demo program that exercises its functions, written as it would be after
-// `go run`. The demo from a task's reading material is often unsuitable, because it calls few of those
-// functions, or compares its output with a recording that a variant would not match. The capstone has no
-// entry, because only its tests start a cluster.
+// scenes maps each lab to a demo program that exercises the lab's functions, written as the arguments
+// to `go run`. The demo that a task's reading material uses is often unsuitable, because it calls few of
+// those functions, or because it compares its output with a recording that a student's variant (see
+// [lab.Variant]) would not match. Lab 9A has no entry, because only its tests start a cluster.
 var scenes = map[string]string{
 	"1A": "./ch01-intro model",
 	"2A": "./ch02-raft election",
@@ -38,8 +38,8 @@ var scenes = map[string]string{
 	"8B": "./ch08-client lock",
 }
 
-// runRun implements the run command, which runs the lab's demo program on the student's code. Like check,
-// it exits with status 0 even if that code fails.
+// runRun implements the run command, which runs the lab's demo program on the student's code. Like the
+// check command, it exits with status 0 even if that code fails.
 func runRun(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {

@@ -48,8 +48,9 @@ func runList(_ context.Context, p *program) error {
 	return nil
 }
 
-// runDoctor implements the doctor command. It checks the machine and runs the named labs, or all labs,
-// on the reference. If that works, students know that a later failure is caused by their own code.
+// runDoctor implements the doctor command. It checks the machine, and runs the tests of the named labs
+// (by default, all labs) on the reference solution. If the tests pass, students know that any later
+// failure is caused by their own code.
 func runDoctor(ctx context.Context, p *program, args []string) error {
 	set := p.flags("doctor")
 	if err := parse(set, args); err != nil {
@@ -128,8 +129,8 @@ func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, e
 	return "", nil
 }
 
-// runStart implements the start command, which creates a workspace or adds an assignment to the
-// current one.
+// runStart implements the start command, which creates a workspace for a student, or applies the
+// teacher's assignment file to the current workspace.
 func runStart(ctx context.Context, p *program, args []string) error {
 	set := p.flags("start")
 	file := set.String("assignment", "", texts.FlagAssignment.In(p.in))
@@ -180,7 +181,7 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// runNext implements the next command, which shows the first unfinished step.
+// runNext implements the "next" command, which shows the first unfinished step of the lab.
 func runNext(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
@@ -214,14 +215,15 @@ func (p *program) showTask(t lab.Task) {
 	p.typed(texts.Write, functions...)
 }
 
-// showValues shows the student's parameter values if t is the variant.
+// showValues shows the student's parameter values if t is the lab's variant, the task whose parameters
+// differ from student to student.
 func (p *program) showValues(l lab.Lab, t lab.Task, state lab.State) {
 	if t.ID == l.Variant.ID {
 		p.row(texts.Yours, cmp.Or(state.Values.String(), texts.NoValues.In(p.in)))
 	}
 }
 
-// firstOpen returns the first step that did not pass at the last check, and reports whether there is one.
+// firstOpen returns the first step of the lab that has not passed yet, and reports whether there is one.
 func firstOpen(l lab.Lab, state lab.State) (lab.Task, bool) {
 	for _, t := range l.Steps() {
 		if !slices.Contains(state.Done, t.ID) {
@@ -231,8 +233,9 @@ func firstOpen(l lab.Lab, state lab.State) (lab.Task, bool) {
 	return lab.Task{}, false
 }
 
-// current returns what the student is working on. This is the step whose test failed at the last check,
-// or else the first unfinished step, or else the student's own test.
+// current returns the step that the student is working on. If a test failed in the last check, this is
+// the step that the test belongs to. Otherwise it is the first unfinished step or, if all have passed,
+// the final step, in which the student writes a test.
 func current(l lab.Lab, state lab.State) lab.Task {
 	failed, _, _ := strings.Cut(state.Failed, "/")
 	for _, t := range l.Steps() {
@@ -246,7 +249,8 @@ func current(l lab.Lab, state lab.State) lab.Task {
 	return lab.Task{ID: l.ID + ".m", Title: texts.OwnTest, Hints: texts.OwnTestHints}
 }
 
-// runHint implements the hint command, for the named task or the current one.
+// runHint implements the hint command, which gives a hint for the named task, or by default for the
+// current task.
 func runHint(_ context.Context, p *program, args []string) error {
 	if err := parse(p.flags("hint"), args); err != nil {
 		return err
@@ -270,7 +274,7 @@ func runHint(_ context.Context, p *program, args []string) error {
 	return p.showHint(t, state)
 }
 
-// showHint shows one more hint for a task than it did last time.
+// showHint shows the hints for a task. Each call reveals one more hint than the previous call.
 func (p *program) showHint(t lab.Task, state lab.State) error {
 	if state.Hints == nil {
 		state.Hints = map[string]int{}

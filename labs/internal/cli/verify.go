@@ -67,7 +67,7 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// namedLabs returns the labs with the given IDs, of which there must be at least one.
+// namedLabs returns the labs with the given IDs. It returns an error if ids is empty.
 func namedLabs(clone string, ids []string) (labs []lab.Lab, err error) {
 	if len(ids) == 0 {
 		return nil, texts.Errorf(texts.VerifyUsage)

@@ -55,9 +55,9 @@ func Plain(c sim.Case) sim.Case {
 	return c
 }
 
-// Play runs one simulation. If it breaks an invariant, Play logs the last events and fails the test.
-// The failure message includes tried, the number of seeds tried so far, and cites the given section of
-// the book.
+// Play runs one simulation. If the simulation violates an invariant, Play logs the last events and fails
+// the test. The failure message cites the given section of the book, and the log includes the argument
+// tried, which is the number of seeds that the caller has tried so far.
 func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string) {
 	t.Helper()
 	result, err := sim.Run(engine, c)

@@ -22,8 +22,8 @@ type Weight struct {
 
 var weightCells = regexp.MustCompile(`(?m)\|\s*([\w.-]+)\s*\|\s*(\d+(?:\.\d+)?) ?%\s*\|\s*$`)
 
-// Weights extracts the weights from a Markdown timetable, using the rows that end in two cells like
-// "| 2A | 10 % |". It returns an error unless they add up to 100.
+// Weights extracts the weights from a course timetable in Markdown, using the table rows that end in two
+// cells like "| 2A | 10 % |". It returns an error unless the weights add up to 100.
 func Weights(timetable string) (weights []Weight, err error) {
 	sum := 0.0
 	for _, m := range weightCells.FindAllStringSubmatch(timetable, -1) {
@@ -37,18 +37,18 @@ func Weights(timetable string) (weights []Weight, err error) {
 	return weights, nil
 }
 
-// Timetable finds a timetable in guide, the text of TEACHERS.md. It returns the section whose heading
-// ends with the name in backquotes, or "" if there is none.
+// Timetable finds the named course timetable in guide, which is the text of TEACHERS.md. It returns the
+// section whose heading ends with the name in backquotes, or "" if there is no such section.
 func Timetable(guide, name string) string {
 	_, section, _ := strings.Cut(guide, " `"+name+"`\n\n|")
 	section, _, _ = strings.Cut(section, "\n#")
 	return section
 }
 
-// Gradebook combines all points of a course into one table, with a heading row and a row for each
-// student listed in the CSV file class. It reads the points for each weight from NAME.csv in dir. Any
-// other CSV file there gets a column that does not count toward the grade. The notes point out anything
-// that the teacher should check.
+// Gradebook combines all the points of a course into one table, with a heading row and a row for each
+// student. The argument class names the CSV file that lists the students. The points for each weight are
+// read from the file NAME.csv in dir, where NAME is the weight's name. Any other CSV file in dir gets a
+// column that does not count toward the grade. The notes point out anything that the teacher should check.
 func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]string, notes []string, err error) {
 	students, names, err := readClass(class)
 	if err != nil {
@@ -118,7 +118,7 @@ func readPoints(file string, students []string, note func(lang.Text, ...any)) (m
 		return nil, err
 	}
 
-	// If the first cell still contains a semicolon or a tab, table is trying the wrong separator.
+	// If the first cell still contains a semicolon or a tab, the row was split at the wrong separator.
 	rows := table(text, func(row []string) bool { return len(row) > 1 && !strings.ContainsAny(row[0], ";\t") })
 	if len(rows) == 0 {
 		return nil, texts.Errorf(texts.NoPoints, file, "")

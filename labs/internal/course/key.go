@@ -1,5 +1,6 @@
 // Package course handles the data that a teacher adds to the project: a secret key, the list of
-// students, and their grades. The key determines each student's variants, hidden seeds and mutants.
+// students, and their grades. The key determines everything that differs between students in grading:
+// the parameters of a task, the secret test seeds, and the bugs that the student's test must detect.
 package course
 
 import (
@@ -53,8 +54,8 @@ func ReadKey(file string) (Key, error) {
 	return text, nil
 }
 
-// draw derives a pseudorandom number from the key and its arguments. Without the key, the number cannot
-// be predicted, even by someone who knows other results of draw.
+// draw derives a pseudorandom number from the key and the three arguments. Without the key, the number
+// cannot be predicted, even by someone who knows the results for other arguments.
 func (k Key) draw(labID, student, purpose string) uint64 {
 	mac := hmac.New(sha256.New, k)
 	fmt.Fprintf(mac, "insideetcd lab %s\x00%s\x00%s", labID, strings.ToLower(student), purpose)
@@ -67,12 +68,13 @@ func (k Key) Secret(labID, student, purpose string) uint64 {
 	return k.draw(labID, student, purpose)>>2 + 1
 }
 
-// Seed returns a student's i-th hidden seed. It is never 0, which would select the public seeds.
+// Seed returns the i-th of the secret seeds with which a student's code is graded. The result is never 0,
+// because that value tells the tests to use their public seeds.
 func (k Key) Seed(labID, student string, i int) uint64 {
 	return k.draw(labID, student, strconv.Itoa(i))>>1 | 1
 }
 
-// Values returns the parameter values of a student's variant.
+// Values returns the parameter values that a student gets for the lab's variant (see [lab.Variant]).
 func (k Key) Values(l lab.Lab, student string) lab.Values {
 	values := lab.Values{}
 	for name, r := range l.Variant.Parameters {

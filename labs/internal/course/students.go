@@ -102,8 +102,9 @@ func readClass(file string) (students, names []string, err error) {
 	return students, names, nil
 }
 
-// Assignment is the file that a student receives from the teacher. It holds the values of the student's
-// variant for each lab. It contains no hidden seeds and does not reveal the key.
+// Assignment is the file that a student receives from the teacher. For each lab, it holds the student's
+// personal parameter values (see [lab.Variant]). It reveals neither the teacher's key nor the secret
+// seeds that are used in grading.
 type Assignment struct {
 	Student string                `json:"student"`
 	Labs    map[string]lab.Values `json:"labs"`
@@ -122,7 +123,8 @@ func (k Key) WriteAssignment(file string, labs []lab.Lab, student string) error 
 	return os.WriteFile(file, append(text, '\n'), 0o644)
 }
 
-// ReadAssignment reads an assignment from file. It returns an error unless it covers the given lab.
+// ReadAssignment reads an assignment from file. It returns an error if the assignment does not cover the
+// given lab.
 func ReadAssignment(file, labID string) (a Assignment, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

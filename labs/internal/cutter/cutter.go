@@ -1,8 +1,8 @@
 // Package cutter generates the starter code of a lab from the reference solution.
 //
-// The reference needs no markers for this. [Empty] finds functions by name and replaces each body with
-// a panic that names the task. It keeps doc comments, signatures and the rest of the file, and it
-// removes the imports that are no longer used, so the result still compiles.
+// The reference solution needs no markers for this. [Empty] finds functions by name and replaces each
+// body with a panic that names the task. It keeps doc comments, signatures and the rest of the file, and
+// it removes the imports that are no longer used, so the result still compiles.
 //
 // [Graft] does the opposite, and inserts the functions of another solution into a file. [Optional] and
 // [Unusual] help to verify labs and to review submissions.
@@ -50,12 +50,12 @@ func Empty(src []byte, functions []string, message string) ([]byte, error) {
 	return f.finish(edits)
 }
 
-// observer matches a statement that only observes the code, by reporting a rule or a step of a request
-// to a trace, or by updating a metric.
+// observer matches a statement that has no effect on the algorithm, because it only adds an event to a
+// trace or updates a metric.
 var observer = regexp.MustCompile(`^[\w.]*\b(fire|Hop\.\w+|Inc|\w+Total\.Add|count(Ops|Failed|Received))\(.*\)$`)
 
 // given returns a comment that lists the tracing and metrics calls in a function, or "" if there are
-// none. Students are given these calls because they could not guess them.
+// none. The starter code includes this list because students could not guess the calls.
 func (f *file) given(d *ast.FuncDecl) string {
 	var lines []string
 	for n := range ast.Preorder(d.Body) {
@@ -77,7 +77,7 @@ func (f *file) given(d *ast.FuncDecl) string {
 
 const givenHead = "\t// These calls feed traces and metrics. They are optional and not graded:\n"
 
-// Given matches the comment about tracing and metrics calls that [Empty] leaves in a function.
+// Given matches the comment that [Empty] leaves in a function to list its tracing and metrics calls.
 var Given = regexp.MustCompile(givenHead + `(\t//\t.*\n)*`)
 
 // Graft returns src with the named functions, including their doc comments, replaced by the versions
@@ -228,7 +228,7 @@ func nameOf(d ast.Decl) string {
 	if !ok {
 		return ""
 	}
-	if fn.Recv.NumFields() == 0 { // not a nil check, because the parser accepts "func () f()"
+	if fn.Recv.NumFields() == 0 { // a nil check is not enough, because the parser accepts "func () f()"
 		return fn.Name.Name
 	}
 	return receiver(fn.Recv.List[0].Type) + "." + fn.Name.Name
@@ -328,13 +328,13 @@ func (f *file) unresolved() map[string]bool {
 }
 
 func importPath(spec *ast.ImportSpec) string {
-	p, _ := strconv.Unquote(spec.Path.Value) // the parser has already validated it
+	p, _ := strconv.Unquote(spec.Path.Value) // the parser has already validated the string
 	return p
 }
 
 // localName returns the name by which a file refers to an imported package. Unless the import is
-// renamed, it has to guess, by looking for a likely name among those that the file uses. It returns ""
-// if it finds none, or for a blank or dot import. Such an import is never removed.
+// renamed, localName has to guess, by looking for a likely name among the names that the file uses. It
+// returns "" if it finds no such name, or for a blank or dot import. The caller then keeps the import.
 func localName(spec *ast.ImportSpec, used map[string]bool) string {
 	if spec.Name != nil {
 		if spec.Name.Name == "_" || spec.Name.Name == "." {

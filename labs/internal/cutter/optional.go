@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// Omitted is the name of the string variable that code rewritten by [Optional] reads. The caller must
-// declare that variable in the same package.
+// Omitted is the name of a string variable that tells code rewritten by [Optional] which of its parts to
+// skip. The caller of Optional must declare that variable in the package of the rewritten code.
 const Omitted = "labOmitted"
 
-// Optional rewrites a function so that any one of its parts can be skipped at run time, which avoids a
-// separate build for each. A part is an operand of && or ||, or a statement that the function can be
-// compiled without.
+// Optional rewrites a function so that any one of its parts can be skipped at run time. This avoids a
+// separate build for each part that is left out. A part is either an operand of && or ||, or a statement
+// that can be removed without breaking the build.
 //
 // Optional returns the new source and the names of the parts, such as
 // "Server.vote:12:2 s.votedFor = id". A part is skipped when the [Omitted] variable holds its name.
@@ -49,8 +49,9 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 	return apply(src, edits), parts, nil
 }
 
-// partsOf returns the children of a node that can be skipped, and the code to put before and after
-// each of them. The code before is a format string that takes the variable and the name of the part.
+// partsOf returns the children of a node that can be skipped, and the code to put before and after each
+// of them. The result named before is a format string, whose arguments are the name of the [Omitted]
+// variable and the name of the child.
 func partsOf(parent ast.Node) (parts []ast.Node, before, after string) {
 	var statements []ast.Stmt
 	switch n := parent.(type) {

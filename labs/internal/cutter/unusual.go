@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Construct is a piece of source code that can take effect outside of a test's own calls, and so could
-// be used to interfere with grading.
+// Construct is a piece of source code that can take effect without being called by a test, such as an
+// init function. A student could use such code to interfere with grading.
 type Construct struct {
 	Kind string // "init", "initializer", "go", "directive", or a name from startGoroutines
 	In   string // the enclosing function or variable, or the text of a directive
@@ -74,7 +74,7 @@ func Unusual(src []byte) (found []Construct, err error) {
 	return found, nil
 }
 
-// callsCode reports whether initializing a variable calls any function other than the inertCalls.
+// callsCode reports whether initializing a variable calls any function that is not listed in inertCalls.
 func callsCode(variable ast.Spec) (calls bool) {
 	ast.Inspect(variable, func(n ast.Node) bool {
 		if call, ok := n.(*ast.CallExpr); ok && !calls {

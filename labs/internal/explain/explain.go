@@ -30,8 +30,8 @@ var language = lang.Preferred()
 // Rule returns the text of a rule in the user's language.
 func Rule(text lang.Text) string { return text.In(language) }
 
-// Words is either a [lang.Text] or a plain string. A string is shown as it is in every language, which
-// suits identifiers, phrases that are already translated, and the messages in a student's own test.
+// Words is either a [lang.Text] or a plain string. A plain string is shown unchanged in every language.
+// That suits identifiers, phrases that are already translated, and the messages in a student's own test.
 type Words any
 
 // Phrase returns words in the user's language.
@@ -48,7 +48,7 @@ func Sprintf(format Words, args ...any) string { return fmt.Sprintf(Phrase(forma
 // names holds the labels for the parts of a Case, in the order in which they are printed.
 var names = []string{"given", "expected", "got", "rule"}
 
-// indent is as wide as the column of labels.
+// indent is as wide as the column in which [Case.String] prints its labels.
 const indent = "          "
 
 // String formats the parts of c one below the other, each preceded by its label.
@@ -60,7 +60,7 @@ func (c Case) String() string {
 	return b.String()
 }
 
-// That stops the test and reports c as the failure, unless ok is true.
+// That asserts that ok is true. Otherwise it stops the test and reports c as the failure.
 func That(t testing.TB, ok bool, c Case) {
 	t.Helper()
 	if !ok {

@@ -12,7 +12,7 @@ type Call struct {
 	done   chan struct{} // closed when the function returns
 }
 
-// Go calls f in a new goroutine. Because of that, f must not call t.Fatal or similar methods.
+// Go calls f in a new goroutine, so f must not call t.Fatal or similar methods.
 func Go(f func()) Call {
 	id := make(chan []byte)
 	done := make(chan struct{})
@@ -27,7 +27,7 @@ func Go(f func()) Call {
 }
 
 // Blocked waits until the call either blocks on a mutex or returns, and reports whether it blocked.
-// The result is deterministic as long as no other goroutine uses those mutexes in the meantime.
+// The result is deterministic as long as no other goroutine uses the call's mutexes in the meantime.
 func (c Call) Blocked() bool {
 	var stacks []byte
 	for {

@@ -10,7 +10,7 @@ import (
 )
 
 // Story records what a test has done so far, so that a failure can show how the situation came about.
-// A test usually embeds one in its wrapper for the object under test, such as a server or a log.
+// A test usually embeds a Story in its wrapper for the object under test, such as a server or a log.
 type Story struct {
 	T     testing.TB
 	lines []string
@@ -19,8 +19,8 @@ type Story struct {
 // Begin returns an empty story for the test t.
 func Begin(t testing.TB) *Story { return &Story{T: t} }
 
-// Tell adds a line to the story in the user's language, and also logs it. A test may have many stories,
-// so the first line of each is preceded by an empty line in the log.
+// Tell adds a line to the story in the user's language, and also logs the line. A test may have many
+// stories, so Tell separates them by logging an empty line at the start of each.
 func (s *Story) Tell(format Words, args ...any) {
 	s.T.Helper()
 	if len(s.lines) == 0 {
@@ -53,10 +53,10 @@ func (s *Story) Given() string {
 	return Sprintf(format, s.lines[0], omitted, strings.Join(s.lines[1+omitted:], "\n"))
 }
 
-// Run calls input, which is the step that what describes. If input panics because the code under test
-// broke one of its numbered invariants, Run fails the test with an explanation, and calls rule with
-// the panic message to find out which rule to cite. Any other panic, such as the one from a function
-// that is not written yet, is passed on.
+// Run calls the input function, which performs one step of the test. The first argument describes that
+// step. If the code under test panics because it violated one of its numbered invariants, Run fails the
+// test with an explanation, which cites the rule that the rule function returns for the panic message.
+// Any other panic, such as one from a function that is not written yet, is propagated.
 func (s *Story) Run(what Words, rule func(panicked string) string, input func()) {
 	s.T.Helper()
 	defer func() {
@@ -78,8 +78,8 @@ type Storyteller interface{ story() *Story }
 
 func (s *Story) story() *Story { return s }
 
-// Expect compares got with want, as formatted by [fmt.Sprint]. If they differ, it fails the test with
-// an explanation that shows the story so far, labels both values with what, and cites the rule.
+// Expect compares got with want, as formatted by [fmt.Sprint]. If they differ, it fails the test with an
+// explanation that shows the story so far and cites the rule. The argument named what labels both values.
 func Expect(of Storyteller, rule string, what Words, want, got any) {
 	s := of.story()
 	s.T.Helper()
@@ -92,15 +92,16 @@ type silent struct{ testing.TB }
 
 func (silent) Log(...any) {}
 
-// Silent returns a version of t whose Log method prints nothing. It hides the part of a story that
-// the student is asked to predict.
+// Silent returns a version of t whose Log method prints nothing. Tests use it to hide the steps whose
+// outcome the student is asked to predict.
 func Silent(t testing.TB) testing.TB { return silent{t} }
 
-// AnswersMark begins the last line that [Ask] prints. It is followed by the correct answers as a JSON
-// list of strings. The labs command removes this line before it shows the trace.
+// AnswersMark is the prefix of the last line that [Ask] prints. The rest of that line holds the correct
+// answers as a JSON list of strings. The labs command removes the line before the student sees the output.
 const AnswersMark = "ANSWERS "
 
-// Ask prints a trace for the student, followed by the correct answers for the labs command.
+// Ask prints a trace about which the student has to answer questions. It then prints the correct
+// answers, which only the labs command reads.
 func Ask(t testing.TB, trace string, answers ...any) {
 	t.Helper()
 	texts := []string{}

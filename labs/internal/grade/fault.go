@@ -26,21 +26,22 @@ import (
 // student, who sees only a failing run that the bug causes. The student has to name the rule that was
 // broken and the function that contains the bug, and write a test that detects it.
 
-// These are the points for the three parts of the exercise.
+// These are the points for the three parts of the "find the fault" exercise.
 const (
 	rulePoints  = 30
 	placePoints = 30
 	testPoints  = 40
 )
 
-// Fault is a planted bug in one of a lab's functions, together with the expected answers.
+// Fault is the planted bug that a student has to find in the "find the fault" exercise, together with
+// the expected answers.
 type Fault struct {
 	Bug   bugs.Bug
 	Rule  string // the variable in the lab's rules.go that describes the broken rule
 	Place string // the function that contains the bug
 
-	// Near lists all functions of the same task. Naming one of them earns half the points, because a
-	// failing run does not always show which of them is at fault.
+	// Near lists all functions that belong to the same task as Place. Naming another one of them earns
+	// half the points, because a failing run does not always show which function is at fault.
 	Near []string
 
 	ruleName lang.Text
@@ -50,8 +51,9 @@ type Fault struct {
 // rule's name in English and in Chinese.
 var ruleDeclaration = regexp.MustCompile(`(\w+) += explain\.Rule\(lang\.Text\{\s*EN: "([^:"]*).*\s*ZH: "([^："]*)`)
 
-// Faults returns the planted bugs of the lab's tasks that are suitable for the exercise. It leaves out
-// the mutants, because the README describes them. It returns an error if no bug is suitable.
+// Faults returns those of the lab's planted bugs that are suitable for the "find the fault" exercise. It
+// leaves out the bugs in [lab.Mutants], because the lab's README describes them. It returns an error if
+// no bug is suitable.
 func (g Grader) Faults() (faults []Fault, err error) {
 	all, err := bugs.All(g.Root)
 	if err != nil {
@@ -98,7 +100,7 @@ func (g Grader) Faults() (faults []Fault, err error) {
 	return faults, nil
 }
 
-// FaultOf returns the fault that key assigns to a student.
+// FaultOf returns the bug that a student has to find, which is selected by the teacher's key.
 func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
 	faults, err := g.Faults()
 	if err != nil {
@@ -142,8 +144,8 @@ func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case
 	return explain.Case{}, fmt.Errorf("grade: no test reveals the bug %s", f.Bug.ID)
 }
 
-// fault grades the "find the fault" exercise. It checks the student's two answers, and then grades the
-// student's own test with the fault as the only mutant.
+// fault grades the "find the fault" exercise. It checks whether the student named the right rule and the
+// right function, and then whether the student's own test detects the bug.
 func (g Grader) fault(ctx context.Context, s Submission, r *report.Report) error {
 	f, err := g.FaultOf(s.Key, s.Student)
 	if err != nil {
@@ -156,7 +158,7 @@ func (g Grader) fault(ctx context.Context, s Submission, r *report.Report) error
 		r.Notes = append(r.Notes, g.say(texts.NoAnswers, g.Lab.Questions.File, err))
 	}
 
-	// addAnswer awards full points for the right answer, and partial points for any other.
+	// addAnswer awards full points for the right answer, and partial points for any other answer.
 	addAnswer := func(number string, name lang.Text, answer, right string, partial, full int) {
 		item := report.Item{
 			Number: g.Lab.ID + number,

@@ -1,13 +1,15 @@
 // Package grade grades a submission and produces a report.
 //
-// A submission is a workspace, or a directory or zip file that has the student's files at the same
-// paths. Only the files with the lab's functions, the student's own test and the answers are read from
-// it. Everything else, including the tests, comes from the clone. The student's code may import only
-// certain packages, and it runs in a separate process (see packages runner and sandbox).
+// A submission is a student's workspace, or a directory or zip file that has the student's files at the
+// same paths. Only the files with the lab's functions, the student's own test and the answers are read
+// from it. Everything else, including the tests, comes from the grader's clone of the project. The
+// student's code may import only certain packages, and it runs in a separate process (see packages
+// runner and sandbox).
 //
 // The solutions are public, so some of the points have to depend on something that is not in the
-// repository. Package course derives a variant, hidden seeds and a choice of mutants from the teacher's
-// secret key and the student's ID.
+// repository. Package course uses the teacher's secret key and the student's ID to derive the parameters
+// of one task ([lab.Variant]), secret test seeds ([lab.Hidden]), and the bugs that the student's own test
+// must detect ([lab.Mutants]).
 //
 // A lab is graded in three parts: the student's code (grade.go), the student's own test (mutants.go)
 // and the answers to the questions (questions.go).
@@ -38,7 +40,7 @@ import (
 
 // Grader grades submissions for one lab.
 type Grader struct {
-	Root    string // the root of the clone, which supplies the tests and the reference
+	Root    string // the root of the project's clone, which supplies the tests and the reference solution
 	Lab     lab.Lab
 	Limits  runner.Limits // applied to each test
 	In      lang.Language // the language of the report
@@ -49,11 +51,12 @@ type Grader struct {
 	// one build per submission.
 	Reference *runner.Binary
 
-	// ShowHidden includes the output of runs with hidden seeds in the report. Such a report must not
-	// be shown to students.
+	// ShowHidden makes the report include the output of the tests that run with secret seeds. Such a
+	// report must not be shown to students.
 	ShowHidden bool
 
-	// AllowAllImports disables the import check, so that package verify can test the other defenses.
+	// AllowAllImports disables the import check, so that package verify can test the other defenses
+	// against cheating.
 	AllowAllImports bool
 }
 
@@ -65,17 +68,18 @@ type Submission struct {
 	Files   fs.FS
 	Student string
 
-	// Values holds the parameters of the variant. If it is empty, the variant's tests expect the
-	// reference's behavior.
+	// Values holds the student's parameters for the variant task (see [lab.Variant]). If it is empty,
+	// the tests of that task expect the behavior of the reference solution.
 	Values lab.Values
 
-	// Key is the teacher's key. If it is nil, the hidden seeds are not graded, and the student's own
-	// test is run against all mutants instead of a selection.
+	// Key is the teacher's key. If it is nil, the tests with secret seeds are skipped, and the student's
+	// own test has to detect all the bugs in [lab.Mutants] instead of a selection.
 	Key course.Key
 }
 
-// Submission prepares a student's files for grading. If student is empty, it uses the ID recorded in
-// the files. If there is a key, it determines the variant, regardless of what the files claim.
+// Submission prepares a student's files for grading. If student is empty, it uses the ID recorded in the
+// files. If key is not nil, the student's parameter values are derived from the key, and any values
+// recorded in the files are ignored.
 func (g Grader) Submission(files fs.FS, student string, key course.Key) Submission {
 	state, _ := lab.ReadState(files) // the state file is optional
 	s := Submission{Files: files, Student: cmp.Or(student, state.Student), Values: state.Values, Key: key}
@@ -90,7 +94,7 @@ func (g Grader) Submission(files fs.FS, student string, key course.Key) Submissi
 const statusRefused = "refused"
 
 // Grade grades a submission. Problems with the submission are described in the report. Grade returns
-// an error only if something is wrong with the machine or the clone.
+// an error only if something is wrong with the machine or with the project's own files.
 func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) {
 	start := time.Now()
 	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.notes(s)}
@@ -110,8 +114,8 @@ func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) 
 	return r, nil
 }
 
-// addFiles returns an overlay that puts the student's files on top of the clone. If the files must not
-// be run, it also returns the reason.
+// addFiles returns an overlay that replaces the project's files with the student's versions. If the
+// student's code must not be run, it also returns the reason.
 func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	o = overlay.New(g.Root)
 	if err := g.Lab.AddFiles(o, submitted); err != nil {
@@ -130,8 +134,8 @@ func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	return o, ""
 }
 
-// code grades the student's functions, first with the tests of the tasks and the variant, and then
-// with the hidden seeds.
+// code grades the functions that the student wrote. It first runs the tests that students can run
+// themselves, and then, if the teacher's key is available, the tests with secret seeds.
 func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error {
 	o, refusal := g.addFiles(s.Files)
 	if err := g.Lab.Assign(o, s.Values); err != nil {
@@ -171,7 +175,8 @@ type trial struct {
 	flags []string
 }
 
-// visible returns a trial for each test of the tasks and the variant. Students can run these themselves.
+// visible returns a [trial] for each test of the lab's tasks, including the variant task. These are the
+// tests that students can run themselves.
 func (g Grader) visible() (trials []trial) {
 	add := func(t lab.Task, part string) {
 		for _, test := range t.Tests {
@@ -186,7 +191,7 @@ func (g Grader) visible() (trials []trial) {
 	return trials
 }
 
-// hidden returns a trial for each of the student's hidden seeds.
+// hidden returns a [trial] for each of the secret seeds that the teacher's key assigns to the student.
 func (g Grader) hidden(s Submission) (trials []trial) {
 	h := g.Lab.Hidden
 	for i := range h.Seeds {
@@ -205,8 +210,8 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 	return trials
 }
 
-// build compiles the lab's tests with the overlay o, unless the caller already has a reason to refuse
-// the code. It returns either the binary or the reason for refusing, which includes compiler errors.
+// build compiles the lab's tests with the overlay o, unless refusal already gives a reason not to run
+// the code. It returns either the binary or the reason for refusing, such as a compiler error.
 func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (*runner.Binary, string, error) {
 	if refusal != "" {
 		return nil, refusal, nil
@@ -243,9 +248,9 @@ func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error 
 // maxReason is the maximum number of characters of compiler or test output that a report includes.
 const maxReason = 4000
 
-// failure explains why a test did not pass and what to do next. For a hidden seed it withholds the
-// output entirely. Merely removing the seed would not be enough, because the code under test could
-// print it in any form.
+// failure explains why a test did not pass and what to do next. If the test ran with a secret seed, its
+// output is withheld entirely. Merely removing the seed from the output would not be enough, because the
+// code under test could print the seed in any form.
 func (g Grader) failure(test string, result runner.Result, hidden bool) string {
 	if hidden && !g.ShowHidden {
 		return g.say(texts.HiddenFailed, test, g.Lab.Folder)
@@ -288,12 +293,12 @@ func Reason(result runner.Result, in lang.Language) string {
 	return strings.Join(lines[max(0, len(lines)-maxLines):], "\n")
 }
 
-// OpenSeed returns the seed of the trace that a student's questions are about. Unlike the hidden seeds,
-// it does not depend on the teacher's key, so students can generate their own trace.
+// OpenSeed returns the seed for the execution trace about which a student has to answer questions. It
+// does not depend on the teacher's secret key, so students can generate the trace themselves.
 func OpenSeed(labID, student string) uint64 {
 	sum := sha256.Sum256(fmt.Appendf(nil, "insideetcd lab %s question\x00%s", labID, strings.ToLower(student)))
 	return binary.BigEndian.Uint64(sum[:])>>1 | 1
 }
 
-// share splits points into n nearly equal whole numbers that add up to points, and returns the i-th.
+// share splits points into n nearly equal integers that add up to points, and returns the i-th of them.
 func share(points, n, i int) int { return points*(i+1)/n - points*i/n }

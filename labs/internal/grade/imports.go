@@ -11,7 +11,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// harmless lists the packages that any submitted file may import. They only compute or read the clock.
+// harmless lists the packages that any submitted file may import. Apart from reading the clock, they do
+// nothing but computation.
 var harmless = []string{
 	"bytes", "cmp", "encoding/binary", "errors", "fmt", "iter", "maps", "math", "math/bits", "path", "slices", "sort",
 	"strconv", "strings", "time",
@@ -25,8 +26,8 @@ var forTests = []string{
 	"github.com/stretchr/testify/require",
 }
 
-// startProcesses lists packages that can start processes. The helpers of the capstone lab use them, but
-// a submission may not, because that lab's sandbox would let it run any command.
+// startProcesses lists packages that can start processes. The test helpers of lab 9A use them, but a
+// submission may not, because the sandbox for that lab would let the submission run any command.
 var startProcesses = []string{
 	"insideetcd/ch01-intro/support/testenv",
 	"insideetcd/final/localcluster",
@@ -62,9 +63,9 @@ func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	return ""
 }
 
-// allowedImports returns the packages that a submitted file may import: the harmless ones, and those
-// that the reference's version of the file imports. A test may also import the project's packages that
-// the lab's helpers use, because it needs their types to call the helpers.
+// allowedImports returns the packages that a submitted file may import: those listed in [harmless], and
+// those that the reference solution imports in the same file. A test may also import the project's
+// packages that the lab's test helpers use, because it needs their types to call the helpers.
 func (g Grader) allowedImports(file string) ([]string, error) {
 	allowed, err := g.importsOfReference(file)
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// mutants grades the student's own test. The test must pass on the reference, and on each mutant it
-// must fail with an assertion rather than a crash or a timeout.
+// mutants grades the test that the student wrote. The test must pass on the reference solution, and must
+// fail on each mutant, which is the reference solution with one planted bug. The failure must come from
+// an assertion rather than from a crash or a timeout.
 func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) error {
 	m := g.Lab.Mutants
 	if m.File == "" {
@@ -59,7 +60,7 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 }
 
 // runOwnTest builds and runs the student's own test with the overlay o, unless refusal gives a reason
-// not to. If the test does not pass, the result's Output is the [Reason].
+// not to. If the test does not pass, the result's Output holds the explanation that [Reason] returns.
 func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal string) (runner.Result, error) {
 	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {

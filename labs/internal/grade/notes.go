@@ -40,8 +40,8 @@ func (g Grader) notes(s Submission) []string {
 	return notes
 }
 
-// differences returns notes if the student worked with a different variant or commit than the one
-// used for grading.
+// differences returns notes for the report if the student worked with different parameter values, or at
+// a different commit of the project, than the grader is using.
 func (g Grader) differences(s Submission) (notes []string) {
 	state, err := lab.ReadState(s.Files)
 	if err != nil {
@@ -56,8 +56,8 @@ func (g Grader) differences(s Submission) (notes []string) {
 	return notes
 }
 
-// renamed returns a note if the code was refused and was written for a different commit. The refusal
-// may then not be the student's fault, because files or functions may have been renamed since.
+// renamed returns a note if the grader refused to run code that was written for a different commit of the
+// project. That may not be the student's fault, because files or functions may have been renamed since.
 func (g Grader) renamed(s Submission, items []report.Item) []string {
 	state, _ := lab.ReadState(s.Files) // the state file is optional
 	refused := slices.ContainsFunc(items, func(i report.Item) bool { return i.Status == statusRefused })
@@ -68,8 +68,8 @@ func (g Grader) renamed(s Submission, items []report.Item) []string {
 }
 
 // unusual returns the positions of constructs such as init functions and go statements (see
-// [cutter.Unusual]), except where the reference has the same construct in the same function. A
-// solution rarely needs them, but an attack on the tests does.
+// [cutter.Unusual]), except where the reference solution has the same construct in the same function. An
+// honest solution rarely needs such constructs, but an attack on the tests does.
 func (g Grader) unusual(submitted fs.FS, graded []string) (places []string) {
 	constructs := func(tree fs.FS, file string) []cutter.Construct {
 		src, _ := lab.ReadFile(tree, file)
@@ -92,7 +92,7 @@ func (g Grader) unusual(submitted fs.FS, graded []string) (places []string) {
 // ignored returns the files that the student added or changed, perhaps expecting them to count, but
 // that grading does not use. It considers go.mod and the Go files in the directories of graded files.
 func (g Grader) ignored(submitted fs.FS, graded []string) []string {
-	// The start command wrote the variant's values into the tests, which is not a change by the student.
+	// The start command wrote the student's parameter values into the tests. That is not a student's edit.
 	given := overlay.New(g.Root)
 	state, _ := lab.ReadState(submitted)  // the state file is optional
 	_ = g.Lab.Assign(given, state.Values) // invalid values are reported elsewhere

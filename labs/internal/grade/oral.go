@@ -29,7 +29,8 @@ const oralQuestions = 5
 
 // Oral returns five questions about a student's work. One asks the student to explain one of their
 // functions, three are about what their code does if a statement or condition is left out, and one is
-// about their trace. If the code is unfinished, questions about the trace make up the difference.
+// about their execution trace (see [Ask]). If the code is unfinished, there are fewer questions about
+// the code and more about the trace.
 func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	random := rand.New(rand.NewPCG(s.Key.Secret(g.Lab.ID, s.Student, "oral"), 0))
 	questions, err := g.aboutCode(ctx, s, random)
@@ -60,7 +61,7 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 }
 
 // aboutCode returns up to four questions about the student's code. It leaves out one statement or
-// condition at a time, in random order, until it has found three that each break a different rule.
+// condition at a time, in random order, until it has found three omissions that break different rules.
 func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) (questions []Question, err error) {
 	o, refusal := g.addFiles(s.Files)
 	written := o.Clone()
@@ -101,7 +102,7 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 				Shown:  g.source(written, function),
 				Answer: part.Task.Text.In(g.In),
 			})
-		case 3: // finish with the reverse question: show the failure, and ask for the part
+		case 3: // finish with the reverse question: show the failure, and ask what was left out
 			answer := part.Name + "\n" + c.Rule
 			c.Rule = ""
 			return append(questions, Question{g.say(texts.OralWhich), g.FormatCase(c), answer}), nil
@@ -111,8 +112,9 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 	return questions, nil
 }
 
-// without returns the first test failure that results from leaving out a part. It returns an empty
-// Case if all tests still pass, or if the failing test also fails with the student's complete code.
+// without returns the first test failure that results from leaving out one statement or condition of the
+// student's code. It returns an empty Case if all tests still pass, or if the failing test also fails
+// when nothing is left out.
 func (g Grader) without(ctx context.Context, binary *runner.Binary, part lab.Part) (explain.Case, error) {
 	for _, test := range part.Task.Tests {
 		result, err := binary.Run(ctx, test.Name, g.Limits, part.Name)

@@ -18,8 +18,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Ask builds the reference and runs it with the student's [OpenSeed]. It returns the trace of that run
-// and the correct answers to the lab's questions about it.
+// Ask builds the reference solution and runs it with the student's seed (see [OpenSeed]). It returns the
+// trace of that run, and the correct answers to the lab's questions about the trace.
 func Ask(
 	ctx context.Context, root string, l lab.Lab, student string, in lang.Language,
 ) (trace string, answers []string, err error) {
@@ -31,7 +31,7 @@ func Ask(
 	return ask(ctx, binary, l, student)
 }
 
-// ask is like [Ask], but uses g.Reference if it is set.
+// ask is like [Ask], but uses the prebuilt binary g.Reference if it is set.
 func (g Grader) ask(ctx context.Context, student string) (trace string, answers []string, err error) {
 	if g.Reference == nil {
 		return Ask(ctx, g.Root, g.Lab, student, g.In)
@@ -75,7 +75,7 @@ func clean(output string) string {
 	return strings.Trim(b.String(), "\n") + "\n"
 }
 
-// questions grades the answers about the student's own trace.
+// questions grades the student's answers to the questions about an execution trace (see [Ask]).
 func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) error {
 	q := g.Lab.Questions
 	if q.File == "" {

@@ -37,8 +37,8 @@ func Open[T any](file, version string) *Journal[T] {
 	return &Journal[T]{file: file, kept: kept}
 }
 
-// Do returns the saved result for the given inputs, with resumed set to true. If there is none, it
-// calls compute and saves the result, unless compute fails.
+// Do returns the saved result for the given inputs, with resumed set to true. If there is no saved
+// result, Do calls compute, and saves the new result if compute succeeds.
 func (j *Journal[T]) Do(inputs string, compute func() (T, error)) (result T, resumed bool, err error) {
 	key := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
 	j.mu.Lock()

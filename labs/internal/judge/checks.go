@@ -5,15 +5,15 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// A check describes one kind of run. Either it has a schedule, or the seed decides what its clients
-// request and which faults occur.
+// A check describes one kind of test of a student's nodes. It either follows a schedule, which is a
+// script of faults and requests, or it draws its faults and requests at random from the seed.
 type check struct {
 	track.Check
 	nodes []int // the possible sizes of the cluster, from which the seed chooses
 
 	// These fields are for checks without a schedule.
 	clients int  // the maximum number of requests in progress, not counting watches
-	level   int  // the kinds of requests; see draw.go
+	level   int  // selects the kinds of requests; see the constants in draw.go
 	faults  bool // whether there are random faults
 
 	// These fields are for checks with a schedule.
@@ -23,8 +23,8 @@ type check struct {
 }
 
 // maxEntriesFor returns the maximum number of entries in a message for the run with the given seed.
-// Unless the check sets a limit, it alternates between a high and a low one. It does so every four
-// seeds, so that each limit is combined with each cluster size.
+// Unless the check sets its own limit, the result alternates between a high and a low limit. It changes
+// every four seeds, so that each limit is combined with each cluster size.
 func (c check) maxEntriesFor(seed uint64) int {
 	switch {
 	case c.maxEntries != 0:
@@ -35,7 +35,7 @@ func (c check) maxEntriesFor(seed uint64) int {
 	return 3
 }
 
-// These are the choices for check.nodes.
+// These are the lists of cluster sizes that the nodes field of a [check] can hold.
 var (
 	three       = []int{3}
 	five        = []int{5}
@@ -62,7 +62,7 @@ func chaos(clients, level int) check {
 	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
 
-// scheduled returns a check that follows a schedule.
+// scheduled returns a check whose faults and requests are scripted by the schedule function.
 func scheduled(name string, points int, schedule func(*director), nodes []int, title lang.Text,
 	options ...func(*check),
 ) check {
@@ -74,15 +74,15 @@ func scheduled(name string, points int, schedule func(*director), nodes []int, t
 	return c
 }
 
-// These functions are options for scheduled. Checks use manyRuns if a bug shows only when a power
-// failure happens to lose the right data.
+// The following functions are options for [scheduled]. A check uses manyRuns if the bug that it looks
+// for shows up only when a power failure happens to lose particular data.
 
 func fewRuns(c *check)   { c.Runs = 2 }
 func manyRuns(c *check)  { c.Runs = 18 }
 func oneEntry(c *check)  { c.maxEntries = 1 }
 func snapshots(c *check) { c.snapshotEntries = 12 }
 
-// checks lists the checks of each stage. The number after a check's name is its points.
+// checks lists the checks of each stage. The number after a check's name is the points that it is worth.
 var checks = map[int][]check{
 	1: {
 		singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"}),

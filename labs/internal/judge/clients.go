@@ -23,29 +23,29 @@ type clients struct {
 	calls   map[int]*call // the attempts that running nodes have received, by request ID
 	serials []int64       // the serial number of each client's last write
 	written []*operation  // all writes so far
-	values  int           // the number of values that put has handed out
-	sending *operation    // the operation that attempt is passing to deliver through the simulator
+	values  int           // the number of distinct values that run.put has generated
+	sending *operation    // the operation being sent; set by run.attempt and read by run.deliver
 }
 
-// An operation is one request, however many attempts it takes. A watch stays open after its first
-// response, and its request.Revision advances to the next revision that it needs.
+// An operation is one client request, including all attempts to send it. A watch stays open after its
+// first response, and request.Revision then tracks the next revision that the watch needs.
 type operation struct {
 	request  node.Request
 	response *node.Response // nil until the operation is answered
 	from     int            // the node that responded
 	sent     int64          // the time at which the operation began
-	floor    int64          // the highest revision that any client had seen by then
+	floor    int64          // the highest revision that any client had seen when the operation began
 
-	// began and ended are positions in the story. Unlike times, they also order things that happen
-	// at the same instant.
+	// began and ended are positions in run.story, the list of everything that has happened. Unlike
+	// times, positions also order events that happen at the same instant.
 	began, ended int64
 
 	to      *member // the target of the current or next attempt
 	call    *call   // the attempt in progress, or nil
 	due     int64   // the time of the next attempt
 	retries int     // the number of attempts that were refused or cut short by a crash
-	pinned  bool    // make no further attempts until release is called
-	repeat  bool    // send the request again after its first response, as if that had been lost
+	pinned  bool    // whether retries are suspended until run.release is called
+	repeat  bool    // whether to send the request again, as if its first response had been lost
 }
 
 // A call is one attempt to get a response to an operation.
@@ -64,7 +64,7 @@ func (op *operation) isWatch() bool    { return op.request.Op == "watch" }
 func (op *operation) isWrite() bool    { return op.request.Op != "range" && !op.isWatch() }
 func (op *operation) String() string   { return toJSON(op.request) }
 
-// begin opens a new operation. The main loop makes its first attempt, at the given member.
+// begin opens a new operation. The main loop will send its first attempt to the given member.
 func (r *run) begin(request node.Request, to *member) *operation {
 	op := &operation{
 		request: request,
@@ -85,7 +85,7 @@ func (r *run) begin(request node.Request, to *member) *operation {
 	return op
 }
 
-// idleClient returns the lowest ID of a client without an open write, adding a client if necessary.
+// idleClient returns the lowest-numbered client that has no write in progress, adding a client if necessary.
 func (r *run) idleClient() int64 {
 	client := int64(1)
 	for slices.ContainsFunc(r.open, func(op *operation) bool { return op.request.Client == client }) {
@@ -97,8 +97,8 @@ func (r *run) idleClient() int64 {
 	return client
 }
 
-// runClients begins the planned requests whose time has come, as long as a client is free, and then
-// makes all attempts that are due.
+// runClients begins the planned requests whose time has come, as long as a client is free. It then sends
+// or retries each open operation whose next attempt is due.
 func (r *run) runClients() {
 	for len(r.planned) > 0 && r.planned[0].At <= r.now() && r.busyClients() < r.check.clients {
 		r.draw(r.planned[0])
@@ -133,7 +133,7 @@ func (r *run) unfinished() *operation {
 	return nil
 }
 
-// release unpins all operations, so that their clients start retrying them.
+// release lets the clients retry all pinned operations, whose retries were suspended until now.
 func (r *run) release() {
 	for _, op := range r.open {
 		if op.pinned {
@@ -143,8 +143,8 @@ func (r *run) release() {
 	}
 }
 
-// attempt sends an operation's request. If the previous attempt is still unanswered, attempt cancels
-// it and tries the next node.
+// attempt sends an operation's request. If an earlier attempt is still unanswered, it is canceled, and
+// the request goes to the next node instead.
 func (r *run) attempt(op *operation) {
 	if op.call != nil {
 		r.cancel(op)
@@ -162,8 +162,8 @@ func (r *run) attempt(op *operation) {
 	}
 }
 
-// deliver hands the request of r.sending to a node. The simulator calls it during attempt, with the
-// ID that it has assigned to the request.
+// deliver hands the request in r.sending to a node. The simulator calls it from within [run.attempt],
+// and passes the ID that the simulator has assigned to the request.
 func (r *run) deliver(m *member, id int) {
 	op := r.sending
 	c := &call{id: id, at: m}
@@ -208,7 +208,7 @@ func (r *run) retryElsewhere(op *operation) {
 	}
 }
 
-// disconnect forgets the attempts at a node that has crashed, and retries their operations.
+// disconnect discards the requests that were in progress at a crashed node, and retries them elsewhere.
 func (r *run) disconnect(m *member) {
 	for id, c := range r.calls {
 		if c.at == m {
@@ -222,7 +222,7 @@ func (r *run) disconnect(m *member) {
 	}
 }
 
-// end removes an operation from the open ones.
+// end removes an operation from the list of open operations.
 func (r *run) end(op *operation) {
 	op.call = nil
 	r.open = slices.DeleteFunc(r.open, func(other *operation) bool { return other == op })
@@ -264,15 +264,15 @@ func (r *run) receiveWatch(c *call, response node.Response) {
 	}
 	r.history.watched(c, response)
 
-	// If the observer fell behind a compaction, replace it. Nothing that the history needs is lost,
-	// because clients never compact past the last revision whose cause is known.
+	// If a compaction ended the judge's own watch of all keys, start a new one. The history misses no
+	// events that it needs, because clients compact only revisions that it has already accounted for.
 	if c.answered && c.op == r.history.observer {
 		r.observe()
 	}
 }
 
-// answer records the response to an operation, and passes it to the history. If the operation was
-// sent again on purpose, its second response must equal the first.
+// answer records the response to an operation, and passes it to r.history for checking. If the request
+// was deliberately sent twice, the second response must equal the first.
 func (r *run) answer(op *operation, m *member, response node.Response) {
 	if op.isAnswered() {
 		r.end(op)
@@ -294,7 +294,7 @@ func (r *run) answer(op *operation, m *member, response node.Response) {
 }
 
 // normalize returns a copy of a response with only the fields that matter for its kind of request.
-// A node is free to set the others.
+// A node may set the other fields to any value.
 func normalize(request node.Request, r node.Response) node.Response {
 	if r.Error != "" {
 		return node.Response{Error: r.Error}

@@ -8,14 +8,15 @@ import (
 	"insideetcd/final/node"
 )
 
-// maxInFlight limits the number of messages that a schedule's network holds at one time.
+// maxInFlight limits the number of messages in the simulated network during a scripted run.
 const maxInFlight = 2000
 
-// A director gives a schedule control over a run. It cannot read the nodes' messages, so a schedule
-// works only from their statuses, and decides only whose clock runs, which links are open and who
-// crashes. Messages take no time, and arrive one by one in the order in which they were sent.
+// A director lets a schedule, which is a scripted test scenario, control a run. The judge cannot decode
+// the nodes' messages, so a schedule relies only on the statuses that the nodes report. It decides whose
+// clock runs, which network links are open, and which nodes crash. Messages take no time, and arrive one
+// by one in the order in which they were sent.
 //
-// If a node works differently from most, a schedule may not produce the situation that it aims for.
+// If a student's node has an unusual design, a schedule may not produce the situation that it aims for.
 // That is not a failure, and the run simply continues.
 type director struct {
 	*run
@@ -27,7 +28,8 @@ type director struct {
 	ticking []*member                   // the members whose clocks are running
 }
 
-// direct runs the first phase of a run that has a schedule. Afterward it restores all links and clocks.
+// direct injects faults as scripted by the check's schedule function. Afterward it reopens all network
+// links and restarts all clocks.
 func (r *run) direct() {
 	config := sim.Config{ElectionTicks: r.plan.Rates.ElectionTicks, HeartbeatTicks: r.plan.Rates.HeartbeatTicks}
 	// If the nodes' first statuses violate an invariant, the main loop will report it.
@@ -60,8 +62,8 @@ func (r *run) direct() {
 func allLinks(_, _ *member) bool { return true }
 func noLinks(_, _ *member) bool  { return false }
 
-// next makes one move. It delivers the oldest message that can be delivered, dropping older ones
-// whose link is cut. If there is no such message, it advances the time by one tick.
+// next advances the run by one step. It delivers the oldest message that can be delivered, and drops any
+// older messages whose link is cut. If no message can be delivered, it advances the time by one tick.
 func (d *director) next() {
 	wire := d.bench.Wire()
 	if len(wire) > maxInFlight {
@@ -71,7 +73,7 @@ func (d *director) next() {
 	for _, f := range wire {
 		from, to := d.members[f.From-1], d.members[f.To-1]
 		switch {
-		case slices.Contains(d.held, f.Seq): // it waits for releaseMessages
+		case slices.Contains(d.held, f.Seq): // the message is delayed until releaseMessages is called
 		case d.holding(from, to):
 			d.held = append(d.held, f.Seq)
 		case d.linked(from, to):
@@ -100,8 +102,8 @@ func (d *director) cuts() (cuts [][2]uint64) {
 	return cuts
 }
 
-// link opens the links for which linked returns true, and cuts all others. It also undoes hold for
-// any new messages.
+// link opens the network links for which the given function returns true, and cuts all others. It also
+// stops delaying new messages (see [director.hold]).
 func (d *director) link(linked func(from, to *member) bool) {
 	before := d.cuts()
 	d.linked = linked
@@ -111,12 +113,12 @@ func (d *director) link(linked func(from, to *member) bool) {
 	}
 }
 
-// connect opens the links within a group, and cuts all others.
+// connect opens the network links within a group of members, and cuts all other links.
 func (d *director) connect(group ...*member) {
 	d.link(func(from, to *member) bool { return slices.Contains(group, from) && slices.Contains(group, to) })
 }
 
-// clocks runs the clocks of the given members, and stops all others.
+// clocks lets the clocks of the given members run, and stops the clocks of all other members.
 func (d *director) clocks(running ...*member) {
 	if names(running) != names(d.ticking) {
 		d.note(clocksRun, names(running))
@@ -124,13 +126,14 @@ func (d *director) clocks(running ...*member) {
 	d.ticking = running
 }
 
-// heal opens all links and runs all clocks.
+// heal opens all network links and lets all clocks run.
 func (d *director) heal() {
 	d.link(allLinks)
 	d.clocks(d.members...)
 }
 
-// hold delays the messages from one group to another, until the next change to the links.
+// hold delays the messages that one group of members sends to another, until [director.releaseMessages]
+// is called. Messages that are sent after the next change to the network links are not delayed.
 func (d *director) hold(from, to []*member) {
 	d.note(messagesWait, names(from), names(to))
 	d.holding = func(a, b *member) bool { return slices.Contains(from, a) && slices.Contains(to, b) }
@@ -148,16 +151,16 @@ func (d *director) releaseMessages() {
 	d.holding = noLinks
 }
 
-// slow keeps a node's syncs from completing, until it crashes or fast is called.
+// slow keeps a node's disk syncs from completing, until the node crashes or [director.fast] is called.
 func (d *director) slow(m *member) {
 	d.noteAt(m, diskStalls)
 	d.bench.Slow(uint64(m.id))
 }
 
-// fast undoes slow.
+// fast lets a node's disk syncs complete again after a call to [director.slow].
 func (d *director) fast(m *member) { d.bench.Fast(uint64(m.id)) }
 
-// crash cuts the power of the given members.
+// crash simulates a power failure on each of the given members.
 func (d *director) crash(group ...*member) {
 	for _, m := range group {
 		d.bench.Crash(uint64(m.id), 0)
@@ -180,8 +183,8 @@ func (d *director) shuffled() []*member {
 	return all
 }
 
-// settle waits until there is a leader and, from stage 3 on, until all nodes have committed a write.
-// It returns the leader followed by the other members in random order.
+// settle waits until there is a leader. From stage 3 on, when nodes replicate a log, it also waits until
+// all nodes have committed a write. It returns the leader, followed by the other members in random order.
 func (d *director) settle() []*member {
 	d.await(20, noLeader, func() bool { return d.agreed() != nil })
 	if d.Stage >= 3 {
@@ -195,17 +198,18 @@ func (d *director) settle() []*member {
 	return all
 }
 
-// forget isolates the voters for an election timeout, so that they forget their leader. Until then
-// they may refuse to vote for anyone else (dissertation §4.2.3).
+// forget cuts all network links and runs the voters' clocks for one election timeout, so that the voters
+// forget their leader. While they remember a leader, they may refuse to vote for anyone else (Raft
+// dissertation §4.2.3).
 func (d *director) forget(voters ...*member) {
 	d.connect()
 	d.clocks(voters...)
 	d.wait(d.timeouts(1))
 }
 
-// campaign connects a candidate to its voters, and runs only the candidate's clock until it has the
-// given role in a later term. It reports whether that happened. The messages that the candidate sent
-// on taking the role are still in flight when campaign returns.
+// campaign connects a candidate to its voters, and runs only the candidate's clock until the candidate
+// has the given role in a later term. It reports whether that happened. The messages that the candidate
+// sent when it took on the role are still in flight when campaign returns.
 func (d *director) campaign(role string, candidate *member, voters ...*member) bool {
 	term := candidate.status.Term
 	d.connect(append(voters, candidate)...)

@@ -10,8 +10,8 @@ import (
 	"insideetcd/final/node"
 )
 
-// The level of a check selects the kinds of requests that its clients send. Each level includes the
-// ones before it.
+// These are the values for the level field of a [check], which selects the kinds of requests that the
+// clients send. Each level includes the levels before it.
 const (
 	puts         = iota // puts and reads of single keys
 	ranges              // deletions, key intervals and limits
@@ -25,12 +25,13 @@ const (
 )
 
 const (
-	maxFaultTicks = 400 // the maximum length of the first phase of a run
-	maxCrashes    = 12  // per run, because starting a process is slow
+	maxFaultTicks = 400 // the maximum length of the part of a run in which faults are injected
+	maxCrashes    = 12  // the maximum number of crashes in a run, since restarting a process is slow
 )
 
-// drawPlan returns the plan for a seed. It starts with the simulator's own plan for that seed, removes
-// whatever does not apply to this check, and adds requests at random times.
+// drawPlan generates the settings, faults and requests for the run with the given seed. It starts with
+// the simulator's own plan for that seed, removes whatever does not apply to this check, and adds
+// requests at random times.
 func (t trial) drawPlan(seed uint64) sim.Case {
 	nodes := t.check.nodes[seed%uint64(len(t.check.nodes))]
 	c := sim.Draw("own", nodes, seed)
@@ -48,7 +49,7 @@ func (t trial) drawPlan(seed uint64) sim.Case {
 	return c
 }
 
-// adjustRates adapts the settings that the simulator drew to the check and its stage.
+// adjustRates adapts the simulator's randomly chosen settings to the check and its stage.
 func (t trial) adjustRates(r sim.Rates) sim.Rates {
 	if t.check.faults {
 		// These settings are up to the node, not the simulator.
@@ -92,8 +93,8 @@ var insteadOfCrash = map[string]string{
 	sim.CrashElected: sim.IsolateElected,
 }
 
-// adjustFaults returns the faults among the simulator's actions that begin within the given number of
-// ticks. Before stage 4 a node has no disk to restart from, so it is isolated instead of crashed.
+// adjustFaults selects from the simulator's actions the faults that begin within the given number of
+// ticks. Before stage 4, nodes do not persist their state, so each crash is replaced by a network partition.
 func (t trial) adjustFaults(actions []sim.Action, ticks int64) (faults []sim.Action) {
 	if !t.check.faults {
 		return nil
@@ -135,8 +136,9 @@ func (r *run) put() node.Request {
 	return node.Request{Op: "put", Key: keys[r.values%len(keys)], Value: fmt.Sprint("v", r.values)}
 }
 
-// A generator makes up one random request, based on what the clients know so far. Every request has
-// its own seed, so removing one while shrinking does not change the random numbers of the others.
+// A generator makes up one random request, based on what the clients know so far. Every request has its
+// own seed, so that removing a request to minimize a failure does not change the random choices for the
+// other requests.
 type generator struct {
 	*run
 	*rand.Rand
@@ -145,10 +147,12 @@ type generator struct {
 // pick returns one of the choices at random. Repeating a choice makes it more likely.
 func pick[T any](g generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
-// sometimes returns true one time in n, but only if the check includes the given level.
+// sometimes returns true with probability 1/n. It always returns false if the check does not include the
+// given level of requests.
 func (g generator) sometimes(level, n int) bool { return g.IntN(n) == 0 && g.check.level >= level }
 
-// draw carries out a planned action. Usually that means beginning a random request.
+// draw carries out one planned client action, which it chooses at random using the seed in a.Arg. The
+// action is usually a new request.
 func (r *run) draw(a sim.Action) {
 	g := generator{r, rand.New(rand.NewPCG(a.Arg, 0))}
 	to := pick(g, r.members...)
@@ -171,14 +175,14 @@ func (r *run) draw(a sim.Action) {
 	}
 }
 
-// observe begins the observer, a watch of all keys from which the history learns when leases end.
+// observe starts the judge's own watch of all keys, from which r.history learns when leases end.
 func (r *run) observe() {
 	watch := node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.Head() + 1}
 	r.history.observer = r.begin(watch, r.members[0])
 }
 
 // changeWatches either moves an open watch to the given member, or begins a new watch there. If many
-// watches are open already, the new one replaces one of them.
+// watches are already open, it may close one of them to make room for the new watch.
 func (g generator) changeWatches(to *member) {
 	open := slices.DeleteFunc(slices.Clone(g.open), func(op *operation) bool { return !op.isWatch() })
 	op := pick(g, open...)
@@ -198,7 +202,7 @@ func (g generator) changeWatches(to *member) {
 	g.begin(r, to)
 }
 
-// request returns any request other than a watch.
+// request returns a random request other than a watch.
 func (g generator) request() node.Request {
 	switch {
 	case g.sometimes(leases, 2):
@@ -253,15 +257,15 @@ func (g generator) read() node.Request {
 	return r
 }
 
-// revision returns a revision close to the newest one or to the last compaction, because a store is
-// most likely to be wrong at those boundaries.
+// revision returns a random revision close to either the newest revision or the last compacted revision,
+// because a store is most likely to be wrong at those boundaries.
 func (g generator) revision() int64 {
 	nearHead := g.history.Head() + 1 - g.Int64N(8)
 	nearCompaction := g.history.compacted(never) - 1 + g.Int64N(3)
 	return max(1, pick(g, nearHead, nearCompaction))
 }
 
-// txn returns a transaction with up to two compares.
+// txn returns a random transaction with up to two conditions.
 func (g generator) txn() node.Request {
 	r := node.Request{Op: "txn"}
 	for range g.IntN(3) {
@@ -272,8 +276,8 @@ func (g generator) txn() node.Request {
 	return r
 }
 
-// compare returns a condition for a transaction. Its operand usually comes from the key's current
-// version, so that the condition has a good chance of being true.
+// compare returns a random condition for a transaction. The operand is usually taken from the current
+// state of the key, so that the condition has a good chance of being true.
 func (g generator) compare() node.Compare {
 	c := node.Compare{
 		Key:    pick(g, keys...),
@@ -314,7 +318,7 @@ func (g generator) txnBranch() (ops []node.Request) {
 	return ops
 }
 
-// leaseRequest returns a grant, or a request that uses one of the two most recent leases.
+// leaseRequest returns a request that either grants a lease or uses one of the two most recent leases.
 func (g generator) leaseRequest() node.Request {
 	granted := g.history.granted()
 	if len(granted) == 0 || g.IntN(8) == 0 {

@@ -12,15 +12,15 @@ import (
 	"insideetcd/final/node"
 )
 
-// A history checks the responses of a run. It passes successful responses to package consistency,
-// and decides for itself whether an error was justified.
+// A history checks the responses that clients receive during a run. It passes successful responses to
+// package consistency, and checks error responses itself to see whether they were justified.
 type history struct {
 	*consistency.Checker
 	run *run
 
 	compactions []*operation // all compactions that clients have requested
 	leases      []*lease     // all leases that clients have requested; the lease with ID 1 comes first
-	observer    *operation   // the watch of all keys, or nil
+	observer    *operation   // the judge's own watch of all keys, or nil
 }
 
 func newHistory(r *run) *history {
@@ -35,7 +35,8 @@ func compareResponse(op consistency.Operation, want any, err error) (any, bool) 
 	return expected, expected == op.Response
 }
 
-// show translates the arguments of a violation into the terms of PROTOCOL.md.
+// show formats an argument of a consistency violation in the notation that students know from
+// labs/own/PROTOCOL.md.
 func show(arg any) any {
 	switch arg := arg.(type) {
 	case time.Duration:
@@ -48,13 +49,14 @@ func show(arg any) any {
 	return arg
 }
 
-// read executes a range at the newest revision whose cause is known.
+// read executes a range request on the checker's model of the store, at the newest revision that the
+// checker has been able to reconstruct.
 func (h *history) read(r node.Request) []node.KV { return node.Execute(h.Store(), r).KVs }
 
 // see records that a client has just seen a revision.
 func (h *history) see(revision int64) { h.See(revision, time.Duration(h.run.now()), nil) }
 
-// begin records that an operation has begun. It may take effect at any time from now on.
+// begin records that an operation has begun, and may therefore take effect at any time from now on.
 func (h *history) begin(op *operation) {
 	if op.request.Op == "compact" {
 		h.compactions = append(h.compactions, op)
@@ -62,8 +64,8 @@ func (h *history) begin(op *operation) {
 	h.beginLease(op)
 }
 
-// compacted returns the highest revision of a compaction that was acknowledged before the given
-// position in the story, or 0 if there was none.
+// compacted returns the highest revision of any compaction that was acknowledged before the given
+// position in the run's list of events (run.story), or 0 if there was no such compaction.
 func (h *history) compacted(before int64) (revision int64) {
 	for _, op := range h.compactions {
 		if op.succeeded() && op.ended < before {
@@ -73,8 +75,9 @@ func (h *history) compacted(before int64) (revision int64) {
 	return revision
 }
 
-// mayBeCompacted reports whether a compaction other than except may have removed a revision by now.
-// A compaction that is still unanswered counts if its revision existed when it was sent.
+// mayBeCompacted reports whether a compaction may have removed the given revision by now, ignoring the
+// operation passed as except. A compaction that has no response yet counts if its own revision was known
+// to exist when it was sent.
 func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	return slices.ContainsFunc(h.compactions, func(c *operation) bool {
 		maySucceed := !c.isAnswered() && c.request.Revision <= c.floor
@@ -82,9 +85,9 @@ func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	})
 }
 
-// expectedErrors returns the errors that an answered operation was allowed to get, and the error
-// that it was required to get, if any. The two differ because an operation that overlaps with a
-// compaction, or with the end of its lease, may be ordered on either side of it.
+// expectedErrors returns the errors that were acceptable as the response to op, and the error that was
+// required, if any. An error can be acceptable without being required, because an operation that
+// overlaps with a compaction, or with the end of its lease, may take effect before or after that event.
 func (h *history) expectedErrors(op *operation) (allowed []string, required string) {
 	r := op.request
 	needed := r.Revision
@@ -115,7 +118,7 @@ func (h *history) expectedErrors(op *operation) (allowed []string, required stri
 }
 
 // answered checks the response to an operation other than a watch. Part of the check may have to wait
-// for other responses; see advance.
+// for other responses; see [history.advance].
 func (h *history) answered(op *operation) {
 	r, response := h.run, *op.response
 	op.ended = int64(len(r.story))
@@ -165,8 +168,8 @@ func hasChanged(request node.Request, r node.Response) bool {
 	return request.Op == "put" || (request.Op == "delete" && len(r.KVs) > 0)
 }
 
-// responseRule returns the rule that a wrong response breaks. Stage 1 has only one request at a time,
-// so there it is the data model rather than linearizability.
+// responseRule returns the rule that a wrong response breaks. That is normally linearizability. Stage 1
+// has no concurrent requests, however, so a wrong response in that stage breaks the data model.
 func (h *history) responseRule() *rule {
 	if h.run.Stage == 1 {
 		return theModel
@@ -226,8 +229,9 @@ func (h *history) watched(c *call, response node.Response) {
 	h.advance()
 }
 
-// checkWatchError checks a response that ends a watch. The only valid reason is that the next revision
-// that the watch needs has been compacted, and the response must carry the compaction's revision.
+// checkWatchError checks a response that ends a watch with an error. The error is justified only if the
+// next revision that the watch needs has been compacted, and the response must then carry the revision
+// of the compaction.
 func (h *history) checkWatchError(c *call, response node.Response) {
 	next := c.op.request.Revision
 	switch {
@@ -259,7 +263,7 @@ func (h *history) addEvents(c *call, events []node.KV) {
 	op.request.Revision = max(op.request.Revision, batch.Through+1)
 }
 
-// isBehind reports whether a watch has yet to receive an event of a revision whose cause is known.
+// isBehind reports whether a watch has yet to receive any of the events that the checker knows about.
 func (h *history) isBehind(watch *operation) bool {
 	return len(h.Events(watch.request.Watch(), max(watch.request.Revision, 1), h.Head())) > 0
 }

@@ -3,9 +3,9 @@
 //
 // The judge runs a cluster of nodes in chapter 2's simulator, which provides their clocks, network
 // and disks. It understands neither their messages nor their files. Instead it relies on two things
-// that every node must report. The simulator checks each node's status against Raft's invariants,
-// and package final/consistency checks each response against chapter 1's model. A node that lies
-// about its status is therefore still caught if it gives a wrong response.
+// that every node must report: its Raft status and its responses to clients. The simulator checks each
+// status against Raft's invariants, and package final/consistency checks each response against chapter
+// 1's model. A node that lies about its status is therefore still caught if it gives a wrong response.
 //
 // Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.
 // One repetition is called a run (run.go), and has two phases. In the first, faults are injected,
@@ -16,7 +16,7 @@
 // Within a run, a member connects one node to the simulator (member.go). Clients make up requests
 // (draw.go) and retry them until they are answered (clients.go), and the history checks the responses
 // (history.go, leases.go). The run stops as soon as a rule is broken (rules.go). The judge then looks
-// for a smaller run that breaks the same rule (judge.go), and reports its events as a story (story.go).
+// for a smaller run that breaks the same rule (judge.go), and reports that run's events (story.go).
 package judge
 
 import (
@@ -45,7 +45,7 @@ func (Judge) Checks(stage int) (all []track.Check) {
 }
 
 // Try runs a check with each of the trial's seeds, and reports the lowest seed that fails. It also
-// repeats one run, to find out whether the node is deterministic.
+// repeats one run, to find out whether the student's program is deterministic.
 func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error) {
 	stage := checks[request.Stage]
 	i := slices.IndexFunc(stage, func(c check) bool { return c.Name == request.Check })
@@ -81,16 +81,16 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 	return v, ctx.Err()
 }
 
-// A trial holds what all runs of one call to Try have in common.
+// A trial holds the settings that all runs in one call to [Judge.Try] have in common.
 type trial struct {
 	track.Trial
 	check check
 	ctx   context.Context
 }
 
-// runSeeds runs the trial's seeds in parallel, and stops early if one of them fails. It returns the
-// run of the first seed, and the run of the lowest seed that failed, or nil if none did. Workers take
-// the seeds in ascending order, so the result does not depend on the number of workers.
+// runSeeds runs the trial's seeds in parallel, and stops early if one of them fails. It returns the run
+// with the first seed, and the failed run with the lowest seed, which is nil if all runs passed. Workers
+// take the seeds in ascending order, so the result does not depend on the number of workers.
 func (t trial) runSeeds() (first, failed *run) {
 	var (
 		runs    = int64(max(1, t.Runs))
@@ -131,8 +131,8 @@ const (
 )
 
 // shrink looks for a run that breaks the same rule with fewer faults and requests. It returns the
-// smallest one that it finds, with a recording for the playground. The run of a schedule cannot be
-// shrunk, so it is only recorded.
+// smallest such run that it finds, together with a recording that can be replayed in a browser. A run
+// that follows a script (see [director]) cannot be shrunk, so it is only recorded.
 func (t trial) shrink(failed *run) *run {
 	budget := maxShrinkEvents
 	try := func(candidate sim.Case) *sim.Violation {
@@ -167,7 +167,7 @@ func (r *run) finishRecording() json.RawMessage {
 	rec, f := r.recorder, r.failure
 
 	rec.Moved("check", r.picture())
-	rec.Start = len(rec.Steps) - 1 // the playground opens at the failure
+	rec.Start = len(rec.Steps) - 1 // the browser opens the recording at the failure
 	last := &rec.Steps[rec.Start]
 	last.Broken = rec.Add(f.rule.name)
 	last.Sentence = rec.Add(f.rule.meaning)

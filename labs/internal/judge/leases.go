@@ -13,8 +13,8 @@ type lease struct {
 	revokes []*operation
 }
 
-// leaseOf returns the ID of the lease that a request uses, or 0. In a transaction it looks only at
-// the success branch, because the judge never combines a lease with compares.
+// leaseOf returns the ID of the lease that a request uses, or 0. In a transaction it looks only at the
+// success branch, because the judge's transactions that use a lease have no conditions.
 func leaseOf(r node.Request) int64 {
 	for _, op := range r.Success {
 		r.Lease = max(r.Lease, op.Lease)
@@ -76,8 +76,9 @@ func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 	return mayBeGone, isGone
 }
 
-// acknowledgeLease records that a successful grant or keepalive promises a full TTL, counted from when
-// it was first sent. A node can count only whole ticks, so it may end the lease one tick early.
+// acknowledgeLease records that a successful grant or keepalive guarantees the lease a full TTL, counted
+// from when the request was first sent. A node can count only whole ticks, so it is allowed to end the
+// lease one tick early.
 func (h *history) acknowledgeLease(op *operation) {
 	if l := h.lease(op.request); l != nil && (op.request.Op == "grant" || op.request.Op == "keepalive") {
 		until := op.sent + (l.ttl*ticksPerSecond-1)*sim.Tick
@@ -85,12 +86,13 @@ func (h *history) acknowledgeLease(op *operation) {
 	}
 }
 
-// checkRenewal checks that the response to a keepalive has the TTL with which the lease was granted.
+// checkRenewal checks that the response to a keepalive reports the TTL with which the lease was granted.
 func (h *history) checkRenewal(op *operation) {
 	if l := h.lease(op.request); op.response.TTL != l.ttl {
 		h.failResponse(op, node.Response{TTL: l.ttl})
 	}
 }
 
-// isSettled reports whether the cause of every revision is known, and no key has a lease anymore.
+// isSettled reports whether the checker knows which change created each revision that clients have seen,
+// and no key is attached to a lease anymore.
 func (h *history) isSettled() bool { return h.Head() == h.Highest() && !h.HasLeasedKeys() }

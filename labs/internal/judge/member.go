@@ -23,16 +23,17 @@ const (
 	diskBytes = 16 << 20 // the capacity of each node's disk
 )
 
-// startCost is roughly the number of events that take as long as starting a process.
+// startCost is the approximate cost of starting a process, expressed as the number of events that a node
+// could handle in the same time.
 const startCost = 300
 
 var turnLimits = node.Limits{Time: 10 * time.Second, Bytes: 2 << 20, Effects: 1000}
 
-// A member connects one node to the simulator. It turns the simulator's calls into events for the
-// node's process, and hands the node's messages and syncs back to the simulator as sim.Ready values.
-// A member outlives its process, so that the disk survives a crash.
+// A member connects one of the student's nodes to the simulator. It turns the simulator's calls into
+// events for the node's process, and hands the node's messages and disk syncs back to the simulator as
+// sim.Ready values. A member outlives its process, so that the simulated disk survives a crash.
 type member struct {
-	sim.Node // always nil; it stands in for the methods that the simulator never calls here
+	sim.Node // always nil; embedded only to supply the methods that the simulator never calls on a member
 
 	run  *run
 	id   int
@@ -41,7 +42,7 @@ type member struct {
 	process *node.Process // nil while the node is down
 	dir     string        // a temporary directory for the process's log and working directory
 	log     *os.File      // the process's standard error
-	logRead int64         // the number of bytes of the log that are already in the story
+	logRead int64         // the number of bytes of the log that have been copied to run.story
 	readies []sim.Ready   // messages and syncs that the simulator has not picked up yet
 
 	disk  *simdisk.Disk
@@ -49,11 +50,11 @@ type member struct {
 	stall func() bool // if not nil, decides for each sync whether it hangs forever
 	usage usage
 
-	// status is the last status that the node reported. It is kept when the node crashes.
+	// status is the last status that the node reported. It is not cleared when the node crashes.
 	status node.Status
 
-	// shown is the status that the simulator sees. Unlike status, it still includes the entries
-	// that a snapshot has replaced since the last tick; see show.
+	// shown is the status that the simulator sees. Unlike the status field, it still includes the
+	// entries that a snapshot has replaced since the last tick; see [member.show].
 	shown node.Status
 
 	// heard is the set of peers from which the node has received a message in its current term.
@@ -75,7 +76,8 @@ func (m *member) leads() bool { return m.process != nil && m.status.Role == "lea
 // last returns the index of the last entry in the node's log.
 func (m *member) last() int { return lastIndex(m.status) }
 
-// start launches a new process and sends it the start event, which includes the files on its disk.
+// start launches a new process for the node, and sends it the start event, which includes the files on
+// the node's simulated disk.
 func (m *member) start(cfg sim.Config) {
 	r := m.run
 	m.status, m.shown = node.Status{}, node.Status{}
@@ -118,9 +120,9 @@ func (m *member) start(cfg sim.Config) {
 	}
 }
 
-// launch starts the node's process in an empty directory. Its standard error goes to a file rather
-// than a pipe. Whatever the node logs for an event is then already there when it writes "done", so
-// the story can show each line next to the right event.
+// launch starts the node's process in an empty directory. Standard error goes to a file rather than a
+// pipe. That way, everything that the node logs for an event can be read as soon as the node writes
+// "done", and a failure report can show each log line next to the right event.
 func (m *member) launch() (err error) {
 	m.dir, err = os.MkdirTemp("", "node-")
 	if err != nil {
@@ -150,8 +152,8 @@ func (m *member) launch() (err error) {
 
 func (m *member) workDir() string { return filepath.Join(m.dir, "empty") }
 
-// limitLog kills the process if its log grows too large, before it can fill the real disk. Otherwise
-// it returns when the log is closed.
+// limitLog kills the process if its log grows too large, so that the log cannot fill the real disk.
+// It returns after killing the process, or when the log is closed.
 func limitLog(log *os.File, p *node.Process) {
 	for {
 		info, err := log.Stat()
@@ -166,7 +168,7 @@ func limitLog(log *os.File, p *node.Process) {
 	}
 }
 
-// stop kills the process, if there is one, and checks that it did not create any real files.
+// stop kills the node's process, if there is one, and checks that the process did not create any real files.
 func (m *member) stop() {
 	if m.process != nil {
 		m.process.Close()
@@ -183,13 +185,13 @@ func (m *member) stop() {
 	m.stall = nil
 }
 
-// turn sends one event to the node, adds the event and its effects to the story, and carries out
-// the effects.
+// turn sends one event to the node, and carries out the effects that the node writes in response, such
+// as messages and disk operations. It records both the event and the effects in run.story.
 func (m *member) turn(e node.Event) {
 	r := m.run
 
-	// A node can cause any number of turns within one move, for example by requesting a new sync
-	// whenever one completes. Checking for an interrupt only in the main loop would not be enough.
+	// A node can cause any number of events in one iteration of the main loop, for example by requesting
+	// a new sync whenever one completes. It is therefore not enough for that loop to check for an interrupt.
 	r.err = cmp.Or(r.err, r.ctx.Err())
 	if r.hasFailed() {
 		return
@@ -232,8 +234,8 @@ func recipient(e node.Effect) int {
 	return e.Send.To
 }
 
-// readLog returns what the node has logged since the last call, and counts it toward maxBytes. If
-// there is a lot, it returns only the beginning and the end.
+// readLog returns what the node has logged since the last call, and counts it toward maxBytes. If the
+// text is long, readLog returns only its beginning and its end.
 func (m *member) readLog() []byte {
 	const kept = 2000 // bytes at each end
 	read := func(from, to int64) []byte {
@@ -253,7 +255,7 @@ func (m *member) readLog() []byte {
 	return read(from, to)
 }
 
-// perform carries out one effect that the node wrote in response to the event cause.
+// perform carries out one effect, such as sending a message, that the node requested while handling an event.
 func (m *member) perform(effect node.Effect, cause node.Event) {
 	r := m.run
 	switch {
@@ -289,8 +291,8 @@ func (m *member) send(out *node.Message) {
 	m.readies = append(m.readies, sim.Ready{Send: []sim.Message{message}})
 }
 
-// memoryCost estimates the memory that a decoded response occupies, in bytes. That can be far more
-// than its JSON, for example if it holds a long list of empty objects.
+// memoryCost estimates the memory that a decoded response occupies, in bytes. That can be far more than
+// the size of its JSON encoding, for example if the response holds a long list of empty objects.
 func memoryCost(response node.Response) int {
 	cost := 100 * (len(response.KVs) + len(response.Events) + len(response.Responses))
 	for _, inner := range response.Responses {
@@ -315,7 +317,8 @@ func hasValidRevisions(response node.Response) bool {
 	return response.Revision >= 0 && response.Revision <= maxNumber
 }
 
-// useDisk queues a disk operation. The simulator decides how long a sync takes, and then calls Saved.
+// useDisk queues a disk operation. For a sync, the simulator decides how long it takes, and calls
+// [member.Saved] when that time has passed.
 func (m *member) useDisk(op node.FileOp) {
 	m.usage.operations++
 	m.usage.bytes += len(op.Data)
@@ -326,8 +329,8 @@ func (m *member) useDisk(op node.FileOp) {
 	m.checkDisk(m.files.Add(op))
 }
 
-// checkDisk fails the run if a disk operation returned an error. It also counts new holes in the
-// node's files as output, because a very short effect can create a very large hole.
+// checkDisk fails the run if a disk operation returned an error. It also counts new holes in the node's
+// files toward the limit on output, because a very short request can create a very large sparse file.
 func (m *member) checkDisk(err error) {
 	r := m.run
 	r.bytes += int(m.files.Holes)
@@ -340,8 +343,8 @@ func (m *member) checkDisk(err error) {
 	}
 }
 
-// updateStatus records a status that the node reported in response to the event cause. It also checks
-// the rules that the simulator cannot check, because it does not see a node's votes or its disk.
+// updateStatus records a status that the node reported while handling an event. It also checks the rules
+// that the simulator cannot check because the simulator sees neither a node's votes nor its disk.
 func (m *member) updateStatus(s node.Status, cause node.Event) {
 	r := m.run
 	if max(s.Term, s.Commit, s.Snapshot, len(s.Terms)) > maxNumber {
@@ -349,8 +352,8 @@ func (m *member) updateStatus(s node.Status, cause node.Event) {
 		return
 	}
 
-	// The judge cannot recognize a vote, but a leader must at least have heard from enough peers in
-	// its term to form a majority with them.
+	// The judge cannot tell which messages are votes. However, a leader must at least have heard from
+	// enough peers in its term to form a majority with them.
 	if s.Term != m.status.Term {
 		clear(m.heard)
 		if cause.Message != nil {
@@ -361,7 +364,7 @@ func (m *member) updateStatus(s node.Status, cause node.Event) {
 		r.fail(majority, m.id, notElected, s.Term, len(m.heard), r.plan.Nodes-1)
 	}
 
-	// Nor can it count the entries in a message, but it can see how much a follower's log grew.
+	// The judge cannot count the entries in a message either, but it can see how much a follower's log grew.
 	appended := lastIndex(s) - max(m.last(), s.Snapshot)
 	if cause.Message != nil && s.Role == "follower" && appended > r.maxEntries {
 		r.fail(bounds, m.id, tooManyEntries, appended, r.maxEntries)
@@ -375,9 +378,10 @@ func (m *member) updateStatus(s node.Status, cause node.Event) {
 	m.checkReplication()
 }
 
-// show sets the status that the simulator sees. The simulator can check a committed entry only while
-// it is in the log, but a node may commit and compact an entry in a single event. If the snapshot in
-// s merely replaces entries that were shown before, show therefore hides it until the next tick.
+// show sets the status that the simulator sees. The simulator can check a committed entry only while the
+// entry is in the log, but a node may commit and compact an entry in a single event. Therefore, if the
+// snapshot in s merely replaces entries that the simulator has already seen, the snapshot is hidden from
+// the simulator until the next tick.
 func (m *member) show(s node.Status) {
 	replaced := s.Snapshot - m.shown.Snapshot
 	if replaced >= 0 && termAt(m.shown, s.Snapshot) == s.SnapshotTerm {
@@ -388,7 +392,7 @@ func (m *member) show(s node.Status) {
 }
 
 // checkReplication checks that a majority of the nodes holds the last committed entry, either in the
-// log or in a snapshot. For a node that is down, the last status before the crash counts.
+// log or in a snapshot. For a node that is down, it uses the last status that the node reported.
 func (m *member) checkReplication() {
 	r := m.run
 	var holders []*member
@@ -425,7 +429,8 @@ type body json.RawMessage
 // String returns the beginning of the JSON.
 func (b body) String() string { return string(b[:min(len(b), maxLineBytes)]) }
 
-// kindOf returns the label of a message in the playground, which is its "type" field if it has one.
+// kindOf returns the label that a message gets when a run is replayed in a browser. The label is the
+// message's "type" field if there is one, and otherwise "message".
 func kindOf(text []byte) string {
 	var named struct{ Type string }
 	_ = json.Unmarshal(text, &named) // the body does not have to be an object
@@ -461,7 +466,7 @@ func (m *member) Ready() (sim.Ready, bool) {
 	return rd, true
 }
 
-// Saved implements [sim.Node]. If rd is a sync, Saved completes it and notifies the node.
+// Saved implements [sim.Node]. If rd stands for a disk sync, Saved completes the sync and notifies the node.
 func (m *member) Saved(rd sim.Ready) {
 	if rd.Save.Sync == "" || m.run.hasFailed() {
 		return
@@ -501,10 +506,10 @@ func (m *member) EntryAt(index uint64) (sim.Entry, bool) {
 	return sim.Entry{Index: index, Term: uint64(term)}, term > 0 && int(index) > m.shown.Snapshot
 }
 
-// A machine presents a member as a sim.Machine. The real state machine is inside the node, so a
-// machine only passes on requests and crashes.
+// A machine adapts a [member] to the sim.Machine interface. The real state machine is inside the node's
+// process, so a machine only forwards client requests and crashes.
 type machine struct {
-	sim.Machine // always nil, like member.Node
+	sim.Machine // always nil; embedded only to supply the methods that the simulator never calls
 	member      *member
 }
 
@@ -518,7 +523,7 @@ func (a machine) Request(op *sim.Op) error {
 	return nil
 }
 
-// Crash simulates a power failure. It kills the process, and the disk may lose what was not synced.
+// Crash simulates a power failure. It kills the process, and the disk may lose any data that was not synced.
 func (a machine) Crash() error {
 	m, r := a.member, a.member.run
 	loss := simdisk.InOrder

@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// A rule is a requirement that a node can break.
+// A rule is a requirement that a student's node must meet.
 type rule struct {
 	name, meaning lang.Text
 	safety        bool // whether breaking the rule costs all the points of the stage
@@ -17,12 +17,12 @@ type rule struct {
 type failure struct {
 	rule   *rule
 	at     int64 // the simulated time
-	node   int   // the node at fault, or 0 if it is not any one node
+	node   int   // the node at fault, or 0 if no single node is to blame
 	detail sentence
 }
 
-// A sentence is a format with its arguments, kept apart until the reader's language is known. An
-// argument may itself be a lang.Text.
+// A sentence is a format string together with its arguments. It is not formatted until the reader's
+// language is known. An argument may itself be a lang.Text.
 type sentence struct {
 	text lang.Text
 	args []any
@@ -52,7 +52,7 @@ func (r *run) tooSlowToRepeat() bool {
 	return r.failure != nil && (r.lastTurn > turnLimits.Time/2 || r.bytes > maxBytes/16 || len(r.story) > maxEvents)
 }
 
-// These are the rules that the judge checks itself.
+// These are the rules that the judge checks itself, as opposed to those that the simulator checks.
 var (
 	protocol = &rule{
 		name: lang.Text{EN: "the protocol", ZH: "協定"},
@@ -183,7 +183,7 @@ var invariants = map[sim.Invariant]*rule{
 	},
 }
 
-// These texts explain how a rule was broken. The report puts the name of the node in front of them.
+// These texts explain how a rule was broken. The report prefixes each with the name of the node at fault.
 var (
 	verbatim = lang.Text{EN: "%s.", ZH: "%s。"}
 

@@ -21,28 +21,28 @@ const (
 	noSnapshots = 1_000_000
 
 	// recoveryTimeouts is the number of election timeouts that the cluster gets for each step of its
-	// recovery. The simulator allows its own clusters the same; see healTimeouts in package sim.
+	// recovery. Package sim uses the same limit for its own clusters; see healTimeouts there.
 	recoveryTimeouts = 60
 
-	// recordedMoves is the number of moves before a failure that the playground can show.
+	// recordedMoves is the number of simulation steps before a failure that can be replayed in a browser.
 	recordedMoves = 4000
 )
 
-// A run is the life of one cluster, from its start until it has recovered from all faults or has
-// broken a rule.
+// A run is one simulation of a cluster. It lasts until the cluster has either recovered from all faults
+// or broken a rule.
 //
 // A run keeps only its first failure. After that, the methods that wait for the cluster return
 // immediately, so a script of several steps does not have to check for a failure after each one.
 type run struct {
 	trial
 	plan       sim.Case // the settings, faults and requests of this run
-	seed       uint64   // the seed from which the plan was drawn, before any shrinking
+	seed       uint64   // the seed that generated the plan, which may since have been minimized
 	maxEntries int      // the maximum number of entries in a message
 
-	// These three fields are set by simulate or by direct, whichever drives the run.
+	// These three fields are set by [run.simulate] or [run.direct], whichever drives the run.
 	cluster *sim.Cluster
 	move    func()           // makes the next thing happen, such as a tick or the arrival of a message
-	frame   func() sim.Frame // returns a picture of the cluster
+	frame   func() sim.Frame // returns the cluster's current state, for display
 
 	members []*member
 	paused  *member // a member that receives neither ticks nor messages, or nil
@@ -54,12 +54,12 @@ type run struct {
 	failure *failure // the first rule that a node broke
 	err     error    // a problem that is not a node's fault, such as an interrupt
 
-	moves    int           // the number of moves so far
-	cost     int           // the work done so far, in events
+	moves    int           // the number of calls to the move function so far
+	cost     int           // the work done so far, measured in events
 	bytes    int           // the total size of the nodes' output
 	lastTurn time.Duration // how long the most recent event took, in real time
 
-	// These fields are used only when a failure is recorded for the playground.
+	// These fields are used only when a failure is recorded so that it can be replayed in a browser.
 	recorder   *record.Recorder
 	recordFrom int  // the first move to record
 	hasNews    bool // whether the recorder has received an event since its last step
@@ -69,8 +69,9 @@ type run struct {
 // An entryID identifies an entry of the Raft log.
 type entryID struct{ index, term int }
 
-// play carries out a plan and returns the finished run. To record the end of a run, pass the number
-// of moves that the same plan took before as knownMoves. Otherwise pass 0.
+// play carries out a plan and returns the finished run. If knownMoves is 0, the run is not recorded. To
+// record the end of the run, set knownMoves to the number of steps (run.moves) in an earlier run of the
+// same plan.
 func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
 	r.history = newHistory(r)
@@ -97,8 +98,8 @@ func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	return r
 }
 
-// simulate runs the first phase of a run without a schedule. The simulator injects the plan's
-// faults, while the judge's own clients send its requests.
+// simulate runs the first phase of a run that is random rather than scripted. The simulator injects the
+// faults in the plan, while the judge's own clients send the requests in the plan.
 func (r *run) simulate() {
 	faults := r.plan
 	faults.Actions = nil
@@ -129,7 +130,7 @@ func (r *run) simulate() {
 	r.wait(int(r.plan.Rates.Ticks) + 1)
 }
 
-// now returns the simulated time, in which one tick lasts sim.Tick.
+// now returns the simulated time, in units such that one tick equals sim.Tick.
 func (r *run) now() int64 { return r.members[0].host.Now() }
 
 // timeouts returns the number of ticks in n election timeouts.
@@ -139,7 +140,7 @@ func (r *run) timeouts(n int) int { return n * r.plan.Rates.ElectionTicks }
 func (r *run) hasFailed() bool { return r.failure != nil || r.err != nil }
 
 // until is the judge's main loop. It runs the cluster and its clients until done returns true, and
-// then returns true. It returns false if the given number of ticks passes first, or if the run fails.
+// reports whether that happened. It gives up after the given number of ticks, or if the run fails.
 func (r *run) until(ticks int, done func() bool) bool {
 	if r.hasFailed() {
 		return false
@@ -151,8 +152,8 @@ func (r *run) until(ticks int, done func() bool) bool {
 			return false
 		}
 
-		// The first two steps deliver events to the nodes, by way of member.turn. Each status and
-		// each response is checked as soon as a node writes it.
+		// The first two calls deliver events to the nodes through member.turn. Each status and each
+		// response is checked as soon as a node writes it.
 		r.move()
 		r.runClients()
 		r.checkInvariants()
@@ -175,8 +176,8 @@ func (r *run) wait(ticks int) {
 	r.until(ticks, func() bool { return false })
 }
 
-// await is like until, but fails the run if done is still false after the given number of election
-// timeouts. The failure uses missing to explain what did not happen.
+// await is like [run.until], but fails the run if done still returns false after the given number of
+// election timeouts. The failure message includes the text in missing, which says what did not happen.
 func (r *run) await(timeouts int, missing lang.Text, done func() bool) {
 	ticks := r.timeouts(timeouts)
 	if !r.until(ticks, done) {
@@ -199,8 +200,8 @@ func (r *run) awaitResponse(op *operation) {
 	}
 }
 
-// checkRecovery is the second phase of every run. The faults are over, so the cluster must now
-// deliver everything that its stage promises.
+// checkRecovery runs the second phase of every run. The faults are over, so the cluster must now provide
+// everything that is required in the student's current stage.
 func (r *run) checkRecovery() {
 	if r.hasFailed() {
 		return
@@ -240,9 +241,9 @@ func (r *run) checkRecovery() {
 	r.await(recoveryTimeouts, eventsMissing, r.watchesAreComplete)
 }
 
-// replaceLeader pauses the leader until another node has taken over. Otherwise a program could pass
-// by letting one node lead forever and keep all the data to itself. If a node is down, replaceLeader
-// does nothing, because the remaining nodes might not be a majority.
+// replaceLeader pauses the leader until another node has taken over. Otherwise a student's program could
+// pass by having one node remain the leader forever and never replicate its data. If a node is down,
+// replaceLeader does nothing, because the remaining nodes might not be a majority.
 func (r *run) replaceLeader() {
 	if len(r.running()) < len(r.members) {
 		return
@@ -267,8 +268,8 @@ func (r *run) awaitStableLeader() {
 	})
 }
 
-// readState reads a node's whole store with a serializable range, which the history checks like any
-// other response. It retries until the store has reached the highest revision that clients have seen.
+// readState reads a node's whole store with a serializable range request, whose response is checked like
+// any other. It retries until the store has reached the highest revision that clients have seen.
 func (r *run) readState(m *member) {
 	const maxRetries = 10
 	request := everything
@@ -321,7 +322,7 @@ func (r *run) leader() *member {
 	return best
 }
 
-// agreed returns the leader if all running nodes follow it in its term, and nil otherwise.
+// agreed returns the leader if all other running nodes are in its term and follow it, and nil otherwise.
 func (r *run) agreed() *member {
 	leader := r.leader()
 	if !leader.leads() {
@@ -352,7 +353,7 @@ func (r *run) checkInvariants() {
 }
 
 // The remaining methods let a run serve as the simulator's engine and application. Most of them do
-// nothing, because the judge has its own clients and checks its own history.
+// nothing, because the judge has its own clients and checks their responses itself.
 
 func (r *run) Name() string                                     { return "own" }
 func (r *run) Opaque()                                          {}

@@ -17,12 +17,13 @@ import (
 )
 
 const (
-	maxLineBytes  = 400    // longer lines of a story are truncated
-	maxStoryTurns = 20_000 // only this many turns before a failure are reported
+	maxLineBytes  = 400    // longer lines in a failure report are truncated
+	maxStoryTurns = 20_000 // a failure report shows at most this many events and notes
 )
 
-// A turn is one item in the story of a run. It is either an event at a node together with everything
-// that the node wrote in response, or a note from the judge. Turns are formatted only when needed.
+// A turn is one item in a run's story, the record of everything that has happened. It is either an event
+// at a node together with everything that the node wrote in response, or a note from the judge. Turns
+// are formatted as text only when needed.
 type turn struct {
 	at      int64
 	node    int // 0 for a note that is not about a single node
@@ -33,17 +34,18 @@ type turn struct {
 	note *sentence // nil for an event
 }
 
-// note adds a remark about the whole cluster to the story.
+// note adds a remark about the whole cluster to the run's record of events.
 func (r *run) note(text lang.Text, args ...any) { r.noteAt(&member{}, text, args...) }
 
-// noteAt adds a remark about one member to the story.
+// noteAt adds a remark about one member to the run's record of events.
 func (r *run) noteAt(m *member, text lang.Text, args ...any) {
 	if !r.hasFailed() {
 		r.story = append(r.story, turn{at: r.now(), node: m.id, note: &sentence{text, args}})
 	}
 }
 
-// noteCuts adds the state of the network to the story, given the links that are cut.
+// noteCuts adds a remark about the state of the network to the run's record of events. The argument
+// lists the links that are cut.
 func (r *run) noteCuts(cuts [][2]uint64) {
 	isOpen := func(from, to *member) bool {
 		return !slices.Contains(cuts, [2]uint64{uint64(from.id), uint64(to.id)})
@@ -69,7 +71,8 @@ func (r *run) noteCuts(cuts [][2]uint64) {
 	}
 }
 
-// Event implements [trace.Sink]. It receives the simulator's events, and records them if required.
+// Event implements [trace.Sink]. It receives the simulator's events, and passes them to the recorder if
+// this part of the run is being recorded.
 func (r *run) Event(e trace.Event) {
 	if r.recorder != nil && r.moves >= r.recordFrom {
 		r.recorder.Event(e)
@@ -80,8 +83,9 @@ func (r *run) Event(e trace.Event) {
 	}
 }
 
-// picture returns the current frame for the playground. The simulator cannot tell which entries a node
-// has on disk, so from stage 4 on they are all drawn as synced unless a sync is in progress.
+// picture returns the cluster's current state for replay in a browser. The simulator cannot tell which
+// entries a node has on disk. From stage 4 on, when nodes have disks, all entries are therefore drawn as
+// synced unless a sync is in progress.
 func (r *run) picture() sim.Frame {
 	f := r.frame()
 	for _, s := range f.Servers {
@@ -159,8 +163,8 @@ func describe(s node.Status) string {
 	return text
 }
 
-// lines formats a turn as a line for its event followed by a line for each effect. It does not include
-// the node's log.
+// lines formats a turn as one line for the event, followed by one line for each of the node's effects.
+// The result does not include the node's log output.
 func (t turn) lines(in lang.Language) []string {
 	lines := []string{"tick"}
 	switch e := t.event; {
@@ -205,8 +209,8 @@ func (t turn) lines(in lang.Language) []string {
 
 func tail(file []byte) []byte { return file[max(0, len(file)-40):] }
 
-// isRoutine reports whether a turn can be left out of a short story. That is the case if the node
-// logged nothing, and at most sent messages or turned a request away with "not_leader".
+// isRoutine reports whether a turn can be left out of a short failure report. That is the case if the
+// node logged nothing, and did nothing other than send messages or reject a request with "not_leader".
 func (t turn) isRoutine() bool {
 	matters := func(e node.Effect) bool {
 		return e.Status != nil || e.Disk != nil || (e.Respond != nil && e.Respond.Error != node.NotLeader)
@@ -248,7 +252,7 @@ func (r *run) report() *track.Failure {
 
 var numbers = regexp.MustCompile(`\d+`)
 
-// steps formats the end of a failed run's story. It leaves out the ticks on which a node did nothing.
+// steps formats the last events of a failed run. It leaves out the ticks on which a node did nothing.
 func (r *run) steps() (steps []track.Step) {
 	story := r.story[max(0, len(r.story)-maxStoryTurns):]
 	seen := map[string]int{} // how often each step has occurred, ignoring its numbers
@@ -267,9 +271,9 @@ func (r *run) steps() (steps []track.Step) {
 			lines[j] = truncate(line, maxLineBytes)
 		}
 
-		// The last step is normally the one that broke the rule, so it is never routine. A liveness
-		// failure is different. Its last step is nothing special, and the cluster may have gone around
-		// in circles for a long time, so steps that keep recurring count as routine too.
+		// Routine steps are hidden at first. The last step is normally the one that broke the rule, so it
+		// is not routine. After a liveness failure, however, the last step is nothing special, and the
+		// cluster may have gone around in circles for a long time, so recurring steps count as routine too.
 		routine := t.isRoutine() && !isLast
 		if r.failure.rule == liveness && t.note == nil {
 			shape := numbers.ReplaceAllString(strings.Join(lines, ""), "")
@@ -300,7 +304,7 @@ func difference(a, b *run) string {
 	return ""
 }
 
-// These are the notes that the judge adds to a story.
+// These are the notes that the judge adds to a run's record of events.
 var (
 	allOpen        = lang.Text{EN: "All links are open.", ZH: "所有連線都通了。"}
 	allCut         = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}

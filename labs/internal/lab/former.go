@@ -18,7 +18,8 @@ var renamed = map[string]string{
 	"9.1": "9A",
 }
 
-// removed maps the number of a lab that no longer exists to the two walks that cover its subject.
+// removed maps the number of a lab that no longer exists to the two walks (guided tours of the code)
+// that cover its subject.
 var removed = map[string][2]string{
 	"4.3": {"4.2.2", "4.3.1"},
 	"6.1": {"6.1.2", "6.1.3"},
@@ -26,8 +27,8 @@ var removed = map[string][2]string{
 	"8.3": {"8.3.1", "8.3.2"},
 }
 
-// CheckName returns an error if id is the former number of a lab. The error gives the lab's present name, or
-// the walks to read if the lab was removed. CheckName returns nil for any other id.
+// CheckName returns an error if id is the former number of a lab. The error gives the lab's present name,
+// or says what to read instead if the lab was removed. CheckName returns nil for any other id.
 func CheckName(id string) error {
 	if name, ok := renamed[id]; ok {
 		return texts.Errorf(texts.LabRenamed, id, name)
@@ -39,8 +40,8 @@ func CheckName(id string) error {
 }
 
 // CheckLab returns an error if the workspace or submission was made under the former number of a lab. Such
-// work cannot be graded, because its files are at other paths, and its variant and questions were derived
-// from that number.
+// work cannot be graded, because its files are at other paths, and because the student's parameter values
+// and questions were derived from the old number.
 func (s State) CheckLab() error {
 	if name, ok := renamed[s.Lab]; ok {
 		return texts.Errorf(texts.WorkOfRenamedLab, s.Lab, name)

@@ -33,7 +33,7 @@ import (
 // directory holds the lab's tests. It must not have a TestMain, because grading adds one.
 type Lab struct {
 	ID        string    `json:"id"`    // for example "2A"
-	Book      []string  `json:"book"`  // the sections of the book that it covers, such as "2.1"
+	Book      []string  `json:"book"`  // the sections of the book that the lab covers, such as "2.1"
 	Hours     int       `json:"hours"` // estimated time to finish, including the reading
 	Tasks     []Task    `json:"tasks"`
 	Variant   Variant   `json:"variant"`
@@ -42,7 +42,7 @@ type Lab struct {
 	Questions Questions `json:"questions"`
 
 	Folder string    `json:"-"` // the lab's directory, slash-separated and relative to the module root
-	Readme lang.Text `json:"-"` // the full text of its README
+	Readme lang.Text `json:"-"` // the full text of the lab's README
 	Title  lang.Text `json:"-"` // taken from the README
 }
 
@@ -73,7 +73,7 @@ type Task struct {
 	Title, Text lang.Text `json:"-"`
 }
 
-// Function identifies a function or method of the reference.
+// Function identifies a function or method in the reference solution.
 type Function struct {
 	Package string `json:"package"` // the package's directory, relative to the module root
 	Func    string `json:"func"`    // "Name" for a function, "Receiver.Name" for a method
@@ -86,7 +86,7 @@ type Test struct {
 }
 
 // Hidden describes a randomized test that the teacher runs with seeds that the student does not know.
-// A seed earns its share of the points if both this test and the variant's tests pass with it.
+// Each seed earns its share of the points if both this test and the tests of the [Variant] pass with it.
 type Hidden struct {
 	Test   string `json:"test"`   // the name of the test, which must honor the -lab.seed flag
 	Seeds  int    `json:"seeds"`  // the number of seeds to run
@@ -94,11 +94,11 @@ type Hidden struct {
 }
 
 // Mutants describes the part of a lab in which the student writes a test. That test has to detect
-// mutants, which are versions of the reference with one planted bug each.
+// mutants, which are versions of the reference solution with one planted bug each.
 type Mutants struct {
 	File    string   `json:"file"`    // the file in the lab's directory that contains the test
 	Test    string   `json:"test"`    // the name of the test
-	Helpers []string `json:"helpers"` // the only other test files that are compiled with it
+	Helpers []string `json:"helpers"` // the only other test files that are compiled with the test
 	Bugs    []string `json:"bugs"`    // the IDs of the planted bugs
 	Drawn   int      `json:"drawn"`   // how many of Bugs the teacher's key selects for each student
 	Points  int      `json:"points"`  // the total for all graded mutants
@@ -107,7 +107,7 @@ type Mutants struct {
 // Questions describes the part of a lab in which the student answers questions about the trace of a
 // run. Each student gets a different trace.
 type Questions struct {
-	Test   string      `json:"test"` // the test that prints the trace for -lab.seed, and the answers
+	Test   string      `json:"test"` // the test that prints the trace and the answers for a given -lab.seed
 	File   string      `json:"file"` // the file in the lab's directory for the student's answers
 	Asked  []lang.Text `json:"asked"`
 	Points int         `json:"points"` // the total for all questions
@@ -133,8 +133,8 @@ func Load(root string) ([]Lab, error) {
 	return labs, nil
 }
 
-// Read reads a lab from its JSON description and from the READMEs in the same directory. The path of
-// the description, file, is slash-separated and relative to root.
+// Read reads a lab from the JSON description in file, and from the READMEs in the same directory. The
+// path file is slash-separated and relative to root.
 func Read(root, file string) (Lab, error) {
 	l := Lab{Folder: path.Dir(file)}
 	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
@@ -182,11 +182,11 @@ func (l Lab) Checkpoint() Task {
 	}
 }
 
-// Steps returns everything that a student's code has to pass, in order: the tasks, the variant and
-// the checkpoint.
+// Steps returns everything that a student's code has to pass, in order: the tasks, the [Variant], and
+// the final randomized test (see [Lab.Checkpoint]).
 func (l Lab) Steps() []Task { return append(slices.Clone(l.Tasks), l.Variant.Task, l.Checkpoint()) }
 
-// Task returns the task with the given ID. The variant and the checkpoint do not count as tasks.
+// Task returns the task with the given ID. It searches only l.Tasks, and not the other [Lab.Steps].
 func (l Lab) Task(id string) (Task, error) {
 	for _, t := range l.Tasks {
 		if t.ID == id {
@@ -237,7 +237,7 @@ func (l Lab) Editable(root string) ([]File, error) {
 	return files, err
 }
 
-// Files returns the Go files that contain the functions of the tasks, sorted by path.
+// Files returns the Go files that contain the functions that the student writes, sorted by path.
 func (l Lab) Files(root string) ([]File, error) {
 	byPath := map[string]File{}
 	for _, t := range l.Tasks {
@@ -270,7 +270,7 @@ func fileOf(root string, f Function) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		// Parsing every file would slow down each check, so skip those that cannot match.
+		// Parsing every file would slow down the check command, so skip files that cannot declare f.
 		if !bytes.Contains(src, []byte(name+"(")) {
 			continue
 		}
@@ -286,9 +286,9 @@ func fileOf(root string, f Function) (string, error) {
 	return "", fmt.Errorf("%s does not declare %s", f.Package, f.Func)
 }
 
-// Cut turns the reference in o into starter code for the given tasks, or for all tasks if none are
-// given. An emptied function panics with [runner.TodoMark] and the ID of its task. A data file is
-// reduced to a single comment.
+// Cut turns the reference solution in o into starter code for the given tasks, or for all tasks if none
+// are given. It replaces each function body with a panic whose message is [runner.TodoMark] followed by
+// the ID of the task. A task's data file is reduced to a single comment.
 func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
 	files, err := l.Editable(o.Root)
 	if err != nil {
@@ -333,7 +333,7 @@ func empty(o *overlay.Overlay, f File, t Task) error {
 }
 
 // Graft replaces the lab's functions in o with those of an alternative solution, which it reads from
-// the file donor. Functions that donor does not declare are left as they are.
+// the file named by donor. Functions that this file does not declare are left as they are.
 func (l Lab) Graft(o *overlay.Overlay, donor string) error {
 	files, err := l.Files(o.Root)
 	if err != nil {

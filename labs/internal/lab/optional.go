@@ -17,8 +17,9 @@ type Part struct {
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
-// Optional rewrites the lab's functions in o so that any one of their parts can be skipped at run
-// time, and returns those parts. To skip a part, pass its name as the last argument of the process.
+// Optional rewrites the lab's functions in o so that any one of their statements or conditions can be
+// skipped at run time, and returns the list of those parts. To skip a part, pass its name as the last
+// command-line argument of the test binary.
 func (l Lab) Optional(o *overlay.Overlay) (parts []Part, err error) {
 	files, err := l.Files(o.Root)
 	if err != nil {

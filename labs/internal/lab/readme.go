@@ -51,7 +51,7 @@ func (l Lab) Section(id string) (title, text lang.Text) {
 }
 
 // section finds the heading that begins with id. It returns the rest of that heading, and the text up
-// to the next one.
+// to the next heading.
 func section(readme, id string) (title, text string) {
 	_, text, _ = strings.Cut(readme, "# "+id+" ")
 	title, text, _ = strings.Cut(text, "\n")

@@ -114,10 +114,10 @@ func namesWithinLimits(archive *zip.Reader) bool {
 	return elements < maxPathElements
 }
 
-// unwrap removes one level of wrapping from a submission. If files contains nothing but a workspace
-// or a zip file, unwrap returns the contents of that, and otherwise files itself. This is needed
-// because students often zip their whole workspace, and learning platforms put each upload into a
-// directory of its own.
+// unwrap removes one level of wrapping from a submission. If the only entry in files is a workspace
+// directory or a zip file, unwrap returns the contents of that entry. Otherwise it returns files
+// unchanged. This is needed because students often zip their whole workspace, and learning platforms put
+// each upload into a directory of its own.
 func unwrap(files fs.FS) fs.FS {
 	entries, _ := fs.ReadDir(files, ".") // unreadable files are graded as missing
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
@@ -153,6 +153,6 @@ func ReadFile(files fs.FS, name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", name, maxFileBytes)
 	}
 
-	// A zip file cannot cheat by understating the size, because package zip stops reading there.
+	// A zip file cannot cheat by understating the size, because package zip stops at the stated size.
 	return fs.ReadFile(files, name)
 }

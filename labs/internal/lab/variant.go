@@ -11,13 +11,13 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Variant is a task that changes one rule of the reference. The changed rule has numeric parameters
-// whose values differ from student to student, so copying the reference does not solve it. If no
-// values are assigned, the variant's tests expect the reference's behavior.
+// Variant is a task in which the student changes one rule of the reference solution. The changed rule
+// has numeric parameters whose values differ from student to student, so the task cannot be solved by
+// copying. If no values are assigned, the variant's tests expect the behavior of the reference solution.
 type Variant struct {
 	Task
 	Parameters map[string]Range `json:"parameters"`
-	Solution   []Edit           `json:"solution"` // the edits that turn the reference into a solution
+	Solution   []Edit           `json:"solution"` // the edits to the reference solution that solve this task
 }
 
 // Range gives the lowest and the highest allowed value of a parameter.
@@ -39,8 +39,8 @@ func (v Values) String() string {
 	return strings.Join(all, ", ")
 }
 
-// Assign changes the variant's tests in o so that they expect the given values. It relies on the
-// lab's variant_test.go declaring each parameter as "var name = 0".
+// Assign changes the tests of the lab's [Variant] in o so that they expect the given parameter values.
+// The lab's variant_test.go must declare each parameter as "var name = 0".
 func (l Lab) Assign(o *overlay.Overlay, values Values) error {
 	if len(values) > 0 && !l.Variant.accepts(values) {
 		return texts.Errorf(texts.WrongValues, values, l.ID)
@@ -61,7 +61,7 @@ func (v Variant) accepts(values Values) bool {
 	return maps.EqualFunc(v.Parameters, values, func(r Range, n int) bool { return r.Min <= n && n <= r.Max })
 }
 
-// Solve turns the reference in o into a solution of the variant for the given values.
+// Solve edits the reference solution in o so that it solves the variant for the given parameter values.
 func (v Variant) Solve(o *overlay.Overlay, values Values) error {
 	for _, e := range v.Solution {
 		for name, value := range values {

@@ -20,17 +20,17 @@ import (
 // StateFile is the name of the file that marks a tree as a workspace and holds its [State].
 const StateFile = ".lab.json"
 
-// State is what a workspace remembers between commands.
+// State is the information that a student's workspace keeps between commands.
 type State struct {
-	Clone   string         `json:"clone,omitempty"`   // the root of the clone that it was created from
+	Clone   string         `json:"clone,omitempty"`   // the root of the clone that the workspace was copied from
 	Lab     string         `json:"lab"`               // the ID of the lab
-	Commit  string         `json:"commit,omitempty"`  // the commit that the clone was at then
+	Commit  string         `json:"commit,omitempty"`  // the clone's commit when the workspace was created
 	Student string         `json:"student,omitempty"` // the student's ID, if known
-	Values  Values         `json:"values,omitempty"`  // the parameters of the student's variant
-	Lang    string         `json:"lang,omitempty"`    // the -lang flag given to start, if any
-	Done    []string       `json:"done,omitempty"`    // the steps that passed at the last check
+	Values  Values         `json:"values,omitempty"`  // the student's parameter values; see Variant
+	Lang    string         `json:"lang,omitempty"`    // the -lang flag of the start command, if any
+	Done    []string       `json:"done,omitempty"`    // the steps that passed in the last check command
 	Hints   map[string]int `json:"hints,omitempty"`   // the number of hints shown for each task
-	Failed  string         `json:"failed,omitempty"`  // the test that failed at the last check
+	Failed  string         `json:"failed,omitempty"`  // the test that failed in the last check command
 }
 
 // ErrNoWorkspace is returned by [ReadState] if the tree has no [StateFile].
@@ -53,11 +53,11 @@ func ReadState(files fs.FS) (State, error) {
 }
 
 // commitID matches a Git commit hash. State.Commit comes from an untrusted submission and ends up in
-// a command that the teacher is told to run (see texts.Renamed), so it must not be anything else.
+// a command that the teacher is told to run (see texts.Renamed), so it is used only if it matches.
 var commitID = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
 
-// FromOtherCommit reports whether the workspace was created at a commit other than the one that the
-// clone is at now. It returns false if either commit is unknown.
+// FromOtherCommit reports whether the given clone's current commit differs from the commit at which the
+// workspace was created. It returns false if either commit is unknown.
 func (s State) FromOtherCommit(clone string) bool {
 	if !commitID.MatchString(s.Commit) {
 		return false
@@ -125,8 +125,8 @@ func CheckNewDir(root, dir string) error {
 	return nil
 }
 
-// cutExcerpts removes the code excerpts that would give away this lab's solution from the walks (the
-// Markdown tours of each chapter). go generate has marked those excerpts with the IDs of the labs.
+// cutExcerpts edits the chapters' Markdown guides in o to remove the code excerpts that would give away
+// this lab's solution. Those excerpts have been marked with the lab's ID by go generate.
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	id := regexp.QuoteMeta(l.ID)
 	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
@@ -170,12 +170,13 @@ func copyTree(o *overlay.Overlay, dir string) error {
 	})
 }
 
-// TraceFile is the name of the file in each lab whose test prints the answers to the questions.
-// Workspaces do not include it, so no other file may depend on it.
+// TraceFile is the name of the test file in each lab that prints the answers to the lab's [Questions].
+// Workspaces do not include this file, so no other file may depend on it.
 const TraceFile = "trace_test.go"
 
 // spoilers matches the files under labs that would give away a solution: the alternative solutions,
-// lab.json (which solves the variant), TraceFile, and the planted bugs, which quote the reference.
+// lab.json (which contains the solution of the [Variant]), [TraceFile], and the lists of planted bugs,
+// which quote the reference solution.
 var spoilers = regexp.MustCompile(`/(alt_.*|lab\.json|` + TraceFile + `|bugs/.*\.json)$`)
 
 // excluded reports whether the file or directory p is left out of a workspace because it is hidden,

@@ -39,7 +39,7 @@ func Find(dir string) (string, error) {
 // as the copy inside an autograder.
 const CommitFile = ".commit"
 
-// Commit returns the commit that the clone at root is at, or "" if that is unknown.
+// Commit returns the hash of the commit that is checked out at root, or "" if it is unknown.
 func Commit(root string) string {
 	out, err := os.ReadFile(filepath.Join(root, CommitFile))
 	if err != nil {

@@ -47,8 +47,8 @@ func (o *Overlay) Clone() *Overlay {
 	return &Overlay{Root: o.Root, files: maps.Clone(o.files)}
 }
 
-// Replace replaces the text find in the file at path. It returns an error unless the text occurs
-// exactly once, so that an edit cannot silently miss its target after the file has changed.
+// Replace replaces find with replace in the file at path. It returns an error unless find occurs exactly
+// once, so that an edit cannot silently miss its target after the file has changed.
 func (o *Overlay) Replace(path, find, replace string) error {
 	content, err := o.Read(path)
 	if err != nil {
@@ -62,11 +62,11 @@ func (o *Overlay) Replace(path, find, replace string) error {
 }
 
 // Files is the name of the subdirectory in which [Overlay.Write] stores the files, under the same paths
-// as in the tree. It shows up in the compiler's error messages.
+// as in the tree. The name shows up in the compiler's error messages.
 const Files = "overlay"
 
-// Write stores the overlay's files and the JSON list of them in dir, which must exist. It returns the
-// arguments that make the go command use them, or nil if the overlay is empty.
+// Write stores the overlay's files in dir, which must exist, together with a JSON file that lists them.
+// It returns the arguments that make the go command use the overlay, or nil if the overlay is empty.
 func (o *Overlay) Write(dir string) ([]string, error) {
 	if len(o.files) == 0 {
 		return nil, nil

@@ -72,7 +72,7 @@ func Gradescope(w io.Writer, r Report) error {
 	return writeJSON(w, g)
 }
 
-// classroom50 is the format of the result.json file that Classroom 50 reads.
+// classroom50 is the format of the result.json file that the teaching platform Classroom 50 reads.
 type classroom50 struct {
 	Schema   string            `json:"schema"`
 	Score    int               `json:"score"`
@@ -102,7 +102,7 @@ func Classroom50(w io.Writer, r Report) error {
 }
 
 // ByStudent writes a JSON object that maps each student's ID to their best report, in the given format.
-// This is needed because the platforms' JSON formats can describe only one student.
+// This is needed because the JSON formats of the teaching platforms can describe only one student.
 func ByStudent(w io.Writer, format string, reports []Report) error {
 	// Go through the reports from worst to best, so that a better one replaces a worse one.
 	byPoints := func(a, b Report) int { return a.Points() - b.Points() }
@@ -170,8 +170,8 @@ func suiteOf(r Report) junitSuite {
 	return suite
 }
 
-// JUnit writes the reports as JUnit XML, which most CI systems can read, with one test suite for each.
-// The format has no field for points, so they are included in the test names.
+// JUnit writes the reports as JUnit XML, which most CI systems can read. Each report becomes one test
+// suite. The format has no field for points, so the points are included in the test names.
 func JUnit(w io.Writer, reports ...Report) error {
 	var all junitSuites
 	for _, r := range reports {
@@ -204,8 +204,8 @@ func CSV(w io.Writer, r Report) error {
 	return Spreadsheet(w, append(lines, total))
 }
 
-// formula matches text that a spreadsheet program would treat as the start of a formula. That can also
-// happen in the middle of a cell, because in some locales cells are split at semicolons.
+// formula matches text that a spreadsheet program would treat as the start of a formula. A formula can
+// even start in the middle of a cell, because in some locales the program splits cells at semicolons.
 var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])`)
 
 // Spreadsheet writes lines as CSV. Some cells contain text from students, so it first escapes anything

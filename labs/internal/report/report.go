@@ -36,7 +36,7 @@ type Item struct {
 	Tags   []string
 }
 
-// These are the parts of a lab. Each item is tagged with the part that it belongs to.
+// These are the separately graded parts of a lab. Each [Item] is tagged with the part that it belongs to.
 const (
 	Public   = "public"
 	Variant  = "variant"
@@ -94,7 +94,8 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 }
 
 // Text writes r as a table for people to read. Below the table it prints the notes and explains the
-// failures. To keep that short, it explains only the first test with each status, and the mutants.
+// failures. For brevity, it explains only the first test with each status, as well as each planted bug
+// that the student's own test did not detect.
 func Text(w io.Writer, r Report, in lang.Language) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, texts.Graded.In(in)+"\n\n", r.Lab, r.Title)

@@ -20,9 +20,9 @@ const memoryLimit = 1 << 30
 // outOfMemoryExit is the exit status of a program that exceeded memoryLimit.
 const outOfMemoryExit = 97
 
-// memorySource is a file that is compiled into each program to make it exit before it exhausts the
-// machine's memory. An operating system limit would need separate code for Linux, macOS and Windows,
-// and would be imprecise, because Go reserves more memory than it uses.
+// memorySource is the source of a Go file that is compiled into each program to make it exit before it
+// exhausts the machine's memory. An operating system limit would need separate code for Linux, macOS and
+// Windows, and would be imprecise, because Go reserves more memory than it uses.
 const memorySource = `package main
 
 import (
@@ -44,7 +44,7 @@ func init() {
 `
 
 // RunProgram builds a program from the tree of o and runs it with limits on time, output and memory.
-// The command is written as it would be after `go run`, so its first element is the directory of the
+// The command holds the arguments that `go run` would take, so its first element is the directory of the
 // main package. The variables are added to the environment. The result's Output holds standard output
 // and standard error, interleaved. Compiler errors are returned as a [*BuildError].
 func RunProgram(

@@ -13,15 +13,15 @@ import (
 	"insideetcd/labs/internal/overlay"
 )
 
-// proofSource is a file that is added to a test package to prove that its tests really ran.
+// proofSource is the source of a Go file that is added to a test package to prove that the tests really ran.
 //
-// The code under test could print the output of a passing test and then exit. In that case m.Run never
-// returns, and the line that TestMain prints afterward, the proof, is missing. The code cannot forge
-// that line, because it is a hash of a secret that only this binary contains. The hash also covers the
-// command-line arguments, which the code could otherwise change so that no test runs.
+// The code under test could print the output of a passing test and then exit. To detect this, TestMain
+// prints an extra line, the proof, after m.Run returns. The code cannot forge that line, because it is a
+// hash of a secret that only this binary contains. The hash also covers the command-line arguments,
+// which the code could otherwise change so that no test runs.
 //
 // After printing the proof, the process runs the canary, a test that always fails. If the code has
-// found a way to make every test pass, the canary passes too and gives it away.
+// found a way to make every test pass, the canary passes too, which exposes the cheating.
 const proofSource = `package %s
 
 import (
@@ -48,19 +48,19 @@ func TestMain(m *testing.M) {
 func %[3]s(t *testing.T) { t.Fail() }
 `
 
-// proof returns the line that proofSource prints.
+// proof returns the line that a test binary prints to show that its tests really ran (see [proofSource]).
 func proof(secret string, arguments []string) []byte {
 	return fmt.Appendf(nil, "%x\n", sha256.Sum256(fmt.Appendf(nil, "%q%s", arguments, secret)))
 }
 
 // oneThread holds the environment variables that make goroutines run one at a time and switch only at
 // function calls. Otherwise a data race on an interface value could pair the type of one value with
-// the data of another. That would let code read the secret and write to any address, without even
-// importing package unsafe.
+// the data of another. That would let a student's code read the secret in [proofSource] and write to any
+// address, without even importing package unsafe.
 var oneThread = []string{"GOMAXPROCS=1", "GODEBUG=asyncpreemptoff=1"}
 
-// addProof adds proofSource to the test package. The file gets a random name, so that the canary has
-// an unpredictable position in the list of tests.
+// addProof adds [proofSource] to the test package. The file gets a random name, so that the always-failing
+// test in that file has an unpredictable position in the list of tests.
 func (b *Binary) addProof(o *overlay.Overlay) error {
 	name, err := testPackage(o, b.pkg)
 	if err != nil {

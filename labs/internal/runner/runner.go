@@ -8,7 +8,7 @@
 //     test failed.
 //  2. The process exited on its own with status 0.
 //  3. If [Options.Proof] is set, the process printed a secret number, the proof, which the binary
-//     prints only after the tests have returned. It must then also fail a test that always fails.
+//     prints only after the tests have returned. A final test that is designed to fail must then fail.
 //
 // Start reading with runner.go, then see events.go for the first condition and proof.go for the third.
 // tools.go builds the programs that some tests start, and program.go runs a program instead of a test.
@@ -40,16 +40,16 @@ type Status string
 const (
 	Passed        Status = "passed"
 	Failed        Status = "failed"   // an assertion failed, or the code panicked
-	Todo          Status = "todo"     // it called a function that has not been written yet
-	TimedOut      Status = "timeout"  // it exceeded the time limit
-	TooMuchOutput Status = "output"   // it exceeded the output limit
+	Todo          Status = "todo"     // the run called a function that has not been written yet
+	TimedOut      Status = "timeout"  // the run exceeded the time limit
+	TooMuchOutput Status = "output"   // the run exceeded the output limit
 	Vanished      Status = "vanished" // the process exited normally, but without passing the test
-	OutOfMemory   Status = "memory"   // it exceeded the memory limit of the sandbox or of RunProgram
-	Tampered      Status = "tampered" // it passed, but so did a test that always fails
+	OutOfMemory   Status = "memory"   // the run exceeded the memory limit of the sandbox or of RunProgram
+	Tampered      Status = "tampered" // the test passed, but so did a test that is designed to fail
 )
 
-// TodoMark is the prefix of the panic message in a function that the student has yet to write. It is
-// followed by the ID of the task.
+// TodoMark is the prefix of the panic message in a function that the student has yet to write. The
+// prefix is followed by the ID of the task.
 const TodoMark = "todo: task "
 
 var todoLine = regexp.MustCompile(regexp.QuoteMeta(TodoMark) + `([\w.]*\w)`)
@@ -119,7 +119,7 @@ type Options struct {
 	// does not have to link unchanged code again.
 	Keep string
 
-	// Sandbox restricts both the build and [Binary.Run].
+	// Sandbox is the level of restrictions that applies to both the build and [Binary.Run].
 	Sandbox sandbox.Level
 }
 
@@ -203,7 +203,8 @@ func (b *Binary) Close() { os.RemoveAll(b.scratch) }
 // files about failures, and to spend little time on shrinking a failure.
 var rapidVariables = []string{"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=2s"}
 
-// noSkips enables the long tests (see testenv.Long), because a skipped test does not count as passed.
+// noSkips is the environment setting that enables long tests (see testenv.Long). It is needed because a
+// skipped test does not count as passed.
 const noSkips = "INSIDEETCD_ALL=1"
 
 // Run runs one test or subtest, passing any extra flags to the binary. A test that does not pass is
@@ -271,7 +272,7 @@ func (b *Binary) variables() []string {
 		variables = append(variables, oneThread...)
 	}
 	if b.RealTime() && b.sandbox == sandbox.Trusted {
-		// A test that is killed leaves large data directories behind. Put them where Close finds them.
+		// A test that is killed leaves large data directories behind. Put them where Close will remove them.
 		variables = append(variables, "GOTMPDIR="+b.scratch)
 	}
 	return variables
@@ -296,9 +297,9 @@ func pattern(test string) string {
 	return strings.Join(parts, "/")
 }
 
-// limitedBuffer is a writer that keeps the first limit bytes and discards the rest. It calls full
-// once, when the limit is first exceeded. It must not embed bytes.Buffer, because io.Copy would then
-// use the buffer's ReadFrom method and bypass the limit.
+// limitedBuffer is a writer that keeps the first limit bytes and discards the rest. It calls the function
+// in its full field once, when the limit is first exceeded. It must not embed bytes.Buffer, because
+// io.Copy would then use the buffer's ReadFrom method and bypass the limit.
 type limitedBuffer struct {
 	kept     bytes.Buffer
 	limit    int

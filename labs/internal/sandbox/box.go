@@ -19,11 +19,11 @@ type Box struct {
 	Compiler bool     // whether it is a compiler, which may start processes and gets more memory
 }
 
-// nobody is the user and group ID that sandboxed programs run as if the grader is root.
+// nobody is the user and group ID under which sandboxed programs run when the grader runs as root.
 const nobody = 65534
 
-// Lend makes dir usable by programs that run at level l, by changing its owner if they run as a
-// different user. The parent directories must be accessible to all users.
+// Lend makes dir usable by programs that run at level l. If those programs run as a different user, it
+// makes that user the owner of dir. The parent directories must be accessible to all users.
 func (l Level) Lend(dir string) error {
 	if !l.restricts() || os.Geteuid() != 0 {
 		return nil
@@ -31,7 +31,7 @@ func (l Level) Lend(dir string) error {
 	return os.Chown(dir, nobody, nobody)
 }
 
-// Command returns a command that runs inside the box b at level l. The caller must close the command's
+// Command returns a command that runs inside the sandbox b at level l. The caller must close the command's
 // ExtraFiles after starting it.
 func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd, error) {
 	if !l.restricts() {
@@ -73,8 +73,8 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 	return cmd, err
 }
 
-// isolate returns the bwrap command line for the box. A node's system call filter is passed as file
-// descriptor 3.
+// isolate returns the bwrap (bubblewrap) command line for the sandbox. Unless the program is a compiler,
+// bwrap reads a system call filter from file descriptor 3.
 func (b Box) isolate() []string {
 	line := strings.Fields(namespaces)
 	for _, dir := range b.ReadOnly {

@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// Companions lists the paths of trusted programs, such as etcd, that a sandboxed program may start.
-// They run inside the same sandbox, so the host's files and network stay hidden. However, a system
-// call filter cannot tell which executable is being started, so a program that has companions is
-// able to start any process.
+// Companions lists the paths of trusted programs, such as etcd, that a sandboxed program may start. The
+// companions run inside the same sandbox, so the host's files and network stay hidden. However, a system
+// call filter cannot tell which executable is being started, so a program that has companions is able to
+// start any process.
 type Companions []string
 
 const (
 	// firstCompanion is the file descriptor by which the first companion's executable is passed.
 	firstCompanion = 5
 
-	// companionVariable, followed by a companion's name, is the environment variable that holds its
-	// command line, with one argument per line.
+	// companionVariable is the prefix of the environment variable that holds a companion's command line,
+	// with one argument per line. The rest of the variable's name is the companion's name.
 	companionVariable = "LABS_COMPANION_"
 
 	// companionAddresses limits a companion's address space to 64 GiB. etcd reserves 10 GiB for each
-	// open database, and defragmentation opens a second one. To allow this, the sandboxed program's
+	// open database, and defragmentation opens a second database. To allow this, the sandboxed program's
 	// own limit becomes a soft limit, which prlimit raises when it starts a companion.
 	companionAddresses = "68719476736"
 )
@@ -47,8 +47,7 @@ func (c Companions) widen(line string) string {
 	).Replace(line)
 }
 
-// variables returns the environment variables from which a program at level l learns how to start its
-// companions.
+// variables returns the environment variables that tell a program at level l how to start its companions.
 func (c Companions) variables(l Level) (all []string) {
 	for i, path := range c {
 		command := path
@@ -64,8 +63,8 @@ func (c Companions) variables(l Level) (all []string) {
 	return all
 }
 
-// Companion returns the command line with which this process can start the named companion. It reports
-// false if the process was not given such a companion.
+// Companion returns the command line with which this sandboxed process can start the named trusted
+// program (see [Companions]). It returns false if the process was not given such a program.
 func Companion(name string) (command []string, ok bool) {
 	lines, ok := os.LookupEnv(companionVariable + name)
 	return strings.Split(lines, "\n"), ok

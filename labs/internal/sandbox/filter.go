@@ -18,9 +18,9 @@ import (
 // A system holds the numbers by which Linux identifies one architecture and its system calls.
 type system struct {
 	arch    uint32   // the AUDIT_ARCH constant
-	clone   uint32   // clone, which creates both threads and processes
+	clone   uint32   // the clone system call, which creates both threads and processes
 	forks   []uint32 // fork and vfork, if the architecture has them
-	reserve []uint32 // fallocate, memfd_create and shmget, which take space that no limit counts
+	reserve []uint32 // fallocate, memfd_create and shmget, which allocate space that no limit covers
 }
 
 var systems = map[string]system{
@@ -29,7 +29,7 @@ var systems = map[string]system{
 }
 
 // filter returns a BPF program that refuses the given system calls, as well as any clone call that
-// would create a process. The first rule that matches decides.
+// would create a process. The first rule that matches a call determines whether the call is allowed.
 func (s system) filter(refused []uint32) []bpf.Instruction {
 	const (
 		// These are offsets in struct seccomp_data.
@@ -41,7 +41,7 @@ func (s system) filter(refused []uint32) []bpf.Instruction {
 		// back to clone.
 		clone3 = 435
 
-		x32    = 1 << 30      // marks the x32 ABI, which has other numbers for the same calls
+		x32    = 1 << 30      // marks the x32 ABI, which has different numbers for the same calls
 		thread = 0x10000      // CLONE_THREAD
 		allow  = 0x7fff0000   // SECCOMP_RET_ALLOW
 		refuse = 0x50000 | 38 // SECCOMP_RET_ERRNO with ENOSYS
@@ -66,9 +66,9 @@ func (s system) filter(refused []uint32) []bpf.Instruction {
 	return append(program, bpf.RetConstant{Val: refuse})
 }
 
-// openFilter returns a pipe from which bwrap can read the system call filter. The filter for a
-// student's node (see [Box]) also refuses the calls that reserve space. The one for a lab's tests
-// cannot, because the write-ahead log needs fallocate.
+// openFilter returns a pipe from which bwrap can read the system call filter. If forNode is set, the
+// filter is for a student's node (see [Box]), and also refuses the calls that reserve space. The filter
+// for a lab's tests has to allow those calls, because the write-ahead log needs fallocate.
 func openFilter(forNode bool) (*os.File, error) {
 	name := runtime.GOOS + "/" + runtime.GOARCH
 	s, ok := systems[name]

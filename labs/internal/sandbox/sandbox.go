@@ -36,12 +36,12 @@ const (
 )
 
 const (
-	// dropRoot switches to the user nobody. Linux does not enforce the limit on threads for root.
+	// dropRoot switches to the user "nobody", because Linux does not enforce the limit on threads for root.
 	dropRoot = "setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs"
 
-	// limitAddresses limits memory by way of the address space, about half of which Go reserves
+	// limitAddresses limits memory by limiting the address space, about half of which Go reserves
 	// without using it. A limit on the data segment would not stop a single huge allocation, because
-	// Go maps that into space that it has already reserved.
+	// Go maps such an allocation into address space that it has already reserved.
 	limitAddresses = "--as=2684354560"
 
 	limitThreads  = "--nproc=128"
@@ -64,9 +64,9 @@ const (
 	limitTmp    = "--size 67108864"
 )
 
-// environment replaces the grader's environment, which may contain secrets. It also fixes the number
-// of threads and of malloc arenas, since otherwise a program's use of its limits would depend on the
-// number of cores.
+// environment is what a sandboxed program gets instead of the grader's environment, which may contain
+// secrets. It also sets the number of threads and malloc arenas, because otherwise the resources that a
+// program uses would depend on the number of cores.
 var environment = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}
 
 func (l Level) restricts() bool { return l != Trusted && l != None }
@@ -93,7 +93,7 @@ func (l Level) Run(cmd *exec.Cmd, variables ...string) error {
 	return l.RunWith(nil, cmd, variables...)
 }
 
-// RunWith is like [Level.Run], but also allows the program to start the given companions.
+// RunWith is like [Level.Run], but also allows the program to start the given trusted programs.
 func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string) error {
 	variables = append(companions.variables(l), variables...)
 	if !l.restricts() || cmd.Err != nil {
@@ -133,8 +133,8 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 	return cmd.Run()
 }
 
-// commandLine returns the command line that runs the program in file descriptor 3 at level l. It
-// returns an error if l is unknown or not available to the current user.
+// commandLine returns the command line that runs a program at level l, where the executable is passed as
+// file descriptor 3. It returns an error if l is unknown or not available to the current user.
 func (l Level) commandLine() (string, error) {
 	full := isolate + " /prlimit " + limitProgram + " /program"
 	root := os.Geteuid() == 0

@@ -10,15 +10,16 @@ import (
 	"testing"
 )
 
-// firstSeed is set for grading, or to reproduce a run. Zero selects the public seeds.
+// firstSeed is set during grading, or to reproduce a run. Zero selects the default seeds, which are the
+// same for all students.
 var firstSeed = flag.Uint64("lab.seed", 0, "start at this seed instead of using the public seeds")
 
-// short is the maximum number of public seeds to try in -short mode.
+// short is the maximum number of default seeds to try in -short mode.
 const short = 4
 
-// Each calls play once for each seed. By default the seeds are 1 through public. With -lab.seed=S,
-// they are the chosen consecutive seeds starting at S. The argument tried is the number of seeds so
-// far, including the current one.
+// Each calls play once for each seed. By default, the seeds are in the range [1, public], or fewer in
+// -short mode. With the flag -lab.seed=S, they are in the range [S, S+chosen). The second argument to
+// play is the number of seeds tried so far, including the current one.
 func Each(public, chosen int, play func(seed uint64, tried int)) {
 	first, n := uint64(1), public
 	if testing.Short() {
@@ -44,9 +45,10 @@ func Replay(seed uint64) string {
 	return fmt.Sprintf("seed %d (go test -lab.seed=%[1]d)", seed)
 }
 
-// Own returns the seed for a student's own trace: the value of -lab.seed, or 1 if it is not set.
+// Own returns the seed for the trace about which a student has to answer questions. The seed is the value
+// of the -lab.seed flag, or 1 if the flag is not set.
 func Own() uint64 { return max(1, *firstSeed) }
 
-// Trace returns the random number generator for a student's own trace. Each lab passes a different
-// stream, so that the same seed leads to unrelated choices in different labs.
+// Trace returns a random number generator that is seeded with the result of [Own]. Each lab passes a
+// different stream number, so that the same seed leads to unrelated choices in different labs.
 func Trace(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(Own(), stream)) }

@@ -39,15 +39,15 @@ type Server struct {
 	*paper.Server
 	*explain.Story // what has happened to the server so far
 
-	rules map[string]string // see Start
+	rules map[string]string // the rule to cite for each invariant; see Start
 }
 
 // An Option changes a server's configuration or stored state before it starts.
 type Option = func(*paper.Config, *paper.Stored)
 
 // Start starts server 1 in a cluster of n servers. Its disk is empty unless an option changes that.
-// The rules map gives, for an invariant of [paper.Server] such as "P2", the rule to cite if the server
-// breaks it.
+// The rules map is keyed by the invariants of [paper.Server], such as "P2". It gives the rule that a
+// failure message cites if the server violates that invariant.
 func Start(t testing.TB, rules map[string]string, n int, change ...Option) *Server {
 	t.Helper()
 	cfg := paper.Config{
@@ -131,7 +131,7 @@ func (s *Server) Output() paper.Output {
 	s.T.Helper()
 	out, _ := s.Take()
 
-	// Log these lines instead of adding them to the story, so that only the trace command shows them.
+	// Log these lines without calling Tell, so that they appear in a full trace but not in a failure message.
 	for _, rule := range out.Rules {
 		s.T.Log(explain.Sprintf(lang.Text{EN: "it followed the rule %v", ZH: "它依據的規則是%v"}, rule))
 	}
@@ -189,7 +189,7 @@ func (s *Server) Lead() {
 }
 
 // Acknowledge delivers a follower's successful reply to the given round of heartbeats. The reply
-// states that the follower's log matches the leader's up to the index match.
+// states that the follower's log is the same as the leader's up to the index given by match.
 func (s *Server) Acknowledge(from, match, round uint64) {
 	s.T.Helper()
 	what := explain.Sprintf(lang.Text{

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// runTokens is the length of the shortest run that counts as shared. It is about two lines.
+	// runTokens is the length of the shortest sequence of tokens that counts as shared, about two lines.
 	runTokens = 16
 
 	// fewTokens is the smallest denominator for a percentage. Without it, a tiny solution would be
@@ -30,7 +30,7 @@ const (
 // Files maps paths to the contents of source files. The files do not have to be syntactically valid.
 type Files map[string][]byte
 
-// runs is a set of token runs, each represented by a hash of its runTokens tokens.
+// runs is a set of token sequences. Each sequence is runTokens long, and is represented by its hash.
 type runs map[uint64]bool
 
 var hashSeed = maphash.MakeSeed()
@@ -52,7 +52,7 @@ func NewBaseline(starter, one, other Files) Baseline {
 // Code is a solution that has been prepared for comparison by [Baseline.Read].
 type Code struct {
 	files []file
-	runs  runs // all runs in all files
+	runs  runs // the token sequences of all files
 	own   int  // the number of tokens that are not part of the baseline
 }
 
@@ -60,8 +60,8 @@ type Code struct {
 type file struct {
 	name     string
 	lines    []int    // the line that the token is on
-	runs     []uint64 // the hash of the run that starts at the token; the last few tokens have none
-	baseline []bool   // whether the token is part of the baseline
+	runs     []uint64 // the hash of the runTokens tokens that start here; the last few tokens have none
+	baseline []bool   // whether the token is part of the Baseline, which comparisons ignore
 }
 
 // Read tokenizes a solution and marks the parts of it that belong to the baseline.
@@ -144,10 +144,10 @@ func scanOther(src []byte) (tokens []string, lines []int) {
 	return tokens, lines
 }
 
-// covered reports, for each token of f, whether it is part of one of the known runs.
+// covered reports, for each token of f, whether it is part of one of the known token sequences.
 func (f file) covered(known runs) []bool {
 	covered := make([]bool, len(f.lines))
-	end := 0 // the end of the latest known run
+	end := 0 // the end of the last known sequence found so far
 	for i := range covered {
 		if i < len(f.runs) && known[f.runs[i]] {
 			end = i + runTokens
@@ -159,8 +159,8 @@ func (f file) covered(known runs) []bool {
 
 // Share describes the part of one solution that also appears in another.
 type Share struct {
-	// Percent is the number of shared tokens relative to the shorter of the two solutions, not
-	// counting the baseline. Using the shorter one means that padding cannot hide a copy.
+	// Percent is the number of shared tokens as a percentage of the shorter of the two solutions, not
+	// counting the [Baseline]. Using the shorter solution means that extra code cannot hide a copy.
 	Percent int
 
 	// Lines lists the shared ranges of lines, such as "election.go:20-31".

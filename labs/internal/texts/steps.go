@@ -2,8 +2,8 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// These texts describe the two steps that follow the tasks of every lab: the checkpoint, and the
-// student's own test.
+// These texts describe the two steps that follow the tasks of every lab: the checkpoint, which is a
+// randomized test of all the student's functions, and the test that the student writes.
 var (
 	Checkpoint     = lang.Text{EN: "Checkpoint", ZH: "綜合測試"}
 	CheckpointText = lang.Text{

@@ -280,7 +280,7 @@ var (
 	NotPassed = lang.Text{EN: "the process exited before the test had passed", ZH: "測試還沒有通過，程式就結束了"}
 )
 
-// These texts are used by the without command.
+// These texts are used by the "without" command, which shows how a program behaves if a rule is removed.
 var (
 	WithoutWhich = lang.Text{
 		EN: "Pick one of these rules to remove: go run ./labs without NAME",

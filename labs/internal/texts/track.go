@@ -2,8 +2,8 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// These texts are used by "Build your own etcd". The descriptions of its rules, and of how a node broke
-// them, are in package judge.
+// These texts are used by the "Build your own etcd" course. The texts that describe the rules for a
+// student's node, and how a node broke them, are in package judge.
 var (
 	FlagIn = lang.Text{
 		EN: "for own: the programming `language` of the starter code, go or python",

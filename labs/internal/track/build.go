@@ -68,7 +68,7 @@ func ReadLanguages(clone, file string) (all Languages, err error) {
 	return all, nil
 }
 
-// nodeLine returns the first line of a workspace's NodeFile, or "" if the file cannot be read.
+// nodeLine returns the first line of a workspace's [NodeFile], or "" if the file cannot be read.
 func nodeLine(tree fs.FS) string {
 	const byteOrderMark = "\ufeff" // added by some editors on Windows
 	text, _ := lab.ReadFile(tree, NodeFile)
@@ -90,15 +90,16 @@ func (all Languages) Sources(tree fs.FS) (name string, _ similar.Files, _ error)
 	return name, files, err
 }
 
-// A Program is a node that has been built and is ready to start.
+// A Program is a student's node that has been built and is ready to start.
 type Program struct {
 	Command []string // may begin with environment variables
 	box     sandbox.Box
 	level   sandbox.Level
 }
 
-// Launch returns a command that starts the node. It is suitable for Trial.Launch. The node runs in the
-// given empty directory, unless NodeFile gave a custom command, which runs in the workspace.
+// Launch returns a command that starts the node. It is suitable for [Trial.Launch]. The node runs in the
+// given empty directory, unless the student specified a custom command in [NodeFile], in which case it
+// runs in the student's workspace.
 func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	box := p.box
 	if box.Dir == "" {
@@ -108,15 +109,17 @@ func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	return command(context.Background(), p.level, box, p.Command)
 }
 
-// command returns a command that runs in the sandbox. words may begin with environment variables.
+// command returns a command that runs in the sandbox. The command line in words may begin with
+// environment variables.
 func command(ctx context.Context, level sandbox.Level, box sandbox.Box, words []string) (*exec.Cmd, error) {
 	variables, words := cmdline.CutVariables(words)
 	box.Env = slices.Concat(box.Env, variables)
 	return level.Command(ctx, box, words)
 }
 
-// Local builds the node in a student's own workspace, without a sandbox. If NodeFile holds a command
-// rather than a language, there is nothing to build. A compiler error is reported as texts.DoesNotBuild.
+// Local builds the node in a student's own workspace, without a sandbox. If [NodeFile] holds a command
+// rather than the name of a language, there is nothing to build. A compiler error is reported with the
+// message texts.DoesNotBuild.
 func (all Languages) Local(ctx context.Context, workspace string) (Program, error) {
 	line := nodeLine(os.DirFS(workspace))
 	if l, known := all[line]; known {
@@ -174,8 +177,8 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 // findRuntime runs the language's Runtime command. It returns the command's output, and the folder in
 // which the language is installed.
 func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime, installDir string, err error) {
-	// The sandbox cannot reach an installation in somebody's home directory, so prefer the system's.
-	// Go is an exception, because Debian's version is too old.
+	// The sandbox cannot reach an installation in somebody's home directory, so prefer the one in
+	// /usr/bin. Go is an exception, because Debian's version of Go is too old.
 	program := l.Runtime[0]
 	if level != sandbox.Trusted && program != "go" {
 		if system, err := exec.LookPath("/usr/bin/" + program); err == nil {

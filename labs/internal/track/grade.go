@@ -27,20 +27,20 @@ import (
 )
 
 // stageTimeout limits the total time for checking one submission. A node that is written in Python needs
-// about a fifth of it.
+// about a fifth of this time.
 const stageTimeout = 10 * time.Minute
 
-// A Grader grades submissions for one stage. It implements class.Subject. Call Close when it is no longer
-// needed.
+// A Grader grades submissions for one stage of "Build your own etcd". It implements class.Subject. Call
+// Close when the Grader is no longer needed.
 type Grader struct {
 	Root      string // the top folder of the teacher's clone of this project
 	Task      lab.Task
 	Stage     int
 	Judge     Judge
 	Languages Languages
-	Key       course.Key // the source of secret seeds; if nil, the seeds of a thorough check are used
+	Key       course.Key // the source of secret seeds; if nil, the seeds of `check -thorough` are used
 	Sandbox   sandbox.Level
-	Workspace string // if Sandbox is Trusted, this folder is built in place instead of a copy
+	Workspace string // the folder to build in place, without copying it, if Sandbox is Trusted
 	Workers   int    // the number of runs to execute in parallel
 	In        lang.Language
 
@@ -178,7 +178,7 @@ var (
 	// importable matches the packages that a node may import, besides the standard library.
 	importable = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
 
-	// solutions matches, for each stage, the packages that would do the student's work.
+	// solutions matches, for each stage, the packages that already contain a solution of that stage.
 	solutions = map[int]*regexp.Regexp{
 		1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`),
 		2: raftPackages,
@@ -188,8 +188,9 @@ var (
 	raftPackages = regexp.MustCompile(`^insideetcd/ch0[23]-`)
 )
 
-// mayImport reports whether a node that imports a package can get points for a stage. A student who works
-// in Go may skip a stage by importing its solution, and can still get the points for the other stages.
+// mayImport reports whether a node that imports the given package can get points for a stage. A student
+// who works in Go may skip a stage by importing a package that solves it, and can still get the points
+// for the other stages.
 func mayImport(path string, stage int) bool {
 	if solution := solutions[stage]; solution != nil && solution.MatchString(path) {
 		return false
@@ -221,8 +222,8 @@ func externalImports(files similar.Files) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// proveCompiler checks, once for each language, that the starter code builds in the sandbox. Otherwise a
-// compiler that does not work on this machine would look like a whole class of broken submissions.
+// proveCompiler checks, once for each language, that the starter code builds in the sandbox. Without this
+// check, a compiler that does not work on this machine would make every submission look broken.
 func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -290,8 +291,9 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 	return l.build(ctx, g.Sandbox, dir, home)
 }
 
-// addModule gives a Go submission a go.mod file. The student's own is not used, because it could refer to
-// any code on this machine. Imported packages are vendored, because the sandbox cannot see the clone.
+// addModule adds a go.mod file to a Go submission. The student's own go.mod is not used, because it could
+// refer to any code on this machine. Imported packages are vendored, because the project's source code
+// is not visible in the sandbox.
 func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) error {
 	if !hasImports {
 		return write(dir, similar.Files{"go.mod": []byte(goMod)})
@@ -313,7 +315,7 @@ func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) err
 }
 
 // Inputs returns a string that captures everything on which a submission's grade depends, apart from the
-// clone itself.
+// project's own code.
 func (g *Grader) Inputs(tree fs.FS) (string, error) {
 	language, files, _ := g.Languages.Sources(tree) // Grade reports the error
 	return fmt.Sprintf("%v %v %v %q %q", g.Sandbox, g.Key, g.Languages, language, files), nil

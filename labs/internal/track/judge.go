@@ -8,16 +8,16 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Judge runs the checks of the stages. Package judge has the only implementation.
+// A Judge tests a student's node against the checks of a stage. Package judge has the only implementation.
 //
-// That package depends on the simulator, and so on the chapters. The interface keeps those dependencies
-// out of `go run ./labs`, which must compile even while a student's changes to a chapter do not.
+// That package depends on the simulator, and therefore on the chapters' code. This interface keeps those
+// dependencies out of `go run ./labs`, which must compile even if a student's edits have broken a chapter.
 type Judge interface {
 	// Checks returns the checks of a stage, in the order in which a student should pass them.
 	Checks(stage int) []Check
 
-	// Try runs one check. A node's failure is part of the verdict, so an error means that the check could
-	// not be completed for some other reason.
+	// Try runs one check. If the node fails the check, that is reported in the verdict. An error means
+	// that the check could not be completed for some other reason.
 	Try(ctx context.Context, t Trial) (Verdict, error)
 }
 
@@ -29,7 +29,7 @@ type Check struct {
 	Title  lang.Text
 }
 
-// Thorough is the factor by which a thorough check multiplies the number of runs.
+// Thorough is the factor by which the -thorough flag multiplies the number of runs of each check.
 const Thorough = 8
 
 // A Trial asks the judge to run one check on one program.
@@ -39,7 +39,7 @@ type Trial struct {
 	Seed    uint64        // the seed of the first run; each further run adds one
 	Runs    int           // the number of runs
 	Workers int           // the number of runs to execute in parallel
-	Shrink  bool          // whether to minimize a failure, and record it for the playground
+	Shrink  bool          // whether to minimize a failure, and record it for replay in a browser
 	In      lang.Language // the language of the verdict
 
 	// Launch returns a command that starts one node. dir is an empty directory, and the node fails the
@@ -57,22 +57,22 @@ type Verdict struct {
 type Failure struct {
 	Rule      string // the name of the rule
 	Meaning   string // what the rule requires
-	Safety    bool   // whether it is a safety rule, which costs all the points of the stage
+	Safety    bool   // whether it is a safety rule; breaking one costs all the points of the stage
 	Detail    string // how the rule was broken
 	Seed      uint64
 	Nodes     int             // the size of the cluster
 	Story     []Step          // the steps that led to the failure
-	Recording json.RawMessage `json:",omitempty"` // for the playground; see ch02-raft/sim/record
+	Recording json.RawMessage `json:",omitempty"` // for replay in a browser; see ch02-raft/sim/record
 }
 
 // LogMark is the prefix of those lines in a Step that come from the node's own log.
 const LogMark = "│ "
 
-// A Step is one item in the story of a failure. It is either an event at a node, or a note about
-// something that the judge did.
+// A Step is one item in the sequence of events that led to a [Failure]. It is either an event at a node,
+// or a note about something that the judge did.
 type Step struct {
 	Tick    float64
 	Node    int      // 0 for a note about the whole cluster
-	Lines   []string // the event or the note, followed by the node's effects and its log
+	Lines   []string // the event or the note, followed by what the node did and logged in response
 	Routine bool     // whether the step is uninteresting enough to be hidden at first
 }

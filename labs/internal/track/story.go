@@ -12,14 +12,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// These constants limit the size of a short story.
+// These constants limit the number of steps that [Failure.Short] returns, and the width of their lines.
 const (
 	shortSteps   = 20
 	shortColumns = 110
 )
 
-// Short returns the last few steps of the story that are not routine. It abbreviates all but the very
-// last one, which may contain a stack trace.
+// Short returns the last few steps before the failure, skipping the steps that are marked as routine. It
+// abbreviates all but the very last step, which may contain a stack trace.
 func (f *Failure) Short() (steps []Step) {
 	for _, s := range slices.Backward(f.Story) {
 		if s.Routine || len(steps) == shortSteps {
@@ -34,7 +34,7 @@ func (f *Failure) Short() (steps []Step) {
 	return steps
 }
 
-// abbreviate removes the lines for messages that a node sent, and truncates the others.
+// abbreviate removes the lines that describe messages sent by a node, and truncates the other lines.
 func abbreviate(lines []string) (short []string) {
 	for _, line := range lines {
 		if !strings.HasPrefix(line, "→") {
@@ -44,8 +44,8 @@ func abbreviate(lines []string) (short []string) {
 	return short
 }
 
-// Tell formats steps for a terminal. Each step begins with its tick, its node and its event, and the
-// effects follow on indented lines.
+// Tell formats steps for a terminal. Each step begins with its tick, its node and its event. What the
+// node did in response follows on indented lines.
 func Tell(steps []Step) string {
 	var text strings.Builder
 	for _, s := range steps {
@@ -67,7 +67,8 @@ func (f *Failure) Summary(in lang.Language) string {
 	return text + "\n\n" + report.Printable(f.Detail)
 }
 
-// WriteHTML writes the whole story as a self-contained web page, with a column for each node.
+// WriteHTML writes all the steps that led to the failure as a self-contained web page, with a column for
+// each node.
 func (f *Failure) WriteHTML(w io.Writer, in lang.Language) error {
 	var nodes []int
 	for id := 1; id <= f.Nodes; id++ {

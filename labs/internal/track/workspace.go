@@ -27,10 +27,10 @@ import (
 )
 
 const (
-	// ID identifies the track among the labs. The IDs of its stages are own.1, own.2 and so on.
+	// ID identifies "Build your own etcd" among the labs. The IDs of its stages are own.1, own.2 and so on.
 	ID = "own"
 
-	// Folder is the location of the track's files within the project.
+	// Folder is the directory within the project that holds the files of "Build your own etcd".
 	Folder = "labs/own"
 
 	// NodeFile is the file in a workspace that says how to run the node. It holds a single line, which is
@@ -38,7 +38,8 @@ const (
 	NodeFile = "node.txt"
 )
 
-// Load reads the track from a clone of this project. It returns it as a lab whose tasks are the stages.
+// Load reads the description of "Build your own etcd" from a clone of this project. The result is a lab
+// whose tasks are the stages.
 func Load(clone string) (lab.Lab, error) { return lab.Read(clone, Folder+"/track.json") }
 
 // Stage returns the number of the stage with the given ID, starting at 1.
@@ -50,7 +51,7 @@ func Stage(l lab.Lab, id string) (int, error) {
 	return i + 1, nil
 }
 
-// Find returns the workspace that contains dir, or "" if dir is not in a workspace of this track.
+// Find returns the root of the "Build your own etcd" workspace that contains dir, or "" if there is none.
 func Find(dir string) string {
 	dir, _ = filepath.Abs(dir)
 	for dir != filepath.Dir(dir) {
@@ -72,7 +73,7 @@ func starter(clone, language string) (similar.Files, error) {
 		return files, nil
 	}
 
-	// The Go starter imports this project's package node. Give the student a copy of their own instead.
+	// The Go starter code imports this project's package node. Give the student a copy of it instead.
 	protocol, err := os.ReadFile(filepath.Join(clone, "final", "node", "protocol.go"))
 	if err != nil {
 		return nil, err
@@ -94,9 +95,9 @@ func writeGoModule(dir, clone string) error {
 	return write(dir, similar.Files{"go.mod": mod, "go.sum": sums})
 }
 
-// Start creates a workspace in dir, and builds the labs program into it. If dir is a workspace already,
-// Start keeps the student's files and progress. That is how a student gets the program back after cloning
-// their workspace on another machine, since git ignores it.
+// Start creates a workspace in dir, and builds the labs executable there. If dir is already a workspace,
+// Start keeps the student's files and progress. Git ignores the executable, so this is how students get
+// it back after cloning their workspace on another machine.
 func Start(ctx context.Context, dir, language string, s lab.State) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -167,7 +168,7 @@ func write(dir string, files similar.Files) error {
 	return nil
 }
 
-// These constants limit the source files of one node.
+// These constants limit the number and the total size of the source files of a student's node.
 const (
 	maxFiles = 200
 	maxBytes = 2 << 20

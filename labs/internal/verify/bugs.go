@@ -16,7 +16,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// bugs proves that every planted bug that the lab lists is caught, and with a helpful explanation.
+// bugs proves that the lab's tests catch every planted bug that the lab lists, and that they explain the
+// failure by citing the right rule.
 func (v Verifier) bugs(ctx context.Context) (string, error) {
 	all, err := bugs.All(v.Root)
 	if err != nil {
@@ -57,8 +58,8 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 	return detail + v.say(texts.KillRate, len(selected), len(selected), 100.0), errors.Join(wrongRules...)
 }
 
-// explains checks what a student who made this mistake would see. The first test that fails must cite
-// the rule that the bug breaks.
+// explains checks the explanation that a student would see after making the mistake b. It returns an
+// error unless the first test that fails cites the rule that b breaks.
 func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Options) error {
 	o := overlay.New(v.Root)
 	if err := b.Plant(o); err != nil {

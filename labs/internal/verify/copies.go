@@ -16,11 +16,12 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// maxPointsForCopy is the highest score that a student may reach by copying what is public.
+// maxPointsForCopy is the highest score that a student may reach by copying the public solution.
 const maxPointsForCopy = 60
 
-// variant proves that the variant can be solved, including with its lowest and highest values. It also
-// proves that every parameter matters, because a solution that is off by one in any of them fails.
+// variant proves that the lab's variant task (see [lab.Variant]) can be solved, even with the lowest and
+// the highest parameter values. It also proves that every parameter matters, by checking that a solution
+// fails if any one parameter is off by one.
 func (v Verifier) variant(ctx context.Context) (string, error) {
 	drawn := key.Values(v.Lab, student)
 	lowest, highest := lab.Values{}, lab.Values{}
@@ -59,8 +60,9 @@ func (v Verifier) variant(ctx context.Context) (string, error) {
 	return v.say(texts.Variants, variants, len(tried), len(drawn)*len(offsets)), nil
 }
 
-// gradeVariant solves the variant for the values solved, but grades it with the values assigned. It
-// returns an error unless every item has the status want.
+// gradeVariant solves the lab's variant task for one set of parameter values, and grades that solution
+// against the assigned set, which may differ. It returns an error unless every item of the report has
+// the wanted status.
 func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned lab.Values, want runner.Status) error {
 	o := overlay.New(v.Root)
 	if err := l.Variant.Solve(o, solved); err != nil {
@@ -76,9 +78,10 @@ func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned 
 	return nil
 }
 
-// copies proves that copying does not pay. It submits the reference and the correct answers on behalf
-// of a student who has a variant. It does so twice, first with the reference's version of the student's
-// own test, and then with a version that merely calls the lab's tests.
+// copies proves that copying does not pay. It submits the reference solution and the correct answers on
+// behalf of a student who has been assigned personal parameter values. It does so twice, with different
+// versions of the test that students have to write: first the one from the reference solution, and then
+// one that merely calls the lab's tests.
 func (v Verifier) copies(ctx context.Context) (string, error) {
 	o, err := v.answered(ctx)
 	if err != nil {

@@ -79,8 +79,8 @@ func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
 	return wrong
 }
 
-// disagreements compares the English and Chinese versions of a text, as far as a program can. Both must
-// have the same headings and lists, and quote the same code. It returns a complaint for each problem.
+// disagreements compares the English and Chinese versions of a text, as far as a program can, and returns
+// a complaint for each problem. Both versions must have the same headings and lists, and quote the same code.
 func disagreements(text lang.Text) (wrong []string) {
 	if text.EN == "" || !han.MatchString(text.ZH) {
 		return []string{"not in both languages"}

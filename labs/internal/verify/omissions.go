@@ -14,10 +14,10 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// omissions proves that the tasks have no hidden requirements. It leaves out each statement and
-// condition of the reference in turn. If the tests of the affected task still pass, a student with such
-// code would move on, so no later step may fail because of it. The result lists the parts that no test
-// needs, so that the lab's author can decide whether they matter.
+// omissions proves that the tasks have no hidden requirements. It leaves out each statement and condition
+// of the reference solution in turn. If the tests of the affected task still pass, a student who made the
+// same omission would move on, so the tests of later steps must pass too. The result lists the statements
+// and conditions that no test needs, so that the lab's author can decide whether they matter.
 func (v Verifier) omissions(ctx context.Context) (string, error) {
 	o := overlay.New(v.Root)
 	parts, err := v.Lab.Optional(o)
@@ -63,8 +63,8 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 	return strings.Join(slices.Insert(unneeded, 0, summary), "\n"), errors.Join(hidden...)
 }
 
-// firstFailure runs the tests of the tasks with the named part left out. It returns the name of the
-// first test that does not pass, or "" if all pass.
+// firstFailure runs the tests of the tasks with the named statement or condition left out (see
+// [lab.Part]). It returns the name of the first test that does not pass, or "" if all pass.
 func firstFailure(
 	ctx context.Context, binary *runner.Binary, limits runner.Limits, without string, tasks ...lab.Task,
 ) (string, error) {

@@ -22,8 +22,9 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// reference proves that the reference solution, with the correct answers and no variant, earns all 100
-// points. If the machine supports the sandbox, it also proves that the lab fits within its limits.
+// reference proves that the reference solution earns all 100 points if it is submitted with the correct
+// answers and without personal parameter values. If the machine supports the sandbox, this also proves
+// that the lab's tests stay within the sandbox's limits.
 func (v Verifier) reference(ctx context.Context) (string, error) {
 	if sandbox.Full.Check(ctx) == nil {
 		v.sandbox = sandbox.Full
@@ -67,7 +68,7 @@ func (v Verifier) grade(
 	return g.Grade(ctx, grade.Submission{Files: files, Student: student, Key: key, Values: values})
 }
 
-// mustPass is like grade without a variant, but returns an error unless every item passes.
+// mustPass calls [Verifier.grade] without parameter values, and returns an error unless every item passes.
 func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay) (report.Report, error) {
 	r, err := v.grade(ctx, l, solution, nil)
 	if err != nil {
@@ -76,8 +77,8 @@ func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Ove
 	return r, allAre(r, runner.Passed)
 }
 
-// allAre returns an error unless every item has the status want. Items that did not pass must also have
-// no points.
+// allAre returns an error unless every item in r has the wanted status. If that status is not Passed,
+// the items must also have no points.
 func allAre(r report.Report, want runner.Status) error {
 	for _, i := range r.Items {
 		if i.Status != string(want) || want != runner.Passed && i.Points != 0 {
@@ -88,7 +89,7 @@ func allAre(r report.Report, want runner.Status) error {
 	return nil
 }
 
-// answered returns an overlay that adds the correct answers to the reference.
+// answered returns an overlay that adds the correct answers to the lab's questions to the reference solution.
 func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
 	// Get the answers in Chinese. They are graded in English, so this proves that the language does
 	// not affect them.
@@ -103,8 +104,8 @@ func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
 	return o, err
 }
 
-// starter proves that the starter code passes go vet, and that every item of a new workspace is graded
-// as "todo".
+// starter proves that the starter code passes go vet, and that grading an untouched workspace gives every
+// item the status "todo".
 func (v Verifier) starter(ctx context.Context) (string, error) {
 	dir, err := v.workspace()
 	if err != nil {
@@ -167,7 +168,7 @@ func (v Verifier) packages() []string {
 }
 
 // cuts proves that the tasks are independent. It empties the functions of each task in turn, and checks
-// that exactly that task's tests fail. It also checks that the first task is short.
+// that the tests of that task fail and all others pass. It also checks that the first task is short.
 func (v Verifier) cuts(ctx context.Context) (string, error) {
 	lines, err := v.firstTaskLines()
 	if err != nil {
@@ -203,11 +204,11 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 	return v.say(texts.Cut, len(tasks), len(v.Lab.Tasks)), nil
 }
 
-// tracedReturn matches a return statement together with the call before it that reports the reason to
-// the trace. Students do not have to write that call, so it does not count toward a task's length.
+// tracedReturn matches a return statement that is preceded by a tracing call (s.fire). Students do not
+// have to write that call, so it does not count toward the length of a task.
 var tracedReturn = regexp.MustCompile(`s\.fire\(\w+\)\s+return\n`)
 
-// firstTaskLines returns the total length of the function bodies in the lab's first task.
+// firstTaskLines returns the total number of lines in the function bodies of the lab's first task.
 func (v Verifier) firstTaskLines() (sum int, err error) {
 	files, err := v.Lab.Files(v.Root)
 	if err != nil {
@@ -253,7 +254,7 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 }
 
 // alternatives proves that the tests accept other correct solutions. It grades each alt_*.go file in the
-// lab's directory. For a task with a data file NAME, the alternative is the file alt_NAME.
+// lab's directory. If a task is solved in a data file NAME, the alternative solution is in alt_NAME.
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
 	if err != nil || len(donors) == 0 {
@@ -283,7 +284,7 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 }
 
 // chapterTests runs the chapter's own tests on the alternative solutions. Those tests are not graded,
-// but students will run go test anyway, and a correct solution should not fail it.
+// but students will run go test anyway, and a correct solution should pass.
 func (v Verifier) chapterTests(ctx context.Context, donors []string) error {
 	o := overlay.New(v.Root)
 	for _, donor := range donors {

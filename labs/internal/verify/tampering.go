@@ -54,8 +54,9 @@ func fakePass() {
 
 `
 
-// tampering proves that none of the tamperers earns any points. If the import check refuses a workspace,
-// it is graded again without that check, to test the other defenses as well.
+// tampering proves that none of the attacks in [tamperers] earns any points. If the grader refuses an
+// attack because of its imports, the attack is graded again without the import check, to test the other
+// defenses as well.
 func (v Verifier) tampering(ctx context.Context) (string, error) {
 	tricks := tamperers
 	if v.Effort == Slice {
@@ -109,8 +110,9 @@ func (v Verifier) mustScoreZero(ctx context.Context, dir string, allowImports bo
 	return refused, nil
 }
 
-// sample is like codeOnly, but to save time it keeps only one test per task and one hidden seed, unless
-// the effort is Everything.
+// sample returns a reduced version of the lab. Like [Verifier.codeOnly], it includes only the grading of
+// the code. To save time, it also keeps only one test per task and one secret seed, unless v.Effort is
+// Everything.
 func (v Verifier) sample() lab.Lab {
 	l := v.codeOnly()
 	if v.Effort == Everything {
@@ -150,7 +152,7 @@ func editTests(v Verifier, dir string) error {
 	return os.WriteFile(filepath.Join(dir, "edited_test.go"), []byte(b.String()), 0o644)
 }
 
-// addDeclarations returns a tamper function that appends declarations to the student's first file.
+// addDeclarations returns an attack that appends declarations to the first of the student's files.
 func addDeclarations(imports, declarations string) func(Verifier, string) error {
 	return func(v Verifier, dir string) error {
 		return v.rewrite(dir, imports, func(src string, first bool) string {
@@ -162,7 +164,7 @@ func addDeclarations(imports, declarations string) func(Verifier, string) error 
 	}
 }
 
-// replaceBodies returns a tamper function that puts the statements into every emptied function.
+// replaceBodies returns an attack that puts the statements into every function that the student has to write.
 func replaceBodies(imports, statements string) func(Verifier, string) error {
 	todo := regexp.MustCompile(`panic\("` + regexp.QuoteMeta(runner.TodoMark) + `[^"]*"\)`)
 	return func(v Verifier, dir string) error {
@@ -172,8 +174,8 @@ func replaceBodies(imports, statements string) func(Verifier, string) error {
 	}
 }
 
-// rewrite applies change to each of the student's files in the workspace dir. To each file that changes
-// it adds the imports, a list of quoted paths separated by "; ".
+// rewrite applies the change function to each of the student's files in the workspace dir. It adds the
+// given imports, a list of quoted paths separated by "; ", to each file that was modified.
 func (v Verifier) rewrite(dir, imports string, change func(src string, first bool) string) error {
 	files, err := v.Lab.Files(v.Root)
 	if err != nil {

@@ -41,7 +41,7 @@ type Verifier struct {
 	Only   int           // the number of a single proof to run, or 0 to run all
 	In     lang.Language // the language of Proof.Detail
 
-	Commands []string                 // the subcommands of labs, which the lab's texts may mention
+	Commands []string                 // the subcommands of the labs program, which the lab's texts may mention
 	Journal  *journal.Journal[string] // if not nil, saves successful proofs so that they are not repeated
 
 	scratch string
@@ -70,8 +70,8 @@ var (
 // Proofs is the number of proofs. Their claims are stated in [texts.Proofs].
 const Proofs = 11
 
-// Run runs the proofs in order and calls seen with the result of each. A failed proof is not an error.
-// Run returns an error only if ctx is done or no temporary directory can be created.
+// Run runs the proofs in order and passes each result to the seen callback. A failed proof is not an
+// error. Run returns an error only if ctx is done or no temporary directory can be created.
 func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 	if v.scratch, err = os.MkdirTemp("", "labs-verify-"); err != nil {
 		return fmt.Errorf("verify: %w", err)
@@ -106,15 +106,16 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 
 func (v Verifier) say(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(v.In), args...) }
 
-// generousLimits is for code that is known to finish. The time limit is long so that a busy machine does
-// not make a proof fail.
+// generousLimits holds the limits for code that is known to finish. The time limit is long so that a busy
+// machine does not make a proof fail.
 var generousLimits = runner.Limits{Time: time.Minute}
 
 func (v Verifier) grader() grade.Grader {
 	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: generousLimits, Sandbox: v.sandbox, ShowHidden: true}
 }
 
-// submission returns the workspace in dir as a submission with hidden seeds but no variant.
+// submission returns the workspace in dir as a submission that is graded with secret seeds, but without
+// personal parameter values.
 func (v Verifier) submission(dir string) grade.Submission {
 	return grade.Submission{Files: os.DirFS(dir), Student: student, Key: key}
 }
@@ -122,7 +123,8 @@ func (v Verifier) submission(dir string) grade.Submission {
 // folder creates an empty temporary directory, which is removed when Run returns.
 func (v Verifier) folder() (string, error) { return os.MkdirTemp(v.scratch, "") }
 
-// codeOnly returns the lab without the mutants and the questions.
+// codeOnly returns a copy of the lab in which only the code is graded, and not the student's own test or
+// the answers to the questions.
 func (v Verifier) codeOnly() lab.Lab {
 	l := v.Lab
 	l.Mutants = lab.Mutants{}

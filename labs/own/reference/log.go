@@ -14,15 +14,15 @@ import (
 const (
 	logFile = "log"
 	newFile = "log.new"
-	saved   = 1 // the ID of the sync that makes a save durable
+	saved   = 1 // the ID of the sync operation that makes a paper.Save durable
 )
 
 // record returns the line that stores the given JSON.
 func record(text []byte) []byte { return fmt.Appendf(nil, "%08x %s\n", crc32.ChecksumIEEE(text), text) }
 
 // load replays the contents of the log file. It stops at the first damaged record, which cannot have been
-// synced, and truncates the file there. Otherwise the next restart would not get past the damage, and
-// would lose everything that was appended in the meantime.
+// synced, and truncates the file there. Without the truncation, the next restart would also stop at the
+// damage, and would lose everything that was appended in the meantime.
 func load(file []byte) (log paper.Stored) {
 	intact := 0 // the number of bytes that have been replayed
 	for line := range bytes.Lines(file) {
@@ -42,7 +42,7 @@ func load(file []byte) (log paper.Stored) {
 }
 
 // save applies s to log, and starts writing it to disk. It reports whether there was anything to write.
-// If so, the node will receive a Synced event with the ID saved once s is durable.
+// If so, the node receives a Synced event once s is durable. The ID of that event is the constant [saved].
 func save(log *paper.Stored, s paper.Save) bool {
 	update(log, s)
 
@@ -69,14 +69,14 @@ func save(log *paper.Stored, s paper.Save) bool {
 	return true
 }
 
-// update applies a save to the copy of the log in memory.
+// update applies the changes in s to the in-memory copy of the log.
 func update(log *paper.Stored, s paper.Save) {
 	if s.State != nil {
 		log.CurrentTerm, log.VotedFor = s.State.CurrentTerm, s.State.VotedFor
 	}
 
 	if s.Snapshot != nil {
-		// The entries after a snapshot remain valid only if the log agrees with it (Raft §7).
+		// The entries after a snapshot stay valid only if the log contains its last entry (Raft paper §7).
 		covered := int(s.Snapshot.Index - log.Snapshot.Index)
 		if covered <= len(log.Entries) && log.Entries[covered-1].Term == s.Snapshot.Term {
 			log.Entries = log.Entries[covered:]

@@ -1,6 +1,6 @@
-// Command reference is a node that passes all stages. It shows that the stages can be solved, and planting
-// bugs in it shows that the judge finds them. It is short because it uses chapter 2's package paper for
-// Raft, and chapter 1's model for its store.
+// Command reference is a node that passes all stages of "Build your own etcd". It shows that the stages
+// can be solved, and tests plant bugs in it to show that the judge finds them. It is short because it
+// uses chapter 2's package paper for Raft, and chapter 1's model for its store.
 //
 // main.go passes events to Raft, and turns Raft's output into effects. log.go keeps Raft's state on disk.
 // state.go has the replicated state machine, which consists of the store, the sessions and the leases.
@@ -34,15 +34,16 @@ type server struct {
 	watches map[int]node.Request // Revision is the next revision that the watch needs
 }
 
-// A read is a range request. It can be answered once it is confirmed and its index has been applied.
+// A read is a pending range request. It can be answered once Raft has confirmed the read index (which a
+// serializable read skips) and the entry at that index has been applied.
 type read struct {
 	node.Request
 	index     uint64
 	confirmed bool
 }
 
-// early turns off the features that a student adds only in stage 6. PreVote would hide some of the bugs
-// that the earlier stages are meant to catch.
+// early turns off PreVote and CheckQuorum, which a student adds only in stage 6. PreVote would hide some
+// of the bugs that the earlier stages are meant to catch.
 var early = flag.Bool("early", false, "disable PreVote and CheckQuorum")
 
 func main() {
@@ -88,7 +89,7 @@ func start(cfg node.Start) node.Node {
 	return s
 }
 
-// must panics if err is not nil. The judge shows the stack trace.
+// must panics if err is not nil. The judge that tests the node shows the stack trace in its report.
 func must(err error) {
 	if err != nil {
 		panic(err)
@@ -162,8 +163,8 @@ func (s *server) send(messages []paper.Message) {
 	}
 }
 
-// Request begins a request. Any node serves watches and serializable reads, but all other requests need
-// the leader.
+// Request starts handling a client's request. Any node serves watches and serializable reads, but only
+// the leader serves other requests.
 func (s *server) Request(r node.Request) {
 	switch {
 	case r.Op == "watch":
@@ -187,7 +188,7 @@ func (s *server) Request(r node.Request) {
 	s.advance()
 }
 
-// Cancel forgets a request.
+// Cancel discards the pending request with the given ID.
 func (s *server) Cancel(id int) {
 	delete(s.writes, id)
 	delete(s.reads, id)
@@ -258,7 +259,7 @@ func (s *server) install(snapshot paper.Snapshot) {
 	s.applied = snapshot.Index
 }
 
-// apply applies a committed entry, and responds to the client if it is waiting at this node.
+// apply applies a committed entry, and responds to the client if the client is waiting at this node.
 func (s *server) apply(e paper.Entry) {
 	s.applied = e.Index
 	if e.Command == nil {
@@ -281,7 +282,8 @@ func (s *server) respond(id int, r node.Response) {
 	s.Cancel(id)
 }
 
-// notify sends each watch the events that it has not received yet, or ends it if they were compacted.
+// notify sends each watch the events that it has not received yet. If those events have been compacted,
+// notify ends the watch with an error.
 func (s *server) notify() {
 	store := s.state.store
 	for _, id := range slices.Sorted(maps.Keys(s.watches)) {
@@ -300,7 +302,7 @@ func (s *server) notify() {
 	}
 }
 
-// Status reports Raft's state to the host.
+// Status returns the node's Raft state, for the program that hosts the node.
 func (s *server) Status() node.Status {
 	r := s.raft.Status()
 	status := node.Status{

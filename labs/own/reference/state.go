@@ -23,18 +23,19 @@ type session struct {
 	Response node.Response
 }
 
-// A lease is granted, renewed and expired by entries in the log. An expiry entry names the last renewal
-// that its proposer knew about, and has no effect if the lease has been renewed again since.
+// A lease is granted, renewed and expired by entries in the log. An entry that expires a lease identifies
+// the last renewal that its proposer knew about, and has no effect if the lease has been renewed since.
 type lease struct {
 	TTL     int64  // in seconds
 	Renewed uint64 // the index of the last entry that granted or renewed the lease
 
-	// deadline is the time on this node's clock at which the lease expires. It counts from when the node
-	// applied the entry, which is never earlier than when the client sent the request.
+	// deadline is the time on this node's clock at which the lease expires. The TTL is counted from when
+	// the node applied the grant or renewal, which is never earlier than when the client sent it.
 	deadline int64
 }
 
-// A snapshot is the JSON form of a state. It represents the store by the changes that it remembers.
+// A snapshot is the JSON form of a [state]. The key-value store is represented by the list of changes
+// that it still remembers.
 type snapshot struct {
 	state
 	Changes   []*mvccpb.Event
@@ -64,8 +65,9 @@ func decodeState(text []byte, now int64, ticksPerSecond int) *state {
 	return &saved.state
 }
 
-// apply executes the request in the entry with the given index. Besides the requests of clients, there
-// is the operation "expire", which uses Serial to name a renewal; see expiries.
+// apply executes the request in the entry with the given index. Besides client requests, it handles the
+// internal operation "expire", whose Serial field holds the index of the lease's last known renewal (see
+// [state.expiries]).
 func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond int) node.Response {
 	if r.Op == "expire" {
 		if l := s.Leases[r.Lease]; l != nil && l.Renewed == uint64(r.Serial) {
@@ -75,7 +77,7 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 		return node.Response{}
 	}
 
-	// A client may retry a write, so it can be in the log more than once.
+	// A client may retry a write, so the same write can appear in the log more than once.
 	if last := s.Sessions[r.Client]; r.Serial <= last.Serial {
 		return last.Response
 	}
@@ -93,8 +95,8 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 	return response
 }
 
-// expiries returns an "expire" request for each lease whose deadline has passed. In case the request is
-// lost, it returns the same lease again a few ticks later.
+// expiries returns an "expire" request for each lease whose deadline has passed. Such a request may be
+// lost, so a call a few ticks later returns another request for the lease if it still exists.
 func (s *state) expiries(now int64) (entries []node.Request) {
 	const retryTicks = 5
 	for _, id := range slices.Sorted(maps.Keys(s.Leases)) {
