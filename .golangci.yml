@@ -42,6 +42,12 @@ linters:
       # A long message stays in one piece, so that people can search for it.
       - source: '"[^"]{50,}"|`[^`]{50,}`'
         linters: [lll]
+      # These files have not been converted to the current style, because they are going to be replaced.
+      - path: (channels|handlers|entries)_picture\.go$|judge/schedules\.go$
+        linters: [lll]
+      # These strings have to match etcd's.
+      - source: 'request cancelled|save_marshalling'
+        linters: [misspell]
 
 formatters:
   enable: [gofmt]

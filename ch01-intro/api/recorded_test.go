@@ -136,7 +136,7 @@ func TestStoredKeyValuesReadTheSameRawAndDecoded(t *testing.T) {
 	}
 }
 
-// The log has two kinds of messages without a mark. Every entry must be recognised, and both kinds
+// The log has two kinds of messages without a mark. Every entry must be recognized, and both kinds
 // must keep their bytes.
 func TestEtcdLogEntriesAreRecognizedAndRoundTrip(t *testing.T) {
 	seen := make(map[string]bool)

@@ -131,18 +131,38 @@ type Stamp struct {
 	SentAt int64  // the leader's clock, in ticks
 }
 
-// Kind implements [Body].
-func (*RequestVote) Kind() Kind          { return KindRequestVote }
-func (*RequestVoteReply) Kind() Kind     { return KindRequestVoteReply }
-func (*AppendEntries) Kind() Kind        { return KindAppendEntries }
-func (*AppendEntriesReply) Kind() Kind   { return KindAppendEntriesReply }
-func (*InstallSnapshot) Kind() Kind      { return KindInstallSnapshot }
+// Kind returns [KindRequestVote].
+func (*RequestVote) Kind() Kind { return KindRequestVote }
+
+// Kind returns [KindRequestVoteReply].
+func (*RequestVoteReply) Kind() Kind { return KindRequestVoteReply }
+
+// Kind returns [KindAppendEntries].
+func (*AppendEntries) Kind() Kind { return KindAppendEntries }
+
+// Kind returns [KindAppendEntriesReply].
+func (*AppendEntriesReply) Kind() Kind { return KindAppendEntriesReply }
+
+// Kind returns [KindInstallSnapshot].
+func (*InstallSnapshot) Kind() Kind { return KindInstallSnapshot }
+
+// Kind returns [KindInstallSnapshotReply].
 func (*InstallSnapshotReply) Kind() Kind { return KindInstallSnapshotReply }
-func (*PreVote) Kind() Kind              { return KindPreVote }
-func (*PreVoteReply) Kind() Kind         { return KindPreVoteReply }
-func (*ReadIndex) Kind() Kind            { return KindReadIndex }
-func (*ReadIndexReply) Kind() Kind       { return KindReadIndexReply }
-func (*TimeoutNow) Kind() Kind           { return KindTimeoutNow }
+
+// Kind returns [KindPreVote].
+func (*PreVote) Kind() Kind { return KindPreVote }
+
+// Kind returns [KindPreVoteReply].
+func (*PreVoteReply) Kind() Kind { return KindPreVoteReply }
+
+// Kind returns [KindReadIndex].
+func (*ReadIndex) Kind() Kind { return KindReadIndex }
+
+// Kind returns [KindReadIndexReply].
+func (*ReadIndexReply) Kind() Kind { return KindReadIndexReply }
+
+// Kind returns [KindTimeoutNow].
+func (*TimeoutNow) Kind() Kind { return KindTimeoutNow }
 
 // String formats the request for a trace. In all traces, "2/t1" means the entry with index 2 and
 // term 1.

@@ -33,9 +33,10 @@ func (t streamType) endpoint() string {
 }
 
 const (
-	// ConnReadTimeout and ConnWriteTimeout limit how long a single read or write may take on a
-	// connection between members.
-	ConnReadTimeout  = 5 * time.Second
+	// ConnReadTimeout limits how long a single read may take on a connection between members.
+	ConnReadTimeout = 5 * time.Second
+
+	// ConnWriteTimeout limits how long a single write may take on such a connection.
 	ConnWriteTimeout = 5 * time.Second
 
 	// heartbeatInterval is the time between the keepalive messages on a stream (see linkHeartbeat). It

@@ -100,7 +100,7 @@ func TestResultsBelongToTheCaller(t *testing.T) {
 		res, err := m.Range(interval.All(), RangeOptions{})
 		require.NoError(t, err)
 		second := bytes.Clone(res.KVs[1])
-		_ = append(res.KVs[0], "overrun"...) // must not reach its neighbour
+		_ = append(res.KVs[0], "overrun"...) // must not reach its neighbor
 		require.Equal(t, second, []byte(res.KVs[1]))
 		clear(res.KVs[0])
 		require.Equal(t, "1", m.get("a", 0))

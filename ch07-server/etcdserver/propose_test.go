@@ -74,13 +74,13 @@ func TestACanceledCallLeavesNothingBehind(t *testing.T) {
 			require.Zero(t, waitingCallers(s))
 		})
 	})
-	t.Run("the caller has cancelled before", func(t *testing.T) {
+	t.Run("the caller has canceled before", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, node := silent(t)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
 			require.ErrorIs(t, putOf(s, ctx)(), ErrCanceled)
-			require.Empty(t, node.proposed, "nothing is proposed after the caller has cancelled")
+			require.Empty(t, node.proposed, "nothing is proposed after the caller has canceled")
 			require.Zero(t, waitingCallers(s))
 		})
 	})
@@ -144,7 +144,7 @@ func TestProposalsAreRefusedWhenApplyLagsBehind(t *testing.T) {
 		call.waits(t, "it was proposed")
 		require.Len(t, node.proposed, 1)
 		cancel()
-		require.ErrorIs(t, call.returned(t, "it was cancelled"), ErrCanceled)
+		require.ErrorIs(t, call.returned(t, "it was canceled"), ErrCanceled)
 
 		s.r.updateCommittedIndex(s.AppliedIndex() + 5001)
 		require.ErrorIs(t, putOf(s, t.Context())(), ErrTooManyRequests)
@@ -208,7 +208,7 @@ func TestAPhysicalCompactionCanBeCanceled(t *testing.T) {
 		_, call, _, committed := compacting(t, true, ctx)
 		call.waits(t, "the revisions are still there")
 		cancel()
-		require.ErrorIs(t, call.returned(t, "the caller has cancelled"), context.Canceled)
+		require.ErrorIs(t, call.returned(t, "the caller has canceled"), context.Canceled)
 		require.False(t, committed())
 	})
 	synctest.Test(t, func(t *testing.T) {

@@ -210,7 +210,7 @@ func TestAReadWithoutAResponseTimesOut(t *testing.T) {
 		read := startCall(func() error { return s.LinearizableReadNotify(ctx) })
 		read.waits(t, "there was no answer")
 		cancel()
-		require.ErrorIs(t, read.returned(t, "the reader has cancelled"), context.Canceled)
+		require.ErrorIs(t, read.returned(t, "the reader has canceled"), context.Canceled)
 
 		read = startCall(readOf(s, t))
 		read.waits(t, "there was no answer")

@@ -37,7 +37,7 @@ func TestTheImage(t *testing.T) {
 // The unit names programs in /usr/local/bin, which are there in a mount namespace.
 func TestSystemdAcceptsTheUnit(t *testing.T) {
 	const verify = `mount --bind "$0" /usr/local/bin && systemd-analyze verify ./etcd.service 2>&1`
-	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)), "a misspelt key is only a warning")
+	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)), "a misspelled key is only a warning")
 }
 
 // staticPrograms builds etcd and etcdctl as the Dockerfile says, and returns their folder.

@@ -144,7 +144,7 @@ func (s *store) compact(rev int64) {
 	s.Tell(lang.Text{EN: "compaction at %d", ZH: "在revision %d壓縮"}, rev)
 }
 
-// responses takes the responses from the stream, if it was signalled.
+// responses takes the responses from the stream, if it was signaled.
 func (s *store) responses() (list []mvcc.WatchResponse) {
 	s.Tell(lang.Text{EN: "the receiver takes the responses", ZH: "接收端取走回覆"})
 	if len(s.stream.Chan()) == 0 {

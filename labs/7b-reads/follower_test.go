@@ -104,7 +104,7 @@ func (f *follower) read() *read {
 }
 
 func (f *follower) cancel(r *read) {
-	f.Tell(lang.Text{EN: "read %d is cancelled", ZH: "讀取%d被取消"}, r.number)
+	f.Tell(lang.Text{EN: "read %d is canceled", ZH: "讀取%d被取消"}, r.number)
 	r.cancel()
 	f.settle()
 }

@@ -24,12 +24,12 @@ var incidents = []incident{
 	{"9A.6", "runbooks/majority-lost.txt", (*drill).loseMajority},
 }
 
-func TestALostDisk(t *testing.T)       { practise(t, 0) }
-func TestAFullDatabase(t *testing.T)   { practise(t, 1) }
-func TestAMajorityIsDown(t *testing.T) { practise(t, 2) }
-func TestAMajorityIsLost(t *testing.T) { practise(t, 3) }
+func TestALostDisk(t *testing.T)       { practice(t, 0) }
+func TestAFullDatabase(t *testing.T)   { practice(t, 1) }
+func TestAMajorityIsDown(t *testing.T) { practice(t, 2) }
+func TestAMajorityIsLost(t *testing.T) { practice(t, 3) }
 
-func practise(t *testing.T, n uint64) {
+func practice(t *testing.T, n uint64) {
 	t.Parallel()
 	commands := incidents[n].read(t) // first, so that an empty runbook costs no cluster
 	newDrill(t, n).play(incidents[n], commands)

@@ -56,7 +56,7 @@ func TestReadRefusesOtherFiles(t *testing.T) {
 		events            int
 	}{
 		{"a line cut off by a crash is left out", good + `{"v":1,"se`, "", 1},
-		{"a field of a later writer is ignored", `{"v":1,"seq":1,"at":0,"kind":"new","colour":"red"}` + "\n", "", 1},
+		{"a field of a later writer is ignored", `{"v":1,"seq":1,"at":0,"kind":"new","color":"red"}` + "\n", "", 1},
 		{"a line that is no JSON", good + "hello\n", "line 2 is not an event", 1},
 		{"a later version", `{"v":2,"seq":1,"at":0,"kind":"run"}` + "\n", "version 2", 0},
 	} {

@@ -48,16 +48,16 @@ func TestANamespaceBehavesLikeAClusterOfItsOwn(t *testing.T) {
 	for _, p := range []string{"app/", "\xff", "a\xff\xff", "\x00", "a\x00"} {
 		t.Run(fmt.Sprintf("%q", p), func(t *testing.T) {
 			alone, shared := v3rpctest.Client(t, v3rpctest.Start(t)), v3rpctest.Client(t, v3rpctest.Start(t))
-			neighbours := neighbours(p)
-			for _, key := range neighbours {
-				_, err := shared.Put(ctx, key, "neighbour")
+			neighbors := neighbors(p)
+			for _, key := range neighbors {
+				_, err := shared.Put(ctx, key, "neighbor")
 				require.NoError(t, err)
 				_, err = alone.Put(ctx, "gone", "") // the same revisions
 				require.NoError(t, err)
 			}
 			_, err := alone.Delete(ctx, "gone")
 			require.NoError(t, err)
-			_, err = shared.Put(ctx, neighbours[0], "neighbour")
+			_, err = shared.Put(ctx, neighbors[0], "neighbor")
 			require.NoError(t, err)
 
 			below := NewKV(shared, p)
@@ -83,17 +83,17 @@ func TestANamespaceBehavesLikeAClusterOfItsOwn(t *testing.T) {
 			require.NoError(t, err)
 			unharmed := 0
 			for _, kv := range r.Kvs {
-				if string(kv.Value) == "neighbour" {
+				if string(kv.Value) == "neighbor" {
 					unharmed++
 				}
 			}
-			require.Equal(t, len(neighbours), unharmed, "no range reaches beyond the prefix")
+			require.Equal(t, len(neighbors), unharmed, "no range reaches beyond the prefix")
 		})
 	}
 }
 
-// neighbours returns p, and the keys directly before and after those that begin with p.
-func neighbours(p string) (keys []string) {
+// neighbors returns p, and the keys directly before and after those that begin with p.
+func neighbors(p string) (keys []string) {
 	if end := clientv3.GetPrefixRangeEnd(p); end != "\x00" {
 		keys = append(keys, end)
 	}

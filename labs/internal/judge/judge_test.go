@@ -22,7 +22,7 @@ import (
 
 // The tests of correct nodes, and of their bugs, are in labs/own. These nodes misbehave in other ways: each is this
 // test binary, with a function that is called at every event.
-type misbehaviour struct {
+type misbehavior struct {
 	check      string
 	rule, told string
 	at         func(e node.Event, start node.Start)
@@ -53,7 +53,7 @@ func floods(w io.Writer) func(node.Event, node.Start) {
 	}
 }
 
-var misbehaviours = map[string]misbehaviour{
+var misbehaviors = map[string]misbehavior{
 	"prints":         {"1/put", "the protocol", `"hello", which is not a JSON object`, writes("hello")},
 	"misspells":      {"1/put", "the protocol", `unknown field "revison"`, writes(`{"respond":{"id":1,"revison":2}}`)},
 	"two in a line":  {"1/put", "the protocol", "exactly one effect", writes(`{"done":true}{"done":true}`)},
@@ -134,7 +134,7 @@ func TestMain(m *testing.M) {
 		m.Run()
 		return
 	}
-	at := misbehaviours[os.Args[2]].at
+	at := misbehaviors[os.Args[2]].at
 	if os.Args[2] == "sleeps" {
 		time.Sleep(time.Minute)
 		return
@@ -165,7 +165,7 @@ func try(t *testing.T, check, name string) track.Verdict {
 }
 
 func TestANodeIsToldWhatItDid(t *testing.T) {
-	for name, m := range misbehaviours {
+	for name, m := range misbehaviors {
 		t.Run(name, func(t *testing.T) {
 			f := try(t, m.check, name).Failure
 			require.NotNil(t, f)
