@@ -11,7 +11,7 @@ import (
 // Errors returned for requests. Each one says whether the request may have been executed, because that
 // determines whether the client can safely retry it.
 var (
-	ErrNotTaken = errors.New("raftexample: there is no leader, nothing was done; try again soon")
+	ErrNotTaken = errors.New("raftexample: the request was not accepted, so nothing was done; try again soon")
 	ErrTimeout  = errors.New("raftexample: the request timed out; a write may still happen, or may have happened")
 	ErrStopped  = errors.New("raftexample: this member stopped; a write may have happened")
 	ErrRemoved  = errors.New("raftexample: this member was removed from the cluster; ask another one")

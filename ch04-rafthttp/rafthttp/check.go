@@ -155,12 +155,18 @@ func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method 
 	return true
 }
 
-// refuse rejects a request with the given status. The client receives only the text of the public error.
-// The reason argument, which may contain more detail, is written to the log.
+// refuse rejects a request with the given status, and counts the refusal. See [Transport.writeError] for
+// the meaning of the two errors.
 func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, status int, public, reason error) {
+	refused.WithLabelValues(http.StatusText(status)).Inc()
+	t.writeError(w, r, status, public, reason)
+}
+
+// writeError responds to a request with an error status. The client receives only the text of the public
+// error. The reason argument, which may contain more detail, is written to the log.
+func (t *Transport) writeError(w http.ResponseWriter, r *http.Request, status int, public, reason error) {
 	t.lg.Log(r.Context(), levelOf(reason), "refused a peer", "path", r.URL.Path, "remote", r.RemoteAddr,
 		"from", truncate(r.Header.Get(fromHeader)), "status", status, "error", reason)
-	refused.WithLabelValues(http.StatusText(status)).Inc()
 	http.Error(w, public.Error(), status)
 }
 
@@ -206,9 +212,9 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 		_, _ = w.Write(body)
 		t.lg.Warn("refused a message", "remote", r.RemoteAddr, "from", ids.ID(m.From), "type", m.Type, "error", err)
 	case errors.Is(err, errWrongType):
-		t.refuse(w, r, http.StatusBadRequest, errWrongType, err)
+		t.writeError(w, r, http.StatusBadRequest, errWrongType, err)
 	default:
-		t.refuse(w, r, http.StatusPreconditionFailed, errToMismatch, err)
+		t.writeError(w, r, http.StatusPreconditionFailed, errToMismatch, err)
 	}
 	return false
 }

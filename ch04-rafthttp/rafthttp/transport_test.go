@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/ids"
@@ -295,6 +296,23 @@ func TestRegression_M3_MessagesForAnotherMemberAreRefused(t *testing.T) {
 			require.Empty(t, b.received(), "M3: a message for another member is refused, on the channel %s", ch.name())
 		}
 		require.Empty(t, a.tr.ErrorC, "M3: the sender was not removed")
+	})
+}
+
+func TestARefusedMessageIsCountedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, b := pair(t)
+		defer stopAll(a, b)
+		for _, ch := range a.tr.peer(b.id).allChannels {
+			refused.Reset()
+			ch.put(pb.Message{Type: pb.MsgApp, From: uint64(a.id), To: 0xbad, Term: 1})
+			synctest.Wait()
+
+			// The metric has one counter for each reason that has occurred.
+			counters := make(chan prometheus.Metric, 10)
+			refused.Collect(counters)
+			require.Len(t, counters, 1, "on the channel %s", ch.name())
+		}
 	})
 }
 
