@@ -36,7 +36,7 @@ type finding struct {
 	verdict verdict
 	// observed is what the check saw.
 	observed lang.Text
-	// advice explains what to do about it. It is empty if the verdict is ok.
+	// advice explains how to fix the problem. It is empty if the verdict is verdictOK.
 	advice lang.Text
 }
 

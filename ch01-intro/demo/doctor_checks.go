@@ -13,25 +13,25 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// checkGo reports the version of Go. It cannot fail, because a Go that is too old for go.mod would
-// not have built this program.
+// checkGo reports the version of Go. The check cannot fail, because a toolchain that is too old for
+// go.mod could not have built this program.
 func checkGo() finding {
 	return finding{verdict: verdictOK, observed: builtWith.With(runtime.Version())}
 }
 
-// checkModules makes the go command download the libraries that a cluster needs, unless it has them
-// already.
+// checkModules checks that the libraries needed to run a cluster are available. The go command
+// downloads any that are missing.
 func checkModules() finding {
 	list := exec.Command("go", "list", "-deps", "insideetcd/final/cmd/cluster")
-	list.Stderr = os.Stderr // shows the progress of the downloads, and why one failed
+	list.Stderr = os.Stderr // shows the progress of the downloads and any errors
 	if err := list.Run(); err != nil {
 		return finding{verdictFail, modulesMissing.With(err), useAnotherProxy}
 	}
 	return finding{verdict: verdictOK, observed: modulesPresent}
 }
 
-// measureFsync writes to a file in dir and waits for the disk, as etcd's log does for every write. It
-// repeats that for up to three seconds, and returns the 99th percentile of the times.
+// measureFsync times how long it takes to write to a file in dir and fsync it, as etcd's log does for
+// every write. It takes samples for up to three seconds, and returns their 99th percentile.
 func measureFsync(dir string) (p99 time.Duration, err error) {
 	file, err := os.CreateTemp(dir, "etcd-doctor-")
 	if err != nil {
@@ -62,7 +62,7 @@ func measureFsync(dir string) (p99 time.Duration, err error) {
 	return samples[len(samples)*99/100], nil
 }
 
-// checkDisk judges the result of measureFsync by etcd's own recommendation.
+// checkDisk compares the result of measureFsync with the latency that etcd recommends.
 func checkDisk(p99 time.Duration, err error) finding {
 	const recommended = 10 * time.Millisecond
 	if err != nil {
@@ -75,8 +75,9 @@ func checkDisk(p99 time.Duration, err error) finding {
 	return finding{verdict: verdictOK, observed: observed}
 }
 
-// checkTimeouts compares raft's two timeouts with each other, and with the time that an fsync
-// takes. The disk matters because etcd's leader sends no heartbeats while it waits for an fsync.
+// checkTimeouts compares the heartbeat interval and the election timeout with each other, and with
+// p99, the fsync latency. The disk matters because etcd's leader sends no heartbeats while it waits
+// for an fsync.
 func checkTimeouts(heartbeat, election, p99 time.Duration) finding {
 	observed := timeoutsAre.With(heartbeat, election)
 	switch {
@@ -90,8 +91,8 @@ func checkTimeouts(heartbeat, election, p99 time.Duration) finding {
 	return finding{verdict: verdictOK, observed: observed}
 }
 
-// checkEnv warns about each ETCD_ variable in environ that etcd would ignore because it does not
-// know the name. It never reports values, since some of them are secrets.
+// checkEnv warns about each ETCD_ variable in environ that etcd would not recognize and would
+// therefore ignore. It never reports the variables' values, since some of them are secrets.
 func checkEnv(environ []string) []finding {
 	known := knownVariables()
 	var findings []finding
@@ -115,8 +116,8 @@ func checkEnv(environ []string) []finding {
 //go:embed etcd-flags.txt
 var etcdFlags string
 
-// knownVariables returns the environment variable of each of etcd's flags. For example, the
-// variable of --data-dir is ETCD_DATA_DIR.
+// knownVariables returns the names of the environment variables that correspond to etcd's flags. For
+// example, ETCD_DATA_DIR corresponds to --data-dir.
 func knownVariables() []string {
 	var names []string
 	for line := range strings.Lines(etcdFlags) {
@@ -129,7 +130,8 @@ func knownVariables() []string {
 	return names
 }
 
-// What the checks observe and advise, in the order of the checks.
+// These are the observations and the advice that the checks print, in the order in which the checks
+// run.
 var (
 	builtWith = lang.Text{EN: "this program was built with %s", ZH: "這個程式由%s編譯"}
 

@@ -26,8 +26,8 @@ var (
 
 const module = "insideetcd/"
 
-// layers lists the packages of the server. It asks the go command, so it always reflects the
-// current source.
+// layers prints the packages that the server is built from, and the chapters that they import. It
+// gets them from the go command, so the output always reflects the current source.
 func layers(story lang.Story) error {
 	list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"final/cmd/etcd")
 	list.Stderr = os.Stderr

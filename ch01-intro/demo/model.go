@@ -170,8 +170,8 @@ var log = []entry{
 	{3, "v3 put color = green", put("color", "green")},
 }
 
-// timeline executes the log against both databases, and prints all of their counters after each
-// entry.
+// timeline applies the entries in the log variable to a v3 store and a v2 tree. After each entry, it
+// prints the counters of both databases.
 func timeline(story lang.Story) {
 	story.Scene(timelineScene)
 	story.Show("raft                                       v3        key color               v2     file /color")
@@ -218,8 +218,8 @@ func getV2(tree *v2.Tree, path string) *v2.Node {
 	return e.Node
 }
 
-// grid prints a table with the state of the keys at every revision. changes labels the columns,
-// starting with revision 2.
+// grid prints a table with the state of the keys at every revision. The changes argument holds one
+// column heading per revision, starting with revision 2.
 func grid(story lang.Story, store *model.Store, changes []string, keys ...string) {
 	row := func(name string, cell func(rev int64) any) {
 		var b strings.Builder

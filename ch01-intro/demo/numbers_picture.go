@@ -11,12 +11,12 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Sheet is the state of the "numbers" drawing. It is a table with one column per request, and one
-// row for each value that is sampled after every request.
+// A Sheet is the data behind the animation named "numbers". It is a table with one column per
+// request, and one row for each value that is sampled after every request.
 type Sheet struct {
 	story     lang.Story
 	Name      string      `json:"name"`    // prefix for the names of the sheet's frames
-	Columns   [][2]string `json:"columns"` // two short lines of heading for each column
+	Columns   [][2]string `json:"columns"` // a two-line heading for each column
 	Rows      []*Row      `json:"rows"`
 	At        int         `json:"at"`                  // the selected column, or -1 for none
 	Compacted int         `json:"compacted,omitempty"` // number of leading columns that can no longer be read
@@ -37,8 +37,8 @@ func NewSheet(story lang.Story, name string, rows ...[]*Row) *Sheet {
 	return &Sheet{story: story, Name: name, Rows: slices.Concat(rows...)}
 }
 
-// Add adds a column for a request by sampling every row, and draws a frame. The frame's name is the
-// sheet's name followed by the number of the column, counting from 1.
+// Add adds a column for a request, fills it by sampling every row, and draws a frame of the animation.
+// The frame's name is the sheet's name followed by the number of the column, counting from 1.
 func (s *Sheet) Add(request, detail string, sentence lang.Text) {
 	s.At = len(s.Columns)
 	s.Columns = append(s.Columns, [2]string{request, detail})
@@ -152,8 +152,8 @@ func (s *Sheet) drawCompaction(store *model.Store) {
 	s.Add("compact", fmt.Sprint(store.Compacted()), isCompacted)
 }
 
-// logSheet returns the sheet for the timeline. The values of its first two rows are supplied by
-// addEntry.
+// logSheet returns the sheet that the timeline function fills in. The first two rows hold the Raft
+// term and index, whose values addEntry supplies.
 func logSheet(story lang.Story, store *model.Store, tree *v2.Tree) *Sheet {
 	raft := []*Row{{Owner: "raft", Name: "term"}, {Owner: "raft", Name: "index"}}
 	color := rowsOfKey(store, "color", allFields...)
@@ -191,8 +191,8 @@ func drawIntervals(story lang.Story, store *model.Store, gets []interval) {
 	story.Draw("prefixes", s, areIntervals)
 }
 
-// drawWindow adds a row below each store's rows, which shows what a watch from the first column
-// receives.
+// drawWindow draws the sheet with an extra row for each of the two databases. The extra rows show
+// what a watch receives if it starts at the first column: an error from v2, and the values from v3.
 func (s Sheet) drawWindow(refusal *v2.Error, values []string) {
 	failure := fmt.Sprint(refusal.Code, ": no history")
 	inV2 := &Row{Owner: "v2", Name: "watch", Cells: []string{failure}, Broken: []int{0}}
@@ -271,7 +271,7 @@ var (
 	isAtOnce     = lang.Text{EN: "v3 changes both keys at one revision.", ZH: "v3在同一個revision改變兩個鍵。"}
 )
 
-// captions holds the column heading and the sentence for each entry in log.
+// captions holds the column heading and the explanatory sentence for each entry in the log variable.
 var captions = []struct {
 	request, detail string
 	sentence        lang.Text

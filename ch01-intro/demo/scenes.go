@@ -16,6 +16,6 @@ var Scenes = []scene.Scene{
 	{Name: "where", Section: "1.3.2", About: aboutWhere, Tool: whereTool},
 }
 
-// must and check end a scene that cannot continue. The short names keep them from cluttering the
-// scenes.
+// must and check are shorthands for scene.Must and scene.Check, which abort a scene that cannot
+// continue. The short names keep the code of the scenes uncluttered.
 var must, check = scene.Must, scene.Check

@@ -31,8 +31,8 @@ var (
 
 func whereTool(args []string) int { return where(os.DirFS("."), args, os.Stdout, os.Stderr) }
 
-// where prints the rows of the bridge (see walk.BridgeFile) that mention a name, and returns the
-// exit status.
+// where looks up a name in the table that maps etcd's declarations to this project's (see
+// walk.BridgeFile). It prints the rows that mention the name, and returns the exit status.
 func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	flags := flag.NewFlagSet("where", flag.ContinueOnError)
 	flags.SetOutput(stderr)
@@ -48,8 +48,8 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 		return 2
 	}
 
-	// Ignore errors in individual rows, which are out of date in a lab's workspace. The others are
-	// still useful.
+	// Ignore errors in individual rows. Some rows are out of date in a lab's workspace, but the
+	// remaining rows are still useful.
 	bridge, err := walk.ReadBridge(top)
 	if bridge == nil {
 		problems.Show("%v", err)
@@ -80,8 +80,8 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	return 1
 }
 
-// namesOf returns all the names that select a row, such as raft.maybeCommit, maybeCommit,
-// raft/raft.go and raft.go.
+// namesOf returns all the names under which a user can look up the row, such as raft.maybeCommit,
+// maybeCommit, raft/raft.go and raft.go.
 func namesOf(row walk.Row) (names []string) {
 	add := func(name, separator string) {
 		for more := name != ""; more; _, name, more = strings.Cut(name, separator) {

@@ -7,9 +7,9 @@ import (
 	"sync"
 )
 
-// File records the proposals and elections of a member, as one Hop in JSON per line. A member that
-// restarts appends to its file, so the hops from before a crash are kept. A File is safe for
-// concurrent use. To read the files of a cluster, run
+// A File records the steps of a member's proposals and elections, as one JSON-encoded [Hop] per line.
+// A member that restarts appends to its file, so the hops from before a crash are kept. A File is
+// safe for concurrent use. To read the files of a cluster, run
 //
 //	go run ./ch02-raft trace FILE…
 type File struct {
@@ -20,7 +20,7 @@ type File struct {
 	err  error // the first failed write
 }
 
-// OpenFile opens or creates the file at path for the hops of the named member.
+// OpenFile opens or creates the file at path, in which to record the named member's steps.
 func OpenFile(path, member string) (*File, error) {
 	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -30,7 +30,7 @@ func OpenFile(path, member string) (*File, error) {
 }
 
 // Hook implements [Hook]. It writes each line immediately, so nothing is lost if the process is
-// killed. It omits reads and heartbeats, which would fill the file even when nothing changes.
+// killed. It omits reads and heartbeats, which would fill the file even when no data changes.
 func (f *File) Hook(step Step, of IDs) {
 	switch step {
 	case Asked, Confirming, Questioned, Confirmed, CaughtUp, Woken:
@@ -47,7 +47,7 @@ func (f *File) Hook(step Step, of IDs) {
 	}
 }
 
-// Close closes the file, and reports whether any write has failed.
+// Close closes the file. It also returns an error if any earlier write has failed.
 func (f *File) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

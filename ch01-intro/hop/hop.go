@@ -1,6 +1,6 @@
-// Package hop marks the points that a request passes as it moves between goroutines, through the
-// log and to other members. Reading the code rarely reveals which goroutine receives what was sent
-// on a channel, but a list of hops does.
+// Package hop marks the points, called hops, that a request passes as it moves between goroutines,
+// through the log and to other members. Reading the code rarely reveals which goroutine receives
+// what was sent on a channel, but a list of hops does.
 //
 // The server, the Raft library and the stores each have a [Hook], which they call as a request
 // passes through. A nil hook costs only a comparison. Package trail provides a hook that records
@@ -15,9 +15,9 @@ import "context"
 // must be called before the request is handed on, so that the steps are recorded in order.
 type Hook func(Step, IDs)
 
-// IDs identifies a request. No single layer knows all of the IDs. The caller knows the ID of its
-// proposal, the log knows only the term and the index, and the store knows only the revision. A
-// step that reports two IDs together links the steps that report just one of them.
+// IDs holds the numbers that identify a request. No single layer knows all of them. The caller knows
+// the ID of its proposal, the log knows only the term and the index, and the store knows only the
+// revision. When a step reports two IDs together, it shows that both belong to the same request.
 type IDs struct {
 	Call     uint64 `json:",omitempty"` // number of a traced call; see With
 	Request  uint64 `json:",omitempty"` // ID of the proposal, or of a read's ReadIndex request
@@ -35,16 +35,16 @@ func (h Hook) At(step Step, of IDs) {
 	}
 }
 
-// AtCall records a step of the call that ctx belongs to. request is 0 if the call has not been
-// assigned an ID yet.
+// AtCall records a step of the call that ctx belongs to. The request argument is the call's request
+// ID, or 0 if none has been assigned yet.
 func (h Hook) AtCall(ctx context.Context, step Step, request uint64) {
 	if h != nil {
 		h(step, IDs{Call: CallOf(ctx), Request: request})
 	}
 }
 
-// AtEntries records a step for each of the entries. peer is the member that they are being sent to
-// or were received from, or 0 if there is none.
+// AtEntries records a step for each of the log entries. peer is the member that the entries are
+// being sent to or were received from, or 0 if there is none.
 func AtEntries[E interface{ Position() (term, index uint64) }](h Hook, step Step, entries []E, peer uint64) {
 	if h == nil {
 		return
@@ -57,8 +57,8 @@ func AtEntries[E interface{ Position() (term, index uint64) }](h Hook, step Step
 
 type callKey struct{}
 
-// With returns a copy of ctx that marks its call for tracing under the given number, which must not
-// be 0.
+// With returns a copy of ctx that enables tracing. The call argument is a nonzero number that
+// identifies the traced call in the recorded steps.
 func With(ctx context.Context, call uint64) context.Context {
 	return context.WithValue(ctx, callKey{}, call)
 }
@@ -77,7 +77,7 @@ const (
 	Sent         Step = "sent"         // the client sends the request
 	Checked      Step = "checked"      // the gRPC server validates it
 	Accepted     Step = "accepted"     // the member accepts it
-	Proposed     Step = "proposed"     // it is given an ID and proposed to the Raft node
+	Proposed     Step = "proposed"     // the member gives it an ID and proposes it to the Raft node
 	Appended     Step = "appended"     // the leader appends it to the log in memory
 	Replicated   Step = "replicated"   // the leader sends the entry to a follower
 	Received     Step = "received"     // a follower receives the entry

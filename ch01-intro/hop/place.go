@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Hop is a step together with the time and the place at which it happened.
+// A Hop is a [Step] of a request, together with when it happened and where in the code.
 type Hop struct {
 	At        time.Time
 	Member    string
@@ -25,7 +25,7 @@ const (
 )
 
 // Capture returns the Hop for a step that is being reported right now. It must be called from
-// within a Hook, because it reads the place from the stack. The goroutine is named after the
+// within a Hook, because it reads the source location from the stack. The goroutine is named after the
 // outermost function on the stack that is not a function literal.
 func Capture(member string, step Step, of IDs) Hop {
 	h := Hop{At: time.Now(), Member: member, Step: step, IDs: of}
@@ -39,7 +39,7 @@ func Capture(member string, step Step, of IDs) Hop {
 		case folder == "runtime":
 			continue
 		case folder == module+"ch01-intro/hop":
-			// The frames so far belong to the hook. The step was reported further out.
+			// The frames so far belong to the hook. The code that reported the step is further up the stack.
 			h.Function, h.Goroutine = "", ""
 			continue
 		case h.Function == "":
@@ -61,7 +61,8 @@ func split(function string) (folder, name string) {
 	return function[:begin] + folder, name
 }
 
-// enclosingFunction returns the declared function that contains a function literal.
+// enclosingFunction returns the name of the declared function that contains the named function
+// literal. It returns any other name unchanged.
 func enclosingFunction(name string) string {
 	name, _, _ = strings.Cut(name, ".func")
 	return name

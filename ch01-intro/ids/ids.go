@@ -36,14 +36,14 @@ func Parse(s string) (ID, error) {
 //	| 2 bytes | 5 bytes        | 1 byte |
 //
 // The first two bytes are the prefix, which identifies the member. The other six are the suffix,
-// which increases by one with each ID. The count is allowed to overflow into the time.
+// which increases by one with each ID. The count is allowed to overflow into the bytes of the time.
 //
 // Invariants:
 //  1. The prefix never changes, because the suffix wraps around within its six bytes.
 //  2. Generators with different prefixes never return the same ID.
-//  3. A member's new generator does not repeat the IDs of its previous one, provided that it starts
-//     at least a millisecond later and the previous one averaged fewer than 256 IDs per
-//     millisecond. The time wraps around after 2^40 ms, or about 34 years.
+//  3. After a restart, a member's new generator does not repeat the IDs of the old generator,
+//     provided that it starts at least a millisecond later and the old generator averaged fewer than
+//     256 IDs per millisecond. The time wraps around after 2^40 ms, or about 34 years.
 type Generator struct {
 	prefix uint64
 	suffix atomic.Uint64 // may grow beyond six bytes, so Next masks it
@@ -55,7 +55,8 @@ const (
 	suffixMask = 1<<suffixBits - 1
 )
 
-// NewGenerator returns a generator that starts at now. member is the low 16 bits of the member's ID.
+// NewGenerator returns a generator whose start time is now. The member argument is the low 16 bits of
+// the member's ID.
 func NewGenerator(member uint16, now time.Time) *Generator {
 	g := &Generator{prefix: uint64(member) << suffixBits}
 	g.suffix.Store(uint64(now.UnixMilli()) << countBits & suffixMask)

@@ -19,7 +19,7 @@ import (
 const maxBytes = 1 << 10
 
 // Handler returns a handler that truncates the message and every attribute to 1 KiB before passing a
-// record to next. This includes errors, which often quote keys, names or URLs from a request.
+// record to next. Errors are truncated too, since they often quote keys, names or URLs from a request.
 func Handler(next slog.Handler) slog.Handler { return handler{next} }
 
 type handler struct{ next slog.Handler }
@@ -114,7 +114,7 @@ func (s *Incident) Occurred() (first bool) {
 
 // Ended reports whether the incident has just ended, meaning that five seconds have passed without
 // a failure. It returns true only once per incident, along with the number of failures and the time
-// from the first to the last.
+// between the first failure and the last.
 func (s *Incident) Ended() (count int, lasted time.Duration, over bool) {
 	if !s.on.Load() {
 		return 0, 0, false

@@ -9,13 +9,13 @@ import (
 )
 
 // Authorize returns an error unless user may make the request, which is either a watch or anything
-// that [Store.Do] accepts. An empty user has not signed in. While authentication is disabled,
-// everything is allowed. Otherwise these rules apply:
+// that [Store.Do] accepts. An empty user name stands for a client that has not signed in. While
+// authentication is disabled, everything is allowed. Otherwise these rules apply:
 //
 //   - Reading a key requires read permission, and putting or deleting it requires write permission.
 //   - A write that returns the previous value also requires read permission.
-//   - Revoking a lease, renewing it or attaching a key to it requires write permission for all of its
-//     keys, because the lease controls when those keys are deleted.
+//   - Revoking a lease, renewing it or attaching a key to it requires write permission for all of the
+//     lease's keys, because the lease controls when those keys are deleted.
 //   - A transaction requires the permissions for all of its compares and operations, in both branches
 //     and at any depth. Even the choice of a branch reveals something about the data.
 //   - Compaction and the management of users and roles require the root role. However, users may

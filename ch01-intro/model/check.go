@@ -80,8 +80,9 @@ func checkTxn(r *pb.TxnRequest) error {
 	return err
 }
 
-// checkTxnOps validates each operation and enforces the limit on their number. The longest of the
-// three lists is charged to the budget, and each nested transaction must fit into what remains.
+// checkTxnOps validates each operation in r, and enforces the limit on the size of a transaction.
+// The longest of r's three lists (Compare, Success and Failure) counts against the budget, and each
+// nested transaction must fit into the budget that remains.
 func checkTxnOps(r *pb.TxnRequest, budget int) error {
 	n := max(len(r.Compare), len(r.Success), len(r.Failure))
 	if n > budget {
@@ -115,16 +116,16 @@ func checkOp(op *pb.RequestOp, budget int) error {
 	return ErrKeyNotFound // etcd's error for an empty operation
 }
 
-// writes describes what an operation may write: the keys that it puts and the intervals that it
-// deletes.
+// A writes value describes what an operation may write: the keys that it puts and the intervals that
+// it deletes.
 type writes struct {
 	puts    [][]byte
 	deletes []*pb.DeleteRangeRequest
 }
 
-// overlap reports whether w and v write the same key. That is not allowed, because a key can have
-// only one version per revision. Two deletes may overlap, however, since the second one finds
-// nothing.
+// overlap reports whether w and v write the same key. A transaction may not do that, because a key
+// can have only one version per revision. Two deletes of the same key do not count as an overlap,
+// however, since the second delete has no effect.
 func (w writes) overlap(v writes) bool {
 	for _, key := range w.puts {
 		if slices.ContainsFunc(v.puts, func(k []byte) bool { return bytes.Equal(k, key) }) || v.deleteKey(key) {

@@ -20,8 +20,8 @@ func (c Call) String() string { return fmt.Sprintf("as %q: %T{%v}", c.User, c.Re
 // request is either a [Call], or a bare request message from a client that has not signed in. Do
 // panics if it is given anything else.
 //
-// If a request could fail for several reasons, an invalid request takes precedence over a missing
-// permission, which takes precedence over errors that depend on the contents of the store.
+// If a request could fail for several reasons, Do reports the first one that applies, in this order:
+// the request is invalid, the user lacks a permission, or the contents of the store prevent it.
 func (s *Store) Do(request any) (response any, err error) {
 	call, isCall := request.(Call)
 	if !isCall {

@@ -11,16 +11,17 @@ import (
 // MaxTTL is the longest TTL, in seconds, that a lease can be granted.
 const MaxTTL = 9_000_000_000
 
-// A lease does not keep a list of its keys. Instead, the latest version of each key names the lease
-// that it belongs to, so any put or delete automatically detaches the key from its previous lease.
+// A lease holds a TTL and an expiry time, but no list of its keys. Instead, the latest version of each
+// key records the key's lease, so any put or delete automatically detaches the key from its previous
+// lease.
 type lease struct {
 	ttl     int64         // granted TTL, in seconds
 	expires time.Duration // expiry time on the store's clock
 }
 
 // LeaseGrant creates a lease. A TTL below MinTTL is raised to MinTTL, even if it is zero or
-// negative. If the request has no ID, a server may choose any unused one, and the model chooses the
-// smallest.
+// negative. If the request has no ID, a real server may choose any unused ID. The model chooses the
+// smallest one.
 func (s *Store) LeaseGrant(r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
 	id, ttl := r.ID, max(r.TTL, s.MinTTL)
 	switch {
@@ -124,9 +125,9 @@ func (s *Store) inOrderOfExpiry() (ids []int64) {
 func (s *Store) Now() time.Duration { return s.now }
 
 // Advance moves the clock forward to now, and revokes the leases that have expired. They are
-// revoked in order of expiry, each at its own revision. A real server may revoke a lease later than
-// the model does, because its leader first has to notice the expiry and propose an entry, but never
-// earlier.
+// revoked in order of expiry, each at its own revision. A real server never revokes a lease earlier
+// than the model does. It may do so later, because its leader first has to notice the expiry and
+// propose an entry.
 func (s *Store) Advance(now time.Duration) {
 	s.now = max(s.now, now)
 	for _, id := range s.inOrderOfExpiry() {

@@ -13,7 +13,8 @@ import (
 // less. The response header always holds the store's current revision. Count is the number of keys
 // in the interval before any filter or limit is applied.
 //
-// The keys are first found, then filtered, sorted and cut to the limit. Values are dropped last.
+// Range finds the keys, filters them, sorts them and applies the limit, in that order. For a keys-only
+// request, it then drops the values.
 func (s *Store) Range(r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	if err := checkRange(r); err != nil {
 		return nil, err
@@ -66,9 +67,10 @@ func (s *Store) read(r *pb.RangeRequest) *pb.RangeResponse {
 
 func (s *Store) header() *pb.ResponseHeader { return &pb.ResponseHeader{Revision: s.Rev()} }
 
-// head reproduces an etcd optimization that clients can observe. If a request has no filters and no
-// sort order, etcd reads only Limit keys, plus one to find out whether there are more. If the
-// request does have a sort target, only those keys are sorted.
+// head returns the leading part of kvs that etcd would read, in order to reproduce an optimization
+// that clients can observe. If a request has no filters and no sort order, etcd reads only Limit keys,
+// plus one to find out whether there are more. If such a request has a sort target, only the keys
+// that were read are sorted.
 func head(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	isFiltered := r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 	if r.Limit <= 0 || r.Limit >= int64(len(kvs)) || isFiltered || r.SortOrder != pb.RangeRequest_NONE {
@@ -89,8 +91,8 @@ func filtered(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	})
 }
 
-// sorted sorts kvs as the request specifies. The input is in key order, which is preserved among
-// equal elements. If the request has no sort order, it is treated as ascending.
+// sorted sorts kvs as the request specifies, and returns it. The input is in key order, which is
+// preserved among equal elements. If the request has no sort order, the sort is ascending.
 func sorted(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	compare := func(a, b *mvccpb.KeyValue) int {
 		switch r.SortTarget {

@@ -18,10 +18,10 @@ import (
 // safe for concurrent use.
 //
 // Invariants:
-//  1. history is append-only, except for Forget. Its events and their key-values are never modified,
-//     so clones can share them.
+//  1. history is append-only, except when Forget is called. Its events and their key-values are never
+//     modified, so clones of the store can share them.
 //  2. The first change has revision 2. All changes made by one request have the same revision, which
-//     is one higher than the previous one.
+//     is one higher than the previous revision.
 //  3. If an existing key is attached to a lease, that lease exists.
 type Store struct {
 	// MinTTL is the shortest TTL, in seconds, that a lease can be granted. A real server uses 1.5
@@ -46,8 +46,8 @@ func New() *Store {
 	}
 }
 
-// Rev returns the revision of the latest change. During a transaction, it increases as soon as the
-// transaction makes its first change.
+// Rev returns the revision of the latest change. During a transaction, the revision increases as soon
+// as the transaction makes its first change.
 func (s *Store) Rev() int64 {
 	if len(s.history) == 0 {
 		return 1
@@ -84,8 +84,9 @@ func (s *Store) Forget() {
 	slices.Reverse(s.history)
 }
 
-// Remembered returns the changes that a future response could depend on. These are all changes from
-// the compacted revision onward, plus the latest version of each key that existed just before it.
+// Remembered returns the changes that a future response could depend on. These are all the changes
+// from the compacted revision onward, plus the latest version of each key that existed just before
+// that revision.
 func (s *Store) Remembered() (changes []*mvccpb.Event) {
 	before := s.find([]byte{0}, []byte{0}, s.compacted-1)
 	for _, e := range s.history {
@@ -170,9 +171,9 @@ func (s *Store) get(key []byte, rev int64) *mvccpb.KeyValue {
 }
 
 // contains reports whether k is in the interval given by key and rangeEnd. The whole API specifies
-// intervals in the same way. An empty rangeEnd selects just key, and a single zero byte selects all
-// keys from key onward. Any other value selects [key, rangeEnd), which is empty unless rangeEnd >
-// key.
+// intervals in the same way. An empty rangeEnd selects only key itself, and a single zero byte
+// selects all keys from key onward. Any other rangeEnd selects [key, rangeEnd), which is empty unless
+// rangeEnd sorts after key.
 func contains(key, rangeEnd, k []byte) bool {
 	switch {
 	case len(rangeEnd) == 0:

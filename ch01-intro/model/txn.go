@@ -16,8 +16,8 @@ import (
 //  2. All the chosen operations are checked before the first one runs, so a transaction takes effect
 //     either completely or not at all.
 //  3. The operations run in order, and a read sees the writes that precede it.
-//  4. All changes share one new revision, and are numbered by sub revisions starting at 0. If there
-//     are no changes, the revision stays the same.
+//  4. All changes share one new revision, within which they are numbered from 0 (the sub revision).
+//     If there are no changes, the revision stays the same.
 func (s *Store) Txn(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	if err := checkTxn(r); err != nil {
 		return nil, err
@@ -44,8 +44,8 @@ func (s *Store) branch(r *pb.TxnRequest) (ops []*pb.RequestOp, succeeded bool) {
 }
 
 // holds reports whether a compare is true for every key in its interval. If the interval has no
-// keys, the revisions, the version and the lease are taken to be 0. There is no value at all,
-// however, so every comparison of values is false, even one with the empty value.
+// keys, the revisions, the version and the lease are taken to be 0. A missing key has no value at
+// all, however, so every comparison of its value is false, even a comparison with the empty value.
 func (s *Store) holds(c *pb.Compare) bool {
 	found := s.find(c.Key, c.RangeEnd, s.Rev())
 	if len(found) == 0 {
@@ -104,7 +104,7 @@ func (s *Store) willRun(r *pb.TxnRequest) (ops []*pb.RequestOp) {
 // before any ranges, which determines the error when several operations are at fault.
 //
 // A negative revision means "now" in a standalone Range. In a transaction it is checked like any
-// other, and fails if it is less than the compacted revision.
+// other revision, so the range fails if its revision is less than the compacted revision.
 func (s *Store) checkOps(ops []*pb.RequestOp) error {
 	for _, op := range ops {
 		if put := op.GetRequestPut(); put != nil {
@@ -127,8 +127,8 @@ func (s *Store) checkOps(ops []*pb.RequestOp) error {
 	return nil
 }
 
-// execute runs r, making its changes at revision rev. The compares are evaluated against before,
-// which is the store as it was when the outermost transaction began.
+// execute runs r, making its changes at revision rev. The compares are evaluated against the before
+// argument, which is the store as it was when the outermost transaction began.
 func (s *Store) execute(r *pb.TxnRequest, before *Store, rev int64) *pb.TxnResponse {
 	ops, succeeded := before.branch(r)
 	resp := &pb.TxnResponse{Header: &pb.ResponseHeader{}, Succeeded: succeeded}

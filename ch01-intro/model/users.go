@@ -22,8 +22,8 @@ const Root = "root"
 // Invariants:
 //  1. The values in the maps are replaced rather than modified, so copying the maps is enough to
 //     make an independent AuthStore.
-//  2. Every role that a user has exists. The exception is root, which can be granted without being
-//     created.
+//  2. Every role that has been granted to a user exists. The exception is the root role, which can be
+//     granted without being created.
 type AuthStore struct {
 	enabled bool
 	users   map[string]user
@@ -66,7 +66,7 @@ func (a *AuthStore) Users() []string { return slices.Sorted(maps.Keys(a.users)) 
 func (a *AuthStore) Roles() []string { return slices.Sorted(maps.Keys(a.roles)) }
 
 // AuthEnable enables authentication. The root user must exist and have the root role, because
-// otherwise nobody might be able to disable it again.
+// otherwise there might be nobody who could disable authentication again.
 func (a *AuthStore) AuthEnable() error {
 	root, ok := a.users[Root]
 	switch {
@@ -234,8 +234,8 @@ func (a *AuthStore) RoleGrantPermission(r *pb.AuthRoleGrantPermissionRequest) er
 		permissions[first] = granted
 	} else {
 		permissions = append(permissions, granted)
-		// Use the same unstable sort as etcd 3.4. With more than 12 permissions, it may reorder those
-		// that have the same Key.
+		// Use the same unstable sort as etcd 3.4. If there are more than 12 permissions, the sort may
+		// reorder permissions that have the same Key.
 		sort.Slice(permissions, func(i, j int) bool {
 			return bytes.Compare(permissions[i].Key, permissions[j].Key) < 0
 		})
@@ -244,7 +244,7 @@ func (a *AuthStore) RoleGrantPermission(r *pb.AuthRoleGrantPermissionRequest) er
 	return nil
 }
 
-// RoleRevokePermission removes the permission for exactly this interval from a role.
+// RoleRevokePermission removes a role's permission for exactly the interval in the request.
 func (a *AuthStore) RoleRevokePermission(r *pb.AuthRoleRevokePermissionRequest) error {
 	permissions, exists := a.roles[r.Role]
 	if !exists {

@@ -15,8 +15,8 @@ type Watcher struct {
 }
 
 // Watch creates a watcher that receives changes from r.StartRevision onward, which may be in the
-// past or the future. A start revision of 0 means the next change, and a negative one is treated as
-// compacted. An empty key stands for the smallest possible key.
+// past or the future. A start revision of 0 means the next change, and a negative start revision
+// fails with ErrCompacted. An empty key stands for the smallest possible key.
 func (s *Store) Watch(r *pb.WatchCreateRequest) (Watcher, error) {
 	r = r.CloneVT()
 	if len(r.Key) == 0 {
@@ -37,8 +37,8 @@ func (s *Store) Watch(r *pb.WatchCreateRequest) (Watcher, error) {
 }
 
 // Events returns the changes that w has not yet received, in order, and an updated watcher to use
-// for the next call. If some of them may have been compacted, it returns ErrCompacted and the watch
-// is over. A real server reports [Store.Compacted] along with that error.
+// for the next call. If some of those changes may have been compacted, Events returns ErrCompacted,
+// which ends the watch. A real server reports [Store.Compacted] along with that error.
 //
 // A real server may split the events across any number of responses, as long as it keeps the events
 // of each revision together.

@@ -28,7 +28,8 @@ func (s *Store) checkLease(r *pb.PutRequest) error {
 	return nil
 }
 
-// checkKeeps rejects a put that wants to keep the value or the lease of a key that does not exist.
+// checkKeeps rejects a put that sets IgnoreValue or IgnoreLease for a key that does not exist, since
+// there is no value or lease to keep.
 func (s *Store) checkKeeps(r *pb.PutRequest) error {
 	if (r.IgnoreValue || r.IgnoreLease) && s.get(r.Key, s.Rev()) == nil {
 		return ErrKeyNotFound
@@ -36,8 +37,8 @@ func (s *Store) checkKeeps(r *pb.PutRequest) error {
 	return nil
 }
 
-// put executes a validated put at revision rev. If the key exists, it keeps its create revision and
-// its version increases by one. Otherwise it starts a new generation at version 1.
+// put executes a validated put at revision rev. An existing key keeps its create revision, and its
+// version increases by one. A new key starts at version 1.
 func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	kv := &mvccpb.KeyValue{
 		Key: r.Key, Value: r.Value, Lease: r.Lease,
@@ -86,17 +87,18 @@ func (s *Store) deleteRange(r *pb.DeleteRangeRequest, rev int64) *pb.DeleteRange
 	return resp
 }
 
-// delete ends the current generation of a key. The event records only the key and the revision.
+// delete records the deletion of a key at revision rev. The event holds only the key and the revision.
 func (s *Store) delete(key []byte, rev int64) {
 	s.add(&mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: key, ModRevision: rev}})
 }
 
-// Compact discards the history before a revision. This has the following effects:
+// Compact discards the history before r.Revision. This has the following effects:
 //
-//   - Reads at earlier revisions fail. Reads at this revision or a later one are unaffected.
-//   - A watch that still needs an earlier change is canceled. A watch that starts at this revision or
-//     a later one receives every change, including deletes.
-//   - An event has no previous value if that would have to be read at an earlier revision.
+//   - Reads at earlier revisions fail. Reads at r.Revision or later are unaffected.
+//   - A watch that still needs an earlier change is canceled. A watch that starts at r.Revision or
+//     later receives every change, including deletes.
+//   - An event omits the key's previous value if that value would have to be read at a compacted
+//     revision.
 //
 // The revision must exist and be greater than that of the last compaction. A real store frees the
 // versions that are no longer needed, but the model only records the revision and keeps its history.

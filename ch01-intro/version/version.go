@@ -21,7 +21,7 @@ const (
 	Compatible = "3.4.45"
 	// Own is the version of this project.
 	Own = "0.1.0"
-	// Cluster is the cluster version that a cluster of such servers agrees on.
+	// Cluster is the cluster version that a cluster of this project's servers agrees on.
 	Cluster = "3.4.0"
 	// MinCluster is the lowest cluster version that this server can join.
 	MinCluster = "3.0.0"

@@ -52,8 +52,8 @@ var Scenes = []scene.Scene{
 	}},
 }
 
-// playScript returns a scene that plays the named script on a live cluster. The scene fails if the
-// cluster's behavior differs from the output recorded in the script.
+// playScript returns a scene that plays the named script (see package scenario) on a simulated
+// cluster. The scene fails if the cluster's behavior differs from the output recorded in the script.
 func playScript(name, section string, about lang.Text) scene.Scene {
 	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
 		output, err := run(name, story.In)

@@ -71,7 +71,8 @@ func read(name string) ([]trace.Event, error) {
 	return events, nil
 }
 
-// printRecording prints the recording of a scene. This is useful for watching a planted bug:
+// printRecording prints the steps of a scene as JSON, which the web pages in final/companion can
+// animate. This is useful for watching the effect of a deliberately planted bug:
 //
 //	go run ./labs without ch02-vote-not-persisted ./ch02-raft record figure8 > steps.json
 //	go run ./final/cmd/companion -open steps.json

@@ -1,9 +1,10 @@
 package paper
 
-// This file implements the follower's side of log replication (§5.3).
+// This file implements the follower's side of log replication (Raft §5.3).
 
 // followLeader is called when a message arrives from the leader of the current term. It restarts the
-// election timer, and turns a candidate back into a follower (§5.2; followers 2, candidates 3).
+// election timer, and turns a candidate back into a follower (Raft §5.2; Figure 2, rule 2 for
+// followers and rule 3 for candidates).
 func (s *Server) followLeader(leader uint64) {
 	if s.role != Follower {
 		s.fire(RuleCandidates3)
@@ -15,9 +16,9 @@ func (s *Server) followLeader(leader uint64) {
 	s.resetElectionTimer()
 }
 
-// onAppendEntries implements receiver rules 2 to 5 of AppendEntries. The entries must be on disk
-// before the reply is sent, because the leader counts the reply toward the majority that commits
-// them.
+// onAppendEntries handles an AppendEntries request (Raft paper, Figure 2, rules 2 to 5 for the
+// receiver). The entries must be on disk before the reply is sent, because the leader counts the reply
+// toward the majority that commits them.
 func (s *Server) onAppendEntries(m Message) {
 	a := m.Body.(*AppendEntries)
 	s.followLeader(m.From)
@@ -37,8 +38,8 @@ func (s *Server) onAppendEntries(m Message) {
 }
 
 // conflict builds the reply to a request that does not match this server's log. If the log is too
-// short, the reply points the leader to its end. Otherwise it points to the first uncommitted entry
-// of the conflicting term.
+// short, the reply tells the leader to retry from the end of the log. Otherwise it tells the leader
+// to retry from the first uncommitted entry of the conflicting term.
 func (s *Server) conflict(a *AppendEntries) *AppendEntriesReply {
 	r := &AppendEntriesReply{PrevLogIndex: a.PrevLogIndex, ConflictIndex: s.log.last() + 1, Stamp: a.Stamp}
 	if term, ok := s.log.term(a.PrevLogIndex); ok && a.PrevLogIndex > s.log.snapshot.Index {
@@ -48,12 +49,13 @@ func (s *Server) conflict(a *AppendEntries) *AppendEntriesReply {
 	return r
 }
 
-// store adds entries to the log, replacing any that conflict with them (receiver rules 3 and 4).
+// store adds entries to the log, replacing any existing entries that conflict with them (Raft paper,
+// Figure 2, rules 3 and 4 for the receiver of AppendEntries).
 //
 // The log is truncated only if there is a real conflict. Otherwise a delayed message could remove
-// entries that a newer one had already delivered. Entries covered by the snapshot are skipped, since
-// they are committed and must therefore match (§5.4.3). store returns false rather than replace a
-// committed entry (P4), which no correct leader would ask for.
+// entries that a newer message had already delivered. Entries covered by the snapshot are skipped,
+// since they are committed and must therefore match (Raft §5.4.3). If asked to replace a committed
+// entry, which no correct leader would do, store returns false (invariant P4 of [Server]).
 func (s *Server) store(entries []Entry) (ok bool) {
 	for i, e := range entries {
 		if e.Index < s.log.snapshot.Index || s.log.holds(e.Index, e.Term) {
@@ -74,7 +76,7 @@ func (s *Server) store(entries []Entry) (ok bool) {
 	return true
 }
 
-// cutFrom discards the entry at index and all later ones. They must not be committed.
+// cutFrom discards the entry at index and all later entries. None of them may be committed.
 func (s *Server) cutFrom(index uint64) {
 	if index <= s.commitIndex {
 		s.panicInvariant("P4: entry %d to be cut off, committed up to %d", index, s.commitIndex)
@@ -87,8 +89,9 @@ func (s *Server) cutFrom(index uint64) {
 	s.taken.entries = min(s.taken.entries, index-1)
 }
 
-// commitTo advances commitIndex to index (receiver rule 5). The caller must know that the log matches
-// the leader's up to that point, because any entries beyond it may be left over from an old leader.
+// commitTo advances commitIndex to index (Raft paper, Figure 2, rule 5 for the receiver of
+// AppendEntries). The caller must know that the log matches the leader's log up to index. Entries that
+// are not known to match may be left over from an old leader.
 func (s *Server) commitTo(index uint64) {
 	if index > s.commitIndex {
 		s.fire(RuleAppendEntries5)

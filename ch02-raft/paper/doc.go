@@ -1,7 +1,8 @@
 // Package paper implements Raft as it is described in "In Search of an Understandable Consensus
 // Algorithm (Extended Version)" by Ongaro and Ousterhout, 2014. It also has four additions from
-// Ongaro's dissertation of the same year, which book §2.5 discusses. A bare section number such as
-// §5.3 refers to the paper, and Figure 2 is the paper's one-page summary of the algorithm.
+// Ongaro's dissertation of the same year, which book §2.5 discusses. Section numbers such as §5.3
+// refer to the paper unless they name another source, and Figure 2 is the paper's one-page summary of
+// the algorithm.
 //
 // Raft keeps a log of commands identical on several servers. Time is divided into numbered terms,
 // each of which has at most one leader. Every log entry carries its index and the term in which a

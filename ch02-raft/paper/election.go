@@ -1,7 +1,7 @@
 package paper
 
-// This file implements leader election (§5.2), including the restriction on which candidates may
-// win (§5.4.1). The functions appear in the order in which an election uses them.
+// This file implements leader election (Raft §5.2), including the restriction on which candidates may
+// win (Raft §5.4.1). The functions appear in the order in which an election uses them.
 
 // timer is the election timer, in ticks. The timeout is chosen at random so that two servers rarely
 // campaign at the same time.
@@ -17,7 +17,8 @@ func (s *Server) resetElectionTimer() {
 	s.election = timer{timeout: s.ElectionTicks + s.Rand.IntN(s.ElectionTicks)}
 }
 
-// electionTimeout begins a campaign (Rules for Servers, followers 2 and candidates 4).
+// electionTimeout begins a campaign when the election timer expires (Raft paper, Figure 2, rule 2 for
+// followers and rule 4 for candidates).
 func (s *Server) electionTimeout() {
 	rule := RuleFollowers2
 	if s.role == Candidate {
@@ -50,8 +51,8 @@ func (s *Server) becomeFollower(term uint64) {
 	s.transfer = transferState{}
 }
 
-// becomeCandidate starts a new term, in which the server votes for itself (Rules for Servers,
-// candidates 1).
+// becomeCandidate starts a new term, in which the server votes for itself (Raft paper, Figure 2, rule 1
+// for candidates).
 func (s *Server) becomeCandidate() {
 	s.becomeFollower(s.currentTerm + 1)
 	s.role = Candidate
@@ -78,9 +79,10 @@ func (s *Server) startElection(transfer bool) {
 	s.countVotes()
 }
 
-// onRequestVote implements receiver rule 2 of RequestVote. A server casts one vote per term, for the
-// first candidate whose log is at least as up to date as its own. The vote must be on disk before the
-// reply is sent, because a server that forgot its vote in a crash could vote a second time.
+// onRequestVote handles a request for this server's vote (Raft paper, Figure 2, rule 2 for the
+// receiver of RequestVote). A server casts one vote per term, for the first candidate whose log is at
+// least as up to date as its own. The vote must be on disk before the reply is sent, because a server
+// that forgot its vote in a crash could vote a second time.
 func (s *Server) onRequestVote(m Message) {
 	request := m.Body.(*RequestVote)
 	free := s.votedFor == m.From || s.votedFor == 0 && !s.disrupts(request)
@@ -99,8 +101,8 @@ func (s *Server) onRequestVote(m Message) {
 }
 
 // upToDate reports whether a log that ends with the given entry is at least as up to date as this
-// server's (§5.4.1). The log whose last entry has the later term wins, and if the terms are equal,
-// the longer log wins. This rule ensures that every future leader has all committed entries.
+// server's log (Raft §5.4.1). The log whose last entry has the later term wins, and if the terms are
+// equal, the longer log wins. This rule ensures that every future leader has all committed entries.
 func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
 	if lastLogTerm != s.log.lastTerm() {
 		return lastLogTerm > s.log.lastTerm()
@@ -116,7 +118,8 @@ func (s *Server) onRequestVoteReply(m Message) {
 	}
 }
 
-// countVotes makes the candidate the leader once it has a majority (candidates 2).
+// countVotes makes the candidate the leader once it has a majority of the votes (Raft paper, Figure 2,
+// rule 2 for candidates).
 func (s *Server) countVotes() {
 	if s.votes() >= s.majority() {
 		s.fire(RuleCandidates2)
@@ -133,11 +136,12 @@ func (s *Server) votes() (n int) {
 	return n
 }
 
-// becomeLeader makes the server the leader. It starts out assuming that every follower's log matches
-// its own (nextIndex), although it has no confirmation of that yet (matchIndex).
+// becomeLeader makes the server the leader. The new leader assumes that every follower's log matches
+// its own, so each nextIndex starts just past the end of the log. No follower has confirmed this yet,
+// so each matchIndex starts at 0.
 //
 // The new leader also appends an empty entry. Committing that entry commits all the entries from
-// earlier terms that precede it, without having to wait for a client's command (§5.4.2, §8).
+// earlier terms that precede it, without having to wait for a client's command (Raft §5.4.2, §8).
 func (s *Server) becomeLeader() {
 	s.role = Leader
 	s.leader = s.ID

@@ -12,8 +12,8 @@ import (
 // incremented without overflow.
 const limit = 1 << 62
 
-// wellFormed reports whether a correct server could have sent m to this one. A network can corrupt
-// messages, and that must not crash the server.
+// wellFormed reports whether a correct server could have sent m to s. The check is needed because a
+// network can corrupt messages, and a corrupt message must not crash the server.
 func (s *Server) wellFormed(m Message) bool {
 	if m.To != s.ID || m.From == s.ID || s.peer(m.From) == nil || m.Body == nil || m.Term >= limit {
 		return false
@@ -56,13 +56,13 @@ func (*ReadIndex) wellFormed(Message) bool              { return true }
 func (*TimeoutNow) wellFormed(Message) bool             { return true }
 
 // isPosition reports whether an entry with the given index and term can exist on a server whose
-// current term is now. It also accepts (0, 0), the position before the first entry.
+// current term is the now argument. It also accepts (0, 0), the position before the first entry.
 func isPosition(index, term, now uint64) bool {
 	return index < limit && term <= now && (index == 0) == (term == 0)
 }
 
-// checkEntries returns an error unless entries can follow the entry with the given index and term on
-// a server whose current term is now.
+// checkEntries returns an error unless entries can follow the entry with the given index and term in
+// a server's log. The now argument is the highest term that an entry may have.
 func checkEntries(index, term uint64, entries []Entry, now uint64) error {
 	for _, e := range entries {
 		index++

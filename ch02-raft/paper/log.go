@@ -2,30 +2,30 @@ package paper
 
 import "sort"
 
-// An Entry is one element of the log (§5.3). Command is nil only in the empty entry that a leader
-// appends at the start of its term (§8).
+// An Entry is one element of the log (Raft §5.3). Command is nil only in the empty entry that a leader
+// appends at the start of its term (Raft §8).
 type Entry struct {
 	Index, Term uint64
 	Command     []byte
 }
 
-// A position identifies an entry. If two logs have an entry with the same index and term, it is the
-// same entry (§5.3).
+// A position identifies a log entry. If two logs each have an entry with the same index and term, the
+// two entries are identical (Raft §5.3).
 type position struct{ index, term uint64 }
 
 // A Snapshot holds the contents of the state machine after it has applied the entry with the given
-// Index and Term (§7).
+// Index and Term (Raft §7).
 type Snapshot struct {
 	Index, Term uint64
 	State       []byte
 }
 
-// raftLog is the log[] of Figure 2. The snapshot stands in for all entries up to its Index, and the
-// remaining entries follow it without a gap.
+// A raftLog is a server's log, called log[] in Figure 2 of the Raft paper. The snapshot stands in for
+// all entries up to its Index, and the remaining entries follow it without a gap.
 //
-// Messages and saves share the array that backs entries. This is safe because of invariant 1: no
-// element of the array is ever overwritten. An append writes past the shared part, and the first
-// append after a truncation moves to a new array.
+// Outgoing messages and pending disk writes share the underlying array of the entries field. This is
+// safe because of invariant 1: no element of the array is ever overwritten. An append writes past the
+// shared part, and the first append after a truncation moves to a new array.
 type raftLog struct {
 	snapshot Snapshot
 	entries  []Entry
@@ -40,7 +40,7 @@ func (l *raftLog) lastTerm() uint64 {
 }
 
 // term returns the term of the entry at index. It returns false if the entry does not exist or has
-// been compacted, except that the term of the snapshot's last entry is still known.
+// been compacted. The exception is the snapshot's last entry, whose term is still known.
 func (l *raftLog) term(index uint64) (uint64, bool) {
 	switch {
 	case index == l.snapshot.Index:
@@ -51,8 +51,9 @@ func (l *raftLog) term(index uint64) (uint64, bool) {
 	return l.entries[index-l.first()].Term, true
 }
 
-// holds reports whether the log contains an entry with the given index and term. If it does, the Log
-// Matching Property (§5.3) guarantees that all the preceding entries match as well.
+// holds reports whether the log contains an entry with the given index and term. If so, the Log
+// Matching Property (Raft §5.3) guarantees that all the preceding entries are the same as in any other
+// log that contains this entry.
 func (l *raftLog) holds(index, term uint64) bool {
 	have, ok := l.term(index)
 	return ok && have == term
@@ -67,10 +68,10 @@ func (l *raftLog) from(index uint64, n int) []Entry {
 
 func (l *raftLog) append(entries ...Entry) { l.entries = append(l.entries, entries...) }
 
-// cutFrom removes the entry at index and all after it.
+// cutFrom removes the entry at index and all later entries.
 func (l *raftLog) cutFrom(index uint64) {
 	keep := index - l.first()
-	l.entries = l.entries[:keep:keep] // invariant 1: the next append goes to a new array
+	l.entries = l.entries[:keep:keep] // make the next append use a new array (invariant 1 of raftLog)
 }
 
 // compact replaces the entries up to s.Index with the snapshot s. If the log does not contain the
@@ -84,8 +85,8 @@ func (l *raftLog) compact(s Snapshot) {
 	l.snapshot = s
 }
 
-// firstOfTerm returns the first index in the log whose entry has the same term as the one at index.
-// Terms never decrease, so a binary search finds it.
+// firstOfTerm returns the index of the first entry in the log that has the same term as the entry at
+// index. Terms never decrease along the log, so a binary search is enough.
 func (l *raftLog) firstOfTerm(index uint64) uint64 {
 	term, _ := l.term(index)
 	at := sort.Search(int(index-l.snapshot.Index), func(i int) bool { return l.entries[i].Term >= term })

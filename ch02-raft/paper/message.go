@@ -2,9 +2,9 @@ package paper
 
 import "fmt"
 
-// A Message is the request or the reply of one of the paper's RPCs. Because the two are separate
-// messages, a server never blocks waiting for a reply. Any message may be lost, duplicated or
-// delayed. Once a message has been sent, neither it nor anything it points to may be modified.
+// A Message is the request or the reply of one of the Raft paper's RPCs. Because requests and replies
+// are separate messages, a server never blocks waiting for a reply. Any message may be lost, duplicated
+// or delayed. Once a message has been sent, neither it nor anything it points to may be modified.
 type Message struct {
 	From, To uint64
 	Term     uint64 // the sender's currentTerm, except that a granted pre-vote echoes the request's term
@@ -21,7 +21,8 @@ type Body interface {
 // Kind identifies the type of a [Body]. It also serves as the second index into the handlers table.
 type Kind uint8
 
-// These are the kinds of messages. Those from the paper come first, then those from the dissertation.
+// These are the kinds of messages. Those from the Raft paper come first, followed by those from
+// Ongaro's dissertation.
 const (
 	KindRequestVote Kind = iota
 	KindRequestVoteReply
@@ -46,9 +47,9 @@ var kindNames = [kinds]string{
 // String returns the name of the message type.
 func (k Kind) String() string { return kindNames[k] }
 
-// RequestVote is sent by a candidate to ask for a vote (§5.2; Figure 2, RequestVote RPC).
+// RequestVote is sent by a candidate to ask for a vote (Raft §5.2; Figure 2, RequestVote RPC).
 type RequestVote struct {
-	// LastLogIndex and LastLogTerm identify the candidate's last entry (§5.4.1).
+	// LastLogIndex and LastLogTerm identify the candidate's last entry (Raft §5.4.1).
 	LastLogIndex, LastLogTerm uint64
 
 	// Transfer is set if the leader itself asked for this election. Servers may then vote even though
@@ -62,7 +63,7 @@ type RequestVoteReply struct {
 }
 
 // AppendEntries is sent by the leader to replicate entries. It also serves as the heartbeat, in which
-// case it may carry no entries (§5.2, §5.3; Figure 2, AppendEntries RPC).
+// case it may carry no entries (Raft §5.2, §5.3; Figure 2, AppendEntries RPC).
 type AppendEntries struct {
 	PrevLogIndex, PrevLogTerm uint64
 	Entries                   []Entry // shared with the sender's log, so it must not be modified
@@ -87,7 +88,7 @@ type AppendEntriesReply struct {
 }
 
 // InstallSnapshot sends the leader's snapshot to a follower that needs entries which the leader has
-// already compacted (§7, Figure 13). Unlike in the paper, the snapshot is not split into chunks.
+// already compacted (Raft §7, Figure 13). Unlike in the paper, the snapshot is not split into chunks.
 type InstallSnapshot struct {
 	Snapshot Snapshot
 	Stamp    Stamp
@@ -124,8 +125,8 @@ type ReadIndexReply struct {
 // (dissertation §3.10).
 type TimeoutNow struct{}
 
-// A Stamp records when the leader sent a request, and is echoed unchanged in the reply. It proves
-// that the other server still accepted this leader at some point after that time.
+// A Stamp records when the leader sent a request, and is echoed unchanged in the reply. An echoed
+// Stamp proves that the replying server still accepted this leader after the request was sent.
 type Stamp struct {
 	Round  uint64 // the latest round of heartbeats that the leader had started; see reads.go
 	SentAt int64  // the leader's clock, in ticks

@@ -6,11 +6,11 @@ package paper
 //     replicate entries while it is still writing them (dissertation §10.2.1).
 //   - The messages in SendAfterSave must not be sent until Save is durable, because they include
 //     votes and acknowledgments of entries.
-//   - Snapshot and then Committed are applied after Save is durable.
+//   - Snapshot and Committed are applied to the state machine, in that order, after Save is durable.
 //   - Each of the Reads may be served once all entries up to its Index have been applied.
 //
 // Only one Save is in progress at a time. Changes that are made while the disk is busy are batched
-// into the next one (group commit). Send and Committed are not held back in the meantime.
+// into the next Save (group commit). Send and Committed are not held back in the meantime.
 type Output struct {
 	Save          Save
 	Send          []Message
@@ -19,39 +19,39 @@ type Output struct {
 	Committed     []Entry
 	Reads         []ReadState
 
-	// With Config.Explain, Rules lists the rules that the server followed, and Values[i] describes
-	// the server's state at the time of Rules[i].
+	// If Config.Explain is set, Rules lists the Raft rules that the server followed, and Values[i]
+	// describes the server's state when it followed Rules[i].
 	Rules  []Rule
 	Values []map[string]string
 }
 
-// A Save is a change to the persistent state. All of it must be durable before the caller calls
-// [Server.Saved] or sends Output.SendAfterSave. A crash may leave only part of it on disk, provided
-// that no entry survives without the entries before it and the snapshot from the same Save.
+// A Save is a change to the persistent state. The whole change must be durable before the caller calls
+// [Server.Saved] or sends Output.SendAfterSave. A crash may leave only part of a Save on disk. However,
+// if an entry survives, the entries before it and the Save's snapshot must survive too.
 type Save struct {
 	// State is nil if the term and the vote are unchanged.
 	State *HardState
 
-	// Snapshot, if not nil, replaces the stored log up to its Index. It replaces the whole log if the
-	// log does not contain the snapshot's last entry.
+	// Snapshot, if not nil, replaces the stored log up to Snapshot.Index. It replaces the whole log if
+	// the log does not contain the snapshot's last entry.
 	Snapshot *Snapshot
 
 	// Entries replace everything in the stored log from Entries[0].Index onward.
 	Entries []Entry
 }
 
-// HardState is the persistent state of Figure 2, without the log.
+// HardState is a server's persistent state apart from its log (Raft paper, Figure 2).
 type HardState struct {
 	CurrentTerm, VotedFor uint64
 }
 
-// taken records what Take has already returned.
+// The taken type records which work [Server.Take] has already handed to the caller.
 type taken struct {
 	term, vote        uint64
-	entries, snapshot uint64 // last index of each that has been handed out for saving
+	entries, snapshot uint64 // indexes of the last entry and the last snapshot handed out for saving
 	applied           uint64
 	saving            bool     // whether a Save is in progress
-	last              position // last entry of that Save
+	last              position // last entry of the Save in progress
 }
 
 // Take returns the work that is ready to be done, or false if there is none. The returned slices
@@ -74,7 +74,8 @@ func (s *Server) Take() (Output, bool) {
 	return out, !out.isEmpty()
 }
 
-// takeSave adds to out the changes that need saving, along with the output that must wait for them.
+// takeSave fills in out with the changes that need saving, and with the messages and the snapshot that
+// must wait until those changes are saved.
 func (s *Server) takeSave(out *Output) {
 	t := &s.taken
 	if t.term != s.currentTerm || t.vote != s.votedFor {
@@ -110,8 +111,9 @@ func (o *Output) isEmpty() bool {
 func (s *Save) isEmpty() bool { return s.State == nil && s.Snapshot == nil && len(s.Entries) == 0 }
 
 // Saved tells the server that the Save in progress has become durable. Only now may a leader count
-// itself toward the majority for those entries (P8). It does so only if they end with an entry from
-// its current term, because older entries may have been replaced while the disk was busy.
+// itself toward the majority for the saved entries (invariant P8 of [Server]). The leader does so only
+// if the last saved entry is from its current term, because older entries may have been replaced while
+// the disk was busy.
 func (s *Server) Saved() {
 	saved := s.taken.last
 	s.taken.saving = false

@@ -1,9 +1,9 @@
 package paper
 
-// This file implements linearizable reads that need no log entry (§8; dissertation §6.4).
+// This file implements linearizable reads that need no log entry (Raft §8; dissertation §6.4).
 //
 // A leader cannot simply read its own state machine, for two reasons. It may have been replaced
-// without knowing it, and if it is new, it does not yet know what earlier leaders have committed.
+// without knowing it. In addition, a new leader does not yet know what earlier leaders have committed.
 // A read therefore takes these steps:
 //
 //  1. The leader waits until the empty entry of its term (termStart) is committed.
@@ -15,7 +15,7 @@ package paper
 //
 // One round confirms all the reads that are waiting for it. Rounds are numbered within a term, and
 // replies echo the number in a [Stamp], so an old reply cannot confirm a newer round. If a round is
-// lost, the next heartbeat starts another.
+// lost, the next heartbeat starts another round.
 //
 // With LeaseRead, step 3 is skipped while the leader holds a lease (dissertation §6.4.1), which means
 // that a majority has replied to a message sent less than leaseTicks ago. During that time none of
@@ -26,12 +26,13 @@ package paper
 // maxReads is the maximum number of reads that can be pending on one server.
 const maxReads = 1024
 
-// reads is the state of the reads in progress. It is reset whenever the term or the role changes.
+// The reads type holds the state of a server's pending linearizable reads. It is reset whenever the
+// server's term or role changes.
 type reads struct {
 	round   uint64   // number of the latest round of heartbeats
 	waiting []read   // on the leader, reads awaiting confirmation, oldest first
 	asked   []uint64 // on a follower, IDs of the reads forwarded to the leader
-	noLease bool     // set once TimeoutNow is sent, since its receiver may campaign at any time
+	noLease bool     // disables lease reads after TimeoutNow, whose receiver may campaign at any time
 }
 
 // A read is a request that is waiting for the leader to confirm its leadership.
@@ -48,9 +49,9 @@ type ReadState struct {
 	ID, Index uint64
 }
 
-// Read requests a read index. Every attempt must use a new id. A follower forwards the request to
-// its leader. The result appears in Output.Reads, but may never arrive if the leader changes or
-// messages are lost.
+// Read requests a read index, which is the log index that must be applied before a linearizable read
+// can be served. Every attempt must use a new id. A follower forwards the request to its leader. The
+// result appears in Output.Reads, but may never arrive if the leader changes or messages are lost.
 func (s *Server) Read(id uint64) error {
 	switch {
 	case s.role == Leader:
@@ -71,7 +72,8 @@ func (s *Server) Read(id uint64) error {
 // onReadIndex handles a read that a follower has forwarded to the leader.
 func (s *Server) onReadIndex(m Message) { s.addRead(m.Body.(*ReadIndex).ID, m.From) }
 
-// onReadIndexReply passes the leader's reply on to the caller. A duplicate reply is ignored.
+// onReadIndexReply adds the read index from the leader's reply to Output.Reads. A duplicate reply is
+// ignored.
 func (s *Server) onReadIndexReply(m Message) {
 	reply := m.Body.(*ReadIndexReply)
 	for i, id := range s.reading.asked {
@@ -84,8 +86,8 @@ func (s *Server) onReadIndexReply(m Message) {
 }
 
 // addRead answers a read immediately if the leader holds a lease. Otherwise it queues the read for
-// the next round of heartbeats, and starts that round unless another is still in progress. It returns
-// false if the queue is full.
+// the next round of heartbeats, and starts that round unless an earlier round is still in progress.
+// It returns false if the queue is full.
 func (s *Server) addRead(id, from uint64) bool {
 	r := read{id: id, from: from, index: max(s.commitIndex, s.termStart), round: s.reading.round + 1}
 	if s.LeaseRead && s.commitIndex >= s.termStart && s.holdsLease() {
@@ -105,11 +107,11 @@ func (s *Server) addRead(id, from uint64) bool {
 	return true
 }
 
-// stamp returns the stamp for an AppendEntries or InstallSnapshot that is sent now.
+// stamp returns the [Stamp] for an AppendEntries or InstallSnapshot request that is about to be sent.
 func (s *Server) stamp() Stamp { return Stamp{Round: s.reading.round, SentAt: s.clock} }
 
-// noteReply records a reply from p, which shows that p still accepted this leader after stamp was
-// issued.
+// noteReply records that p has replied to the request that carried stamp. The reply shows that p still
+// accepted this leader after that request was sent.
 func (s *Server) noteReply(p *peer, stamp Stamp) {
 	p.heardAt = s.clock
 	p.acked.Round = max(p.acked.Round, stamp.Round)
@@ -123,8 +125,8 @@ func (s *Server) confirmedRound() uint64 {
 	return reachedByMajority(s, func(p *peer) uint64 { return p.acked.Round })
 }
 
-// confirmReads answers the reads whose round has been confirmed. If others remain and no round is in
-// progress, it starts one for them.
+// confirmReads answers the waiting reads whose round of heartbeats a majority has replied to. If other
+// reads are still waiting and no round is in progress, it starts a new round for them.
 func (s *Server) confirmReads() {
 	if len(s.reading.waiting) == 0 || s.commitIndex < s.termStart {
 		return
@@ -151,18 +153,18 @@ func (s *Server) answer(r read) {
 }
 
 // holdsLease reports whether it is still too early for another leader to have been elected. The lease
-// is measured from the time the leader sent the latest message that a majority has replied to. That
-// errs on the safe side, because those servers withhold their votes for ElectionTicks after they
-// received it.
+// starts when the leader sent the latest message that a majority has replied to. Counting from the
+// time of sending errs on the safe side, because the other servers withhold their votes for
+// ElectionTicks from the time that they received the message.
 func (s *Server) holdsLease() bool {
 	s.self().acked = s.stamp()
 	sent := reachedByMajority(s, func(p *peer) int64 { return p.acked.SentAt })
 	return !s.reading.noLease && s.clock-sent < s.leaseTicks()
 }
 
-// leaseTicks returns the length of a lease. It is the election timeout less one tick, because a tick
-// may be almost over when counting starts, scaled down in case the leader's clock is slow and a
-// voter's is fast.
+// leaseTicks returns the length of the leader's lease. It starts from the election timeout and
+// subtracts one tick, because the first tick may be almost over when counting begins. It then scales
+// the result down, in case the leader's clock runs slow and a voter's clock runs fast.
 func (s *Server) leaseTicks() int64 {
 	return int64(s.ElectionTicks-1) * int64(100-s.DriftPercent) / int64(100+s.DriftPercent)
 }

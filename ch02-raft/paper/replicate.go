@@ -1,6 +1,7 @@
 package paper
 
-// This file implements the leader's side of log replication (§5.3). The follower's is in append.go.
+// This file implements the leader's side of log replication (Raft §5.3). The follower's side is in
+// append.go.
 //
 // The leader sends entries as soon as it has them, and advances nextIndex on the assumption that
 // they will arrive. If some are lost, the follower rejects the next message, which at the latest is
@@ -12,7 +13,8 @@ const (
 	maxWindow  = 512 // number of unacknowledged entries at which sending to a follower pauses
 )
 
-// refusal is the type of the errors that Propose and Read return. It allows them to be constants.
+// A refusal is an error that Propose or Read returns. It is a string type so that the errors can be
+// constants.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
@@ -25,9 +27,9 @@ const (
 	ErrBusy         = refusal("paper: too many reads are waiting")
 )
 
-// Propose appends a command to the leader's log and sends it to the followers (Rules for Servers,
-// leaders 2 and 3). A nil error does not guarantee that the command will be committed. The caller
-// knows that it has been only when it appears in Output.Committed.
+// Propose appends a command to the leader's log and sends it to the followers (Raft paper, Figure 2,
+// rules 2 and 3 for leaders). A nil error does not guarantee that the command will be committed. The
+// caller can be sure only once the command appears in Output.Committed.
 func (s *Server) Propose(command []byte) error {
 	switch {
 	case s.role != Leader:
@@ -50,13 +52,13 @@ func (s *Server) Propose(command []byte) error {
 }
 
 // appendToLog adds an entry in the current term. The leader's own matchIndex does not advance until
-// the entry has been saved (P8).
+// the entry has been saved (invariant P8 of [Server]).
 func (s *Server) appendToLog(command []byte) {
 	s.log.append(Entry{Index: s.log.last() + 1, Term: s.currentTerm, Command: command})
 }
 
-// tickLeader sends heartbeats when they are due. With CheckQuorum, it also makes the leader step down
-// if it has lost contact with a majority.
+// tickLeader sends heartbeats once every HeartbeatTicks. If CheckQuorum is set, it also makes the
+// leader step down after losing contact with a majority.
 func (s *Server) tickLeader() {
 	s.tickTransfer()
 	if s.CheckQuorum && s.lostMajority() {
@@ -70,7 +72,8 @@ func (s *Server) tickLeader() {
 }
 
 // lostMajority reports whether an election timeout has passed without replies from a majority
-// (dissertation §6.2). Such a leader cannot serve its clients, and may already have been replaced.
+// (dissertation §6.2). A leader in that situation cannot serve its clients, and may already have been
+// replaced.
 func (s *Server) lostMajority() bool {
 	s.self().heardAt = s.clock
 	heard := reachedByMajority(s, func(p *peer) int64 { return p.heardAt })
@@ -96,8 +99,8 @@ func (s *Server) mayStream(p *peer) bool {
 	return !p.probing && p.nextIndex <= s.log.last() && p.nextIndex-p.matchIndex <= maxWindow
 }
 
-// sendAppend sends p the entries starting at its nextIndex (leaders 3). If some of them have been
-// compacted, it sends the snapshot instead (§7).
+// sendAppend sends p the entries starting at p.nextIndex (Raft paper, Figure 2, rule 3 for leaders).
+// If some of those entries have been compacted, it sends the snapshot instead (Raft §7).
 func (s *Server) sendAppend(p *peer) {
 	prev := p.nextIndex - 1
 	prevTerm, ok := s.log.term(prev)
@@ -124,7 +127,8 @@ func (s *Server) sendAppend(p *peer) {
 	})
 }
 
-// onAppendEntriesReply updates nextIndex and matchIndex (leaders 3).
+// onAppendEntriesReply updates the follower's nextIndex and matchIndex according to its reply (Raft
+// paper, Figure 2, rule 3 for leaders).
 func (s *Server) onAppendEntriesReply(m Message) {
 	r := m.Body.(*AppendEntriesReply)
 	p := s.peer(m.From)
@@ -158,8 +162,8 @@ func (s *Server) replicated(p *peer, index uint64) {
 }
 
 // backUp moves nextIndex back after a follower has rejected AppendEntries. The basic algorithm goes
-// back one entry per rejection. This one uses the optimization from the end of §5.3, and skips a
-// whole term of the follower's log at a time.
+// back one entry per rejection. Instead, backUp uses the optimization from the end of §5.3 of the Raft
+// paper, and skips a whole term of the follower's log at a time.
 func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	stale := r.PrevLogIndex <= p.matchIndex || r.PrevLogIndex >= p.nextIndex
 	if stale || p.probing && r.PrevLogIndex != p.nextIndex-1 {
@@ -176,12 +180,12 @@ func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	s.sendAppend(p)
 }
 
-// advanceCommitIndex commits the highest entry that a majority has saved, provided that it belongs
-// to the current term (leaders 4; §5.3, §5.4.2).
+// advanceCommitIndex commits the highest entry that a majority has saved, provided that the entry
+// belongs to the current term (Raft §5.3, §5.4.2; Figure 2, rule 4 for leaders).
 //
 // An entry from an earlier term can be stored on a majority and still be overwritten by a later
-// leader, as Figure 8 shows. It is therefore committed only indirectly, along with the first entry of
-// the current term.
+// leader, as Figure 8 shows. Such an entry is therefore committed only indirectly, along with the first
+// entry of the current term.
 func (s *Server) advanceCommitIndex() {
 	n := reachedByMajority(s, func(p *peer) uint64 { return p.matchIndex })
 	if n <= s.commitIndex {

@@ -2,11 +2,12 @@ package paper
 
 import "fmt"
 
-// A Rule identifies one of the rules in the paper or the dissertation. With Config.Explain, a server
-// reports each rule as it follows it.
+// A Rule identifies one of the rules in the Raft paper or in Ongaro's dissertation. If Config.Explain
+// is set, a server reports each rule that it follows.
 type Rule uint8
 
-// The rules from Figure 2 come first, followed by those from later sections and the dissertation.
+// The rules from Figure 2 of the Raft paper come first, followed by those from the paper's later
+// sections and from Ongaro's dissertation.
 const (
 	RuleAppendEntries1 Rule = iota
 	RuleAppendEntries2
@@ -115,7 +116,7 @@ func (s *Server) fire(r Rule) {
 }
 
 // values describes the state that the rules depend on, for display next to the source code. Each key
-// is a fragment of code, and its value is the note to show on a line that contains the fragment.
+// is a fragment of code, and its value is the note to show next to a line that contains the fragment.
 func (s *Server) values() map[string]string {
 	notes := map[string]string{}
 	note := func(code, format string, values ...any) { notes[code] = fmt.Sprintf(format, values...) }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Role is the part that a server currently plays in the cluster (§5.1). PreCandidate comes from
+// Role is the part that a server currently plays in the cluster (Raft §5.1). PreCandidate comes from
 // §9.6 of the dissertation.
 type Role uint8
 
@@ -23,11 +23,11 @@ func (r Role) String() string {
 	return [...]string{"follower", "pre-candidate", "candidate", "leader"}[r]
 }
 
-// A Server is one member of a cluster. Its fields follow the "State" box of Figure 2. It is not safe
-// for concurrent use.
+// A Server is one member of a cluster. Its fields follow the "State" box in Figure 2 of the Raft
+// paper. A Server is not safe for concurrent use.
 //
-// The following invariants are asserted by check after every input, or at the point where they
-// could be broken:
+// The following invariants are asserted either by the check method, which runs after every input, or
+// at the point where they could be broken:
 //
 //	P1  lastApplied ≤ commitIndex ≤ the last index of the log, and the first two never decrease.
 //	P2  currentTerm never decreases. Within a term, votedFor changes at most once, from 0 to a server.
@@ -45,14 +45,14 @@ type Server struct {
 	// before the messages in Output.SendAfterSave are sent.
 	currentTerm uint64  // latest term the server has seen
 	votedFor    uint64  // candidate that received this server's vote in currentTerm, or 0
-	log         raftLog // log entries, preceded by the latest snapshot (§7)
+	log         raftLog // log entries, preceded by the latest snapshot (Raft §7)
 
 	// Volatile state on all servers.
 	commitIndex uint64 // highest index known to be committed
 	lastApplied uint64 // highest index applied to the state machine
 
-	// Volatile state on leaders. The figure's nextIndex[] and matchIndex[] are fields of peer, which
-	// is also where a candidate records its votes. The peers include this server.
+	// Volatile state on leaders. The figure's nextIndex[] and matchIndex[] are fields of the peer type,
+	// which is also where a candidate records its votes. The peers include this server.
 	peers     []peer
 	termStart uint64 // index of the empty entry that this leader appended when it was elected
 
@@ -79,10 +79,11 @@ type peer struct {
 
 	probing bool  // whether the leader is still searching for the last entry that both logs share
 	heardAt int64 // the leader's clock when the peer last replied in this term
-	acked   Stamp // the newest stamp that the peer has echoed
+	acked   Stamp // the newest [Stamp] that the peer has echoed in a reply
 }
 
-// never is a clock reading from long before the server started.
+// never is a clock reading from long before the server started. It serves as the time of something
+// that has not happened yet.
 const never = -1 << 40
 
 // Config holds the settings of a server. Times are measured in ticks of the server's own clock.
@@ -101,7 +102,7 @@ type Config struct {
 	PreVote bool
 
 	// CheckQuorum makes a leader step down when it loses contact with a majority (dissertation §6.2).
-	// It also makes a server withhold its vote while it is hearing from a leader (§4.2.3).
+	// It also makes a server withhold its vote while it is hearing from a leader (dissertation §4.2.3).
 	CheckQuorum bool
 
 	// LeaseRead lets a leader serve reads without contacting the other servers while it holds a lease
@@ -126,8 +127,8 @@ type Rand interface {
 // Entries must follow the snapshot without a gap. If a crash interrupted the last save, some of
 // them may have a term greater than CurrentTerm. Such entries were never acknowledged.
 //
-// Applied is the index of the last entry in the state machine. It also gives the server its initial
-// commitIndex, which is not stored, because only committed entries are ever applied.
+// Applied is the index of the last entry that the state machine has applied. Because only committed
+// entries are ever applied, it also serves as the initial value of commitIndex, which is not stored.
 type Stored struct {
 	CurrentTerm, VotedFor uint64
 	Snapshot              Snapshot
@@ -154,7 +155,7 @@ func New(cfg Config, disk Stored) (*Server, error) {
 		lastApplied: disk.Applied,
 	}
 	if term := s.log.lastTerm(); term > s.currentTerm {
-		// A crash interrupted the save that began this term, so no vote was ever sent in it.
+		// A crash interrupted the save that began this term, so the server never sent a vote in this term.
 		s.currentTerm = term
 		s.votedFor = 0
 	}
@@ -255,7 +256,7 @@ func (s *Server) check() {
 }
 
 // panicInvariant reports a broken invariant. A server that kept running in such a state could
-// corrupt the data of the others.
+// corrupt the data of the other servers.
 func (s *Server) panicInvariant(format string, args ...any) {
 	detail := fmt.Sprintf(format, args...)
 	panic(fmt.Sprintf("paper: server %d, %v in term %d: invariant %s", s.ID, s.role, s.currentTerm, detail))

@@ -2,12 +2,12 @@ package paper
 
 import "fmt"
 
-// This file implements log compaction (§7). Each server takes its snapshots independently. The
+// This file implements log compaction (Raft §7). Each server takes its snapshots independently. The
 // leader sends its snapshot only to a follower that needs entries which have been compacted.
 
-// Compact replaces the log up to index with a snapshot. The state must be the contents of the state
-// machine at that index. Compact returns an error if index has not been applied yet, and does nothing
-// if it has already been compacted.
+// Compact replaces the log up to index with a snapshot. The state argument must be the contents of the
+// state machine at that index. Compact returns an error if the entry at index has not been applied yet,
+// and does nothing if the entry has already been compacted.
 func (s *Server) Compact(index uint64, state []byte) error {
 	if index > s.lastApplied {
 		return fmt.Errorf("paper: cannot compact up to %d: entries are applied only up to %d", index, s.lastApplied)
@@ -30,7 +30,8 @@ func (s *Server) sendSnapshot(p *peer) {
 	s.send(p.id, &InstallSnapshot{Snapshot: s.log.snapshot, Stamp: s.stamp()})
 }
 
-// onInstallSnapshot implements receiver rules 2 to 8 of InstallSnapshot (Figure 13).
+// onInstallSnapshot handles a snapshot from the leader (Raft paper, Figure 13, rules 2 to 8 for the
+// receiver).
 func (s *Server) onInstallSnapshot(m Message) {
 	request := m.Body.(*InstallSnapshot)
 	snapshot := request.Snapshot
@@ -41,7 +42,7 @@ func (s *Server) onInstallSnapshot(m Message) {
 		// The message is outdated. This server has already committed these entries.
 	case s.log.holds(snapshot.Index, snapshot.Term):
 		s.fire(RuleInstallSnapshot6)
-		s.commitTo(snapshot.Index) // the log has the entries, so the state is not needed
+		s.commitTo(snapshot.Index) // the log has the entries, so the snapshot's contents are not needed
 	default:
 		s.fire(RuleInstallSnapshot8)
 		s.install(snapshot)

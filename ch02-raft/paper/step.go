@@ -48,9 +48,10 @@ func (s *Server) Step(m Message) {
 	s.check()
 }
 
-// newTerm handles a message from a later term. Whatever its role, the server normally adopts that
-// term and becomes a follower (§5.1; Rules for Servers, all servers 2). The exceptions are pre-votes
-// and disruptive candidates. newTerm reports whether the message needs further processing.
+// newTerm handles a message from a later term, and reports whether the message needs further
+// processing. Whatever its role, the server normally adopts the later term and becomes a follower
+// (Raft §5.1; Figure 2, rule 2 for all servers). The exceptions are pre-votes, and vote requests that
+// would disrupt a working leader.
 func (s *Server) newTerm(m Message) bool {
 	switch body := m.Body.(type) {
 	case *PreVote:
@@ -69,8 +70,8 @@ func (s *Server) newTerm(m Message) bool {
 	return true
 }
 
-// answerOldTerm rejects a request from an earlier term, which tells the sender what the current term
-// is (receiver rule 1 of AppendEntries, RequestVote and InstallSnapshot). A reply from an earlier
+// answerOldTerm rejects a request from an earlier term. The rejection tells the sender what the current
+// term is (Raft paper, Figures 2 and 13, rule 1 for the receiver of each RPC). A reply from an earlier
 // term is dropped, because the server is no longer waiting for it.
 func (s *Server) answerOldTerm(m Message) {
 	switch body := m.Body.(type) {
@@ -88,7 +89,7 @@ func (s *Server) answerOldTerm(m Message) {
 	}
 }
 
-// reply queues a reply to m. It is sent only after the state that it acknowledges is on disk.
+// reply queues a reply to m. The reply is sent only after the state that it acknowledges is on disk.
 func (s *Server) reply(m Message, body Body) { s.sendAfterSave(m.From, body) }
 
 // sendAfterSave queues a message to be sent once all changes made so far are on disk.

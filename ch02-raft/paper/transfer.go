@@ -29,9 +29,9 @@ func (s *Server) Transfer(to uint64) {
 	s.check()
 }
 
-// finishTransfer sends TimeoutNow if p is the target and has the whole log. The leader must not rely
-// on its lease for the rest of the term, because the other servers will vote in this election even
-// though they have just heard from the leader.
+// finishTransfer sends TimeoutNow if p is the target of a leadership transfer and has the whole log.
+// After that, the leader must not rely on its lease for the rest of the term, because the other
+// servers will vote in p's election even though they have just heard from the leader.
 func (s *Server) finishTransfer(p *peer) {
 	if s.transfer.to != p.id || s.transfer.sent || p.matchIndex < s.log.last() {
 		return

@@ -22,14 +22,14 @@ type Application interface {
 	Close()
 }
 
-// An ApplicationEngine is an engine that supplies its own application.
+// An ApplicationEngine is an [Engine] that supplies its own [Application] in place of the default one.
 type ApplicationEngine interface {
 	Engine
 
-	// NewApplication creates the application for one run. The case does not include its actions.
+	// NewApplication creates the application for one run. The Actions field of c is empty.
 	NewApplication(c Case) (Application, error)
 
-	// DrawRequests generates the client requests for c. They replace the ones from Draw.
+	// DrawRequests generates the client requests for c. They replace the requests that [Draw] generated.
 	DrawRequests(c Case) []Action
 }
 
@@ -44,8 +44,8 @@ type Server interface {
 	// server. The pointer is valid until the next request begins.
 	Waiting(request uint64) *Op
 
-	// Answer responds to a request with the value that it saw at the given log index. It does nothing
-	// if the client is no longer waiting.
+	// Answer responds to a request. seen is the value that the request observed at the given log index.
+	// Answer does nothing if the client is no longer waiting.
 	Answer(request uint64, seen string, index uint64)
 
 	// Refuse tells the client that its request has not been executed and never will be.
@@ -54,17 +54,17 @@ type Server interface {
 
 // A Machine is the state machine of one server. Its methods are never called concurrently.
 //
-// Unless noted otherwise, an error means that the server's state is wrong, and ends the run. It
-// counts as a violation of StateMachineSafety, unless it is a *Violation that names another
-// invariant.
+// Unless noted otherwise, an error from a method means that the server's state is wrong, and ends the
+// run. The error counts as a violation of StateMachineSafety, unless it is a *Violation that names
+// another invariant.
 type Machine interface {
-	// Start starts the state machine, given the contents of the log's disk. It returns the index of
-	// the last entry that it does not need to be given again, which must be at least the index of the
-	// snapshot.
+	// Start starts the state machine, given the Raft state that was found on disk. It returns an
+	// index that must be at least the index of the snapshot. The simulator resumes applying entries
+	// after that index.
 	Start(found Stored) (applied uint64, err error)
 
 	// Crash stops the state machine, which loses any state that was not durable. It is called before
-	// the log's disk crashes.
+	// the crash of the disk that holds the Raft log is simulated.
 	Crash() error
 
 	// Request starts executing a request. The response, if any, is sent later through Server. An
@@ -99,8 +99,8 @@ type Machine interface {
 	Lines() []string
 }
 
-// A Carrier is a Machine that attaches data of its own to messages, as is needed when the log's
-// snapshot does not contain the whole state.
+// A Carrier is a [Machine] that attaches data of its own to Raft messages. This is needed when the
+// Raft snapshot does not contain the machine's whole state.
 type Carrier interface {
 	// Pack attaches data to a message before it is sent, and Unpack removes it before the node
 	// receives the message. A message may be unpacked twice. If either method fails, the message is

@@ -22,8 +22,8 @@ type Flight struct {
 	Seq uint64 // number of the event that sent the message
 }
 
-// NewBench starts a cluster. It ignores the ID, Servers, Voters and Rand fields of config. Every
-// event is sent to sink, which may be nil.
+// NewBench starts a cluster with the given number of nodes. It ignores the ID, Servers, Voters and
+// Rand fields of config. Every event is sent to sink, which may be nil.
 func NewBench(engine Engine, config Config, nodes int, seed uint64, sink trace.Sink) (*Bench, error) {
 	if nodes < 1 || nodes > 63 {
 		return nil, fmt.Errorf("sim: cannot simulate %d servers; the range is 1 to 63", nodes)
@@ -70,7 +70,8 @@ func (b *Bench) Servers() []uint64 { return b.config.Voters }
 // Tick advances a server's clock by one tick.
 func (b *Bench) Tick(id uint64) { b.tick(b.members[id-1]) }
 
-// Advance moves forward the time that is recorded in the trace, without ticking any server's clock.
+// Advance moves the trace's timestamps forward by the given number of microseconds. It does not tick
+// any server's clock.
 func (b *Bench) Advance(micros int64) { b.now += micros }
 
 // Deliver delivers the message in flight with the given Seq. If its link is cut or its receiver is
@@ -129,14 +130,15 @@ func (b *Bench) Sync(id uint64) {
 	b.settle(m)
 }
 
-// Crash stops a server. Of the records that it was writing, only the first keep reach the disk.
+// Crash crashes a server. The keep argument is how many of the records that the server was writing
+// reach the disk. The later records are lost.
 func (b *Bench) Crash(id uint64, keep int) { b.crash(b.members[id-1], keep) }
 
-// Start starts a server from its disk.
+// Start starts a server from the state on its disk.
 func (b *Bench) Start(id uint64) { b.start(b.members[id-1]) }
 
 // ReadLocally serves a read from a server's own state machine, without consulting any other server.
-// This is not linearizable even on the leader, which may have been replaced without knowing it.
+// Such a read is not linearizable even on the leader, which may have been replaced without knowing it.
 // ReadLocally works only with the default application.
 func (b *Bench) ReadLocally(id uint64, key string) (number uint64) {
 	m := b.members[id-1]
@@ -153,7 +155,7 @@ func (b *Bench) ReadLocally(id uint64, key string) (number uint64) {
 // GiveUp makes the client stop waiting for the request with the given number.
 func (b *Bench) GiveUp(number uint64) { b.giveUp(&b.history[number-1]) }
 
-// Transfer asks a server to transfer leadership to another.
+// Transfer asks server id to transfer leadership to the server whose ID is to.
 func (b *Bench) Transfer(id, to uint64) {
 	if m := b.members[id-1]; m.up {
 		m.node.Transfer(to)

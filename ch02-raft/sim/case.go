@@ -9,20 +9,22 @@ import (
 // Tick is the interval between the ticks of an accurate clock, in microseconds.
 const Tick = 10_000
 
-// A Case fully determines a run. Running the same case again produces exactly the same events.
+// A Case fully determines a run of the simulator. Running the same case again produces exactly the
+// same events.
 type Case struct {
 	Engine  string
 	Nodes   int
-	Spares  int // number of servers, counted from the last, that are not initially members
+	Spares  int // number of servers that are not initially members; they have the highest IDs
 	Seed    uint64
 	Rates   Rates
 	Actions []Action
 }
 
-// Rates holds the settings of a run and its background faults. A value of zero disables a fault.
-// Times are in microseconds of virtual time, and probabilities are in parts per thousand.
+// Rates holds the settings of a run, and the rates of its random faults, such as lost messages. A
+// value of zero disables a fault. Times are in microseconds of virtual time, and probabilities are in
+// parts per thousand.
 type Rates struct {
-	Ticks          int64 // length of the first phase, in ticks of an accurate clock
+	Ticks          int64 // length of the phase in which faults occur, in ticks of an accurate clock
 	ElectionTicks  int
 	HeartbeatTicks int
 	PreVote        bool
@@ -43,7 +45,7 @@ type Rates struct {
 	ApplyMax   int64 // maximum time to apply the entries of one Ready
 	InstallMax int64 // maximum extra time to install a snapshot from another server
 	LoseTail   bool  // whether a crash can lose writes that have not been synced
-	Torn       bool  // with LoseTail, whether part of a write can survive
+	Torn       bool  // if LoseTail is set, whether part of a write can survive a crash
 
 	CompactEvery uint64 // number of entries between snapshots
 	KeepEvery    uint64 // number of entries after which a state machine makes its state durable
@@ -54,7 +56,7 @@ type Rates struct {
 type Action struct {
 	At   int64
 	Kind string
-	Node uint64 // the server affected, or 0 for the most recently elected leader (but see Put)
+	Node uint64 // the server affected, or 0 for the latest leader; for client requests, see [Put]
 	Peer uint64
 	For  int64 // duration of the fault, or 0 if it lasts until another action ends it
 	Arg  uint64
@@ -63,7 +65,7 @@ type Action struct {
 
 // These are the kinds of actions. Their comments refer to the fields of [Action].
 const (
-	Crash        = "crash"         // Node crashes, and Arg determines how much of its pending writes survives
+	Crash        = "crash"         // Node crashes; Arg determines how much of its unsynced data survives
 	CrashWriting = "crash-writing" // like Crash, but delayed until Node's next write
 	Restart      = "restart"       // Node restarts; if Node is 0, all crashed servers do
 	Partition    = "partition"     // the servers with bit id-1 set in Arg are cut off from the rest
@@ -78,8 +80,8 @@ const (
 	Transfer     = "transfer"      // Node is asked to transfer leadership to Peer
 	CompactLog   = "compact"       // Node takes a snapshot
 
-	// JumpClock advances Node's clock by Arg ticks in an instant. Draw never generates it, because it
-	// violates the bound on clock drift.
+	// JumpClock advances Node's clock by Arg ticks in an instant. [Draw] never generates this action,
+	// because it violates the bound on clock drift.
 	JumpClock = "jump-clock"
 
 	// These actions wait for the next election, and hit the new leader Arg microseconds later.
@@ -89,8 +91,9 @@ const (
 	DeafenElected  = "deafen-elected"
 
 	// These actions are client requests. The client tries Node first, and then the other servers.
-	// If Node is 0, it starts with a server that believes it is the leader. A read picks the one
-	// with the lowest term, which may have been deposed, and any other request picks the highest.
+	// If Node is 0, the client starts with a server that believes it is the leader. If there are
+	// several, a read goes to the one with the lowest term, which may have been deposed, and any
+	// other request goes to the one with the highest term.
 	Put     = "put"     // write Key
 	CAS     = "cas"     // replace Key if it still has the value that clients last saw
 	Get     = "get"     // read Key
@@ -146,8 +149,9 @@ func mask(bits uint64) string {
 	return s + "| others"
 }
 
-// Draw generates the case for a seed. The seed also selects which kinds of faults occur at all,
-// because runs with only a few kinds find more bugs than runs with every kind (swarm testing).
+// Draw generates a random [Case] from a seed. The seed also selects which kinds of faults occur at all,
+// because runs with only a few kinds find more bugs than runs with every kind. This technique is known
+// as swarm testing.
 func Draw(engine string, nodes int, seed uint64) Case {
 	d := dice{rand.New(rand.NewPCG(seed, uint64(nodes)))}
 	c := Case{Engine: engine, Nodes: nodes, Seed: seed, Rates: drawRates(d)}
@@ -160,7 +164,7 @@ func Draw(engine string, nodes int, seed uint64) Case {
 	return c
 }
 
-// dice is the source of randomness for a case.
+// dice is the source of randomness from which a [Case] is generated.
 type dice struct{ *rand.Rand }
 
 // oneIn returns true with probability 1/n.
@@ -218,8 +222,9 @@ func drawRates(d dice) Rates {
 	return r
 }
 
-// atRandomTimes calls f with random times in the first phase, on average mean microseconds apart.
-// The number of calls is capped, because too many faults would keep anything else from happening.
+// atRandomTimes calls f with a series of random times within the phase of the run in which faults
+// occur. The mean argument is the average interval between them, in microseconds. The number of calls
+// is capped, because too many faults would keep anything else from happening.
 func atRandomTimes(d dice, c *Case, mean int64, f func(at int64)) {
 	const maxCalls = 2000
 	at := d.between(0, 2*mean)
@@ -318,8 +323,8 @@ func drawCuts(d dice, c *Case) {
 	})
 }
 
-// drawElectionFaults disrupts leaders shortly after they are elected. That produces many terms and
-// divergent logs, as in Raft Figure 8.
+// drawElectionFaults adds faults that disrupt leaders shortly after they are elected. Such faults
+// produce many terms and divergent logs, as in Figure 8 of the Raft paper.
 func drawElectionFaults(d dice, c *Case) {
 	if d.oneIn(2) {
 		return

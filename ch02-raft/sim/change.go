@@ -5,24 +5,25 @@ import (
 	"slices"
 )
 
-// A MembershipChanger is a Node or a Machine that can change the membership of its cluster. The
-// Machine implements it in applications where a member is more than just an ID.
+// A MembershipChanger is a [Node] or a [Machine] that can change the membership of its cluster. In
+// applications where a member is more than just an ID, the Machine implements this interface.
 type MembershipChanger interface {
-	// Change proposes a membership change, using the random number draw to choose among the possible
-	// ones. An error means that the proposal was definitely not accepted.
+	// Change proposes a membership change. The draw argument is a random number with which to choose
+	// among the possible changes. An error means that the proposal was definitely not accepted.
 	Change(draw uint64) error
 }
 
 // A MembershipEngine is an engine whose nodes implement [MembershipChanger]. If ChangesMembers
-// returns true, [DrawFor] includes membership changes in its cases.
+// returns true, [DrawFor] includes membership changes in the cases that it generates.
 type MembershipEngine interface {
 	Engine
 	ChangesMembers() bool
 }
 
-// DrawFor generates the case for a seed, like [Draw], and adapts it to the engine. A MembershipEngine
-// also gets spare servers and membership changes. These come from a separate random source, so the
-// rest of the case is unaffected. An ApplicationEngine gets its own client requests.
+// DrawFor generates a random [Case] from a seed, like [Draw], and adapts the case to the engine. For a
+// [MembershipEngine], it adds spare servers and membership changes. These come from a separate random
+// source, so the rest of the case is unaffected. For an [ApplicationEngine], it replaces the client
+// requests with the engine's own.
 func DrawFor(engine Engine, nodes int, seed uint64) Case {
 	c := Draw(engine.Name(), nodes, seed)
 	if r, ok := engine.(MembershipEngine); ok && r.ChangesMembers() {
@@ -33,7 +34,7 @@ func DrawFor(engine Engine, nodes int, seed uint64) Case {
 			return a.Kind == Put || a.Kind == CAS || a.Kind == Get
 		})
 		c.Actions = append(c.Actions, h.DrawRequests(c)...)
-		c.Rates.InstallMax = []int64{0, 2 * Tick, 20 * Tick}[seed%3] // gives a crash time to interrupt it
+		c.Rates.InstallMax = []int64{0, 2 * Tick, 20 * Tick}[seed%3] // lets a crash interrupt an install
 	}
 	slices.SortStableFunc(c.Actions, func(a, b Action) int { return int(a.At - b.At) })
 	return c
@@ -53,7 +54,7 @@ func drawChanges(d dice, c *Case) {
 	})
 }
 
-// changesMembers reports whether the members may change during a case.
+// changesMembers reports whether the cluster's membership may change during a run of c.
 func changesMembers(c Case) bool {
 	return c.Spares > 0 || slices.ContainsFunc(c.Actions, func(a Action) bool { return a.Kind == Change })
 }
@@ -70,7 +71,7 @@ func (s *Sim) changeMembers(m *member, draw uint64) {
 }
 
 // isMember reports whether the leader with the highest term counts m as a member. If there is no
-// leader, every server counts.
+// leader, every server counts as a member.
 func (s *Sim) isMember(m *member) bool {
 	leader := s.highestLeader()
 	if !s.changing || leader == nil {

@@ -11,7 +11,7 @@ import (
 // An Invariant identifies a property that must always hold.
 type Invariant int
 
-// Invariants 1 to 5 come from Raft Figure 3, and keep the names that they have there.
+// Invariants 1 to 5 come from Figure 3 of the Raft paper, and keep the names that they have there.
 const (
 	// ElectionSafety requires that at most one leader is elected in a term.
 	ElectionSafety Invariant = 1 + iota
@@ -20,7 +20,7 @@ const (
 	LeaderAppendOnly
 
 	// LogMatching requires that two logs which contain an entry with the same index and term are
-	// identical up to that entry. This includes logs as they were at any earlier time.
+	// identical up to that entry. This also applies to the logs as they were at any earlier time.
 	LogMatching
 
 	// LeaderCompleteness requires that an entry committed in one term is in the log of every leader
@@ -96,7 +96,7 @@ func (v *Violation) Error() string {
 	return fmt.Sprintf("%v violated at %.3f ms: %s%s", v.Invariant, float64(v.At)/1000, who, v.Message)
 }
 
-// checker remembers the history of all servers, so it can find bugs that no single server could see.
+// A checker remembers the history of all servers, so it can find bugs that no single server could see.
 //
 // It represents each entry by a chain, which is a hash of that entry and all the entries before it.
 // Two logs are identical up to an index if their chains at that index are equal, so the checks only
@@ -111,18 +111,19 @@ type checker struct {
 
 // stateAfter records the contents of the first state machine that applied a given entry.
 type stateAfter struct {
-	by  uint64 // the server, or 0 if none has applied the entry yet
+	by  uint64 // ID of that machine's server, or 0 if no server has applied the entry yet
 	sum uint64 // hash of its state machine
 }
 
-// A chain identifies an entry together with all the entries before it.
+// A chain identifies a log entry together with all the entries before it. It holds the entry's term
+// and a hash of all those entries.
 type chain struct {
 	term uint64
 	sum  uint64
 }
 
-// A commit is a committed entry. known is the term of the first server to report it as committed, so
-// the entry was committed in that term or an earlier one.
+// A commit describes a committed entry. The known field is the term of the server that first reported
+// the entry as committed, so the entry was committed in that term or an earlier one.
 type commit struct {
 	chain
 	known uint64
@@ -136,17 +137,17 @@ func newChecker() checker {
 	}
 }
 
-// shadow is the checker's copy of one server's log and status, as they were when last observed.
+// A shadow is the checker's copy of one server's log and status, as they were when last observed.
 type shadow struct {
 	base   uint64  // index of chains[0], which is the entry just before the start of the log
 	chains []chain // never empty
 	prev   Status
-	dirty  uint64 // first index that may have changed since then, or 0 if no change is known
+	dirty  uint64 // first index that may have changed since the last observation, or 0 if none is known
 }
 
 func (s *shadow) last() uint64 { return s.base + uint64(len(s.chains)) - 1 }
 
-// at returns the chain for the entry at index, or false if the log has no such entry.
+// at returns the [chain] for the entry at index, or false if the log has no such entry.
 func (s *shadow) at(index uint64) (chain, bool) {
 	if index < s.base || index > s.last() {
 		return chain{}, false
@@ -182,7 +183,8 @@ func (c *Cluster) observe(m *member) {
 	m.shadow.prev = st
 }
 
-// checkMonotonic checks invariant 6.
+// checkMonotonic checks that a server's term and commit index have not decreased, and that it has not
+// changed its vote within a term (invariant 6, [Monotonic]).
 func (c *Cluster) checkMonotonic(m *member, st *Status) {
 	p := &m.shadow.prev
 	switch {
@@ -195,7 +197,8 @@ func (c *Cluster) checkMonotonic(m *member, st *Status) {
 	}
 }
 
-// checkLog records the new entries of a server's log, and checks invariants 2 and 3.
+// checkLog records the new entries of a server's log, and checks [LeaderAppendOnly] and [LogMatching]
+// (invariants 2 and 3).
 func (c *Cluster) checkLog(m *member, st *Status) {
 	s := &m.shadow
 	if st.First == 0 || st.Last+1 < st.First {
@@ -233,8 +236,9 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 	s.dirty = 0
 }
 
-// rebase moves the start of the shadow to match the log, which changes when the server compacts it or
-// installs a snapshot. It returns false if it finds a violation.
+// rebase makes m.shadow, the checker's copy of the server's log, start at the same index as the real
+// log. The start moves when the server compacts its log or installs a snapshot. If rebase finds that
+// an invariant is violated, it returns false.
 func (c *Cluster) rebase(m *member, st *Status) bool {
 	s, base := &m.shadow, st.First-1
 	if base == s.base {
@@ -257,8 +261,8 @@ func (c *Cluster) rebase(m *member, st *Status) bool {
 	return false
 }
 
-// termBefore returns the term of the entry just before the start of the log, or false if it is not
-// known. That entry is the last one in a snapshot, which may not have reached the disk yet.
+// termBefore returns the term of the entry just before the start of the log, or false if that term is
+// not known. The entry is the last one in a snapshot, which may not have reached the disk yet.
 func (c *Cluster) termBefore(m *member, st *Status) (term uint64, known bool) {
 	base := st.First - 1
 	if base == 0 {
@@ -281,8 +285,9 @@ func (c *Cluster) termBefore(m *member, st *Status) (term uint64, known bool) {
 	return 0, false
 }
 
-// firstNew returns the first index at which the log may differ from the shadow. It searches backward
-// from the end until the terms agree, since the same index and term imply the same entry.
+// firstNew returns the first index at which the server's log may differ from m.shadow, the checker's
+// copy of that log. It searches backward from the end until the terms agree, since the same index and
+// term imply the same entry.
 func (c *Cluster) firstNew(m *member, st *Status) uint64 {
 	s := &m.shadow
 	from := min(s.last(), st.Last) + 1
@@ -298,7 +303,8 @@ func (c *Cluster) firstNew(m *member, st *Status) uint64 {
 	return from
 }
 
-// chainOf reads an entry from the server's log and computes its chain.
+// chainOf reads an entry from the server's log and computes its [chain], which is a hash of the entry
+// and all the entries before it.
 func (c *Cluster) chainOf(m *member, st *Status, index uint64) (chain, bool) {
 	e, ok := m.node.EntryAt(index)
 	before, linked := m.shadow.at(index - 1)
@@ -330,8 +336,8 @@ func hashOf[T string | []byte](text T) uint64 {
 	return sum
 }
 
-// register records an entry. It reports a violation and returns false if some log has had a different
-// chain with the same index and term.
+// register records that m's log has the entry v at index. It reports a violation of [LogMatching] and
+// returns false if some log has had an entry with the same index and term but a different hash.
 func (c *Cluster) register(m *member, index uint64, v chain) bool {
 	for uint64(len(c.check.versions)) <= index {
 		c.check.versions = append(c.check.versions, nil)
@@ -350,7 +356,8 @@ func (c *Cluster) register(m *member, index uint64, v chain) bool {
 	return true
 }
 
-// checkElection checks invariants 1 and 4 if the server has just become the leader.
+// checkElection checks [ElectionSafety] and [LeaderCompleteness] (invariants 1 and 4) if the server has
+// just become the leader.
 func (c *Cluster) checkElection(m *member, st *Status) {
 	p := &m.shadow.prev
 	if c.failed != nil || st.Role != Leader || p.Role == Leader && p.Term == st.Term {
@@ -384,7 +391,8 @@ func (c *Cluster) checkElection(m *member, st *Status) {
 	}
 }
 
-// checkCommit checks the first part of invariant 5: all servers commit the same entry at each index.
+// checkCommit checks that all servers commit the same entry at each index. This is the first part of
+// [StateMachineSafety] (invariant 5).
 func (c *Cluster) checkCommit(m *member, st *Status) {
 	p, k := &m.shadow.prev, &c.check
 	if c.failed != nil || st.Commit == p.Commit {
@@ -412,11 +420,13 @@ func (c *Cluster) checkCommit(m *member, st *Status) {
 	}
 }
 
-// checkApplied checks the second part of invariant 5 for an entry that is about to be applied. If no
-// server has applied the entry before, it also checks the first half of invariant 7.
+// checkApplied checks that the entry that m is about to apply is the next committed entry. This is the
+// second part of [StateMachineSafety] (invariant 5). If no server has applied the entry before,
+// checkApplied also checks that a majority has it on disk, which is the first half of
+// [NothingAcknowledgedLost] (invariant 7).
 func (c *Cluster) checkApplied(m *member, e *Entry) bool {
 	k := &c.check
-	if e.Index >= uint64(len(k.committed)) { // the call to Saved may have just committed it
+	if e.Index >= uint64(len(k.committed)) { // the call to Node.Saved may have just committed the entry
 		st := m.node.Status()
 		c.checkCommit(m, &st)
 	}
@@ -436,8 +446,8 @@ func (c *Cluster) checkApplied(m *member, e *Entry) bool {
 	return c.failed == nil
 }
 
-// checkState checks the last part of invariant 5: state machines that have applied the same entries
-// are in the same state.
+// checkState checks that state machines that have applied the same entries are in the same state. This
+// is the last part of [StateMachineSafety] (invariant 5).
 func (c *Cluster) checkState(m *member) bool {
 	sum, ok := m.machine.Hash()
 	if !ok || c.failed != nil {
@@ -458,7 +468,7 @@ func (c *Cluster) checkState(m *member) bool {
 	return c.failed == nil
 }
 
-// checkDurable checks that a majority has an entry on disk before it is applied.
+// checkDurable checks that a majority of the servers have an entry on disk before it is applied.
 func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 	if c.changing {
 		return c.failed == nil
@@ -477,7 +487,8 @@ func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 	return c.failed == nil
 }
 
-// checkStable checks invariant 8.
+// checkStable checks that a server with no pending writes has its term, vote and log on disk
+// (invariant 8, [StableStorage]).
 func (c *Cluster) checkStable(m *member, st *Status) {
 	if c.failed != nil || m.busy() || c.opaque {
 		return
@@ -495,13 +506,13 @@ func (c *Cluster) checkStable(m *member, st *Status) {
 	}
 }
 
-// failMachine records a violation for an error that m's state machine returned.
+// failMachine records an error from m's state machine as the violation of an invariant.
 func (c *Cluster) failMachine(m *member, err error, format string, args ...any) {
 	c.failBy(err, StateMachineSafety, m.id, fmt.Sprintf(format, args...)+": ")
 }
 
-// failBy records a violation for an error that the application returned. If the error is itself a
-// *Violation, its invariant and server take precedence over the arguments.
+// failBy records an error from the application as a violation of the given rule. If the error is itself
+// a *Violation, the invariant and the server that it names take precedence over rule and node.
 func (c *Cluster) failBy(err error, rule Invariant, node uint64, doing string) {
 	if v, ok := errors.AsType[*Violation](err); ok {
 		rule = v.Invariant

@@ -7,9 +7,9 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// A Cluster is the set of servers in a run. Each server has a node, a disk, a state machine and
+// A Cluster is the set of servers in a run. Each server has a Raft node, a disk, a state machine and
 // clients that are waiting for it. Methods such as tick, deliver and crash take effect immediately
-// and then check the invariants. A world decides when they are called.
+// and then check the invariants. The cluster's [world], a Sim or a Bench, decides when to call them.
 type Cluster struct {
 	engine  Engine
 	config  Config // shared by all servers, except for ID and Rand
@@ -34,7 +34,8 @@ type Cluster struct {
 	sink   trace.Sink // may be nil
 }
 
-// A world decides when things happen. A Sim decides at random, and a Bench follows commands.
+// A world decides when things happen in a [Cluster]. It is either a [Sim], which decides at random, or
+// a [Bench], which follows its caller's commands.
 type world interface {
 	// post sends a message.
 	post(m Message)
@@ -43,18 +44,20 @@ type world interface {
 	// either immediately or later.
 	write(m *member)
 
-	// apply starts applying a server's oldest saved Ready. The world completes it with finishApply.
+	// apply starts applying a server's oldest saved Ready. The world completes this work by calling
+	// finishApply.
 	apply(m *member)
 
 	// applied is called after a state machine has applied entries or a snapshot.
 	applied(m *member)
 }
 
-// member is one server.
+// A member is one simulated server.
 //
 // Invariants:
-//  1. While the server is down, node is nil, and reads and applying are empty.
-//  2. While it is up, applied is the index of the last entry that machine reflects.
+//  1. While the server is down, its node field is nil, and its reads and applying fields are empty.
+//  2. While the server is up, its applied field is the index of the last entry that its state machine
+//     reflects.
 type member struct {
 	id        uint64
 	up        bool
@@ -85,8 +88,8 @@ type Stats struct {
 	Answered    int64
 	Snapshots   int64
 	LostRecords int64
-	// HealTicks is the time that the cluster took to recover (see Liveness). For a sum of runs, it is
-	// the maximum.
+	// HealTicks is the time that the cluster took to recover after the faults stopped (see Liveness).
+	// When the Stats of several runs are added up, it is the longest of their times.
 	HealTicks int64
 }
 
@@ -132,7 +135,7 @@ func (c *Cluster) member(id uint64) *member {
 	return c.members[id-1]
 }
 
-// start starts a server from its disk.
+// start starts a server from the state on its disk.
 func (c *Cluster) start(m *member) {
 	if m.up {
 		return
@@ -189,7 +192,7 @@ func (c *Cluster) start(m *member) {
 	c.settle(m)
 }
 
-// known returns the chain for the given index and term, if any log has ever contained that entry.
+// known returns the [chain] for the given index and term, if any log has ever contained that entry.
 func (c *Cluster) known(index, term uint64) (chain, bool) {
 	if index < uint64(len(c.check.versions)) {
 		for _, v := range c.check.versions[index] {
@@ -201,7 +204,8 @@ func (c *Cluster) known(index, term uint64) (chain, bool) {
 	return chain{}, false
 }
 
-// crash stops a server. Of the records that it was writing, only the first keep reach the disk.
+// crash crashes a server. The keep argument is how many of the records that the server was writing
+// reach the disk. The later records are lost.
 func (c *Cluster) crash(m *member, keep int) {
 	if !m.up {
 		return
@@ -243,7 +247,7 @@ func (c *Cluster) tick(m *member) {
 	}
 }
 
-// deliver passes a message to its receiver. seq is the number of the event that sent it.
+// deliver passes a message to its receiver. seq is the number of the trace event that sent the message.
 func (c *Cluster) deliver(msg Message, seq uint64) {
 	m := c.member(msg.To)
 	c.stats.Messages++
@@ -264,7 +268,8 @@ func (c *Cluster) drop(msg Message, seq uint64, why string) {
 	c.emitArrival(trace.Drop, msg, seq, why)
 }
 
-// emitArrival emits the event for the delivery or the loss of the message sent by event seq.
+// emitArrival emits a trace event for the delivery or the loss of a message. seq is the number of the
+// event that sent the message.
 func (c *Cluster) emitArrival(kind trace.Kind, msg Message, seq uint64, text string) {
 	c.emit(trace.Event{Kind: kind, Node: msg.To, Peer: msg.From, Msg: msg.Kind, Term: msg.Term, Value: seq, Text: text})
 }
@@ -276,11 +281,13 @@ func (c *Cluster) body(msg Message) string {
 	return msg.Body.String()
 }
 
-// maxReadies limits the number of consecutive Readies, to catch a node that never stops producing
-// them. It is enough even for a node that returns its whole log one entry at a time.
+// maxReadies limits the number of consecutive [Ready] values that a node may return, in order to catch
+// a node that never stops. The limit is high enough even for a node that returns its whole log one
+// entry at a time.
 const maxReadies = 50_000
 
-// settle takes every Ready that a server offers, and then checks the server.
+// settle takes every [Ready] that a server's node has to offer, and then checks the invariants for that
+// server.
 func (c *Cluster) settle(m *member) {
 	for n := 0; m.up && c.failed == nil; n++ {
 		rd, ok := m.node.Ready()
@@ -295,7 +302,7 @@ func (c *Cluster) settle(m *member) {
 	c.observe(m)
 }
 
-// take queues a Ready for saving, and does the parts of it that need not wait for the disk.
+// take queues a [Ready] for saving, and does the work in it that need not wait for the disk.
 func (c *Cluster) take(m *member, rd Ready) {
 	if !c.checkReady(m, &rd) {
 		return
@@ -386,7 +393,7 @@ func (c *Cluster) finishWrite(m *member) {
 	}
 }
 
-// finishApply applies a server's oldest saved Ready.
+// finishApply applies the snapshot and the committed entries of a server's oldest saved [Ready].
 func (c *Cluster) finishApply(m *member) {
 	rd := m.applying[0]
 	rest := copy(m.applying, m.applying[1:])
@@ -451,7 +458,7 @@ func (c *Cluster) applyEntry(m *member, e *Entry) bool {
 }
 
 // compact takes a snapshot of a server's state machine and gives it to the node, which can then
-// discard the entries that it covers. The caller must call settle afterward.
+// discard the entries that the snapshot covers. The caller must call settle afterward.
 func (c *Cluster) compact(m *member) {
 	if m.up && m.applied > m.compacted && c.failed == nil {
 		state, err := m.machine.Snapshot()
@@ -476,7 +483,7 @@ func (c *Cluster) keep(m *member) {
 	}
 }
 
-// host implements Server for a state machine.
+// A host implements [Server], which is a state machine's view of the server that it runs on.
 type host struct {
 	c *Cluster
 	m *member

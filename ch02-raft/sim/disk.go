@@ -6,21 +6,22 @@ import (
 	"slices"
 )
 
-// disk is the part of one server that survives a crash.
+// A disk is the part of one server that survives a crash.
 //
 // Invariants:
-//  1. synced survives any crash. It holds a snapshot and the entries that follow it, without gaps.
-//  2. writing holds the Readies whose Save is not durable yet, oldest first. After a crash, only a
-//     prefix of their records is on disk.
+//  1. The synced field survives any crash. It holds a snapshot and the entries that follow the
+//     snapshot, without gaps.
+//  2. The writing field holds the Readies whose Save is not durable yet, oldest first. After a crash,
+//     only a prefix of their records is on disk.
 type disk struct {
 	synced  Stored
 	writing []Ready
 
-	// own is the engine's own disk if it is a DiskEngine, and nil otherwise.
+	// own is the disk that the engine provides if it is a DiskEngine, and nil otherwise.
 	own Disk
 
-	// late holds the snapshots that were missing from own after a crash. They may still turn up after
-	// a later one.
+	// late holds the snapshots that were missing from the engine's own disk after a crash. They may
+	// still turn up after a later crash.
 	late []Snapshot
 }
 
@@ -32,7 +33,8 @@ func (d *disk) last() (index, term uint64) {
 	return d.synced.Snapshot.Index, d.synced.Snapshot.Term
 }
 
-// holds reports whether the entry is in the synced log or covered by its snapshot.
+// holds reports whether the entry with the given index and term is in the synced log or is covered by
+// the log's snapshot.
 func (d *disk) holds(index, term uint64) bool {
 	first := d.synced.Snapshot.Index + 1
 	if index < first {
@@ -95,8 +97,9 @@ func (d *disk) writeEntries(entries []Entry) error {
 	return nil
 }
 
-// crash discards the pending writes, except for their first keep records (see records). It returns
-// the number of records that were lost.
+// crash discards the pending writes, which consist of records that reach the disk atomically (see the
+// records function). The keep argument is how many of the leading records survive. The result is the
+// number of records that were lost.
 func (d *disk) crash(keep int) (lost int, err error) {
 	if d.own != nil {
 		return d.crashOwn(keep)
@@ -157,17 +160,17 @@ type DiskEngine interface {
 
 // A Disk is the storage of one server of a [DiskEngine].
 //
-// The simulator keeps its own record of what was saved, and compares the two after each crash.
-// Everything that Save reported as durable must still be there, and nothing may appear that was never
-// written. There are two exceptions. A change to HardState that affects only Commit may be lost. A
-// snapshot may also be lost, as long as the entries that it covers remain, and it may then reappear
-// after a later crash.
+// The simulator keeps its own record of what was saved, and compares the Disk with that record after
+// each crash. Everything that Save reported as durable must still be there, and nothing may appear that
+// was never written. There are two exceptions. A change to HardState that affects only Commit may be
+// lost. A snapshot may also be lost, as long as the entries that it covers remain, and the snapshot may
+// then reappear after a later crash.
 type Disk interface {
 	// Save makes a change durable.
 	Save(Save) error
 
 	// Crash simulates a crash while the given saves are being written, oldest first, and returns what
-	// the server finds when it restarts. If whole is true, all of them were written before the crash.
+	// the server finds when it restarts. If whole is true, all the saves were completed before the crash.
 	Crash(writing []Save, whole bool) (Stored, error)
 
 	// Close releases the disk at the end of a run.
@@ -182,8 +185,8 @@ func (d *disk) open(engine Engine, id, seed uint64) (err error) {
 	return err
 }
 
-// crashOwn implements crash for an engine's own disk. The disk decides what survives, and crashOwn
-// checks that the result corresponds to some prefix of the pending records.
+// crashOwn implements the crash method for a disk that the engine provides. That disk decides what
+// survives, and crashOwn checks that the result corresponds to some prefix of the pending records.
 func (d *disk) crashOwn(keep int) (lost int, err error) {
 	var saves []Save
 	parts := []Save{{}} // the empty save stands for the case in which nothing survives
@@ -225,8 +228,9 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 		describeStored(found), describeStored(d.synced), pending)
 }
 
-// matches reports whether found holds the expected log, possibly compacted by one of the late
-// snapshots. A disk starts using such a snapshot once its log shows the last entry to be committed.
+// matches reports whether found holds the same log as want. The log may also have been compacted by a
+// snapshot in d.late, which went missing in an earlier crash. A disk starts using such a snapshot once
+// its log shows that the snapshot's last entry is committed.
 func (d *disk) matches(found, want Stored) bool {
 	return sameLog(found, want) || slices.ContainsFunc(d.late, func(s Snapshot) bool {
 		rest, ok := entriesAfter(want, s)
@@ -235,8 +239,8 @@ func (d *disk) matches(found, want Stored) bool {
 }
 
 // entriesAfter returns the entries of log that follow s, or false if log does not contain the last
-// entry of s. It does not compare contents, because a server may take a second snapshot at the same
-// index after a crash, and the two need not be byte for byte the same.
+// entry of s. It does not compare the contents of snapshots, because after a crash a server may take a
+// second snapshot at the same index, and the two snapshots need not be identical byte for byte.
 func entriesAfter(log Stored, s Snapshot) ([]Entry, bool) {
 	if s.Index == log.Snapshot.Index {
 		return log.Entries, s.Term == log.Snapshot.Term
@@ -248,13 +252,14 @@ func entriesAfter(log Stored, s Snapshot) ([]Entry, bool) {
 	return log.Entries[at+1:], true
 }
 
-// mayLag reports whether found equals saved, except that its Commit may be lower.
+// mayLag reports whether the two states are equal, except that found.Commit may be lower than
+// saved.Commit.
 func mayLag(found, saved HardState) bool {
 	return found.Term == saved.Term && found.Vote == saved.Vote && found.Commit <= saved.Commit
 }
 
-// sameLog reports whether found and want hold the same log. found may have an older snapshot, as long
-// as it still has the entries that come after it.
+// sameLog reports whether found and want hold the same log. The snapshot in found may be older than the
+// one in want, as long as found still has the entries that come after its snapshot.
 func sameLog(found, want Stored) bool {
 	base := want.Snapshot
 	if found.Snapshot.Index > base.Index {

@@ -13,11 +13,11 @@
 // the simulator does it. It may delay, duplicate or lose messages, but always honors the contract
 // of Ready.
 //
-// After every event, the simulator checks [Invariant]s 1 to 8. Once the first phase is over it stops
-// all faults, and the cluster must elect a leader, commit a write and bring every server up to date
-// (invariant 9). Finally, the responses that the clients received must be linearizable (invariant
-// 10). The first violation ends the run, and [Shrink] can then search for a smaller case that fails
-// in the same way.
+// After every event, the simulator checks [Invariant]s 1 to 8. Faults occur only in the first phase of
+// a run. In the second phase, the cluster must elect a leader, commit a write and bring every server up
+// to date (invariant 9). Finally, the responses that the clients received must be linearizable
+// (invariant 10). The first violation ends the run, and [Shrink] can then search for a smaller case
+// that fails in the same way.
 //
 // # An example
 //
@@ -34,8 +34,8 @@
 //
 // # Clusters without randomness
 //
-// In a [Bench], nothing happens unless the caller asks for it. The scripts in package scenario use
-// one. [Sim.Frame] and [Bench.Frame] capture the state at one moment, and package record turns a
+// In a [Bench], nothing happens unless the caller asks for it. The scripts in package scenario run on
+// a Bench. [Sim.Frame] and [Bench.Frame] capture the state at one moment, and package record turns a
 // sequence of frames into an animation.
 //
 // # Reading order

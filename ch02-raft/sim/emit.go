@@ -6,7 +6,8 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// emit numbers an event, adds it to the run's hash and sends it to the sink.
+// emit assigns a sequence number and a time to a trace event, adds the event to the run's hash, and
+// sends it to c.sink, if there is one.
 func (c *Cluster) emit(e trace.Event) {
 	c.seq++
 	e.Seq, e.At = c.seq, c.now

@@ -14,8 +14,8 @@ type Engine interface {
 	// Name returns the name that identifies the engine in commands and traces, such as "paper".
 	Name() string
 
-	// Start starts a node from the contents of its disk, which is the zero Stored on the first start.
-	// It returns an error if the engine could never have stored that state.
+	// Start starts a node from the contents of its disk. On the first start, disk is the zero value.
+	// Start returns an error if the engine could never have stored that state.
 	Start(cfg Config, disk Stored) (Node, error)
 }
 
@@ -26,18 +26,19 @@ type ConfigAdjuster interface {
 }
 
 // Opaque is implemented by engines whose disks and state machines the simulator cannot inspect, such
-// as students' programs. They use only Send and Save.Sync in a Ready. The simulator checks invariants
-// 1 to 6, and leaves it to the caller to check the rest and to end the run.
+// as students' programs. Such engines use only the Send and Save.Sync fields of a [Ready]. The simulator
+// checks invariants 1 to 6 (see [Invariant]), and leaves it to the caller to check the other invariants
+// and to end the run.
 type Opaque interface {
 	Opaque()
 }
 
-// Describer is implemented by engines that can summarize their messages for a drawing.
+// Describer is implemented by engines that can summarize their messages for display in an animation.
 type Describer interface {
 	Describe(Message) Contents
 }
 
-// Contents summarizes a message for a drawing.
+// Contents summarizes a Raft message for display in an animation.
 type Contents struct {
 	Reply    bool   `json:"reply,omitempty"`
 	Refusal  bool   `json:"refusal,omitempty"`
@@ -51,8 +52,8 @@ type Contents struct {
 type Config struct {
 	ID uint64
 
-	// Servers lists all servers in order, and Voters lists those in the initial configuration. The
-	// others may be added later. An engine finds later configurations in Stored.
+	// Servers lists all servers in order, and Voters lists the servers in the initial configuration.
+	// The other servers may be added later. An engine finds later configurations in Stored.
 	Servers []uint64
 	Voters  []uint64
 
@@ -63,8 +64,8 @@ type Config struct {
 
 	Rand         *rand.Rand // the node's only source of randomness
 	PreVote      bool       // ask for pre-votes before an election (Raft dissertation §9.6)
-	CheckQuorum  bool       // step down as leader after ElectionTicks without a majority (§6.2)
-	LeaseRead    bool       // serve reads under the leader's lease (§6.4.1); requires CheckQuorum
+	CheckQuorum  bool       // step down as leader after ElectionTicks without a majority (dissertation §6.2)
+	LeaseRead    bool       // serve reads under the leader's lease (dissertation §6.4.1); needs CheckQuorum
 	DriftPercent int        // the most that any clock may run fast or slow
 	Explain      bool       // fill in Ready.Rules, Status.Match and Status.Next
 }
@@ -81,22 +82,22 @@ type Node interface {
 	// but is never forged. The node must not modify it, because it may be delivered again.
 	Step(Message)
 
-	// Propose asks for data to be appended to the log. An error means that it was definitely not
+	// Propose asks for data to be appended to the log. An error means that the data was definitely not
 	// appended, for example because there is no leader, but a nil error guarantees nothing. Because
 	// the network duplicates messages, a node that forwards proposals to its leader must make sure
-	// that they are not appended twice.
+	// that no proposal is appended twice.
 	Propose(data []byte) error
 
 	// Read requests a read index. Every attempt uses a new id. The result appears in a later Ready,
 	// but may never arrive if the leader changes or messages are lost.
 	Read(id uint64) error
 
-	// Transfer asks the leader to transfer leadership to another voter. Other nodes ignore it.
+	// Transfer asks the leader to transfer leadership to another voter. Other nodes ignore the call.
 	Transfer(to uint64)
 
 	// Compact gives the node a snapshot of the state machine as of index, which has been applied. The
 	// node may then discard its log up to index, and send the snapshot to followers that need older
-	// entries. It asks for the snapshot to be saved in a later Ready.
+	// entries. The node asks for the snapshot to be saved in a later Ready.
 	Compact(index uint64, state []byte)
 
 	// Ready returns the work that is ready to be done, or false if there is none.
@@ -117,13 +118,13 @@ type Node interface {
 	EntryAt(index uint64) (Entry, bool)
 }
 
-// Ready is the work that a node asks the simulator to do. It is done in this order:
+// A Ready is the work that a node asks the simulator to do. The work is ordered as follows:
 //
 //   - The messages in Send may be sent immediately, even before Save is durable. This lets a leader
 //     replicate entries while it is still writing them (Raft dissertation §10.2.1).
 //   - The messages in SendAfterSave are not sent until Save is durable. Votes belong here, as does
 //     anything else that acknowledges stored state.
-//   - Snapshot and then Committed are applied after Save is durable.
+//   - Snapshot and Committed are applied to the state machine, in that order, after Save is durable.
 //   - Each of the Reads may be served once all entries up to its Index have been applied.
 type Ready struct {
 	Save          Save
@@ -134,22 +135,22 @@ type Ready struct {
 	Reads         []ReadState
 	Rules         []Rule // rules that the node followed, in order; set only with Config.Explain
 
-	// Engine holds any private data that the engine needs in Saved and Applied.
+	// Engine holds any private data that the engine needs in Node.Saved and Node.Applied.
 	Engine any
 }
 
 // Rule records that a node followed one of the rules in the Raft paper.
 type Rule struct {
 	Name   string            // e.g. "RequestVote receiver 2"
-	Values map[string]string // see trace.Event
+	Values map[string]string // the state that the rule depended on; see trace.Event.Values
 }
 
 // A Save is a change to a node's disk. The snapshot is written first, then the entries one by one,
-// and finally the state. A crash may interrupt this at any point, so a restarted node may find
-// entries or a snapshot from a later term than its HardState. These were never acknowledged.
+// and finally the state. A crash may interrupt the write at any point, so a restarted node may find
+// entries or a snapshot from a later term than its HardState. The node never acknowledged such data.
 type Save struct {
-	// Snapshot, if not nil, replaces the stored log up to its Index. It replaces the whole log if the
-	// log does not contain the snapshot's last entry.
+	// Snapshot, if not nil, replaces the stored log up to Snapshot.Index. It replaces the whole log if
+	// the log does not contain the snapshot's last entry.
 	Snapshot *Snapshot
 
 	// Entries replace everything in the stored log from Entries[0].Index onward.
@@ -167,14 +168,14 @@ func (s Save) IsEmpty() bool {
 	return s.State == nil && len(s.Entries) == 0 && s.Snapshot == nil && s.Sync == ""
 }
 
-// HardState is the state, apart from the log, that must survive a crash (Raft Figure 2, "persistent
-// state"). Commit is zero if the engine does not store it.
+// HardState is the state, apart from the log, that must survive a crash ("persistent state" in Figure 2
+// of the Raft paper). Commit is zero if the engine does not store the commit index.
 type HardState struct {
 	Term, Vote, Commit uint64
 }
 
 // An Entry is one element of the log. Data is nil in the empty entry that a new leader appends. A
-// nonzero Config marks a membership change, and its meaning is up to the engine.
+// nonzero Config marks a membership change, and the meaning of its value is up to the engine.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
@@ -192,9 +193,9 @@ type Snapshot struct {
 // Stored is the state that a node finds on disk when it starts. Entries follow Snapshot without a
 // gap. The slices belong to the node, but the Data of the entries is shared.
 //
-// Applied is the index of the last entry in the state machine, and is at least Snapshot.Index. The
-// state machine may be durable in its own right, as etcd's is, or may have been rebuilt from the
-// snapshot. Either way, it expects the entries from Applied+1 onward.
+// Applied is the index of the last entry that the state machine has applied, and is at least
+// Snapshot.Index. The state machine may be durable in its own right, as it is in etcd, or may have been
+// rebuilt from the snapshot. Either way, it expects the entries from Applied+1 onward.
 type Stored struct {
 	State    HardState
 	Snapshot Snapshot
@@ -219,7 +220,8 @@ type Message struct {
 // Role is the part that a node currently plays in the cluster.
 type Role uint8
 
-// The roles come from Raft §5.1, except for PreCandidate and Learner, which the dissertation adds.
+// The roles come from Raft §5.1, except for PreCandidate and Learner, which come from Ongaro's
+// dissertation.
 const (
 	Follower Role = iota
 	PreCandidate
@@ -238,7 +240,7 @@ func (r Role) String() string {
 }
 
 // Status summarizes the state of a node. The simulator uses it to check the invariants after every
-// event, and drawings display it.
+// event, and animations display it.
 type Status struct {
 	ID, Term, Vote, Leader uint64 // Leader is 0 if it is not known
 	Role                   Role
@@ -248,10 +250,11 @@ type Status struct {
 	BaseTerm               uint64   // term of the entry before First, or 0 if it is not known
 	Members                []uint64 // current members, sorted, or nil if they never change
 
-	// Match and Next hold a leader's progress for each peer. They are set only with Config.Explain.
+	// Match and Next hold a leader's matchIndex and nextIndex for each peer. They are set only if
+	// Config.Explain is true.
 	Match, Next map[uint64]uint64
 
 	// Timer is the time left until the node campaigns, as a fraction of the longest election timeout.
-	// It is 0 if it is not known.
+	// It is 0 if the time is not known.
 	Timer float64
 }

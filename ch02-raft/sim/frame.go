@@ -19,7 +19,8 @@ type Frame struct {
 	Failure *Violation    `json:"failure,omitempty"`
 }
 
-// A ServerFrame describes one server. If the server is down, it describes only what is on its disk.
+// A ServerFrame describes one server at one moment. For a server that is down, it describes only the
+// contents of the disk.
 type ServerFrame struct {
 	ID       uint64            `json:"id"`
 	Up       bool              `json:"up"`
@@ -36,7 +37,7 @@ type ServerFrame struct {
 	State    []string          `json:"state,omitempty"` // contents of the state machine, such as "a=17"
 	Writing  int               `json:"writing,omitempty"`
 	NextTick int64             `json:"nextTick,omitempty"` // time of the server's next tick
-	Timer    float64           `json:"timer,omitempty"`    // see Status
+	Timer    float64           `json:"timer,omitempty"`    // time until the server campaigns; see Status.Timer
 }
 
 // Down is the role shown for a server that is not running.

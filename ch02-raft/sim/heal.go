@@ -6,10 +6,11 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// In the second phase of a run, all servers are up, no messages are lost, and the timing meets Raft's
-// requirements (§5.6). The cluster must then elect a leader, apply a write on every server, and keep
-// that leader for a while. Delayed messages from the first phase can still depose a leader. If that
-// happens the check starts over, but the deadline stays the same.
+// These constants govern the second phase of a run, in which the cluster must recover from the faults
+// of the first phase. All servers are up, no messages are lost, and the timing meets the requirements
+// of Raft §5.6. The cluster must elect a leader, apply a write on every server, and keep that leader
+// for a while. Delayed messages from the first phase can still depose a leader. If that happens, the
+// check starts over, but the deadline stays the same.
 const (
 	// healTimeouts is the deadline for recovery, in election timeouts. It is generous because
 	// elections are random. With the shortest timeouts, five servers split the vote about half the
@@ -20,14 +21,16 @@ const (
 	// the first phase has arrived.
 	stayTimeouts = 4
 
-	// delayShare limits each message, disk write and apply to 1/delayShare of an election timeout.
+	// delayShare limits the time taken to deliver a message, write to disk or apply entries. Each may
+	// take at most 1/delayShare of an election timeout.
 	delayShare = 20
 )
 
-// healing is the state of the second phase of a run, which has three stages:
+// The healing type holds the state of a run's second phase, in which the faults have stopped and the
+// cluster must recover. The phase has three stages:
 //
 //  1. While probe is 0, the simulator is waiting for a leader to send a test write to.
-//  2. Once probe is set, it waits for that write to be answered, and then applied on every server.
+//  2. Once probe is set, the simulator waits for that write to be answered and applied on every server.
 //  3. Once stayFrom is set, the term must not change between stayFrom and stayTo.
 type healing struct {
 	on       bool
@@ -41,7 +44,8 @@ type healing struct {
 	deposed  int    // number of leaders that did not last until stayTo
 }
 
-// stepHealing starts the second phase, and ends it when the cluster has recovered.
+// stepHealing advances the second phase of a run, in which the cluster must recover from the faults.
+// The first call stops all faults, and later calls check the progress of the recovery.
 func (s *Sim) stepHealing() {
 	h := &s.healing
 	switch {
@@ -62,8 +66,8 @@ func (s *Sim) stepHealing() {
 	}
 }
 
-// checkLeaderStays ends the run if the term has not changed by stayTo. If it changes earlier, the
-// healing phase returns to its first stage.
+// checkLeaderStays checks that a recovered cluster keeps its leader. If the term stays the same until
+// s.healing.stayTo, the run is over. If the term changes earlier, the check for recovery starts again.
 func (s *Sim) checkLeaderStays() {
 	h := &s.healing
 	term := uint64(0)
@@ -74,7 +78,7 @@ func (s *Sim) checkLeaderStays() {
 	switch {
 	case s.now < h.stayFrom:
 		h.term = term
-	case h.term != 0 && term != h.term && !s.changing: // removing the leader starts a new term legitimately
+	case h.term != 0 && term != h.term && !s.changing: // a membership change may legitimately start a new term
 		h.deposed++
 		h.stayFrom, h.term, h.probe = 0, 0, 0
 	case s.now >= h.stayTo:
@@ -114,8 +118,8 @@ func (s *Sim) endFaults() {
 	s.restart(0)
 }
 
-// healed reports whether every member has applied the test write. It sends a new one if none is
-// outstanding.
+// healed reports whether every member has applied the test write that shows that the cluster has
+// recovered. If no test write is outstanding, healed sends a new one.
 func (s *Sim) healed() bool {
 	h := &s.healing
 	s.stopRemoved()
@@ -137,7 +141,7 @@ func (s *Sim) healed() bool {
 }
 
 // sendProbe sends a test write to the leader with the highest term, and returns the ID of the
-// request. It returns 0 if no leader has accepted it.
+// request. It returns 0 if no leader has accepted the write.
 func (s *Sim) sendProbe() uint64 {
 	leader := s.highestLeader()
 	if leader == nil || s.now < s.healing.asked+Tick {
@@ -184,8 +188,8 @@ func (s *Sim) roles() (list []string) {
 	return list
 }
 
-// checkRun checks the properties of the run as a whole, which are the second half of invariant 7 and
-// invariant 10.
+// checkRun checks the properties that concern the run as a whole. These are the second half of
+// [NothingAcknowledgedLost] (invariant 7) and [Linearizability] (invariant 10).
 func (s *Sim) checkRun() {
 	for i := range s.history {
 		if op := &s.history[i]; op.Outcome == Answered && op.Index > s.check.applied {

@@ -26,7 +26,7 @@ type Op struct {
 	Call    int64   `json:"call"`             // number of the event that sent the request
 	Return  int64   `json:"return,omitempty"` // number of the event that returned the response
 	Outcome Outcome `json:"outcome"`
-	Seen    string  `json:"seen,omitempty"`  // value that was read, or the value just before a write
+	Seen    string  `json:"seen,omitempty"`  // value that a read returned, or that a write replaced
 	Index   uint64  `json:"index,omitempty"` // log index of a write, or read index of a read
 }
 
@@ -34,7 +34,7 @@ type Op struct {
 type Outcome uint8
 
 // These are the outcomes. Unknown means that the request timed out or that its server crashed. Such a
-// request may already have been executed, may be executed later, or may never be.
+// request may already have been executed, may be executed later, or may never be executed.
 const (
 	Waiting Outcome = iota
 	Answered
@@ -81,7 +81,7 @@ func (o Op) answer() string {
 }
 
 // Request sends a client's request to the server with the given ID. It returns the request's position
-// in the history, counting from 1, and whether the server accepted it.
+// in the history, counting from 1, and whether the server accepted the request.
 func (c *Cluster) Request(id uint64, op Op) (number uint64, taken bool) {
 	m := c.member(id)
 	if m == nil || !m.up {
@@ -91,7 +91,8 @@ func (c *Cluster) Request(id uint64, op Op) (number uint64, taken bool) {
 	return number, c.call(m, op)
 }
 
-// call sends a request to a server. It returns false if the server will definitely not execute it.
+// call sends a request to a server. It returns false if the server will definitely not execute the
+// request.
 func (c *Cluster) call(m *member, op Op) bool {
 	op.ID, op.Node = uint64(len(c.history)+1), m.id
 	if op.New == "" && op.Kind != "get" {
@@ -173,7 +174,7 @@ func (c *Cluster) giveUpAll(m *member) {
 	}
 }
 
-// register is the Porcupine model of a single key.
+// register models a single key for Porcupine, the linearizability checker.
 var register = porcupine.Model{
 	Init: func() any { return "" },
 	Step: func(state, input, output any) (bool, any) {
@@ -192,14 +193,14 @@ var register = porcupine.Model{
 	},
 }
 
-// Linearizable checks that a history is linearizable, one key at a time. Writes return the value that
-// they replaced, which makes the check stricter. The error lists the requests for the first key that
-// fails, ending with the response that no order can explain.
+// Linearizable checks that a history is linearizable, one key at a time. Each write reports the value
+// that it replaced, which makes the check stricter. The error lists the requests for the first key
+// that fails the check, ending with the response that no sequential order can explain.
 //
 // A write without a response would make the search very slow, because it could have taken effect at
 // any later time. However, every value is written by only one request. If some response contains the
-// value, the write must have taken effect by then. If none does, the write can be left out, because
-// the next answered request for that key would have revealed it.
+// value, the write must have taken effect before that response. If no response does, the write can be
+// left out, because the next answered request for that key would have revealed it.
 func Linearizable(history []Op) error {
 	byKey := map[string][]porcupine.Operation{}
 	var keys []string
@@ -240,7 +241,8 @@ func firstSeen(history []Op) map[string]int64 {
 	return seen
 }
 
-// offendingOps lists the requests for one key, ending with the first response that no order explains.
+// offendingOps lists the requests for one key, ending with the first response that no sequential order
+// of the requests can explain.
 func offendingOps(ops []porcupine.Operation) string {
 	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return int(a.Return - b.Return) })
 	wrong := sort.Search(len(ops), func(n int) bool { return !porcupine.CheckOperations(register, ops[:n]) })

@@ -10,16 +10,16 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// registers is the default application. Each server has a Store, whose keys the clients write, swap
-// and read.
+// The registers type is the default [Application]. Each server has a [Store], whose keys the clients
+// write, compare-and-swap and read.
 type registers struct {
 	machines []*replica
-	truth    Store             // reference state, with every entry that any server has applied
+	truth    Store             // the expected state, which reflects every entry that any server has applied
 	applied  uint64            // index of the last entry in truth
 	placed   map[uint64]uint64 // maps the ID of each committed request to its log index
 }
 
-// replica is the state machine of one server.
+// A replica is the state machine of one server in the default application.
 type replica struct {
 	all     *registers
 	server  Server
@@ -70,7 +70,8 @@ func lastSeen(history []Op, key string) (value string) {
 	return value
 }
 
-// CheckHistory checks the second half of invariant 7, and invariant 10.
+// CheckHistory checks that the servers' final states reflect all committed entries (the second half of
+// invariant 7), and that the history is linearizable (invariant 10).
 func (r *registers) CheckHistory(history []Op) error {
 	want := string(r.truth.Marshal())
 	for _, m := range r.machines {
@@ -91,8 +92,9 @@ func (r *registers) CheckHistory(history []Op) error {
 
 func (r *registers) Close() {}
 
-// take applies an entry to truth, the first time that any server applies it. It returns a violation
-// if the same request has already been committed at another index.
+// take applies an entry to the expected state, r.truth. It is called the first time that any server
+// applies the entry. It returns a *Violation if the same request has already been committed at another
+// index.
 func (r *registers) take(e *Entry) error {
 	r.applied = e.Index
 	if e.Config != 0 {
@@ -271,8 +273,8 @@ func (s *Store) put(key, value string) {
 	s.pairs = slices.Insert(s.pairs, at, pair{key, value})
 }
 
-// Apply executes the command in an entry's data, and returns it along with the previous value of
-// its key. If there is no command, as in a new leader's empty entry, Apply does nothing and returns
+// Apply executes the command in an entry's data, and returns the command along with the previous value
+// of its key. If there is no command, as in a new leader's empty entry, Apply does nothing and returns
 // false.
 func (s *Store) Apply(data []byte) (c Command, before string, ok bool) {
 	if c, ok = ParseCommand(data); !ok {

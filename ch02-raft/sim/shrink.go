@@ -9,9 +9,9 @@ type Shrunk struct {
 	Runs    int // number of runs that the search took
 }
 
-// Shrink searches for a smaller case that violates the same invariant, using at most the given
-// number of runs. It tries removing actions, then servers, then kinds of faults. The search is
-// deterministic.
+// Shrink searches for a smaller case that violates the same invariant as c, using at most the given
+// number of runs. It tries removing actions first, then servers, and then whole kinds of faults. The
+// search is deterministic.
 func Shrink(engine Engine, c Case, failure *Violation, runs int) Shrunk {
 	return ShrinkWith(func(c Case) *Violation {
 		r, _ := Run(engine, c) // an invalid case does not count as a failure
@@ -51,7 +51,8 @@ func (s *shrinker) try(c Case) bool {
 	return true
 }
 
-// dropRest tries to cut the first phase short at the time of the failure.
+// dropRest tries to remove the actions that come after the failure, and to stop all faults at the time
+// of the failure.
 func (s *shrinker) dropRest() {
 	c, at := s.best.Case, s.best.Failure.At
 	c.Actions = slices.DeleteFunc(slices.Clone(c.Actions), func(a Action) bool { return a.At > at })
@@ -59,8 +60,8 @@ func (s *shrinker) dropRest() {
 	s.try(c)
 }
 
-// dropActions tries to remove all actions, then each half, each quarter, and so on down to single
-// actions. It keeps every removal that preserves the failure.
+// dropActions tries to remove all the actions at once, then each half of them, then each quarter, and
+// so on down to single actions. It keeps every removal after which the case still fails.
 func (s *shrinker) dropActions() {
 	for size := len(s.best.Case.Actions); size > 0; size /= 2 {
 		for from := 0; from < len(s.best.Case.Actions); {
@@ -88,7 +89,8 @@ func (s *shrinker) dropServers() {
 	}
 }
 
-// fit adapts a case to a smaller cluster, reassigning the actions of the removed servers to the rest.
+// fit adapts a case to a smaller cluster. Actions that affected the removed servers are reassigned to
+// the remaining servers.
 func fit(c Case, nodes int) Case {
 	all := uint64(1)<<nodes - 1
 	fold := func(id uint64) uint64 {

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// A Sim runs a case, one event at a time.
+// A Sim simulates the run that a [Case] describes, one event at a time.
 //
 // Invariants:
 //  1. The case determines everything that happens. Nothing depends on real time, on goroutine
@@ -35,7 +35,7 @@ type Sim struct {
 	elections int64 // number of elections that watchElections has already seen
 }
 
-// clock is a server's own clock.
+// A clock is a server's own clock, which may run faster or slower than virtual time.
 type clock struct {
 	next   int64 // time of the next tick
 	period int64
@@ -56,7 +56,8 @@ type diskFaults struct {
 // An Option changes what a run reports, without affecting what happens in it.
 type Option func(*Sim)
 
-// Explain makes the engine report its rules in Ready.Rules, and fill Status.Match and Status.Next.
+// Explain is an [Option] that makes the engine report the Raft rules that it follows in Ready.Rules,
+// and fill in Status.Match and Status.Next.
 func Explain(s *Sim) { s.config.Explain = true }
 
 // To returns an Option that sends every event to sink.
@@ -108,7 +109,8 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	title := fmt.Sprintf("engine %s, %d servers, seed %d", plan.Engine, plan.Nodes, plan.Seed)
 	s.emit(trace.Event{Kind: trace.Run, Value: plan.Seed, Text: title})
 
-	// A link's stream does not depend on the size of the cluster, so it survives shrinking.
+	// A link's random numbers do not depend on the size of the cluster, so they stay the same when
+	// Shrink removes servers.
 	s.links = make([]link, plan.Nodes*plan.Nodes)
 	for from := range uint64(plan.Nodes) {
 		for to := range uint64(plan.Nodes) {
@@ -144,7 +146,7 @@ func (s *Sim) Step() bool {
 	return !s.done && s.failed == nil
 }
 
-// guard calls f, and reports a panic as a violation of the engine's contract.
+// guard calls f. If f panics, guard reports the panic as a violation of [EngineContract].
 func (s *Sim) guard(f func()) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -189,8 +191,8 @@ func (s *Sim) step() {
 	}
 }
 
-// happen executes a queued event. Writes, applies and restarts are skipped if the server has started
-// again since they were scheduled.
+// happen executes a queued event. An event that completes a write, applies entries or restarts a server
+// is skipped if the server has restarted since the event was scheduled.
 func (s *Sim) happen(e event) {
 	m := s.member(e.node)
 	switch e.kind {
@@ -233,7 +235,7 @@ func (s *Sim) Stats() Stats {
 // Hash returns the hash of all events so far.
 func (s *Sim) Hash() trace.Hash { return s.hash }
 
-// stream is a small random number generator (splitmix64).
+// A stream is a small random number generator (splitmix64).
 type stream uint64
 
 func newStream(seed, number uint64) stream { return stream(trace.Mix(seed, number+1)) }
@@ -254,7 +256,7 @@ func (d *stream) between(low, high int64) int64 {
 	return low + int64(d.next()%uint64(high-low+1))
 }
 
-// happens returns true with a probability of perMille in 1000.
+// happens returns true with probability perMille/1000.
 func (d *stream) happens(perMille int) bool {
 	return perMille > 0 && d.between(0, 999) < int64(perMille)
 }

@@ -8,7 +8,7 @@ import (
 
 // This file implements the random side of a run: the network, the timing of disks, and the faults.
 
-// link is the connection from one server to another.
+// A link is the connection from one server to another, in one direction.
 type link struct {
 	dice   stream
 	cut    bool
@@ -26,7 +26,7 @@ func (s *Sim) link(from, to uint64) *link {
 	return &s.links[int(from-1)*len(s.members)+int(to-1)]
 }
 
-// post sends a message. It is either lost, or delivered once or twice after a random delay.
+// post sends a message. The message is either lost, or delivered once or twice after a random delay.
 func (s *Sim) post(m Message) {
 	l, r := s.link(m.From, m.To), &s.plan.Rates
 	sent := s.seq
@@ -105,7 +105,8 @@ func (s *Sim) apply(m *member) {
 	s.queue.push(event{at: s.now + took, kind: applyEnds, node: m.id, arg: m.life})
 }
 
-// applied makes the state machine durable and compacts the log, if either is due.
+// applied is called after a server has applied entries. If enough entries have accumulated, it makes
+// the state machine durable (Rates.KeepEvery) and compacts the log (Rates.CompactEvery).
 func (s *Sim) applied(m *member) {
 	r := &s.plan.Rates
 	if r.KeepEvery > 0 && m.applied >= m.kept+r.KeepEvery {
@@ -116,8 +117,9 @@ func (s *Sim) applied(m *member) {
 	}
 }
 
-// stop crashes a server, and restarts it after down microseconds unless down is 0. draw is a random
-// number that determines how much of the pending writes survives.
+// stop crashes a server. The down argument is the number of microseconds until the server restarts, or
+// 0 if no restart should be scheduled. The draw argument is a random number that determines how much of
+// the unsynced data survives.
 func (s *Sim) stop(m *member, draw uint64, down int64) {
 	if !m.up {
 		return
@@ -136,9 +138,9 @@ func (s *Sim) stop(m *member, draw uint64, down int64) {
 	}
 }
 
-// wholeWrites uses draw to choose how many of the pending writes survive, and returns the number of
-// records in them. It ignores Readies that have nothing to write. Explain produces more of those, and
-// must not change the course of a run.
+// wholeWrites uses the random number draw to choose how many of the pending writes survive a crash, and
+// returns the number of records in those writes. It ignores Readies that have nothing to write, because
+// the [Explain] option produces more such Readies and must not change the course of a run.
 func wholeWrites(d *disk, draw uint64) (count int) {
 	ends := []int{0}
 	for _, rd := range d.writing {
@@ -150,7 +152,7 @@ func wholeWrites(d *disk, draw uint64) (count int) {
 	return ends[draw%uint64(len(ends))]
 }
 
-// act executes an action.
+// act executes a scheduled fault or client request.
 func (s *Sim) act(a Action) {
 	if a.Kind == Put || a.Kind == CAS || a.Kind == Get || a.Kind == Request {
 		s.request(a)
@@ -243,7 +245,8 @@ func (s *Sim) cut(a Action, m *member) {
 	}
 }
 
-// cutsLink reports whether an action on m cuts the link between two servers.
+// cutsLink reports whether the action a, aimed at server m, cuts the link from one given server to the
+// other.
 func cutsLink(a Action, m, from, to *member) bool {
 	switch a.Kind {
 	case Partition:
@@ -281,15 +284,16 @@ func (s *Sim) setCuts() {
 	}
 }
 
-// lag delays all messages to a server by extra microseconds. An extra of 0 removes the delay.
+// lag delays all messages to a server by the given number of microseconds. A value of 0 removes the
+// delay.
 func (s *Sim) lag(to uint64, extra int64) {
 	for _, from := range s.members {
 		s.link(from.id, to).extra = extra
 	}
 }
 
-// watchElections checks whether a new leader has been elected, and if so schedules the next of the
-// faults that are waiting for one.
+// watchElections checks whether a new leader has been elected. If so, it schedules the next fault in
+// s.electionFaults, which holds the faults that are meant to hit a new leader.
 func (s *Sim) watchElections() {
 	if s.stats.Elections == s.elections {
 		return
@@ -338,8 +342,9 @@ func (s *Sim) request(a Action) {
 	}
 }
 
-// claimedLeader looks at the servers that believe they are the leader, and returns the one with the
-// lowest or the highest term. If there are none, it returns server 1.
+// claimedLeader returns the ID of a server that believes it is the leader. If there are several, it
+// picks the one with the lowest term if lowest is true, and the one with the highest term otherwise. If
+// there are none, it returns 1.
 func (s *Sim) claimedLeader(lowest bool) uint64 {
 	found, term := uint64(1), uint64(0)
 	for _, m := range s.members {
@@ -361,8 +366,9 @@ type event struct {
 	// the message, and for requestTimesOut it is the ID of the request.
 	node uint64
 
-	// arg is the server's life for writeEnds, applyEnds and serverRestarts, the time of sending for
-	// messageArrives, the cut's ID for cutHeals, and the duration for electionFaultBegins.
+	// The meaning of arg depends on kind. For writeEnds, applyEnds and serverRestarts, it is the number
+	// of times that the server had started (member.life). For messageArrives it is the time of sending,
+	// for cutHeals the ID of the networkCut, and for electionFaultBegins the duration of the fault.
 	arg uint64
 
 	msg   Message
@@ -384,9 +390,9 @@ const (
 	diskRecovers
 )
 
-// queue is a priority queue of events, ordered by time. The heap holds only small keys, so it is
-// cheap to reorder. The events themselves stay in reusable slots, which lets a run without requests
-// avoid allocating.
+// A queue is a priority queue of events, ordered by time. The heap holds only small keys, so it is
+// cheap to reorder. The events themselves stay in reusable slots, so that a run without client requests
+// does not need to allocate memory.
 //
 // Invariant: slots[i] is in use if and only if exactly one key in heap refers to it.
 type queue struct {

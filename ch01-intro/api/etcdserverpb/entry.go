@@ -15,9 +15,9 @@ import (
 // mismatched wire type. In addition, field 2 of a Request is a method such as "PUT", which is not a
 // valid encoding of the v2 request that an InternalRaftRequest would have there.
 //
-// For an InternalRaftRequest, raftReq is set. If it embeds a v2 request, v2 is set too, and is the
-// one to execute. For a bare Request, only v2 is set. If the data is neither, err includes the
-// errors from both decoders, and the server must not guess what the entry means.
+// For an InternalRaftRequest, raftReq is set. If raftReq embeds a v2 request, v2 is set too, and the
+// caller should execute v2. For a bare Request, only v2 is set. If the data is neither, err includes
+// the errors from both decoders, and the server must not guess what the entry means.
 //
 // The empty entry that a new leader appends has no request, so callers must check for empty data
 // first. The value of a large put aliases data rather than being copied.

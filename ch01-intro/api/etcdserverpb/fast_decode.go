@@ -6,7 +6,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// largeValueBytes is the size at which copying a value starts to cost more than locating it.
+// largeValueBytes is the size above which it is cheaper to locate a put's value in the encoded
+// request, and to share those bytes, than to copy the value.
 const largeValueBytes = 2 << 10
 
 // unmarshalSharingValue is like UnmarshalVT, except that the value of a large put aliases data.

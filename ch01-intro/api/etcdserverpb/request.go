@@ -3,8 +3,9 @@ package etcdserverpb
 import "insideetcd/ch01-intro/api/wire"
 
 // A Request is a v2 API request in the form that it takes in the Raft log. An etcd 3.4 server also
-// uses it internally, to set member attributes and the cluster version and for SYNC, so every 3.4
-// log contains some. [DecodeRaftEntry] explains how they are told apart from InternalRaftRequests.
+// uses Requests internally, to set member attributes and the cluster version and to expire v2 keys
+// (the SYNC method), so every 3.4 log contains some. [DecodeRaftEntry] explains how they are told
+// apart from InternalRaftRequests.
 //
 // All fields except the two pointers are always encoded, even if they are zero. Decoding ignores
 // unknown fields, but rejects a known field with the wrong wire type.

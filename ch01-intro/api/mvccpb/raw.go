@@ -23,7 +23,8 @@ import (
 //  1. If the encoding is well formed, every accessor returns the same result as Decode.
 //  2. Accessors never allocate or panic. If the bytes are corrupt, they return the field if it
 //     comes before the corruption, and zero otherwise. Only Decode reports an error.
-//  3. The results of Key and Value alias the receiver. They keep it alive, and must not be modified.
+//  3. The results of Key and Value share the receiver's memory, which they keep from being garbage
+//     collected. They must not be modified.
 type RawKeyValue []byte
 
 // Field numbers of KeyValue.
@@ -56,8 +57,8 @@ func (r RawKeyValue) Version() int64 { return r.intField(fieldVersion) }
 // Lease returns the ID of the lease that the key is attached to, or 0 if there is none.
 func (r RawKeyValue) Lease() int64 { return r.intField(fieldLease) }
 
-// WithoutValue returns a copy of r with the value removed, as a keys-only range needs. If r has no
-// value, it returns r itself.
+// WithoutValue returns a copy of r with the value removed, for use in a keys-only range response.
+// If r has no value, WithoutValue returns r itself.
 func (r RawKeyValue) WithoutValue() RawKeyValue {
 	value := r.last(tagValue)
 	if value == nil {
@@ -98,8 +99,8 @@ type Header struct {
 	HasOtherFields                       bool // whether there is a lease or an unknown field
 }
 
-// Header reads all the header fields in one pass. ok reports whether r is well formed, in which
-// case Decode would succeed.
+// Header reads all the header fields in one pass. ok reports whether r is well formed, that is,
+// whether Decode would succeed.
 func (r RawKeyValue) Header() (h Header, ok bool) {
 	for rest := []byte(r); len(rest) > 0; {
 		tag, n, size := firstField(rest)

@@ -33,8 +33,8 @@ func MarshalTo[M Message](m M, b []byte) (int, error) {
 }
 
 // appendTag appends a field's tag. It is faster than protowire.AppendTag, because the compiler can
-// compute the tag of a constant field number. That matters because logs, streams and snapshots
-// write so many.
+// compute the tag of a constant field number. The speed matters because logs, streams and snapshots
+// contain a great many tags.
 func appendTag(b []byte, field protowire.Number, typ protowire.Type) []byte {
 	return appendVarint(b, protowire.EncodeTag(field, typ))
 }

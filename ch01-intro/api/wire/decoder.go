@@ -11,10 +11,11 @@ import (
 // and is reported by Err. Any value that is read after an error is zero.
 //
 // Invariants:
-//  1. buf runs from the start of the outermost message to the end of this one, and at is the offset
-//     of the next unread byte. Offsets in errors therefore match a hex dump of the whole input.
+//  1. buf runs from the start of the outermost message to the end of the message being decoded, and
+//     the field named at holds the offset of the next unread byte. Offsets in errors therefore match
+//     a hex dump of the whole input.
 //  2. pending is true if a tag has been read but its value has not. Next skips such a value.
-//  3. After an error, at is len(buf), which ends the iteration.
+//  3. After an error, at == len(buf), which ends the iteration.
 type Decoder struct {
 	message  string
 	buf      []byte
@@ -40,7 +41,7 @@ func NewDecoder(message string, b []byte) Decoder {
 }
 
 // Aliasing returns a copy of d whose Bytes method returns slices of the input rather than copies. The
-// decoded message then owns the input, and the caller must never modify it again.
+// decoded message then owns the input, so the caller must never modify the input again.
 func (d Decoder) Aliasing() Decoder {
 	d.aliasing = true
 	return d

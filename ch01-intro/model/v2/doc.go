@@ -14,5 +14,5 @@
 // [Event] or an [Error], whose JSON encoding is the body of the HTTP response.
 //
 // A real server has two trees that share one index, one for the clients' keys and one for its own
-// data. This package models only the first, which is why a Tree can start at any index.
+// data. This package models only the clients' tree, which is why a Tree can start at any index.
 package v2

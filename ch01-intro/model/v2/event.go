@@ -86,9 +86,9 @@ type Watch struct {
 // if it is for the watched path, if it is below that path and the watch is recursive, or if it
 // removes a directory that contains the path.
 //
-// The rules are looser for events that happened before the watch was created. These match even if
-// they are for hidden nodes, and the removal of a directory matches even if the watched path did
-// not exist.
+// The rules are looser for events that happened before the watch was created. Such an event matches
+// even if it is for a hidden node (one whose name begins with an underscore), and the removal of a
+// directory matches even if the watched path did not exist.
 //
 // The only possible error is EventsCleared, which means that w.Since had already dropped out of the
 // history when the watch was created.
@@ -126,8 +126,8 @@ func concerns(e *Event, p string, recursive, isPast bool) bool {
 	return false
 }
 
-// isHidden reports whether key, which is below p, is hidden from a watch on p. That is the case if
-// any path element after p begins with an underscore.
+// isHidden reports whether key, a path below p, is hidden from a watch on p. A key is hidden if any
+// of its path elements after p begins with an underscore.
 func isHidden(key, p string) bool {
 	return strings.Contains(path.Join("/", key[len(p):]), "/_")
 }

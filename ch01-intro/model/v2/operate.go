@@ -57,8 +57,8 @@ func (t *Tree) Create(p string, w Write) (*Event, error) {
 	return t.put("create", clean(p), w)
 }
 
-// CreateInOrder creates a node in the directory p, and names it after its index. The name is padded
-// to 20 digits, so sorting the names puts the nodes in order of creation.
+// CreateInOrder creates a node in the directory p, using the node's own index as its name. The name is
+// padded to 20 digits, so sorting the names puts the nodes in order of creation.
 func (t *Tree) CreateInOrder(p string, w Write) (*Event, error) {
 	return t.Create(path.Join(p, fmt.Sprintf("%020d", t.index+1)), w)
 }
@@ -160,8 +160,8 @@ func (t *Tree) compare(p, prevValue string, prevIndex uint64) (node, error) {
 	return n, nil
 }
 
-// CompareAndDelete deletes a file under the same conditions as [Tree.CompareAndSwap]. For the root it
-// returns NotAFile, with an empty cause, rather than RootReadOnly.
+// CompareAndDelete deletes a file under the same conditions as [Tree.CompareAndSwap]. If p is the
+// root, the error is NotAFile with an empty cause, rather than RootReadOnly.
 func (t *Tree) CompareAndDelete(p, prevValue string, prevIndex uint64) (*Event, error) {
 	p = clean(p)
 	if _, err := t.compare(p, prevValue, prevIndex); err != nil {
@@ -188,8 +188,8 @@ func (t *Tree) Delete(p string, dir, recursive bool) (*Event, error) {
 	return t.delete("delete", p), nil
 }
 
-// delete removes a node. In the event, the node has no value, and its modifiedIndex is that of the
-// deletion.
+// delete removes the node at p. In the returned event, the node has no value, and its modifiedIndex
+// is the index of the deletion.
 func (t *Tree) delete(action, p string) *Event {
 	prev := t.show(p, 0)
 	last := &Node{Key: p, Dir: prev.Dir, CreatedIndex: prev.CreatedIndex, ModifiedIndex: t.index + 1}
@@ -197,9 +197,9 @@ func (t *Tree) delete(action, p string) *Event {
 }
 
 // Advance moves the clock forward to now, and removes the nodes that have expired, in order of
-// expiry. It returns one event for each of them. An expired directory takes its contents with it. A
-// real server removes nodes slightly later, because its leader checks the clock only twice a
-// second.
+// expiry. It returns one event for each expired node. When a directory expires, its contents are
+// removed too. A real server removes nodes slightly later, because its leader checks the clock only
+// twice a second.
 func (t *Tree) Advance(now time.Time) []*Event {
 	if now.After(t.now) {
 		t.now = now

@@ -61,8 +61,8 @@ func (t *Tree) Hash() uint64 {
 
 func clean(p string) string { return path.Join("/", p) }
 
-// find returns the node at the cleaned path p. If there is none, the error names the first component
-// that is missing, or that is a file where a directory is needed.
+// find returns the node at the cleaned path p. If there is no such node, the error names the first
+// path element that either is missing or is a file where a directory is needed.
 func (t *Tree) find(p string) (node, *Error) {
 	if n, ok := t.nodes[p]; ok {
 		return n, nil
@@ -95,7 +95,7 @@ func isBelow(p, dir string) bool {
 	return p != dir && strings.HasPrefix(p, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// remove removes a node with everything below it, and returns their paths.
+// remove removes the node at p and everything below it, and returns the removed paths.
 func (t *Tree) remove(p string) (gone []string) {
 	for other := range t.nodes {
 		if other == p || isBelow(other, p) {
@@ -115,9 +115,9 @@ func (t *Tree) makeDir(p string) {
 	t.nodes[p] = node{isDir: true, created: t.index + 1, modified: t.index + 1}
 }
 
-// show converts the node at p to its response form, including depth levels of descendants, or all
-// of them if depth is negative. Children whose names begin with an underscore are hidden. They are
-// never listed, but can still be read by their full path.
+// show converts the node at p to the form used in responses. It includes descendants down to the
+// given depth, or all of them if depth is negative. Children whose names begin with an underscore are
+// hidden. They are never listed, but can still be read by their full path.
 func (t *Tree) show(p string, depth int) *Node {
 	n := t.nodes[p]
 	shown := &Node{Key: p, Dir: n.isDir, ModifiedIndex: n.modified, CreatedIndex: n.created}
@@ -157,8 +157,8 @@ func (t *Tree) record(e *Event) *Event {
 	return e
 }
 
-// Skip advances the index to the given value. It accounts for changes to a server's other tree, which
-// shares the same index.
+// Skip advances the index to the given value. A real server has a second tree for its own data, which
+// shares the index, and Skip accounts for the changes to that tree.
 func (t *Tree) Skip(index uint64) {
 	for t.index < index {
 		t.record(&Event{isRefresh: true}) // a placeholder that no watch matches

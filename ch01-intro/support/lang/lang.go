@@ -30,7 +30,7 @@ const (
 var All = []Language{English, Traditional, Simplified}
 
 // A Text holds the same statement in English and in Traditional Chinese. If it is a format string,
-// both versions must use the same verb for each argument, which TestTextsSayTheSame checks.
+// both versions must use the same formatting verb for each argument. TestTextsSayTheSame checks this.
 type Text struct{ EN, ZH string }
 
 // In returns the text in language l.
@@ -51,8 +51,8 @@ func (l Language) String() string { return [...]string{"en", "zh-TW", "zh-CN"}[l
 // Name returns the name of the language in that language.
 func (l Language) Name() string { return [...]string{"English", "繁體", "简体"}[l] }
 
-// Document returns the file name of a Markdown document in this language. For "README", it might
-// return "README.md" or "README.zh-CN.md".
+// Document returns the file name of the named Markdown document in language l. For example, "README"
+// becomes "README.md" in English and "README.zh-CN.md" in Simplified Chinese.
 func (l Language) Document(name string) string {
 	if l == English {
 		return name + ".md"
@@ -85,8 +85,8 @@ func Preferred() Language {
 	return l
 }
 
-// parse converts a locale to a Language. For Chinese, the locale's writing system selects the form,
-// and a bare "zh" means Simplified.
+// parse converts a locale to a Language. For Chinese, the locale's writing system decides between
+// Traditional and Simplified, and a bare "zh" means Simplified.
 func parse(locale string) (l Language, ok bool) {
 	name, _, _ := strings.Cut(locale, ".")
 	tag, err := language.Parse(name)

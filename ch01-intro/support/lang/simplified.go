@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 )
 
-// General-purpose converters get some of the vocabulary in a text about etcd wrong, so the project
-// has its own two tables. They cover only what the texts use, and a test fails if a character is
-// missing.
+// These two tables convert Traditional Chinese to Simplified Chinese. The project has its own tables
+// because general-purpose converters get some of etcd's vocabulary wrong. The tables cover only the
+// words and characters that the project uses, and a test fails if a character is missing.
 var (
 	//go:embed words.txt
 	words string
@@ -19,8 +19,8 @@ var (
 	characters string
 )
 
-// twoMeanings takes the place of a translation in words.txt when the right one depends on the
-// context.
+// twoMeanings takes the place of a translation in words.txt when the right translation depends on
+// the context.
 const twoMeanings = "?"
 
 // Simplify converts text from the characters and vocabulary of Taiwan to those of mainland China.
@@ -53,7 +53,8 @@ func convert(text string) (simplified string, unsettled []string) {
 type entry struct{ from, to string }
 
 // longestEntry returns the longest table entry that is a prefix of text. If there is none, it returns
-// an entry for the first character, which is marked as unsettled if it is Chinese.
+// an entry for the first character. That entry maps a Chinese character to twoMeanings, so that
+// [Unsettled] reports it, and maps any other character to itself.
 func longestEntry(text string) entry {
 	first, size := utf8.DecodeRuneInString(text)
 	for _, e := range entries()[first] {

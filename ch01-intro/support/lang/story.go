@@ -11,7 +11,7 @@ import (
 type Story struct {
 	Out     io.Writer
 	In      Language
-	Picture *Picture // collects the frames, or nil if they are not needed
+	Picture *Picture // collects the frames of the animation; nil if no animation is needed
 }
 
 const indent = "   "
@@ -28,7 +28,7 @@ func (s Story) Explain(text Text, args ...any) {
 	}
 }
 
-// Show prints an event, wrapping the line if it is too long.
+// Show prints one line of untranslated output, wrapping the line if it is too long.
 func (s Story) Show(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	parts := Fold(line, pageWidth)

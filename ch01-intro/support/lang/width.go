@@ -23,7 +23,8 @@ func Fit(text string, columns int) string {
 
 func isWide(r rune) bool { return terminal.RuneWidth(r) == 2 }
 
-// pageWidth is the number of columns available for text. With the indentation, a line has 100.
+// pageWidth is the number of columns available for text. Including the indentation, a line is at most
+// 100 columns wide.
 const pageWidth = 97
 
 // Fold wraps a line into parts that are at most width columns wide, where possible. It breaks English
@@ -32,8 +33,8 @@ const pageWidth = 97
 func Fold(line string, width int) (parts []string) {
 	var (
 		begin   int // offset at which the current part begins
-		end     int // offset of the last place where it could be broken
-		columns int // its width so far
+		end     int // offset of the last place where the current part could be broken
+		columns int // width of the current part so far
 		before  rune
 	)
 	for at, r := range line {

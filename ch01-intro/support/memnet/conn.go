@@ -90,15 +90,15 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 // A buffer holds the bytes traveling in one direction of a connection, in a ring of fixed size.
 //
 // Invariants:
-//  1. It holds at most len(ring) bytes.
+//  1. The buffer holds at most len(ring) bytes.
 //  2. Bytes written before closeWrite are read before io.EOF is returned.
-//  3. Every change closes the changed channel, which wakes all blocked calls.
+//  3. Every update closes b.changed, which wakes all blocked calls.
 type buffer struct {
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced whenever the fields below change
 
 	ring       []byte
-	start, len int   // the contents are the len bytes at start, and may wrap around
+	start, len int   // offset and length of the contents in ring, which may wrap around
 	writeErr   error // if not nil, returned by all further writes
 	readErr    error // if not nil, returned by reads once there are no bytes left
 

@@ -22,8 +22,8 @@ var ErrRefused = errors.New("memnet: connection refused")
 
 // A Network connects hosts. Its methods are safe for concurrent use.
 type Network struct {
-	// RoundTrip is how long a dial takes. Bytes take half as long to arrive. It must be set before
-	// the first dial.
+	// RoundTrip is how long a dial takes. Written bytes take half as long to arrive. RoundTrip must
+	// be set before the first dial.
 	RoundTrip time.Duration
 
 	bufferBytes int
@@ -81,8 +81,9 @@ func (h Host) Listen(addr string) (net.Listener, error) {
 	return l, nil
 }
 
-// DialContext connects to the listener at addr, ignoring network. If the link is cut, it blocks
-// until the link is healed or ctx is done, as TCP does when its packets are lost.
+// DialContext connects to the listener at addr. The network argument is ignored. If the link between
+// the hosts is cut, DialContext blocks until the link is healed or ctx is done, as TCP does when its
+// packets are lost.
 func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: err} }
 	if h.n.RoundTrip > 0 {
@@ -110,8 +111,8 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 	}
 }
 
-// connect makes one attempt to connect. If the link is cut, it instead returns a channel that is
-// closed the next time any link is healed.
+// connect makes one attempt to connect to addr. If the link is cut, connect returns no connection, but
+// a channel that is closed the next time any link is healed.
 func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err error) {
 	n := h.n
 	n.mu.Lock()
@@ -182,7 +183,7 @@ func (n *Network) Reset(a, b string) {
 	}
 }
 
-// Open returns how many connections are open. A connection counts until one end closes it.
+// Open returns the number of open connections. A connection is open until either end closes it.
 func (n *Network) Open() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -17,29 +17,30 @@ import (
 // failure is the value with which Must panics.
 type failure struct{ error }
 
-// Must ends the scene if err is not nil. It keeps error handling from cluttering the calls that a
-// scene is meant to show.
+// Must aborts the running scene if err is not nil. It keeps error handling from cluttering the calls
+// that a scene is meant to show.
 func Must(err error) {
 	if err != nil {
 		panic(failure{err})
 	}
 }
 
-// Get returns value, or ends the scene if err is not nil.
+// Get returns value, or aborts the running scene if err is not nil.
 func Get[T any](value T, err error) T {
 	Must(err)
 	return value
 }
 
-// Check ends the scene with an error if holds is false. what describes the claim being checked.
+// Check aborts the running scene with an error if holds is false. The what argument describes the
+// claim being checked.
 func Check(holds bool, what string) {
 	if !holds {
 		Must(errors.New("does not hold: " + what))
 	}
 }
 
-// play runs the scene and returns the exit status. The whole scene runs even if only some of its
-// paragraphs are printed.
+// play runs the scene and returns the exit status. If paragraphs is not nil, only those paragraphs of
+// the output are printed, although the whole scene still runs.
 func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 	defer func() {
 		switch v := recover().(type) {
@@ -69,8 +70,8 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 	return 0
 }
 
-// draw prints the scene's picture as JSON. If the scene fails, the failure becomes part of the
-// picture, so that readers can see the effect of a planted bug.
+// draw runs the scene and prints its animation (a lang.Picture) as JSON. If the scene fails, the
+// failure becomes part of the animation, so that readers can see the effect of a deliberate bug.
 func (s Scene) draw(out io.Writer) (status int) {
 	var picture lang.Picture
 	var failure strings.Builder
@@ -105,8 +106,9 @@ type Step struct {
 }
 
 // PlaySteps returns a function for Scene.Play that runs the steps in order, stopping at the first
-// failure, and then prints the closing text. It separates the steps with empty lines, so that
-// `labs without` can show each changed line under the claim that it belongs to.
+// failure, and then prints the closing text. The steps are separated by empty lines, so that the
+// `labs without` command, which compares the output with and without a bug, can show each changed
+// line under the claim that it belongs to.
 func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {

@@ -34,8 +34,8 @@ type Scene struct {
 	Section string    // section of the book, such as "6.2.3", or "" if the book does not cover it
 	About   lang.Text // short description for the list of scenes
 
-	// Play runs the scene. If it cannot continue, or if something that it claims turns out to be
-	// false, it either returns an error or fails through Must or Check.
+	// Play runs the scene. If the scene cannot continue, or if one of its claims turns out to be
+	// false, Play either returns an error or aborts by calling Must or Check.
 	Play func(lang.Story) error
 
 	// Virtual makes Play run in virtual time (see inVirtualTime).
@@ -155,7 +155,7 @@ func Suggest(story lang.Story, typed string, names []string) {
 	}
 }
 
-// Similar returns up to eight of the names that begin with what was typed, or that differ from it
+// Similar returns up to eight of the names that either begin with the typed string or differ from it
 // in at most two characters.
 func Similar(typed string, names []string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}

@@ -66,7 +66,8 @@ func (t Tour) play(story lang.Story) error {
 	return nil
 }
 
-// play prints the part's scene behind a bar, which sets it apart from the narration.
+// play prints the output of the part's scene with a vertical bar in the left margin, which sets it
+// apart from the narration.
 //
 // It runs the scene by starting this program again, because a scene in virtual time exits its process
 // when it is done (see inVirtualTime).
@@ -78,7 +79,7 @@ func (p Part) play(story lang.Story) error {
 	args := append(strings.Fields(p.Scene), "-lang", story.In.String())
 	output, err := exec.Command(self, args...).CombinedOutput()
 
-	// The output is printed even if the scene failed, because it ends with the reason.
+	// Print the output even if the scene failed, because the output ends with the reason.
 	for line := range strings.SplitSeq(strings.Trim(string(output), "\n"), "\n") {
 		fmt.Fprintln(story.Out, strings.TrimSpace("│ "+line))
 	}

@@ -6,6 +6,6 @@ import "time"
 
 var processStart = time.Now()
 
-// CPUTime returns the time since this process started. On systems without getrusage it stands in for
-// the CPU time, which is good enough on an idle machine.
+// CPUTime returns the time since this process started. This system has no getrusage, so the elapsed
+// time stands in for the CPU time. The approximation is good enough on an idle machine.
 func CPUTime() time.Duration { return time.Since(processStart) }

@@ -21,14 +21,15 @@ const (
 	pollInterval = 10 * time.Millisecond
 )
 
-// Process is a program that runs in the background, usually a server. Only Binary is required.
+// A Process is a program that runs in the background, usually a server. Only the Binary field is
+// required.
 //
 // After the process has exited, its fields may be changed and it may be launched again. The methods
 // are safe for concurrent use, except that none may run concurrently with Launch.
 type Process struct {
 	Binary  string
 	Args    []string
-	Environ []string // variables in addition to those that Command sets
+	Environ []string // environment variables to add to those that [Command] sets
 	WorkDir string   // if empty, the caller's working directory
 
 	// LogFile collects the standard output and standard error of all launches. If it is empty, Launch
@@ -88,8 +89,8 @@ func (p *Process) openLog() (*os.File, error) {
 	return os.OpenFile(p.LogFile, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 }
 
-// Await calls ready until it returns nil. If the process exits or ReadyWithin passes first, Await
-// returns an error that includes the log.
+// Await calls ready repeatedly until ready returns nil. If the process exits or p.ReadyWithin elapses
+// first, Await returns an error that includes the process's log.
 func (p *Process) Await(ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(p.ReadyWithin, readyTimeout))
 	defer cancel()
@@ -99,8 +100,8 @@ func (p *Process) Await(ready func(context.Context) error) error {
 	return nil
 }
 
-// Poll calls ready at the given interval until it returns nil. It returns an error if the process
-// exits or ctx is done first.
+// Poll calls ready at the given interval until ready returns nil. Poll returns an error if the
+// process exits or ctx is done first.
 func (p *Process) Poll(ctx context.Context, interval time.Duration, ready func(context.Context) error) error {
 	for {
 		err := ready(ctx)
@@ -122,7 +123,7 @@ func (p *Process) Signal(signal os.Signal) error { return p.cmd.Process.Signal(s
 
 // Stop sends SIGTERM, as a service manager does, waits for the process to exit, and returns its exit
 // status. If that takes more than 20 seconds, Stop kills the process and returns an error. Windows
-// has no such signal, so there Stop kills the process immediately.
+// has no SIGTERM, so on Windows Stop kills the process immediately.
 func (p *Process) Stop() (string, error) {
 	if runtime.GOOS == "windows" {
 		p.Kill()
@@ -155,11 +156,11 @@ func (p *Process) Close() {
 	_ = os.Remove(p.LogFile)
 }
 
-// Done returns a channel that is closed when the process of the latest launch has exited.
+// Done returns a channel that is closed when the most recently launched process has exited.
 func (p *Process) Done() <-chan struct{} { return p.exited }
 
-// ExitStatus returns a text such as "exit status 1" or "signal: killed", or "" if the process has not
-// exited.
+// ExitStatus returns a string such as "exit status 1" or "signal: killed", or "" if the process has
+// not exited.
 func (p *Process) ExitStatus() string {
 	select {
 	case <-p.exited:
@@ -169,7 +170,7 @@ func (p *Process) ExitStatus() string {
 	}
 }
 
-// PID returns the process ID of the latest launch.
+// PID returns the ID of the most recently launched process.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
 // Log returns the last 16 KiB of the log file, or "" if there is none.

@@ -18,8 +18,8 @@ const allTests = "INSIDEETCD_ALL"
 // is a failure.
 func All() bool { return os.Getenv(allTests) != "" }
 
-// Size returns the number of seeds or cases that a test should use, which is full if [All] is true,
-// and sample otherwise.
+// Size returns the number of seeds or cases that a test should use. It returns the full argument if
+// [All] reports true, and the sample argument otherwise.
 func Size[N int | int64 | uint64](sample, full N) N {
 	if All() {
 		return full
@@ -35,8 +35,8 @@ func Long(t T) {
 	}
 }
 
-// T is the subset of [testing.TB] that this package uses. It spares commands that start servers
-// from linking package testing.
+// T is the subset of [testing.TB] that this package uses. It exists so that commands that start
+// servers do not have to link package testing.
 type T interface {
 	Helper()
 	Cleanup(func())
@@ -46,8 +46,9 @@ type T interface {
 	Fatalf(format string, args ...any)
 }
 
-// Reference returns the path of the reference server, Debian's etcd 3.4. If it or any of the other
-// named programs is not installed, Reference skips the test, or fails it if [All] is true.
+// Reference returns the path of the reference server, Debian's etcd 3.4. If that server or any of the
+// programs named in others is not installed, Reference skips the test, or fails the test if [All]
+// reports true.
 func Reference(t T, others ...string) (etcd string) {
 	t.Helper()
 	for _, program := range append(others, "etcd") {
@@ -90,8 +91,8 @@ func requireVersion34(program, versionArg string) error {
 	return nil
 }
 
-// NewReference prepares a reference server with its data in dir, but does not start it. The server
-// is closed when the test ends.
+// NewReference prepares a reference server (Debian's etcd 3.4) with its data in dir, but does not
+// start it. The server is closed when the test ends.
 func NewReference(t T, dir string, flags ...string) *Server {
 	t.Helper()
 	s, err := New(Reference(t), dir, flags...)

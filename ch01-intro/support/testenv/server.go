@@ -6,9 +6,9 @@
 //
 // and uses etcd.ClientAddr until the test ends.
 //
-// Process launches any program in the background, and every server in this project's tests and tools
-// is launched with it. Server adds the addresses, flags and health checks of an etcd member. Command
-// is for programs that the caller waits for, such as etcdctl.
+// [Process] launches any program in the background, and every server in this project's tests and
+// tools is launched with it. [Server] adds the addresses, flags and health checks of an etcd member.
+// [Command] is for programs that the caller waits for, such as etcdctl.
 //
 // The package must not import this project's protobuf messages, because final/interop links it
 // together with the official client, which registers the same names.
@@ -26,8 +26,8 @@ import (
 )
 
 // A Server is the process of one etcd member. It can be started repeatedly, and its fields may be
-// changed while it is stopped. If a flag appears twice in Args, the last value wins. Its methods
-// are not safe for concurrent use.
+// changed while it is stopped. If a flag appears twice in Args, the last value wins. A Server is not
+// safe for concurrent use.
 type Server struct {
 	Process
 	Dir        string // data directory

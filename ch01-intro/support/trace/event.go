@@ -38,7 +38,7 @@
 // elections, and its apply events also carry the request's ID in value.
 //
 // Two traces with the same [Hash] describe the same run. The hash ignores text and events of kind
-// rule, so it does not depend on whether the engine explains its rules.
+// rule, so it does not depend on whether the Raft implementation reports the rules that it applies.
 //
 // The format is defined in event.go. The code that converts and merges the files of real servers is
 // in file.go, and picture.go prints traces in human-readable forms.
@@ -58,7 +58,7 @@ import (
 // Version is the schema version that this package writes, and the latest one that it can read.
 const Version = 1
 
-// Kind identifies the type of an event. The package comment describes each one.
+// Kind identifies the type of an event. The package comment describes each kind.
 type Kind string
 
 // These are the kinds of events in schema version 1.
@@ -103,8 +103,9 @@ type Event struct {
 	Text  string `json:"text,omitempty"`  // human-readable detail, which programs must not rely on
 	Place string `json:"place,omitempty"` // source location, if the event came from a real server
 
-	// Values describes the state that a rule depended on. Each key is a fragment of source code,
-	// and its value is the note to display on a line that contains the fragment.
+	// Values annotates the source code of a Raft rule with the state that the rule depended on. Each
+	// key is a fragment of source code, and its value is the note to display next to a line that
+	// contains the fragment.
 	Values map[string]string `json:"values,omitempty"`
 }
 
@@ -149,9 +150,9 @@ func (w *Writer) Flush() error {
 	return errors.Join(w.err, w.buffer.Flush())
 }
 
-// Read reads an entire trace, or a file of hops that a server has written. It ignores an incomplete
-// last line, which a crash can leave behind. Any other invalid line causes an error that gives the
-// line number.
+// Read reads an entire trace. It also accepts the file that a real server writes (see hop.File), and
+// converts that file's lines to events. Read ignores an incomplete last line, which a crash can leave
+// behind. Any other invalid line causes an error that gives the line number.
 func Read(r io.Reader) ([]Event, error) {
 	var events []Event
 	var server serverRun

@@ -79,8 +79,9 @@ func (r *serverRun) event(h hop.Hop) (Event, bool) {
 	return e, true
 }
 
-// Merge combines the traces of several servers into one, ordered by their wall clocks. It renumbers
-// the servers and the requests from 1, in the order in which they appear in the given traces.
+// Merge combines the traces of several servers into one, in which the events are ordered by wall-clock
+// time. It renumbers the servers and the requests from 1, in the order in which they appear in the
+// given traces.
 func Merge(traces ...[]Event) []Event {
 	var merged []Event
 	servers, requests := numbers{}, numbers{}

@@ -12,22 +12,23 @@ import (
 )
 
 // BridgeFile is the path of the bridge, a table that maps etcd's declarations to this project's and
-// back. Its columns are the fields of [Row]. A cell separates multiple items with ", ", and
-// contains "-" if it has none.
+// back. Its columns are the fields of [Row]. Multiple items in a cell are separated by ", ", and a
+// cell with no items contains "-".
 const BridgeFile = "ch01-intro/support/walk/bridge.tsv"
 
-// The bridge refers to two releases of etcd: the one that the book describes, and a current one,
-// whose Raft library is versioned separately.
+// These are the release tags that the links in [BridgeFile] point to. BookTag is the etcd release that
+// the book describes, TodayTag is a current release, and raftTag is the matching release of the Raft
+// library, which is now versioned separately.
 const (
 	BookTag  = "v3.3.8"
 	TodayTag = "v3.7.1"
 	raftTag  = "v3.7.0"
 )
 
-// A Row lists the places where one piece of functionality is implemented.
+// A Row lists the places where one piece of functionality is implemented, in etcd and in this project.
 type Row struct {
-	Walk        string  // ID of the walk that explains it
-	Book, Today []Place // in the two releases of etcd; written as path:symbol:line, or as just a path
+	Walk        string  // ID of the walk (guided reading) that explains the functionality
+	Book, Today []Place // places in the etcd releases BookTag and TodayTag, written as path:symbol:line or path
 	Ours        []Name
 	Note        lang.Text // may be empty
 }
@@ -45,11 +46,12 @@ type Name struct {
 	Line int
 }
 
-// A Bridge holds the rows of the table, in the order of the book.
+// A Bridge holds the rows of [BridgeFile], the table that maps etcd's declarations to this project's.
+// The rows are in the order of the book.
 type Bridge []Row
 
-// ReadBridge reads the table, and locates each of this project's names in the source tree. The
-// error lists every mistake on a line of its own.
+// ReadBridge reads the table in [BridgeFile], and finds where each of this project's names is
+// declared in the source tree. If the table has mistakes, the error lists each on a line of its own.
 func ReadBridge(top fs.FS) (Bridge, error) {
 	text, err := fs.ReadFile(top, BridgeFile)
 	if err != nil {
@@ -81,7 +83,7 @@ func ReadBridge(top fs.FS) (Bridge, error) {
 	return bridge, r.joined()
 }
 
-// About returns the rows that mention d. If any of them belong to walk w, it returns only those.
+// About returns the rows that mention d. If some of those rows belong to walk w, About omits the rest.
 func (b Bridge) About(w Walk, d Declaration) Bridge {
 	rows := slices.DeleteFunc(slices.Clone(b), func(r Row) bool {
 		return !slices.ContainsFunc(r.Ours, func(n Name) bool { return n.File == d.File && n.Line == d.Line })
@@ -153,7 +155,7 @@ func (r *bridgeReader) find(name string) (found Name, ok bool) {
 			return Name{Name: name, File: folder}, true
 		}
 		if r.declared[folder] == nil {
-			r.declared[folder], _ = Declarations(r.top, folder) // syntax errors are the compiler's business
+			r.declared[folder], _ = Declarations(r.top, folder) // leave syntax errors to the compiler
 		}
 		if d, ok := r.declared[folder][symbol]; ok {
 			return Name{Name: name, File: d.File, Line: d.Line}, true
@@ -167,7 +169,7 @@ func (r *bridgeReader) find(name string) (found Name, ok bool) {
 func Declared(top fs.FS, name string) (found []Name) {
 	for pkg, folders := range packageFolders(top) {
 		for _, folder := range folders {
-			declared, _ := Declarations(top, folder) // syntax errors are the compiler's business
+			declared, _ := Declarations(top, folder) // leave syntax errors to the compiler
 			for symbol, d := range declared {
 				if strings.HasSuffix("."+pkg+"."+symbol, "."+name) {
 					found = append(found, Name{Name: pkg + "." + symbol, File: d.File, Line: d.Line})

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// part identifies a kind of section in a walk. The constants are in the order in which the sections
+// A part identifies a kind of section in a walk. The constants are in the order in which the sections
 // must appear.
 type part int
 
@@ -48,7 +48,7 @@ var (
 	generated   = regexp.MustCompile(`(?s)<!-- generated[^>]*-->\n.*?<!-- end -->`)
 )
 
-// partOf returns the kind of part that a heading introduces, or false if the heading is not
+// partOf returns the kind of section that a heading introduces. ok is false if the heading is not
 // recognized.
 func partOf(heading string, l lang.Language) (p part, ok bool) {
 	if stopHeading.MatchString(heading) {
@@ -68,8 +68,8 @@ type reader struct {
 	mistakes
 }
 
-// Parse parses the text of the walk that w.Chapter, w.ID and w.In identify. The error lists every
-// mistake on a line of its own, with the file name and line number.
+// Parse parses text as the walk that w.Chapter, w.ID and w.In identify. If the text has mistakes, the
+// error lists each on a line of its own, with the file name and line number.
 func Parse(w Walk, text string) (Walk, error) {
 	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes: mistakes{file: w.File()}}
 	text = WithoutGenerated(text)
@@ -166,7 +166,7 @@ func (r *reader) stop(heading []string, body Text, line int) {
 	r.walk.Stops = append(r.walk.Stops, s)
 }
 
-// think parses the closing questions, and checks that each one has an answer.
+// think parses the questions in a walk's closing "Think" section, and checks that each has an answer.
 func (r *reader) think(t Text) {
 	r.walk.Think = t
 	begins := append(numbered.FindAllStringIndex(t.Markdown, -1), []int{len(t.Markdown)})
@@ -181,7 +181,8 @@ func (r *reader) think(t Text) {
 	}
 }
 
-// marks checks that the "← N" marks in the output refer to existing stops, in ascending order.
+// marks checks the "← N" marks in the output of the walk's "Try it" section. Each N must be the number
+// of an existing [Stop], and the numbers must be in ascending order.
 func (r *reader) marks() {
 	last := 0
 	for _, line := range r.walk.Try.Output {
@@ -205,8 +206,8 @@ func (t Text) Prose() string {
 // blankLines returns only the line breaks of text.
 func blankLines(text string) string { return strings.Repeat("\n", strings.Count(text, "\n")) }
 
-// prose checks that t is not empty and contains no code blocks other than diagrams, and returns it
-// trimmed.
+// prose checks that t is not empty and contains no code blocks other than diagrams. It returns t
+// without leading and trailing empty lines.
 func (r *reader) prose(t Text) Text {
 	if t.trim().Markdown == "" {
 		r.add(t.Line, "no text")

@@ -13,8 +13,9 @@ import (
 )
 
 // Read returns the walks of all chapters in one language. They are in the order of the book, with
-// each "Why so?" walk after the other walks for its section. A walk that has mistakes is omitted,
-// and the error lists each mistake with its file name and line number.
+// each "Why so?" walk (which explains a design decision) after the other walks for its section. A
+// walk that has mistakes is omitted, and the error lists each mistake with its file name and line
+// number.
 func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 	files, _ := fs.Glob(top, "ch*/book/en/*.*") // the pattern is well-formed
 	if len(files) == 0 {
@@ -37,7 +38,7 @@ func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 	return walks, errors.Join(errs...)
 }
 
-// read parses one walk. If it is a translation, read also checks it against the English version.
+// read parses one walk. If the walk is a translation, it is also checked against the English version.
 func read(top fs.FS, w Walk) (Walk, error) {
 	if !walkID.MatchString(w.ID) {
 		return w, fmt.Errorf("%s:1: a walk is named like 2.2.md, 3.1.5a.md or 6.2.1-btree.md", w.File())
@@ -84,7 +85,7 @@ func compare(w, english Walk) error {
 	return e.joined()
 }
 
-// mistakes collects the errors found in one file, and prefixes each with its position.
+// A mistakes value collects the errors found in one file, and prefixes each with its position.
 type mistakes struct {
 	file string
 	errs []error

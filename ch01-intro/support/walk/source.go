@@ -15,8 +15,8 @@ import (
 )
 
 // Find resolves the name of a file or folder that is mentioned in a document in dir. It tries the
-// name relative to dir and then relative to the root, and returns its path from the root, or "" if
-// it does not exist. A name that ends in a slash must be a folder.
+// name relative to dir and then relative to the root of top. It returns the path from the root, or ""
+// if there is no such file or folder. A name that ends in a slash must refer to a folder.
 func Find(top fs.FS, dir, name string) string {
 	for _, found := range []string{path.Join(dir, name), path.Clean(name)} {
 		if info, err := fs.Stat(top, found); err == nil && (info.IsDir() || !strings.HasSuffix(name, "/")) {
@@ -47,8 +47,8 @@ func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	return declared[s.Symbol], err
 }
 
-// EmptiedByLabs finds the functions whose bodies the labs ask students to write. It maps each one,
-// in the form "folder Function", to the IDs of those labs.
+// EmptiedByLabs finds the functions whose bodies the labs ask students to write. The result maps each
+// function, written as "folder Function", to the IDs of the labs that ask for it.
 func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 	labs := map[string][]string{}
 	files, _ := fs.Glob(top, "labs/*/lab.json") // the pattern is well-formed
@@ -77,8 +77,8 @@ func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 	return labs, nil
 }
 
-// A Span selects a range of lines, from the first one that contains First to the next one that
-// contains Last. If Last is empty, it selects a single line. Unlike line numbers, a Span stays
+// A Span selects a range of lines, from the first line that contains First to the next line that
+// contains Last. If Last is empty, the Span selects a single line. Unlike line numbers, a Span stays
 // valid when nearby code changes.
 type Span struct{ First, Last string }
 
@@ -104,9 +104,9 @@ const (
 	Gap // the first of a run of lines that are left out
 )
 
-// Select classifies each line of d.Source. The first line of code is always shown, as are the spans
-// and any closing brackets that directly follow them. If there are no spans, all of the code is
-// shown.
+// Select decides how each line of d.Source is treated in an excerpt. The first line of code is always
+// shown, as are the spans and any closing brackets that directly follow them. If there are no spans,
+// all of the code is shown.
 func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 	code := withoutComments(d.Source)
 	kinds := make([]LineKind, len(code))
@@ -140,8 +140,8 @@ func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 	return kinds, nil
 }
 
-// Excerpt returns the lines that [Declaration.Select] shows, without comments and with "…" for each
-// gap.
+// Excerpt returns the lines that [Declaration.Select] marks as shown, without their comments. Each run
+// of omitted code is replaced by "…".
 func (d Declaration) Excerpt(spans []Span) (lines []string, err error) {
 	kinds, err := d.Select(spans)
 	code := withoutComments(d.Source)
@@ -171,8 +171,8 @@ func indexFrom(lines []string, begin int, text string) int {
 	return begin
 }
 
-// closes reports whether a line is empty, or consists only of brackets and commas and is indented
-// by at least indent.
+// closes reports whether a line is empty, or consists only of brackets and commas after at least
+// indent characters of indentation.
 func closes(line string, indent int) bool {
 	onlyBrackets := strings.Trim(line, "\t })(,") == ""
 	return line == "" || onlyBrackets && len(line)-len(strings.TrimLeft(line, "\t ")) >= indent

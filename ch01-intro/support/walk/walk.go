@@ -40,7 +40,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Walk is one parsed walk in one language.
+// A Walk is a parsed guided reading of the code for one section of the book, in one language.
 type Walk struct {
 	Chapter   string // the chapter's folder, such as "ch02-raft"
 	ID        string // such as "2.2", "3.1.5a" or "6.2.1-btree"
@@ -49,12 +49,12 @@ type Walk struct {
 	Intro     Text
 	Questions []string // the questions listed in Intro
 	Try       Example
-	Stops     []Stop    // Stops[0] is stop 1
-	Without   Example   // may be empty
+	Stops     []Stop    // the declarations to visit; Stops[0] is stop 1
+	Without   Example   // the "Without this rule" section, which may be empty
 	Bugs      []Example // bugs in the version of etcd that the book describes
 	Think     Text
 	Answers   int   // number of answered questions in Think
-	Cues      []Cue // the comments that they were parsed from also remain in the text
+	Cues      []Cue // links to animations; the comments that define them also remain in the text
 }
 
 // File returns the path of the walk, relative to the root of the repository.
@@ -68,7 +68,7 @@ func (w Walk) FileIn(l lang.Language) string {
 // Section returns the number of the book's section, such as "3.1.5".
 func (w Walk) Section() string { return walkID.FindStringSubmatch(w.ID)[1] }
 
-// IsWhy reports whether this is a "Why so?" walk.
+// IsWhy reports whether w explains a design decision. The titles of such walks begin with "Why so?".
 func (w Walk) IsWhy() bool { return strings.Contains(w.ID, "-") }
 
 // Examples returns all of the walk's examples, in order.
@@ -86,16 +86,16 @@ type Example struct {
 	Line     int      // line number of the heading
 	Before   Text     // text before the commands, which may be empty
 	Commands []string // to be run from the root of the repository
-	ByHand   bool     // whether the commands cannot be run by a test, as a code block marked "try" indicates
-	Output   []Line   // an excerpt of what they print
+	ByHand   bool     // whether the code block is marked "try", meaning that tests cannot run the commands
+	Output   []Line   // an excerpt of what the commands print
 	Text     Text
 }
 
-// A Line is one line of expected output. On its own, "…" matches any number of lines, and within a
-// line it matches any text.
+// A Line is one line of expected output. A line that consists only of "…" matches any number of lines.
+// Within a longer line, "…" matches any text.
 type Line struct {
 	Text string
-	Stop int // number of the stop that explains the line, or 0
+	Stop int // number of the [Stop] that explains the line, or 0 if none does
 }
 
 // A Stop is a declaration that a walk shows and explains.
@@ -108,10 +108,11 @@ type Stop struct {
 	Text    Text
 }
 
-// withoutCommand is the prefix of the command that runs a scene with a planted bug.
+// withoutCommand is the prefix of the command that plants a bug in the code and runs a demonstration
+// to show its effect. The bug's ID follows the prefix.
 const withoutCommand = "go run ./labs without "
 
-// Planted returns the IDs of the planted bugs that the example's commands demonstrate.
+// Planted returns the IDs of the bugs that the example's commands plant in the code on purpose.
 func (e Example) Planted() (ids []string) {
 	for _, c := range e.Commands {
 		if id, ok := strings.CutPrefix(c, withoutCommand); ok {

@@ -178,7 +178,7 @@ func (p *Player) timeout(args Words) {
 	p.bench.GiveUp(p.request(args.At(0)))
 }
 
-// server parses the number of a server.
+// server parses word as the ID of a server. It aborts the command if there is no such server.
 func (p *Player) server(word string) uint64 {
 	id := parseNumber(word)
 	if !slices.Contains(p.bench.Servers(), id) {
@@ -187,7 +187,7 @@ func (p *Player) server(word string) uint64 {
 	return id
 }
 
-// runningServer parses the number of a server that must be running.
+// runningServer is like the server method, but also aborts the command if the server is not running.
 func (p *Player) runningServer(word string) uint64 {
 	id := p.server(word)
 	if !p.bench.Up(id) {

@@ -12,12 +12,13 @@ import (
 	"strings"
 )
 
-// This file contains the parts of a player that do not depend on the kind of cluster. The player in
-// chapter 3 uses them too.
+// This file contains the parts of a script player that do not depend on the kind of cluster. The
+// player in chapter 3 uses them too.
 
-// Execute resets out and calls do with the words of each line of commands. It returns what do has
-// written to out, or "ok" if that is nothing. If do calls [Failf] or panics, Execute skips the
-// remaining lines, and reports the problem both in the output and as an error.
+// Execute resets out, splits each line of commands into words, and passes the words to the function
+// do. It returns what that function has written to out, or "ok" if nothing was written. If the
+// function calls [Failf] or panics, Execute skips the remaining lines, and reports the problem both
+// in the output and as an error.
 func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output string, err error) {
 	out.Reset()
 	for line := range strings.Lines(commands) {
@@ -39,14 +40,14 @@ func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output
 // Failure is the value with which [Failf] panics.
 type Failure struct{ err error }
 
-// Failf aborts the current command with an error, much as t.Fatalf aborts a test. That keeps the
-// commands free of error handling for their arguments. Failf may only be called while a command is
+// Failf aborts the current command with an error, much as t.Fatalf aborts a test. This spares the
+// commands from handling errors in their arguments. Failf may only be called while a command is
 // being executed.
 func Failf(format string, args ...any) {
 	panic(Failure{fmt.Errorf(format, args...)})
 }
 
-// errPanic marks a panic that did not come from Failf, for example one in the engine.
+// errPanic marks a panic that did not come from Failf, for example a panic in the Raft implementation.
 var errPanic = errors.New("panic")
 
 // catch calls f, and returns an error if f calls Failf or panics.
@@ -64,7 +65,8 @@ func catch(f func()) (err error) {
 	return nil
 }
 
-// Words is a command, or its arguments. The methods call [Failf] if a word is missing or malformed.
+// Words holds the words of a script command, or just its arguments. Its methods call [Failf] if a word
+// is missing or malformed.
 type Words []string
 
 // At returns word i, counting from 0.
@@ -75,7 +77,7 @@ func (w Words) At(i int) string {
 	return w[i]
 }
 
-// Number returns word i as a number, which is small enough to be converted to an int.
+// Number parses word i as a number. The result is always small enough to be converted to an int.
 func (w Words) Number(i int) uint64 {
 	return parseNumber(w.At(i))
 }
@@ -119,15 +121,15 @@ func (o Options) Number(name string, fallback uint64) uint64 {
 	return parseNumber(o[name])
 }
 
-// Header holds the properties of a message that a filter can test.
+// A Header holds the properties by which [Select] can filter a message.
 type Header struct {
 	From, To uint64
 	Kind     string
 	Seq      uint64
 }
 
-// Select splits messages into those that the filter chooses and the rest, keeping their order. An
-// empty filter chooses all of them. The package comment describes filters.
+// Select splits messages into those that match the filter and those that do not, keeping their order.
+// An empty filter matches every message. The package comment describes the syntax of filters.
 func Select[M any](messages []M, filter Words, headerOf func(M) Header) (chosen, rest []M) {
 	options := filter.Options("n", "from", "to", "kind", "seq")
 	limit := int(options.Number("n", math.MaxInt))

@@ -18,8 +18,9 @@ func (p *Player) wire(Words) {
 	}
 }
 
-// log prints each server's log. An entry is shown as its index, term and effect, and is enclosed in
-// parentheses if it is not on disk yet. A vertical bar follows the last committed entry.
+// log prints each server's log. An entry is shown as its index, its term and its command, as in
+// "2/t1:x=5", and is enclosed in parentheses if it is not on disk yet. A vertical bar follows the last
+// committed entry.
 func (p *Player) log(Words) {
 	for _, s := range p.bench.Frame().Servers {
 		fmt.Fprintf(&p.out, "S%d", s.ID)
@@ -86,7 +87,8 @@ func (p *Player) history(Words) {
 	}
 }
 
-// expect checks one expectation of the script.
+// expect implements the script's expect command, which fails unless the cluster is in the state that
+// args describe.
 func (p *Player) expect(args Words) {
 	switch what := args.At(0); {
 	case what == "leader":
@@ -148,7 +150,7 @@ func compare(what string, got any, want string) {
 	}
 }
 
-// leader returns the running leader with the highest term, or 0 if no server leads.
+// leader returns the ID of the running leader with the highest term, or 0 if there is no leader.
 func (p *Player) leader() uint64 {
 	var leader sim.ServerFrame
 	for _, s := range p.bench.Frame().Servers {

@@ -18,12 +18,13 @@ type Player struct {
 	bench  *sim.Bench
 	hidden map[string]bool
 	out    bytes.Buffer
-	fatal  error // the violation or panic that ended the script, if any
+	fatal  error // the invariant violation or panic that ended the script, if any
 
-	recorder *recorder // if not nil, receives the events instead of out
+	recorder *recorder // if not nil, events are sent here instead of being printed to out
 }
 
-// NewPlayer returns a Player for the given engine. The first command creates its cluster.
+// NewPlayer returns a Player for the given Raft implementation. The Player creates its cluster when it
+// executes its first command.
 func NewPlayer(engine sim.Engine) *Player {
 	return &Player{engine: engine, hidden: map[string]bool{"sends": true, "terms": true, "saves": true, "rules": true}}
 }
@@ -47,7 +48,7 @@ func (p *Player) Play(lines string) (output string, err error) {
 	return output, cmp.Or(err, p.fatal)
 }
 
-// execute runs one command. If there is no cluster yet, it starts the default one first.
+// execute runs one command. If there is no cluster yet, it first starts one with the default settings.
 func (p *Player) execute(command Words) {
 	c, known := commands[command[0]]
 	if !known {
@@ -59,8 +60,9 @@ func (p *Player) execute(command Words) {
 	c.do(p, command[1:])
 }
 
-// effect describes what a command does to the cluster, and therefore how it is recorded. A move is
-// the unit of a recording, such as one tick, one message or one crash.
+// An effect describes what a command does to the cluster, and therefore how the command is recorded.
+// A recording consists of moves, each of which is one small change, such as a tick, the delivery of a
+// message or a crash.
 type effect int
 
 const (
@@ -70,7 +72,8 @@ const (
 	manyMoves                // The command calls Player.moved after each of its moves.
 )
 
-// commands is the table of commands, which the package comment explains.
+// commands maps the name of each script command to its effect and its implementation. The package
+// comment describes the commands.
 var commands = map[string]struct {
 	effect effect
 	do     func(p *Player, args Words)
@@ -109,7 +112,7 @@ var commands = map[string]struct {
 	"expect":  {noChange, (*Player).expect},
 }
 
-// withServer turns a method of the bench into a command whose argument is a server.
+// withServer turns a method of sim.Bench into a script command whose argument is the ID of a server.
 func withServer(method func(*sim.Bench, uint64)) func(*Player, Words) {
 	return func(p *Player, args Words) {
 		method(p.bench, p.server(args.At(0)))
@@ -123,7 +126,7 @@ func withTwoServers(method func(*sim.Bench, uint64, uint64)) func(*Player, Words
 	}
 }
 
-// topics are the arguments of show and hide, with the kinds of events that they select.
+// topics maps each argument of the show and hide commands to the kinds of events that it selects.
 var topics = map[string][]trace.Kind{
 	"messages": {trace.Deliver, trace.Drop},
 	"sends":    {trace.Send},
@@ -145,7 +148,8 @@ func (p *Player) setHidden(names Words, hidden bool) {
 	}
 }
 
-// Event prints an event unless its topic is hidden. While recording, it records the event instead.
+// Event prints an event, unless the script has hidden events of that kind. If p has a recorder, the
+// event is recorded instead.
 func (p *Player) Event(e trace.Event) {
 	if p.recorder != nil {
 		p.recorder.Event(e)
@@ -159,8 +163,8 @@ func (p *Player) Event(e trace.Event) {
 	fmt.Fprintln(&p.out, record.Line(e))
 }
 
-// moved is called after each tick and each message within a command. It gives the recorder a chance
-// to abort the command.
+// moved tells the recorder, if there is one, that a command has just ticked a clock or handled a
+// message. The recorder may then abort the command.
 func (p *Player) moved() {
 	if p.recorder != nil {
 		p.recorder.moved()

@@ -10,14 +10,16 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// An Act is a command with which the reader intervenes in a scene. It is executed once the run has
-// made After moves, and replaces everything that would have happened from then on.
+// An Act is a command with which the reader interrupts a scene, for example to crash a server. It is
+// executed when the number of moves so far (ticks, deliveries and other small changes) reaches After.
+// The rest of the scene's own commands are then skipped.
 type Act struct {
 	After   int
 	Command string
 }
 
-// Acts are untrusted input, so the size of a recording is limited.
+// The reader's commands (see [Act]) are untrusted input, so these constants limit the size of a
+// recording.
 const (
 	maxActs     = 100
 	maxCommand  = 60 // in bytes
@@ -25,11 +27,12 @@ const (
 	maxInFlight = 300 // messages
 )
 
-// errEnough aborts a command partway through, because the next act is due or the recording has ended.
+// errEnough aborts a command partway through, either because it is time to execute the reader's next
+// command (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
-// Record plays the scene, interrupting it with the given acts, and returns a recording of every step.
-// After each act, the cluster keeps running on its own for a while.
+// Record plays the scene and returns a recording of every step. The acts are commands with which the
+// reader interrupts the scene. After each of them, the cluster keeps running on its own for a while.
 func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
 	if len(acts) > maxActs {
 		return record.Recording{}, fmt.Errorf("scenario: %d acts; a run has at most %d", len(acts), maxActs)
@@ -44,11 +47,12 @@ func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) 
 	return r.Recording, err
 }
 
-// recorder plays commands, and interrupts them when an act is due.
+// A recorder plays and records a scene's commands, and interrupts them to execute the commands that
+// the reader has added (see [Act]).
 type recorder struct {
 	*record.Recorder
 	player  *Player
-	acts    []Act  // acts that have not been executed yet
+	acts    []Act  // the reader's commands that have not been executed yet
 	command string // the command being played
 }
 
@@ -95,7 +99,8 @@ func (r *recorder) act() error {
 	return r.play(keepRunning...)
 }
 
-// play executes commands until the next act is due.
+// play executes and records the given commands, one per line. It stops early if it is time to execute
+// the reader's next command (see [Act]), or if the recording has ended.
 func (r *recorder) play(lines ...string) error {
 	for _, line := range lines {
 		words := strings.Fields(line)
@@ -123,8 +128,9 @@ func (r *recorder) enough() bool {
 	return bench != nil && (r.Full || bench.Err() != nil || len(r.acts) > 0 && r.Next.Moves >= r.acts[0].After)
 }
 
-// moved records a move, and aborts the current command if the next act is due or the recording is
-// over.
+// moved records the tick, delivery or other change that has just happened. It aborts the current
+// command if it is time to execute the reader's next command (see [Act]), or if the recording has
+// ended.
 func (r *recorder) moved() {
 	frame := r.player.bench.Frame()
 	r.Moved(r.command, frame)

@@ -110,9 +110,9 @@ func In(script string, language lang.Language) string {
 	return out.String()
 }
 
-// Run plays a script, and returns it with the actual output in place of the recorded output. The
-// error reports failed expectations, violated invariants and any differences between the two
-// outputs.
+// Run plays a script, and returns the script's text with the actual output in place of the recorded
+// output. The error reports failed expectations, violated invariants and any differences between the
+// two outputs.
 func Run(engine sim.Engine, script string) (output string, err error) {
 	return Replay(script, NewPlayer(engine).Play)
 }

@@ -9,9 +9,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Scene is the part of a script from one cluster command to the next.
+// A Scene is the part of a script that runs on one cluster. It extends from one "cluster" command to
+// the next.
 type Scene struct {
-	Name       string // the script's name, with a suffix for all but its first scene, as in "figure8-2"
+	Name       string // the script's name, with a suffix after the script's first scene, as in "figure8-2"
 	Script     string
 	Paragraphs []Paragraph
 }
@@ -65,14 +66,15 @@ func comment(lines string) (title, text lang.Text) {
 		}
 	}
 
-	// The text is displayed next to pages in which a bare § refers to the book, so name the paper.
+	// The text appears next to pages in which a bare § refers to the book, so say that these section
+	// numbers refer to the Raft paper.
 	text.EN = strings.ReplaceAll(text.EN, "(§", "(Raft paper §")
 	text.ZH = strings.ReplaceAll(text.ZH, "（§", "（論文§")
 	return title, text
 }
 
-// keepRunning runs a cluster for longer than any election timeout, so that the reader can see the
-// consequences of an act.
+// keepRunning holds the commands that run a cluster for longer than any election timeout, so that
+// readers can see the consequences of a command that they have added (see [Act]).
 var keepRunning = []string{"deliver", "run 30"}
 
 // NewScene returns a scene in which a new cluster runs undisturbed. The settings are the arguments of

@@ -17,7 +17,8 @@ type Engine struct{}
 // Name returns "paper".
 func (Engine) Name() string { return "paper" }
 
-// Start starts a server from its disk. It returns an error if no server could have stored that state.
+// Start starts a server from the contents of its disk. It returns an error if no correct server could
+// have stored those contents.
 func (Engine) Start(cfg sim.Config, disk sim.Stored) (sim.Node, error) {
 	server, err := paper.New(paper.Config{
 		ID:             cfg.ID,
@@ -81,7 +82,8 @@ func (n *node) Step(m sim.Message) {
 	n.server.Step(paper.Message{From: m.From, To: m.To, Term: m.Term, Body: body})
 }
 
-// Compact panics on an error, because the simulator must compact only entries that it has applied.
+// Compact passes a snapshot to the server. It panics on an error, because the simulator must compact
+// only entries that it has applied.
 func (n *node) Compact(index uint64, state []byte) {
 	if err := n.server.Compact(index, state); err != nil {
 		panic(err)
@@ -114,7 +116,8 @@ func (n *node) Ready() (sim.Ready, bool) {
 	return r, true
 }
 
-// withFields adds the numeric fields of m to the values that are displayed for a rule.
+// withFields adds the term and the numeric fields of m to values, and returns values. The map holds the
+// notes that are displayed next to the source code of a Raft rule (see trace.Event.Values).
 func withFields(values map[string]string, m sim.Message) map[string]string {
 	if m.Body == nil {
 		return values

@@ -19,12 +19,12 @@ const (
 	largestFile = 64 << 20 // in bytes
 )
 
-// WriteCase runs a case and writes a recording of its final events to file. It returns the shell
-// command that opens the recording at its last step. Because the file holds the results rather than
-// the case, it shows what this program did, including any planted bug or student's code, even when a
-// different program displays it.
+// WriteCase runs a simulator case and writes a recording of its final events to file. It returns the
+// shell command that opens the recording at its last step. The file holds the results rather than the
+// case, so the viewer does not have to run the case again. The recording therefore shows what this
+// program did, even if the program contains a deliberate bug or a student's code.
 func WriteCase(file string, engine sim.Engine, c sim.Case) (command string, err error) {
-	// The first run only counts the events, so that the second knows when to start recording.
+	// The first run only counts the events, so that the second run knows when to start recording.
 	var all trace.Log
 	if _, err := sim.Run(engine, c, sim.Explain, sim.To(&all)); err != nil {
 		return "", err

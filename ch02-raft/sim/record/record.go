@@ -21,18 +21,19 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// A Recording holds every step of a run. Logs and texts rarely change from one step to the next, so
-// they are stored once and the steps refer to them by index.
+// A Recording holds every step of a run, for playback as an animation. The nodes' logs and the texts
+// rarely change from one step to the next, so they are stored once and the steps refer to them by index.
 type Recording struct {
 	Steps    []Step      `json:"steps"`
 	Messages []Message   `json:"messages"`
 	Logs     [][]Entry   `json:"logs"`
 	Texts    []lang.Text `json:"texts"` // Texts[0] is empty
-	Start    int         `json:"start"` // step to show first: the reader's last command, or the failure
+	Start    int         `json:"start"` // step to show first, which is the reader's last command or the failure
 	Full     bool        `json:"full"`  // whether the run was cut short by a size limit
 }
 
-// A Step describes one move and the state of the cluster after it.
+// A Step describes one move and the state of the cluster after it. A move is a single change, such as a
+// clock tick, the arrival of a message or a crash.
 type Step struct {
 	Moves     int      `json:"moves"`               // number of moves so far
 	Paragraph int      `json:"paragraph,omitempty"` // number of the script's current paragraph
@@ -40,9 +41,9 @@ type Step struct {
 	Story     Text     `json:"story,omitempty"`     // the paragraph's comment, or the details of a violation
 	Sentence  Text     `json:"sentence"`
 	Subject   uint64   `json:"subject,omitempty"` // node that the sentence is about
-	Lines     []string `json:"lines"`             // the events as a script prints them, or else the command
+	Lines     []string `json:"lines"`             // the move's events as text, or else its command
 	Routine   bool     `json:"routine,omitempty"` // whether the move was an uneventful tick or message
-	Rule      *Rule    `json:"rule,omitempty"`    // the most significant rule that was followed
+	Rule      *Rule    `json:"rule,omitempty"`    // the most significant Raft rule that was followed
 
 	Nodes    []Node      `json:"nodes"`
 	Cuts     [][2]uint64 `json:"cuts,omitempty"`
@@ -57,7 +58,7 @@ type Text int
 type Rule struct {
 	Name   string            `json:"name"`
 	Node   uint64            `json:"node"`
-	Values map[string]string `json:"values,omitempty"` // see trace.Event
+	Values map[string]string `json:"values,omitempty"` // the state that the rule depended on; see trace.Event
 }
 
 // A Node holds the parts of a [sim.ServerFrame] that the animation shows.
@@ -80,7 +81,8 @@ type Entry struct {
 	Synced bool   `json:"synced"`
 }
 
-// A Message travels between two nodes. It is sent in step Sent, and arrives or is lost in step Ended.
+// A Message travels between two nodes. Sent is the index of the step in which it is sent, and Ended is
+// the index of the step in which it arrives or is lost.
 type Message struct {
 	sim.Contents
 	Seq   uint64 `json:"seq"`
@@ -89,12 +91,12 @@ type Message struct {
 	Term  uint64 `json:"term"`
 	Kind  string `json:"kind"`
 	Sent  int    `json:"sent"`
-	Ended int    `json:"ended,omitempty"` // 0 if it is still in flight when the recording ends
+	Ended int    `json:"ended,omitempty"` // 0 if the message is still in flight when the recording ends
 	Lost  bool   `json:"lost,omitempty"`
 }
 
-// Find returns the index of the first step in the given paragraph whose Lines contain event. If event
-// is empty, it returns the paragraph's last step.
+// Find returns the index of the first step that belongs to the given paragraph of the script and whose
+// Lines contain the text event. If event is empty, Find returns the paragraph's last step.
 func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	at = -1
 	for i, step := range r.Steps {
@@ -111,12 +113,12 @@ func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	return at, nil
 }
 
-// shownEntries is the number of entries that are recorded from the end of each log. No drawing has
-// room for more.
+// shownEntries is the number of entries that are recorded from the end of each log. The animation has
+// no room for more.
 const shownEntries = 100
 
-// A Recorder builds a [Recording]. Use it as the sink for the run's events, and call Moved after each
-// move.
+// A Recorder builds a [Recording]. Use it as the trace.Sink for the run's events, and call Moved after
+// each move, that is, after each tick, message, crash or other change that should become a [Step].
 type Recorder struct {
 	Recording
 
@@ -140,7 +142,7 @@ func NewRecorder() *Recorder {
 	}
 }
 
-// Event adds an event to the current move.
+// Event implements trace.Sink. It keeps e for the step that the next call to Moved records.
 func (r *Recorder) Event(e trace.Event) { r.events = append(r.events, e) }
 
 // Add returns the index of text in r.Texts, adding it if necessary.
@@ -152,8 +154,9 @@ func (r *Recorder) Add(text lang.Text) Text {
 	return r.texts[text]
 }
 
-// Moved ends the current move, and records it along with the state after it. Consecutive moves of the
-// same command are merged into one step if they have no events.
+// Moved records a [Step] from the events since the previous call. The command argument is the script
+// command that caused them, if any, and after is the resulting state. Consecutive steps that have the
+// same command and no events are merged into one.
 func (r *Recorder) Moved(command string, after sim.Frame) {
 	r.Next.Moves++
 	step := r.Next
@@ -202,7 +205,8 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 	return nodes
 }
 
-// log returns the index in Logs of a node's current log, adding it if it has changed.
+// log returns the index in r.Logs of a node's current log. If the log has changed since the previous
+// step, it is added to r.Logs first.
 func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 	entries = entries[max(0, len(entries)-shownEntries):]
 	if len(r.Steps) > 0 && slices.Equal(r.entries[node], entries) {
@@ -218,7 +222,7 @@ func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 	return len(r.Logs) - 1
 }
 
-// messages records the messages that were delivered, lost or sent in the current move. A duplicated
+// messages records the messages that were delivered, lost or sent in the current step. A duplicated
 // message is still in flight after its first copy arrives, so it is recorded as being sent again.
 func (r *Recorder) messages(wire []sim.FlightFrame) {
 	for _, e := range r.events {

@@ -11,13 +11,13 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// describe fills in the parts of step that put the current move into words.
+// describe fills in the fields of step that describe its events in words.
 func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 	sentence, about, routine := r.sentence(command)
 	for _, e := range r.events {
 		switch {
 		case e.Kind == trace.Send && (command != "" || len(r.events) > 1):
-			// The drawing already shows the message.
+			// The animation already shows the message.
 		case e.Kind == trace.Deliver && strings.Contains(e.Text, e.Msg):
 			// The engine's own text describes the whole message.
 			step.Lines = append(step.Lines, e.Text)
@@ -64,7 +64,8 @@ func Line(e trace.Event) string {
 	}
 }
 
-// commonRules usually accompany a more interesting rule, and are shown only if there is no other.
+// commonRules lists the Raft rules that usually accompany a more interesting rule. A step shows one of
+// them only if no other rule was followed.
 var commonRules = []string{"All servers 1", "All servers 2", "Leaders 3", "Leaders 3 success"}
 
 // outranks reports whether the named rule should be shown instead of current, which may be nil.
@@ -72,8 +73,8 @@ func outranks(name string, current *Rule) bool {
 	return current == nil || slices.Contains(commonRules, current.Name) && !slices.Contains(commonRules, name)
 }
 
-// isStale reports whether a request is a read that missed a write acknowledged before it began.
-// Unlike the full search in sim.Linearizable, this check is fast for any history.
+// isStale reports whether a request is a read that missed a write which was acknowledged before the
+// read began. Unlike the full search in sim.Linearizable, this check is fast for any history.
 func isStale(history []sim.Op, request uint64) bool {
 	if request == 0 || request > uint64(len(history)) {
 		return false
@@ -85,8 +86,8 @@ func isStale(history []sim.Op, request uint64) bool {
 	})
 }
 
-// sentence picks the most important event of the current move, and returns the template that
-// describes it. If no event has a template, it describes the command instead.
+// sentence picks the most important event of the current step, and returns the template of a sentence
+// that describes the event. If no event has a template, the sentence describes the command instead.
 func (r *Recorder) sentence(command string) (text lang.Text, about trace.Event, routine bool) {
 	for _, s := range eventSentences {
 		for _, e := range r.events {
@@ -157,8 +158,9 @@ func isRefusal(r *Recorder, e trace.Event) bool {
 	return known && r.Messages[at].Refusal
 }
 
-// eventSentences holds the templates that describe events, most important first. A template applies
-// to events of its kind for which only is nil or returns true.
+// eventSentences holds the sentence templates that describe events, most important first. A template
+// applies to events of the given kind. If the only field is not nil, that function must also return
+// true for the event.
 var eventSentences = []struct {
 	kind trace.Kind
 	only func(*Recorder, trace.Event) bool
@@ -257,7 +259,8 @@ var (
 	networkSplits  = lang.Text{EN: "The network is cut. No node knows it yet.", ZH: "網路斷了，但是還沒有節點知道。"}
 )
 
-// commandSentences describes the moves that produce no events, by command.
+// commandSentences maps the name of a script command to the sentence that is shown when the command
+// produces no events.
 var commandSentences = map[string]lang.Text{
 	"tick": timePasses, "run": timePasses, "campaign": timePasses, "elect": timePasses,
 	"partition": networkSplits, "isolate": networkSplits, "cut": networkSplits,

@@ -14,8 +14,9 @@ const (
 	maxFlights = 50 // limit on messages in flight, which pile up if the receiver's trace is missing
 )
 
-// fromTrace builds a recording with one move per event. The servers must be numbered from 1. The
-// recording ends at the first violation, if there is one, and opens at its last step.
+// fromTrace builds a recording with one step per event. The servers must be numbered from 1. The
+// recording ends at the first violation of an invariant, if there is one, and playback starts at its
+// last step.
 func fromTrace(events []trace.Event) (Recording, error) {
 	var nodes uint64
 	for _, e := range events {
@@ -83,9 +84,9 @@ func change(s *sim.ServerFrame, e trace.Event) {
 	}
 }
 
-// write makes the entries from first to last the end of a server's log. A trace does not reveal an
-// entry's term until it is applied, except that a leader's new entries must be in its own term. A
-// real server does not trace every entry either, so any gap is filled with entries of unknown term.
+// write replaces the end of a server's log with the entries from first to last. A trace does not reveal
+// an entry's term until the entry is applied, but a leader's new entries must be in the leader's own
+// term. A real server does not trace every entry, so any gap is filled with entries of unknown term.
 func write(s *sim.ServerFrame, first, last uint64) {
 	if first == 0 || last < first || last >= 1<<53 { // JavaScript cannot represent larger integers exactly
 		return
@@ -107,9 +108,10 @@ func write(s *sim.ServerFrame, first, last uint64) {
 	}
 }
 
-// travel updates the messages in flight for an event, and returns them with the Value that the event
-// should have. For an arrival that is the Seq of the message. A real server does not know the Seq of
-// what it receives, so in that case the message is matched by its first entry.
+// travel updates the list of messages in flight to reflect e. It returns the new list and the Value
+// that e should have. If e is the arrival or loss of a message, that Value is the message's Seq. A real
+// server does not know the Seq of a message that it receives, so such a message is identified by the
+// index of its first entry.
 func travel(wire []sim.FlightFrame, e trace.Event) (after []sim.FlightFrame, value uint64) {
 	if e.Kind == trace.Send && e.Peer != 0 {
 		isReply := strings.HasSuffix(e.Msg, "Resp") || strings.HasSuffix(e.Msg, "Reply")

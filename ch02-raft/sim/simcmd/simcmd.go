@@ -30,7 +30,8 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Scene returns the "sim" subcommand for the chapter in folder.
+// Scene returns the "sim" subcommand for a chapter's program. The folder argument is the chapter's
+// folder, such as "ch02-raft".
 func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.Scene {
 	return scene.Scene{Name: "sim", About: about, Tool: func(args []string) int {
 		debug.SetGCPercent(400) // runs create a lot of short-lived garbage
@@ -41,7 +42,7 @@ func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.
 	}}
 }
 
-// Command is the simulator's command line.
+// A Command implements the simulator's command line.
 type Command struct {
 	Path    string // arguments to "go run" that start the command, for use in hints
 	Engines map[string]sim.Engine
@@ -137,7 +138,8 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	return nil
 }
 
-// sweep runs consecutive seeds until it has run enough of them, one fails, or ctx is canceled.
+// sweep runs the simulator with consecutive seeds. It stops when it has tried the requested number of
+// seeds, when a run fails, when the time limit is reached, or when ctx is canceled.
 func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 	if s.limit > 0 {
 		var cancel context.CancelFunc

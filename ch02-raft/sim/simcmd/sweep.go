@@ -14,10 +14,10 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// shrinkRuns is the maximum number of runs to spend on shrinking a failure.
+// shrinkRuns is the maximum number of runs to spend on reducing a failing case to a smaller one.
 const shrinkRuns = 500
 
-// totals is the progress of a sweep over seeds.
+// The totals type accumulates the results of running the simulator with consecutive seeds.
 type totals struct {
 	nodes    int
 	first    uint64 // the first seed
@@ -27,8 +27,8 @@ type totals struct {
 	failures []sim.Result
 }
 
-// runBatch runs the next few seeds on all processors, but no more than limit. It adds the results
-// in the order of their seeds, so the totals do not depend on how the runs were scheduled.
+// runBatch runs the next few seeds, at most limit of them, on all processors. It adds the results in
+// the order of their seeds, so the totals do not depend on how the runs were scheduled.
 func (t *totals) runBatch(engine sim.Engine, limit uint64) error {
 	workers := runtime.GOMAXPROCS(0)
 	results := make([]sim.Result, min(uint64(32*workers), limit))
@@ -58,7 +58,7 @@ func (t *totals) runBatch(engine sim.Engine, limit uint64) error {
 	return nil
 }
 
-// String returns the summary that is printed at the end of a sweep.
+// String returns the summary that is printed after all the seeds have been run.
 func (t *totals) String() string {
 	simulated := (time.Duration(t.stats.Micros) * time.Microsecond).Round(time.Second)
 	return fmt.Sprintf("%d seeds × %d servers, %v simulated, %d messages, %d crashes, %d partitions, %d elections, %d requests answered, trace hash %016x, %d violations",
@@ -66,9 +66,9 @@ func (t *totals) String() string {
 		t.stats.Answered, t.hash, len(t.failures))
 }
 
-// report shrinks a failure that a sweep has found, and writes its trace and its recording to files.
-// It prints the violation, the remaining actions, and the commands to reproduce and to watch the
-// run.
+// report reduces a failing run to a smaller case, and writes that case's trace and recording to files.
+// It prints the violated invariant, the actions that remain in the smaller case, and the commands that
+// reproduce the run and show it as an animation.
 func (c *Command) report(s *settings, r sim.Result) error {
 	small := sim.Shrink(s.engine, r.Case, r.Failure, shrinkRuns)
 	fmt.Fprintf(c.Stdout, "seed %d: %v\n", r.Case.Seed, r.Failure)

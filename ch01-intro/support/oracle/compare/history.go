@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// A Step is one element of a history. It is the seed from which a request or another action is
-// generated.
+// A Step is one element of a history, which is a random sequence of requests and other actions. The
+// Step is the seed from which its request or action is generated.
 type Step uint64
 
 // History generates n steps from a seed.
@@ -38,7 +38,7 @@ type (
 // draw generates the step's request or action, given the current state of the model.
 func (step Step) draw(s *model.Store, o Options) any {
 	random := rand.New(rand.NewPCG(uint64(step), 2))
-	if o.Accounts { // no watches, because they would all share one stream and therefore one user
+	if o.Accounts { // generate no watches, because they would all share one stream and therefore one user
 		return draw.Request(random, s, draw.Options{Accounts: true})
 	}
 	if o.Expiry && random.IntN(500) == 0 {
@@ -57,10 +57,10 @@ func (step Step) draw(s *model.Store, o Options) any {
 	return draw.Request(random, s, draw.Options{StoreOnly: o.StoreOnly})
 }
 
-// Shrink searches for a shorter history that also diverges. It tries removing runs of steps,
-// starting with large ones, and keeps each removal that still fails. It calls diverges at most
-// budget times, and returns the shortest history that it found along with that history's
-// divergence.
+// Shrink searches for a shorter list of steps on which the target still diverges from the model. It
+// tries removing runs of steps, starting with long runs, and keeps a removal if the remaining steps
+// still diverge. It calls the diverges function at most budget times, and returns the shortest list
+// that it found along with that list's divergence.
 func Shrink(steps []Step, first *Divergence, budget int, diverges func([]Step) *Divergence) ([]Step, *Divergence) {
 	for size := (len(steps) + 1) / 2; size > 0; {
 		isShorter := false

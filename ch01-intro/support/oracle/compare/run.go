@@ -17,8 +17,8 @@ import (
 const (
 	pollInterval = 2 * time.Millisecond
 
-	// settleTime is how long to wait for missing events before attributing them to a known
-	// difference.
+	// settleTime is how long to wait for missing watch events before blaming their absence on a known
+	// difference between the model and the target.
 	settleTime = 400 * time.Millisecond
 )
 
@@ -69,7 +69,8 @@ func (r *run) end(err error) (Report, *Divergence, error) {
 	return r.report, nil, nil
 }
 
-// errEnd ends a history early, after a known difference has left the two sides with different data.
+// errEnd ends a comparison early, after a known difference has left the model and the target with
+// different data.
 var errEnd = errors.New("end of history")
 
 type divergedError struct{ *Divergence }
@@ -94,8 +95,8 @@ type openWatch struct {
 	lags    bool            // whether the watch began in the past, and the target may not have caught up
 }
 
-// finish changes every key, so that each watch receives some final events. Waiting for those
-// exposes any missing or extra events before them.
+// finish changes every key, so that each watch receives some final events. Waiting for the final
+// events reveals whether any earlier events were missing or unexpected.
 func (r *run) finish() error {
 	if r.o.Accounts {
 		return nil // there are no watches
@@ -166,8 +167,8 @@ func isRefusal(err error) bool {
 	return ok
 }
 
-// diverged handles a difference between the two sides. It returns nil if the difference is a known
-// one and the history can continue.
+// diverged handles a difference between the model and the target. It returns nil if the difference
+// is listed in Options.Rows and the comparison can continue.
 func (r *run) diverged(d *Divergence) error {
 	d.Trace = slices.Clone(r.trace)
 	if row := r.explains(d); row != nil {
@@ -231,8 +232,8 @@ func (r *run) cancelOldest() error {
 	return err
 }
 
-// compareWatches compares the events that each watch has received so far. It forgets the watches
-// that a compaction has canceled, and those that show a known difference.
+// compareWatches compares the events that each watch has received so far from the model and from the
+// target. It stops tracking a watch that a compaction has canceled or that shows a known difference.
 func (r *run) compareWatches() error {
 	for i := 0; i < len(r.watches); i++ {
 		over, err := r.compareWatch(&r.watches[i])
@@ -247,8 +248,8 @@ func (r *run) compareWatches() error {
 	return nil
 }
 
-// compareWatch waits for the target to deliver the events that the model expects. over reports
-// whether the watch has ended.
+// compareWatch waits for the target to deliver the events that the model expects. The result named
+// over reports whether the watch has ended.
 func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	events, watcher, ended := r.model.Events(w.watcher)
 	w.watcher = watcher
@@ -286,9 +287,9 @@ func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	}
 }
 
-// mayHaveEnded reports whether the target was entitled to cancel a watch that the model did not.
-// That can happen if the watch began in the past, and a compaction arrived before it had delivered
-// any events.
+// mayHaveEnded reports whether the target was allowed to cancel a watch that is still open in the
+// model. This can happen if the watch started at a past revision, and a compaction arrived before
+// the watch had delivered any events.
 func (w *openWatch) mayHaveEnded(got Watched, compacted int64) bool {
 	return w.lags && len(got.Events) == 0 &&
 		got.CompactRevision > w.watcher.Request.StartRevision && got.CompactRevision <= compacted
@@ -352,13 +353,13 @@ func Same(want, got Outcome) bool {
 	return isMessage && isMessageToo && proto.Equal(normalized(x), normalized(y))
 }
 
-// slackSeconds is how far a lease's remaining TTL may differ from the model's. It exceeds the
-// running time of any history.
+// slackSeconds is how far a lease's remaining TTL on the target may differ from its TTL in the model.
+// It is longer than any comparison takes to run.
 const slackSeconds = 1000
 
 // normalized returns a copy of response without the details that the model cannot predict. These
-// are the cluster, member and term, the token, a lease's exact remaining time, and the order of
-// unordered lists.
+// are the cluster ID, the member ID, the Raft term, the authentication token, a lease's exact
+// remaining time, and the order of unordered lists.
 func normalized(response proto.Message) proto.Message {
 	response = proto.Clone(response)
 	if with, ok := response.(interface{ GetHeader() *pb.ResponseHeader }); ok && with.GetHeader() != nil {

@@ -12,12 +12,12 @@ import (
 
 // A Target is an implementation to compare with the model. It must start out empty, at revision 1.
 type Target interface {
-	// Do executes any request that model.Store.Do accepts. It must report etcd's errors as a
-	// *model.Error. Any other error aborts the comparison.
+	// Do executes any request that model.Store.Do accepts. It must return a *model.Error when etcd
+	// rejects the request. Any other error aborts the comparison.
 	Do(request any) (response any, err error)
 
-	// Watch creates a watch with the given unused ID, and returns once it exists. It reports errors
-	// as Do does.
+	// Watch creates a watch with the given unused ID, and returns once the watch exists. It reports
+	// errors in the same way as the Do method.
 	Watch(id int64, r *pb.WatchCreateRequest) error
 
 	// Watched returns everything that a watch has received so far, without waiting for more.
@@ -41,21 +41,21 @@ type Options struct {
 	StoreOnly bool
 
 	// Accounts adds requests about users and roles, and disables watches. Each request is then a
-	// model.Call. The target must sign in as the call's user, or send an invalid token if it
-	// cannot.
+	// model.Call. The target must sign in as the call's user, or send an invalid token if signing
+	// in fails.
 	Accounts bool
 
-	// Expiry adds leases that are left to expire. Each one takes a few seconds.
+	// Expiry adds leases that are left to expire. Waiting for each expiry takes a few seconds.
 	Expiry bool
 
 	// MinTTL is the shortest TTL, in seconds, that the target grants.
 	MinTTL int64
 
-	// Rows lists the known differences.
+	// Rows lists the known and accepted differences between the model and the target.
 	Rows []Row
 
 	// Skip, if not nil, reports whether to omit a request. It is used to avoid known differences
-	// that would end the history.
+	// that would end the comparison early.
 	Skip func(s *model.Store, request any) bool
 
 	// Timeout is how long to wait for a watch event.
@@ -67,8 +67,8 @@ type Row struct {
 	ID     string
 	Reason string
 
-	// Ends is set if the difference leaves the two sides with different data, so the history cannot
-	// continue.
+	// Ends is set if the difference leaves the model and the target with different data, so that the
+	// comparison cannot continue.
 	Ends bool
 
 	// Explains reports whether a divergence is an instance of this difference.
@@ -78,10 +78,10 @@ type Row struct {
 // A Divergence describes a point at which the target behaved differently from the model.
 type Divergence struct {
 	Before    *model.Store // the model as it was before the request
-	Request   any          // the request, or nil if it is the events of a watch that differ
+	Request   any          // the request, or nil if the difference is in a watch's events
 	Want, Got Outcome
 	Watcher   model.Watcher // the watch whose events differ
-	Events    [2]Watched    // its events from the model and from the target
+	Events    [2]Watched    // that watch's events from the model and from the target
 	Trace     []string      // all requests up to this point
 }
 
@@ -99,7 +99,8 @@ func (o Outcome) String() string {
 	return fmt.Sprint(o.Response)
 }
 
-// String lists the requests of the history, then what the model and the target returned.
+// String lists the requests that led to the divergence, followed by what the model and the target
+// returned.
 func (d *Divergence) String() string {
 	var b strings.Builder
 	for i, line := range d.Trace {
@@ -113,7 +114,8 @@ func (d *Divergence) String() string {
 	return b.String()
 }
 
-// Report counts what was compared.
+// A Report counts the requests, watches and events that were compared. Its Rows field counts how often
+// each known difference occurred, keyed by Row.ID.
 type Report struct {
 	Requests, Watches, Events int
 	Rows                      map[string]int

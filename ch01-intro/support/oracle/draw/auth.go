@@ -11,13 +11,13 @@ import (
 // Passwords lists the passwords that generated users can have.
 var Passwords = []string{"1", "2"}
 
-// passwordless is the name of a user who has no password, and who never makes a call.
+// passwordless is the name of a user who has no password, and who never makes a request.
 const passwordless = "n"
 
 func (d draw) user() string { return pick(d, "u", "u", "v", model.Root) }
 func (d draw) role() string { return pick(d, "r", "r", "s", model.Root) }
 
-// caller chooses the user who makes a request. It usually picks one that exists.
+// caller chooses the user who makes a request. It usually picks a user that exists.
 func (d draw) caller() string {
 	user := pick(d, "u", "u", "u", "v", model.Root, model.Root)
 	if _, err := d.s.UserRoles(user); err != nil && !d.oneIn(8) {
@@ -102,8 +102,8 @@ func (d draw) change(user, role string) any {
 	return pick[any](d, &pb.AuthUserListRequest{}, &pb.AuthRoleListRequest{})
 }
 
-// permission generates a permission. Half of the time, it reuses an interval that the role already
-// has.
+// permission generates a permission for a role. Half of the time, it reuses the interval of a
+// permission that the role already has.
 func (d draw) permission(role string) *authpb.Permission {
 	p := &authpb.Permission{}
 	p.Key, p.RangeEnd = d.interval()

@@ -20,8 +20,8 @@ type Options struct {
 	Accounts bool
 }
 
-// Request generates a request that can be passed to model.Store.Do. Some of the requests will fail,
-// and model.Check identifies those that would fail on any store.
+// Request generates a random request that can be passed to model.Store.Do. Some of the generated
+// requests fail. Use model.Check to identify the ones that would fail on any store.
 func Request(random *rand.Rand, s *model.Store, o Options) any {
 	d := draw{Rand: random, s: s, o: o}
 	if !o.Accounts {
@@ -33,7 +33,7 @@ func Request(random *rand.Rand, s *model.Store, o Options) any {
 	return model.Call{User: d.caller(), Request: d.keysRequest()}
 }
 
-// draw holds everything needed to generate a request.
+// A draw holds everything needed to generate a random request.
 type draw struct {
 	*rand.Rand
 	s *model.Store
@@ -43,8 +43,8 @@ type draw struct {
 // oneIn returns true with probability 1/n.
 func (d draw) oneIn(n int) bool { return d.IntN(n) == 0 }
 
-// serverOneIn is like oneIn, but for features that need a whole server. It is always false with
-// StoreOnly.
+// serverOneIn is like oneIn, but always returns false if Options.StoreOnly is set. It is used to
+// choose features that need a whole server.
 func (d draw) serverOneIn(n int) bool { return !d.o.StoreOnly && d.oneIn(n) }
 
 func pick[T any](random interface{ IntN(int) int }, from ...T) T { return from[random.IntN(len(from))] }
@@ -79,7 +79,7 @@ func (d draw) key() []byte { return []byte(Keys[d.IntN(len(Keys))]) }
 
 func (d draw) value() []byte { return []byte(fmt.Sprint(d.IntN(6)))[:d.IntN(2)] }
 
-// lease returns one of a few IDs, or 0 for no lease.
+// lease returns one of a few lease IDs, or 0 for no lease. The lease may not exist.
 func (d draw) lease() int64 { return d.Int64N(4) * 11 }
 
 // someLease usually returns the ID of an existing lease, and otherwise 0.
@@ -91,9 +91,9 @@ func (d draw) someLease() int64 {
 	return leases[d.IntN(len(leases))].ID
 }
 
-// interval generates a key and a range end, which is often empty. With Accounts, the interval
-// always contains the key. The reason is that, for an empty interval, the permissions that etcd 3.4
-// requires depend on the shape of its internal tree.
+// interval generates a key and a range end. The range end is often empty. If Options.Accounts is set,
+// the interval always contains the key, because the permissions that etcd 3.4 requires for an empty
+// interval depend on the shape of its internal tree.
 func (d draw) interval() (key, end []byte) {
 	key = d.key()
 	switch d.IntN(6) {
@@ -110,8 +110,8 @@ func (d draw) interval() (key, end []byte) {
 	return key, end
 }
 
-// revision generates a revision close to the current one or to the compacted one. It may be
-// compacted or in the future.
+// revision generates a revision that is close to either the current revision or the compacted
+// revision. The result may already have been compacted, or may be in the future.
 func (d draw) revision() int64 {
 	if d.oneIn(2) {
 		return d.s.Rev() + 1 - d.Int64N(8)
@@ -204,8 +204,8 @@ func (d draw) ops(depth int) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// compare generates a compare. It often takes its operand from an existing key, so that it has a
-// good chance of being true.
+// compare generates a condition for a transaction. The operand is often taken from an existing key,
+// so that the condition has a good chance of being true.
 func (d draw) compare() *pb.Compare {
 	c := &pb.Compare{
 		Key:    d.key(),

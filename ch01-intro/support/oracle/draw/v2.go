@@ -8,8 +8,8 @@ import (
 	v2 "insideetcd/ch01-intro/model/v2"
 )
 
-// PathsV2 lists the paths that v2 requests use. Some are below paths that may be files, and some
-// are hidden.
+// PathsV2 lists the paths that v2 requests use. Some have a parent that may be a file rather than a
+// directory, and some are hidden because an element begins with an underscore.
 var PathsV2 = []string{
 	"/", "/a", "/b", "/d", "/d/a", "/d/b", "/d/e/f", "/_h", "/_h/a", "/d/_h", "/d/_h/a", "/a/b", "/da", "/d/e",
 }

@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// The ports are below the ephemeral range, so an outgoing connection cannot take one while its
-// server is down.
+// first and count define the range of ports to choose from. It lies below the ephemeral range, so an
+// outgoing connection cannot take a server's port while the server is down.
 const first, count = 20000, 12000
 
 var next atomic.Int64
 
-// claimTime is how long a port stays reserved against other users of this package. A TCP listener
-// would not be enough, because a server starts listening only some time after its port is chosen,
-// and stops whenever a test kills it.
+// claimTime is how long a chosen port stays reserved, so that no other user of this package picks
+// it. The server's own TCP listener would not be enough to protect the port, because the server
+// starts listening only some time after the port is chosen, and stops whenever a test kills it.
 const claimTime = 5 * time.Minute
 
 // Listen listens on a free port of 127.0.0.1.

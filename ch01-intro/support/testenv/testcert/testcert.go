@@ -108,8 +108,8 @@ func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 		name.Edit(template)
 	}
 
-	// Go refuses to create a certificate with a negative serial number, although other programs do.
-	// To get one, patch the number in afterward.
+	// Go refuses to create a certificate with a negative serial number, although other programs allow
+	// it. To get such a certificate, patch in the number afterward.
 	serial := template.SerialNumber
 	template.SerialNumber = new(big.Int).Abs(serial)
 	der, err := x509.CreateCertificate(rand.Reader, template, ca.cert, &key.PublicKey, ca.key)

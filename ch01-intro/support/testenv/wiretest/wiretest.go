@@ -33,7 +33,8 @@ import (
 	"insideetcd/ch01-intro/api/wire"
 )
 
-// Message is the constraint for a hand-written message, where T is the struct and *T has the methods.
+// Message is the type constraint for a pointer to a hand-written protobuf message. T is the message's
+// struct type.
 type Message[T any] interface {
 	*T
 	wire.Message
@@ -96,8 +97,8 @@ func CheckBytes[T any, M Message[T]](t *testing.T, b []byte) T {
 	return v
 }
 
-// checkForms checks that every encoding method turns v into want, and that want survives a round
-// trip.
+// checkForms checks that every encoding method turns v into want, and that decoding and reencoding
+// those bytes leaves them unchanged.
 func checkForms[T any, M Message[T]](t *testing.T, v T, want []byte, hint string) {
 	t.Helper()
 	m := M(&v)
@@ -199,8 +200,8 @@ func fillMessage(to protoreflect.Message, from reflect.Value) {
 	}
 }
 
-// fillStruct is the inverse of fillMessage. Absent fields are left at zero, as the hand-written
-// decoders do.
+// fillStruct is the inverse of fillMessage. Like the hand-written decoders, it leaves absent fields
+// at their zero values.
 func fillStruct(to reflect.Value, from protoreflect.Message) {
 	from.Range(func(fd protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		v := goField(to, fd)
@@ -238,9 +239,9 @@ func goField(v reflect.Value, fd protoreflect.FieldDescriptor) reflect.Value {
 	return field
 }
 
-// Recorded reads a file of messages that a real server wrote. Each line has a kind followed by the
-// bytes in hexadecimal, unless it is a comment that begins with #. The result groups the messages
-// by kind, in file order.
+// Recorded reads a file of messages that a real server wrote. Each line holds the kind of a message
+// followed by its bytes in hexadecimal. Lines that begin with # are comments. The result groups the
+// messages by kind, in file order.
 func Recorded(t testing.TB, path string) map[string][][]byte {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -2,11 +2,11 @@
 // package hop).
 //
 // A [Recorder] is the hook of one member. [Record] collects the hops of several recorders while a
-// function runs, and [Follow] picks those that belong to one call. They can be shown in three ways:
+// function runs, and [Follow] picks the hops that belong to one call. There are three ways to show them:
 //
 //   - [Print] writes them to a terminal, with one paragraph per goroutine.
-//   - [Way] is the picture in a walk, with one row per goroutine of a single member.
-//   - [Timeline] is the picture on the live page of a cluster, with all members and real times.
+//   - [Way] is the diagram in a guided reading, with one row per goroutine of a single member.
+//   - [Timeline] is the diagram on a running cluster's web page, with all members and real times.
 //
 // All three take their texts from the table in steps.go.
 package trail

@@ -8,9 +8,9 @@ import (
 )
 
 // Follow returns the hops that belong to one call, in chronological order. It finds them by
-// following the links between IDs. For example, call 7 is proposed with ID 52, and the apply loop
-// finds ID 52 in the entry with term 2 and index 9. All hops of that entry, on any member,
-// therefore belong to call 7.
+// following the links between IDs. For example, suppose that call 7 is proposed with request ID 52,
+// and that the apply loop finds ID 52 in the entry with term 2 and index 9. Then all hops that
+// mention that entry, on any member, belong to call 7.
 func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	known := knownIDs{
 		call:      call,
@@ -36,8 +36,8 @@ func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	return relevantHops(hops)
 }
 
-// Made returns the index and term of the entry that a request has created, and its revision. They
-// are 0 if the request has created none.
+// Made returns the index and term of the log entry that a request created, and the revision that it
+// created, given the request's hops. Fields that do not apply to the request are 0.
 func Made(hops []hop.Hop) (ids hop.IDs) {
 	for _, h := range hops {
 		ids.Revision = cmp.Or(ids.Revision, h.Revision)
@@ -49,8 +49,8 @@ func Made(hops []hop.Hop) (ids hop.IDs) {
 }
 
 // relevantHops omits the hops that the response does not depend on. For example, every member
-// applies the entry, but only the one that received the request returns the result. Sending an
-// entry to several followers is merged into a single hop.
+// applies the entry, but only the member that received the request returns the result. The hops
+// that send an entry to several followers are merged into one.
 func relevantHops(hops []hop.Hop) []hop.Hop {
 	asked, follows := map[string]bool{}, map[string]bool{}
 	for _, h := range hops {

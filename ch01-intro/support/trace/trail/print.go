@@ -14,7 +14,8 @@ const (
 )
 
 // Print writes hops in a human-readable form, starting a new paragraph whenever the goroutine
-// changes. Between two paragraphs, the request passed through a channel, a queue or the network.
+// changes. A paragraph break thus means that the request passed through a channel, a queue or the
+// network.
 func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
 	var before hop.Hop
 	for _, h := range hops {

@@ -6,8 +6,8 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// A Recorder collects the hops of one member. Its Hook method records them only while the Recorder
-// is open.
+// A Recorder collects the steps that requests take on one member (see package hop). Its Hook method
+// records steps only while the Recorder is open.
 type Recorder struct {
 	Member string
 	hops   atomic.Pointer[chan hop.Hop]
@@ -36,8 +36,8 @@ func (r *Recorder) Hook(step hop.Step, of hop.IDs) {
 	}
 }
 
-// Record calls do, and returns the hops that the recorders collected meanwhile. None of them may
-// already be open.
+// Record calls the function do, and returns the hops that the recorders collected while it ran. None
+// of the recorders may already be open.
 func Record(do func() error, recorders ...*Recorder) (hops []hop.Hop, err error) {
 	kept := make(chan hop.Hop, 10_000)
 	for _, r := range recorders {

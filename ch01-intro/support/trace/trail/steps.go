@@ -8,13 +8,13 @@ import (
 // Meaning explains what happens at a step, and which goroutine receives the request next.
 func Meaning(step hop.Step) lang.Text { return steps[step].meaning }
 
-// description holds everything that the drawings need to know about one step.
+// A description holds everything that the [Way] and [Timeline] diagrams need to know about one step.
 type description struct {
 	meaning lang.Text
 	label   lang.Text // the word in the step's box in a Way; empty if no Way shows the step
 	result  lang.Text // note to show in a Timeline once this step is reached; may be empty
-	layer   string    // the layer that determines its row in a Timeline; see layers
-	walk    string    // the walk that explains the step
+	layer   string    // selects the step's row in a Timeline; one of the names in layers
+	walk    string    // ID of the walk (guided reading) that explains the step
 }
 
 var steps = map[hop.Step]description{
@@ -300,5 +300,5 @@ var steps = map[hop.Step]description{
 	},
 }
 
-// identifier returns a word that is the same in all languages.
+// identifier returns a Text that reads as word in every language.
 func identifier(word string) lang.Text { return lang.Text{EN: word, ZH: word} }

@@ -18,14 +18,14 @@ type Timeline struct {
 	Rows     []row    `json:"rows"`
 	Hops     []point  `json:"hops"` // in chronological order
 	Links    []link   `json:"links"`
-	Untraced []string `json:"untraced"` // members whose hops are not available
+	Untraced []string `json:"untraced"` // members whose steps could not be recorded
 }
 
 type row struct {
 	Member string `json:"member"`
 	Layer  string `json:"layer"`
 	Note   string `json:"note"` // outcome of the request in this layer
-	Walk   string `json:"walk"` // the walk that explains the note
+	Walk   string `json:"walk"` // ID of the walk (guided reading) that explains the note
 }
 
 type point struct {
@@ -45,11 +45,12 @@ type link struct {
 	Kind string `json:"kind"`
 }
 
-// layers lists a member's rows from top to bottom. The client has just one row, with the empty name.
+// layers lists the names of a member's rows in a [Timeline], from top to bottom. The client has just
+// one row, whose name is empty.
 var layers = []string{"", "gRPC", "server", "raft", "WAL", "store"}
 
-// kinds lists the pairs of steps that are linked, and the kind of each link. A "request" or a
-// "reply" leads to another member, whereas the other kinds stay within one.
+// kinds lists the pairs of steps that a [Timeline] links, and the kind of each link. A "request" or a
+// "reply" link leads to another member, whereas the other kinds of links stay within one member.
 var kinds = map[[2]hop.Step]string{
 	{hop.Sent, hop.Returned}:          "wait",
 	{hop.Watching, hop.Delivered}:     "wait",
@@ -115,8 +116,9 @@ func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Languag
 	return f
 }
 
-// rowsOf returns the rows that the hops need. The client comes first, then the member that it
-// contacted, and then the other members by name.
+// rowsOf returns the timeline rows that are needed to show the hops. The client's row comes first,
+// followed by the rows of the member that the client contacted, and then by those of the other
+// members in order of name.
 func rowsOf(hops []hop.Hop) (rows []row) {
 	var members []string
 	for _, h := range hops {
@@ -131,9 +133,9 @@ func rowsOf(hops []hop.Hop) (rows []row) {
 	return slices.Compact(rows)
 }
 
-// linksOf links each pair of hops whose steps are listed in kinds, unless either step occurs again
-// between them. A follower that acknowledges an entry after it was committed gets no link, which
-// shows that the leader did not wait for it.
+// linksOf links each pair of hops whose steps are listed in the kinds table, unless either step occurs
+// again between the two hops. An acknowledgment that a follower sends after the entry was committed
+// gets no link, which shows that the leader did not wait for that follower.
 func linksOf(hops []hop.Hop) []link {
 	links := []link{}
 	for i, from := range hops {
@@ -148,8 +150,8 @@ func linksOf(hops []hop.Hop) []link {
 			repeats := func(h hop.Hop) bool {
 				return h.Step == from.Step && h.Member == from.Member || h.Step == to.Step && h.Member == to.Member
 			}
-			// A reply can only go to a member that sent a request. If the real sender was not
-			// traced, the reply is left without a link.
+			// A reply can only go to a member that sent a request. If the member that sent the request
+			// was not traced, the reply is left without a link.
 			asks := func(h hop.Hop) bool {
 				return h.Member == to.Member && (h.Step == hop.Replicated || h.Step == hop.Confirming)
 			}

@@ -10,9 +10,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Way is one frame of the "waterfall" drawing, which shows the path of a request with one row per
-// goroutine. It keeps the order of the hops but omits their times and the request's real ID,
-// because a recorded scene must come out the same in every run.
+// A Way is one frame of the "waterfall" animation, which shows the path of a request with one row per
+// goroutine. A Way keeps the order of the request's steps (hops), but omits their times and the
+// request's real ID, because the frames must come out the same in every run.
 type Way struct {
 	Request  string `json:"request"`
 	Hops     []Box  `json:"hops"`
@@ -22,14 +22,15 @@ type Way struct {
 	Response string `json:"response,omitempty"`
 }
 
-// A Box is one step in a [Way]. It was either reported by a hook or added by the scene.
+// A Box is one step in a [Way]. The step was either reported by a hop.Hook or added by the
+// demonstration that draws it.
 type Box struct {
 	Row    string   `json:"row"`
 	Step   hop.Step `json:"step"`
 	Value  string   `json:"value,omitempty"` // ID, log position or revision to show with the step
 	Broken bool     `json:"broken,omitempty"`
 
-	// Sentence, if set, is shown instead of the Meaning of the step.
+	// Sentence, if set, replaces the step's usual caption (see [Meaning]).
 	Sentence lang.Text `json:"-"`
 
 	code *code
@@ -47,8 +48,8 @@ const requestID = "ID #1"
 // Refused is the step in which a gRPC service rejects a request instead of passing it on.
 const Refused hop.Step = "refused"
 
-// WayOf builds a Way from the hops of one call to a single-member cluster, in which each hop causes
-// the next.
+// WayOf builds a [Way] from the hops of one call to a single-member cluster. In such a cluster, each
+// hop causes the next one.
 func WayOf(request string, hops []hop.Hop) Way {
 	w := Way{Request: request}
 	for _, h := range hops {
@@ -71,7 +72,7 @@ func WayOf(request string, hops []hop.Hop) Way {
 	return w
 }
 
-// rowOf returns the row of the drawing for the goroutine that made a hop.
+// rowOf returns the name of the row in a [Way] that represents the goroutine on which h happened.
 func rowOf(h hop.Hop) string {
 	if h.Member == "client" {
 		return "client"
@@ -96,8 +97,8 @@ func (w Way) has(step hop.Step) bool {
 	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
 }
 
-// DrawHops adds one frame per hop to the story. Each frame is named after its step, prefixed with
-// name if that is not empty.
+// DrawHops adds one animation frame per hop to the story. Each frame is named after its step. If the
+// name argument is not empty, it is used as a prefix.
 func (w Way) DrawHops(story lang.Story, name string) {
 	for i, h := range w.Hops {
 		w.At, w.Code = i, h.code
@@ -105,8 +106,8 @@ func (w Way) DrawHops(story lang.Story, name string) {
 	}
 }
 
-// DrawWhole adds a single frame that shows the whole path and the response. It is named after the
-// request.
+// DrawWhole adds a single frame that shows the whole path and the response. The frame is named after
+// the request.
 func (w Way) DrawWhole(story lang.Story, response string, sentence lang.Text) {
 	w.At = len(w.Hops) - 1
 	w.Response = response
