@@ -226,7 +226,7 @@ func TestListen(t *testing.T) {
 	require.ErrorContains(t, err, "cannot listen on http://"+l.Addr().String())
 
 	_, err = Listen(parse("ftp://127.0.0.1:0"))
-	require.ErrorContains(t, err, `scheme "ftp" is not served`)
+	require.ErrorContains(t, err, `scheme "ftp" is not supported`)
 
 	socket := filepath.Join(t.TempDir(), "s")
 	u, err := Listen(parse("unix://" + socket))
