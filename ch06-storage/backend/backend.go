@@ -147,7 +147,7 @@ type backend struct {
 	closeErr  error
 
 	// Tests replace the following fields.
-	step           func(name string) // called at each point where a test may simulate a crash
+	crashPoint     func(name string) // called at each point where a test may simulate a crash
 	freeBytes      func(path string) int64
 	oldFileTimeout time.Duration
 }
@@ -185,7 +185,7 @@ func newBackend(cfg Config) (*backend, error) {
 		kick:           make(chan struct{}, 1),
 		stop:           make(chan struct{}),
 		stopped:        make(chan struct{}),
-		step:           func(string) {},
+		crashPoint:     func(string) {},
 		freeBytes:      freeBytes,
 		oldFileTimeout: oldFileTimeout,
 	}

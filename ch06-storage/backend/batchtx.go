@@ -63,7 +63,7 @@ type batchTx struct {
 	bytes      int64                    // total size of the keys and values put in tx
 	index      uint64                   // the consistent index, that is, the last Raft entry applied
 	indexDirty bool                     // whether index has changed since the last commit
-	defrag     *defrag                  // the running defragmentation, or nil; changing it also requires defragMu
+	defrag     *defrag                  // the running defragmentation, or nil; changing it requires defragMu too, so either lock allows reading it
 }
 
 // begin starts a new, empty batch.
@@ -88,7 +88,7 @@ func (t *batchTx) begin() {
 func (t *batchTx) Unlock() {
 	if t.tx != nil {
 		t.backend.publish()
-		t.backend.step("unlock")
+		t.backend.crashPoint("unlock")
 		if t.pending >= t.backend.cfg.BatchLimit {
 			t.unsafeCommit(false)
 		} else if t.isDirty() {
@@ -173,14 +173,14 @@ func (t *batchTx) write() {
 		return
 	}
 
-	t.backend.step("commit")
+	t.backend.crashPoint("commit")
 	if err := t.tx.Commit(); err != nil {
 		fatal("backend: commit of %d changes (%d bytes) to %s failed: %v; "+
 			"free some space or repair the disk and restart, and the changes will be recovered from the log",
 			t.pending, t.bytes, cfg.Path, err)
 	}
 	observeCommit(t.tx.Stats(), time.Since(start))
-	t.backend.step("committed")
+	t.backend.crashPoint("committed")
 }
 
 // fatal crashes the process without releasing the batch lock. It panics in a new goroutine, because

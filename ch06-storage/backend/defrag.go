@@ -49,7 +49,8 @@ const busySyncBytes = 1 << 20
 //  2. copyChunk appends the next chunk of existing pairs to the same queue, and then applies the
 //     whole queue to the copy. It is repeated until no pairs remain.
 //  3. switchFiles blocks writers, applies the queue one last time, and renames the copy over the
-//     original file.
+//     original file. From then on, new readers use the new file.
+//  4. closeOldFile closes the old file once the readers that are still using it have finished.
 //
 // Because chunks and writes share one queue, an old value can never overwrite a newer one. A write
 // that happens after its key was copied follows the chunk in the queue. A write that happens earlier
@@ -71,7 +72,11 @@ const busySyncBytes = 1 << 20
 //  4. No rename happens after StopDefrag (regression S4). Otherwise the copy could overwrite a
 //     snapshot from the leader that has been moved to the same path.
 //
-// The queue is guarded by the batch lock, and the other fields by backend.defragMu.
+// Regressions S3 and S4 are bugs that etcd once had. They are described in final/REGRESSIONS.md.
+//
+// The queue is guarded by the batch lock, and the other fields by backend.defragMu. The methods in
+// this file use the batch's embedded Mutex directly, because [batchTx.Unlock] would also publish
+// the buffered changes and might commit them.
 type defrag struct {
 	dst       *bolt.DB   // the copy
 	remaining []keyRange // keys that have not been in a chunk yet, as one range per bucket
@@ -106,7 +111,8 @@ func (b *backend) Defrag() error {
 	b.defragSem <- struct{}{}
 	defer func() { <-b.defragSem }()
 
-	// If another caller started a defragmentation while we were waiting, it has done our work too.
+	// Start a run, unless another caller has started one since this call began. Such a run has finished
+	// by now, and has done this call's work too.
 	if b.defragRuns.CompareAndSwap(runsBefore, runsBefore+1) {
 		b.defragErr = b.runDefrag()
 	}
@@ -145,7 +151,7 @@ func (b *backend) DefragStep() (done bool, err error) {
 	case len(d.remaining) > 0:
 		err = b.copyChunk(d)
 	default:
-		// Everything has been copied. Call keepBlocks now, while the old file can still be opened by name.
+		// Everything has been copied. Hold the old file open, so that its space can be freed gradually.
 		old := b.db
 		free := keepBlocks(b.cfg.Path)
 		err = b.switchFiles(d)
@@ -153,7 +159,7 @@ func (b *backend) DefragStep() (done bool, err error) {
 			b.closeOldFile(old, free)
 			return true, nil
 		}
-		free()
+		free() // the file has not been replaced, so this only closes it
 	}
 
 	if err != nil {
@@ -213,7 +219,7 @@ func (b *backend) copyChunk(d *defrag) error {
 	} else {
 		b.batch.Mutex.Unlock()
 	}
-	b.step("chunk")
+	b.crashPoint("chunk")
 
 	// Always sync the last chunk, so that little is left to sync while switchFiles blocks writers.
 	d.unsyncedBytes += queued.size()
@@ -290,7 +296,7 @@ func (b *backend) switchFiles(d *defrag) error {
 	if err := b.writeCopy(d, d.takeQueue(), true); err != nil {
 		return err
 	}
-	b.step("copied")
+	b.crashPoint("copied")
 
 	b.batch.defrag = nil
 	b.replaceFile(d.dst)

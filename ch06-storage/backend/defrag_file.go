@@ -50,7 +50,7 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 	}
 
 	path := dst.Path()
-	b.batch.unsafeCommit(true) // end the write transaction on the old file
+	b.batch.unsafeCommit(true) // the batch is empty, so this only ends the old file's write transaction
 	if b.closeToRename {
 		b.excludeReaders()
 		must(errors.Join(b.db.Close(), dst.Close()))
@@ -59,10 +59,11 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 	// The rename must be durable before anything is committed to the new file. Otherwise a power
 	// failure could bring back the old file, which lacks those commits.
 	must(os.Rename(path, b.cfg.Path))
-	b.step("renamed")
+	b.crashPoint("renamed")
 	must(syncDir(filepath.Dir(b.cfg.Path)))
 
-	// Either way, b.mu is now locked and the readers' old view released. On Windows, excludeReaders did that.
+	// After this if statement, b.mu is locked and the readers' old view has been released. If the files
+	// were closed for the rename, excludeReaders has already done both.
 	if b.closeToRename {
 		opts, err := boltOptions(b.cfg)
 		must(err)

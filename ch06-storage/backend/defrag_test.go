@@ -97,7 +97,7 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 	}
 	var steps []string
 	onDisk := uint64(0)
-	b.step = func(step string) {
+	b.crashPoint = func(step string) {
 		if step == "unlock" {
 			return
 		}
@@ -137,7 +137,7 @@ func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 			}
 		}
 		var waited []bool
-		b.step = func(step string) {
+		b.crashPoint = func(step string) {
 			if step == "chunk" {
 				waited = append(waited, b.isLocked())
 			}
@@ -204,7 +204,7 @@ func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 	}
 	old := b.ConcurrentReadTx()
 	renamed, done := make(chan struct{}), make(chan error)
-	b.step = func(step string) {
+	b.crashPoint = func(step string) {
 		if step == "renamed" {
 			close(renamed)
 		}
@@ -226,7 +226,7 @@ func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b := withLeases(t)
 			runs, resume := 0, make(chan struct{})
-			b.step = func(step string) {
+			b.crashPoint = func(step string) {
 				if step == "renamed" {
 					runs++
 					<-resume

@@ -18,8 +18,8 @@
 // and the buffer as of the writer's last Unlock, and then looks in the buffer first. The buffer does
 // not have to be copied, because the part that a reader sees never changes. Revisions, whose keys
 // only increase, go into an append-only slice, and all other changes go into a copy-on-write B-tree.
-// Readers block neither writes nor commits. They simply keep the transaction and the buffer that
-// they started with.
+// Readers simply keep the transaction and the buffer that they started with, so they normally block
+// neither writes nor commits. A commit waits for them only if it might have to move the memory map.
 //
 // # Opening
 //

@@ -6,6 +6,6 @@ package backend
 func Instrument(b Backend, step func(name string)) {
 	own := b.(*backend)
 	own.batch.Lock() // the committing goroutine may be running
-	own.step = step
+	own.crashPoint = step
 	own.batch.Mutex.Unlock()
 }

@@ -44,7 +44,7 @@ type operation struct {
 	call    *call   // the attempt in progress, or nil
 	due     int64   // the time of the next attempt
 	retries int     // the number of attempts that were refused or cut short by a crash
-	pinned  bool    // whether retries are suspended until run.release is called
+	pinned  bool    // whether retries are suspended until run.resumeRetries is called
 	repeat  bool    // whether to send the request again, as if its first response had been lost
 }
 
@@ -133,8 +133,8 @@ func (r *run) unfinished() *operation {
 	return nil
 }
 
-// release lets the clients retry all pinned operations, whose retries were suspended until now.
-func (r *run) release() {
+// resumeRetries lets the clients retry all pinned operations, whose retries were suspended until now.
+func (r *run) resumeRetries() {
 	for _, op := range r.open {
 		if op.pinned {
 			op.pinned = false

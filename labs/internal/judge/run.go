@@ -24,12 +24,16 @@ const (
 	// recovery. Package sim uses the same limit for its own clusters; see healTimeouts there.
 	recoveryTimeouts = 60
 
-	// recordedMoves is the number of simulation steps before a failure that can be replayed in a browser.
+	// recordedMoves is the number of moves before a failure that can be replayed in a browser.
 	recordedMoves = 4000
 )
 
 // A run is one simulation of a cluster. It lasts until the cluster has either recovered from all faults
 // or broken a rule.
+//
+// A run advances in moves, each of which is one iteration of the main loop, [run.until]. A move is the
+// only thing that advances the simulated time, and many moves take no time at all. It causes any number
+// of turns. In a turn, one node is sent one event and responds to it (see [member.turn]).
 //
 // A run keeps only its first failure. After that, the methods that wait for the cluster return
 // immediately, so a script of several steps does not have to check for a failure after each one.
@@ -70,7 +74,7 @@ type run struct {
 type entryID struct{ index, term int }
 
 // play carries out a plan and returns the finished run. If knownMoves is 0, the run is not recorded. To
-// record the end of the run, set knownMoves to the number of steps (run.moves) in an earlier run of the
+// record the end of the run, set knownMoves to the number of moves (run.moves) in an earlier run of the
 // same plan.
 func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
@@ -111,6 +115,7 @@ func (r *run) simulate() {
 		}
 	}
 
+	// The run is the simulator's engine, so the simulator calls back into it to create and start the nodes.
 	s, err := sim.New(r, faults, sim.To(r))
 	if err != nil {
 		r.err = err
@@ -127,6 +132,7 @@ func (r *run) simulate() {
 		}
 	}
 
+	// The simulator itself ends all faults after Rates.Ticks ticks, so wait until just past that time.
 	r.wait(int(r.plan.Rates.Ticks) + 1)
 }
 
@@ -152,11 +158,11 @@ func (r *run) until(ticks int, done func() bool) bool {
 			return false
 		}
 
-		// The first two calls deliver events to the nodes through member.turn. Each status and each
-		// response is checked as soon as a node writes it.
+		// Both move and runClients lead to member.turn, which passes the node's responses to r.history.
+		// A response is checked there as soon as the writes that it depends on are known.
 		r.move()
 		r.runClients()
-		r.checkInvariants()
+		r.collectViolation()
 		r.err = cmp.Or(r.err, r.ctx.Err())
 		if r.hasFailed() {
 			return false
@@ -212,7 +218,7 @@ func (r *run) checkRecovery() {
 		return
 	}
 
-	r.release()
+	r.resumeRetries()
 	ticks := r.timeouts(2 * recoveryTimeouts)
 	allAnswered := func() bool { return r.unfinished() == nil && len(r.planned) == 0 }
 	if !r.until(ticks, allAnswered) {
@@ -222,7 +228,8 @@ func (r *run) checkRecovery() {
 		return
 	}
 
-	// A new leader must be able to commit a write, and must have all the data.
+	// A new leader must be able to commit a write, and must have all the data. The second argument of
+	// await is the complaint to report if the condition never holds.
 	r.replaceLeader()
 	committed := r.commit.index
 	r.ask(r.put())
@@ -241,9 +248,10 @@ func (r *run) checkRecovery() {
 	r.await(recoveryTimeouts, eventsMissing, r.watchesAreComplete)
 }
 
-// replaceLeader pauses the leader until another node has taken over. Otherwise a student's program could
-// pass by having one node remain the leader forever and never replicate its data. If a node is down,
-// replaceLeader does nothing, because the remaining nodes might not be a majority.
+// replaceLeader stops the leader's clock and drops the messages to it, until another node has taken over.
+// Otherwise a student's program could pass by having one node remain the leader forever and never
+// replicate its data. If a node is down, replaceLeader does nothing, because the remaining nodes might
+// not be a majority.
 func (r *run) replaceLeader() {
 	if len(r.running()) < len(r.members) {
 		return
@@ -338,8 +346,8 @@ func (r *run) agreed() *member {
 	return leader
 }
 
-// checkInvariants fails the run if the simulator has found a violation of Raft's invariants.
-func (r *run) checkInvariants() {
+// collectViolation fails the run if the simulator has found a violation of Raft's invariants.
+func (r *run) collectViolation() {
 	v, found := r.cluster.Err().(*sim.Violation)
 	if !found {
 		return

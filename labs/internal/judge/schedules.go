@@ -170,7 +170,7 @@ func restarts(writing bool) func(*director) {
 			}
 			d.wait(1)
 			d.restart(all...)
-			d.release()
+			d.resumeRetries()
 		}
 	}
 }
@@ -257,7 +257,7 @@ func farBehind(d *director) {
 	}
 	d.elect(c, b)
 	d.heal()
-	d.release()
+	d.resumeRetries()
 	for _, revision := range []int64{3, 4, 9} {
 		old := everything
 		old.Revision = revision

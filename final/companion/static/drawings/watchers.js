@@ -3,8 +3,13 @@
 // be in, the events waiting on the stream, and what the client has received. Each watcher is a
 // circle in the row of its group, at the next revision that it needs.
 //
-// A mark is a watcher ("W1") or a revision ("8"). Without a mark, whatever this step changed is
-// highlighted.
+// The text next to the drawing can ask for a watcher ("W1") or a revision ("8") to be highlighted,
+// which is called the mark. Without a mark, the drawing highlights new events, and watchers that are
+// new or have changed groups.
+//
+// The CSS classes are shared with the Raft drawings, and are named after their use there. "follower"
+// is an outlined circle, "memory" a dashed box, "committed" a filled box, "commit" a heavy line, and
+// "t0" the neutral color. The labels are defined by watchWords in ch06-storage/demo/watch_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, classes, range } from "../draw.js";
@@ -13,7 +18,7 @@ import { Cross, Handle, Part, classes, range } from "../draw.js";
  * The state of a frame. See watchFrame in ch06-storage/demo/watch_picture.go.
  *
  * @typedef {object} WatchFrame
- * @property {boolean} [follower] Whether this frame shows the follower's store instead.
+ * @property {boolean} [follower] Whether this is the demo's second part, which uses a new store.
  * @property {number} rev
  * @property {number} compacted
  * @property {number} bytes The size of the events on the stream.
@@ -23,13 +28,14 @@ import { Cross, Handle, Part, classes, range } from "../draw.js";
  *
  * @typedef {object} WatchEvent
  * @property {string} [key] An event without a key is the error that reports a compaction.
- * @property {number} rev
+ * @property {number} rev The event's revision or, for the error, the revision of the compaction.
  * @property {number} [mib] The size of a large event, in MiB.
  * @property {boolean} [outside] Whether the key is outside the watched range.
  *
  * @typedef {object} WatcherState
  * @property {string} name
- * @property {"synced"|"unsynced"|"victim"|"gone"} state
+ * @property {"synced"|"unsynced"|"victim"|"gone"} state Whether it is up to date, is catching up,
+ *   is waiting for room on the stream, or has been canceled.
  * @property {number} next The next revision that it needs.
  * @property {WatchEvent[]} [waiting] Its events on the stream.
  * @property {WatchEvent[]} [received]
@@ -77,14 +83,14 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 }
 
 function layout(state, frames, width, height) {
-  const wide = width >= 600;
-  const roomy = wide && height >= 330;
+  const wide = width >= 600; // There is room for long labels.
+  const roomy = wide && height >= 330; // There is also room for notes, numbers and the gauge.
   const left = wide ? 130 : 74;
 
-  // A synced watcher waits one revision beyond the newest, and its label needs a spare column.
+  // A synced watcher waits one revision beyond the newest.
   const lastRev = Math.max(...frames.map(frame => frame.state.rev)) + 1;
   const revs = range(firstRev, lastRev - firstRev + 1);
-  const columnWidth = (width - left) / (revs.length + 1);
+  const columnWidth = (width - left) / (revs.length + 1); // The spare column holds a label.
   const x = rev => left + (rev - firstRev) * columnWidth;
 
   // The rows are placed on a grid that is 7.2 units high.
@@ -206,12 +212,12 @@ function Watchers({ state, watchers, earlier, mark, view, say }) {
     const note = view.wide && neighbors.length === 1 && say("needs", next);
 
     const old = earlier(watcher);
-    const hasMoved = old?.state !== watcher.state;
-    const marked = mark ? mark === name : hasMoved;
+    const changedGroup = old?.state !== watcher.state;
+    const marked = mark ? mark === name : changedGroup;
 
     return html`
       <g key=${name + state.follower} data-watcher=${name}>
-        ${old && hasMoved && html`<${MoveArrow} from=${homeOf(old)} to=${place} r=${r} />`}
+        ${old && changedGroup && html`<${MoveArrow} from=${homeOf(old)} to=${place} r=${r} />`}
         <g class="travels" style=${{ transform: `translate(${place.x}px, ${place.y}px)` }}>
           ${marked && html`<circle class="marked" r=${r + 5} />`}
           <g class="follower t0">
@@ -240,7 +246,8 @@ function MoveArrow({ from, to, r }) {
   `;
 }
 
-// StreamRow draws the events that wait for the client, and why a victim's event was refused.
+// StreamRow draws the events that wait for the client, and why a victim's event was refused. All
+// watchers share this row, so it assumes that no two of them have the same revision waiting.
 function StreamRow({ state, watchers, earlier, isMarked, view, say }) {
   const y = view.y.stream;
   const freeKiB = Math.floor(Math.max(0, state.limit - state.bytes) / 1024);
@@ -318,7 +325,8 @@ function labelOf(event, watcher, wide, say) {
 }
 
 // EventBox draws a put in the column of its revision, or a compaction error across the columns of
-// all the revisions that it replaces. A fault is either "lost" or "twice".
+// all the revisions that it replaces. Those begin at firstRev, where every watcher in the demo starts.
+// The look is the CSS class of the box, and marked adds a halo. A fault is either "lost" or "twice".
 function EventBox({ event, y, watcher, look, marked, fault, note, view, say }) {
   const { wide, eventHeight: height } = view;
   const x = view.x(event.key ? event.rev : firstRev) + 1.5;
@@ -326,8 +334,8 @@ function EventBox({ event, y, watcher, look, marked, fault, note, view, say }) {
   const width = columns * view.columnWidth - (wide ? 8 : 3);
   const halo = { x: -3.5, y: -4, width: width + 7, height: height + 8, rx: 8 };
 
-  // These looks style only the rectangle. The others style the whole group, including its text.
-  const ownLook = fault ? "broken" : ["record", "marked"].includes(look) && look;
+  // Three classes apply only to the rectangle. Any other applies to the whole group, with its text.
+  const rectClass = fault ? "broken" : ["record", "marked"].includes(look) && look;
 
   // A fault is named on a second line if there is room. Otherwise a symbol replaces the label.
   const secondLine = fault ? wide && height >= 34 && say(fault) : view.roomy && note;
@@ -341,8 +349,8 @@ function EventBox({ event, y, watcher, look, marked, fault, note, view, say }) {
   return html`
     <g transform="translate(${x} ${y - height / 2})">
       ${marked && !fault && html`<rect class="marked" ...${halo} />`}
-      <g class=${classes(!ownLook && look, "t0")}>
-        <rect class=${classes(ownLook)} width=${width} height=${height} rx="5" />
+      <g class=${classes(!rectClass && look, "t0")}>
+        <rect class=${classes(rectClass)} width=${width} height=${height} rx="5" />
         ${symbol === "lost"
           ? html`<${Cross} ...${center} />`
           : html`<text x=${center.x} y=${labelY} class=${labelLook}>${label}</text>`}
