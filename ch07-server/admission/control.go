@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// These errors reject a request before it is proposed, so it is certain to have changed nothing.
-// Their texts match etcd 3.4.
+// These errors reject a request before it is proposed, so the request is certain to have changed
+// nothing. Their messages are the same as in etcd 3.4.
 var (
 	ErrRequestTooLarge = errors.New("etcdserver: request is too large")
 	ErrTooManyRequests = errors.New("etcdserver: too many requests")
@@ -57,8 +57,8 @@ func (c *Control) NoSpaceAlarm() *pb.InternalRaftRequest {
 	}}
 }
 
-// encode gives r a header with a new request ID and, unless who is nil, the user. It returns the ID
-// and the encoded request.
+// encode gives r a header with a new request ID and, if who is not nil, the user's name and auth
+// revision. It returns the ID and the encoded request.
 func (c *Control) encode(r *pb.InternalRaftRequest, who *auth.Info) (id uint64, data []byte, err error) {
 	id = c.IDs.Next()
 	r.Header = &pb.RequestHeader{ID: id}
@@ -117,5 +117,6 @@ func (a Action) String() string {
 	return [...]string{"nothing", "catch up", "identify", "check password", "propose", "done"}[a]
 }
 
-// refuse returns the step that finishes a request with err. A successful read passes nil.
+// refuse returns the step that finishes a request with err. Despite its name, it is also called
+// with a nil err to finish a successful read.
 func refuse(err error) Step { return Step{Do: Done, Err: err} }

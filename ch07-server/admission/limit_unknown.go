@@ -54,7 +54,7 @@ func dropUnknownInTxn(r *pb.TxnRequest) {
 }
 
 // dropUnknown removes the unknown fields from m, which may be nil. It does not write to a message
-// that has none, because callers in the same process may be sharing it.
+// that has none, because other goroutines in this process may be sharing the message.
 func dropUnknown[M interface {
 	comparable
 	proto.Message

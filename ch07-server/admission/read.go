@@ -13,8 +13,8 @@ const (
 	// Local reads this member's current state without waiting.
 	Local Freshness = iota
 
-	// Serializable is like Local, except that the member catches up before it denies permission. It
-	// may not have applied the entry that granted the permission yet.
+	// Serializable is like Local, except that the member catches up with the leader before it denies
+	// permission, because it may not yet have applied the entry that granted the permission.
 	Serializable
 
 	// Linearizable reads a state that includes every write acknowledged, by any member, before the
@@ -26,16 +26,16 @@ const (
 // [Write], but never proposes anything.
 //
 // Invariant: if the auth store changes during the read, the permission is checked again afterward.
-// It may have been revoked just before the data was read, and unlike a write, a read has no entry
-// that is checked later. The read itself is not repeated, because a long one might then never
-// finish while users and roles keep changing.
+// The permission may have been revoked just before the data was read, and a read, unlike a write,
+// has no log entry that would be checked again later. The data is not read a second time, because
+// a long read might then never finish while users and roles keep changing.
 type Read struct {
 	c               *Control
 	needs           Freshness
 	accountsVersion auth.Version // version of the auth store when the current check began
 	refusal         error        // why permission was denied before the member caught up
 	hasRead         bool         // whether the data has been read
-	outcome         error        // the error from reading it, if any
+	outcome         error        // the error from reading the data, if any
 }
 
 // Read starts a read with the given freshness, and returns its first step.
@@ -64,9 +64,9 @@ func (r *Read) identify() Step {
 	return Step{Do: Identify}
 }
 
-// Identified reports the outcome of an Identify step, where a nil who is an anonymous caller. If
-// permitted accepts the user, it calls do to read the data. The two functions are arguments rather
-// than fields of Read so that they do not escape to the heap.
+// Identified reports the outcome of an Identify step. A nil who means an anonymous caller. If the
+// permitted function accepts the user, Identified calls the do function to read the data. The two
+// functions are arguments rather than fields of Read so that they do not escape to the heap.
 func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) error, do func() error) Step {
 	if err != nil {
 		return refuse(err)

@@ -21,16 +21,17 @@ import (
 // Invariants:
 //  1. A request that is rejected before it is proposed has changed nothing. That is why the rules
 //     here can be stricter than those of etcd 3.4 (regressions A2, Q1).
-//  2. The entry carries the auth revision at which it was permitted. If the auth store has changed by
-//     the time it is applied, every member rejects it, and this member checks the request again.
-//  3. A member denies permission only after it has caught up with the leader, because it may not have
-//     applied the entry that granted the permission yet.
+//  2. The entry carries the revision of the auth store at the time of the permission check. If the
+//     auth store has changed by the time the entry is applied, every member rejects the entry, and
+//     this member checks the request again.
+//  3. A member denies permission only after it has caught up with the leader, because it may not yet
+//     have applied the entry that granted the permission.
 //  4. No entry contains a top-level read of an old revision (regression S10).
 //  5. Each proposal has its own ID.
 //  6. A request cannot loop on its own. Each further round is caused by another client's change.
 //
-// A Write retains neither the payload nor the result, so that it and the request can stay on the
-// caller's stack.
+// A Write retains neither the payload nor the result, so that both the Write and its request can
+// stay on the caller's stack.
 type Write struct {
 	c               *Control
 	request         *pb.InternalRaftRequest
@@ -51,7 +52,7 @@ func (c *Control) Write(r *pb.InternalRaftRequest) (Write, Step) {
 	return w, w.begin()
 }
 
-// begin starts a round.
+// begin starts an attempt to process the request (a round, see [Write]) and returns its first step.
 func (w *Write) begin() Step {
 	w.caughtUp = false
 	if w.readsAtRevision || w.request.Authenticate != nil { // both depend on the latest state
@@ -79,7 +80,7 @@ func (w *Write) identify() Step {
 	return Step{Do: Identify}
 }
 
-// Identified reports the outcome of an Identify step, where a nil who is an anonymous caller.
+// Identified reports the outcome of an Identify step. A nil who means an anonymous caller.
 func (w *Write) Identified(who *auth.Info, err error) Step {
 	if err == nil {
 		err = w.c.Permitted(who, w.request)
@@ -110,8 +111,8 @@ func (w *Write) propose(who *auth.Info) Step {
 	return Step{Do: Propose, ID: id, Data: data}
 }
 
-// prepare returns the request to put in the log. It leaves out the parts that are dealt with in
-// advance, which are passwords and reads of old revisions.
+// prepare returns the request to put in the log. It leaves out the parts that this member handles
+// before the proposal: the password of a user who is signing in, and any reads of old revisions.
 func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 	r := w.request
 	switch {
@@ -168,9 +169,9 @@ func (w *Write) Applied(res apply.Result, err error) Step {
 }
 
 // authStoreChanged reports whether the entry was rejected because the auth store changed after the
-// permission check. Its auth revision may be too old, authentication may have been enabled, or its
-// user may have been deleted. The error alone is not proof of that, because a request that merely
-// refers to an unknown user fails with the same one.
+// permission check. In that case the entry's auth revision is too old, authentication has been
+// enabled, or the user has been deleted. The error alone does not prove that the store changed,
+// because a request that merely refers to an unknown user fails with the same error.
 func (w *Write) authStoreChanged(refusal error) bool {
 	switch refusal {
 	case auth.ErrAuthOldRevision, auth.ErrUserEmpty, auth.ErrUserNotFound:
@@ -179,9 +180,9 @@ func (w *Write) authStoreChanged(refusal error) bool {
 	return false
 }
 
-// tookOtherBranch reports whether a prepared transaction took the branch that was left empty, and
-// so did nothing. If it did not, tookOtherBranch completes the response with the reads of old
-// revisions.
+// tookOtherBranch reports whether an [apply.PreparedTxn] took the branch that was left empty in its
+// proposal, and therefore did nothing. Otherwise, tookOtherBranch adds the results of the reads of
+// old revisions to the response.
 func (w *Write) tookOtherBranch(res apply.Result) bool {
 	resp, ok := res.Resp.(*apply.TxnResponse)
 	return ok && w.prepared != nil && !w.prepared.Complete(resp)
@@ -217,9 +218,9 @@ func (c *Control) complete(r *pb.InternalRaftRequest) error {
 }
 
 // When a user signs in, the password is checked before the proposal, so that the slow hash does not
-// block the apply loop. If the password changes before the entry is applied, it is checked again.
-// Other changes to users and roles must not cause a retry, or nobody could sign in while they kept
-// happening.
+// block the apply loop. If the password changes before the entry is applied, the check is repeated.
+// Other changes to users and roles must not cause a retry, because a steady stream of such changes
+// would then keep everyone from signing in.
 
 // PasswordChecked reports the outcome of a CheckPassword step. Its arguments are the results of
 // [auth.Store.CheckPassword].
@@ -240,8 +241,8 @@ func (w *Write) tokenRequest() *pb.InternalRaftRequest {
 	}}
 }
 
-// passwordChanged reports whether a token was issued although the password has changed since its
-// check.
+// passwordChanged reports whether a token was issued even though the user's password was changed
+// after it had been checked.
 func (w *Write) passwordChanged(res apply.Result) bool {
 	return w.request.Authenticate != nil && res.Err == nil &&
 		!w.c.State.Accounts().HasPassword(w.request.Authenticate.Name, w.password)

@@ -21,8 +21,8 @@ var (
 	// ErrUnknownAction is returned for a request whose action is not GET, ACTIVATE or DEACTIVATE.
 	ErrUnknownAction = errors.New("etcdserver: unknown alarm action")
 
-	// ErrEmptyAlarm is returned for a request to activate alarm NONE for member 0. Its database key
-	// would be empty, which bbolt does not allow.
+	// ErrEmptyAlarm is returned for a request to activate alarm NONE for member 0. The database key
+	// for that alarm would be empty, which bbolt does not allow.
 	ErrEmptyAlarm = errors.New("etcdserver: alarm names neither a member nor a type")
 )
 
@@ -35,9 +35,9 @@ type BackendGetter interface{ Backend() backend.Backend }
 //
 // Invariants:
 //  1. The "alarm" bucket holds one key for each active alarm, and nothing else.
-//  2. A change to the bucket and the consistent index of its entry are written under the same lock,
-//     so they are committed together. The alarms on disk therefore reflect exactly the entries up
-//     to that index (regressions S1, M5).
+//  2. A change to the bucket is written under the same lock as the consistent index (the index of
+//     the last applied entry), so the two are committed together. The alarms on disk therefore
+//     reflect exactly the entries up to that index (regressions S1, M5).
 //  3. Applying a request a second time changes nothing.
 type AlarmStore struct {
 	lg *slog.Logger
@@ -81,8 +81,8 @@ func (a *AlarmStore) Restore() error {
 }
 
 // Check returns an error if r is invalid. It must be called before r is proposed, because an
-// etcd 3.4 member panics when it applies such a request. For an empty alarm, it panics again after
-// every restart.
+// etcd 3.4 member panics when it applies an invalid request. If the request names neither a member
+// nor an alarm type, that member panics again after every restart.
 func Check(r *pb.AlarmRequest) error {
 	switch r.Action {
 	case pb.AlarmRequest_GET, pb.AlarmRequest_DEACTIVATE:
@@ -98,9 +98,9 @@ func Check(r *pb.AlarmRequest) error {
 
 // Apply executes the request in the entry with the given Raft index. The response, which has no
 // header yet, lists the requested alarms or the alarm that was activated or deactivated. If the set
-// of alarms changes, Apply also advances the consistent index. Otherwise that is up to the caller.
+// of alarms changes, Apply also advances the consistent index. Otherwise the caller must do so.
 //
-// A request that Check would have rejected, which another server may have proposed, changes nothing.
+// Another server may have proposed a request that [Check] rejects. Such a request changes nothing.
 func (a *AlarmStore) Apply(index uint64, r *pb.AlarmRequest) *pb.AlarmResponse {
 	resp := &pb.AlarmResponse{}
 	switch r.Action {
@@ -121,9 +121,9 @@ func list(m *pb.AlarmMember) []*pb.AlarmMember {
 	return []*pb.AlarmMember{m}
 }
 
-// Activate raises an alarm of type at for member id, and returns it, even if it was already active.
-// index is the Raft index of the entry, or 0 to leave the consistent index alone. Alarm NONE for
-// member 0 cannot be stored, so Activate ignores it and returns nil.
+// Activate raises an alarm of the given type for the given member, and returns the alarm even if it
+// was already active. index is the Raft index of the entry, or 0 to leave the consistent index
+// alone. Alarm NONE for member 0 cannot be stored, so Activate ignores it and returns nil.
 func (a *AlarmStore) Activate(index uint64, id ids.ID, at pb.AlarmType) *pb.AlarmMember {
 	m := &pb.AlarmMember{MemberID: uint64(id), Alarm: at}
 	if id == 0 && at == pb.AlarmType_NONE {
@@ -144,8 +144,8 @@ func (a *AlarmStore) Activate(index uint64, id ids.ID, at pb.AlarmType) *pb.Alar
 	return m
 }
 
-// Deactivate clears the alarm of type at for member id, and returns it, or nil if it was not
-// active. index has the same meaning as for Activate.
+// Deactivate clears the given member's alarm of the given type. It returns the alarm, or nil if the
+// alarm was not active. index has the same meaning as for [AlarmStore.Activate].
 func (a *AlarmStore) Deactivate(index uint64, id ids.ID, at pb.AlarmType) *pb.AlarmMember {
 	if !a.has(id, at) {
 		return nil
@@ -162,22 +162,22 @@ func (a *AlarmStore) Deactivate(index uint64, id ids.ID, at pb.AlarmType) *pb.Al
 	return m
 }
 
-// Get returns copies of the active alarms of the given type, or of all types if at is NONE. They
-// are sorted by type and then by member.
+// Get returns copies of the active alarms of the given type, or of all active alarms if the type is
+// NONE. They are sorted by type and then by member.
 func (a *AlarmStore) Get(at pb.AlarmType) []*pb.AlarmMember {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
 	return a.sorted(at)
 }
 
-// Active reports whether any member has an alarm of this type.
+// Active reports whether any member has an active alarm of the given type.
 func (a *AlarmStore) Active(at pb.AlarmType) bool {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
 	return len(a.types[at]) > 0
 }
 
-// has reports whether member id has an active alarm of type at.
+// has reports whether the given member has an active alarm of the given type.
 func (a *AlarmStore) has(id ids.ID, at pb.AlarmType) bool {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
@@ -214,7 +214,7 @@ func (a *AlarmStore) addToMap(m *pb.AlarmMember) {
 	observe(m, true)
 }
 
-// forget undoes addToMap. The caller must hold a.mu.
+// forget removes an alarm from memory and resets its metric. The caller must hold a.mu.
 func (a *AlarmStore) forget(m *pb.AlarmMember) {
 	delete(a.types[m.Alarm], ids.ID(m.MemberID))
 	if len(a.types[m.Alarm]) == 0 {
@@ -262,8 +262,8 @@ func damaged(key []byte, reason error) error {
 		key, backend.BucketAlarm, reason)
 }
 
-// write calls change and sets the consistent index, in one transaction. An index of 0 leaves the
-// consistent index unchanged.
+// write calls the change function and sets the consistent index, both in one transaction. An index
+// of 0 leaves the consistent index unchanged.
 func write(be backend.Backend, index uint64, change func(backend.BatchTx)) {
 	tx := be.BatchTx()
 	tx.Lock()

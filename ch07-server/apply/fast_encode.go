@@ -221,9 +221,9 @@ const tagRangeKvs = fieldRangeKvs<<3 | byte(protowire.BytesType)
 const minSplicedBytes = 16 << 10
 
 // Pieces returns the encoding of a large response in three pieces, which avoids copying the key-value
-// pairs. The middle piece, list, is the very buffer that the store read them into. All three are nil
-// if the response is small, or if the pairs have been filtered or reordered since they were read. The
-// caller must not modify the pieces.
+// pairs. The middle piece, list, is the buffer that the store read the pairs into. All three pieces
+// are nil if the response is small, or if the pairs have been filtered or reordered since they were
+// read. The caller must not modify the pieces.
 func (r *RangeResponse) Pieces() (before, list, after []byte) {
 	list = r.list()
 	if len(list) < minSplicedBytes {
@@ -238,8 +238,8 @@ func (r *RangeResponse) Pieces() (before, list, after []byte) {
 	return ends[:n:n], list, ends[n:]
 }
 
-// Recycle lets later ranges reuse the memory of the key-values. It may be called once, after the
-// response has been sent, and r must not be used afterward.
+// Recycle lets later range requests reuse the memory that holds r's key-value pairs. It may be
+// called only once, after the response has been sent, and r must not be used afterward.
 func (r *RangeResponse) Recycle() {
 	mvcc.Recycle(r.framed)
 }

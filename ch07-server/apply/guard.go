@@ -36,7 +36,8 @@ type guardedApplierV3 struct {
 }
 
 // Guard returns an applier that checks the alarms and the size limit, and then passes the entry to
-// next. It calls raise, which must not block, when the NOSPACE alarm should be proposed.
+// the next applier. It calls the raise function, which must not block, when the NOSPACE alarm
+// should be proposed.
 func Guard(next ApplierV3, alarms *alarm.AlarmStore, limit SizeLimit, raise func()) ApplierV3 {
 	return &guardedApplierV3{ApplierV3: next, alarms: alarms, limit: limit, raise: raise}
 }

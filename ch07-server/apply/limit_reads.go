@@ -7,10 +7,10 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// maxReadBytes limits how much the ranges of one transaction may read together. Otherwise a single
+// maxReadBytes limits the total size of the range reads in one transaction. Otherwise a single
 // small request could make a member copy its whole database 128 times, and if the transaction also
 // writes, every member would do so. The range that crosses the limit is still read in full, so a
-// transaction with one range can read as much as a plain range can.
+// transaction with a single range can read as much as an ordinary range request can.
 const maxReadBytes = 256 << 20
 
 var (
@@ -19,13 +19,13 @@ var (
 	ErrTxnReadsTooMuch = errors.New("etcdserver: the transaction reads too much; read its ranges one by one")
 
 	// ErrResponseLost is returned for a transaction that has exceeded maxReadBytes while it was being
-	// applied. It has made all its changes, on every member.
+	// applied. All of the transaction's changes have still been made, on every member.
 	ErrResponseLost = errors.New("etcdserver: the transaction was executed, but it reads too much for one response")
 )
 
 // boundedReads wraps a transaction and enforces maxReadBytes, by returning empty results once the
-// limit has been exceeded. That applies only to the ranges that go into the response, which it
-// recognizes by their FrameTag. Reads that a change depends on are never limited.
+// limit has been exceeded. The limit applies only to reads whose results go into the response, which
+// are the ones with a FrameTag in their options. Reads that a write depends on are never limited.
 type boundedReads struct {
 	mvcc.TxnWrite
 	bytes      int

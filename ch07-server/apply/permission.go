@@ -12,15 +12,16 @@ import (
 // authApplierV3 rejects an entry if the user named in its header lacks permission (book §7.4.2).
 //
 // It performs exactly the same checks as etcd 3.4, because the members of a mixed cluster must get
-// the same result. The checks that 3.4 misses (regression A2) are made by Permitted, before the
-// entry is proposed. The auth revision in the header guarantees that they still hold, because the
-// entry is rejected as too old if any user or role has changed since.
+// the same result. The checks that 3.4 misses (regression A2) are made by [Permitted], before the
+// entry is proposed. Their outcome is still valid when the entry is applied, because the header
+// carries the auth revision, and the entry is rejected if any user or role has changed since.
 type authApplierV3 struct {
 	ApplierV3
 	permission
 }
 
-// Authorize returns an applier that checks an entry's permissions, and then passes it to next.
+// Authorize returns an applier that checks the permissions of the user who proposed an entry, and
+// then passes the entry to the next applier.
 func Authorize(next ApplierV3, authStore *auth.Store, lessor lease.Lessor) ApplierV3 {
 	return &authApplierV3{next, permission{authStore: authStore, lessor: lessor}}
 }
@@ -86,8 +87,8 @@ func (p permission) put(who *auth.Info, r *pb.PutRequest) error {
 		return err
 	}
 
-	// Revoking a lease deletes all of its keys, so attaching a key to it requires permission to write
-	// all of them.
+	// Revoking a lease deletes all of its keys, so attaching a key to a lease requires permission to
+	// write all of the lease's keys.
 	if err := p.leaseKeys(who, r.Lease); err != nil {
 		return err
 	}
@@ -167,9 +168,9 @@ func (p permission) leaseKeys(who *auth.Info, id int64) error {
 //	{success: [txn: {success: [put k]}]}
 //
 // would therefore be executed even after its user's permissions had been revoked, and a lagging
-// member could propose it long after that. The fix relies on two facts: without comparisons the
-// failure branch never runs, and etcd 3.4 checks its keys anyway. One of the writes is copied
-// there:
+// member could propose it long after the revocation. The fix relies on two facts: without
+// comparisons the failure branch never runs, and etcd 3.4 checks the keys in that branch anyway.
+// BindToAuthRevision therefore copies one of the writes into the failure branch:
 //
 //	{success: [txn: {success: [put k]}], failure: [put k]}
 func BindToAuthRevision(r *pb.TxnRequest) *pb.TxnRequest {
@@ -184,7 +185,8 @@ func BindToAuthRevision(r *pb.TxnRequest) *pb.TxnRequest {
 	return &pb.TxnRequest{Success: r.Success, Failure: append(slices.Clip(r.Failure), change)}
 }
 
-// namesKeys reports whether etcd 3.4 checks permissions for op.
+// namesKeys reports whether op names keys directly, as a range, put or delete does. Those are the
+// only operations in a transaction for which etcd 3.4 checks permissions.
 func namesKeys(op *pb.RequestOp) bool {
 	return op.GetRequestRange() != nil || op.GetRequestPut() != nil || op.GetRequestDeleteRange() != nil
 }

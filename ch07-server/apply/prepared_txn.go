@@ -8,11 +8,11 @@ import (
 
 // A PreparedTxn is a transaction whose reads of old revisions have been done before it is proposed.
 //
-// This works around a bug in etcd 3.4. A member at which no client is waiting skips the top-level
-// reads of a transaction, and so executes the writes even if a read would have failed. An entry that
-// reads a compacted revision thus makes the members' data diverge (regression S10). Fortunately, the
-// value of a key at a given revision never changes, so it can be read in advance. The proposal then
-// contains:
+// This works around a bug in etcd 3.4. Every member other than the one that the client is waiting on
+// skips the top-level reads of a transaction, and so executes the writes even if a read would have
+// failed. An entry that reads a compacted revision thus makes the members' data diverge
+// (regression S10). Fortunately, the value of a key at a given revision never changes, so it can be
+// read in advance. The proposal then contains:
 //
 //   - the expected branch, which is the one that would be taken now, without those reads;
 //   - the other branch, or an empty one in its place if it also reads old revisions. If the empty
@@ -22,8 +22,8 @@ type PreparedTxn struct {
 	Proposal *pb.TxnRequest
 
 	succeeds    bool                   // whether the expected branch is the success branch
-	past        map[int]*RangeResponse // results of the reads, by their position in that branch
-	length      int                    // original number of operations in that branch
+	past        map[int]*RangeResponse // results of the reads, by their position in the expected branch
+	length      int                    // original number of operations in the expected branch
 	otherBranch bool                   // whether the proposal includes the other branch
 	unchanged   bool                   // whether the proposal is the original transaction
 }
@@ -83,8 +83,8 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 }
 
 // atCurrentRevision returns op with a negative read revision replaced by 0. Both mean the current
-// revision, but a negative one is valid only as long as nothing has been compacted. That has been
-// checked, but a compaction could still be applied before this transaction's entry.
+// revision, but a negative revision is valid only as long as nothing has been compacted. PrepareTxn
+// has checked that condition, but a compaction could still be applied before the transaction's entry.
 func atCurrentRevision(op *pb.RequestOp) *pb.RequestOp {
 	if op.GetRequestRange().GetRevision() < 0 {
 		op = op.CloneVT()
@@ -106,7 +106,7 @@ func readsAtRevision(ops []*pb.RequestOp) bool {
 
 // Complete turns resp, the response to the proposal, into the response to the original transaction by
 // inserting the results of the reads. It returns false if the transaction took the branch that was
-// left empty, in which case it has to be prepared and proposed again.
+// left empty, in which case the transaction has to be prepared and proposed again.
 func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
 	if resp.Succeeded != s.succeeds {
 		return s.otherBranch

@@ -45,11 +45,11 @@ func Range(view mvcc.ReadView, r *pb.RangeRequest) (*RangeResponse, error) {
 }
 
 // readLimit returns how many key-value pairs to read from the store, where 0 means all of them.
-// Normally that is one more than requested, to find out whether there are more. If the pairs have to
-// be filtered or sorted before the limit applies, all of them are needed.
+// Normally that is one more than r's limit, to find out whether the limit cuts off any pairs. If the
+// pairs have to be filtered or sorted before the limit applies, all of them are needed.
 //
-// Sorting by ascending key does not count, because the store returns that order anyway. Neither does
-// a sort target without a sort order, for which etcd 3.4 sorts only the first keys.
+// Two kinds of sorting are exempt. Sorting by ascending key is the order that the store returns
+// anyway. And if r has a sort target but no sort order, etcd 3.4 sorts only the first pairs it reads.
 func readLimit(r *pb.RangeRequest) int64 {
 	ascendingKeys := r.SortTarget == pb.RangeRequest_KEY && r.SortOrder == pb.RangeRequest_ASCEND
 	reorders := r.SortOrder != pb.RangeRequest_NONE && !ascendingKeys
@@ -113,7 +113,7 @@ func comparison(target pb.RangeRequest_SortTarget) func(x, y mvccpb.RawKeyValue)
 	return func(x, y mvccpb.RawKeyValue) int { return 0 }
 }
 
-// cut truncates kvs to limit, if that is positive, and reports whether anything was left out.
+// cut truncates kvs to limit elements, if limit is positive, and reports whether it dropped any.
 func cut(kvs []mvccpb.RawKeyValue, limit int64) ([]mvccpb.RawKeyValue, bool) {
 	if limit <= 0 || int64(len(kvs)) <= limit {
 		return kvs, false

@@ -15,7 +15,7 @@ import (
 // reader sees a partial result.
 //
 //  1. Decide. Evaluate all comparisons, including those of nested transactions, against the state
-//     before the transaction. That selects a branch at every level, which together form a path.
+//     before the transaction. That selects one branch at every level. These branches form a path.
 //  2. Check every operation on that path, before anything is changed.
 //  3. Execute the operations in order. A read sees the writes that precede it in the transaction.
 
@@ -115,8 +115,8 @@ func anyOp(r *pb.TxnRequest, match func(*pb.RequestOp) bool) bool {
 	return false
 }
 
-// compareToPath evaluates the comparisons of r and of the transactions nested in the branch that they
-// select (step 1).
+// compareToPath evaluates the comparisons of r and returns the branch that they select. It does the
+// same for every transaction nested in that branch. This is the first step in executing r.
 func compareToPath(view mvcc.ReadView, r *pb.TxnRequest) *branch {
 	b := &branch{succeeded: applyCompares(view, r.Compare), ops: r.Failure}
 	if b.succeeded {
@@ -189,9 +189,9 @@ func compareKV(c *pb.Compare, kv mvccpb.RawKeyValue) bool {
 	return true
 }
 
-// check returns an error if any operation on the chosen path would fail (step 2). Like etcd, it
-// checks all puts before any range, so that a transaction with two mistakes gets the same error
-// from both.
+// check returns an error if any operation in b, including its nested branches, would fail. This is
+// the second step in executing a transaction. Like etcd, it checks all puts before any range, so
+// that a transaction with two mistakes gets the same error here as it does from etcd.
 func (a *applierV3backend) check(view mvcc.ReadView, b *branch) error {
 	err := b.each(func(op *pb.RequestOp) error { return a.checkPut(view, op.GetRequestPut()) })
 	if err != nil {
@@ -204,7 +204,8 @@ func checkRanges(view mvcc.ReadView, b *branch) error {
 	return b.each(func(op *pb.RequestOp) error { return checkRange(view, op.GetRequestRange()) })
 }
 
-// each calls visit for every operation on the path, in order, and stops at the first error.
+// each calls visit for every operation in b and its nested branches, in order. It stops at the first
+// error.
 func (b *branch) each(visit func(*pb.RequestOp) error) error {
 	for i, op := range b.ops {
 		if b.nested != nil && b.nested[i] != nil {
@@ -242,7 +243,8 @@ func checkRange(view mvcc.ReadView, r *pb.RangeRequest) error {
 	return nil
 }
 
-// execute runs the operations on a path that has been checked (step 3).
+// execute runs the operations in b, which must already have been checked. This is the third and last
+// step in executing a transaction.
 func execute(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
 	resp, err := applyTxn(txn, b)
 	if err != nil {
@@ -278,8 +280,8 @@ func applyTxn(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
 	return resp, nil
 }
 
-// readOnlyTxn adapts a read transaction to the interface of a write transaction, so that execute can
-// run on either.
+// readOnlyTxn adapts a read transaction to the interface of a write transaction, so that the execute
+// function can be used with both kinds.
 type readOnlyTxn struct{ mvcc.TxnRead }
 
 func (readOnlyTxn) Put(key, value []byte, lease int64) int64 {

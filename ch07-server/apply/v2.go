@@ -27,15 +27,15 @@ var (
 	ErrNoAttributes = errors.New("apply: a v2 request for a member's attributes")
 )
 
-// An ApplierV2 executes requests on the v2 tree, with one method for each kind (book §7.4.1). The
-// Resp in a result is a [*v2store.Event].
+// An ApplierV2 executes requests on the v2 tree, with one method for each kind of request
+// (book §7.4.1). The Resp in a result is a [*v2store.Event].
 //
 // The requests come from v2 clients and from the server itself. As in etcd 3.4, a PUT under /0
 // publishes a member's name and client URLs or sets the cluster version, and a SYNC carries the
 // leader's time.
 type ApplierV2 interface {
-	// Put creates or updates a node. If it returns an error, as opposed to a Result that contains
-	// one, this member must stop.
+	// Put creates or updates a node. An ordinary failure is reported in the Result. If Put returns
+	// a non-nil error, this member must stop.
 	Put(r *pb.Request) (Result, error)
 
 	// Post creates a node that is named after the index at which it was created.
@@ -52,8 +52,8 @@ type ApplierV2 interface {
 	Sync(r *pb.Request) Result
 }
 
-// ApplyV2Request dispatches r to the corresponding method of a. If it returns an error, this member
-// must stop. A request that merely fails reports its error in the Result instead.
+// ApplyV2Request calls the applier's method that corresponds to r.Method. If it returns an error,
+// this member must stop. A request that merely fails reports its error in the Result instead.
 func ApplyV2Request(a ApplierV2, r *pb.Request) (Result, error) {
 	switch r.Method {
 	case "PUT":

@@ -28,8 +28,8 @@ type Result struct {
 // chained, so that one of them checks an entry and then passes it to the next.
 type ApplierV3 interface {
 	// Apply executes r, the request in the entry with the given Raft index. [Supported] must be true
-	// for r. If r changes anything, Apply advances the consistent index in the same transaction.
-	// Otherwise the caller has to advance it afterward.
+	// for r. If r changes anything, Apply advances the consistent index (the stored index of the last
+	// applied entry) in the same transaction. Otherwise the caller has to advance it afterward.
 	Apply(index uint64, r *pb.InternalRaftRequest) Result
 }
 
@@ -131,9 +131,9 @@ func (a *applierV3backend) deleteRange(index uint64, r *pb.DeleteRangeRequest) (
 	return resp, nil
 }
 
-// Compaction starts compacting the history. It leaves the consistent index to the store (see
-// mvcc.Config.OnCompact) or to the caller, which advances it only after the compaction has been
-// recorded on disk. Repeating a compaction after a crash is harmless, but skipping one is not.
+// Compaction starts compacting the history. It does not advance the consistent index itself. The
+// store (see mvcc.Config.OnCompact) or the caller does that, and only after the compaction has been
+// recorded on disk, because repeating a compaction after a crash is harmless but skipping one is not.
 func (a *applierV3backend) Compaction(r *pb.CompactionRequest) Result {
 	physc, err := a.kv.Compact(r.Revision)
 	if err != nil {
@@ -231,7 +231,7 @@ func (a *applierV3backend) leaseRevoke(r *pb.LeaseRevokeRequest) (*pb.LeaseRevok
 	return &pb.LeaseRevokeResponse{Header: a.header()}, nil
 }
 
-// leaseCheckpoint records the remaining TTLs of leases. It ignores any that have since been revoked.
+// leaseCheckpoint records the remaining TTLs of leases. It ignores leases that no longer exist.
 func (a *applierV3backend) leaseCheckpoint(r *pb.LeaseCheckpointRequest) (*pb.LeaseCheckpointResponse, error) {
 	for _, c := range r.Checkpoints {
 		err := a.lessor.Checkpoint(lease.ID(c.ID), c.Remaining_TTL)

@@ -21,8 +21,8 @@ type message interface {
 	MarshalVTStrict() ([]byte, error)
 }
 
-// createBuckets creates the buckets if they do not exist, and starts the auth revision at 1. It has
-// to do the same as etcd 3.4, because the hash of the database covers even empty buckets.
+// createBuckets creates the buckets if they do not exist, and starts the auth revision at 1. The
+// result has to match etcd 3.4 exactly, because the hash of the database covers even empty buckets.
 func createBuckets(be backend.Backend) {
 	tx := be.BatchTx()
 	tx.Lock()
@@ -35,7 +35,7 @@ func createBuckets(be backend.Backend) {
 	}
 }
 
-// read loads the state from the database.
+// read loads the users, the roles and the authentication settings from the database.
 func read(be backend.Backend) (*state, error) {
 	tx := be.BatchTx()
 	tx.Lock()

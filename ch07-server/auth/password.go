@@ -20,7 +20,7 @@ const (
 	DefaultBcryptCost = bcrypt.DefaultCost
 )
 
-// At identifies the entry that is being applied.
+// At identifies the Raft entry that is being applied.
 type At struct {
 	Index     uint64 // the entry's Raft index, or 0 to leave the consistent index unchanged
 	RequestID uint64 // the ID in the entry's header
@@ -65,7 +65,7 @@ func bcryptHash(password string, cost int, salt [16]byte) []byte {
 	return bcryptText.AppendEncode(out, text[:23])
 }
 
-// HashPassword returns the bcrypt hash of password with a random salt. It is for hashes that are
+// HashPassword returns the bcrypt hash of password with a random salt. Use it only if the hash is
 // computed before the entry is proposed, as in the v2 API. The cost must be between MinBcryptCost
 // and MaxBcryptCost.
 func HashPassword(password string, cost int) string {

@@ -9,7 +9,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The methods in this file that take an At apply an entry, and must do so exactly as etcd 3.4 does.
+// The methods in this file that have an At parameter apply a Raft entry, and must do so exactly as
+// etcd 3.4 does.
 
 // RoleAdd creates a role without permissions.
 func (s *Store) RoleAdd(at At, r *pb.AuthRoleAddRequest) error {
@@ -51,8 +52,9 @@ func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 	})
 }
 
-// RoleGrantPermission adds a permission to a role. As in etcd 3.4, if the role's first permission
-// with the same key covers the same interval, only the type of that permission changes.
+// RoleGrantPermission adds a permission to a role. As in etcd 3.4, it first looks at the role's first
+// permission that starts at the same key. If that permission covers the same interval, only its type
+// (read, write or both) is changed, and nothing is added.
 func (s *Store) RoleGrantPermission(at At, r *pb.AuthRoleGrantPermissionRequest) error {
 	return s.change(at, func(d *draft) error {
 		if r.Perm == nil { // etcd 3.4.23 panics in this case
@@ -124,12 +126,12 @@ func (s *Store) RolePermissions(role string) ([]*authpb.Permission, error) {
 	return slices.Clone(r.KeyPermission), nil
 }
 
-// Roles returns the names of all roles, in order.
+// Roles returns the names of all roles, sorted.
 func (s *Store) Roles() []string { return sortedNames(s.state.Load().roles) }
 
 // CheckPermission validates a permission before it is proposed. It rejects a nil permission, which
-// makes etcd 3.4.23 panic, and one that covers no keys, which later versions reject too
-// (regression A6).
+// makes etcd 3.4.23 panic. It also rejects a permission that covers no keys, as later versions of
+// etcd do (regression A6).
 func CheckPermission(p *authpb.Permission) error {
 	if p == nil {
 		return ErrPermissionNotGiven

@@ -13,7 +13,7 @@ import (
 // Invariants:
 //  1. Once a state is published, neither it nor anything it refers to changes. A change creates a
 //     new state.
-//  2. rights has an entry for each user, computed from the users and roles in the same state.
+//  2. The rights map has an entry for each user, computed from the users and roles in the same state.
 type state struct {
 	enabled  bool
 	revision uint64
@@ -23,7 +23,7 @@ type state struct {
 	rights   map[string]*rights
 }
 
-// computeRights computes the rights of all users.
+// computeRights computes the combined permissions of every user from the user's roles.
 func (a *state) computeRights() {
 	a.rights = make(map[string]*rights, len(a.users))
 	for name, u := range a.users {
@@ -35,8 +35,8 @@ func (a *state) computeRights() {
 // stores them.
 func sortedNames[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
 
-// A draft collects changes to a state without modifying it. Its own users and roles maps hold only
-// what has changed, with a nil value for anything that was deleted.
+// A draft collects changes to a [state] without modifying that state. The draft's own users and roles
+// maps hold only what has changed, with a nil value for anything that was deleted.
 type draft struct {
 	state
 	users          map[string]*authpb.User
@@ -101,8 +101,8 @@ func (d *draft) finished() *state {
 	return &next
 }
 
-// merged returns old with the changes applied, where a nil value deletes the key. It does not
-// modify old.
+// merged returns the result of applying the changes to the old map, which it does not modify. A nil
+// value in changes deletes the key.
 func merged[V any](old, changes map[string]*V) map[string]*V {
 	if len(changes) == 0 {
 		return old
@@ -149,8 +149,8 @@ func rightsOf(u *authpb.User, roles map[string]*authpb.Role) *rights {
 }
 
 // permitted returns the keys that a permission covers. A permission with an empty key covers
-// nothing, because etcd 3.4 sorts the empty key after all others. This server does not propose such
-// a permission, but it may find one in an entry or a database written by etcd 3.4.
+// nothing, because etcd 3.4 sorts the empty key after all others. This server never proposes such a
+// permission, but may find one in an entry or a database written by etcd 3.4.
 func permitted(p *authpb.Permission) interval.Interval {
 	if len(p.Key) == 0 {
 		return interval.Interval{}

@@ -65,8 +65,8 @@ func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int)
 }
 
 // Restore reloads the users and roles after a snapshot has replaced the database. If it fails, the
-// state in memory is unchanged. It invalidates all simple tokens, because the entries that the
-// snapshot skips may have invalidated some of them.
+// state in memory is unchanged. It invalidates all simple (in-memory) tokens, because the log entries
+// that the snapshot replaces may have invalidated some of them.
 func (s *Store) Restore() error {
 	a, err := read(s.bg.Backend())
 	if err != nil {
@@ -77,8 +77,8 @@ func (s *Store) Restore() error {
 	return nil
 }
 
-// publish makes a the current state. It orders the steps so that tokens work whenever readers can
-// see that authentication is enabled.
+// publish makes its argument the current state. The steps are ordered so that tokens work whenever
+// readers can see that authentication is enabled.
 func (s *Store) publish(a *state) {
 	if a.enabled {
 		s.tokens.Enable()
@@ -92,8 +92,9 @@ func (s *Store) publish(a *state) {
 	currentRevision.Set(float64(a.revision))
 }
 
-// change calls alter to modify a draft of the current state, and then stores and publishes the
-// result. If alter returns an error, change returns it and nothing is modified.
+// change calls the alter function to modify a draft of the current state, then writes the result to
+// the database and makes it the current state. If alter fails, change returns its error and
+// modifies nothing.
 func (s *Store) change(at At, alter func(*draft) error) error {
 	d := s.state.Load().draft()
 	if err := alter(d); err != nil {
@@ -138,12 +139,12 @@ func (s *Store) Status() (enabled bool, revision uint64) {
 // Tokens returns the store's token provider.
 func (s *Store) Tokens() TokenProvider { return s.tokens }
 
-// Version identifies the current state. If two calls return the same value, nothing changed in
-// between.
+// Version returns a number that identifies the current state of the store. If two calls return the
+// same value, nothing changed in between.
 func (s *Store) Version() Version { return s.state.Load().version }
 
-// A Version numbers the states of one Store, starting at 1. Unlike the revision, it is not stored,
-// and it also changes when authentication is enabled or a snapshot is restored.
+// A Version numbers the states of one Store, starting at 1. Unlike the auth revision, it is not saved
+// on disk, and it also changes when authentication is enabled or a snapshot is restored.
 type Version uint64
 
 // Enable enables authentication. It fails unless the root user exists and has the root role.
@@ -199,8 +200,8 @@ func (s *Store) HasPassword(username string, hash []byte) bool {
 	return u != nil && bytes.Equal(u.Password, hash)
 }
 
-// Authenticate applies the entry that creates a token for a user. The proposing member has checked
-// the password.
+// Authenticate applies the entry that creates a token for a user. The member that proposed the entry
+// has already checked the password.
 func (s *Store) Authenticate(at At, r *pb.InternalAuthenticateRequest) (token string, err error) {
 	a := s.state.Load()
 	if !a.enabled {
@@ -214,12 +215,12 @@ func (s *Store) Authenticate(at At, r *pb.InternalAuthenticateRequest) (token st
 
 // The following methods check permissions. While authentication is disabled, they permit everything.
 
-// MayRead returns an error unless the caller may read all of keys.
+// MayRead returns an error unless the caller may read every key in the interval.
 func (s *Store) MayRead(who *Info, keys interval.Interval) error {
 	return s.checkKeys(who, func(r *rights) bool { return r.read.Covers(keys) })
 }
 
-// MayWrite returns an error unless the caller may write all of keys.
+// MayWrite returns an error unless the caller may write every key in the interval.
 func (s *Store) MayWrite(who *Info, keys interval.Interval) error {
 	return s.checkKeys(who, func(r *rights) bool { return r.write.Covers(keys) })
 }
@@ -316,7 +317,7 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 		}
 		// The token's revision can also be too new, if this member lags behind the one that signed
 		// it. Permissions are checked against this member's state, so the entry has to carry that
-		// state's revision. With a later one, it would escape being rejected as too old.
+		// state's revision. With a later revision, it could avoid being rejected as too old.
 		who.Revision = a.revision
 		return who, nil
 	case c.CommonName != "" && trustCertificates:
@@ -341,8 +342,8 @@ func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) contex
 	return WithCredentials(ctx, c)
 }
 
-// These errors explain why a request was rejected. Their texts match etcd 3.4. Package rpctypes in
-// chapter 8 maps them to the gRPC statuses that clients see.
+// These errors explain why a request was rejected. Their messages are the same as in etcd 3.4.
+// Package rpctypes in chapter 8 maps them to the gRPC statuses that clients see.
 var (
 	ErrRootUserNotExist     = errors.New("auth: root user does not exist")
 	ErrRootRoleNotExist     = errors.New("auth: root user does not have root role")
@@ -370,7 +371,7 @@ const maxNameBytes = 32768
 
 // CheckName returns ErrNameTooLong if the name of a new user or role is too long to be stored. It
 // must be called before the request is proposed, because an etcd 3.4 member panics when it applies
-// such an entry, and again at every restart.
+// an entry with such a name, and again at every restart.
 func CheckName(name string) error {
 	if len(name) > maxNameBytes {
 		return ErrNameTooLong

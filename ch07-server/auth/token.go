@@ -28,8 +28,8 @@ func WithCredentials(ctx context.Context, c Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, c)
 }
 
-// WithCredentialsOf is like WithCredentials, but extracts the credentials lazily, by calling of
-// whenever they are needed. That saves the work for calls that never look at them.
+// WithCredentialsOf is like WithCredentials, but extracts the credentials lazily, by calling the
+// given function whenever they are needed. That saves work for requests that never look at them.
 func WithCredentialsOf(ctx context.Context, of func(context.Context) Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, of)
 }
@@ -59,8 +59,9 @@ type Info struct {
 	Revision uint64
 }
 
-// An Entry holds the parts of an Authenticate entry that a token may depend on, so that all members
-// create the same token. They are its Raft index and the secret that the proposing member chose.
+// An Entry holds the parts of an Authenticate log entry that a token may depend on: the entry's Raft
+// index and the secret that the proposing member chose. Every member sees the same values, and so
+// creates the same token.
 type Entry struct {
 	Index  uint64
 	Secret string
@@ -81,15 +82,15 @@ type TokenProvider interface {
 	Assign(e Entry, username string, revision uint64) (token string, err error)
 
 	// Info returns the user that a token belongs to, or false if the token is unknown or has
-	// expired. If the provider's tokens do not contain an auth revision, the result uses the given
-	// one.
+	// expired. If the provider's tokens do not contain an auth revision, the result carries the
+	// revision argument instead.
 	Info(ctx context.Context, token string, revision uint64) (info *Info, ok bool)
 
 	// InvalidateUser invalidates all of the user's tokens, if the provider is able to.
 	InvalidateUser(username string)
 
-	// Follow tells the provider how to observe the member's progress. It is called once, before the
-	// member serves any request.
+	// Follow tells the provider how to find out how far the member has applied the log. It is called
+	// once, before the member serves any request.
 	Follow(p Progress)
 }
 

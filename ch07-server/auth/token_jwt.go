@@ -14,8 +14,8 @@ var ErrVerifyOnly = errors.New("auth: token signing attempted with verify-only k
 
 // signedTokens is the provider for --auth-token jwt (RFC 7519). A token contains the user's name,
 // the auth revision and an expiry time, and is signed. Because the members do not store these
-// tokens, they survive restarts, and a lagging member accepts them. But they cannot be revoked
-// either. Instead, any change to users or roles makes all existing tokens fail with
+// tokens, the tokens survive restarts and work even on a lagging member. But they cannot be revoked
+// individually. Instead, any change to users or roles makes all existing tokens fail with
 // ErrAuthOldRevision, and their clients sign in again.
 //
 // A token is rejected if it lacks a name, a revision or an expiry time, or if it uses any algorithm
@@ -49,8 +49,8 @@ func newSignedTokens(o jwtOptions) (*signedTokens, error) {
 	return s, s.try()
 }
 
-// try signs a test token. A key that does not suit the signing method, because it is too short or
-// uses the wrong curve, is thus detected at startup rather than when the first user signs in.
+// try signs a test token, so that an unsuitable key is detected at startup rather than when the first
+// user signs in. A key is unsuitable if it is too short or uses the wrong curve for the method.
 func (s *signedTokens) try() error {
 	if s.keys.sign == nil {
 		return nil
@@ -96,5 +96,5 @@ func (*signedTokens) InvalidateUser(string) {}
 func (*signedTokens) NewSecret() string     { return "" }
 func (*signedTokens) Follow(Progress)       {}
 
-// String keeps the keys out of logs when the provider is printed.
+// String describes the provider without its keys, so that printing it cannot leak them into a log.
 func (s *signedTokens) String() string { return fmt.Sprintf("jwt %s, ttl %s", s.method.Alg(), s.ttl) }

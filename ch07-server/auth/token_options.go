@@ -109,8 +109,8 @@ func (o *jwtOptions) set(name, value string) (err error) {
 	return nil
 }
 
-// A keyPair holds the keys for signing and verifying tokens. sign is nil on a member that can only
-// verify.
+// A keyPair holds the keys for signing and verifying tokens. The signing key is nil on a member that
+// can only verify tokens.
 type keyPair struct{ sign, verify any }
 
 func loadKeys(o jwtOptions) (k keyPair, err error) {

@@ -23,15 +23,15 @@ const simplePrefixLetters = 16
 // loses them when it restarts or installs a snapshot, and its clients then sign in again.
 //
 // A token carries no permissions, which are checked on every call instead. It therefore stays valid
-// until the user is deleted, the password changes, authentication is disabled, or it goes unused
-// for its TTL. Each member measures that time on its own, which is safe because it has no effect on
-// how entries are applied.
+// until the user is deleted, the password changes, authentication is disabled, or the token goes
+// unused for its TTL. Each member measures the TTL by its own clock, which is safe because expiry
+// has no effect on how entries are applied.
 //
 // Invariants:
 //  1. While the provider is disabled, it holds no tokens.
 //  2. Each use of a token extends its validity to ttl from that moment.
-//  3. As long as new tokens are being issued, an expired one is removed within another ttl. Assign
-//     does that, so no background goroutine is needed (regression A6).
+//  3. As long as new tokens are being issued, an expired token is removed within one ttl of its
+//     expiry. Assign removes it, so no background goroutine is needed (regression A6).
 type simpleTokens struct {
 	ttl time.Duration
 
@@ -110,7 +110,7 @@ func (s *simpleTokens) Assign(e Entry, username string, _ uint64) (string, error
 	return token, nil
 }
 
-// sweep removes expired tokens, but does so at most once per ttl (invariant 3).
+// sweep removes expired tokens, but does so at most once per TTL (invariant 3 of [simpleTokens]).
 func (s *simpleTokens) sweep(now time.Time) {
 	if now.Before(s.nextScan) {
 		return
@@ -123,10 +123,10 @@ func (s *simpleTokens) sweep(now time.Time) {
 	}
 }
 
-// Info implements TokenProvider. If the user signed in at another member, this one may not have
-// applied the token's entry yet. In that case it catches up with the leader and looks again. Unlike
-// etcd 3.4, it does not wait for the index in the token, because a client can make up an index that
-// will never be reached.
+// Info implements TokenProvider. If the user signed in at another member, this member may not have
+// applied the token's entry yet. In that case Info catches up with the leader and looks again.
+// Unlike etcd 3.4, it does not wait for the log index in the token, because a client could make up
+// an index that will never be reached.
 func (s *simpleTokens) Info(ctx context.Context, token string, revision uint64) (*Info, bool) {
 	if info, ok := s.use(token, revision); ok {
 		return info, true
@@ -142,7 +142,8 @@ func (s *simpleTokens) Info(ctx context.Context, token string, revision uint64) 
 	return s.use(token, revision)
 }
 
-// use looks up a token and, if it is still valid, extends its life (invariant 2).
+// use looks up a token and, if it is still valid, resets its expiry time to a full TTL from now
+// (invariant 2 of [simpleTokens]).
 func (s *simpleTokens) use(token string, revision uint64) (*Info, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,5 +183,5 @@ func (s *simpleTokens) InvalidateUser(username string) {
 	}
 }
 
-// String keeps the tokens out of logs when the provider is printed.
+// String describes the provider without its tokens, so that printing it cannot leak them into a log.
 func (s *simpleTokens) String() string { return fmt.Sprintf("simple tokens, ttl %s", s.ttl) }

@@ -7,7 +7,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The methods in this file that take an At apply an entry, and must do so exactly as etcd 3.4 does.
+// The methods in this file that have an At parameter apply a Raft entry, and must do so exactly as
+// etcd 3.4 does.
 
 // UserAdd creates a user with no roles. As in etcd 3.4, a pre-hashed password in the request is
 // ignored.
@@ -120,7 +121,7 @@ func removeRole(u *authpb.User, role string) bool {
 	return len(u.Roles) < had
 }
 
-// UserRoles returns the names of a user's roles, in order.
+// UserRoles returns the names of a user's roles, sorted.
 func (s *Store) UserRoles(username string) ([]string, error) {
 	u := s.state.Load().users[username]
 	if u == nil {
@@ -129,7 +130,7 @@ func (s *Store) UserRoles(username string) ([]string, error) {
 	return slices.Clone(u.Roles), nil
 }
 
-// Users returns the names of all users, in order.
+// Users returns the names of all users, sorted.
 func (s *Store) Users() []string { return sortedNames(s.state.Load().users) }
 
 // HasRole reports whether a user has a role.

@@ -26,8 +26,7 @@ var (
 	}
 )
 
-// permissions plays the scene "auth", which shows how permissions are checked when an entry is
-// applied.
+// permissions runs the "auth" demo, which shows how permissions are checked when an entry is applied.
 func permissions(story lang.Story, m machine) error {
 	header := func(user string) *pb.RequestHeader {
 		return &pb.RequestHeader{Username: user, AuthRevision: m.Accounts().Revision()}

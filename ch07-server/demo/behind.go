@@ -12,7 +12,8 @@ var fallingBehind = lang.Text{
 	ZH: "每%d個條目做一次快照，並保留快照之前的%d個條目。m3停機兩次：",
 }
 
-// behind shows a member that catches up first from the leader's log, and then from a snapshot.
+// behind runs the demo in which a member falls behind twice. The first time it catches up from the
+// leader's log, and the second time from a snapshot.
 func behind(story lang.Story, g *group) error {
 	const every, kept = 20, 10
 	story.Scene(fallingBehind, every, kept)

@@ -11,7 +11,8 @@ var leasing = lang.Text{
 	ZH: "關於租約和歷史的條目，每行是索引、請求、套用後的revision和結果：",
 }
 
-// compact shows which of the entries for leases and compactions create a revision.
+// compact runs the demo that applies lease and compaction entries, and shows which of them create a
+// new revision.
 func compact(story lang.Story, m machine) error {
 	m.table = compactTable(story, m)
 	story.Scene(leasing)

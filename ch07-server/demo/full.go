@@ -29,8 +29,8 @@ const (
 	valueBytes = 16 << 10
 )
 
-// full fills the database until it reaches its quota, and shows what the NOSPACE and CORRUPT alarms
-// allow.
+// full runs the demo that fills the database to its quota. It shows which requests still succeed
+// while the NOSPACE or CORRUPT alarm is active.
 func full(story lang.Story, m *member) error {
 	m.cfg.QuotaBackendBytes = quotaBytes
 	if err := m.start(); err != nil {
@@ -58,8 +58,8 @@ func full(story lang.Story, m *member) error {
 
 	inner := txnOf(&pb.PutRequest{Key: []byte("big"), Value: make([]byte, valueBytes)}).Txn
 	_, err := m.Txn(ctx, &pb.TxnRequest{
-		// This comparison is always true. Without one, apply.BindToAuthRevision would add a
-		// top-level put, which would count toward the quota.
+		// This comparison is always true. If there were no comparison, apply.BindToAuthRevision
+		// would add a top-level put, which would count toward the quota.
 		Compare: []*pb.Compare{{Key: []byte("missing")}},
 		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestTxn{RequestTxn: inner}}},
 	})

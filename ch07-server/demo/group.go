@@ -21,7 +21,8 @@ type group struct {
 	m     map[string]*member
 }
 
-// withGroup wraps a scene so that it gets a cluster of n members, none of which has been started.
+// withGroup wraps a demo function so that it receives a cluster of n members, none of which has been
+// started.
 func withGroup(n int, play func(lang.Story, *group) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		g := &group{Cluster: servertest.New(), dir: dir, m: map[string]*member{}}
@@ -63,15 +64,15 @@ func (g *group) run(names ...string) {
 	until("m1 leads", func() bool {
 		for _, m := range g.m {
 			if m.EtcdServer != nil && m != m1 && m.ID() == m1.Leader() {
-				_ = m.MoveLeader(ctx, m1.ID()) // if this fails, until tries again
+				_ = m.MoveLeader(ctx, m1.ID()) // a failed transfer is retried on the next poll
 			}
 		}
 		return m1.Leader() == m1.ID()
 	})
 }
 
-// until waits for a condition to hold. If that takes too long, it fails the scene with the
-// description in what.
+// until polls a condition until it holds. If that takes more than 20 seconds, it fails the demo,
+// using the first argument as the message.
 func until(what string, holds func() bool) {
 	deadline := time.Now().Add(20 * time.Second)
 	for !holds() {

@@ -30,7 +30,8 @@ var (
 	}
 )
 
-// handlers sends HTTP requests to the handlers for peers, clients and health probes.
+// handlers runs the demo that sends HTTP requests to a member's handlers for peers, clients and
+// health probes.
 func handlers(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err

@@ -24,7 +24,8 @@ var (
 	}
 )
 
-// members adds, updates and removes a learner, and shows when each change takes effect.
+// members runs the demo that adds, updates and removes a learner, and shows when each change takes
+// effect.
 func members(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err

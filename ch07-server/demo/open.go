@@ -24,8 +24,8 @@ var (
 	}
 )
 
-// open shows what NewServer does with an empty data directory, with a used one, and with one that
-// has lost its log.
+// open runs the demo that shows what NewServer does with three data directories: an empty one, one
+// that has been used before, and one that has lost its log.
 func open(story lang.Story, m *member) error {
 	table := openTable(story, m)
 	story.Scene(emptyDir)

@@ -16,7 +16,8 @@ var twoPuts = lang.Text{
 	ZH: "對唯一的成員送出兩個put。每次都在raft迴圈即將把Ready寫入磁碟時暫停：",
 }
 
-// ready shows that an entry is saved before it is applied, and what happens if it cannot be saved.
+// ready runs the demo that shows that an entry is saved before it is applied, and what happens if
+// the entry cannot be saved.
 func ready(story lang.Story, m *member) error {
 	d := servertest.NewDisk()
 	m.cfg.LogFS = d
@@ -37,8 +38,8 @@ func ready(story lang.Story, m *member) error {
 			early, err = pausedPut(story, m, value, meanwhile)
 			return err
 		}, recorder)
-		// Filter by hand, because trail.Follow learns a call's index only when its entry is
-		// applied, and the second put's entry never is.
+		// Pick out this put's steps by hand. trail.Follow learns a call's log index only when its
+		// entry is applied, and the second put's entry is never applied.
 		hops = slices.DeleteFunc(hops, func(h hop.Hop) bool { return h.Call != call && h.Index != index })
 		drawPaused(story, value, hops, err, early)
 	}
@@ -54,9 +55,9 @@ func ready(story lang.Story, m *member) error {
 	return nil
 }
 
-// pausedPut writes key k, and calls meanwhile while the Raft loop is paused just before saving the
-// entry. It reports whether the response arrived before the entry was saved, which happens only
-// with a planted bug.
+// pausedPut writes value to the key "k", and calls the meanwhile function while the Raft loop is
+// paused just before saving the entry. It reports whether the response arrived before the entry was
+// saved, which happens only if a bug has been planted in the server as an exercise.
 func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (early bool, err error) {
 	saving := m.pauseAt(hop.Saving)
 	applied := m.AppliedIndex()
@@ -86,8 +87,8 @@ func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (ear
 
 var errBroken = errors.New("the disk is broken")
 
-// drawPaused draws the path of one put in the scene "ready". If the response came early, the
-// drawing leaves out the save.
+// drawPaused draws the path of one put in the "ready" demo. If the response arrived before the entry
+// was saved (early is true), the drawing leaves out the steps that save the entry.
 func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early bool) {
 	w := trail.WayOf("put k "+value, hops)
 	switch {

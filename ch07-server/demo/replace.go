@@ -14,7 +14,8 @@ var replacing = lang.Text{
 	ZH: "五個成員中的m5永久故障。等其他成員彼此連線滿5秒，再用m6取代它：",
 }
 
-// replace replaces a dead member by adding a learner, promoting it, and removing the old member.
+// replace runs the demo that replaces a dead member by adding a learner, promoting the learner, and
+// removing the dead member.
 func replace(story lang.Story, g *group) error {
 	story.Scene(replacing)
 	g.run(g.names...)

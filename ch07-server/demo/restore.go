@@ -28,8 +28,8 @@ var (
 	}
 )
 
-// restore shows that a watcher can silently miss events after a restore, and how bumping the
-// revision prevents that.
+// restore runs the demo that shows how a watcher can silently miss events after a backup is restored,
+// and how bumping the revision prevents that.
 func restore(story lang.Story, m *member) error {
 	tell := func(when string) {
 		story.Show("%-9s member=%s  cluster=%s  revision=%d", when, m.ID(), m.ClusterID(), m.KV().Rev())

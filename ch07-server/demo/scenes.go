@@ -17,7 +17,8 @@ import (
 	"insideetcd/ch07-server/sim/simmember"
 )
 
-// Scenes lists the chapter's scenes. The walks in the book directory explain them.
+// Scenes lists the chapter's scenes (runnable demos). The guided code walks in the book directory
+// explain them.
 var Scenes = []scene.Scene{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
 		About: lang.Text{EN: "an entry is saved before it is applied", ZH: "條目先寫入磁碟，再套用"}},
@@ -56,7 +57,8 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"member": simmember.New(new(simlog.Counts))}),
 }
 
-// withDir wraps a scene so that it gets an empty temporary directory, which is removed afterward.
+// withDir wraps a demo function so that it receives an empty temporary directory, which is removed
+// afterward.
 func withDir(play func(lang.Story, string) error) func(lang.Story) error {
 	return func(story lang.Story) error {
 		dir, err := os.MkdirTemp("", "ch07-scene-")

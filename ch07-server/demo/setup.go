@@ -26,8 +26,8 @@ var (
 	quiet = slog.New(slog.DiscardHandler)
 )
 
-// A member is a server that a scene can start, stop and pause. It either runs alone, as m1, or
-// belongs to a group.
+// A member is a server that a demo can start, stop and pause. It either runs alone, under the name
+// m1, or belongs to a [group].
 type member struct {
 	*etcdserver.EtcdServer
 	cluster *servertest.Cluster
@@ -36,15 +36,15 @@ type member struct {
 	log     logBuffer // filled only if the member belongs to a group
 }
 
-// A pause blocks one goroutine at a given step of a request. The goroutine closes reached when it
-// gets there, and continues when the scene closes resume.
+// A pause blocks one goroutine at a given step of a request. The goroutine closes the reached channel
+// when it gets there, and continues when the demo closes the resume channel.
 type pause struct {
 	at              hop.Step
 	reached, resume chan struct{}
 }
 
-// withMember wraps a scene so that it gets a member with an empty data directory, which has not
-// been started.
+// withMember wraps a demo function so that it receives a member that has an empty data directory and
+// has not been started.
 func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		m := &member{cluster: servertest.New()}
@@ -73,16 +73,16 @@ func (m *member) start() (err error) {
 	return m.awaitReady()
 }
 
-// open creates the server without starting it, so that a scene can inspect it between NewServer and
-// Start.
+// open creates the server without starting it, so that a demo can inspect the server between
+// NewServer and Start.
 func (m *member) open() (err error) {
 	m.stop()
 	m.EtcdServer, err = etcdserver.NewServer(m.cfg)
 	return err
 }
 
-// awaitReady waits until the member has published itself, has a cluster version, and has applied
-// all committed entries.
+// awaitReady waits until the member has published its name and client URLs, knows the cluster
+// version, and has applied all committed entries.
 func (m *member) awaitReady() error {
 	select {
 	case <-m.ReadyNotify():
@@ -121,13 +121,14 @@ func (m *member) put(key, value string) error {
 	return err
 }
 
-// These constants name the argument of get.
+// These constants are the possible arguments of [member.get].
 const (
 	linearizable = false
 	serializable = true
 )
 
-// get reads key k, and describes the result for printing.
+// get reads the key "k" and describes the result for printing. If mayBeOld is true, the read is
+// serializable rather than linearizable.
 func (m *member) get(mayBeOld bool) string {
 	r, err := m.Range(ctx, &pb.RangeRequest{Key: []byte("k"), Serializable: mayBeOld})
 	switch {
@@ -141,13 +142,13 @@ func (m *member) get(mayBeOld bool) string {
 	return fmt.Sprintf("%s (version %d)", r.Kvs[0].Value(), r.Kvs[0].Version())
 }
 
-// A machine is a state machine without Raft. The scene itself decides which entries are committed.
+// A machine is a state machine without Raft. The demo itself decides which entries are committed.
 type machine struct {
 	*statemachine.Machine
-	table *table // the drawing, to which tell adds a column
+	table *table // the table shown in the browser; the tell method adds one column per entry
 }
 
-// withMachine wraps a scene so that it gets an empty state machine.
+// withMachine wraps a demo function so that it receives an empty state machine.
 func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		cfg := statemachine.Config{

@@ -23,17 +23,18 @@ var (
 	}
 )
 
-// slowDisk shows the symptoms of a slow disk: late heartbeats, slow applies, and finally an election.
+// slowDisk runs the demo that shows the symptoms of a slow disk: late heartbeats, slow applies, and
+// finally an election.
 func slowDisk(story lang.Story, g *group) error {
 	g.run(g.names...)
 	m1, m2 := g.m["m1"], g.m["m2"]
 
-	// The first heartbeat of a term never counts as late, so get it out of the way with a
-	// linearizable read.
+	// The first heartbeat of a term never counts as late. A linearizable read triggers a heartbeat,
+	// which gets that first one out of the way.
 	scene.Must(m1.LinearizableReadNotify(ctx))
 
-	// stall pauses a put on m1 at the given step, and calls meanwhile, which must resume it. Unless
-	// warning is empty, stall then waits for m1 to log it.
+	// stall pauses a put on m1 at the given step, and calls the meanwhile function, which must resume
+	// the put. If warning is not empty, stall then waits until m1 has logged that warning.
 	stall := func(at hop.Step, warning string, meanwhile func(resume func())) {
 		until("m1 has applied its log", func() bool { return m1.AppliedIndex() == m1.CommittedIndex() })
 		p := m1.pauseAt(at)

@@ -18,7 +18,8 @@ var (
 	}
 )
 
-// start shows how a member recovers a write from its log, and what reads see in the meantime.
+// start runs the demo that shows how a restarted member recovers a write from its log, and what reads
+// return in the meantime.
 func start(story lang.Story, m *member) error {
 	table := startTable(story, m)
 	story.Scene(losing)
@@ -66,8 +67,8 @@ func start(story lang.Story, m *member) error {
 	return nil
 }
 
-// databaseAfterPut starts the member, writes value to key k, stops it again, and returns the
-// contents of its database.
+// databaseAfterPut starts the member, writes value to the key "k", stops the member, and returns the
+// contents of its database file.
 func databaseAfterPut(story lang.Story, m *member, table *table, value string) ([]byte, error) {
 	if err := m.start(); err != nil {
 		return nil, err

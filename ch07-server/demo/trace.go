@@ -22,7 +22,7 @@ var traceScene = lang.Text{
 // call is the number that identifies the traced request.
 const call = 1
 
-// requests holds a function for each kind of request that trace can show.
+// requests maps each kind of request that the trace demos show to a function that makes the request.
 var requests = map[string]func(context.Context, *etcdserver.EtcdServer) error{
 	"get": func(ctx context.Context, s *etcdserver.EtcdServer) error {
 		_, err := s.Range(ctx, &pb.RangeRequest{Key: []byte("hello")})
@@ -55,7 +55,7 @@ func put(ctx context.Context, s *etcdserver.EtcdServer) error {
 	return err
 }
 
-// receive waits for the first responses on a watch stream, and then closes received.
+// receive waits for the first responses on a watch stream, and then closes the received channel.
 func receive(watches mvcc.WatchStream, received chan<- struct{}) {
 	<-watches.Chan()
 	watches.Take()

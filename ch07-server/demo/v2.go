@@ -20,7 +20,8 @@ var (
 	}
 )
 
-// applyV2 applies one v2 entry of each kind, and shows that keys expire by the time in the log.
+// applyV2 runs the demo that applies one v2 entry of each kind. It also shows that keys expire
+// according to the time recorded in the log, not the local clock.
 func applyV2(story lang.Story, m machine) error {
 	table := v2Table(story, m)
 	tell := func(what string, r pb.Request) {

@@ -26,7 +26,8 @@ var (
 	}
 )
 
-// applyV3 applies puts, transactions and a compaction, and shows which of them succeed.
+// applyV3 runs the demo that applies puts, transactions and a compaction, and shows which of them
+// succeed.
 func applyV3(story lang.Story, m machine) error {
 	a, b := &pb.PutRequest{Key: []byte("a")}, &pb.PutRequest{Key: []byte("b")}
 	m.table = v3Table(story, m)
@@ -62,7 +63,8 @@ func applyV3(story lang.Story, m machine) error {
 	return nil
 }
 
-// tell applies r as the next entry, prints a line about it, and adds a column to the drawing.
+// tell applies r as the next entry, prints a line with the result, and adds a column for the entry
+// to the demo's table.
 func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) apply.Result {
 	res := m.commit(r.MarshalVTStrict)
 	result := outcome(res.Err)

@@ -118,8 +118,8 @@ func (s *EtcdServer) applyEntry(e *raftpb.Entry) (statemachine.Outcome, error) {
 func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 	confState := s.r.ApplyConfChange(cc)
 	if len(confState.Voters) == 0 {
-		// The Raft node has stopped and returned an empty ConfState. Stop applying, so that it
-		// cannot end up in a snapshot.
+		// The Raft node has stopped and returned an empty ConfState. Stop applying entries, so that
+		// the empty ConfState cannot end up in a snapshot.
 		return ErrStopped
 	}
 
@@ -130,7 +130,7 @@ func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 	return nil
 }
 
-// maxSpareEntries is the capacity of the largest batch whose slice the applyQueue reuses.
+// maxSpareEntries limits the capacity of a slice of entries that the applyQueue keeps for reuse.
 const maxSpareEntries = 4096
 
 // An applyQueue carries committed entries from the Raft loop to the apply loop. Adding to it never
@@ -147,8 +147,8 @@ type applyQueue struct {
 	maxBytes     int           // the queue is full when the waiting entries are larger than this
 	stallTimeout time.Duration // the apply loop counts as stalled once the queue has been full this long
 
-	// full is nil while the queue has room. Otherwise it points to a context that expires after
-	// stallTimeout, or is canceled by endFull as soon as there is room again.
+	// The full field is nil while the queue has room. Otherwise it points to a context that expires
+	// after stallTimeout, or is canceled by endFull as soon as there is room again.
 	full    atomic.Pointer[context.Context]
 	endFull context.CancelFunc
 }
@@ -187,7 +187,8 @@ func (q *applyQueue) push(entries []raftpb.Entry) {
 	q.signal()
 }
 
-// replaceWith queues a snapshot, and drops whatever was waiting, because the snapshot covers it.
+// replaceWith queues a snapshot. It drops everything that was already in the queue, because the
+// snapshot supersedes it.
 func (q *applyQueue) replaceWith(snapshot receivedSnapshot) {
 	q.mu.Lock()
 	dropped := q.waiting.snapshot
@@ -243,7 +244,8 @@ type appliedWaiter struct {
 	c     chan struct{}
 }
 
-// advance records that every entry up to index has been applied, and wakes those waiting for that.
+// advance records that every entry up to index has been applied, and wakes the goroutines that are
+// waiting for any of those entries.
 func (a *appliedIndex) advance(index uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -274,7 +276,7 @@ func (a *appliedIndex) reached(index uint64) <-chan struct{} {
 	return c
 }
 
-// wait blocks until every entry up to index has been applied. It returns ErrStopped if the running
+// wait blocks until every entry up to index has been applied. It returns ErrStopped if the given
 // context is canceled first.
 func (a *appliedIndex) wait(running context.Context, index uint64) error {
 	if a.index.Load() >= index {

@@ -26,26 +26,28 @@ const (
 	maxInflightMsgs = 512
 )
 
-// maxBatchDelay is roughly the time it takes to replicate an entry within one data center. See
-// fast_batch.go in package raft for how it is used.
+// maxBatchDelay is the longest that a leader holds back new entries in order to send them as one
+// batch. It is roughly the time it takes to replicate an entry within one data center. See
+// fast_batch.go in package raft.
 const maxBatchDelay = 3 * time.Millisecond
 
-// bootstrapped collects the parts of a member while NewServer opens them.
+// bootstrapped holds the components of a member while NewServer opens them one by one.
 type bootstrapped struct {
 	id, cid     ids.ID           // the member's ID and the cluster's ID
-	be          backend.Backend  // opened first, and later owned by machine
-	snapshot    *raftpb.Snapshot // the snapshot that machine starts from, or nil if there is none
+	be          backend.Backend  // opened first, and later owned by the state machine
+	snapshot    *raftpb.Snapshot // the snapshot that the state machine starts from, or nil
 	machine     *statemachine.Machine
 	log         *durable.Log
 	raftStorage *raft.MemoryStorage
 	node        raft.Node
 	commit      uint64 // Raft's commit index at startup
-	origin      string // see findOrigin
+	origin      string // whether the member began empty or from a restored backup; see findOrigin
 
-	// contradicted receives the reason if node stops because the leader contradicts its log.
+	// contradicted receives the details if the Raft node stops because a message from the leader
+	// contradicts this member's log.
 	contradicted chan *raft.Contradiction
 
-	// remotes lists the existing members when this one joins a cluster. It has to be able to talk
+	// remotes lists the existing members when this member joins a cluster. It has to be able to talk
 	// to them before it has received the log entries that describe them.
 	remotes []*membership.Member
 }
@@ -97,8 +99,8 @@ func peerClient(rt http.RoundTripper) *http.Client {
 	}
 }
 
-// prepareDirs checks the data directory, creates it if necessary, and returns the log that lives in
-// it. The log still has to be created or loaded.
+// prepareDirs checks the data directory, creates it if necessary, and returns a handle for the Raft
+// log in that directory. The caller still has to call Create or Load on the log.
 func prepareDirs(cfg *ServerConfig) (*durable.Log, error) {
 	if err := checkDataDir(cfg); err != nil {
 		return nil, err
@@ -226,7 +228,7 @@ func (b *bootstrapped) startJoining(cfg *ServerConfig, running *peerCluster) {
 		"local-member-id", b.id.String(), "cluster-id", running.id.String(), "members", len(running.members))
 }
 
-// createLog creates an empty log for member id of cluster cid.
+// createLog creates an empty log that records the given member ID and cluster ID.
 func (b *bootstrapped) createLog(cfg *ServerConfig, id, cid ids.ID) error {
 	metadata, err := pb.Metadata{NodeID: uint64(id), ClusterID: uint64(cid)}.Marshal()
 	if err != nil {
@@ -284,8 +286,8 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 }
 
 // loadLog reads the newest snapshot, finishes installing its database if necessary, and reads the
-// entries after it. It passes on the database's consistent index so that a log with missing entries
-// is detected.
+// entries after it. It gives the database's consistent index (the last applied index) to the log, so
+// that missing entries are detected.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {

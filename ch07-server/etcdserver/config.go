@@ -64,8 +64,8 @@ type ServerConfig struct {
 	// of started, connected members.
 	StrictReconfigCheck bool
 
-	// ForceNewCluster removes all other members at startup, so that this one continues alone with
-	// the data it has.
+	// ForceNewCluster removes all other members at startup, so that this member continues alone
+	// with the data it has.
 	ForceNewCluster bool
 
 	TickMs        uint // length of a Raft tick in milliseconds, which is also the heartbeat interval
@@ -89,8 +89,8 @@ type ServerConfig struct {
 
 	// EnableLeaseCheckpoint makes the leader replicate the remaining TTLs of long leases every
 	// LeaseCheckpointInterval (0 means lease.DefaultCheckpointInterval), so that the next leader can
-	// pick up where it left off. With LeaseCheckpointPersist, they also survive a restart
-	// (regression L3).
+	// pick up where the previous one left off. With LeaseCheckpointPersist, the remaining TTLs also
+	// survive a restart (regression L3).
 	EnableLeaseCheckpoint   bool
 	LeaseCheckpointPersist  bool
 	LeaseCheckpointInterval time.Duration
@@ -142,19 +142,21 @@ func (c *ServerConfig) ElectionTimeout() time.Duration {
 	return time.Duration(c.ElectionTicks) * c.tick()
 }
 
-// peerDialTimeout returns how long it may take to connect to a peer or to make a short request to
-// it. It allows one second for the round trip, plus an election timeout.
+// peerDialTimeout returns the time limit for connecting to a peer or making a short request to one.
+// The limit is one second for the round trip, plus an election timeout.
 func (c *ServerConfig) peerDialTimeout() time.Duration { return time.Second + c.ElectionTimeout() }
 
 // scaled stretches d, which was chosen for the default election timeout of one second, in proportion
-// to the configured timeout. An operator who raises that timeout has slow links or slow disks.
+// to the configured election timeout. A longer election timeout is a sign of slow links or slow
+// disks. The result is never less than d.
 func (c *ServerConfig) scaled(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * max(1, c.ElectionTimeout().Seconds()))
 }
 
 func (c *ServerConfig) tick() time.Duration { return time.Duration(c.TickMs) * time.Millisecond }
 
-// MemberDir returns the directory for all of this member's files, except for a dedicated log.
+// MemberDir returns the directory that holds all of this member's files, except that the write-ahead
+// log is kept elsewhere if DedicatedWALDir is set.
 func (c *ServerConfig) MemberDir() string { return filepath.Join(c.DataDir, "member") }
 
 // WALDir returns the directory of the write-ahead log.
@@ -228,7 +230,7 @@ func (c ServerConfig) withDefaults() ServerConfig {
 	return c
 }
 
-// validate checks that the settings a member cannot do without are present.
+// validate checks that the required settings are present.
 func (c *ServerConfig) validate() error {
 	if c.Name == "" {
 		return errors.New("etcdserver: the member needs a name")

@@ -22,8 +22,8 @@ import (
 // unfinished is the name of a marker file that exists while a tool is filling a data directory.
 const unfinished = "unfinished"
 
-// WriteDataDir creates dir and calls write to fill it from a backup. If write fails or the process
-// is killed, a marker file remains that stops any member from starting there. Writing to a
+// WriteDataDir creates dir and calls the write function to fill it from a backup. If that fails or
+// the process is killed, a marker file remains that stops any member from starting there. Writing to a
 // temporary directory and renaming it would not be enough, because after a failure the member would
 // find no directory at all, and would start as a new member with no keys.
 func WriteDataDir(dir string, write func() error) error {
@@ -51,7 +51,7 @@ func WriteDataDir(dir string, write func() error) error {
 
 // checkDataDir looks for mistakes that operators make with the data directory. It warns about loose
 // permissions, rejects an unfinished restore, and notices a path that is one level above or below
-// the real data. Such a member would otherwise look as if it had lost its data.
+// the real data. With such a path, the member would otherwise appear to have lost its data.
 func checkDataDir(cfg *ServerConfig) error {
 	if info, err := os.Stat(cfg.DataDir); err == nil && runtime.GOOS != "windows" && info.Mode().Perm()&0o055 != 0 {
 		cfg.logger().Warn("other users of this machine can read the data directory, with every key and password hash: chmod 700 it",
@@ -76,8 +76,8 @@ func checkDataDir(cfg *ServerConfig) error {
 	return nil
 }
 
-// enclosingDataDir returns the real data directory if cfg.DataDir points to one of its member, wal or
-// snap subdirectories. Otherwise it returns "".
+// enclosingDataDir returns the real data directory if cfg.DataDir mistakenly points to that
+// directory's member, member/wal or member/snap subdirectory. Otherwise it returns "".
 func enclosingDataDir(cfg *ServerConfig) string {
 	dir, err := filepath.Abs(cfg.DataDir)
 	if err != nil {
@@ -127,8 +127,8 @@ func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
 }
 
 // adviseOnLog extends an error about a lost or damaged log with the operator's options, starting
-// with the one that loses the least data. It can recommend the database because that has already
-// been opened successfully. Other errors are returned unchanged.
+// with the one that loses the least data. It can safely recommend restoring from the database,
+// because the database has already been opened successfully. Other errors are returned unchanged.
 func adviseOnLog(cfg *ServerConfig, err error) error {
 	if !errors.Is(err, wal.ErrLostEntries) && !errors.As(err, new(*wal.DamageError)) {
 		return err
@@ -161,8 +161,9 @@ func checkSupported(log durable.Found, be backend.Backend) error {
 	return nil
 }
 
-// unsupportedEntry describes e if this build cannot execute it, and returns "" otherwise. It accepts
-// any v3 entry up to consistentIndex, because the effects of those are already in the database.
+// unsupportedEntry returns a description of e if this build cannot execute it, and "" otherwise. It
+// accepts any v3 entry up to consistentIndex, because those entries have already been applied to the
+// database.
 func unsupportedEntry(e *raftpb.Entry, consistentIndex uint64) (string, error) {
 	switch {
 	case e.Type == raftpb.EntryConfChange:

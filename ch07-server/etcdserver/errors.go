@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// These errors are returned to clients, so their texts match those of etcd 3.4. Package rpctypes in
-// chapter 8 maps them to gRPC codes.
+// These errors are returned to clients, so their messages are the same as in etcd 3.4. Package
+// rpctypes in chapter 8 maps them to gRPC codes.
 var (
 	ErrStopped                    = errors.New("etcdserver: server stopped")
 	ErrCanceled                   = errors.New("etcdserver: request cancelled")

@@ -90,8 +90,8 @@ const (
 )
 
 // keptEntries returns how many of the entries to keep, and the membership that results from them.
-// It keeps them all unless it finds an uncommitted removal of self, which would leave the cluster
-// with no members. That entry and everything after it are dropped.
+// It keeps them all unless it finds an uncommitted removal of this member (self), which would leave
+// the cluster with no members. That entry and everything after it are dropped.
 func keptEntries(self ids.ID, sn raftpb.Snapshot, entries []raftpb.Entry,
 	commit uint64) (kept int, members roster, err error) {
 	members = roster{}
@@ -135,11 +135,12 @@ func (r roster) apply(e raftpb.Entry) error {
 	return nil
 }
 
-// removeOthers returns the configuration changes that leave self as the only member. They make self
-// a voter first, so that the cluster is never without one.
+// removeOthers returns the configuration changes that leave this member (self) as the only member.
+// They make it a voter first, so that the cluster always has at least one voter.
 //
-// If self is not a member at all, it is added with a placeholder URL, because one of the others may
-// still be using its real URLs. The change move, which sets the real ones, then comes last.
+// If self is not in the roster at all, it is added with a placeholder URL, because another member
+// may still be using its real URLs. In that case the list ends with the move argument, which is the
+// change that sets the real URLs.
 func (r roster) removeOthers(self ids.ID, move raftpb.ConfChange) (changes []raftpb.ConfChange) {
 	known := r[self]
 	switch known {

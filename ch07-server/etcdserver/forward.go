@@ -15,8 +15,9 @@ import (
 	"insideetcd/ch07-server/api/peerhttp"
 )
 
-// Only the leader knows how long a lease has left and how far a learner has caught up. The other
-// members forward such requests to it over HTTP. Package peerhttp implements both ends.
+// Only the leader knows how much time a lease has left and how far a learner has caught up. The other
+// members forward requests that need this knowledge to the leader over HTTP. Package peerhttp
+// implements both ends.
 
 // leaderRetry is how long to wait before trying again to reach the leader.
 const leaderRetry = 50 * time.Millisecond
@@ -25,7 +26,8 @@ const (
 	// maxPeerConns is the number of requests, other than renewals, that may be in flight to one peer.
 	maxPeerConns = 32
 
-	// maxNewRenewals is the number of renewals that may be in flight without being slow.
+	// maxNewRenewals is the number of lease renewals that may be in flight to the leader, not
+	// counting those that have already taken longer than slowRenewal.
 	maxNewRenewals = 64
 
 	// slowRenewal is the time after which a renewal no longer counts toward maxNewRenewals.
@@ -41,8 +43,8 @@ const (
 // The pool for other requests is small, and requests wait for a free connection. Otherwise a burst of
 // client calls would open thousands of connections to the leader.
 //
-// Renewals must not wait behind those requests, because their leases could expire meanwhile. Their
-// own pool has no limit; renewAtLeader keeps it small.
+// Renewals must not wait behind those requests, because their leases could expire meanwhile. The
+// pool for renewals has no limit, but a semaphore in renewAtLeader keeps it small.
 func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err error) {
 	client := transport.Client{TLS: cfg.PeerTLSInfo, DialTimeout: cfg.peerDialTimeout(), Dial: cfg.PeerDial}
 
@@ -61,9 +63,9 @@ func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err erro
 	return others, renewals, nil
 }
 
-// onLeader runs a request on whichever member is the leader. It tries here, which handles the request
-// locally, and falls back to atLeader, which forwards it. The leader can change at any time, so it
-// alternates between the two for as long as they fail with a "not leader" error.
+// onLeader runs a request on whichever member is the leader. It first calls the here function, which
+// handles the request locally, and falls back to atLeader, which forwards it. The leader can change
+// at any time, so onLeader alternates between the two for as long as they fail with "not leader".
 func onLeader[A any](here, atLeader func() (A, error)) (response A, err error) {
 	for {
 		response, err = here()
@@ -82,10 +84,11 @@ func isNotLeader(err error) bool {
 }
 
 // An askFunc sends a request to one of the leader's peer URLs. It reports whether the leader
-// responded, which distinguishes an error from the leader from a failure to reach it.
+// responded, so that the caller can tell whether err came from the leader or means that the leader
+// could not be reached.
 type askFunc func(ctx context.Context, peerURL string) (responded bool, err error)
 
-// askLeader calls ask until the current leader responds, the request times out or ctx is canceled.
+// askLeader calls the ask function until the leader responds, the request times out or ctx is done.
 // It returns ErrNotLeader if this member has become the leader in the meantime, in which case the
 // caller should handle the request locally.
 func (s *EtcdServer) askLeader(ctx context.Context, ask askFunc) error {
@@ -135,7 +138,7 @@ func (s *EtcdServer) askOnce(ctx context.Context, ask askFunc) (responded bool, 
 // renewAtLeader forwards a lease renewal to the leader. A semaphore makes a burst of renewals share
 // a few connections. A slow renewal releases the semaphore early, because an etcd 3.4 leader blocks
 // the renewal of an expired lease until it has revoked that lease. That can take many seconds,
-// during which the leases queued behind it would expire too.
+// during which the leases whose renewals are queued behind the slow one would expire too.
 func (s *EtcdServer) renewAtLeader(ctx context.Context, id lease.ID) (ttl int64, err error) {
 	s.renewals <- struct{}{}
 	release := sync.OnceFunc(func() { <-s.renewals })

@@ -39,8 +39,9 @@ type peerCluster struct {
 	origin  string               // the data that the responding member started with; see findOrigin
 }
 
-// askPeers asks the peers at urls to describe the cluster, one after another, until good accepts a
-// description. One rejection is not final, because that peer may lag behind the others.
+// askPeers asks the peers at urls to describe the cluster, one after another, until the given
+// function accepts a description by returning nil. A rejected description does not end the search,
+// because the peer that sent it may lag behind the others.
 func askPeers(cfg *ServerConfig, timeout time.Duration, urls []string, good func(*peerCluster) error) error {
 	errs := []error{errors.New("could not retrieve cluster information from the given URLs")}
 	for _, u := range slices.Sorted(slices.Values(urls)) {
@@ -132,8 +133,9 @@ func otherURLs(cluster map[string][]string, name string) (urls []string) {
 	return urls
 }
 
-// checkNotBootstrapped returns an error if a peer knows that this member, which has no data, has run
-// before. If no peer responds, the member may start, and lostLogCheck asks again later.
+// checkNotBootstrapped is called when this member has no data. It returns an error if a peer knows
+// that the member has run before. If no peer responds, the member may start, and [lostLogCheck] asks
+// the peers again later.
 func checkNotBootstrapped(cfg *ServerConfig, self *membership.Member) error {
 	if cfg.UnsafeRejoinEmpty {
 		return nil

@@ -31,8 +31,8 @@ import (
 // Invariants:
 //  1. A duty changes data only by proposing entries, even on this member.
 //  2. A duty starts only while this member believes that it is the leader. That belief may be out of
-//     date, so every proposal is either harmless from a deposed leader or valid only in the term in
-//     which it was made (see revokeInTerm).
+//     date, so every proposal must either be harmless if it comes from a deposed leader, or be valid
+//     only in the term in which it was made (see revokeInTerm).
 type duties struct {
 	cfg *ServerConfig
 	lg  *slog.Logger
@@ -72,7 +72,7 @@ func newDuties(s *EtcdServer) *duties {
 	return d
 }
 
-// run performs the duties until ctx is canceled.
+// run performs the leader's background tasks until ctx is canceled.
 func (d *duties) run(ctx context.Context) {
 	var busy sync.WaitGroup
 	regularly := func(every time.Duration, do func(context.Context)) {
@@ -95,8 +95,8 @@ func (d *duties) run(ctx context.Context) {
 	d.compactor.Stop()
 }
 
-// repeat calls do at the given interval, and whenever termBegun fires, but only while this member is
-// the leader. It returns when ctx is canceled.
+// repeat calls the given function at the given interval, and also whenever termBegun fires, but only
+// while this member is the leader. It returns when ctx is canceled.
 func (d *duties) repeat(ctx context.Context, every time.Duration, termBegun <-chan struct{}, do func(context.Context)) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -115,8 +115,8 @@ func (d *duties) repeat(ctx context.Context, every time.Duration, termBegun <-ch
 
 func (d *duties) leads() bool { return d.server.Leader() == d.id }
 
-// setLeading starts or pauses the duties that keep their own time. It is called when this member
-// gains or loses leadership.
+// setLeading starts or pauses lease expiry and automatic compaction, which run on their own timers.
+// It is called when this member gains or loses leadership.
 func (d *duties) setLeading(leading bool) {
 	if leading {
 		d.lessor.Promote(d.cfg.ElectionTimeout())
@@ -127,8 +127,9 @@ func (d *duties) setLeading(leading bool) {
 	}
 }
 
-// signalTerm is called when the first entry of a term has been applied. At that point the leader has
-// applied everything that its predecessors committed.
+// signalTerm wakes the background task that runs at the start of each term. It is called when the
+// first entry of a term has been applied, at which point the leader has applied everything that its
+// predecessors committed.
 func (d *duties) signalTerm() {
 	select {
 	case d.termBegun <- struct{}{}:
@@ -152,10 +153,10 @@ const (
 	syncInterval = 500 * time.Millisecond
 )
 
-// revokeExpiredLeases revokes the leases that the lessor offers as expired. The lessor keeps offering
-// a lease until it is revoked (regression L5), so this function makes sure that only one revocation
-// per lease is in flight. Otherwise a client could grant a new lease with the same ID right after
-// the first entry, and the second entry would revoke the new lease.
+// revokeExpiredLeases revokes the leases that the lessor reports as expired. The lessor keeps
+// reporting a lease until it is revoked (regression L5), so this function makes sure that only one
+// revocation per lease is in flight. Otherwise a client could grant a new lease with the same ID
+// right after the first revocation, and the second revocation would remove the new lease.
 //
 // When many leases expire together, they can be queued for many seconds. A lease that a client is
 // trying to renew skips the queue (see revokeNow), because the blocked renewal ties up a connection
@@ -174,8 +175,8 @@ func (d *duties) revokeExpiredLeases(ctx context.Context) {
 
 	var queue []*lease.Lease
 	for {
-		// Accept new offers only when the queue is empty, and claim a slot only when it is not. A
-		// nil channel disables the corresponding case.
+		// Accept more expired leases only when the queue is empty, and claim a slot only when it is
+		// not. A nil channel disables the corresponding case.
 		offers := d.lessor.ExpiredLeasesC()
 		var freeSlot chan struct{}
 		if len(queue) > 0 {
@@ -211,7 +212,7 @@ func (d *duties) revokeNow(id lease.ID) {
 // the leader, because a member that was paused for longer than a TTL cannot know which leases
 // another leader has renewed in the meantime (regression L1).
 func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
-	// Read the term first. If it changes during the confirmation, revokeInTerm then fails.
+	// Read the term first, so that revokeInTerm fails if the term changes during the confirmation.
 	term := d.server.Term()
 	expired, err := d.lessor.ConfirmExpired(ctx, id)
 	if err == nil && !expired {
@@ -231,9 +232,9 @@ func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 }
 
 // revokeInTerm revokes a lease, provided that this member is still the leader of the given term.
-// Between the confirmation and the proposal, another member could become the leader and renew the
-// lease. The revocation must then be dropped. It must neither be forwarded to the new leader nor
-// be appended later, when this member is the leader again.
+// After this member has confirmed that the lease has expired, another member could become the leader
+// and renew the lease. The revocation must then be dropped. It must be neither forwarded to the new
+// leader nor appended later, when this member is the leader again.
 func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) error {
 	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
 	_, err := responseOf[*pb.LeaseRevokeResponse](d.server.proposeInTerm(auth.WithRoot(ctx), term, revoke))
@@ -276,9 +277,10 @@ func (d *duties) expireV2Keys(ctx context.Context) {
 // versionInterval is how often the leader asks the members for their versions.
 const versionInterval = 4 * time.Second
 
-// raiseClusterVersion raises the cluster version to that of the oldest member, since the cluster may
-// only write what all of its members can read. The version is never lowered (that would take the
-// downgrade support of etcd 3.6), so the leader stops asking once it has reached its own version.
+// raiseClusterVersion raises the cluster version to the lowest version that any member runs, since
+// the cluster may only write what all of its members can read. The cluster version is never lowered
+// (that would take the downgrade support of etcd 3.6), so once it equals the leader's own version,
+// the leader stops asking the members for theirs.
 func (d *duties) raiseClusterVersion(ctx context.Context) {
 	now := d.cluster.Version()
 	if now != nil && !now.Less(*ownVersion()) {
@@ -289,9 +291,9 @@ func (d *duties) raiseClusterVersion(ctx context.Context) {
 	}
 }
 
-// nextClusterVersion returns the new cluster version, or nil if it should not change. now is the
-// current cluster version, or nil if none has been set. common is the lowest version among the
-// members, or nil if one of them did not respond.
+// nextClusterVersion returns the new cluster version, or nil if it should not change. The argument
+// now is the current cluster version, or nil if none has been set. The argument common is the lowest
+// version among the members, or nil if one of them did not respond.
 func nextClusterVersion(now, common *version.Version) *version.Version {
 	switch {
 	case now == nil && common == nil:
@@ -414,7 +416,7 @@ func (d *duties) transferLeadership(ctx context.Context) {
 // campaignAsOnlyVoter starts an election immediately if this member is the only voter. There can be
 // no other leader, so waiting for an election timeout would be pointless. Raft refuses to campaign
 // while committed configuration changes are unapplied, so this function waits for them first. It
-// also retries, because Raft learns that they have been applied a little later.
+// also retries, because there is a short delay before Raft learns that they have been applied.
 func (r *raftNode) campaignAsOnlyVoter(ctx context.Context, h raftReadyHandler) {
 	if err := h.waitApplied(r.startCommit); err != nil {
 		return
@@ -456,10 +458,12 @@ func (r *raftNode) advanceElection(ctx context.Context, activePeers func() int) 
 	}
 }
 
-// maxTicksAtOnce is kept within the number of ticks that a Raft node can buffer.
+// maxTicksAtOnce limits how many ticks advanceElection delivers in one burst, so that they all fit in
+// the Raft node's tick buffer.
 const maxTicksAtOnce = 100
 
-// signalLeaderChange records that there is a new leader, and wakes everyone who is waiting for one.
+// signalLeaderChange records that there is a new leader, and wakes the goroutines that are waiting
+// for a leader change.
 func (r *raftNode) signalLeaderChange() {
 	r.leaderMu.Lock()
 	defer r.leaderMu.Unlock()

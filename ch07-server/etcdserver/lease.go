@@ -28,7 +28,7 @@ func (s *EtcdServer) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) 
 
 // LeaseRenew resets a lease to its full TTL, and returns that TTL in seconds. A renewal does not go
 // through the log. Only the leader tracks when leases expire, so other members forward the request
-// to it. There the lessor calls duties.ConfirmLeadership to make sure that it is still the leader.
+// to the leader, whose lessor calls duties.ConfirmLeadership to make sure it has not been deposed.
 //
 // Permissions are checked before forwarding, because the forwarded request does not name the user.
 func (s *EtcdServer) LeaseRenew(ctx context.Context, id lease.ID) (ttl int64, err error) {
@@ -40,8 +40,8 @@ func (s *EtcdServer) LeaseRenew(ctx context.Context, id lease.ID) (ttl int64, er
 		func() (int64, error) { return s.renewAtLeader(ctx, id) })
 }
 
-// mayRenew returns an error unless the caller may renew the lease. Like revoking it, that requires
-// permission to write all of its keys.
+// mayRenew returns an error unless the caller may renew the lease. Renewing a lease requires the same
+// permission as revoking it: the caller must be allowed to write all of the lease's keys.
 func (s *EtcdServer) mayRenew(ctx context.Context, id lease.ID) error {
 	if !s.AuthStore().Enabled() {
 		return nil

@@ -58,7 +58,8 @@ func (q *applyQueue) hasStalled() bool {
 var errBacklog = errors.New("too many committed entries are waiting to be applied: the database is slow")
 
 // backpressure keeps new entries out of Raft while the apply queue is full. A forwarded proposal
-// waits, but an append from the leader is dropped, because heartbeats would get stuck behind it.
+// waits for room. An append from the leader is dropped instead, because the heartbeats behind it
+// would otherwise be held up too.
 func (r *raftNode) backpressure(ctx context.Context, m *raftpb.Message) error {
 	switch {
 	case m.Type == raftpb.MsgProp:

@@ -34,7 +34,8 @@ import (
 // writes on its own. An elected leader always has a higher term.
 const initialTerm = 1
 
-// A past describes whether a member that has no entry from a leader in its log has run before.
+// A past records whether a member has run before. The question arises only for a member whose log
+// has no entry from a leader, because such a member is either new or has lost its log.
 type past int
 
 const (
@@ -43,11 +44,12 @@ const (
 	hasRun                  // the member has lost its log
 )
 
-// pastOf works out whether member self has run before, in order to decide whether it may accept a
-// message from sender. heard maps each peer URL to its response, or to nil if it did not respond.
+// pastOf works out whether this member (self) has run before, in order to decide whether it may
+// accept a message from sender. The heard map holds the response from each peer URL, or nil if there
+// was no response.
 //
-// If any peer knows client URLs for self, the result is hasRun. For neverRan, sender itself must
-// have responded, because it is sender that self is about to vote for or follow.
+// If any peer knows client URLs for this member, the result is hasRun. The result is neverRan only
+// if the sender itself has responded, because this member is about to vote for or follow the sender.
 func pastOf(self, sender ids.ID, heard map[string]*peerCluster) past {
 	verdict := pastUnknown
 	for url, c := range heard {
@@ -63,7 +65,8 @@ func pastOf(self, sender ids.ID, heard map[string]*peerCluster) past {
 	return verdict
 }
 
-// unaskedURLs returns the peer URLs of sender that appear in the responses but have not been asked.
+// unaskedURLs returns those of the sender's peer URLs that are listed in the peers' responses but
+// have not been queried yet.
 func unaskedURLs(sender ids.ID, heard map[string]*peerCluster) (urls []string) {
 	for _, c := range heard {
 		for _, u := range c.urlsOf(sender) {
@@ -75,8 +78,8 @@ func unaskedURLs(sender ids.ID, heard map[string]*peerCluster) (urls []string) {
 	return urls
 }
 
-// lostLogError returns an error that explains that member id has lost its log. It lists the
-// operator's options, starting with the safest.
+// lostLogError returns the error for a member that has lost its log. The message lists the operator's
+// options, starting with the safest.
 func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 	remains := cfg.MemberDir()
 	if cfg.DedicatedWALDir != "" {
@@ -91,9 +94,9 @@ func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 		id, cluster, cfg.DataDir, id, cfg.Name, strings.Join(cfg.InitialPeerURLsMap[cfg.Name], ","), remains)
 }
 
-// lostEntriesError returns an error that explains that either this member or its leader has lost
-// acknowledged entries. Unlike in the case of lostLogError, this member still has data that may be
-// worth keeping.
+// lostEntriesError returns the error to report when either this member or its leader has lost
+// acknowledged entries. The advice differs from that in lostLogError, because this member still has
+// data that may be worth keeping.
 func lostEntriesError(cfg *ServerConfig, c *raft.Contradiction) error {
 	return fmt.Errorf("member %s or its leader %s has lost entries that it had acknowledged, or was restored from a copy: %s. "+
 		"This member is stopping before it makes the loss permanent. "+
@@ -103,8 +106,8 @@ func lostEntriesError(cfg *ServerConfig, c *raft.Contradiction) error {
 }
 
 // A lostLogCheck keeps a member that has lost its log out of Raft, by screening the messages from
-// other members before the Raft node sees them. The check is passed permanently once the member's
-// log contains an entry from a leader.
+// other members before the Raft node sees them. Once the member's log contains an entry from a
+// leader, the member has passed the check, and messages are no longer screened.
 //
 // Invariants:
 //  1. Until the check is passed, Raft receives messages only from members that have confirmed, since
@@ -116,7 +119,7 @@ type lostLogCheck struct {
 	cfg     *ServerConfig
 	self    ids.ID
 	cluster ids.ID
-	origin  string          // see findOrigin
+	origin  string          // whether this member began empty or from a backup; see findOrigin
 	urls    func() []string // returns the known peer URLs of the other members
 	stop    func(error)     // stops this member
 
@@ -126,7 +129,7 @@ type lostLogCheck struct {
 	warnLostEntries sync.Once // used by raftNode.expectsLostEntries
 
 	asking  chan struct{}   // a semaphore that allows only one round of queries at a time
-	cleared map[uint64]bool // the peers that have confirmed that this member is new; guarded by asking
+	cleared map[uint64]bool // peers that have confirmed that this member is new; guarded by the semaphore
 }
 
 var errPastUnknown = errors.New("it is not known yet whether this member has run before: " +
@@ -155,7 +158,8 @@ func (l *lostLogCheck) entrySaved(term uint64) {
 	}
 }
 
-// lastTerm returns the term of the last entry in log, or that of its snapshot if it has no entries.
+// lastTerm returns the term of the last entry in log, or the term of the log's snapshot if there are
+// no entries.
 func lastTerm(log *raft.MemoryStorage) uint64 {
 	last, _ := log.LastIndex() // cannot fail for a MemoryStorage
 	term, _ := log.Term(last)
@@ -213,8 +217,8 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	return nil
 }
 
-// askMembers asks all known peers for the member list. If their responses reveal further URLs for
-// sender, it asks those too.
+// askMembers asks all known peers for the member list. If their responses reveal further peer URLs
+// for the sender, it queries those URLs too.
 func (l *lostLogCheck) askMembers(ctx context.Context, sender ids.ID) map[string]*peerCluster {
 	heard := map[string]*peerCluster{}
 	l.askURLs(ctx, l.urls(), heard)
@@ -222,7 +226,7 @@ func (l *lostLogCheck) askMembers(ctx context.Context, sender ids.ID) map[string
 	return heard
 }
 
-// askURLs queries the given peer URLs concurrently, and records their responses in heard.
+// askURLs queries the given peer URLs concurrently, and records their responses in the heard map.
 func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[string]*peerCluster) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -294,8 +298,8 @@ func (s *EtcdServer) unapplied() ([]raftpb.Entry, error) {
 	}
 }
 
-// announced returns the last attributes that member id published in entries, or nil if there are
-// none.
+// announced returns the last attributes (name and client URLs) that the given member published in
+// entries, or nil if there are none.
 func announced(id ids.ID, entries []raftpb.Entry) (found *membership.Attributes) {
 	path := membership.MemberAttributesStorePath(id)
 	for i := range entries {
@@ -317,16 +321,17 @@ func announced(id ids.ID, entries []raftpb.Entry) (found *membership.Attributes)
 // all members would accept the same entries but hold different keys. lostLogCheck compares origins
 // to prevent that.
 //
-// A member may know only the first part of its origin, or none of it. That is the case for an etcd
-// 3.4 member, and for one that joins a cluster or restarts from a later snapshot. Two origins
-// therefore count as equal if one is a prefix of the other.
+// A member may know only the beginning of the text that describes its origin, or none of it. That is
+// the case for an etcd 3.4 member, and for one that joins a cluster or restarts from a later snapshot.
+// Two origins therefore count as equal if one is a prefix of the other.
 const (
 	originEmpty    = "no keys"
 	originRestored = "a restored snapshot"
 )
 
-// findOrigin returns as much of this member's origin as it can determine. It must be called before
-// any entry is saved or applied.
+// findOrigin describes the data that this member began with: no keys, or a restored snapshot. The
+// description is incomplete or empty if the member can no longer tell. findOrigin must be called
+// before any entry is saved or applied.
 func (b *bootstrapped) findOrigin() string {
 	sn, _ := b.raftStorage.Snapshot() // cannot fail for a MemoryStorage
 	revision := b.machine.KV().Rev()
@@ -341,13 +346,13 @@ func (b *bootstrapped) findOrigin() string {
 	return originRestored
 }
 
-// Origin describes the keys that this member started with, so that peers can compare it with their
-// own.
+// Origin describes the data that this member began with (no keys, or a restored snapshot), so that
+// peers can check that they began with the same data.
 func (v PeerView) Origin() string { return v.server.r.lostLog.origin }
 
 // checkOrigins stops this member if one of its peers started with different keys. There is one
-// exception. If the peer started empty and its cluster has never run, a restored member only rejects
-// that peer's messages, and leaves it to the peer to stop.
+// exception: if the peer started empty and its cluster has never run, this member, which was restored
+// from a snapshot, only rejects that peer's messages and leaves it to the peer to stop.
 func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster) error {
 	for url, c := range heard {
 		if c == nil || strings.HasPrefix(c.origin, l.origin) || strings.HasPrefix(l.origin, c.origin) {
@@ -370,13 +375,14 @@ func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster
 }
 
 // A member stops if the leader contradicts its log, because one of the two must have lost
-// acknowledged entries (see raft.Contradiction). It is therefore important that such a message really
-// comes from the leader. A message on a stream does, because this member opened the stream to the
-// peer's own URL. A message sent by HTTP POST, however, can come from any process that can reach the
-// port, unless client certificates are required. Dropping it is safe, because Raft sends everything
-// important again over the stream.
+// acknowledged entries (see raft.Contradiction). It is therefore important that a contradicting
+// message really comes from the leader. A message on a stream can be trusted, because this member
+// opened the stream to the peer's own URL. A message sent by HTTP POST, however, can come from any
+// process that can reach the port, unless client certificates are required. Dropping such a message
+// is safe, because Raft sends everything important again over the stream.
 
-// checkPosted returns an error if m arrived by HTTP POST and would make this member stop.
+// checkPosted returns an error if m arrived by HTTP POST and contradicts this member's log. Such a
+// message would make the member stop, and it may be forged.
 func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	// Raft does not act on a message from an older term, except to reply with the current term.
 	if !rafthttp.IsPosted(ctx) || m.Term < r.term.Load() {
@@ -402,8 +408,9 @@ func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	return nil
 }
 
-// checkCommitted returns an error if this member has committed the entry at index with a different
-// term. It accepts entries that have been compacted, because Raft cannot compare those either.
+// checkCommitted returns an error if this member has committed an entry at index whose term differs
+// from the given one. It accepts entries that have been compacted, because Raft cannot compare those
+// either.
 func (r *raftNode) checkCommitted(m raftpb.Message, index, term uint64) error {
 	if index > r.committedIndex.Load() {
 		return nil

@@ -63,7 +63,8 @@ func (s *EtcdServer) otherPeers(remotes []*membership.Member) []string {
 	return slices.Compact(urls)
 }
 
-// HashHere implements [peerhttp.Hasher], which lets other members compare their data with this one's.
+// HashHere implements [peerhttp.Hasher]. Other members use the hash to compare their data with this
+// member's.
 func (s *EtcdServer) HashHere(revision int64) (peerhttp.Hash, error) {
 	return s.corrupt.HashHere(revision)
 }
@@ -71,8 +72,8 @@ func (s *EtcdServer) HashHere(revision int64) (peerhttp.Hash, error) {
 // RaftHandler returns the handler that receives Raft messages from other members on the peer URLs.
 func (s *EtcdServer) RaftHandler() http.Handler { return s.transport.Handler() }
 
-// stopOnPeerError stops the server if a peer reports that this member has been removed, or if the
-// leader contradicts its log.
+// stopOnPeerError stops the server if a peer reports that this member has been removed, or if a
+// message from the leader contradicts this member's log.
 func (s *EtcdServer) stopOnPeerError() {
 	select {
 	case err := <-s.peerErrors:
@@ -96,7 +97,7 @@ func (s *EtcdServer) connectMembers() {
 }
 
 // followConfChange updates the transport after a membership change has been applied. If the change
-// removes this member, it schedules a stop instead.
+// removes this member, it arranges for the server to stop shortly instead.
 func (s *EtcdServer) followConfChange(cc raftpb.ConfChange) {
 	id := ids.ID(cc.NodeID)
 	if cc.Type == raftpb.ConfChangeRemoveNode {
@@ -270,9 +271,9 @@ func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
 func (r *raftNode) IsIDRemoved(id uint64) bool { return r.cluster.IsIDRemoved(ids.ID(id)) }
 
 // expectsLostEntries reports whether m is a heartbeat from a leader that believes this member still
-// has entries that it has in fact lost. That leader will never send those entries again. A member
-// started with UnsafeRejoinEmpty therefore ignores its heartbeats and campaigns if it can, because
-// a new leader will find out afresh which entries it has.
+// has entries that the member has in fact lost. That leader will never send those entries again. A
+// member started with UnsafeRejoinEmpty therefore ignores such heartbeats and campaigns if it can,
+// because a new leader will find out afresh which entries the member has.
 func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
 	if m.Type != raftpb.MsgHeartbeat || m.Term < r.term.Load() { // Raft rejects an older term by itself
 		return false
@@ -297,7 +298,7 @@ func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
 type heartbeats struct {
 	maxInterval time.Duration        // longest acceptable gap between two heartbeats to one member
 	last        map[uint64]time.Time // when each member was last sent a heartbeat
-	term        uint64               // the term that last refers to
+	term        uint64               // the term in which those heartbeats were sent
 	isLate      bool                 // whether the most recent heartbeat was late
 }
 
@@ -320,7 +321,8 @@ func (h *heartbeats) sent(m *raftpb.Message, now time.Time) time.Duration {
 	return max(0, now.Sub(before)-h.maxInterval)
 }
 
-// countLate counts the late heartbeats among messages. It logs only the first of several in a row.
+// countLate updates the metric of late heartbeats for the given messages. If several heartbeats in a
+// row are late, it logs a warning only for the first.
 func (s *EtcdServer) countLate(h *heartbeats, messages []raftpb.Message) {
 	for i := range messages {
 		if messages[i].Type != raftpb.MsgHeartbeat {

@@ -87,7 +87,7 @@ type callers struct {
 	leaderLostAround func(start time.Time) bool
 }
 
-// await registers id, calls propose, and waits for the result of the entry with that ID.
+// await registers id, calls the propose function, and waits for the result of the entry with that ID.
 func (c *callers) await(ctx context.Context, id uint64,
 	propose func(deadline context.Context) error) (apply.Result, error) {
 	result := c.register(id)
@@ -115,7 +115,7 @@ func (c *callers) await(ctx context.Context, id uint64,
 }
 
 // waiters holds a channel for each request ID that a caller is waiting on. Most entries were proposed
-// by other members, so most calls to trigger find no channel.
+// by other members, so most calls to the trigger method find no channel.
 type waiters struct {
 	mu      sync.Mutex
 	waiting map[uint64]chan apply.Result
@@ -124,7 +124,7 @@ type waiters struct {
 func newWaiters() *waiters { return &waiters{waiting: map[uint64]chan apply.Result{}} }
 
 // register returns the channel on which the result for id will arrive. A caller that stops waiting
-// must call forget.
+// must call [waiters.forget].
 func (w *waiters) register(id uint64) chan apply.Result {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -190,9 +190,10 @@ func responseOf[T any](res apply.Result, err error) (T, error) {
 	return resp, nil
 }
 
-// parseProposeCtxErr chooses the error to report for a request that began at start and got no result.
-// It distinguishes a stopping server, a canceled request, a rejected proposal and a timeout, and for
-// a timeout it tries to name the cause. err is the error from proposing, or nil if Raft accepted it.
+// parseProposeCtxErr chooses the error to report for a request that began at the given start time and
+// got no result. It distinguishes a stopping server, a canceled request, a rejected proposal and a
+// timeout, and for a timeout it tries to name the cause. err is the error from proposing, or nil if
+// Raft accepted the proposal.
 func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.Time, err error) error {
 	switch {
 	case c.running.Err() != nil:

@@ -33,14 +33,14 @@ import (
 //  5. committedIndex covers every entry that has been passed to the apply loop, and never decreases.
 //  6. Neither Raft's clock nor the messages that need no disk write wait for the disk or the apply
 //     loop, so a member with a slow disk still responds and remains the leader. Raft transfers
-//     leadership only if the others get a whole election timeout ahead, and it pauses its election
-//     timer while a vote is being saved.
+//     leadership only if the other members get a whole election timeout ahead of the leader's disk,
+//     and it pauses its election timer while a vote is being saved.
 //  7. sentCommitIndex covers every entry that another member may have applied and acknowledged to a
 //     client, even if this member is still writing it. The leader applies those entries before it
 //     serves a lease request or proposes a configuration change (see waitCommitted and awaitChange).
 //  8. An entry up to sentCommitIndex is applied as soon as it has been saved, without waiting for the
-//     next Ready. After a leadership transfer that Ready carries a new term, so the entry would have
-//     to wait for a second slow sync.
+//     next Ready. After a leadership transfer, the next Ready carries a new term, so the entry would
+//     otherwise have to wait for a second slow sync.
 type raftNode struct {
 	raft.Node
 	id      ids.ID
@@ -65,9 +65,9 @@ type raftNode struct {
 	leaderChanged chan struct{} // closed and replaced whenever this member learns of a leader
 	electedAt     time.Time     // when this member learned of the current leader
 
-	// contradicted receives the reason if Node stops because the leader contradicts its log. It is
-	// read by stopOnPeerError rather than by run, which may be blocked on the apply loop, which in
-	// turn may be blocked on Node.
+	// contradicted receives the details if the Raft node stops because the leader contradicts this
+	// member's log. It is read by stopOnPeerError rather than by the Raft loop, because that loop
+	// may be blocked on the apply loop, which in turn may be blocked on the Raft node.
 	contradicted <-chan *raft.Contradiction
 
 	// readStateC carries ReadIndex responses to the read loop. It holds only the newest response,
@@ -116,7 +116,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 	return r
 }
 
-// run is the Raft loop. It handles Readys until stop is called or a Ready cannot be saved.
+// run is the Raft loop. It handles each Ready until the node is stopped or a Ready cannot be saved.
 func (r *raftNode) run(h raftReadyHandler) {
 	defer close(r.done)
 	defer r.Node.Stop()
@@ -140,8 +140,8 @@ func (r *raftNode) run(h raftReadyHandler) {
 	}
 }
 
-// handle processes one Ready. Its plan divides the work into what may happen immediately and what has
-// to wait until the Ready has been saved.
+// handle processes one Ready. The [raft.Planner] divides the work into what may happen immediately
+// and what has to wait until the Ready has been saved.
 func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	r.report(rd, h)
 	plan := r.planner.Plan(rd)
@@ -183,8 +183,9 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	return nil
 }
 
-// waitFor runs work in another goroutine and returns its result. In the meantime it keeps Raft's
-// clock ticking, and sends the messages that need not wait for the disk (invariant 6).
+// waitFor runs the given function in another goroutine and returns its result. In the meantime it
+// keeps Raft's clock ticking, and sends the messages that need not wait for the disk (invariant 6 of
+// [raftNode]).
 func (r *raftNode) waitFor(work func() error, h raftReadyHandler) error {
 	done := make(chan error, 1)
 	go func() { done <- work() }()
@@ -215,9 +216,9 @@ func (r *raftNode) save(rd raft.Ready, h raftReadyHandler) error {
 	}, h)
 }
 
-// committedMeanwhile returns those of the saved entries that the followers committed while this
-// leader was still writing them (invariant 8). The next Ready will list them again, and apply will
-// skip them then.
+// committedMeanwhile returns the saved entries that were committed by a quorum of followers while
+// this leader was still writing them (invariant 8 of [raftNode]). The next Ready will list them
+// again, and [raftNode.apply] will skip them.
 func (r *raftNode) committedMeanwhile(saved []raftpb.Entry) []raftpb.Entry {
 	next := r.committedIndex.Load() + 1
 	n := 0
@@ -287,9 +288,9 @@ func (r *raftNode) send(messages []raftpb.Message) {
 	r.sender.send(messages)
 }
 
-// commitIndexSentAsLeader returns the highest index that a follower may have applied ahead of this
-// member. It returns 0 if this member is not the leader, because it then forwards requests instead
-// of serving them, and might wait in vain for those entries.
+// commitIndexSentAsLeader returns the highest commit index that this member has sent to a follower,
+// which may have applied those entries first. It returns 0 if this member is not the leader, because
+// a follower forwards requests instead of serving them, and might wait in vain for those entries.
 func (r *raftNode) commitIndexSentAsLeader() uint64 {
 	if r.lead.Load() != uint64(r.id) {
 		return 0

@@ -19,8 +19,8 @@ const readRetryInterval = 500 * time.Millisecond
 // commit index with a ReadIndex request, and serves all reads that were waiting when it started.
 //
 // Invariants:
-//  1. A read that begins during a round waits for the next one, because the current round's index
-//     may be too old for it.
+//  1. A read that begins during a round waits for the next round, because the current round's index
+//     may be too old for that read.
 //  2. A round accepts only responses to its own requests (regression R1).
 //  3. A round fails if the leader changes (regression R2).
 type readers struct {
@@ -35,11 +35,11 @@ type readers struct {
 	question uint64 // ID of the latest ReadIndex request; used only by linearizableReadLoop
 }
 
-// A readRound delivers the outcome of one round to all the reads that share it.
+// A readRound delivers the outcome of one ReadIndex round to all the reads that share it.
 type readRound struct {
 	done chan struct{}
 
-	// These fields may be read once done is closed.
+	// These fields may be read once the done channel is closed.
 	err      error
 	question uint64 // ID of the round's last ReadIndex request, for tracing
 }
@@ -80,7 +80,7 @@ func (r *readers) wait(ctx context.Context) error {
 	}
 }
 
-// linearizableReadLoop runs one round after another, for as long as reads are waiting.
+// linearizableReadLoop runs a ReadIndex round whenever reads are waiting, until the server stops.
 func (r *readers) linearizableReadLoop() {
 	for {
 		select {
@@ -105,8 +105,8 @@ func (r *readers) linearizableReadLoop() {
 
 // confirmedIndex asks for the leader's commit index, which the leader returns only after a quorum has
 // confirmed its leadership. It retries if the response is slow. Every attempt has a new ID, so that a
-// late response from an earlier round cannot be mistaken for a current one (invariant 2). A response
-// to any attempt of the current round is accepted.
+// late response from an earlier round cannot be mistaken for a current one (invariant 2 of
+// [readers]). A response to any attempt of the current round is accepted.
 func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) {
 	start := time.Now()
 	deadline, cancel := context.WithDeadline(r.callers.running, start.Add(r.callers.timeout))
@@ -141,8 +141,8 @@ func questionOf(context []byte) uint64 {
 	return binary.BigEndian.Uint64(context)
 }
 
-// awaitAnswer waits for a response to any of the attempts. If retry fires first, it returns with
-// answered set to false and no error.
+// awaitAnswer waits for a response to any of the ReadIndex requests whose IDs are in attempts. If the
+// retry timer fires first, it returns with answered set to false and no error.
 func (r *readers) awaitAnswer(attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{},
 	deadline context.Context) (index uint64, answered bool, err error) {
 	for {

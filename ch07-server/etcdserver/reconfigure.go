@@ -51,7 +51,7 @@ func (s *EtcdServer) UpdateMember(ctx context.Context, id ids.ID, peerURLs []str
 // mayChangeMembers requires the root role if authentication is enabled, no matter which API the
 // request came through, because a new member receives a copy of all data. A configuration change
 // names no user and cannot be checked again when it is applied, so this member catches up with the
-// leader before it checks.
+// leader before checking the caller's role.
 func (s *EtcdServer) mayChangeMembers(ctx context.Context) error {
 	return s.stepRead(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, func() error { return nil })
 }
@@ -106,8 +106,9 @@ func (s *EtcdServer) mayRemoveMember(id ids.ID) error {
 	return nil
 }
 
-// countConnected returns the number of voters other than without, and how many of those have been
-// connected for at least healthInterval. This member always counts as connected.
+// countConnected returns the number of voters, not counting the member with the given ID, and how
+// many of them have been connected for at least healthInterval. This member always counts as
+// connected.
 func (s *EtcdServer) countConnected(without ids.ID) (voters, connected int) {
 	since := time.Now().Add(-healthInterval)
 	for _, m := range s.Cluster().VotingMembers() {
@@ -146,7 +147,7 @@ func (r *raftNode) ProposeConfChange(ctx context.Context, cc raftpb.ConfChangeI)
 
 // awaitChange waits until Raft knows that the previous configuration change has been applied. Until
 // then, the leader silently drops any further change. A client can easily hit that window, because
-// it may already have been told that its first change succeeded, by this member or by a faster one.
+// this member or a faster one may already have told the client that its first change succeeded.
 func (r *raftNode) awaitChange(ctx context.Context) error {
 	select {
 	case <-r.applied.reached(r.commitIndexSentAsLeader()):
@@ -209,9 +210,9 @@ func (s *EtcdServer) PromoteHere(ctx context.Context, id ids.ID) ([]*membership.
 	return s.configure(ctx, membership.PromoteConfChange(id))
 }
 
-// mayPromoteMember checks whether a learner can be promoted now. It returns one of a few fixed errors
-// that do not include the member's ID, because peers recognize them by their text and a metric uses
-// them as labels.
+// mayPromoteMember returns an error if a learner cannot be promoted now. The error is one of a few
+// fixed values that do not include the member's ID, because peers recognize these errors by their
+// text and a metric uses them as labels.
 func (s *EtcdServer) mayPromoteMember(id ids.ID) error {
 	err := s.Cluster().CheckPromoteMember(id)
 	switch {

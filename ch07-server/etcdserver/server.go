@@ -51,7 +51,7 @@ type EtcdServer struct {
 	corrupt *corruption.Checker
 
 	peerErrors chan error
-	announcing atomic.Pointer[context.CancelFunc] // cancels the current attempt of publish
+	announcing atomic.Pointer[context.CancelFunc] // cancels the current attempt to publish the attributes
 
 	admission *admission.Control
 	callers   *callers
@@ -205,8 +205,8 @@ func (s *EtcdServer) closeFiles() {
 	}
 }
 
-// fail halts the server because of an error that it cannot safely continue after. Err returns the
-// first such error. The owner of the server must still call Stop.
+// fail halts the server after an error that makes it unsafe to continue. Err returns the first such
+// error. The owner of the server must still call Stop.
 func (s *EtcdServer) fail(err error) {
 	s.errMu.Lock()
 	if s.err == nil {

@@ -47,20 +47,20 @@ type snapshots struct {
 
 	// These fields are used only by the apply loop.
 	last  uint64 // index of the newest snapshot
-	bytes int    // total size of the entries applied since then
+	bytes int    // total size of the entries applied since that snapshot
 
 	saving  atomic.Bool  // whether a snapshot is being saved
 	sending atomic.Int64 // number of snapshots that are being sent or were sent recently
 }
 
-// SnapshotCount and SnapshotCatchUpEntries limit only the number of entries. That many large entries
-// could exhaust the memory, so their total size is limited too.
+// SnapshotCount and SnapshotCatchUpEntries limit only the number of entries. If the entries are
+// large, that many could exhaust the member's memory, so their total size is limited too.
 const (
 	snapshotBytes = 32 << 20 // triggers a snapshot; about SnapshotCount entries of typical size
 	catchUpBytes  = 64 << 20 // limits the entries that are kept from before a snapshot
 )
 
-// begin reports whether a snapshot should be taken now. If so, the caller must call save.
+// begin reports whether a snapshot should be taken now. If so, the caller must call [snapshots.save].
 //
 // The first snapshot is taken early. Until there is one, a new member receives the whole log, and
 // executing that takes several times as long as installing a snapshot.
@@ -126,9 +126,9 @@ func (s *snapshots) cutLog(snapi uint64) error {
 	return err
 }
 
-// lastDropped returns the index of the last entry to drop after a snapshot at index snapi. The
-// entries between the two are limited in number by SnapshotCatchUpEntries and in size by
-// catchUpBytes.
+// lastDropped returns the index of the last log entry to drop after a snapshot at index snapi. The
+// entries after that index, up to the snapshot, are kept for slow followers. Their number is limited
+// by SnapshotCatchUpEntries, and their total size by catchUpBytes.
 func (s *snapshots) lastDropped(snapi uint64) uint64 {
 	index, bytes := snapi, 0
 	for ; index > 1 && snapi-index < s.cfg.SnapshotCatchUpEntries; index-- {
@@ -207,9 +207,9 @@ func (s *EtcdServer) reportLost(to uint64, status raft.SnapshotStatus) {
 }
 
 // applySnapshot replaces the entire state with a snapshot from the leader. The Raft loop has already
-// made the snapshot durable. Its database is stored next to ours as INDEX.snap.db, and the .snap file
-// and the log record have been written. If the member crashes in this function, it therefore
-// restarts from the snapshot.
+// made the snapshot durable: its database is stored next to this member's database as INDEX.snap.db,
+// and the .snap file and the log record have been written. If the member crashes in this function,
+// it therefore restarts from the snapshot.
 func (s *EtcdServer) applySnapshot(sn receivedSnapshot) error {
 	defer sn.database.Close()
 	applyingSnapshot.Set(1)

@@ -12,11 +12,11 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// In etcd 3.4, a member publishes its client URLs with a v2 request, and the leader sets the cluster
-// version with one, because members of every version understand v2 requests.
+// In etcd 3.4, members use v2 requests to publish their client URLs and to set the cluster version,
+// because members of every version understand v2 requests.
 
 const (
-	// announceRetry is how long publish waits after a failed attempt.
+	// announceRetry is how long to wait after a failed attempt to publish this member's attributes.
 	announceRetry = 500 * time.Millisecond
 
 	// maxV2Bytes is the maximum size of an encoded v2 request. An etcd 3.4 member will write a log
@@ -29,9 +29,9 @@ const (
 // log, and returns the resulting event. The event is nil for SYNC and for the server's own keys
 // under /0.
 //
-// An error of type [*v2store.Error] means that the request was rejected. After any other error, it
-// may or may not have taken effect. Keys that could not be restored from a snapshot are rejected
-// here rather than when the entry is applied, because etcd 3.4 accepts them at that point.
+// An error of type [*v2store.Error] means that the request was rejected. After any other error, the
+// request may or may not have taken effect. Keys that could not be restored from a snapshot are
+// rejected here rather than when the entry is applied, because etcd 3.4 would still apply the entry.
 func (s *EtcdServer) DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error) {
 	if err := v2store.CheckSavable(r.Path, r.Val); err != nil {
 		return nil, err
@@ -76,8 +76,8 @@ func (s *EtcdServer) LeaderStats() []byte { return s.peerStats.JSON() }
 func (s *EtcdServer) StoreStats() []byte { return s.machine.Tree().JsonStats() }
 
 // publish announces this member's name and client URLs through the log, and then marks the server as
-// ready. It waits for the lost-log check first, because peers take published client URLs as proof
-// that a member has run (see lost_log.go).
+// ready. It first waits until the member has passed its [lostLogCheck], because peers take published
+// client URLs as proof that a member has run before.
 func (s *EtcdServer) publish() {
 	select {
 	case <-s.r.lostLog.passed:
@@ -137,10 +137,11 @@ func (s *EtcdServer) proposeUntilApplied(r pb.Request) bool {
 	}
 }
 
-// repeatAnnouncement makes publish propose again right away instead of waiting for a timeout. It is
-// called in two situations that a new member often runs into just as it is publishing itself. When
-// the transport replaces its connections, it drops the queued messages, including the proposal. And
-// when a snapshot is installed, it may cover the entry, whose result then never arrives.
+// repeatAnnouncement makes [EtcdServer.publish] propose again right away instead of waiting for a
+// timeout. It is called after two events that a new member often runs into while it is publishing
+// its attributes. The first is the transport replacing its connections, which drops the queued
+// messages, including the proposal. The second is the installation of a snapshot, which may cover
+// the proposed entry, so that the entry's result never arrives.
 func (s *EtcdServer) repeatAnnouncement() {
 	// Without a leader, the proposal has not been sent yet and so cannot have been lost.
 	if cancel := s.announcing.Load(); cancel != nil && s.Leader() != 0 {

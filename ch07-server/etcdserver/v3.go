@@ -12,11 +12,11 @@ import (
 )
 
 // This file implements the key-value requests of the v3 API (book §8.2.2). Writes go through the log
-// and reads do not. The gRPC layer (package v3rpc in chapter 8) validates the arguments beforehand,
-// and afterward completes the response headers, in which only the revision is set here.
+// and reads do not. The gRPC layer (package v3rpc in chapter 8) validates the arguments beforehand.
+// It also completes the response headers afterward, so the methods here set only the revision.
 
-// Range reads keys. Unless the request is serializable, the response reflects
-// everything that was acknowledged before the call.
+// Range reads keys. Unless the request is serializable, the response reflects every write that was
+// acknowledged before the call.
 func (s *EtcdServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeResponse, error) {
 	s.Cfg.Hop.AtCall(ctx, hop.Admitted, 0)
 	permitted := func(who *auth.Info) error {
@@ -28,7 +28,7 @@ func (s *EtcdServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.Rang
 	})
 }
 
-// DeleteRange deletes the keys of an interval.
+// DeleteRange deletes the keys in a range.
 func (s *EtcdServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*apply.DeleteRangeResponse, error) {
 	return responseOf[*apply.DeleteRangeResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{DeleteRange: r}))
 }
@@ -47,8 +47,8 @@ func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnRespo
 	})
 }
 
-// readPermitted returns the result of read if the caller is permitted to see it. Unless serializable
-// is set, it first waits for this member to catch up with the leader.
+// readPermitted calls the read function and returns its result, provided that the caller is permitted
+// to see it. Unless serializable is set, it first waits for this member to catch up with the leader.
 func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
 	permitted func(*auth.Info) error, read func() (*T, error)) (*T, error) {
 	f := admission.Linearizable

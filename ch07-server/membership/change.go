@@ -12,8 +12,8 @@ import (
 )
 
 // Recover reloads the membership from the v2 tree, after the tree has been restored from a
-// snapshot. If there is a cluster version and onSet is not nil, Recover calls onSet with it. It
-// then returns ErrClusterVersionTooHigh if this server is too old for that version.
+// snapshot. If there is a cluster version and onSet is not nil, Recover calls onSet with the version.
+// After that, it returns ErrClusterVersionTooHigh if this server is too old for the version.
 func (c *RaftCluster) Recover(onSet func(version.Version)) error {
 	tree := c.stores().tree
 	members, removed, err := tree.membersFromStore()
@@ -75,8 +75,7 @@ func (c *RaftCluster) PromoteMember(id ids.ID) {
 	c.changeRaftAttributes(id, "promoted learner", func(a *RaftAttributes) { a.IsLearner = false })
 }
 
-// UpdateRaftAttributes replaces the RaftAttributes of a member, including the
-// learner flag.
+// UpdateRaftAttributes replaces the RaftAttributes of a member, including the learner flag.
 func (c *RaftCluster) UpdateRaftAttributes(id ids.ID, attributes RaftAttributes) {
 	c.changeRaftAttributes(id, "updated member", func(a *RaftAttributes) {
 		a.PeerURLs = slices.Clone(attributes.PeerURLs)
@@ -121,9 +120,9 @@ func (c *RaftCluster) UpdateAttributes(id ids.ID, published Attributes) error {
 	return nil
 }
 
-// SetVersion stores the cluster version that the leader has chosen, and calls onSet with it unless
-// onSet is nil. It then returns ErrClusterVersionTooHigh if this server is too old for that
-// version.
+// SetVersion stores the cluster version that the leader has chosen and, if onSet is not nil, calls
+// onSet with the version. After that, it returns ErrClusterVersionTooHigh if this server is too old
+// for the version.
 func (c *RaftCluster) SetVersion(v version.Version, onSet func(version.Version)) error {
 	to := c.stores()
 	c.mu.Lock()
@@ -167,7 +166,7 @@ var clusterVersion = promauto.NewGaugeVec(prometheus.GaugeOpts{
 	Help:      "1 for the current cluster version (major.minor), and 0 for any earlier one.",
 }, []string{"cluster_version"})
 
-// reportVersion updates the metric after the cluster version has changed from old, which may be nil.
+// reportVersion updates the metric after the cluster version has changed. The old version may be nil.
 func reportVersion(old, now *version.Version) {
 	if old != nil {
 		clusterVersion.WithLabelValues(old.MajorMinor()).Set(0)

@@ -19,7 +19,7 @@ import (
 // change it.
 //
 // Invariants, which hold whenever mu is unlocked:
-//  1. No ID is in both members and removed.
+//  1. No ID belongs to both a current member and a removed one.
 //  2. No peer URL belongs to two members.
 //  3. Once the store and the backend are set, the copies in memory, in the v2 tree and in the
 //     buckets agree on the members, their RaftAttributes, the removed IDs and the version. A

@@ -40,7 +40,7 @@ func PromoteConfChange(id ids.ID) raftpb.ConfChange {
 	return raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: uint64(id), Context: []byte(encode(context))}
 }
 
-// RemoveConfChange returns the change that removes member id permanently.
+// RemoveConfChange returns the change that permanently removes the member with the given ID.
 func RemoveConfChange(id ids.ID) raftpb.ConfChange {
 	return raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode, NodeID: uint64(id)}
 }
@@ -185,7 +185,7 @@ func (c *RaftCluster) Apply(cc raftpb.ConfChange) error {
 	return nil
 }
 
-// These errors explain why a configuration change was rejected. Clients see their texts.
+// These errors explain why a configuration change was rejected. Their messages are shown to clients.
 var (
 	ErrIDRemoved        = errors.New("membership: ID removed")
 	ErrIDExists         = errors.New("membership: ID exists")

@@ -39,8 +39,8 @@ type Member struct {
 	Attributes
 }
 
-// NewMember returns a voting member whose ID is a hash of peerURLs, token and added. The name is not
-// part of the hash.
+// NewMember returns a voting member whose ID is a hash of its peer URLs, the token and the time at
+// which it was added. The name is not part of the hash.
 //
 // For the founding members of a cluster, pass the cluster token and a nil time, so that they all
 // compute the same IDs. For a member that is added later, pass an empty token and the time of the
@@ -62,7 +62,7 @@ func NewLearner(name string, peerURLs []string, token string, added *time.Time) 
 }
 
 // computeMemberID returns the first 8 bytes of the SHA-1 hash of the sorted URLs, the token and, if
-// added is not nil, the time in decimal Unix seconds.
+// it is given, the time at which the member was added, in decimal Unix seconds.
 func computeMemberID(sortedURLs []string, token string, added *time.Time) ids.ID {
 	text := strings.Join(sortedURLs, "") + token
 	if added != nil {
@@ -110,8 +110,8 @@ func ParseURL(s string) (*url.URL, error) {
 	return u, nil
 }
 
-// ParsePeerURLs validates one member's peer URLs, and returns them sorted, which is the form that
-// its ID is computed from.
+// ParsePeerURLs validates one member's peer URLs and returns them sorted, which is the form used to
+// compute the member's ID.
 func ParsePeerURLs(urls []string) ([]string, error) {
 	var out []string
 	for _, s := range urls {

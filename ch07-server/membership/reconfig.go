@@ -27,9 +27,9 @@ func (c *RaftCluster) CheckAddVotingMember() error {
 	return checkMajority("adding a member", voters+1, started)
 }
 
-// CheckPromoteMember returns an error if member id cannot safely be promoted. It must be a learner
-// that has started, because otherwise it could not acknowledge any entries. (etcd 3.4.23 simply
-// assumes that it has started.)
+// CheckPromoteMember returns an error if the member with the given ID cannot safely be promoted. The
+// member must be a learner that has started, because otherwise it could not acknowledge any entries.
+// (etcd 3.4.23 simply assumes that it has started.)
 func (c *RaftCluster) CheckPromoteMember(id ids.ID) error {
 	m := c.Member(id)
 	switch {
@@ -54,8 +54,8 @@ func (c *RaftCluster) CheckRemoveVotingMember(id ids.ID) error {
 	return checkMajority("removing a member", voters, started)
 }
 
-// countVoters returns the number of voters other than without, and how many of those have ever
-// started.
+// countVoters returns the number of voters, not counting the member with the given ID, and how many
+// of them have ever started.
 func (c *RaftCluster) countVoters(without ids.ID) (voters, started int) {
 	for _, m := range c.VotingMembers() {
 		if m.ID == without {

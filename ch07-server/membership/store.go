@@ -132,8 +132,8 @@ func (t v2Tree) version() (*version.Version, error) {
 	return &v, nil
 }
 
-// memberFromNode decodes one member's directory. The directory must contain raftAttributes, but it
-// has no attributes until the member has started.
+// memberFromNode decodes one member's directory in the v2 tree. The "raftAttributes" key must be
+// present, but the "attributes" key is missing until the member has started.
 func memberFromNode(dir *v2store.NodeExtern) (*Member, error) {
 	id, err := ids.Parse(path.Base(dir.Key))
 	if err != nil {
@@ -185,9 +185,9 @@ func must(e *v2store.Event, err error) {
 // clusterVersionKey is the key of the cluster version in the "cluster" bucket.
 var clusterVersionKey = []byte("clusterVersion")
 
-// buckets writes the membership to the database, or does nothing if be is nil. The "members" and
-// "members_removed" buckets are keyed by member ID in hexadecimal. This server never reads these
-// buckets, but etcd 3.6 and the offline tools do.
+// buckets writes the membership to the database, or does nothing if there is no database. The
+// "members" and "members_removed" buckets are keyed by member ID in hexadecimal. This server never
+// reads these buckets, but etcd 3.6 and the offline tools do.
 type buckets struct{ be backend.Backend }
 
 func (b buckets) create() {

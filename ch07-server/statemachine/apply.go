@@ -35,13 +35,13 @@ type Effects struct {
 
 	// Hash, if not nil, must be called exactly once, in another goroutine. It computes the hash of
 	// the history that a compaction is about to shorten, while further entries are being applied.
-	// ok is false if the compaction or the hash failed.
+	// Its second result is false if the compaction or the hash failed.
 	Hash func() (h CompactionHash, ok bool)
 }
 
-// Apply executes e, which must directly follow the last applied entry, and advances the consistent
-// index to it. If Apply returns an error, this member must stop. A request that merely fails reports
-// its error in the Outcome instead.
+// Apply executes e, which must directly follow the last applied entry, and advances the database's
+// consistent index to e.Index. If Apply returns an error, this member must stop. A request that
+// merely fails reports its error in the Outcome instead.
 func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 	if e.Index != m.applied.Index+1 {
 		panic(fmt.Sprintf("statemachine: entry %d follows applied entry %d", e.Index, m.applied.Index))
@@ -76,7 +76,7 @@ func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 
 // applyEntryNormal decodes the request in an entry, and passes it to the v2 or the v3 applier.
 func (m *Machine) applyEntryNormal(e *raftpb.Entry) (request uint64, res apply.Result, err error) {
-	// During a replay, the database may already hold this entry's changes. The v2 tree does not.
+	// During a replay, the database may already hold this entry's changes, but the v2 tree never does.
 	held := e.Index <= m.db.ConsistentIndex()
 	switch {
 	case len(e.Data) == 0:
@@ -91,7 +91,7 @@ func (m *Machine) applyEntryNormal(e *raftpb.Entry) (request uint64, res apply.R
 	if err != nil {
 		return 0, apply.Result{}, err
 	}
-	if v2 != nil { // applied even if held (invariant 2)
+	if v2 != nil { // applied even if the database is already past this entry (invariant 2)
 		res, err := apply.ApplyV2Request(m.applyV2, v2)
 		observeApply("v2", v2.Method, start, cmp.Or(err, res.Err))
 		return v2.ID, res, err

@@ -12,9 +12,9 @@ import (
 )
 
 // A Hash holds one checksum for each store. Machines that have applied the same entries have equal
-// hashes, regardless of restarts, snapshots and unfinished compactions. For that reason it leaves out
-// anything that is local to one member, such as tokens, remaining TTLs, v2 statistics and the size of
-// the database. Computing it does not commit the database.
+// hashes, regardless of restarts, snapshots and unfinished compactions. To make that so, a Hash leaves
+// out anything that is local to one member, such as tokens, remaining TTLs, v2 statistics and the size
+// of the database. Computing a Hash does not commit the database.
 type Hash [len(stores)]uint32
 
 // Hash returns the hash of the entire state as of the last applied entry.
@@ -47,8 +47,8 @@ func (h Hash) String() string {
 func hashTree(m *Machine) uint32      { return m.tree.Hash() }
 func hashAuthStore(m *Machine) uint32 { return m.authStore.Hash() }
 
-// hashMembers hashes the membership and the cluster version. It leaves out the members' names. Until
-// a member has published its name, that name is in the initial configuration but not in a snapshot.
+// hashMembers hashes the membership and the cluster version. It leaves out the members' names, because
+// an unpublished name is known from the initial configuration but is missing from snapshots.
 func hashMembers(m *Machine) uint32 {
 	sum := crc32.NewIEEE()
 	fmt.Fprintln(sum, m.cluster.Version())

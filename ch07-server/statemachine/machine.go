@@ -24,8 +24,9 @@ import (
 // A Machine is one member's copy of the replicated state.
 //
 // Invariants:
-//  1. The consistent index is committed in the same transaction as the changes made by its entry.
-//     After a crash, the database therefore reflects exactly the entries up to that index.
+//  1. The consistent index, which is the index of the last entry applied to the database, is
+//     committed in the same transaction as that entry's changes. After a crash, the database
+//     therefore reflects exactly the entries up to that index.
 //  2. Entries are applied in order, once each and without gaps. While the log is being replayed after
 //     a restart, the database can be ahead of the v2 tree. Entries up to its consistent index then
 //     change only the tree and the membership.
@@ -95,9 +96,10 @@ func (c Config) OpenDatabase() (backend.Backend, error) {
 	return backend.Open(cfg)
 }
 
-// Open returns a state machine built from db and the snapshot from, which is nil if the log has no
+// Open returns a state machine built from db and the given snapshot, which is nil if the log has no
 // snapshot yet. The caller must then apply all entries after the snapshot, including those that db
-// already reflects (invariant 2). Open takes ownership of db, and closes it if there is an error.
+// already reflects (invariant 2 of [Machine]). Open takes ownership of db, and closes it if there is
+// an error.
 func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now

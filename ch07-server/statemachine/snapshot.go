@@ -9,8 +9,8 @@ import (
 )
 
 // The data of a snapshot is kept in two places. The v2 tree goes into the .snap file, and everything
-// else is in the database. For its own snapshot, a member only has to commit the database and write
-// the file. Another member needs to be sent both.
+// else is in the database. To take a snapshot for itself, a member only has to commit the database and
+// write the file. To bring another member up to date, it has to send both.
 
 // A Snapshot is the state as of the entry at Index, excluding the database. It is immutable, so it
 // can be encoded while further entries are being applied.
@@ -24,7 +24,8 @@ type Snapshot struct {
 func (s Snapshot) Encode() ([]byte, error) { return s.tree.SaveNoCopy() }
 
 // Snapshot returns a snapshot for this member's own log. It commits the database before returning, so
-// that the database on disk is at least as new as the snapshot (invariant 5, regression S1).
+// that the database on disk is at least as new as the snapshot (invariant 5 of [Machine],
+// regression S1).
 func (m *Machine) Snapshot() Snapshot {
 	s := m.snapshot()
 	m.kv.Commit()
@@ -36,9 +37,9 @@ func (m *Machine) Snapshot() Snapshot {
 func (m *Machine) Replays() bool { return m.applied.Index < m.Backend().ConsistentIndex() }
 
 // SnapshotWithDatabase returns a snapshot to send to another member, together with a copy of the
-// database, which the caller must close. The two must reflect exactly the same entries, so it must
-// not be called while Replays is true. The receiver would otherwise get a database that is ahead of
-// its log, and would conclude at its next restart that the log is damaged.
+// database, which the caller must close. The two must reflect exactly the same entries, so this method
+// must not be called while [Machine.Replays] returns true. The receiver would otherwise get a database
+// that is ahead of its log, and would conclude at its next restart that the log is damaged.
 func (m *Machine) SnapshotWithDatabase() (Snapshot, backend.Snapshot) {
 	return m.snapshot(), m.CopyDatabase()
 }
@@ -50,9 +51,10 @@ func (m *Machine) snapshot() Snapshot {
 	return Snapshot{m.applied, m.tree.Clone()}
 }
 
-// Install replaces the entire state with a snapshot from another member. It calls place to move the
-// received database to this machine's database path. It returns the old database, which readers may
-// still be using. The caller must close it, which blocks until those readers are done.
+// Install replaces the entire state with a snapshot from another member. It calls the place function
+// to move the received database to this machine's database path. It returns the old database, which
+// readers may still be using. The caller must close the old database, and doing so blocks until those
+// readers are done.
 //
 // If Install returns an error, this member must stop.
 func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Backend, err error) {
@@ -76,8 +78,8 @@ func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Ba
 }
 
 func (m *Machine) replaceDatabase(place func() error) (old backend.Backend, err error) {
-	// A defragmentation that finished after place would overwrite the new database with a copy of the
-	// old one (regression S4).
+	// A defragmentation that finished after the new database was in place would overwrite it with a
+	// copy of the old one (regression S4).
 	m.db.StopDefrag()
 
 	m.replacing.Lock()

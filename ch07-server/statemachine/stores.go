@@ -31,8 +31,8 @@ var stores = [...]store{
 type store struct {
 	name string
 
-	// open loads the store from the machine's database or from tree, the encoded v2 tree, which is
-	// nil if there is no snapshot.
+	// open loads the store from the machine's database or from the encoded v2 tree. The tree argument
+	// is nil if there is no snapshot.
 	open func(m *Machine, tree []byte) error
 
 	// replace reloads the store after the machine has switched to the database of a snapshot.
@@ -97,7 +97,7 @@ func openLeases(m *Machine, _ []byte) (err error) {
 }
 
 // setConsistentIndex records the index of the entry being applied in tx, the same transaction that
-// holds the entry's changes (invariant 1).
+// holds the entry's changes (invariant 1 of [Machine]).
 func (m *Machine) setConsistentIndex(tx backend.BatchTx) { tx.UnsafeSetConsistentIndex(m.applying) }
 
 func replaceLeases(m *Machine, _ []byte) error { return m.lessor.Recover(m.db, m.beginLeaseDelete) }
@@ -143,7 +143,7 @@ func closeKeys(m *Machine) error { return m.kv.Close() }
 func (m *Machine) attachToLeases(_ int64, changes []mvcc.Change) {
 	for i := range changes {
 		record := changes[i].Record
-		// Assign fails only if the lease no longer exists, and then leaves the key without one.
+		// Assign fails only if the lease no longer exists, in which case the key is left without a lease.
 		_ = m.lessor.Assign(record.Key(), lease.ID(record.Lease()))
 	}
 }

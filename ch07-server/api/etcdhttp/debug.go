@@ -17,8 +17,8 @@ import (
 )
 
 // debugVars returns the handler for /debug/vars, which reports the process's expvar variables and
-// the Raft status. The status is not registered with expvar, because those variables are global and
-// a process can run several members.
+// the Raft status. The status is not registered with expvar, because expvar variables are global
+// and a process can run several members.
 func debugVars(s Server) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
@@ -121,8 +121,8 @@ func refuse(w http.ResponseWriter, message string) {
 // InsidePath is the prefix of the debugging paths on the client URLs that [Inside] protects.
 const InsidePath = "/debug/inside/"
 
-// Inside restricts h to GET requests that root makes from this machine, and that do not come from a
-// web page.
+// Inside wraps h so that it serves only GET requests that the root user makes from this machine. It
+// also rejects requests that come from a web page.
 func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -137,8 +137,8 @@ func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 }
 
 // isLocal reports whether r comes from this machine and was not made by a web page. Checking Origin
-// is not enough, because a browser omits it when a page loads an image. It still sets
-// Sec-Fetch-Site, though, which is "none" only if the user entered the address.
+// is not enough, because a browser omits that header when a page loads an image. The browser does
+// still send Sec-Fetch-Site, which is "none" only if the user entered the address.
 func isLocal(r *http.Request) bool {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil || !net.ParseIP(host).IsLoopback() {

@@ -79,8 +79,8 @@ func CleanPaths(h http.Handler) http.Handler {
 	})
 }
 
-// OnlyGET wraps h so that every method but GET, even HEAD, is rejected with the same response as in
-// etcd 3.4.
+// OnlyGET wraps h so that it rejects every method other than GET, including HEAD. The error
+// response is the same as in etcd 3.4.
 func OnlyGET(h http.HandlerFunc) http.HandlerFunc { return only(http.MethodGet, h) }
 
 func only(method string, h http.HandlerFunc) http.HandlerFunc {

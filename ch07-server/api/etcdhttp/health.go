@@ -28,9 +28,9 @@ var (
 )
 
 // healthHandler returns the handler for /health, which succeeds if no alarm is active and a
-// majority of the members responds. With serializable=true it checks only this member, which suits
-// a probe that restarts the member when it fails. As in etcd 3.4, the reason for a failure appears
-// only in the log.
+// majority of the members responds. With serializable=true it checks only this member, which is the
+// right choice if a failed probe restarts the member. As in etcd 3.4, the reason for a failure
+// appears only in the log.
 func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
 		if reason := unhealthy(r.Context(), s, r.URL.Query()); reason != "" {
@@ -44,8 +44,8 @@ func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 	})
 }
 
-// unhealthy returns the reason why this member is unhealthy, in the words of etcd 3.5, or "" if it
-// is healthy. The cheap checks come first. The last one is a linearizable read, as in etcd 3.5.
+// unhealthy returns the reason why this member is unhealthy, worded as in etcd 3.5, or "" if it is
+// healthy. The cheap checks come first, and the last check is a linearizable read, as in etcd 3.5.
 // (etcd 3.4 sends a no-op through the log instead, but a ReadIndex round proves just as much
 // without writing anything.)
 func unhealthy(ctx context.Context, s Server, query url.Values) string {
@@ -79,7 +79,7 @@ func unhealthy(ctx context.Context, s Server, query url.Values) string {
 //	GET /readyz?exclude=data_corruption  runs all checks but the named one
 //	GET /readyz/data_corruption          runs only the named check
 
-// A probe is a path together with the checks that it runs.
+// A probe is an HTTP health endpoint, such as /readyz, together with the checks that it runs.
 type probe struct {
 	name   string // the path is "/" + name
 	checks []check
@@ -98,7 +98,7 @@ var (
 	linearizableRead = check{"linearizable_read", readWithQuorum}
 	nonLearner       = check{"non_learner", isVoter}
 
-	// livez must not depend on other members, because restarting this one would not fix them.
+	// livez must not depend on other members, because restarting this member would not fix them.
 	livez  = probe{"livez", []check{serializableRead}}
 	readyz = probe{"readyz", []check{dataCorruption, serializableRead, linearizableRead, nonLearner}}
 )
@@ -147,7 +147,7 @@ func (p probe) register(mux *http.ServeMux, lg *slog.Logger, s Server) {
 	}
 }
 
-// respond runs the checks and writes their report.
+// respond runs the checks and writes the outcome to w.
 func (p probe) respond(w http.ResponseWriter, r *http.Request, lg *slog.Logger, s Server, checks []check) {
 	var report strings.Builder
 	var failed []string

@@ -16,9 +16,9 @@ import (
 // is one of the allowed names. The name "*" allows any host.
 //
 // This defends against DNS rebinding (CVE-2018-5702). Once a web page has been loaded, an attacker
-// can point its host name at this server, which lets its scripts read this server's responses. Only
-// the Host header gives that away. TLS needs no such list, because the server's certificate does
-// not contain the attacker's name.
+// can point the page's host name at this server, which lets the page's scripts read this server's
+// responses. Only the Host header reveals the attack. TLS requests need no such check, because the
+// server's certificate does not contain the attacker's host name.
 func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 	names := make(map[string]bool, len(allowed))
 	for _, name := range allowed {
@@ -41,8 +41,8 @@ func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 
 // NoWebPages wraps h so that web pages from other sites cannot use it. Listening only on loopback
 // is not enough, because the user's browser runs on this machine too. A page can send a POST to any
-// address (cross-site request forgery). With DNS rebinding it can send any request at all, but the
-// Host header then holds the page's host name.
+// address (cross-site request forgery). With DNS rebinding it can send any kind of request, but the
+// Host header then holds the page's host name, so only IP addresses and localhost are accepted.
 func NoWebPages(lg *slog.Logger, h http.Handler) http.Handler {
 	var origins http.CrossOriginProtection
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -14,16 +14,17 @@ import (
 )
 
 const (
-	// minProgress is the number of bytes that count as progress. If a single byte did, a client could
-	// keep a connection forever by sending one now and then.
+	// minProgress is the number of bytes that a connection must transfer to count as active. If one
+	// byte were enough, a client could keep a connection forever by sending a byte now and then.
 	minProgress = 1 << 10
 
-	// maxWrite is the most that is passed to the operating system in one call. A write reports its
-	// progress only when it returns, so a large response would make a slow reader look idle.
+	// maxWrite is the maximum number of bytes passed to the operating system in one call. Progress is
+	// recorded only when a write returns, so one large write would make a slow reader look idle.
 	maxWrite = 64 << 10
 )
 
-// A Conn is a connection that counts toward the cap of a Limiter.
+// A Conn is a connection that counts toward the connection limit of a [Limiter]. It makes progress
+// whenever it has transferred minProgress bytes or a request on it has been served.
 type Conn struct {
 	net.Conn
 	limiter    *Limiter
@@ -40,14 +41,14 @@ type Conn struct {
 	closeErr  error
 }
 
-// connAddr is an address that leads back to its connection. Neither gRPC nor net/http gives a handler
-// the connection of a request, but both give it the local address.
+// connAddr is a local address that also points to its connection. Neither gRPC nor net/http passes
+// a request's connection to the handler, but both pass the local address.
 type connAddr struct {
 	net.Addr
 	conn *Conn
 }
 
-// LocalAddr returns the local address, in a form from which ConnOf can find c.
+// LocalAddr returns the local address, wrapped so that [ConnOf] can recover c from it.
 func (c *Conn) LocalAddr() net.Addr {
 	return connAddr{Addr: c.Conn.LocalAddr(), conn: c}
 }
@@ -67,14 +68,14 @@ func ConnOf(ctx context.Context) *Conn {
 	return forwardedConn(ctx)
 }
 
-// Read reads from the connection and records the progress.
+// Read reads from the connection and counts the bytes read as activity.
 func (c *Conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.count(n)
 	return n, err
 }
 
-// Write writes to the connection and records the progress.
+// Write writes to the connection and counts the bytes written as activity.
 func (c *Conn) Write(b []byte) (int, error) {
 	written := 0
 	for chunk := range slices.Chunk(b, maxWrite) {
@@ -99,8 +100,8 @@ func (c *Conn) recordProgress() {
 	c.progressAt.Store(int64(time.Since(c.acceptedAt)))
 }
 
-// inactiveFor returns the time since the last progress. It is zero while a request is being served,
-// because then the client is waiting for the server.
+// inactiveFor returns how long c has been inactive. It returns zero while a request is being served,
+// because the client is then waiting for the server.
 func (c *Conn) inactiveFor() time.Duration {
 	if c.serving.Load() > 0 {
 		return 0
@@ -127,8 +128,8 @@ func (c *Conn) Refuse(reason Refusal) {
 	_ = c.Close()
 }
 
-// IsCrowded reports whether c's Limiter has reached three quarters of its cap. It returns false if c
-// is nil.
+// IsCrowded reports whether c's Limiter has more than three quarters of its maximum number of
+// connections open. It returns false if c is nil.
 func (c *Conn) IsCrowded() bool {
 	if c == nil {
 		return false

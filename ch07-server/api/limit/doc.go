@@ -2,12 +2,12 @@
 // any client can use up without a password: open connections, and the CPU time spent on bcrypt.
 //
 // A member may open only so many files, and it needs some of them for its log and its database, so
-// the number of connections has a cap. At the cap, etcd makes a new client wait until another one
-// leaves, which a few hundred silent connections can prevent forever. This package instead closes a
-// connection that is doing nothing. Below the cap it closes none, however slow a client is.
+// the number of connections has a cap. At the cap, etcd makes a new client wait until another client
+// leaves, so a few hundred silent connections can lock everyone else out forever. This package
+// instead closes an inactive connection. Below the cap it never does so, however slow a client is.
 //
-// The package does not limit memory. Like etcd, a member bounds the size of each request, but not
-// the sum of all of them. See "Limits for clients" in final/REFERENCE.md.
+// The package does not limit memory. Like etcd, a member limits the size of each request, but not
+// the total size of all requests. See "Limits for clients" in final/REFERENCE.md.
 //
 // Read the files in this order:
 //
@@ -17,5 +17,5 @@
 //	http.go      the same for HTTP requests, and for the calls of the JSON gateway
 //	password.go  the semaphore for bcrypt
 //
-// The other files contain what differs between operating systems.
+// The remaining files contain the code that is specific to an operating system.
 package limit

@@ -12,9 +12,10 @@ import (
 
 type requestKey struct{}
 
-// Protect returns a handler that calls h, and protects the connection from the moment the body has
-// been read until h returns or calls Unprotect, except while h is writing the response. A client
-// therefore gains nothing by leaving a request incomplete or a response unread.
+// Protect returns a handler that calls h and keeps the [Limiter] from closing the connection as
+// inactive. The protection lasts from the moment the body has been read until h returns or calls
+// [Unprotect], and is suspended while h is writing the response. A client therefore cannot hold on
+// to a connection by leaving a request incomplete or a response unread.
 func Protect(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		request := NewRequest(r.Context())
@@ -30,7 +31,7 @@ func Protect(h http.Handler) http.Handler {
 	})
 }
 
-// body is a request body that calls Serve when it has been read to the end.
+// body is a request body that calls [Request.Serve] once it has been read to the end.
 type body struct {
 	io.ReadCloser
 	request *Request
@@ -44,8 +45,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// response is a ResponseWriter that suspends the protection during each write, because a write blocks
-// for as long as the client does not read.
+// response is a ResponseWriter that lets the [Limiter] close the connection during a write, because
+// a write blocks for as long as the client does not read.
 type response struct {
 	http.ResponseWriter
 	request *Request
@@ -63,23 +64,25 @@ func (r *response) Unwrap() http.ResponseWriter {
 	return r.ResponseWriter
 }
 
-// Unprotect ends the protection of the HTTP request with the given context. A handler calls it before
-// a wait whose length the client decides, such as an anonymous long poll.
+// Unprotect undoes [Protect] for the HTTP request with the given context, so that its connection
+// may be closed if it is inactive. A handler calls Unprotect before a wait whose length is up to
+// the client, such as an anonymous long poll.
 func Unprotect(ctx context.Context) {
 	if request, ok := ctx.Value(requestKey{}).(*Request); ok {
 		request.End()
 	}
 }
 
-// The JSON gateway turns an HTTP request into a gRPC call on a connection inside the process. So that
-// ConnOf still finds the client's connection, the call carries a random ID in its metadata, and
-// forwarded maps that ID to the *Conn.
+// forwarded maps random IDs to clients' connections (*Conn). The JSON gateway turns an HTTP request
+// into a gRPC call on a connection inside the process. That call carries one of these IDs in its
+// metadata, so that ConnOf can still find the client's connection.
 var forwarded sync.Map
 
 const forwardedIDKey = "insideetcd-request"
 
-// Forward takes the context of an HTTP request, and returns the context for a gRPC call on its behalf.
-// From then on it is that call, and not the HTTP request, that protects the client's connection.
+// Forward takes the context of an HTTP request, and returns the context for a gRPC call made on
+// behalf of that request. From then on, the gRPC call instead of the HTTP request is responsible
+// for keeping the client's connection from being closed as inactive (see [Request]).
 func Forward(ctx context.Context) context.Context {
 	Unprotect(ctx)
 	id := rand.Text()
@@ -88,7 +91,8 @@ func Forward(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, forwardedIDKey, id)
 }
 
-// forwardedConn returns the connection on whose behalf the gateway has made a call, or nil.
+// forwardedConn returns the client connection for which the JSON gateway made the gRPC call with the
+// given context, or nil if there is none.
 func forwardedConn(ctx context.Context) *Conn {
 	ids := metadata.ValueFromIncomingContext(ctx, forwardedIDKey)
 	if len(ids) == 0 {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// A connection may be closed to make room for a new one after it has made no progress for this
-	// long. The first timeout applies until its first request is served, and the second from then on.
+	// A connection may be closed to make room for a new one after it has been inactive for this long.
+	// silentTimeout applies until its first request is served, and idleTimeout from then on.
 	silentTimeout = 250 * time.Millisecond
 	idleTimeout   = 2 * time.Second
 
@@ -22,20 +22,21 @@ const (
 	retryInterval = 50 * time.Millisecond
 )
 
-// A Limiter caps the number of open connections of its listeners. Clients, peers and monitoring each
-// have their own Limiter, so that they never compete. It is safe for concurrent use.
+// A Limiter caps the total number of open connections on its listeners. Clients, peers and
+// monitoring each have their own Limiter, so that they never compete for connections. A Limiter is
+// safe for concurrent use.
 type Limiter struct {
 	lg       *slog.Logger
 	maxConns int
 	freed    chan struct{} // wakes a waiting Accept when a connection is closed
-	bcrypt   chan struct{} // the semaphore of RunBcrypt
+	bcrypt   chan struct{} // limits the number of concurrent hashes in RunBcrypt
 
 	mu    sync.Mutex
 	conns list.List // the open connections, as *Conn, oldest first
 }
 
-// NewLimiter returns a Limiter that allows maxConns connections, or one if maxConns is less than
-// that.
+// NewLimiter returns a Limiter that allows up to maxConns connections. A value below 1 is treated
+// as 1.
 func NewLimiter(lg *slog.Logger, maxConns int) *Limiter {
 	halfOfCPUs := max(1, runtime.GOMAXPROCS(0)/2)
 	return &Limiter{
@@ -46,7 +47,7 @@ func NewLimiter(lg *slog.Logger, maxConns int) *Limiter {
 	}
 }
 
-// Listener returns a listener that accepts the connections of inner and counts them toward the cap.
+// Listener wraps inner so that the connections it accepts count toward l's limit.
 func (l *Limiter) Listener(inner net.Listener) net.Listener {
 	return &listener{Listener: inner, limiter: l, closed: make(chan struct{})}
 }
@@ -58,8 +59,8 @@ type listener struct {
 	closed  chan struct{}
 }
 
-// Accept waits for the next connection, and then until there is room for it. Meanwhile, further
-// connections wait in the queue of the operating system.
+// Accept waits for the next connection, and then waits until the limiter has room for it.
+// Meanwhile, further connections wait in the operating system's queue.
 func (l *listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
@@ -91,7 +92,8 @@ func (l *listener) Close() error {
 	return l.Listener.Close()
 }
 
-// add counts c toward the cap. It returns nil if the cap has been reached.
+// add registers c as an open connection and returns it wrapped in a Conn. It returns nil if the
+// connection limit has been reached.
 func (l *Limiter) add(c net.Conn) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -119,10 +121,11 @@ func (l *Limiter) remove(c *Conn) {
 //
 //   - A silent connection has never had a request served. It is stuck in a handshake or in the
 //     middle of its first request.
-//   - An idle connection has had one, but now its client sends nothing and reads nothing.
+//   - An idle connection has had a request served, but now its client neither sends nor reads.
 //
-// Idle connections go first, because a client that seems silent may only be far away. But if most
-// connections are new, someone is flooding the port, and the silent ones go first.
+// Idle connections are closed first, because a client that seems silent may just be far away. But
+// if most connections have never had a request served, someone is flooding the port, and the silent
+// connections are closed first.
 func (l *Limiter) victim() *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 )
 
-// A Request is an HTTP request, a gRPC call or a gRPC stream. From Serve to End it protects its
-// connection, which is then not closed for a new one, no matter how quiet it is. That is how a watch
-// survives hours without an event.
+// A Request is an HTTP request, a gRPC call or a gRPC stream. Between the calls to Serve and End,
+// it protects its connection: the [Limiter] does not close the connection to make room for a new
+// one, however quiet it is. That is how a watch survives hours without an event.
 //
 // Its methods are safe for concurrent use.
 type Request struct {
@@ -36,8 +36,8 @@ func (r *Request) Serve() {
 	}
 }
 
-// suspend lifts the protection until the next call of Serve. It reports whether the request was being
-// served.
+// suspend allows the connection to be closed as inactive until Serve is called again. It reports
+// whether the request was being served.
 func (r *Request) suspend() bool {
 	if !r.state.CompareAndSwap(serving, waitingForClient) {
 		return false
@@ -46,14 +46,14 @@ func (r *Request) suspend() bool {
 	return true
 }
 
-// End ends the protection.
+// End records that the request is finished, so that it no longer keeps its connection open.
 func (r *Request) End() {
 	if r.state.Swap(ended) == serving {
 		r.release()
 	}
 }
 
-// release undoes Serve. Having been served counts as progress, however small the request was.
+// release undoes Serve. It also marks the connection as active, however small the request was.
 func (r *Request) release() {
 	r.conn.recordProgress()
 	r.conn.serving.Add(-1)

@@ -26,8 +26,9 @@ const (
 
 	clusterIDHeader = "X-Etcd-Cluster-ID"
 
-	// OriginHeader describes the keys that a member started with. etcd does not have this header, so
-	// it is sent only if the request identifies its sender, as requests from this server do.
+	// OriginHeader is the response header that says whether a member started out empty or from a
+	// restored snapshot. etcd does not have this header, so it is sent only if the request
+	// identifies its sender, as requests from this implementation do.
 	OriginHeader = "X-Inside-Origin"
 )
 
@@ -70,8 +71,9 @@ func NewPeerHandler(lg *slog.Logger, cluster Cluster, self Member, raft http.Han
 }
 
 // closeIfCrowded wraps h so that the connection is closed after the response if the peer port is
-// nearing its connection limit. A member opens one connection per concurrent forwarded request, and
-// keeps them open. Its clients could otherwise use up the limit and leave Raft unable to connect.
+// nearing its connection limit. A member opens one connection for each concurrent request that it
+// forwards, and keeps those connections open. Without closeIfCrowded, that member's clients could
+// use up the limit and leave Raft unable to connect.
 func closeIfCrowded(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if limit.ConnOf(r.Context()).IsCrowded() {

@@ -82,8 +82,9 @@ func (h *handler) hash(w http.ResponseWriter, r *http.Request) {
 	h.respond(w, r, body)
 }
 
-// AskHash asks the member at peerURL for the hash of its history up to revision, where 0 means its
-// current one. It returns mvcc.ErrCompacted or mvcc.ErrFutureRev if the member responds with either.
+// AskHash asks the member at peerURL for the hash of its history up to revision, where 0 means the
+// member's current revision. It returns mvcc.ErrCompacted or mvcc.ErrFutureRev if the member
+// responds with one of those errors.
 func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster ids.ID, revision int64) (Hash, error) {
 	request, err := json.Marshal(hashRequest{Revision: revision})
 	if err != nil {

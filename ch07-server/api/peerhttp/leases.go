@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
-// A member that is not the leader forwards lease requests to the leader's peer URLs. Each one is a
-// POST of a protobuf message, and so is the response. Ask is the client side.
+// A member that is not the leader forwards lease requests to the leader's peer URLs, using Ask. Each
+// request is a POST, and both the request and the response body are protobuf messages.
 
 const (
 	// LeasePrefix is the path for renewing a lease.
@@ -24,8 +24,8 @@ const (
 	// LeaseInternalPrefix is the path for looking up a lease's remaining TTL.
 	LeaseInternalPrefix = "/leases/internal"
 
-	// maxLeaseRequest is the maximum size of a lease request in bytes. A real one holds only an ID
-	// and a flag. etcd has no such limit (regression Q3).
+	// maxLeaseRequest is the maximum size of a lease request in bytes. A legitimate request holds
+	// only an ID and a flag. etcd has no such limit (regression Q3).
 	maxLeaseRequest = 64 << 10
 )
 
@@ -66,8 +66,8 @@ func (h *handler) timeToLive(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// serveLease decodes the request body into the given message, calls respond, and writes its result
-// with the same status codes as etcd 3.4.
+// serveLease decodes the request body into the given message, calls the respond function, and
+// writes the message or error that it returns. The status codes are the same as in etcd 3.4.
 func (h *handler) serveLease(w http.ResponseWriter, r *http.Request, into Message, respond func() (Message, error)) {
 	if r.Method != http.MethodPost {
 		http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)

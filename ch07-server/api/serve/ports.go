@@ -35,8 +35,8 @@ func NewPeers(lg *slog.Logger) *Peers {
 func (p *Peers) Answer(h http.Handler) { p.handler.Store(&h) }
 
 // ServeHTTP passes the request to the current handler. Unlike a client's request, a peer's request
-// protects its connection (see package limit) even before the body has arrived, because the body
-// may be a snapshot of several gigabytes.
+// keeps its connection from being closed as inactive (see [limit.Request]) even before the body has
+// arrived, because the body may be a snapshot of several gigabytes.
 func (p *Peers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	request := limit.NewRequest(r.Context())
 	request.Serve()
@@ -74,7 +74,7 @@ func (p *Peers) Stop() {
 }
 
 // Web is a plain HTTP server for monitoring and health probes. It has ports of its own, so that
-// those need no certificate and keep working while clients are being disconnected.
+// its clients need no certificate and are still served while the member disconnects other clients.
 type Web struct {
 	loops
 	http *http.Server

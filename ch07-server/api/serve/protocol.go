@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// A protocol reports whether a connection whose first bytes are head speaks some particular
-// protocol. It returns decided as false if it needs more bytes to tell.
+// A protocol is a function that reports whether a connection speaks a particular protocol, judging
+// by its first bytes, head. If it needs more bytes to tell, the decided result is false.
 type protocol func(c net.Conn, head []byte) (speaks, decided bool)
 
 // handshakeRecord is the first byte of every TLS connection (RFC 8446 §5.1). No HTTP request starts
@@ -56,8 +56,8 @@ func onlyGRPC(c net.Conn, head []byte) (speaks, decided bool) {
 
 // areSettingsOfGRPC reports whether the payload of a SETTINGS frame looks as if it came from a gRPC
 // library. The libraries for Go and Node set nothing but the window size and the header list size.
-// Those for Java and C (which Python, Ruby and PHP use) forbid the server to open streams. haproxy,
-// nginx, curl and net/http match neither.
+// The libraries for Java and C (which Python, Ruby and PHP use) forbid the server to open streams.
+// The settings that haproxy, nginx, curl and net/http send fit neither pattern.
 func areSettingsOfGRPC(settings []byte) bool {
 	const settingBytes = 6 // an ID and a value (RFC 9113 §6.5.1)
 	onlySizes := true
@@ -72,9 +72,9 @@ func areSettingsOfGRPC(settings []byte) bool {
 	return onlySizes
 }
 
-// Credentials returns gRPC transport credentials for connections whose TLS handshake, if any, the
-// listener has already done. They encrypt nothing themselves. They only expose the TLS state, so
-// that a call can see its client's certificate.
+// Credentials returns gRPC transport credentials for connections on which the listener has already
+// performed the TLS handshake, if any. The credentials encrypt nothing themselves. They only expose
+// the TLS state, so that a gRPC handler can see the client's certificate.
 func Credentials() credentials.TransportCredentials { return establishedTLS{} }
 
 type establishedTLS struct{}

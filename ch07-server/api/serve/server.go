@@ -133,8 +133,8 @@ func (s *Server) ServeGRPC(l net.Listener) {
 
 // StopClients shuts down gracefully. It stops accepting connections, waits for the calls in
 // progress until ctx is done, and then closes whatever is left. Watches and other streams have to
-// be ended by the services that own them. HTTP requests get less time, because they are short and
-// an incomplete one would otherwise never finish.
+// be ended by the services that own them. HTTP requests get less time than gRPC calls, because they
+// are short, and one that the client never completes would otherwise hold up the shutdown.
 func (s *Server) StopClients(ctx context.Context) {
 	s.beginStop()
 
@@ -197,8 +197,8 @@ type loops struct {
 
 func newLoops() loops { return loops{errc: make(chan error, 1)} }
 
-// serve runs each function in run in a goroutine of its own, to serve the connections from l. If
-// stopAccepting is not nil, beginStop will call it.
+// serve starts one goroutine for each of the given functions, which serve the connections from l.
+// If stopAccepting is not nil, beginStop will call it.
 func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -221,7 +221,8 @@ func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error)
 	}
 }
 
-// ended is called when a loop returns. It reports err, unless the server is being stopped.
+// ended is called when a goroutine that was serving l returns. It sends err to the channel that Err
+// returns, unless the server is being stopped.
 func (s *loops) ended(l net.Listener, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

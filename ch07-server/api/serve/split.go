@@ -17,15 +17,15 @@ const (
 	maxAcceptPause = time.Second
 )
 
-// A splitter divides the connections from one listener between two queues. Those that speak a given
-// protocol go to matching, and all others go to rest.
+// A splitter divides the connections from one listener between two queues. Connections that speak a
+// given protocol go to the queue named matching, and all others go to the queue named rest.
 //
 // Invariants:
 //  1. No data is lost. The bytes that were read to make the decision are returned again by the
 //     accepted connection.
 //  2. A connection has one owner at a time: first the splitter, then a queue, and finally the
 //     caller of Accept. Closing the splitter closes the connections that it and its queues own.
-//  3. A connection that sends nothing delays neither the other connections nor close.
+//  3. A connection that sends nothing delays neither the other connections nor the close method.
 type splitter struct {
 	l              net.Listener
 	protocol       protocol
@@ -47,8 +47,8 @@ func newSplitter(l net.Listener, p protocol) *splitter {
 	}
 }
 
-// serve accepts connections until the listener is closed. It returns nil if that was done by close,
-// and the listener's error otherwise.
+// serve accepts connections until the listener is closed. It returns nil if the listener was closed
+// by the splitter's close method, and the listener's error otherwise.
 func (s *splitter) serve() error {
 	defer s.wg.Wait()
 	pause := time.Duration(0)
@@ -104,7 +104,8 @@ func (s *splitter) dispatch(c net.Conn) {
 	to.put(&sniffed{Conn: c, head: head})
 }
 
-// sniff reads from c until p can tell whether c speaks it. It returns the bytes that it has read.
+// sniff reads from c until p can tell whether c speaks the protocol. It returns the bytes that it
+// has read.
 func sniff(c net.Conn, p protocol) (head []byte, speaks bool, err error) {
 	if err := c.SetReadDeadline(time.Now().Add(sniffTimeout)); err != nil {
 		return nil, false, err
@@ -130,7 +131,8 @@ func (s *splitter) isClosed() bool {
 	return s.closed
 }
 
-// close makes serve return. Connections that have already been accepted from the queues stay open.
+// close stops the splitter and makes its serve method return. Connections that have already been
+// accepted from the queues stay open.
 func (s *splitter) close() {
 	s.mu.Lock()
 	s.closed = true
@@ -144,8 +146,8 @@ func (s *splitter) close() {
 	_ = s.rest.Close()
 }
 
-// sniffed is a connection from which head has already been read. It returns those bytes again
-// before any others.
+// sniffed is a connection whose first bytes, head, have already been read to determine its protocol.
+// Its Read method returns those bytes again before any others.
 type sniffed struct {
 	net.Conn
 	head []byte

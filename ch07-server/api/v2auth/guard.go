@@ -10,8 +10,8 @@ import (
 )
 
 // MayUseKey reports whether the caller may read key or, if write is set, write it. If recursive is
-// set, that must also hold for all keys under it. key must be a clean path as the client knows it,
-// starting with "/", and ParseForm must have been called on r.
+// set, the caller must have the same permission for every key below it. key must be a clean path as
+// the client sees it, starting with "/", and ParseForm must have been called on r.
 func (s *Store) MayUseKey(r *http.Request, key string, write, recursive bool) bool {
 	if !s.Enabled() {
 		return true
@@ -92,7 +92,7 @@ func (s *Store) checkKey(who User, key string, write, recursive bool) error {
 }
 
 // caller identifies the user who made the request. Invalid credentials are an error, whereas a
-// request without any gets an anonymous user with just the guest role.
+// request without credentials is attributed to an anonymous user who has only the guest role.
 func (s *Store) caller(r *http.Request) (User, error) {
 	if r.Header.Get("Authorization") == "" {
 		if u, err := s.User(s.commonName(r)); err == nil {
@@ -144,8 +144,8 @@ func matches(pattern, key string) bool {
 }
 
 // permits reports whether the patterns cover key and, if recursive is set, every possible key under
-// it. Only a pattern that ends in a star can do the latter. (In etcd 3.4, the pattern /a is enough
-// to read or delete all of directory /a.)
+// it. Only a pattern that ends in a star can cover the keys under a directory. (In etcd 3.4, the
+// pattern /a is enough to read or delete all of directory /a.)
 func permits(patterns []string, key string, recursive bool) bool {
 	permitted, below := false, !recursive
 	everythingBelow := strings.TrimSuffix(key, "/") + "/"

@@ -41,8 +41,8 @@ type handler struct{ *Store }
 // the response, or a nil body if there is none.
 type endpoint func(r *http.Request, name string) (status int, body any, err error)
 
-// directory returns a handler that passes requests for the whole list to all, and those for a
-// single name to one.
+// directory returns the handler for /v2/auth/users or /v2/auth/roles. A request for the whole list
+// goes to the first endpoint, and a request for a single user or role goes to the second.
 func (h handler) directory(all, one endpoint) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		const prefix = "/v2/auth/users" // "/v2/auth/roles" has the same length
@@ -120,8 +120,8 @@ func (h handler) enable(r *http.Request, _ string) (int, any, error) {
 	return http.StatusOK, map[string]bool{"enabled": h.Enabled()}, nil
 }
 
-// userWithRoles is a user as it appears in a response, with its roles spelled out and without its
-// password.
+// userWithRoles is a user as it appears in a response. It has the full definition of each role
+// instead of just the name, and no password.
 type userWithRoles struct {
 	User  string `json:"user"`
 	Roles []Role `json:"roles,omitempty"`
@@ -168,7 +168,7 @@ func (h handler) user(r *http.Request, name string) (int, any, error) {
 
 // putUser creates or updates a user. A request that lists roles creates the user, and one that
 // grants or revokes roles updates it. Any other request changes the password if the user exists,
-// and creates the user if not. Only that last case responds with status 201.
+// and creates the user if not. Only when a user is created in this last way is the status 201.
 func (h handler) putUser(r *http.Request, name string) (status int, body any, err error) {
 	var wanted, stored User
 	if err := readBody(r, &wanted); err != nil {

@@ -15,7 +15,7 @@ import (
 const maxProven = 1000
 
 // passwords creates and checks bcrypt hashes, which deliberately take about 50 ms of CPU time each.
-// Basic authentication sends the password with every request, so two measures keep the cost down:
+// Basic authentication sends the password with every request, so the cost is kept down in two ways:
 //
 //  1. A correct password goes through bcrypt only once. After that it is compared with a cached
 //     MAC, whose key never leaves this process. The cache is keyed by the bcrypt hash, so changing

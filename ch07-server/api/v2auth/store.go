@@ -129,7 +129,7 @@ func (s *Store) user(name string) (u User, index uint64, err error) {
 }
 
 // CreateUser adds a user, whose Password must be in plain text. It returns the user as stored, with
-// the hash instead.
+// the password replaced by its hash.
 func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 	if u.Password == "" {
 		return u, refuse(http.StatusBadRequest, "Cannot create user %s with an empty password", u.User)
@@ -272,10 +272,10 @@ func refuseRoot() error {
 	return refuse(http.StatusForbidden, "Cannot modify role %s: is root role.", Root)
 }
 
-// replace updates a key with a compare-and-swap (invariant 2). It calls next, which reads the
-// current version and returns the new value along with the index that it read. If another change
-// gets in first, this member will have applied it by the time the swap fails, so replace simply
-// calls next again.
+// replace updates a key with a compare-and-swap (invariant 2 of [Store]). The next function reads
+// the key, and returns the new value along with the index at which the key was last modified. If a
+// concurrent change makes the swap fail, this member has already applied that change, so replace
+// simply starts over.
 func (s *Store) replace(ctx context.Context, nodePath string, next func() (value any, index uint64, err error)) error {
 	for {
 		value, index, err := next()

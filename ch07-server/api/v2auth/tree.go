@@ -24,8 +24,9 @@ const (
 func userPath(name string) string { return usersPath + "/" + name }
 func rolePath(name string) string { return rolesPath + "/" + name }
 
-// checkPath rejects a path that is not clean, because it could lead outside the users and roles. In
-// etcd 3.4, a client that may write a single key can use such a user name to become root.
+// checkPath rejects a path that is not clean, because it could lead outside the directories for
+// users and roles. In etcd 3.4, a client that may write just one key can become root by putting
+// ".." in a user name.
 func checkPath(nodePath string) error {
 	if path.Clean(nodePath) != nodePath {
 		return v2store.NewError(v2store.EcodeKeyNotFound, nodePath, 0)
@@ -95,8 +96,8 @@ func (s *Store) remove(ctx context.Context, nodePath string) error {
 	return s.change(ctx, &pb.Request{Method: "DELETE", Path: nodePath})
 }
 
-// change sends r through the log. If this is the first change ever, it first creates the
-// directories and the key that etcd 3.4 expects to find.
+// change sends r through the Raft log. Before the very first change to users or roles, it creates
+// the directories and the key that etcd 3.4 expects to find.
 func (s *Store) change(ctx context.Context, r *pb.Request) error {
 	if err := checkPath(r.Path); err != nil {
 		return err

@@ -12,8 +12,8 @@ const (
 	Guest = "guest" // the role of clients without credentials
 )
 
-// A User is a user as it is stored in the tree. The same type describes a change in a request.
-// There, Password is in plain text, and Grant and Revoke list the roles to add and to remove.
+// A User is a user as it is stored in the v2 tree. The same type is also used in requests to change
+// a user, where Password is in plain text, and Grant and Revoke list the roles to add and remove.
 type User struct {
 	User     string   `json:"user"`
 	Password string   `json:"password,omitempty"` // a bcrypt hash, when stored
@@ -22,8 +22,8 @@ type User struct {
 	Revoke   []string `json:"revoke,omitempty"`
 }
 
-// A Role is a role as it is stored in the tree. The same type describes a change in a request,
-// where Grant and Revoke list the patterns to add and to remove.
+// A Role is a role as it is stored in the v2 tree. The same type is also used in requests to change
+// a role, where Grant and Revoke list the key patterns to add and remove.
 type Role struct {
 	Role        string       `json:"role"`
 	Permissions Permissions  `json:"permissions"`
@@ -31,7 +31,7 @@ type Role struct {
 	Revoke      *Permissions `json:"revoke,omitempty"`
 }
 
-// Permissions are what a role permits.
+// Permissions describes which keys a role may access.
 type Permissions struct {
 	KV Patterns `json:"kv"`
 }
@@ -43,7 +43,7 @@ type Patterns struct {
 	Write []string `json:"write"`
 }
 
-// patterns returns p's patterns. It accepts a nil p, which has none.
+// patterns returns p's key patterns, or no patterns if p is nil.
 func (p *Permissions) patterns() Patterns {
 	if p == nil {
 		return Patterns{}
@@ -57,7 +57,7 @@ func (p Patterns) isEmpty() bool { return len(p.Read) == 0 && len(p.Write) == 0 
 // changes.
 func rootRole() Role { return everything(Root) }
 
-// everything returns a role that permits all keys.
+// everything returns a role with the given name that may read and write every key.
 func everything(name string) Role {
 	return Role{Role: name, Permissions: Permissions{KV: Patterns{Read: []string{"/*"}, Write: []string{"/*"}}}}
 }
@@ -118,8 +118,8 @@ func (r Role) merge(change Role) (Role, error) {
 	return Role{Role: r.Role, Permissions: Permissions{KV: merged}}, nil
 }
 
-// granted returns the sorted union of now and more, which is never nil. If an element of more is
-// already present, it returns that element as the duplicate instead, and ok is false.
+// granted returns the sorted union of the two lists, which is never nil. If the second list would
+// add an element that is already present, granted instead returns that duplicate, and ok is false.
 func granted(now, more []string) (all []string, duplicate string, ok bool) {
 	all = append([]string{}, now...)
 	for _, s := range more {
@@ -132,7 +132,7 @@ func granted(now, more []string) (all []string, duplicate string, ok bool) {
 	return slices.Compact(all), "", true
 }
 
-// without removes the elements of gone from list, in place, and returns the result.
+// without removes the given strings from list, in place, and returns the result.
 func without(list []string, gone ...string) []string {
 	return slices.DeleteFunc(list, func(s string) bool { return slices.Contains(gone, s) })
 }

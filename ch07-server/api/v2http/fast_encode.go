@@ -32,7 +32,7 @@ func nodeSize(n *v2store.NodeExtern) int {
 	return size
 }
 
-// appendEvent appends e to b as one line of JSON, with the keys named as clients know them.
+// appendEvent appends e to b as one line of JSON. It removes the internal /1 prefix from the keys.
 func appendEvent(b []byte, e *v2store.Event) []byte {
 	b = appendString(append(b, `{"action":`...), e.Action)
 	if e.Node != nil {

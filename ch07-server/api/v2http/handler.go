@@ -22,7 +22,7 @@ type Server interface {
 	// *v2store.Error.
 	DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error)
 
-	// GetV2 and WatchV2 use this member's own tree.
+	// GetV2 and WatchV2 read and watch this member's own v2 tree, without going through the log.
 	GetV2(path string, recursive bool) (*v2store.Event, error)
 	WatchV2(path string, recursive, stream bool, since uint64) (v2store.Watcher, error)
 
@@ -54,8 +54,8 @@ type Guard interface {
 	Enabled() bool
 
 	// MayUseKey reports whether the client may read key or, if write is set, write it. If recursive
-	// is set, that must also hold for all keys under it. key is a clean path as the client knows
-	// it, such as "/a/b".
+	// is set, the client must have the same permission for every key below it. key is a clean path
+	// as the client sees it, such as "/a/b".
 	MayUseKey(r *http.Request, key string, write, recursive bool) bool
 
 	// MayManage reports whether the client may change members, users and roles.
@@ -150,8 +150,8 @@ func WriteMessage(w http.ResponseWriter, status int, text string) {
 	writeBody(w, status, encode(map[string]string{"message": text}))
 }
 
-// WriteJSON responds with the given status and the JSON encoding of what. It panics if what cannot
-// be encoded.
+// WriteJSON responds with the given status and the JSON encoding of the given value. It panics if
+// the value cannot be encoded.
 func WriteJSON(w http.ResponseWriter, status int, what any) {
 	writeBody(w, status, append(encode(what), '\n'))
 }
@@ -174,9 +174,9 @@ func writeBody(w http.ResponseWriter, status int, body []byte) {
 // also uses.
 const maxBody = 10 << 20
 
-// ReadBody calls read to consume the body of r, and then discards whatever is left of it. That is
-// necessary because net/http does not notice that a client has disconnected until the whole body
-// has been read.
+// ReadBody calls the read function to consume the body of r, and then discards the rest of the body.
+// That is necessary because net/http does not notice that a client has disconnected until the whole
+// body has been read.
 func ReadBody(w http.ResponseWriter, r *http.Request, read func() error) error {
 	if err := read(); err != nil || r.ContentLength == 0 {
 		return err

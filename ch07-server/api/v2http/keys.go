@@ -112,9 +112,9 @@ func (h *keysHandler) setIndexHeaders(w http.ResponseWriter, etcdIndex uint64) {
 	header.Set("X-Raft-Term", strconv.FormatUint(h.server.Term(), 10))
 }
 
-// asKeyError converts err into the error that the client sees. For an error from the tree, it
-// removes the /1 prefix from the key. Any other error becomes an internal one, after which the
-// request may or may not have taken effect.
+// asKeyError converts err into the error that the client sees. For an error from the v2 tree, it
+// removes the /1 prefix from the key. Any other error is reported as an internal error, which means
+// that the request may or may not have taken effect.
 func asKeyError(err error) *v2store.Error {
 	var refusal *v2store.Error
 	if !errors.As(err, &refusal) {
@@ -147,9 +147,9 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 	stopOnShutdown := context.AfterFunc(h.serving, watcher.Remove)
 	defer stopOnShutdown()
 
-	// A watch can wait forever, so anonymous clients could fill every connection with one and lock
-	// the users out. Their watches therefore count as idle. A v2 client that is disconnected polls
-	// again.
+	// A watch can wait forever, so anonymous clients could tie up every connection with watches and
+	// lock out authenticated users. An anonymous watch therefore leaves its connection counted as
+	// idle, so that it may be closed. A v2 client that is disconnected simply polls again.
 	if !h.guard.IsUser(r) {
 		limit.Unprotect(r.Context())
 	}

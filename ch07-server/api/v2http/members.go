@@ -147,7 +147,7 @@ func (h *membersHandler) update(w http.ResponseWriter, r *http.Request) {
 	h.changed(w, id, err)
 }
 
-// changed writes the response to a request that removed or updated member id.
+// changed writes the response to a request to remove or update the member with the given ID.
 func (h *membersHandler) changed(w http.ResponseWriter, id ids.ID, err error) {
 	switch {
 	case errors.Is(err, membership.ErrIDRemoved):
@@ -262,7 +262,7 @@ func machines(s Server) http.HandlerFunc {
 	}
 }
 
-// showStats returns a handler that responds with the JSON that stats returns.
+// showStats returns a handler that responds with the JSON produced by the stats function.
 func showStats(stats func() []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

@@ -49,8 +49,8 @@ func Cost(r *pb.InternalRaftRequest, stored StoredValue) int64 {
 }
 
 // ApplyCost returns the cost of r in bytes as etcd 3.4 computes it, which ignores the puts in nested
-// transactions. While the NOSPACE alarm is active, exactly the entries with a positive ApplyCost are
-// rejected.
+// transactions. While the NOSPACE alarm is active, an entry is rejected for lack of space if and
+// only if its ApplyCost is positive.
 func ApplyCost(r *pb.InternalRaftRequest) int64 {
 	switch {
 	case r.Put != nil:

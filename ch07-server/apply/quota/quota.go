@@ -29,11 +29,12 @@ type Quota struct {
 	stored StoredValue
 }
 
-// New returns a quota with the given limit, where 0 means DefaultBytes and a negative number means no
-// limit. It logs the limit to lg, or to slog.Default() if lg is nil.
+// New returns a quota with the given limit in bytes, where 0 means DefaultBytes and a negative number
+// means no limit. It logs the limit to lg, or to slog.Default() if lg is nil.
 //
-// size must return the length of the database file, including the free pages that only a
-// defragmentation removes. If stored is nil, a put with ignore_value is not charged for its value.
+// The size function must return the length of the database file, including the free pages that only
+// defragmentation removes. If the stored function is nil, a put with ignore_value is not charged
+// for its value.
 func New(lg *slog.Logger, bytes int64, size func() int64, stored StoredValue) *Quota {
 	if lg == nil {
 		lg = slog.Default()
@@ -76,7 +77,7 @@ func (q *Quota) Available(r *pb.InternalRaftRequest) bool {
 }
 
 // AvailableAtApply reports whether the database has room for r, whose entry is about to be executed.
-// The caller must execute it either way, and raise the NOSPACE alarm if there was no room.
+// The caller must execute the entry either way, and raise the NOSPACE alarm if there was no room.
 func (q *Quota) AvailableAtApply(r *pb.InternalRaftRequest) bool {
 	return q.limit == 0 || q.fits(ApplyCost(r))
 }

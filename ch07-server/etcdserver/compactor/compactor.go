@@ -22,14 +22,14 @@ type Compactable interface {
 
 // A schedule decides when to compact, and at which revision. It has no clock or goroutine of its own.
 type schedule interface {
-	// interval returns how long to wait between two calls to record.
+	// interval returns how long to wait between two calls to the record method.
 	interval() time.Duration
 
 	// record notes the current revision. It is called at the start and then once per interval.
 	record(current int64)
 
 	// due returns the revision to compact at, if it is time to compact. It is called just before
-	// record, unless the compactor is paused.
+	// each call to the record method, unless the compactor is paused.
 	due(now time.Time, current int64) (rev int64, ok bool)
 
 	// done notes that the compaction at rev has succeeded.

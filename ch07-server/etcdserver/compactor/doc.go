@@ -1,13 +1,13 @@
 // Package compactor compacts the history automatically, as configured by --auto-compaction-mode and
 // --auto-compaction-retention. It is EtcdServer.compactor in book §7.3.
 //
-// Every change to a key adds a revision, and only a compaction removes any. A [Policy] specifies how
-// much history to keep. In revision mode, that is a number of revisions. In periodic mode, it is a
+// Every change to a key adds a revision, and only a compaction removes revisions. A [Policy] specifies
+// how much history to keep. In revision mode, that is a number of revisions. In periodic mode, it is a
 // length of time, called the retention.
 //
 // The store does not know when a revision was written. The periodic schedule therefore samples the
-// current revision ten times per hour (or per retention, if that is shorter), and compacts at the
-// revision that it sampled one retention ago:
+// current revision ten times per hour (or per retention period, if that is shorter), and compacts at
+// the revision that it sampled one retention period ago:
 //
 //	now             0    6m   12m  …  54m   60m   66m  …  120m
 //	recorded        1    20   35      170   200   210     400

@@ -43,7 +43,7 @@ func (p Policy) String() string {
 //   - a negative duration, or a number of hours that overflows, which makes 3.4 compact everything
 //     continuously;
 //   - a duration in revision mode, which 3.4 converts to one revision per nanosecond;
-//   - a retention without a mode, which 3.4 either ignores or fails to start with.
+//   - a retention without a mode, which 3.4 either ignores or treats as fatal at startup.
 func ParsePolicy(mode, retention string) (Policy, error) {
 	switch mode {
 	case "", ModePeriodic, ModeRevision:

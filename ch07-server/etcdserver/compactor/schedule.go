@@ -3,25 +3,27 @@ package compactor
 import "time"
 
 const (
-	// maxCompactInterval is the longest time between two periodic compactions. If the retention is
-	// shorter, there is one compaction per retention instead.
+	// maxCompactInterval is the longest time between two periodic compactions. If the retention
+	// period is shorter, there is one compaction per retention period instead.
 	maxCompactInterval = time.Hour
 
 	// samplesPerInterval is how many times the revision is sampled between two compactions.
 	samplesPerInterval = 10
 
-	// minSampleInterval keeps a very short retention from causing a busy loop, as it does in
-	// etcd 3.4.
+	// minSampleInterval is the shortest time between two samples. Without it, a very short retention
+	// period would cause a busy loop, as it does in etcd 3.4.
 	minSampleInterval = 10 * time.Millisecond
 )
 
-// periodic is the schedule that keeps the history for a fixed length of time.
+// periodic is the schedule that keeps the history for a fixed length of time, the retention period.
 //
 // Invariants:
-//  1. samples holds the most recent revisions, up to capacity of them, oldest first.
-//  2. Once samples is full, its first element is older than the retention whenever due is called.
-//     Everything that a compaction removes was therefore overwritten before the retention began.
-//  3. The first compaction happens no earlier than one retention after the start.
+//  1. The samples slice holds the most recently sampled revisions, oldest first. Its length never
+//     exceeds the capacity field.
+//  2. Once the slice is full, its first sample is older than the retention period whenever the due
+//     method is called. Everything that a compaction removes was therefore overwritten before that
+//     period began.
+//  3. The first compaction happens no earlier than one retention period after the start.
 type periodic struct {
 	retention time.Duration
 	samples   []int64

@@ -29,7 +29,8 @@ import (
 )
 
 const (
-	// hashTimeout is how long a member may take to compute a hash, which reads its whole database.
+	// hashTimeout is how long a member may take to compute a hash, for which it has to read its whole
+	// database.
 	hashTimeout = time.Minute
 
 	// A member that has not applied the requested revision yet is asked up to lagAttempts times,
@@ -50,8 +51,8 @@ const (
 //  3. A member whose hash differs is asked again before an alarm is raised. While an etcd 3.4 member
 //     compacts a store in which every key is deleted, its hash includes the records that it has not
 //     removed yet.
-//  4. Only a new hash can clear a member. If it cannot be compared again, for example because there
-//     was a compaction in between, its first hash stands.
+//  4. Only a new hash can clear a member of suspicion. If the member cannot be compared again, for
+//     example because there was a compaction in between, its first hash stands.
 type Checker struct {
 	Log     *slog.Logger
 	ID      ids.ID
@@ -88,13 +89,14 @@ func (c *Checker) HashHere(revision int64) (peerhttp.Hash, error) {
 	return peerhttp.Hash{Sum: sum, Revision: current, CompactRevision: compacted}, err
 }
 
-// compareWith compares this member's hash with those of all the others, and confirms any difference.
+// compareWith compares this member's hash with those of all the other members. If any hash differs,
+// it repeats the comparison to confirm the difference.
 func (c *Checker) compareWith(ctx context.Context, hash peerhttp.Hash) []finding {
 	return c.confirm(ctx, hash, hashTimeout, c.compareOnce(ctx, hash, hashTimeout))
 }
 
 // confirm repeats a comparison that has found a difference, until the difference disappears or the
-// hashes stop changing (invariants 3 and 4). The timeout applies to each round.
+// hashes stop changing (invariants 3 and 4 of [Checker]). The timeout applies to each round.
 func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.Duration,
 	findings []finding) []finding {
 	for repeats := 0; repeats < maxRepeats && len(of(findings, different)) > 0; repeats++ {
@@ -196,8 +198,8 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	}
 
 	// This member already votes, and could become the leader, so it must not linger with wrong
-	// data. If the others agree with each other, it stops without asking again, unless invariant 3
-	// could explain their hashes.
+	// data. If the other members agree with each other, this member stops without asking again,
+	// unless its store is empty, in which case their hashes may be temporary (invariant 3).
 	findings := c.compareOnce(ctx, hash, timeout)
 	isCertain := othersAgree(findings) && c.hasKeys(hash.Revision)
 	if findings[0].verdict == different && !isCertain {
@@ -221,15 +223,16 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	return nil
 }
 
-// hasKeys reports whether any key existed at the revision. It returns false if that is no longer
-// known.
+// hasKeys reports whether any key existed at the given revision. It returns false if that revision
+// can no longer be read.
 func (c *Checker) hasKeys(revision int64) bool {
 	result, err := c.KV.Range(interval.All(), mvcc.RangeOptions{Rev: revision, Count: true})
 	return err == nil && result.Count > 0
 }
 
-// CheckData compares the current data of all members, and raises the CORRUPT alarm for any that
-// differ. That blocks all writes until an operator disarms it. CheckData is called on the leader.
+// CheckData compares the current data of all members, and raises the CORRUPT alarm for each member
+// whose data differs. The alarm blocks all writes until an operator disarms it. CheckData is called
+// on the leader.
 func (c *Checker) CheckData(ctx context.Context) {
 	if err := c.Server.LinearizableReadNotify(ctx); err != nil {
 		return // probably no longer the leader

@@ -11,7 +11,7 @@ import (
 
 // A compaction is a log entry, so every member executes it in the same state. That makes it a good
 // moment to hash the data, and a member can report that hash later without reading anything again.
-// The check was introduced in etcd 3.5. Members that run 3.4 have no such hashes, and count as
+// The check was introduced in etcd 3.5. Members that run 3.4 have no such hashes, so their verdict is
 // unknown.
 
 // compactionsKept is the number of compaction hashes that a member remembers.
@@ -52,7 +52,8 @@ func (c *compactionHashes) at(revision int64) (peerhttp.Hash, bool) {
 	return c.last[i], true
 }
 
-// KeepHash calls finish to compute the hash of a compaction, and remembers the result if it succeeds.
+// KeepHash calls the given function to compute the hash for a compaction, and remembers the hash if
+// the function succeeds.
 func (c *Checker) KeepHash(finish func() (statemachine.CompactionHash, bool)) {
 	if h, ok := finish(); ok {
 		c.compactions.add(peerhttp.Hash(h))

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// A verdict is the result of the comparison for one member.
+// A verdict says whether one member's data matches that of the other members.
 type verdict int
 
 const (
@@ -31,14 +31,14 @@ type finding struct {
 	verdict
 }
 
-// compareHashes returns a finding for own and for each of the others, in that order. members is the
-// size of the cluster. The rules are:
-//  1. A member without a hash is unknown.
-//  2. A hash counts only if it has the same compact revision as own. Otherwise it covers different
-//     records, and the member is unknown.
-//  3. If at least two hashes count and they all match, those members are equal.
-//  4. If they do not all match, a member is equal only if a majority of the cluster has its hash.
-//     Without such a majority they are all different, because there is no telling which is right.
+// compareHashes returns a finding for this member's own hash, followed by one for each of the other
+// hashes. The members argument is the size of the cluster. The verdicts follow these rules:
+//  1. If a member has no hash, its verdict is unknown.
+//  2. A hash counts only if it has the same compact revision as this member's hash. Otherwise it
+//     covers different records, and the verdict is unknown.
+//  3. If at least two hashes count and they all match, the verdict for those members is equal.
+//  4. If they do not all match, the verdict is equal only for a hash that a majority of the cluster
+//     shares, and different for the rest. Without a majority, there is no telling who is right.
 func compareHashes(own memberHash, others []memberHash, members int) []finding {
 	votes := map[uint32]int{}
 	var findings []finding
@@ -68,8 +68,8 @@ func compareHashes(own memberHash, others []memberHash, members int) []finding {
 	return findings
 }
 
-// update merges two rounds of comparison against the same local hash. For each member it uses the
-// later hash, unless that one does not count, and then compares them again.
+// update merges two rounds of comparison against the same local hash, and recomputes the verdicts.
+// For each member it uses the later hash, or the earlier hash if the later one is unusable.
 func update(earlier, later []finding) []finding {
 	hashes := make([]memberHash, len(later))
 	for i, f := range later {
@@ -82,8 +82,8 @@ func update(earlier, later []finding) []finding {
 	return compareHashes(hashes[0], hashes[1:], len(hashes))
 }
 
-// othersAgree reports whether at least two members other than this one have hashes that count, and
-// all of those hashes are equal. This member's finding is the first.
+// othersAgree reports whether at least two other members have usable hashes, and all of those hashes
+// are equal. The first finding is this member's own, and is ignored.
 func othersAgree(findings []finding) bool {
 	var sums []uint32
 	for _, f := range findings[1:] {

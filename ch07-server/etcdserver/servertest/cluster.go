@@ -44,8 +44,8 @@ func (c *Cluster) Network() *memnet.Network { return c.network }
 // PeerURLs returns the peer URLs of the member with this name.
 func PeerURLs(name string) []string { return []string{"http://" + name + ":2380"} }
 
-// Config returns the configuration for the named member of a new cluster that consists of the
-// members in all. The member keeps its data in dir, logs nothing, and never syncs.
+// Config returns the configuration for the named member of a new cluster. The remaining arguments
+// name all of the cluster's members. The member keeps its data in dir, logs nothing, and never syncs.
 func (c *Cluster) Config(dir, name string, all ...string) etcdserver.ServerConfig {
 	cfg := etcdserver.ServerConfig{
 		Name:                name,

@@ -40,21 +40,21 @@ type call struct {
 	waiting *call
 }
 
-// An operation is a write or a read in package admission. Both implementations are in
-// calls_admission.go.
+// An operation is an [admission.Write] or an [admission.Read], adapted so that the simulator can
+// drive both in the same way. The two implementations are in calls_admission.go.
 type operation interface {
 	CaughtUp(error) admission.Step
 	identified(*auth.Info, error) admission.Step
 	applied(apply.Result, error) admission.Step
 
-	// response returns the response for the client, and the entries whose state it reflects.
+	// response returns the response for the client, and the log position that the response reflects.
 	response(last admission.Step) (any, span)
 }
 
 // unavailable wraps an error that keeps a member from continuing a call, such as having no leader.
 type unavailable struct{ error }
 
-// step runs the operation's steps, starting with next, until the call either has to wait or is done.
+// step runs the operation's steps, starting with the given one, until the call has to wait or is done.
 func (c *call) step(w operation, next admission.Step) error {
 	for {
 		switch next.Do {
@@ -91,15 +91,15 @@ func (c *call) step(w operation, next admission.Step) error {
 }
 
 // waits takes the error from starting an asynchronous step, and reports whether the step did start.
-// If so, it marks the call as taken.
+// If so, it records that the member has begun working on the call.
 func (c *call) waits(err error) bool {
 	c.taken = c.taken || err == nil
 	return err == nil
 }
 
-// mustWait reports whether the member should catch up before it identifies the user. It has to if
-// it has not applied the entry that created the token, like the simple tokens in package auth.
-// Otherwise it does so at random.
+// mustWait reports whether the member should catch up before it identifies the user. As with the
+// simple tokens in package auth, the member must catch up if it has not applied the entry that
+// created the user's token. Otherwise the choice is random.
 func (c *call) mustWait() bool { return c.token.index > c.m.AppliedIndex() || c.dice.IntN(6) == 0 }
 
 func (c *call) identify() (*auth.Info, error) {
@@ -110,8 +110,8 @@ func (c *call) identify() (*auth.Info, error) {
 	return c.m.state.Accounts().Identify(ctx, false)
 }
 
-// end finishes a call. If the user is still waiting, it has the oracle check the response and then
-// delivers it.
+// end finishes a call. If the user is still waiting, end has the [oracle] check the response against
+// the reference model, and then delivers the response.
 func (c *call) end(response any, refusal error, shown span) error {
 	var trouble unavailable
 	switch {
@@ -160,8 +160,8 @@ func isUnidentified(refusal error) bool {
 	return refusal == auth.ErrInvalidAuthToken || refusal == auth.ErrUserEmpty
 }
 
-// signIn gets a new token for the user and then retries the call. If another call has already done
-// that, it retries immediately.
+// signIn gets a new token for the user and then retries the call. If another call has already
+// obtained a new token, signIn retries immediately.
 func (c *call) signIn() error {
 	if c.tokens[c.user] != c.token {
 		return c.begin()
@@ -199,7 +199,7 @@ type allClients interface {
 	// at returns the clients of one member. They survive its crashes.
 	at(m *member) memberClients
 
-	// choose and judge implement CompleteRequest and CheckHistory of sim.Application.
+	// The choose and judge methods implement CompleteRequest and CheckHistory of sim.Application.
 	choose(op *sim.Op, history []sim.Op)
 	judge(history []sim.Op) error
 }
@@ -215,8 +215,8 @@ type memberClients interface {
 	started()
 
 	// applied is called for each entry that the member applies, before the caller gets its result.
-	// Returning an error ends the run with a violation. replayed means that the database already
-	// reflected the entry when the member started, in which case a v3 request has an empty result.
+	// Returning an error ends the run with a violation. If replayed is true, the database already
+	// reflected the entry when the member started, so a v3 request has an empty result.
 	applied(e *raftpb.Entry, out statemachine.Outcome, replayed bool) error
 }
 
@@ -272,7 +272,8 @@ func (c *call) requestV2(r *pb.Request) error {
 	return c.m.propose(r.ID, data, func(res apply.Result) error { return c.respond(res.Err, c.m.AppliedIndex()) })
 }
 
-// tokens is the provider for --auth-token simple, except that its secrets are derived from the seed.
+// tokens is the provider for --auth-token simple, except that its secrets are derived from the
+// simulation's seed, which keeps runs reproducible.
 type tokens struct {
 	auth.TokenProvider
 	dice *rand.Rand
@@ -309,11 +310,13 @@ type question struct {
 	ticks int          // ticks since the last attempt
 }
 
-// askAgainTicks corresponds to readRetryInterval in etcdserver.
+// askAgainTicks is the number of ticks after which an unanswered ReadIndex request is repeated. It
+// corresponds to readRetryInterval in package etcdserver.
 const askAgainTicks = 5
 
-// catchUp arranges for done to be called once the member has applied every write acknowledged so
-// far. That may never happen. If catchUp returns an error, it certainly will not.
+// catchUp arranges for the done function to be called once the member has applied every write
+// acknowledged so far. There is no guarantee that it will be called, and if catchUp returns an
+// error, it never is.
 func (m *member) catchUp(done func() error) error {
 	q := &question{done: done}
 	if err := m.ask(q); err != nil {

@@ -11,9 +11,9 @@ import (
 
 // This file adapts the writes and reads of package admission to the operation interface.
 
-// A span identifies the state that a response reflects, which is the state after entry to. For a
-// read, from is the same. For a write, to is the write's own entry, and from is the entry before
-// it.
+// A span holds the log indexes of the states before (from) and after (to) a request was executed. For
+// a write, they are the index of the preceding entry and that of the write's own entry. For a read,
+// both are the index of the last entry that the response reflects.
 type span struct{ from, to uint64 }
 
 // known returns the index of the last entry that this member's stores reflect. While the log is
@@ -59,8 +59,8 @@ func (c *call) begin() error {
 }
 
 // mustKnowAccounts reports whether the gRPC layer would make the member catch up before accepting
-// this request (see v3rpc/permission.go). It does that for requests whose entries are executed even
-// if the user has lost the permission.
+// this request (see v3rpc/permission.go). The gRPC layer does so for requests whose entries would be
+// executed even if the user had lost permission in the meantime.
 func (c *call) mustKnowAccounts() bool {
 	switch c.request.(type) {
 	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest:
@@ -73,7 +73,7 @@ func (c *call) mustKnowAccounts() bool {
 type write struct {
 	admission.Write
 	c     *call
-	entry uint64 // index of the entry that executed it, or 0 if there is none
+	entry uint64 // index of the entry that executed the write, or 0 if there is none
 }
 
 func (c *call) write(r *pb.InternalRaftRequest) error {
@@ -81,8 +81,8 @@ func (c *call) write(r *pb.InternalRaftRequest) error {
 	return c.step(&write{Write: w, c: c}, step)
 }
 
-// CaughtUp implements operation. It may begin a new round, so it forgets the entry of the previous
-// one.
+// CaughtUp implements operation. The write may be starting over, so CaughtUp forgets the entry from
+// the previous attempt.
 func (w *write) CaughtUp(err error) admission.Step {
 	w.entry = 0
 	return w.Write.CaughtUp(err)
@@ -130,7 +130,7 @@ type read struct {
 	admission.Read
 	c     *call
 	do    func() (any, error)
-	read  bool // whether do has been called
+	read  bool // whether the do function has been called
 	resp  any
 	err   error
 	shown span
@@ -200,14 +200,15 @@ func (c *call) acceptsOldData() bool {
 	return false
 }
 
-// readsAtRevision reports whether the request is a transaction that both writes and reads at a
-// specific revision.
+// readsAtRevision reports whether the request is a transaction that contains both a write and a read
+// at a specific revision.
 func (c *call) readsAtRevision() bool {
 	r, ok := c.request.(*pb.TxnRequest)
 	return ok && !apply.IsTxnReadonly(r) && apply.ReadsAtRevision(r)
 }
 
-// asEntry returns the request in the form in which its permissions are checked.
+// asEntry returns the request as it would appear in a log entry, which is the form that permission
+// checks need.
 func (c *call) asEntry() *pb.InternalRaftRequest {
 	if r, ok := c.request.(*pb.LeaseKeepAliveRequest); ok { // renewing takes the same permission as revoking
 		return &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: r.ID}}

@@ -99,8 +99,8 @@ func (m *member) defragment() error {
 	return nil
 }
 
-// hashRecords returns a checksum of the raw key and lease records in the database. It covers even
-// records that nothing would read until the next restart.
+// hashRecords returns a checksum of the raw key and lease records in the database. It includes
+// records that the member would not otherwise read until its next restart.
 func (m *member) hashRecords() (sum uint32) {
 	tx := m.state.Backend().ConcurrentReadTx()
 	defer tx.Unlock()
@@ -114,8 +114,8 @@ func (m *member) hashRecords() (sum uint32) {
 	return sum
 }
 
-// interruptDefrag abandons the defragmentation in progress, if there is one, and counts what
-// interrupted it.
+// interruptDefrag abandons the defragmentation in progress, if there is one, and counts the
+// interruption in the run's statistics under the given cause.
 func (m *member) interruptDefrag(by string) {
 	if m.defragments {
 		m.run.happened[by+" in a defragmentation"]++
@@ -147,7 +147,7 @@ func (m *member) updateLeadership() {
 // It mirrors the function of the same name in etcdserver/leader.go.
 func (m *member) revokeExpired(id lease.ID) {
 	term := m.duties.leads
-	_ = m.catchUp(func() error { // if this fails, the lessor will offer the lease again
+	_ = m.catchUp(func() error { // if this fails, the lessor will report the lease as expired again
 		m.updateLeadership()
 		if m.duties.leads != term || m.duties.ending[id] || !m.state.Lessor().IsExpired(id) {
 			return nil
@@ -218,8 +218,8 @@ func ignore(apply.Result) error { return nil }
 const learnerReadyPercent = 90
 
 // Change implements sim.MembershipChanger. It simulates an operator who requests a membership
-// change at this member, and uses draw to pick one of the changes that a real server would accept.
-// A removed server never comes back.
+// change at this member. The random number draw selects one of the changes that a real server would
+// accept. A removed server never comes back.
 func (m *member) Change(draw uint64) error {
 	changes := m.possibleChanges()
 	if len(changes) == 0 {
@@ -253,7 +253,7 @@ func (m *member) possibleChanges() (changes []raftpb.ConfChange) {
 
 			// Keep at least two voters, because a sole voter counts its own vote before it is on
 			// disk, which the simulator does not support. Only the leader is sure to know how many
-			// there are.
+			// voters there are.
 			if m.duties.leads > 0 && len(cluster.VotingMembers()) > 2 && cluster.CheckRemoveVotingMember(id) == nil {
 				changes = append(changes, membership.RemoveConfChange(id))
 			}

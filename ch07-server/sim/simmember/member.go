@@ -36,7 +36,7 @@ type member struct {
 
 	path       string                  // path of the real database file
 	batchLimit int                     // changes per commit; a low limit causes commits in the middle of an entry
-	db         backend.Backend         // the open database, from Recover until Start hands it to state
+	db         backend.Backend         // the open database, until Start hands it to the state machine
 	arriving   *arrival                // the database that is being received, if any
 	held       map[uint64]*snap.HeldDB // the databases of received snapshots, keyed by index
 	saved      uint64                  // index of the newest snapshot that is saved but not installed, or 0
@@ -45,7 +45,7 @@ type member struct {
 	life      uint64                // number of times that the member has started
 	state     *statemachine.Machine // nil while the server is down
 	ahead     uint64                // the database's consistent index when it was opened
-	hash      statemachine.Hash     // hash of state after the last applied entry
+	hash      statemachine.Hash     // hash of the state machine after the last applied entry
 	duties    duties
 	watcher   *watcher
 	ids       *ids.Generator // generates request IDs
@@ -116,7 +116,7 @@ func (m *member) openDatabase() error {
 }
 
 // Recover implements simlog.Owner. Like etcdserver/bootstrap.go, it opens the database and finishes
-// installing a snapshot if a crash interrupted that.
+// installing a snapshot if a crash interrupted the installation.
 func (m *member) Recover(from raftpb.Snapshot) (consistentIndex uint64, err error) {
 	// Forget what was only in memory before the crash.
 	m.arriving = nil
@@ -142,8 +142,9 @@ func (m *member) Recover(from raftpb.Snapshot) (consistentIndex uint64, err erro
 	return m.db.ConsistentIndex(), nil
 }
 
-// Hold implements simlog.Owner, and mirrors holdDatabase in etcdserver/raftnode.go. Other writes
-// and purges may have happened since the database was received.
+// Hold implements simlog.Owner. Like holdDatabase in etcdserver/raftnode.go, it keeps the database of
+// a received snapshot from being purged. Other writes and purges may have happened since the
+// database was received.
 func (m *member) Hold(index uint64) (err error) {
 	m.held[index], err = m.disk.Log().HoldDB(index)
 	m.saved = index
@@ -309,7 +310,7 @@ func (m *member) place(index uint64) error {
 	return m.run.files.move(number, m.path)
 }
 
-// Keep implements sim.Machine.
+// Keep implements sim.Machine. It commits the database.
 func (m *member) Keep() error {
 	m.state.Backend().ForceCommit()
 	return nil
@@ -331,8 +332,8 @@ func (m *member) CommittedIndex() uint64 { return m.server.Node().Status().Commi
 // AppliedIndex returns the index of the last entry that the member has applied.
 func (m *member) AppliedIndex() uint64 { return m.state.Applied().Index }
 
-// timeScale is how much faster the members' clocks run than the simulator's. It makes a tick last
-// 100 ms for them, as in etcd, so that leases expire within a run.
+// timeScale is how much faster the members' clocks run than the simulator's clock. With this factor,
+// a tick lasts 100 ms for a member, as in etcd, so that leases expire within a run.
 const timeScale = 10
 
 // now returns the current time on the member's clock.
@@ -340,8 +341,9 @@ func (m *member) now() time.Time {
 	return time.Unix(2_000_000_000, 0).Add(timeScale * time.Duration(m.server.Now()) * time.Microsecond)
 }
 
-// propose proposes an entry, and arranges for done to be called when this member applies it. That
-// may never happen. If propose returns an error, it certainly will not.
+// propose proposes an entry, and arranges for the done function to be called when this member applies
+// the entry. There is no guarantee that it will be called, and if propose returns an error, it never
+// is.
 func (m *member) propose(request uint64, data []byte, done func(apply.Result) error) error {
 	m.proposals[request] = done
 	err := m.server.Node().Propose(data)

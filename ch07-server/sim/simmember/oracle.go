@@ -16,15 +16,15 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// The oracle checks every response. It applies the committed log to the model from chapter 1, and
-// compares each member with the result.
+// The oracle checks every response. It applies the committed log to the model, a simple reference
+// implementation of etcd from chapter 1, and compares each member with the result.
 //
-// For example, suppose that entry 7 revokes user u's permission for key a, and root receives the
-// response. Then u reads a at a member that has applied only up to entry 5. Invariant 3 requires a
-// response as of entry 7 or later, when the model no longer lets u read a. Anything but a denial is
-// therefore a violation.
+// For example, suppose that entry 7 revokes Alice's permission to read a key, and root receives the
+// response. Alice then reads the key at a member that has applied only up to entry 5. Invariant 3
+// requires a response as of entry 7 or later, when the model no longer lets Alice read the key.
+// Anything but a denial is therefore a violation.
 //
-// It checks that the members maintain these invariants:
+// The oracle checks that the members maintain these invariants:
 //  1. An entry has the same result on every member, no matter when it is applied.
 //  2. That result is the same as in the model.
 //  3. Every response matches the model's response after some entry. Unless the request is
@@ -44,7 +44,7 @@ type oracle struct {
 	leases    map[int64]*promised // the leases that currently exist
 }
 
-// A moment is the complete state of the model after one entry.
+// A moment is the complete state of the reference model after one log entry.
 type moment struct {
 	keys         *model.Store
 	tree         *v2.Tree
@@ -88,8 +88,8 @@ func (o *oracle) begin(m *member) {
 func (o *oracle) now() uint64 { return uint64(len(o.moments)) - 1 }
 
 // applied checks the result of an entry on one member. The first member to apply the entry is
-// compared with the model, and the others with that member. A replayed v3 entry has no result to
-// check.
+// compared with the reference model, and every later member is compared with the first. A replayed
+// v3 entry has no result to check.
 func (o *oracle) applied(m *member, e *raftpb.Entry, out statemachine.Outcome, replayed bool) error {
 	if e.Index > o.now()+1 {
 		return fmt.Errorf("it applies entry %d, but no member has applied entry %d", e.Index, o.now()+1)
@@ -125,7 +125,7 @@ func mismatch(entry uint64, request any, who string, want, got outcome) error {
 	return fmt.Errorf("entry %d, %T{%v}: %s got\n  %v\nand this one\n  %v", entry, request, request, who, want, got)
 }
 
-// addUnchanged records an entry that does not change the model.
+// addUnchanged records an entry that does not change the reference model.
 func (o *oracle) addUnchanged(m *member, got outcome) {
 	next := o.moments[o.now()]
 	if index := m.state.Tree().Index(); index != next.tree.Index() { // the server changed its own keys under /0
@@ -141,8 +141,8 @@ func (o *oracle) add(m *member, next moment, got outcome) {
 	o.outcomes = append(o.outcomes, got)
 }
 
-// execute runs a v3 request on the model, and compares the result with got, the result from the
-// first member that applied it.
+// execute runs a v3 request on the reference model, and compares the result with got, which is the
+// result from the first member that applied the request.
 func (o *oracle) execute(m *member, r *pb.InternalRaftRequest, got outcome) error {
 	before := o.moments[o.now()]
 	if r.Txn != nil && len(r.Txn.Compare) == 0 {
@@ -176,8 +176,8 @@ func (o *oracle) execute(m *member, r *pb.InternalRaftRequest, got outcome) erro
 	return o.judgeRight(&by)
 }
 
-// judge compares a response with the model's, and checks the permission for it (invariants 3 and
-// 4).
+// judge compares a response with that of the reference model, and checks that the user had permission
+// for the request (invariants 3 and 4 of [oracle]).
 func (o *oracle) judge(c *call, response any, refusal error, shown span) error {
 	if refusal == auth.ErrInvalidAuthToken {
 		return nil // always possible, because a member loses its tokens when it restarts
@@ -222,16 +222,17 @@ func (c *call) violation(format string, args ...any) error {
 }
 
 // promised records the time before which a lease must not expire, even if the leader changes
-// (invariant 5). The oracle has to track that itself, because the members do not record when a
-// lease was granted or renewed.
+// (invariant 5 of [oracle]). The oracle has to track that time itself, because the members do not
+// record when a lease was granted or renewed.
 type promised struct {
 	granted uint64 // index of the entry that granted the lease, which matters because IDs can be reused
 	until   time.Time
 }
 
-// promise records that a lease must last until the given time. known is the last entry applied by
-// the member that made the promise. If the lease was granted after that, the promise was about an
-// earlier lease with the same ID.
+// promise records that a lease must last until the given time, as a member has told its client. The
+// known argument is the index of the last entry that the member had applied. If the current lease
+// was granted after that entry, the member meant an earlier lease with the same ID, and promise does
+// nothing.
 func (o *oracle) promise(id int64, known uint64, until time.Time) {
 	if p := o.leases[id]; p != nil && p.granted <= known && until.After(p.until) {
 		p.until = until
@@ -239,8 +240,8 @@ func (o *oracle) promise(id int64, known uint64, until time.Time) {
 }
 
 // followLease tracks grants and revocations, and returns an error if the leader revoked a lease
-// before its promised time. knownToLeader is the last entry that the leader had applied when it
-// proposed the revocation. A lease granted after that is exempt, because the entry cannot
+// before its TTL had run out. knownToLeader is the last entry that the leader had applied when it
+// proposed the revocation. A lease granted after that entry is exempt, because the revocation cannot
 // distinguish it from an expired lease with the same ID.
 func (o *oracle) followLease(request any, knownToLeader uint64, now time.Time) error {
 	switch r := request.(type) {
@@ -256,7 +257,7 @@ func (o *oracle) followLease(request any, knownToLeader uint64, now time.Time) e
 	return nil
 }
 
-// executeV2 is like execute, but for a v2 request.
+// executeV2 is like [oracle.execute], but for a v2 request.
 func (o *oracle) executeV2(m *member, r *pb.Request, got outcome) error {
 	if r.Method != "SYNC" && !strings.HasPrefix(r.Path, membership.StoreKeysPrefix) { // the server's own keys
 		o.addUnchanged(m, got)
@@ -272,7 +273,7 @@ func (o *oracle) executeV2(m *member, r *pb.Request, got outcome) error {
 	return nil
 }
 
-// inTree runs a v2 request on the model's tree, and returns its outcome.
+// inTree runs a v2 request on the reference model's tree, and returns the outcome.
 func inTree(t *v2.Tree, r *pb.Request) outcome {
 	own := *r
 	own.Path = strings.TrimPrefix(r.Path, membership.StoreKeysPrefix)
@@ -283,7 +284,7 @@ func inTree(t *v2.Tree, r *pb.Request) outcome {
 	return outcomeOf(event, err)
 }
 
-// judgeTree compares a read from a member's own tree with the model.
+// judgeTree compares the result of a v2 read from a member's own tree with that of the reference model.
 func (o *oracle) judgeTree(c *call, r *pb.Request, got outcome, at uint64) error {
 	if want := inTree(o.moments[at].tree, r); !same(want, got) {
 		return c.violation("as of entry %d the answer is\n  %v\nand the model's\n  %v", at, got, want)

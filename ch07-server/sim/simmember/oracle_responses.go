@@ -68,8 +68,8 @@ func encodeV2(event any) []byte {
 	return timeLeft.ReplaceAll(text, nil)
 }
 
-// refusals maps the members' errors to the model's. In a real server, the gRPC layer does the same
-// conversion.
+// refusals maps the members' errors to those of the reference model. In a real server, the gRPC layer
+// does the same conversion.
 var refusals = map[error]*model.Error{
 	apply.ErrKeyNotFound: model.ErrKeyNotFound,
 	mvcc.ErrCompacted:    model.ErrCompacted,
@@ -98,7 +98,7 @@ var refusals = map[error]*model.Error{
 	auth.ErrInvalidAuthMgmt:      model.ErrInvalidAuthMgmt,
 }
 
-// refusal converts a member's error into the corresponding error of the model.
+// refusal converts a member's error into the corresponding error of the reference model.
 func refusal(err error) error {
 	if known := refusals[err]; known != nil {
 		return known

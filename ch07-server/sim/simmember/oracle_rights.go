@@ -8,9 +8,9 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// This file checks permissions against the model (invariant 4). The members follow the same rules
-// as the model, but may learn of a change late. They therefore check a request before proposing it,
-// and reject its entry if the auth store has changed in the meantime.
+// This file checks permissions against the reference model (invariant 4 of oracle). The members follow
+// the same rules as the model, but may learn of a change late. They therefore check a request before
+// proposing it, and reject its entry if the auth store has changed in the meantime.
 
 // isRefused reports whether an entry was rightly rejected, either because its user lacked
 // permission or because the auth store had changed since the check.
@@ -22,9 +22,9 @@ func (o *oracle) isRefused(before moment, r *pb.InternalRaftRequest, request any
 	return lacksRight(before.keys, r.Header.GetUsername(), request, refusal)
 }
 
-// lacksRight reports whether refusal is a permission error that the model agrees with. An entry
-// carries its user's name but not the token, so a user who was deleted and then added again is
-// checked as the new user.
+// lacksRight reports whether refusal is a permission error, and the reference model also denies the
+// request. An entry carries its user's name but not the token, so a user who was deleted and then
+// added again is checked as the new user.
 func lacksRight(keys *model.Store, user string, request any, refusal error) bool {
 	isDenial := refusal == auth.ErrPermissionDenied || refusal == auth.ErrUserNotFound
 	return isDenial && keys.Authorize(user, request) != nil
@@ -73,8 +73,9 @@ func (o *oracle) may(t token, request any, at uint64) error {
 	return keys.Authorize(t.user, request)
 }
 
-// judgeRight checks that the user of call c had permission for the newest entry, which executed
-// that call. It does so even if the user has stopped waiting for the response.
+// judgeRight checks that the user who made call c had permission for it. The call must be the one
+// that the newest entry executed. The check is made even if the user has stopped waiting for the
+// response.
 func (o *oracle) judgeRight(c *call) error {
 	if isPermitted, reason := o.isPermitted(c, nil, o.now()-1); !isPermitted {
 		return c.violation("entry %d executes it, but it has been forbidden since entry %d: %v",
@@ -95,8 +96,9 @@ func (c *call) oldestAuthState() uint64 {
 }
 
 // isPermitted reports whether the user had permission for the request at any point during the call,
-// up to entry to. If not, reason says why. It searches backward, and stops early at a state that
-// justifies refusal, the error that the user got, in which case reason matches that error.
+// up to the entry with the given index. If not, the reason result says why. The search runs backward
+// through the entries, and stops early at a state that justifies the error that the user received
+// (refusal). In that case, reason matches that error.
 func (o *oracle) isPermitted(c *call, refusal error, to uint64) (ever bool, reason error) {
 	if c.isProbe {
 		return true, nil

@@ -19,13 +19,14 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// users implements allClients.
+// users implements [allClients]. It chooses the requests of the simulated users, and holds their
+// tokens and the oracle that checks their responses.
 type users struct {
 	oracle *oracle
 	tokens map[string]token // each user's newest token
-	chosen task             // the request that choose picked most recently
+	chosen task             // the request that the choose method picked most recently
 
-	// withAccounts is whether this run creates users and roles. Half of the runs do not.
+	// withAccounts reports whether this run creates users and roles. Half of the runs do not.
 	withAccounts bool
 }
 
@@ -49,7 +50,7 @@ func newAllClients(c sim.Case) allClients {
 	return &users{oracle: newOracle(), tokens: map[string]token{}, withAccounts: c.Seed%2 == 0}
 }
 
-// choose picks a random request that makes sense in the model's current state.
+// choose picks a random request that makes sense in the current state of the reference model.
 func (u *users) choose(op *sim.Op, _ []sim.Op) {
 	u.chosen = u.drawTask(op.Draw, u.oracle.moments[u.oracle.now()])
 	op.Key = u.chosen.user
@@ -92,7 +93,7 @@ func (u *users) drawTask(seed uint64, now moment) task {
 
 func (u *users) judge([]sim.Op) error { return nil }
 
-// callers implements memberClients.
+// callers implements [memberClients]. It runs the simulated users' requests at one member.
 type callers struct {
 	*users
 	m *member
@@ -108,8 +109,8 @@ func (c *callers) applied(e *raftpb.Entry, out statemachine.Outcome, replayed bo
 
 var errNoLeader = errors.New("the member knows no leader")
 
-// ask starts the request that choose picked. If this member knows no leader, it usually rejects the
-// request, as it would for a client that uses WithRequireLeader.
+// ask starts the request that [users.choose] picked. If this member knows of no leader, it usually
+// rejects the request, as it would for a client that uses WithRequireLeader.
 func (c *callers) ask(op *sim.Op) error {
 	if c.m.Leader() == 0 && op.Draw%8 != 0 {
 		return errNoLeader
@@ -138,8 +139,8 @@ func (c *callers) control() *admission.Control {
 	}
 }
 
-// isModeled reports whether the model supports a request. It cannot know remaining TTLs, because
-// those depend on the leader's clock.
+// isModeled reports whether the reference model supports a request. The model cannot know the
+// remaining TTLs of leases, because those depend on the leader's clock.
 func isModeled(request any) bool {
 	switch request.(type) {
 	case *pb.LeaseTimeToLiveRequest, *pb.LeaseLeasesRequest:
@@ -148,9 +149,9 @@ func isModeled(request any) bool {
 	return true
 }
 
-// drawRequests chooses when requests arrive, and at which members. They come in bursts, so that
-// some are concurrent. Each one gets only a random number here, from which its content is derived
-// when it begins.
+// drawRequests randomly chooses when requests arrive, and at which members. Requests come in bursts,
+// so that some are concurrent. Each request gets only a random number here, and its content is
+// derived from that number when the request begins.
 func drawRequests(c sim.Case) (actions []sim.Action) {
 	random := rand.New(rand.NewPCG(c.Seed, 3))
 	end := c.Rates.Ticks * sim.Tick
@@ -168,8 +169,8 @@ func drawRequests(c sim.Case) (actions []sim.Action) {
 	return actions
 }
 
-// fields lists the indexes of those fields of InternalRaftRequest that hold a client request that
-// the model supports. Authenticate is left out, because its entry does not contain the password.
+// fields lists the indexes of the InternalRaftRequest fields that can hold a client request supported
+// by the reference model. Authenticate is left out, because its entry does not contain the password.
 var fields = func() (list []int) {
 	entry := reflect.TypeFor[pb.InternalRaftRequest]()
 	for i := range entry.NumField() {
@@ -207,10 +208,10 @@ func requestIn(entry *pb.InternalRaftRequest) any {
 	return nil
 }
 
-// drawRights occasionally returns a request by root that changes user u's permissions, and returns
-// nil otherwise. With purely random requests, a user would rarely gain a permission and then lose
-// it again. Root therefore gives u access to some keys, one step at a time, and then sometimes
-// takes part of it away.
+// drawRights occasionally returns a request by root that changes the permissions of the user named
+// "u", and returns nil otherwise. With purely random requests, a user would rarely gain a permission
+// and then lose it again. Root therefore gives this user access to some keys, one step at a time, and
+// then sometimes takes part of that access away.
 func drawRights(random *rand.Rand, now *model.Store) any {
 	next := missing(now)
 	switch {
@@ -234,8 +235,8 @@ func permission() *authpb.Permission {
 	return &authpb.Permission{PermType: authpb.Permission_READWRITE, Key: []byte("a"), RangeEnd: []byte{0}}
 }
 
-// missing returns the next request needed to give user u a permission and enable authentication, or
-// nil if that is all done.
+// missing returns the next request needed to give the user named "u" a permission and to enable
+// authentication. It returns nil once both have been done.
 func missing(now *model.Store) any {
 	rootRoles, noRoot := now.UserRoles(model.Root)
 	roles, noUser := now.UserRoles("u")

@@ -33,8 +33,8 @@ type Engine struct {
 
 var _ sim.ApplicationEngine = Engine{}
 
-// New returns an engine that records what happens to the disks in counts, which may be shared with
-// other engines.
+// New returns an engine that tallies the events on the simulated disks in counts. The same counts may
+// be shared with other engines.
 func New(counts *simlog.Counts) Engine {
 	return Engine{simlog.On(raftengine.Engine{Tune: tune}, counts), new(Counts)}
 }
@@ -70,14 +70,15 @@ type run struct {
 	happened     map[string]int   // how often each kind of event has happened
 	counts       *Counts
 
-	// ended maps the request ID of each revocation of an expired lease to the applied index of the
-	// leader that proposed it.
+	// The ended map has an element for each proposal to revoke an expired lease. It maps the request
+	// ID to the leader's applied index at the time of the proposal.
 	ended map[uint64]uint64
 
 	electionTimeout time.Duration // measured on the members' clocks
 }
 
-// recordedState is the hash of the state after an entry on the first member that applied it.
+// recordedState holds the hash of the state after one entry, as computed by the first member that
+// applied the entry.
 type recordedState struct {
 	by   uint64 // ID of that member, or 0 if none has applied the entry yet
 	hash statemachine.Hash
@@ -141,8 +142,9 @@ func (r *run) Close() {
 	r.counts.add(r.happened)
 }
 
-// compare returns an error if hash, the state of member by after the entry at index, differs from
-// the state of the first member that applied that entry.
+// compare checks the hash of a member's state after the entry at index. It returns an error if the
+// hash differs from that of the first member that applied the entry. The first argument is the ID of
+// the member being checked.
 func (r *run) compare(by, index uint64, hash statemachine.Hash) error {
 	for uint64(len(r.states)) <= index {
 		r.states = append(r.states, recordedState{})
@@ -158,9 +160,9 @@ func (r *run) compare(by, index uint64, hash statemachine.Hash) error {
 	return nil
 }
 
-// initialState is the state of a simulated cluster before its first entry. Its members are already
-// known and published, and it has a cluster version. A real server reaches that state by applying
-// the first few entries of its log.
+// initialState is the state of a simulated cluster before its first entry. The members are already
+// known and have published their attributes, and the cluster version is set. A real server reaches
+// that state by applying the first few entries of its log.
 type initialState struct {
 	snapshot raftpb.Snapshot // a snapshot at index 0
 	database []byte

@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// withDatabase wraps the body of a snapshot message, and adds the number of the database file that
-// is sent with it.
+// withDatabase wraps the body of a snapshot message, and adds the number that identifies the database
+// file sent with the snapshot (see [files]).
 type withDatabase struct {
 	fmt.Stringer
 	number uint64
@@ -24,8 +24,8 @@ type withDatabase struct {
 
 var errReplays = errors.New("a member that replays its log sends no snapshot")
 
-// Pack implements sim.Carrier. Like sendSnapshot in etcdserver/snapshot.go, it replaces Raft's
-// snapshot, which may be out of date, with one of the current state, and attaches the database.
+// Pack implements sim.Carrier. Raft's snapshot may be out of date, so like sendSnapshot in
+// etcdserver/snapshot.go, Pack replaces it with a fresh snapshot and attaches the database.
 func (m *member) Pack(msg *sim.Message) error {
 	if raftengine.SnapshotOf(*msg) == nil {
 		return nil
@@ -65,8 +65,8 @@ func (r *run) forward(proposal []byte) error {
 	return nil
 }
 
-// An arrival is a database that came with a snapshot, given by its file number and the snapshot's
-// index.
+// An arrival describes a database that is being received with a snapshot. It holds the number of the
+// database file (see [files]) and the index of the snapshot.
 type arrival struct{ number, index uint64 }
 
 var errUnderWay = errors.New("its database is still being sent")
@@ -112,7 +112,7 @@ type files struct {
 	moved map[uint64]string // the new paths of files that have replaced another one
 }
 
-// inMemory is a directory that Linux keeps in memory.
+// inMemory is a directory whose contents Linux keeps in memory.
 const inMemory = "/dev/shm"
 
 func newFiles() (*files, error) {
@@ -139,7 +139,7 @@ func (f *files) move(number uint64, path string) error {
 	return err
 }
 
-// add creates a new database file, calls write to fill it, and returns its number.
+// add creates a new database file, fills it by calling the write function, and returns its number.
 func (f *files) add(write func(io.Writer) error) (number uint64, err error) {
 	f.last++
 	file, err := os.OpenFile(f.path(f.last), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -8,10 +8,10 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A watcher watches all keys on one member, from when it starts until it crashes. It must receive
-// every revision, in order, with the same events as all other watchers. That holds even if it reads
-// them late, or if a snapshot replaces the store. Only a compaction may make it skip revisions, and
-// then it must be told.
+// A watcher watches all keys on one member, from the time the member starts until it crashes. The
+// watcher must receive every revision, in order, with the same events as all other watchers. That
+// holds even if it reads the events late, or if a snapshot replaces the store. Only a compaction may
+// make it skip revisions, and in that case it must be notified of the compaction.
 type watcher struct {
 	m      *member
 	stream mvcc.WatchStream
