@@ -224,7 +224,7 @@ func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {
 }
 
 func markupFromTheTerminalIsText(t *testing.T, b *liveTab) {
-	for answer := ""; answer != "is written"; answer = b.terminal.await(t, `is written|Not sent|failed`)[0] {
+	for answer := ""; answer != "was written"; answer = b.terminal.await(t, `was written|Not sent|failed`)[0] {
 		fmt.Fprintln(b.terminal, "put <i>\xff</i> <img/src=x>")
 	}
 	b.waitFor(`$$("[data-key]").some(key => key.textContent.includes(%q))`, `<i>\xff</i>`)
