@@ -19,7 +19,7 @@
 //	frames.go     serves the recorded scenes for the other chapters
 //	without.go    adds the variants of a scene in which a bug has been planted
 //	rules.go      finds the code that implements each rule of the Raft paper
-//	home.go       renders the map of the chapters
+//	home.go       renders the home page, a map of the chapters
 //	live.go       renders the page that shows a running cluster
 //	search.go     builds the index that the browser searches
 //	site/         writes all pages as static files
@@ -57,28 +57,29 @@ type Options struct {
 	// Project holds the project's files; see OpenProject. It is nil if they are not on this machine.
 	Project fs.FS
 
-	// Language is the language of the first page.
+	// Language is the language of the page that the browser is sent to first.
 	Language lang.Language
 
-	// Cluster handles the requests under /members/, which the live page sends; see final/cmd/cluster/web.go.
-	// It is nil if no cluster is running.
+	// Cluster handles the requests under /members/, which come from the page that shows a running cluster; see
+	// final/cmd/cluster/web.go. It is nil if no cluster is running.
 	Cluster http.Handler
 
-	// File, if not nil, is a recorded failure or trace to show in the playground.
+	// File, if not nil, is a recorded failure or trace to show on the Raft playground page.
 	File *record.Recording
 
 	// Site is true if the pages are being rendered for a static site; see package site.
 	Site bool
 }
 
-// companion holds the state that all requests share. Its functions compute their result on the first call.
+// companion holds the state that all requests share. The functions in its fields compute their result on the
+// first call, and cache it.
 type companion struct {
 	Options
 	templates map[lang.Language]*template.Template
 	books     map[lang.Language]func() *book
 	rules     func() []rulePlace
 	bugs      func() map[string]plantedBug
-	played    sync.Map // caches the playground.Run of each scene that a cue refers to, by name
+	played    sync.Map // caches the playground.Run of each scene that a walk refers to, by the scene's name
 }
 
 // New returns a handler that serves all pages. It rejects requests that come from other web sites.
@@ -126,8 +127,9 @@ func New(o Options) http.Handler {
 const contentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
 // guard protects a handler from other web sites that are open in the same browser, which could otherwise kill
-// members or write keys. Their forms and scripts are recognized by their origin. A site that makes its own name
-// resolve to 127.0.0.1 (DNS rebinding) passes that check, but is recognized by the Host header.
+// members or write keys. Requests from those sites' forms and scripts are rejected because of their origin. A site
+// that makes its own name resolve to 127.0.0.1 (DNS rebinding) passes the origin check, so guard checks the Host
+// header too.
 func guard(next http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -152,8 +154,8 @@ func parseTemplates(l lang.Language) *template.Template {
 	}).ParseFS(embedded, "pages/*.html"))
 }
 
-// A page holds one request while it is being served. It is also the data for the templates. Its exported fields
-// and methods are for pages/frame.html, which surrounds the content of every page.
+// A page holds the state of one HTTP request while it is being served. It is also the data for the templates. Its
+// exported fields and methods are used by pages/frame.html, the layout that surrounds the content of every page.
 type page struct {
 	w        http.ResponseWriter
 	r        *http.Request
@@ -167,7 +169,7 @@ type page struct {
 	Modules []string // the scripts in static/ to load in addition to page.js
 	Content any      // the data for the page's own template
 
-	// path returns the path of this page's translation, without the language at the start of the URL.
+	// path returns the URL path of this page's translation into the given language, without the language prefix.
 	path func(lang.Language) string
 }
 
@@ -193,7 +195,7 @@ func (p *page) HTMLLang() string { return [...]string{"en", "zh-Hant", "zh-Hans"
 // A link is a hyperlink, for the templates.
 type link struct {
 	Text, URL string
-	Current   bool // whether it points to the page that it is on
+	Current   bool // whether the link points to the page on which it appears
 }
 
 // Languages returns links to this page in every language.

@@ -16,14 +16,14 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// A moment identifies one step of a scene.
+// A moment identifies one step of a scene, which is a scripted run of the real code that a page shows as an animation.
 type moment struct {
 	Scene string `json:"scene"`
 	Step  int    `json:"step"`
 }
 
-// A pane is the part of a page that shows the picture. It is the data for the template "pane", and its JSON is
-// the initial state for static/player.js.
+// A pane is the part of a page that shows the animated picture. It is the data for the template "pane", and its
+// JSON encoding is the initial state for static/player.js.
 type pane struct {
 	Words map[string]string `json:"words"`
 	First *moment           `json:"first"` // the moment to show first, or nil to start a new cluster
@@ -53,22 +53,23 @@ func (r *pane) JSON() (string, error) {
 	return string(text), err
 }
 
-// A cue is a walk.Cue that has been resolved to a step of its scene and to lines of code. It is the data for
-// the template "cue".
+// A cue is a link in a walk that moves the animated picture to one step of a scene. It is a [walk.Cue] whose step
+// and lines of code have been looked up, and is the data for the template "cue".
 type cue struct {
 	moment
 	Sentence, Mark string
 	Notes          string // one note per line
-	Stop           string // the ID of the stop whose code the cue refers to, or ""
+	Stop           string // the HTML ID of the walk's section whose code the cue refers to, or ""
 	First, Last    int    // the lines to highlight in that code
-	Exact          bool   // whether the cue names an event, so that the step's values apply to that code
+	Exact          bool   // whether the cue names an event, so that the values recorded at its step apply to that code
 }
 
 // playsScript matches a command that plays one of chapter 2's scripts, and optionally a paragraph within it.
 var playsScript = regexp.MustCompile(`^go run \./ch02-raft (\w+)(?: (\d+))?`)
 
-// addPane adds the picture to a walk that has cues. The picture starts with the script that the walk asks the
-// reader to run, if there is one, and otherwise with the walk's first cue.
+// addPane adds the animated picture to a walk, if the walk has cues (links to steps of the animation). The picture
+// starts with the script that the walk asks the reader to run, if there is one, and otherwise at the walk's first
+// cue. english is the English version of the walk.
 func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	if len(english.Cues) == 0 {
 		return
@@ -97,14 +98,14 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	// Load player.js first. It has to be listening when read.js announces the first section.
 	p.Modules = slices.Insert(p.Modules, 0, "player.js")
 
-	// The counts differ only while someone is editing the walk or its translation.
+	// The two versions have different numbers of cues only while someone is editing one of them.
 	if len(r.Cues) == len(english.Cues) {
 		c.linkCues(p, r, english)
 	}
 }
 
-// linkCues replaces each cue in a walk with a link. It omits the cues that cannot be resolved, which happens in
-// the workspace of a lab, where some of the code is missing.
+// linkCues replaces each [cue] in a walk with a link to its step of the animation. It omits the cues that cannot be
+// resolved. That happens in a student's workspace for a lab, where some of the code is missing.
 func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	n := -1
 	nextLink := func() string {
@@ -131,7 +132,7 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	}
 }
 
-// findCue resolves a cue to its moment and its lines of code.
+// findCue looks up the step of the animation and the lines of code to which a cue in a walk refers.
 func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 	at, err := c.findMoment(w, written)
 	found := cue{moment: at, Mark: written.Mark, Exact: written.Event != ""}
@@ -145,9 +146,9 @@ func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 	return found, err
 }
 
-// findMoment returns the moment to which a cue refers.
+// findMoment returns the scene and the step to which a cue in a walk refers.
 func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
-	// Only chapter 2's scripts have paragraphs. Any other cue names a recorded frame.
+	// Only chapter 2's scripts are divided into paragraphs. A cue without one names a frame of a recording.
 	if written.Paragraph == 0 {
 		scene := w.Chapter + "/" + cmp.Or(written.Bug, written.Script)
 		step, err := c.findFrame(scene, written.Event)

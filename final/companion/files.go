@@ -39,8 +39,8 @@ func OpenProject(dir string) (fs.FS, error) {
 	return root.FS(), nil
 }
 
-// FindProject returns the top folder of the project, which is either dir or the closest folder above it that
-// contains the walks.
+// FindProject returns the top folder of the project. It looks in dir, and then in each folder above dir, for the
+// file [walk.BridgeFile].
 func FindProject(dir string) (string, error) {
 	start, err := filepath.Abs(dir)
 	if err != nil {
@@ -62,9 +62,9 @@ func FindProject(dir string) (string, error) {
 // project's largest source file.
 const largestFile = 1 << 20
 
-// isPublic reports whether a file or folder may be served. Only source files are, because the user may keep data
-// directories or private keys in the project's folder too. Symbolic links are not, because one could give such a
-// file an innocent name.
+// isPublic reports whether a file or folder may be served. Only source files are served, because the user may also
+// keep data directories or private keys in the project's folder. Symbolic links are never served, because a link
+// could give a private file an innocent name.
 func (c *companion) isPublic(name string) (isDir, ok bool) {
 	info, err := fs.Lstat(c.Project, name)
 	if err != nil || strings.HasPrefix(path.Base(name), ".") {
@@ -177,15 +177,16 @@ func (c *companion) document(p *page, name, text string) {
 	p.render(http.StatusOK, "document")
 }
 
-// converter renders Markdown. It passes raw HTML through, because the walks use <details> to hide their answers.
-// The content security policy keeps any script in that HTML from running.
+// converter renders Markdown. It passes raw HTML through, because the book uses <details> to hide the answers to
+// its questions. The content security policy keeps any script in that HTML from running.
 var converter = goldmark.New(
 	goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
 	goldmark.WithParserOptions(parser.WithAutoHeadingID()),
 	goldmark.WithRendererOptions(html.WithUnsafe()),
 )
 
-// focusable lets readers use the keyboard to scroll code blocks and tables that are wider than their column.
+// focusable makes code blocks and tables accept the keyboard focus, so that readers can use the keyboard to scroll
+// the ones that are wider than their column.
 var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 
 // markdown converts Markdown to HTML.
@@ -196,8 +197,8 @@ func markdown(text string) template.HTML {
 	return template.HTML(sectionLink.ReplaceAllString(focusable.Replace(out.String()), "$1§$2"))
 }
 
-// sectionLink matches a link whose text is a section number. markdown adds a § to it, so that section 3.3 is not
-// mistaken for etcd 3.3.
+// sectionLink matches a link whose text is a section number. The markdown function puts a § before the number, so
+// that section 3.3 is not mistaken for etcd 3.3.
 var sectionLink = regexp.MustCompile(`(<a href="[^":]*\.md[^"]*">)(\d\.\d[\d.a-z]*</a>)`)
 
 // anchors implements parser.IDs. It gives headings the same IDs as code hosting sites do, including headings in

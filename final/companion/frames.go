@@ -12,10 +12,12 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// Outside of chapter 2, a picture shows a fixed series of frames. Those scenes need virtual time, files or a planted
-// bug, so they cannot run within a request, and go generate records them in advance.
+// Outside of chapter 2, an animated picture shows a fixed series of frames. The scenes that produce those frames need
+// virtual time, files or a planted bug, so they cannot run while an HTTP request is being served. Instead, go generate
+// records them in advance.
 
-// isFrames reports whether a scene is such a recording. Its name then includes its chapter, as in ch06-storage/mvcc.
+// isFrames reports whether the named scene is a fixed series of recorded frames, as opposed to a run of chapter 2's
+// Raft simulator. The name of such a scene begins with its chapter, as in ch06-storage/mvcc.
 func isFrames(scene string) bool { return strings.Contains(scene, "/") }
 
 // readFrames returns the recording of a scene, as JSON.
@@ -47,7 +49,7 @@ func (c *companion) findFrame(scene, name string) (int, error) {
 	return i, nil
 }
 
-// anyText matches a lang.Text in JSON.
+// anyText matches the JSON encoding of a lang.Text.
 var anyText = regexp.MustCompile(`\{"EN":("(?:[^"\\]|\\.)*"),"ZH":("(?:[^"\\]|\\.)*")\}`)
 
 // translate replaces each lang.Text in a picture's JSON with a plain string in the given language.

@@ -21,23 +21,23 @@ type station struct {
 	Labs     []mark
 }
 
-// A mark stands for a walk or a lab within a station. The browser uses its ID to remember whether the reader has
-// finished it.
+// A mark is the small symbol for one walk or lab within a chapter's [station] on the home page. The browser uses
+// the ID to remember whether the reader has finished that walk or lab.
 type mark struct {
 	ID, Title, URL string
-	X              int // the offset within the station
+	X              int // the horizontal offset within the station
 }
 
-// These constants lay out the marks in a row.
+// These constants lay out a chapter's walks and labs as a row of symbols on the home page; see [mark].
 const (
 	markWidth = 14
 	labsGap   = 8 // the space between the walks and the labs
 )
 
-// stations lists the chapters in order.
+// stations lists the chapters in order, with their positions on the home page's map.
 var stations = []struct {
 	folder          string
-	labs            string // a pattern for the folders of its labs
+	labs            string // a glob pattern for the folders of the chapter's labs
 	x, y            int
 	title, question lang.Text
 }{

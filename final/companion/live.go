@@ -7,8 +7,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// live serves the page that shows a running cluster. The page is only a shell. Its script, static/live.js, gets
-// everything that it draws from Options.Cluster.
+// live serves the page that shows a running cluster. The HTML contains none of the cluster's state. The page's
+// script, static/live.js, gets everything that it draws from Options.Cluster.
 func (c *companion) live(p *page) {
 	words := translateWords(liveWords, p.In)
 	walks := map[string]link{}
@@ -27,7 +27,8 @@ func (c *companion) live(p *page) {
 	p.render(http.StatusOK, "live")
 }
 
-// liveWords holds the labels and messages of the live page. Its scripts replace each %s with a value, in order.
+// liveWords holds the labels and messages of the page that shows a running cluster. The page's scripts replace each
+// %s with a value, in order.
 var liveWords = map[string]lang.Text{
 	"title": {EN: "Live cluster", ZH: "執行中的叢集"},
 	"gone":  {EN: "The cluster is not responding.", ZH: "叢集沒有回應。"},

@@ -14,8 +14,8 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// fileScene is the name of the scene that plays Options.File. Any other scene is either the ID of a planted bug,
-// or a name that package playground knows.
+// fileScene is the scene name that selects the recording in Options.File. The name of any other Raft scene is either
+// the ID of a planted bug or a name that package playground knows.
 const fileScene = "file"
 
 // A sceneChoice is an item in the menu of scenes.
@@ -25,7 +25,8 @@ type sceneChoice struct {
 	Title  string `json:"title"`
 }
 
-// offerScripts fills a pane's menu with the scenes of the given scripts, and adds the code for all of Raft's rules.
+// offerScripts fills the pane's menu with the scenes that belong to the given scripts of chapter 2. It also gives the
+// pane the code that implements each rule of the Raft paper.
 func (c *companion) offerScripts(p *page, pane *pane, scripts []string) {
 	pane.Rules = c.ruleCodes(p)
 
@@ -78,8 +79,8 @@ func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
 	return run.JSON(l)
 }
 
-// run returns the run of Raft that a query describes. It uses a recording if there is one, as there is for a planted
-// bug, and otherwise executes the scene.
+// run returns the run of Raft that a query describes. If the scene has been recorded in advance, as scenes with a
+// planted bug are, it returns the recording. Otherwise it executes the scene.
 func (c *companion) run(query url.Values) (playground.Run, error) {
 	name := query.Get("scene")
 	if name == fileScene && c.File != nil {

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// A book holds what all pages in one language have in common. It is read only once.
+// A book holds the data that all pages in one language share. It is loaded from the project's files only once.
 type book struct {
 	walks  []walk.Walk
 	titles map[string]string // the title of each chapter, by folder
@@ -37,7 +37,7 @@ func readBook(project fs.FS, l lang.Language) *book {
 	return b
 }
 
-// A reading is a walk that has been prepared for the template pages/read.html.
+// A reading is a walk (a guided tour of the code) that has been prepared for the template pages/read.html.
 type reading struct {
 	walk.Walk
 	Number, Subject       string // the two parts of the title, such as "2.2" and the words after it
@@ -46,7 +46,8 @@ type reading struct {
 	Pane                  *pane // nil if the walk has no picture
 }
 
-// A section is the part of a walk under one heading, or the introduction before the first heading.
+// A section is the part of a walk under one heading, or the introduction before the first heading. A section that
+// discusses one declaration in the code is called a stop.
 type section struct {
 	ID, Heading string
 	Stop        int           // the number of the stop, or 0 if the section is not a stop
@@ -56,17 +57,19 @@ type section struct {
 	HTML        template.HTML // the remaining text
 }
 
-// stopID returns the HTML ID of the nth stop, counting from 1.
+// stopID returns the HTML ID of a walk's nth stop, counting from 1. A stop is a section about one declaration.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
 
-// answeredAt matches the pointer at the end of one of a walk's opening questions, in English or Chinese. It is either
-// a stop, as in "(stops 5 and 6)", or the heading of a section. Chinese headings are matched by their shape, so that
-// the pattern works for both Traditional and Simplified characters.
+// answeredAt matches the reference at the end of one of a walk's opening questions, which says where the question is
+// answered. The reference may be in English or Chinese, and names either stops, as in "(stops 5 and 6)", or the
+// heading of a section. Chinese headings are matched mostly by their number of characters, so that the pattern works
+// for both Traditional and Simplified Chinese.
 var answeredAt = regexp.MustCompile(
 	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$` +
 		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
 
-// answerOf returns the URL fragment of the section that answers a question, or "" if the question points to none.
+// answerOf returns the URL fragment of the section that answers one of a walk's opening questions. It returns "" if
+// the question does not say where it is answered.
 func answerOf(question string) string {
 	m := answeredAt.FindStringSubmatch(question)
 	if m == nil {
@@ -84,15 +87,15 @@ func answerOf(question string) string {
 	return "#" + exampleID(2)
 }
 
-// These patterns match the parts of a walk that go generate writes, and that the page replaces with its own. They
-// are the links at the end, and the code at each stop.
+// These patterns match two parts of a walk that go generate writes: the navigation links at the end, and the code
+// excerpts. The web page removes both, because it renders its own navigation and code.
 var (
 	navigation = regexp.MustCompile(`(?s)<!-- generated -->\n[^\n]*\n<!-- end -->\n\z`)
 	excerpt    = regexp.MustCompile(
 		`(?s)<!-- generated(?: solution of ([^>]*))? -->\n(?:<details>|` + "```" + `).*?<!-- end -->`)
 )
 
-// read renders the walk at the given position in the book. text is the current content of its file.
+// read renders the walk p.book.walks[at]. text is the current content of the walk's Markdown file.
 func (c *companion) read(p *page, at int, text string) {
 	w, err := walk.Parse(p.book.walks[at], text)
 	english, errEnglish := c.english(w)
@@ -185,8 +188,8 @@ func exampleID(n int) string {
 	return fmt.Sprint("bug", n-1)
 }
 
-// stopCode returns the current code of a stop's declaration. It returns nil if the declaration is missing, as it may
-// be in the workspace of a lab.
+// stopCode returns the current code of the declaration that a stop of a walk discusses. It returns nil if the
+// declaration is missing, as it may be in a student's workspace for a lab.
 func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	d, err := w.Declaration(c.Project, s)
 	if err != nil {

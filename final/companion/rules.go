@@ -29,9 +29,9 @@ type ruleCode struct {
 	Code   *code
 }
 
-// findRules locates the rules in the source code of package paper. Each rule has a constant, which the code mentions
-// where it applies the rule, so findRules looks for the first method of Server that does. It omits any rule that it
-// cannot find.
+// findRules locates the rules of the Raft paper in the source code of package paper. Each rule has a constant, and
+// the code mentions that constant where it applies the rule. findRules therefore looks for the first method of Server
+// that mentions the constant. It omits any rule that it cannot find.
 func findRules(project fs.FS) (places []rulePlace) {
 	if project == nil {
 		return nil
@@ -63,8 +63,8 @@ func findRules(project fs.FS) (places []rulePlace) {
 	return places
 }
 
-// around returns the lines to highlight for a rule whose constant appears in lines[at]. That line says little on its
-// own, so the result also includes the condition before it and the action after it.
+// around returns the range of lines to highlight for a Raft rule whose constant appears in lines[at]. That line says
+// little on its own, so the range also includes the condition before the line and the action after it.
 func around(lines []string, at int) (first, last int) {
 	first, last = at, at
 	before := lines[at-1]
@@ -74,7 +74,7 @@ func around(lines []string, at int) (first, last int) {
 		first--
 	}
 
-	// A rule in an else branch is a refusal. Its reasons are computed in the two lines before the if.
+	// A rule in an else branch refuses a request. Highlight the two lines before the if, which compute the reasons.
 	if strings.Contains(lines[first], "} else") {
 		for !strings.HasPrefix(strings.TrimSpace(lines[first]), "if ") {
 			first--
@@ -88,7 +88,7 @@ func around(lines []string, at int) (first, last int) {
 	return first, last
 }
 
-// ruleCodes returns all rules in the language of a page.
+// ruleCodes returns the rules of the Raft paper, each with the code that implements it, in the language of a page.
 func (c *companion) ruleCodes(p *page) (codes []ruleCode) {
 	for _, place := range c.rules() {
 		source := strings.ReplaceAll(place.Section, "d. ", inDissertation.In(p.In))

@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// An entry is one item in the search index. static/search.js lists the entries whose Title matches before those
-// whose Text matches, and otherwise keeps the order of the index.
+// An entry is one item in the search index. In the search results, static/search.js lists the entries whose Title
+// matches before the entries whose Text matches. Within each group it keeps the order of the index.
 type entry struct {
 	Title string `json:"title"`
 	Where string `json:"where"` // the context that is shown with the title, such as the walk or the file
@@ -38,8 +38,8 @@ func (c *companion) index(p *page) {
 	_ = json.NewEncoder(p.w).Encode(p.book.index) // fails only if the browser has disconnected
 }
 
-// entries builds the search index. In order, it holds the walks, the glossary, the walks' questions, their stops and
-// examples, and the names of declarations.
+// entries builds the search index. The index lists the walks first, followed by the glossary, the walks' opening
+// questions, the sections of the walks, and the names of declarations.
 func (c *companion) entries(p *page) []entry {
 	var walks, questions, stops []entry
 	for _, w := range p.book.walks {
@@ -94,14 +94,14 @@ func (c *companion) glossary(p *page) (entries []entry) {
 	return entries
 }
 
-// names returns an entry for each of our declarations that corresponds to one in etcd. The title has both names, so
-// a reader can search for either.
+// names returns a search entry for each of this project's declarations that has a counterpart in etcd. The entry's
+// title contains both names, so that a reader can search for either.
 func (c *companion) names(p *page) (names []entry) {
 	if c.Project == nil {
 		return nil
 	}
 
-	bridge, _ := walk.ReadBridge(c.Project) // if a row is out of date, the others are still usable
+	bridge, _ := walk.ReadBridge(c.Project) // the table of counterparts; an outdated row does not affect the others
 	var ours []walk.Name
 	theirs := map[walk.Name][]string{} // several of etcd's declarations may correspond to one of ours
 	for _, row := range bridge {

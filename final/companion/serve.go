@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// DefaultPort is the port on which the companion normally listens. It is fixed because the browser remembers the
-// reader's progress separately for each port.
+// DefaultPort is the port on which the companion web site is normally served. It is fixed because the browser
+// remembers the reader's progress separately for each port.
 const DefaultPort = 2378
 
-// Serve serves HTTP on a loopback port in the background, until stop is called. Port 0 selects any free port. It
-// returns the URL of the first page.
+// Serve serves HTTP on a loopback port in the background, until stop is called. Port 0 selects any free port. Serve
+// returns the URL of the site's root.
 func Serve(port int, handler http.Handler) (url string, stop func(), err error) {
 	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {

@@ -28,14 +28,15 @@ type codeLine struct {
 	N      int // the line number
 	HTML   template.HTML
 	Shown  bool   // whether the line is visible while the code is folded
-	Gap    bool   // see walk.Gap
+	Gap    bool   // whether the line is the first in a run of lines that are folded away; see walk.Gap
 	Closed bool   // whether the line opens a block that is entirely folded away
 	Change string // "cut" or "added" if a planted bug changes the line
-	Hop    string // describes the step of a request that this line reports to a trace, if any
-	Walks  []link // the walks that have a stop at this line
+	Hop    string // if the line reports a step of a request to a trace, a description of that step
+	Walks  []link // the walks that discuss the declaration on this line
 }
 
-// newCode highlights source, which is the part of a file that starts at the line number first.
+// newCode returns an excerpt of a file with syntax highlighting. source is the text of the excerpt, and first is the
+// number of its first line.
 func newCode(p *page, file, source string, first int) code {
 	c := code{URL: p.Link(file)}
 	c.Folder, c.File = path.Split(file)
@@ -45,7 +46,7 @@ func newCode(p *page, file, source string, first int) code {
 	return c
 }
 
-// sourceFile returns the code of a whole file. Each declaration links to the walks that have a stop there.
+// sourceFile returns the code of a whole file. Each declaration links to the walks that discuss it.
 func (c *companion) sourceFile(p *page, file, source string) code {
 	whole := newCode(p, file, strings.TrimSuffix(source, "\n"), 1)
 
@@ -70,11 +71,12 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 	return whole
 }
 
-// reportsHop matches a call that reports a step of a request, and captures the name of the step's constant.
+// reportsHop matches a call that reports a step of a request to a trace, and captures the name of the step's
+// hop.Step constant.
 var reportsHop = regexp.MustCompile(`At\w*\(.*\bhop\.([A-Z]\w+)`)
 
 // highlight converts Go source to one piece of HTML per line, with keywords in <b> and comments in <i>. It does not
-// mark anything else, because the pages reserve colors for Raft terms.
+// mark anything else, because the pages use color only to tell Raft's election terms apart.
 func highlight(source string) []template.HTML {
 	source = strings.ReplaceAll(strings.ToValidUTF8(source, "�"), "\r", "")
 	file := token.NewFileSet().AddFile("", -1, len(source))

@@ -12,16 +12,16 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// A bugRun is a scene played on code with a planted bug, to show what goes wrong without one of its rules. Planting a
-// bug requires a compiler, so go generate records these runs in advance.
+// A bugRun is a scene played on code into which a bug has been planted, to show what goes wrong when the code omits
+// one of its rules. Planting a bug requires a compiler, so go generate records these runs in advance.
 type bugRun struct {
-	moment        // the step at which it diverges from the correct run
-	With   string `json:"with"` // the scene that has the correct run
-	Main   bool   `json:"main"` // whether the walk's section "Without this rule" is about it; the w key plays that one
+	moment        // the step at which this run diverges from the correct run
+	With   string `json:"with"` // the name of the scene with the correct run
+	Main   bool   `json:"main"` // whether the walk's section "Without this rule" is about this bug; pressing w plays it
 	Code   *code  `json:"-"`    // the function that contains the bug
 }
 
-// bugRuns returns a run for each planted bug that a walk's cues refer to.
+// bugRuns returns a recorded run for each planted bug that the walk's cues (its links to the animation) refer to.
 func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 	all := []bugRun{}
 	seen := map[string]bool{}
@@ -49,11 +49,12 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 	return all
 }
 
-// A plantedBug replaces the text Find with Replace in one file. It is a subset of type Bug in labs/internal/bugs.
+// A plantedBug is a deliberate bug, which is planted by replacing the text Find with Replace in one file. Its fields
+// are a subset of those of type Bug in labs/internal/bugs.
 type plantedBug struct{ ID, Package, File, Find, Replace string }
 
-// changedCode returns the function in which a bug is planted, as a diff. It returns nil if the bug does not apply to
-// the code, as may happen in the workspace of a lab.
+// changedCode returns the function in which a bug is planted, as a diff. It returns nil if the text that the bug
+// replaces is not in the code, as may happen in a student's workspace for a lab.
 func (c *companion) changedCode(p *page, id string) *code {
 	bug := c.bugs()[id]
 	declared, _ := walk.Declarations(c.Project, path.Join(bug.Package, bug.File))
@@ -71,8 +72,8 @@ func (c *companion) changedCode(p *page, id string) *code {
 	return nil
 }
 
-// changes merges two versions of some code that differ in one place. The result has the common beginning, the lines
-// that were cut, the lines that were added, and the common end.
+// changes returns a diff of two versions of some code that differ in one place. The result consists of the common
+// beginning, the lines that were cut, the lines that were added, and the common end.
 func changes(old, now []codeLine) []codeLine {
 	same := func(a, b codeLine) bool {
 		return strings.TrimSpace(string(a.HTML)) == strings.TrimSpace(string(b.HTML))

@@ -2,7 +2,7 @@ package companion
 
 import "insideetcd/ch01-intro/support/lang"
 
-// paneWords holds the labels and messages of the picture. The scripts replace each {} with a value.
+// paneWords holds the labels and messages of the animated picture. The page's scripts replace each {} with a value.
 var paneWords = map[string]lang.Text{
 	"down":      {EN: "down", ZH: "當機"},
 	"picture":   {EN: "The nodes, their messages and their logs", ZH: "節點、訊息與日誌"},

@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// AddChange records events from the watch of all keys. Each event must be passed only once.
+// AddChange records events that were reported by a watch of all keys. The checker uses them to work
+// out what caused each revision. Each event must be passed only once.
 func (c *Checker) AddChange(events []*mvccpb.Event) {
 	for _, e := range events {
 		revision := e.Kv.ModRevision
@@ -36,8 +37,9 @@ func (c *Checker) AddUnanswered(request any, sent time.Duration) {
 	}
 }
 
-// signatureOf returns the string by which a write can be recognized in its first event. That is the
-// value that it puts, or the key that it deletes. It returns "" for any other request.
+// signatureOf returns the string by which a write can be recognized in the first event that it causes.
+// For a put the signature is the value, for a delete it is the key, and for a transaction it is the
+// value of the first put. signatureOf returns "" for any other request.
 func signatureOf(request any) string {
 	switch r := request.(type) {
 	case *pb.PutRequest:
@@ -50,9 +52,10 @@ func signatureOf(request any) string {
 	return ""
 }
 
-// nextStore checks rule 3 for the revision after head, and returns the model at that revision. It
-// returns nil if it needs more information. After a violation it continues with what the watch reported,
-// so that one wrong response does not make all later ones look wrong too.
+// nextStore finds the cause of the revision after c.head (rule 3 in the package comment), and returns
+// the model store at that revision. It returns nil if it needs more information. After reporting a
+// violation, it builds the store from the events that the watch reported, so that one wrong response
+// does not make all later responses look wrong too. See [Checker.Advance] for openSince.
 func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	next := c.head + 1
 	claim, isClaimed := c.claims[next]
@@ -70,13 +73,13 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 			after = nil
 		}
 	case openSince <= seen:
-		return nil // a write may yet claim the revision
+		return nil // a write that is still in flight may turn out to have created the revision
 	case events != nil:
 		after = c.findCause(events, seen)
 		if after == nil {
 			c.report(noCause, unexplainedEvents, next, seen, events)
 		}
-	case !c.TrustWatch && !c.HasLeasedKeys(): // otherwise the events may yet explain it
+	case !c.TrustWatch && !c.HasLeasedKeys(): // otherwise, wait for events that may explain the revision
 		c.report(noCause, unexplained, next, seen)
 	}
 
@@ -86,9 +89,10 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	return after
 }
 
-// findCause explains a revision that no response claims, given its events and the time at which it was
-// first seen. The possible causes are the end of a lease, a write by the server itself, and an unanswered
-// write. findCause returns the model after that cause, or nil if none of them explains the events.
+// findCause looks for the cause of the revision after c.head, which no client's write claims to have
+// created. It is given the revision's events and the time at which the revision was first seen. The
+// possible causes are the end of a lease, a write by the server itself, and a write that never got a
+// response. findCause returns the model store at that revision, or nil if no cause explains the events.
 func (c *Checker) findCause(events []*mvccpb.Event, seen time.Duration) *model.Store {
 	first := events[0]
 	isServerKey := c.ServerPrefix != "" && strings.HasPrefix(string(first.Kv.Key), c.ServerPrefix)
@@ -131,7 +135,8 @@ func (c *Checker) takeUnanswered(e *mvccpb.Event, seen time.Duration) any {
 	return nil
 }
 
-// replay returns the model at the next revision, by making the changes that the events describe.
+// replay returns the model store at the revision after c.head. It builds that store by making the
+// changes that the events describe.
 func (c *Checker) replay(events []*mvccpb.Event) *model.Store {
 	txn := &pb.TxnRequest{}
 	for _, e := range events {
@@ -150,8 +155,8 @@ func (c *Checker) replay(events []*mvccpb.Event) *model.Store {
 	return after
 }
 
-// produced reports whether after, a candidate for the model at the next revision, has exactly the
-// given events at that revision.
+// produced reports whether the store after has exactly the given events at revision c.head+1. The
+// store is a candidate for the state of the model at that revision.
 func (c *Checker) produced(after *model.Store, events []*mvccpb.Event) bool {
 	return slices.EqualFunc(eventsAt(after, c.head+1, allKeys), events, sameEvent)
 }

@@ -20,17 +20,18 @@ type Config struct {
 	// also returns the expected response, in the same form as Operation.Response.
 	Compare func(op Operation, want any, err error) (expected any, ok bool)
 
-	// Show converts an argument of a violation's message to a form that suits the caller's users, or
-	// returns it unchanged. Besides numbers and the caller's own values, the arguments are times
-	// (time.Duration), events ([]*mvccpb.Event) and the keys of a store (*pb.RangeResponse).
+	// Show formats one argument of a violation's message for the caller's users, or returns the
+	// argument unchanged. An argument is a number, one of the caller's own values, a time
+	// (time.Duration), a list of events ([]*mvccpb.Event) or the keys of a store (*pb.RangeResponse).
 	Show func(arg any) any
 
 	// Sequential is true if there is only one request at a time. The checker then knows at which
 	// revision each request executes, and does not rely on the revision in the response.
 	Sequential bool
 
-	// TrustWatch is true if AddChange receives the events of every revision. A write then counts as lost
-	// if those events contradict it. Otherwise the events are used only to find out when leases end.
+	// TrustWatch is true if AddChange receives the events of every revision. In that case, a write
+	// counts as lost if the events of its revision contradict it. If TrustWatch is false, the events
+	// are used only to find out when leases end.
 	TrustWatch bool
 
 	// ServerPrefix, if not empty, is the prefix of the keys that the server writes on its own, as its
@@ -47,27 +48,27 @@ type Checker struct {
 	stores    map[int64]*model.Store // the model at each revision up to head
 	sightings []sighting             // in ascending order of both revision and time
 
-	claims     map[int64]Operation       // writes, by the revision that they claim
+	claims     map[int64]Operation       // writes, by the revision that each claims to have created
 	changes    map[int64][]*mvccpb.Event // what the watch of all keys reported, by revision
 	unanswered []unanswered              // in the order in which they were sent
 	leases     map[int64]*lease
 
-	// Reads and batches wait here until head reaches their revision.
+	// Reads and batches of watch events wait here until head reaches their revision.
 	reads   []Operation
 	batches []Batch
 
 	found []Violation // the violations found since the last call to Advance
 }
 
-// An Operation is a request that a client has sent, with the facts about its response that
-// determine its place in the order.
+// An Operation is a request that a client has sent, together with its response and the facts that
+// determine its place in the order of all requests.
 type Operation struct {
-	Source   any // the caller's own record, which is printed as the request in a violation
+	Source   any // the caller's own record of the operation, which violations print as the request
 	Request  any // a message that model.Store.Do accepts
 	Response any // in any form that Config.Compare understands
 
 	Sent  time.Duration // when the request was first sent
-	Floor int64         // the highest revision that any client had seen by then
+	Floor int64         // the highest revision that any client had seen when the request was sent
 
 	Revision int64 // the revision in the response
 	Changed  bool  // whether the response says that the request created that revision
@@ -86,14 +87,16 @@ func New(config Config) *Checker {
 	}
 }
 
-// Head returns the newest revision whose cause is known.
+// Head returns the newest revision for which the checker knows the cause, such as the write that
+// created it.
 func (c *Checker) Head() int64 { return c.head }
 
 // Store returns the model at Head. It holds the current keys but not their older versions. The
 // caller must not change it.
 func (c *Checker) Store() *model.Store { return c.stores[c.head] }
 
-// Add records an operation that succeeded. It checks rule 1, and keeps the operation for Advance.
+// Add records an operation that succeeded. It checks that the operation did not execute at a stale
+// revision (rule 1 in the package comment), and keeps the operation for Advance to check further.
 func (c *Checker) Add(op Operation) {
 	executedAt := op.Revision
 	if op.Changed {
@@ -121,11 +124,13 @@ func (c *Checker) Add(op Operation) {
 	}
 }
 
-// Advance finds the causes of as many revisions as possible, and then checks the reads and batches
-// that were waiting for them. It returns the violations that were found since the last call.
+// Advance finds the causes of as many revisions as possible, and then checks the reads and the batches
+// of watch events that were waiting for those revisions. It returns the violations that were found
+// since the last call.
 //
-// openSince is the time at which the oldest write that still awaits its response was sent, or
-// Never if there is none. Such a write may yet claim any revision that was seen since then.
+// openSince is the send time of the oldest write that is still waiting for its response, or Never if
+// there is no such write. That write may turn out to have created any revision that was first seen at
+// or after openSince.
 func (c *Checker) Advance(openSince time.Duration) []Violation {
 	for c.head < c.Highest() {
 		next := c.nextStore(openSince)
@@ -155,14 +160,15 @@ func (c *Checker) Advance(openSince time.Duration) []Violation {
 	return found
 }
 
-// extend advances head by one revision.
+// extend advances head by one revision, and records next as the model store at that revision.
 func (c *Checker) extend(next *model.Store) {
 	c.head++
 	c.stores[c.head] = next
 }
 
-// verify checks rule 2 for an operation that executed at the given revision. For a write it returns
-// the model after the write, or nil if the response is wrong.
+// verify checks that an operation got the response that the model gives at the revision at which the
+// operation executed (rule 2 in the package comment). For a write, it returns the model store after the
+// write, or nil if the response is wrong.
 func (c *Checker) verify(op Operation, at int64) *model.Store {
 	// A stored model has no older versions, so a read of a past revision runs on that revision's model.
 	readAt := at
@@ -195,9 +201,10 @@ func (c *Checker) keysAt(revision int64) *pb.RangeResponse {
 	return keys
 }
 
-// execute runs a request on a copy of the model at the given revision. It returns the copy, and the
-// response or the error. The copy discards old versions before it runs the request. That keeps it small
-// however long the history is, while it still knows the request's events and their previous values.
+// execute runs a request on a copy of the model at the given revision. It returns the copy, along with
+// the response or the error. The copy discards old versions of its keys before it runs the request, so
+// it stays small however long the history is. It still holds the events that the request causes, and
+// the previous values of their keys.
 func (c *Checker) execute(request any, at int64) (*model.Store, any, error) {
 	store := c.stores[at].Clone()
 	store.Forget()
@@ -207,9 +214,9 @@ func (c *Checker) execute(request any, at int64) (*model.Store, any, error) {
 	return store, response, err
 }
 
-// Forget bounds the memory of a long history. It keeps the given number of revisions before Head;
-// reads and watches of older ones are not checked from now on. It also assumes that an unanswered
-// write will never take effect once it is older than lostAfter.
+// Forget limits the memory that a long history uses. It keeps only the given number of revisions before
+// Head, so reads and watches of older revisions are no longer checked. It also drops the unanswered
+// writes that are older than lostAfter, on the assumption that they will never take effect.
 func (c *Checker) Forget(revisions int64, lostAfter time.Duration) {
 	oldest := c.head - revisions
 	maps.DeleteFunc(c.stores, func(revision int64, _ *model.Store) bool { return revision < oldest })

@@ -1,6 +1,6 @@
 // Package consistency checks whether everything that a cluster told its clients could have come
-// from a single store, the model of chapter 1. It is used by the storm (final/storm), which attacks
-// real processes, and by the judge (labs/internal/judge), which runs a student's node in a simulator.
+// from a single store, the model of chapter 1. It is used by final/storm, which injects faults into
+// real processes, and by labs/internal/judge, which runs a student's node in a simulator.
 //
 // A history of requests is linearizable if there is an order in which a single store would have
 // given the same responses, and in which each request takes effect after it was sent and before
@@ -25,14 +25,14 @@
 //  3. Each revision has exactly one cause. Usually that is the write whose response claims it.
 //     Otherwise the checker needs the events that a watch of all keys reported for the revision.
 //     They must show the end of a lease, or the effect of a write that never got a response.
-//  4. A lease does not end before the time that was promised, unless a client revokes it. Its
-//     keys are deleted when it ends.
+//  4. A lease does not end before the time that was promised when it was granted or renewed, unless
+//     a client revokes it. Its keys are deleted when it ends.
 //  5. A watch receives exactly the events that the model produces for its keys.
 //
 // Responses do not arrive in the order of their revisions, so a read at revision 7 may have to wait
 // for the write that created revision 6. The caller therefore adds what it learns in any order, and
-// calls [Checker.Advance] to check as much as possible. The judge does that after every response,
-// and the storm after every round.
+// calls [Checker.Advance] to check as much as possible. Package judge calls it after every response,
+// and package storm after every round of faults.
 //
 // Read checker.go (rules 1 and 2) first, then causes.go (rule 3), leases.go and watches.go.
 // sightings.go records when each revision was first seen, and violation.go defines the reports.

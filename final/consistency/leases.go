@@ -11,7 +11,7 @@ import (
 
 // lease is what clients know about a lease.
 type lease struct {
-	promised time.Duration // the time until which it must live
+	promised time.Duration // the time until which the lease is guaranteed to live
 	revoked  time.Duration // when a client first asked to revoke it
 	end      sighting      // the revision that deleted its keys; zero until then
 }
@@ -46,8 +46,9 @@ func (c *Checker) HasLeasedKeys() bool {
 	return slices.ContainsFunc(c.keysAt(c.head).Kvs, func(kv *mvccpb.KeyValue) bool { return kv.Lease != 0 })
 }
 
-// verifyPromise checks that a lease did not end early. It is called both when the lease ends and for
-// each promise, because a faulty cluster may acknowledge a renewal after the lease has ended.
+// verifyPromise checks that a lease did not end before the time that was promised to its client. It is
+// called both when the lease ends and after each grant or renewal, because a faulty cluster may
+// acknowledge a renewal after the lease has ended.
 func (c *Checker) verifyPromise(id int64) {
 	l := c.lease(id)
 	if l.end.revision != 0 && l.end.at < min(l.promised, l.revoked) {
@@ -64,8 +65,8 @@ func (c *Checker) verifyRevoked(op Operation, id, at int64) {
 	}
 }
 
-// leaseEndedBy takes an event of the revision after head, and returns the lease of the key that it
-// deletes. It returns 0 if the event is a put, or if the key has no lease.
+// leaseEndedBy returns the ID of the lease that was attached to the key that e deletes. The event must
+// belong to the revision after c.head. The result is 0 if e is a put, or if the key had no lease.
 func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	if e.Type != mvccpb.Event_DELETE {
 		return 0
@@ -77,9 +78,9 @@ func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	return response.Kvs[0].Lease
 }
 
-// grantLeases grants the leases that a request's puts refer to, unless they have ended by the store's
-// revision. Leases are granted on demand like this because a grant does not create a revision, so its
-// exact place in the order is unknown.
+// grantLeases creates in store the leases that a request's puts refer to, except for leases that have
+// already ended at the store's revision. Leases are created on demand because a grant does not create a
+// revision, so the checker cannot tell exactly where a grant belongs in the order of requests.
 func (c *Checker) grantLeases(store *model.Store, request any) {
 	switch r := request.(type) {
 	case *pb.TxnRequest:

@@ -13,8 +13,8 @@ type sighting struct {
 	witness  any
 }
 
-// See records that a client saw a revision at the given time. The witness is the Source of the
-// operation whose response showed it, or nil.
+// See records that a client saw a revision at the given time. witness is the [Operation.Source] of the
+// operation whose response contained the revision, or nil.
 func (c *Checker) See(revision int64, at time.Duration, witness any) {
 	if revision <= c.HighestAt(at) {
 		return
@@ -33,7 +33,8 @@ func (c *Checker) HighestAt(at time.Duration) int64 {
 // Highest returns the highest revision that any client has seen.
 func (c *Checker) Highest() int64 { return c.HighestAt(Never) }
 
-// firstSeen returns the sighting of a revision, which must not be above Highest.
+// firstSeen returns the earliest sighting of the given revision or a later one. The revision must not
+// be greater than c.Highest().
 func (c *Checker) firstSeen(revision int64) sighting { return c.sightings[c.sightingsBelow(revision)] }
 
 // sightingsUntil returns the number of sightings at or before the given time.

@@ -2,9 +2,9 @@ package consistency
 
 import "insideetcd/ch01-intro/support/lang"
 
-// These are the values of Violation.Rule.
+// These are the values of Violation.Rule. The rule numbers refer to the list in the package comment.
 const (
-	Linearizable = "linearizable" // rules 1 and 2, and claims that contradict rule 3
+	Linearizable = "linearizable" // rules 1 and 2, and a write that did not create the revision it claims (rule 3)
 	Once         = "once"         // a revision without a cause (rule 3)
 	Lease        = "lease"        // rule 4
 	Watch        = "watch"        // rule 5
@@ -15,9 +15,9 @@ type Violation struct {
 	Rule     string
 	Revision int64
 	Source   any // the Source of the operation or batch that is wrong; may be nil
-	Witness  any // the Source of another operation that proves it; may be nil
+	Witness  any // the Source of another operation that proves the violation; may be nil
 
-	// Text describes the violation. It is a format for Args.
+	// Text describes the violation. It is a format string, whose arguments are Args.
 	Text lang.Text
 	Args []any
 }
@@ -31,7 +31,7 @@ func (c *Checker) report(v Violation, text lang.Text, args ...any) {
 	c.found = append(c.found, v)
 }
 
-// blame returns a violation of a rule by op.
+// blame returns a Violation that says that op broke the given rule. See [Violation] for witness.
 func (op Operation) blame(rule string, witness any) Violation {
 	return Violation{Rule: rule, Revision: op.Revision, Source: op.Source, Witness: witness}
 }

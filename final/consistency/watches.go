@@ -8,10 +8,10 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// A Batch is one response to a watch. It must contain all events of the watched keys in the
-// revisions from From through Through.
+// A Batch is one response to a watch. To be correct, it must contain all events for the watched keys
+// whose revisions are between From and Through, inclusive.
 type Batch struct {
-	Source        any // the caller's own record, which is printed as the watch in a violation
+	Source        any // the caller's own record of the watch, which violations print
 	Watch         *pb.WatchCreateRequest
 	From, Through int64
 	Events        []*mvccpb.Event
@@ -26,7 +26,8 @@ var allKeys = &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 // AddBatch records a response to a watch, which Advance will check.
 func (c *Checker) AddBatch(b Batch) { c.batches = append(c.batches, b) }
 
-// verifyBatch checks rule 5.
+// verifyBatch checks that a watch received exactly the events that the model produces for its keys
+// (rule 5 in the package comment).
 func (c *Checker) verifyBatch(b Batch) {
 	if b.From <= c.head && c.stores[b.From] == nil {
 		return // Forget has dropped that revision

@@ -26,18 +26,18 @@ type Config struct {
 	Dir string
 
 	// Commands holds one command for each member, consisting of a program and its first arguments. The
-	// etcd flags for that member are appended to it.
+	// member's etcd flags are appended to its command.
 	Commands [][]string
 
 	// Flags holds additional etcd flags for all members.
 	Flags []string
 
-	// Later is the number of members, counted from the end, that Start leaves stopped.
+	// Later is the number of members at the end of Commands that Start creates but does not start.
 	Later int
 
-	// BasePort is the client port of the first member. Each further member's is 100 higher, and a member's
-	// peer port is its client port plus one. If BasePort is 0, free ports are chosen. It is ignored if a
-	// cluster has run in Dir before, because that cluster keeps its ports.
+	// BasePort is the client port of the first member. Each subsequent member's client port is 100
+	// higher, and a member's peer port is its client port plus one. If BasePort is 0, free ports are
+	// chosen. BasePort is ignored if a cluster has run in Dir before, because that cluster keeps its ports.
 	BasePort int
 
 	// RoundTrip is a delay that is added to every round trip between members, including the handshake of
@@ -110,7 +110,8 @@ func Start(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// prepare creates a member with its ports and its proxy.
+// prepare creates a member, chooses its ports, and starts the proxy in front of its peer port. It does
+// not start the member's process.
 func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	client, l, err := c.listen(len(c.members))
 	if err != nil {
@@ -141,7 +142,8 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	return m, nil
 }
 
-// listen opens the port of member i's proxy, and chooses an address for the member's client port.
+// listen chooses the address of member i's client port, and opens the listener for the proxy through which
+// the other members reach it.
 func (c *Cluster) listen(i int) (client string, peer net.Listener, err error) {
 	port := c.cfg.BasePort + 100*i
 	switch {
@@ -312,12 +314,12 @@ func (c *Cluster) Close() {
 	}
 }
 
-// An address holds the two addresses of a member. Clients use the first, and other members the second,
-// which belongs to its proxy.
+// An address holds the two addresses of a member. Clients connect to Client. Other members connect to
+// Peer, which is the address of the member's proxy.
 type address struct{ Client, Peer string }
 
-// addressesFile stores the members' addresses, next to their data directories. The data includes the peer
-// URLs of all members, so a cluster has to restart at the same addresses.
+// addressesFile is the file that stores the members' addresses, next to their data directories. A cluster
+// has to restart at the same addresses, because each member's data includes the peer URLs of all members.
 const addressesFile = "addresses.json"
 
 // loadAddresses returns the addresses of the cluster in dir, or nil if there is none.

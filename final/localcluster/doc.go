@@ -13,5 +13,6 @@
 // like an unplugged cable. Data is held back until the link is restored, or until one of the two members
 // closes the connection.
 //
-// Start reading with cluster.go. Then member.go manages one process, and proxy.go implements the links.
+// Start reading with cluster.go. Then read member.go, which manages one process, and proxy.go, which
+// implements the links.
 package localcluster

@@ -100,7 +100,8 @@ func (w *lineWriter) flush() {
 	}
 }
 
-// exited closes the connections that the member's proxy still holds, and records the exit.
+// exited is called when the member's process has exited. It closes the connections that the member's proxy
+// still holds, and sets the state to Ended unless the process was stopped or killed on purpose.
 func (m *Member) exited() {
 	m.proxy.reset()
 	m.mu.Lock()
@@ -137,7 +138,7 @@ func (m *Member) signal(how func(*testenv.Process) error) error {
 	return how(m.process)
 }
 
-// end uses how to terminate the process, and records the new state.
+// end terminates the process by calling the function how, and sets the member's state to the given one.
 func (m *Member) end(state State, how func(*testenv.Process)) {
 	m.mu.Lock()
 	process := m.process
@@ -150,7 +151,7 @@ func (m *Member) end(state State, how func(*testenv.Process)) {
 	if running {
 		how(process)
 	} else if done := process.Done(); done != nil {
-		<-done // another goroutine may be stopping it, and it cannot be restarted until it has exited
+		<-done // another goroutine may be stopping the process, which must exit before it can be restarted
 	}
 }
 
@@ -203,8 +204,8 @@ func (m *Member) Health(ctx context.Context) error {
 	return err
 }
 
-// Leads reports whether the member considers itself the leader. A partitioned leader may still do
-// so after the others have elected another one.
+// Leads reports whether the member considers itself the leader. A leader that is cut off from the other
+// members may still report true after they have elected a new leader.
 func (m *Member) Leads(ctx context.Context) bool {
 	metrics, err := m.get(ctx, "/metrics")
 	return err == nil && bytes.Contains(metrics, []byte("\netcd_server_is_leader 1\n"))

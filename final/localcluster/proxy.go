@@ -62,8 +62,8 @@ func (p *proxy) accept() {
 	}
 }
 
-// keep records a connection, so that reset can close it. If the proxy has shut down, it closes the
-// connection instead and returns false.
+// keep records a connection, so that [proxy.reset] can close it later. If the proxy has shut down, keep
+// closes the connection instead and returns false.
 func (p *proxy) keep(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -98,7 +98,7 @@ func (p *proxy) serve(near net.Conn) {
 	}
 	defer p.drop(far)
 
-	gone := make(chan struct{}) // unblocks a copy that is waiting for a cut link
+	gone := make(chan struct{}) // closed when the connection ends, to unblock a copy that is held up by a cut link
 	end := sync.OnceFunc(func() {
 		close(gone)
 		near.Close()
@@ -146,8 +146,8 @@ func (p *proxy) carry(to io.Writer, from io.Reader, direction pair, gone <-chan 
 }
 
 // readHead reads the header of the first request, and returns all the bytes that it has read along with
-// the name of the sender. The name is "" for a probe, or for a new member whose ID is not known yet. Such
-// connections are never cut.
+// the name of the sending member. The name is "" if the request is a health probe, or if it comes from a
+// new member whose ID is not known yet. Connections without a known sender are never cut.
 func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 	_ = c.SetReadDeadline(time.Now().Add(headTimeout))
 	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
@@ -166,7 +166,7 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 	from = p.nameOf(senderOf(head))
 	if from == "" {
 		// Allow only this one request. Otherwise the sender could reuse the connection for Raft
-		// messages, which would then get past every cut.
+		// messages, which would then get through even when the link is cut.
 		head = bytes.Replace(head, []byte("\r\n"), []byte("\r\nConnection: close\r\n"), 1)
 	}
 	return head, from, nil
@@ -218,7 +218,7 @@ type links struct {
 	changed chan struct{}            // closed and replaced whenever cut or slow changes
 }
 
-// pair is one direction of a link.
+// A pair identifies one direction of the link between two members, by their names.
 type pair struct{ from, to string }
 
 func newLinks() *links {
@@ -230,7 +230,7 @@ func (l *links) set(a, b string, cut bool) {
 	l.change(func() { l.cut[pair{a, b}], l.cut[pair{b, a}] = cut, cut })
 }
 
-// change calls f with the lock held, and then wakes up the connections that are waiting in pass.
+// change calls f with the lock held, and then wakes up the goroutines that are waiting in [links.pass].
 func (l *links) change(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -239,7 +239,8 @@ func (l *links) change(f func()) {
 	l.changed = make(chan struct{})
 }
 
-// pass waits until data may flow in the given direction. It returns false if gone is closed first.
+// pass waits until data may flow in the given direction, and returns true. It returns false if the channel
+// gone is closed first.
 func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	for {
 		l.mu.Lock()
@@ -260,9 +261,9 @@ func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	}
 }
 
-// delay returns a reader that yields the same bytes as from, half a round trip later. It keeps reading
-// from in the meantime, so it adds latency without limiting the throughput. Its goroutines exit when
-// from returns an error.
+// delay returns a reader that yields the same bytes as the given reader, half a round trip later. It keeps
+// reading while earlier bytes are being delayed, so it adds latency without limiting the throughput. Its
+// goroutines exit when the given reader returns an error.
 func (l *links) delay(from io.Reader) io.ReadCloser {
 	if l.roundTrip == 0 {
 		return io.NopCloser(from)
@@ -279,7 +280,7 @@ func (l *links) delay(from io.Reader) io.ReadCloser {
 			due := time.Now().Add(l.roundTrip / 2)
 			inFlight <- func() {
 				time.Sleep(time.Until(due))
-				_, _ = w.Write(data) // fails only if late has been closed
+				_, _ = w.Write(data) // fails only if the returned reader has been closed
 			}
 			if err != nil {
 				return

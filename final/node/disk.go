@@ -16,20 +16,20 @@ var fileOps = []string{"append", "write", "truncate", "rename", "remove", "sync"
 // Files manages the files of one node, which live in a directory on a real or simulated disk.
 //
 // Invariant: operations are executed in the order in which they were added, and none begins before an
-// earlier sync has completed. The host decides when a sync completes, by calling EndSync.
+// earlier sync has completed. The caller decides when a sync completes, by calling EndSync.
 type Files struct {
 	FS  fileutil.FS
 	Dir string
 
-	// MaxBytes, if not 0, limits how far a write or a truncation may extend the total length of the
-	// files by leaving a hole. The disk's own capacity does not, because holes take up no space.
+	// If MaxBytes is not 0, a write or a truncation fails if it would leave a hole that makes the total
+	// length of the files exceed MaxBytes. The disk itself would allow that, because holes take up no space.
 	MaxBytes int64
 
 	// Holes is the number of bytes by which the files have grown without data being written. The
 	// caller may reset it.
 	Holes int64
 
-	waiting     []FileOp // operations that have not been executed; the first one is always a sync
+	waiting     []FileOp // operations that have not been executed yet; the first one is always a sync
 	namesSynced bool     // whether the directory is unchanged since it was last synced
 }
 
@@ -64,7 +64,8 @@ func (f *Files) Load() (map[string][]byte, error) {
 	return contents, f.FS.SyncDir(filepath.Dir(f.Dir))
 }
 
-// Add executes an operation, or queues it if a sync is pending. A sync is always queued.
+// Add executes a file operation immediately, unless an earlier sync is pending, in which case it queues the
+// operation. A sync is always queued, and remains pending until EndSync is called.
 func (f *Files) Add(op FileOp) error {
 	f.waiting = append(f.waiting, op)
 	return f.runUntilSync()
@@ -144,7 +145,7 @@ func (f *Files) execute(op FileOp) error {
 	})
 }
 
-// withFile opens a file, creating it if necessary, and calls use with the file and its size.
+// withFile opens a file, creating it if necessary, and passes the file and its size to the function use.
 func (f *Files) withFile(name string, use func(file fileutil.File, size int64) error) error {
 	file, err := f.FS.OpenFile(filepath.Join(f.Dir, name), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

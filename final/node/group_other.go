@@ -7,8 +7,8 @@ import (
 	"os/exec"
 )
 
-// These systems have no process groups, so killGroup reaches only the process itself. If that is a
-// script, the real node exits when it sees the end of its input.
+// Systems other than Unix have no process groups, so killGroup kills only the process itself. If that
+// process is a script that started the real node, the node exits when it sees the end of its input.
 
 func ownGroup(*exec.Cmd) {}
 

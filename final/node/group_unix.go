@@ -9,7 +9,7 @@ import (
 )
 
 // ownGroup makes the command start in a process group of its own. The command may be a script that
-// starts the real node, and the group lets killGroup reach both.
+// starts the real node, and the group lets killGroup kill both the script and the node.
 func ownGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 
 func killGroup(p *os.Process) {

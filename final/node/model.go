@@ -23,11 +23,12 @@ var modelErrors = map[string]error{
 	LeaseExists:    model.ErrLeaseExist,
 }
 
-// Execute executes a request on the model. The request must not be a watch. The response has no ID.
+// Execute executes a request on chapter 1's model store. The request must not be a watch. The ID of the
+// response is left unset.
 func Execute(s *model.Store, r Request) Response { return ResponseOf(s.Do(r.Message())) }
 
-// ResponseOf translates the model's response or error. It panics if the request was invalid, because
-// a host never sends such a request.
+// ResponseOf translates a response or an error from chapter 1's model store to the node protocol. It panics
+// if the error means that the request was invalid, because nodes are never sent invalid requests.
 func ResponseOf(message any, err error) Response {
 	for name, known := range modelErrors {
 		if err == known {
@@ -53,7 +54,7 @@ func Changes(s *model.Store, watch Request) (events []KV, ok bool) {
 	return EventsOf(all), err == nil
 }
 
-// EventsOf translates events from etcd's API to the protocol.
+// EventsOf translates events from etcd's API to the node protocol, in which an event is a [KV].
 func EventsOf(events []*mvccpb.Event) (kvs []KV) {
 	for _, e := range events {
 		kvs = append(kvs, kvsOf(e.Kv)...)
@@ -77,7 +78,7 @@ func (kv KV) Event() *mvccpb.Event {
 	return e
 }
 
-// Watch returns a request in etcd's API that watches the keys of r. It leaves out the revision.
+// Watch returns a request in etcd's API that watches the keys of r. It does not set the start revision.
 func (r Request) Watch() *pb.WatchCreateRequest {
 	return &pb.WatchCreateRequest{Key: []byte(r.Key), RangeEnd: []byte(r.End)}
 }
@@ -143,7 +144,7 @@ func (r Request) op() *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: read}}
 }
 
-// message translates a compare to etcd's API.
+// message translates a transaction's condition to etcd's API.
 func (c Compare) message() *pb.Compare {
 	m := &pb.Compare{
 		Key:    []byte(c.Key),

@@ -49,7 +49,7 @@ type Limits struct {
 
 // A Mistake is an error that explains to a student how their node violated the protocol.
 type Mistake struct {
-	What lang.Text // a format for Args
+	What lang.Text // a format string, whose arguments are Args
 	Args []any
 }
 
@@ -71,7 +71,7 @@ type Process struct {
 	out    io.ReadCloser
 	lines  *bufio.Reader // reads from out
 
-	watchdog *time.Timer // kills the node if a turn takes too long; stopped between turns
+	watchdog *time.Timer // kills the node if a call to Turn takes too long; stopped between calls
 	timedOut atomic.Bool // whether the watchdog has fired
 }
 
@@ -120,8 +120,9 @@ func (p *Process) Close() {
 	}
 }
 
-// Turn sends one event to the node, and returns the effects that the node writes before "done". If the
-// node makes a mistake, Turn returns it together with the effects that preceded it.
+// Turn sends one event to the node, and returns the effects that the node writes before its "done" line.
+// If the node violates the protocol, Turn returns a [Mistake] together with the effects that the node
+// wrote before the violation.
 func (p *Process) Turn(e Event) (effects []Effect, _ *Mistake) {
 	if e.Start != nil {
 		p.peers = e.Start.Peers
@@ -192,7 +193,7 @@ func (p *Process) explainEOF(partial []byte) *Mistake {
 
 // parse decodes and validates one line of the node's output.
 func (p *Process) parse(line []byte) (e Effect, _ *Mistake) {
-	if string(line) == `{"done":true}` { // about half of all lines, so it is worth skipping the decoder
+	if string(line) == `{"done":true}` { // about half of all lines look like this, so skip the decoder for them
 		return Effect{Done: true}, nil
 	}
 	if !bytes.HasPrefix(line, []byte("{")) {
@@ -230,7 +231,8 @@ func (e Effect) numFields() (n int) {
 	return n
 }
 
-// fileName matches the names that a node may give its files. None of them leads out of its directory.
+// fileName matches the names that a node may give its files. No such name can refer to a file outside of
+// the node's directory.
 var fileName = regexp.MustCompile(`^[a-z0-9_][a-z0-9_.-]{0,63}$`)
 
 func (op *FileOp) isValid() bool {

@@ -26,7 +26,7 @@ type Node interface {
 	// Synced reports that the sync with this ID has completed.
 	Synced(id int)
 
-	// Status is called after every event. In stage 1 it may return the zero Status.
+	// Status is called after every event. In stage 1 of the course, it may return the zero Status.
 	Status() Status
 }
 
@@ -87,7 +87,7 @@ type Response struct {
 	TTL       int64      `json:"ttl,omitempty"`
 }
 
-// A KV is one version of a key. In a deletion, only Key and Mod are set.
+// A KV is one version of a key. If it represents the deletion of the key, only Key and Mod are set.
 type KV struct {
 	Key     string `json:"key"`
 	Value   string `json:"value,omitempty"`

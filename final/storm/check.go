@@ -22,7 +22,7 @@ type Violation struct {
 	// These fields are for Draw.
 	revision int64        // the revision at which the violation occurred
 	wrong    *operation   // the operation with the wrong response, or nil
-	witness  *operation   // another operation that proves it wrong, or nil
+	witness  *operation   // another operation that proves the response wrong, or nil
 	around   []*operation // the operations to draw
 }
 
@@ -30,11 +30,12 @@ type Violation struct {
 //
 // Package consistency does most of the work. It rebuilds the store one revision at a time on chapter 1's
 // model, and compares every response and every watch event with that model. The checker's job is to
-// translate what a round has recorded into that package's terms. It checks only two things itself:
-// the fencing tokens, and whether a compaction was a valid reason to cancel a watch.
+// translate what a round has recorded into that package's terms. It checks only two things itself: that
+// an earlier owner of the lock never writes after a later one (see checkFencing), and that a watch is
+// canceled by a compaction only for a valid reason.
 type checker struct {
 	*consistency.Checker
-	token int64       // the last fencing token that was written to the register
+	token int64       // the last fencing token that a lock owner wrote; see client.lock
 	found []Violation // the violations in the current round
 }
 
@@ -55,8 +56,8 @@ func compareResponse(op consistency.Operation, want any, err error) (any, bool) 
 	return expected, compare.Same(expected, compare.Outcome{Response: op.Response})
 }
 
-// check checks one round. It returns only the first violation of each rule at each member, because a
-// single bug often causes thousands.
+// check checks the record of one round, and returns the violations. It returns only the first violation
+// of each rule at each member, because a single bug often causes thousands of them.
 func (c *checker) check(round recorded) []Violation {
 	c.found = nil
 
@@ -78,7 +79,7 @@ func (c *checker) check(round recorded) []Violation {
 		c.addWatch(w, round.compacted)
 	}
 
-	// Now compare the two. The clients have stopped, so no write is still waiting for its response.
+	// Now check the responses against the changes. The clients have stopped, so no write is in flight.
 	for _, v := range c.Advance(consistency.Never) {
 		c.report(violationOf(v), v.Text.In(lang.English), v.Args...)
 	}
@@ -95,7 +96,8 @@ func (c *checker) check(round recorded) []Violation {
 
 // addOperation passes one request and its response to package consistency. It must be called in the
 // order in which the requests were sent. That way, every response that arrived before this request was
-// sent has already been added, and HighestAt knows the oldest revision at which it may execute.
+// sent has already been added, and HighestAt can tell the oldest revision at which the request may have
+// executed.
 func (c *checker) addOperation(op *operation) {
 	revision := revisionOf(op.response)
 	if revoke, ok := op.request.(*pb.LeaseRevokeRequest); ok {
@@ -123,7 +125,7 @@ func (c *checker) addOperation(op *operation) {
 	c.See(revision, op.end, op)
 }
 
-// renewal is the response to a grant or to a keepalive.
+// renewal is the response to a request that grants a lease or keeps it alive.
 type renewal interface {
 	GetID() int64
 	GetTTL() int64
@@ -149,15 +151,15 @@ func hasChanged(response any) bool {
 func (c *checker) addWatch(w *watch, compacted int64) {
 	next := w.request.StartRevision // the first revision that the watch has not covered yet
 	for _, response := range w.responses {
-		// A response covers the revisions up to its last event. If it has no events, it is a
-		// confirmation or a progress notification, and the revision in its header counts.
+		// A response covers the revisions up to its last event. A response without events is a
+		// confirmation or a progress notification, and covers those up to the revision in its header.
 		through := revisionOf(response)
 		if n := len(response.Events); n > 0 {
 			through = response.Events[n-1].Kv.GetModRevision()
 		}
 
-		// A compaction may cancel a watch only if it was really requested, and has removed a revision
-		// that the watch still needs.
+		// A compaction may cancel a watch only if the storm really requested that compaction, and only
+		// if it removed a revision that the watch still needs.
 		canceledAt := response.CompactRevision
 		isWronglyCanceled := canceledAt != 0 && (canceledAt > compacted || canceledAt <= next)
 
@@ -166,7 +168,7 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 			v := Violation{Rule: consistency.Watch, Member: w.member, revision: next}
 			c.report(v, "the watch {%v} needs revision %d, but was canceled by a compaction at %d",
 				w.request, next, canceledAt)
-		case response.Created && next == 0: // a watch without a start revision begins after this one
+		case response.Created && next == 0: // with no start revision, a watch begins after the header's revision
 			next = through + 1
 		case !response.Created && !response.Canceled:
 			c.AddBatch(consistency.Batch{
@@ -182,8 +184,9 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 	}
 }
 
-// checkFencing checks that the tokens written to the register never decrease. A decrease would mean
-// that a client wrote it after the lock had already passed to another client; see client.lock.
+// checkFencing checks that the fencing tokens that lock owners write to the register key never decrease.
+// Each owner has a higher token than the previous owner, so a decrease would mean that a client wrote the
+// key after the lock had already passed to another client. See client.lock.
 func (c *checker) checkFencing(kv *mvccpb.KeyValue) {
 	if string(kv.Key) != register {
 		return
@@ -198,7 +201,7 @@ func (c *checker) checkFencing(kv *mvccpb.KeyValue) {
 	}
 }
 
-// violationOf converts a violation that package consistency has found, except for its text.
+// violationOf converts a violation from package consistency to this package's type. It leaves Detail empty.
 func violationOf(found consistency.Violation) Violation {
 	v := Violation{Rule: found.Rule, revision: found.Revision}
 	switch source := found.Source.(type) {

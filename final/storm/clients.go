@@ -29,8 +29,9 @@ const (
 // keysBegin and keysEnd delimit the range that contains all keys returned by client.key.
 var keysBegin, keysEnd = []byte("key/"), []byte("key0")
 
-// kinds describes the kinds of clients, by name. Reads have clients of their own, so that a member is
-// still asked to read when all of its writers are blocked. That is when a stale read is most likely.
+// kinds describes the kinds of clients, by name. Reads are sent by separate clients, so that a member
+// still receives reads while all the clients that write to it are blocked. A stale read is most likely
+// at such times.
 var kinds = map[string]struct {
 	act       func(*client, context.Context) // called in a loop
 	perMember int                            // the number of such clients for each member
@@ -52,7 +53,7 @@ type client struct {
 	*storm
 	*rand.Rand
 	id   int     // starts at 1, because 0 stands for the storm itself
-	home *member // the member that gets all of its requests, except for lease renewals
+	home *member // the member to which the client sends all requests except lease renewals
 }
 
 // startClients starts the clients for one round. They run until stop is called.
@@ -76,8 +77,8 @@ func (s *storm) startClients(ctx context.Context, seed uint64) (stop func()) {
 	return repeat(ctx, all)
 }
 
-// uniqueValue returns a value that has not been used before. The checker relies on that to tell which
-// put caused an event.
+// uniqueValue returns a value that has not been used before. The checker relies on values being unique
+// to tell which put caused an event.
 func (s *storm) uniqueValue() []byte { return fmt.Append(nil, s.serial.Add(1)) }
 
 // oneIn returns true with a probability of 1/n.
@@ -86,7 +87,7 @@ func (c *client) oneIn(n int) bool { return c.IntN(n) == 0 }
 // upTo returns a random duration below d.
 func (c *client) upTo(d time.Duration) time.Duration { return time.Duration(c.Int64N(int64(d))) }
 
-// key returns one of ten keys. There are so few in order to make the clients' requests conflict.
+// key returns one of ten keys at random. The number of keys is small so that the clients' requests conflict.
 func (c *client) key() []byte { return fmt.Appendf(nil, "key/%d", c.IntN(10)) }
 
 // do sends a request once, without retrying, and records it in the history.
@@ -147,7 +148,7 @@ func (c *client) ask(ctx context.Context, m *member, request any) (any, error) {
 	return response, err
 }
 
-// read returns the current version of a key. It returns nil if there is none, or if the request fails.
+// read returns the current version of a key. It returns nil if the key does not exist or the request fails.
 func (c *client) read(ctx context.Context, key []byte) *mvccpb.KeyValue {
 	response, _ := c.ask(ctx, c.home, &pb.RangeRequest{Key: key})
 	if r, ok := response.(*pb.RangeResponse); ok && len(r.Kvs) > 0 {
@@ -165,8 +166,8 @@ func (c *client) put(ctx context.Context) {
 	}
 }
 
-// txn reads a key, and then sends a transaction that depends on it. If the key is still unchanged, the
-// transaction overwrites it and deletes the next two keys. Otherwise it reads the key again.
+// txn reads a key, and then sends a transaction that checks whether the key has changed since. If it has
+// not, the transaction overwrites the key and deletes the next two keys. Otherwise it reads the key again.
 func (c *client) txn(ctx context.Context) {
 	key := c.key()
 	unchanged := &pb.Compare{
@@ -222,8 +223,8 @@ func (c *client) get(ctx context.Context) {
 	}
 }
 
-// pastRevision returns either a recent revision or the exact revision of a recent compaction, which is
-// where a store is most likely to be wrong.
+// pastRevision returns a revision for a read or a watch of the past. It chooses either a random recent
+// revision or the exact revision of a recent compaction, where a store is most likely to be wrong.
 func (c *client) pastRevision() int64 {
 	compacted, head := c.history.revisions()
 	if c.oneIn(2) && compacted > max(0, head-3000) {
@@ -232,8 +233,8 @@ func (c *client) pastRevision() int64 {
 	return max(1, head-c.Int64N(500))
 }
 
-// lease attaches a key to a new lease, and renews the lease for a while at random members. Then it either
-// revokes the lease or lets it expire.
+// lease attaches a key to a new lease, and keeps the lease alive for a while, sending each renewal to a
+// random member. Then it either revokes the lease or lets it expire.
 func (c *client) lease(ctx context.Context) {
 	id := c.serial.Add(1)
 	if _, err := c.ask(ctx, c.home, &pb.LeaseGrantRequest{ID: id, TTL: leaseTTL}); err != nil {
@@ -260,12 +261,13 @@ func checkLeasesExpired(ctx context.Context, m *member) error {
 	return err
 }
 
-// lock acquires the lock, and then writes the register a few times. Each value begins with a fencing
-// token, which is the revision at which the client's lock key was created, and so increases from one
-// owner to the next.
+// lock acquires the lock, and then writes a few values to the register key, which the lock guards. Each
+// value begins with a fencing token. The token is the revision at which the client's lock key was
+// created, so it increases from one owner to the next.
 //
-// Occasionally the client stalls until its lease has expired, as a real one might during a long garbage
-// collection. Each write is a transaction that requires the lock key to exist, so it must then fail.
+// Occasionally the client stalls until its lease has expired, as a real client might during a long garbage
+// collection. Each write is a transaction that requires the lock key to exist, so a write that follows
+// such a stall must fail.
 func (c *client) lock(ctx context.Context) {
 	id := c.serial.Add(1)
 	if _, err := c.ask(ctx, c.home, &pb.LeaseGrantRequest{ID: id, TTL: leaseTTL}); err != nil {
@@ -305,8 +307,9 @@ type nodeV2 struct {
 }
 
 // v2 sets a single key in the v2 store, or reads it with a quorum read. The model does not cover the v2
-// API, so the client checks the response itself. It must be newer than what any client had seen before
-// the request was sent, except that a read may return exactly the same version again.
+// API, so the client checks the response itself. The version in the response must be newer than any
+// version that a client had seen before the request was sent, except that a read may return the last
+// seen version again.
 func (c *client) v2(ctx context.Context) {
 	sleep(ctx, c.upTo(20*time.Millisecond))
 	method := http.MethodPut
@@ -326,7 +329,7 @@ func (c *client) v2(ctx context.Context) {
 		c.history.report(Violation{Rule: "v2", Member: c.home.Name, Detail: detail})
 		return
 	}
-	c.lastV2.CompareAndSwap(before, &got) // if another client got there first, its version serves as well
+	c.lastV2.CompareAndSwap(before, &got) // if another client stored a version first, that version is good enough
 }
 
 // sendV2 reads or sets the v2 key, and returns the key's version. It reports false if the request fails.

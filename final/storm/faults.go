@@ -31,8 +31,8 @@ type Fault struct {
 	Do func(context.Context, *Injection) (string, error)
 }
 
-// Faults lists all built-in faults. The slow-disk fault does nothing unless it runs on Linux, with strace
-// and permission to trace a process.
+// Faults lists all built-in faults. The slow-disk fault has an effect only on Linux, and only if strace is
+// installed and is permitted to trace a process.
 var Faults = []Fault{
 	{Name: "kill", Do: kill},
 	{Name: "pause", Do: pause},
@@ -48,7 +48,7 @@ var Faults = []Fault{
 	{Name: "empty-disk", Do: emptyDisk, Alone: true},
 }
 
-// An Injection holds the random choices for one use of a fault.
+// An Injection is a single occurrence of a [Fault]. It holds the random choices that were made for it.
 type Injection struct {
 	*storm
 	*rand.Rand
@@ -129,7 +129,8 @@ func (s *storm) leader(ctx context.Context) *member {
 	return nil
 }
 
-// hold waits for the duration of the fault, and returns a result for Fault.Do that includes it.
+// hold waits for the duration of the fault. It returns the result for [Fault.Do], which consists of the
+// affected members followed by that duration.
 func (in *Injection) hold(ctx context.Context, affected string) (string, error) {
 	sleep(ctx, in.duration)
 	return fmt.Sprintf("%s %.1fs", affected, in.duration.Seconds()), nil
@@ -145,13 +146,13 @@ func kill(ctx context.Context, in *Injection) (_ string, err error) {
 		victims = in.members
 	}
 	if len(victims) > 1 {
-		in.duration /= 4 // clients can do little in the meantime
+		in.duration /= 4 // keep the outage short, because clients can do little while it lasts
 	}
 
 	var killed []string
 	for _, m := range victims {
 		// If a member is down, either another fault has stopped it or it has exited on its own.
-		// Restarting it would hide the latter.
+		// Leave it alone, because restarting it would hide an unexpected exit.
 		if m.State() != localcluster.Running {
 			continue
 		}
@@ -175,7 +176,7 @@ func pause(ctx context.Context, in *Injection) (string, error) {
 	return in.hold(ctx, in.victim.Name)
 }
 
-// partition cuts all of a member's links, or sometimes only one of them.
+// partition cuts a member off from all of its peers, or sometimes from just one of them.
 func partition(ctx context.Context, in *Injection) (string, error) {
 	victim, other := in.victim.Name, in.other.Name
 	if in.IntN(3) == 0 {
@@ -235,8 +236,9 @@ func slowDisk(ctx context.Context, in *Injection) (string, error) {
 	return description, nil
 }
 
-// compact repeatedly compacts the store, close behind the newest revision. It never goes past the last
-// change in the history, because the checker could then no longer learn the events in between.
+// compact repeatedly compacts the store at a revision just below the newest one. It never compacts beyond
+// the last revision that the history has recorded, because the checker would then have no way to learn
+// the events of the revisions in between.
 func compact(ctx context.Context, in *Injection) (description string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
@@ -304,8 +306,8 @@ func rolling(ctx context.Context, in *Injection) (string, error) {
 			return "", err
 		}
 
-		// Move on even if the member does not become healthy. Another fault may be the reason, and
-		// otherwise awaitRecovery will report it.
+		// Move on even if the member does not become healthy. Another fault may be the cause. If the
+		// member stays unhealthy, awaitRecovery will report it at the end of the round.
 		waiting, cancel := context.WithTimeout(ctx, 5*time.Second)
 		_ = m.Healthy(waiting)
 		cancel()
@@ -314,7 +316,8 @@ func rolling(ctx context.Context, in *Injection) (string, error) {
 }
 
 // emptyDisk restarts a member without its data, as a service manager would after the disk was swapped.
-// The member has forgotten its votes and its log, and must do no harm until it is properly replaced.
+// The member has forgotten its votes and its log, but it must not harm the cluster. After a while,
+// emptyDisk replaces the member properly.
 func emptyDisk(ctx context.Context, in *Injection) (string, error) {
 	if len(in.members) < 3 {
 		return "", nil
@@ -350,8 +353,9 @@ func replace(ctx context.Context, in *Injection) (string, error) {
 	return in.victim.Name, err
 }
 
-// replaceStep takes the next step in replacing the victim, and returns nil once the new member is healthy.
-// A request that fails may still have taken effect, so it consults the member list to see what is left.
+// replaceStep takes the next step in replacing the member in.victim, and returns nil once the new member
+// is healthy. A request that fails may still have taken effect, so replaceStep consults the member list
+// to see which steps remain.
 func (in *Injection) replaceStep(ctx context.Context, oldID uint64) error {
 	victim := in.victim
 	client := stub.NewClusterClient(in.other.conn)
@@ -367,8 +371,8 @@ func (in *Injection) replaceStep(ctx context.Context, oldID uint64) error {
 	case list.Members[i].ID == oldID:
 		_, err = client.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: oldID})
 	case victim.State() != localcluster.Running:
-		// This can happen more than once, because a new member exits if it contacts a peer that has not
-		// heard of it yet.
+		// This case can be reached more than once, because a new member exits if it contacts a peer
+		// that does not know about the new member yet.
 		err = in.cluster.Join(victim.Member, ids.ID(list.Members[i].ID))
 	default:
 		return victim.Healthy(ctx)

@@ -24,7 +24,8 @@ type operation struct {
 	call, end time.Duration
 }
 
-// A change holds the events of one revision, as reported by whichever watch of all keys saw it first.
+// A change holds the events of one revision. The storm watches all keys at every member, and takes the
+// events from whichever of those watches reports the revision first.
 type change struct {
 	events []*mvccpb.Event
 	seen   time.Duration
@@ -42,11 +43,12 @@ type recorded struct {
 	operations []*operation
 	changes    []change // one for each revision since the previous round, in order
 	watches    []*watch
-	violations []Violation // the violations that were evident without the model
+	violations []Violation // the violations that were detected during the round, before the checker ran
 	compacted  int64       // the highest revision at which a compaction has been requested, in any round
 }
 
-// A history records the current round. It is safe for concurrent use.
+// A history records the requests, events and violations of the storm's current round. It is safe for
+// concurrent use.
 type history struct {
 	began time.Time
 
@@ -82,7 +84,8 @@ func (h *history) report(v Violation) {
 	h.locked(func() { h.violations = append(h.violations, v) })
 }
 
-// revisions returns the revision of the last compaction that was requested, and of the last change.
+// revisions returns the highest revision at which a compaction has been requested, and the revision of the
+// last recorded change.
 func (h *history) revisions() (compacted, head int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -90,8 +93,8 @@ func (h *history) revisions() (compacted, head int64) {
 }
 
 // addEvents records one response from a member's watch of all keys. Every member reports every revision,
-// but only the first report becomes a change. The checker later compares the others with the model, like
-// the responses of any other watch.
+// but only the first report of a revision is added to h.changes. The checker later compares the other
+// reports with the model, as it does the responses of any other watch.
 func (h *history) addEvents(member string, events []*mvccpb.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

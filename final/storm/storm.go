@@ -13,7 +13,7 @@
 //
 //	linearizable  each response is the one that chapter 1's model gives, in an order that agrees with real time
 //	once          every revision was created by exactly one request, or by the end of a lease
-//	watch         events are ordered, unique, complete and atomic, and progress notifications are true
+//	watch         events are ordered, unique, complete and atomic, and progress notifications are accurate
 //	lease         a lease does not end early, and does end once it is no longer renewed
 //	fencing       a key that is guarded by a lock is never written by an earlier owner after a later one
 //	v2            a quorum read in the v2 API returns the last acknowledged write
@@ -59,7 +59,8 @@ const recoveryTimeout = time.Minute
 
 // Config describes a storm.
 type Config struct {
-	// For is the time after which the current round becomes the last. There is always at least one.
+	// For is how long the storm runs. A round that has begun is always finished, and there is always
+	// at least one round.
 	For time.Duration
 
 	// Seed determines the faults and their timing. The members are real processes, so two storms with
@@ -114,8 +115,9 @@ type member struct {
 	conn *grpc.ClientConn
 }
 
-// Run runs a storm. The cluster must be healthy and empty, and nobody else may write to it. If ctx is
-// canceled, Run undoes the current faults and returns the verdict for the rounds that were completed.
+// Run runs a storm, which is a series of rounds in which clients use the cluster while faults are injected.
+// The cluster must be healthy and empty, and nobody else may write to it. If ctx is canceled, Run undoes
+// the current faults and returns the verdict for the rounds that were completed.
 func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict {
 	s := &storm{Config: cfg, cluster: cluster, history: newHistory()}
 	v := Verdict{Faults: map[string]int{}}
@@ -220,8 +222,9 @@ func (s *storm) runRound(ctx context.Context, number int) (faults []string, err 
 	return faults, errors.Join(err, s.awaitRecovery(ctx))
 }
 
-// awaitRecovery waits until all members work again and agree with each other. It records a violation
-// if they do not, and returns an error unless the only problem is a difference in their hashes.
+// awaitRecovery waits until all members work again and agree with each other. If they do not, it records
+// a violation and returns an error. The exception is a mismatch between the members' hashes, which is
+// recorded as a violation but is not an error.
 func (s *storm) awaitRecovery(ctx context.Context) error {
 	var revision int64 // the revision of the last put below
 
@@ -263,7 +266,8 @@ func (s *storm) awaitRecovery(ctx context.Context) error {
 var errNotRecovered = errors.New("the cluster has not recovered")
 
 // compareHashes checks that all members have the same history up to the given revision. Hashes are
-// comparable only once all members have applied the same compaction, so until then it can be retried.
+// comparable only once all members have applied the same compaction. Until then, compareHashes returns
+// an error that is not marked as permanent, so that the caller tries again.
 func (s *storm) compareHashes(ctx context.Context, revision int64) error {
 	membersByHash := map[uint32][]string{}
 	compacted := map[int64]bool{}
@@ -287,7 +291,8 @@ func (s *storm) compareHashes(ctx context.Context, revision int64) error {
 	return nil
 }
 
-// permanent wraps an error that will not go away, to stop eventually from retrying.
+// A permanent wraps an error that will not go away. The function [eventually] does not retry after such
+// an error.
 type permanent struct{ error }
 
 // eventually calls try until it succeeds or returns a permanent error. It gives up with the last error

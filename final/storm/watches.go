@@ -15,7 +15,7 @@ func (s *storm) watchAllKeys(ctx context.Context) (stop func()) {
 	var all []func(context.Context)
 	for _, m := range s.members {
 		all = append(all, func(ctx context.Context) {
-			// Resume where this member's last watch stopped, unless that may have been compacted.
+			// Resume where this member's last watch stopped, but skip revisions that may be compacted.
 			r := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 			h.locked(func() {
 				h.watched[m.Name] = max(h.watched[m.Name], h.compacted, 1)
@@ -31,8 +31,8 @@ func (s *storm) watchAllKeys(ctx context.Context) (stop func()) {
 	return repeat(ctx, all)
 }
 
-// watch briefly watches one key or all of the clients' keys. It starts at the current revision, in the
-// past or in the future, and occasionally requests a progress notification.
+// watch briefly watches one key or all of the clients' keys. The watch starts at the current revision, a
+// past revision or a future revision, and the client occasionally requests a progress notification.
 func (c *client) watch(ctx context.Context) {
 	r := &pb.WatchCreateRequest{Key: c.key(), PrevKv: c.oneIn(2)}
 	if c.oneIn(2) {
@@ -53,7 +53,7 @@ func (c *client) watch(ctx context.Context) {
 }
 
 // runWatch runs a watch until it fails or is canceled, and then adds it to the history. It calls
-// onResponse for each response, and requests a progress notification whenever that returns true.
+// onResponse for each response, and requests a progress notification whenever onResponse returns true.
 func (s *storm) runWatch(ctx context.Context, m *member, request *pb.WatchCreateRequest,
 	onResponse func(*pb.WatchResponse) (wantProgress bool),
 ) {

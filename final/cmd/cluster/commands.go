@@ -73,7 +73,7 @@ func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line strin
 	}
 }
 
-// executeAction executes a command that does something to a member, such as "k1".
+// executeAction executes a command that does something to a member, such as "k1", which kills member 1.
 func executeAction(ctx context.Context, c *localcluster.Cluster, s *screen, line string) {
 	action, name := parseAction(line)
 	if action != "" && name == "" {
@@ -128,8 +128,9 @@ func parseAction(line string) (action, name string) {
 	return letters[line[0]], name
 }
 
-// defaultMember returns the member to which an action applies if the user names none. For restart and heal
-// that is the first member that needs it, and otherwise the leader. It returns "" if there is no such member.
+// defaultMember returns the member to which an action applies if the user does not name one. For restart, that is
+// the first member that is not running, and for heal, the first member that is partitioned. For all other actions
+// it is the leader. defaultMember returns "" if there is no such member.
 func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) string {
 	if action != "restart" && action != "heal" {
 		awaitMajority(ctx, c)

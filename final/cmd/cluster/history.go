@@ -20,21 +20,21 @@ type moment struct {
 	Leader  string   `json:"leader"` // the leader that a connected majority follows, or ""
 	Term    uint64   `json:"term"`   // the leader's term
 	Members []member `json:"members"`
-	Looked  bool     `json:"looked"` // whether lookInside was called, which happens only while a page is open
-	Locked  bool     `json:"locked"` // whether the members refused, because authentication is enabled
+	Looked  bool     `json:"looked"` // whether lookInside was called, which happens only while a web page is open
+	Locked  bool     `json:"locked"` // whether a member withheld its internal state because authentication is enabled
 }
 
-// A member is the state of one member within a moment.
+// A member is the state of one member of the cluster at one point in time; see [moment].
 type member struct {
 	Name    string             `json:"name"`
 	State   localcluster.State `json:"state"`
 	Cut     bool               `json:"cut"`  // whether it is partitioned from the others
-	Role    string             `json:"role"` // a value of roles, or one of the constants below
+	Role    string             `json:"role"` // a Raft role, or one of the constants down, silent and leaderless
 	Term    uint64             `json:"term"`
 	Follows string             `json:"follows"` // the member that it believes is the leader
 	Commit  uint64             `json:"commit"`
 	Match   uint64             `json:"match"`  // its match index, according to the leader
-	Inside  *state             `json:"inside"` // nil if it has not reported its state
+	Inside  *state             `json:"inside"` // its internal state, or nil if it has not reported any
 
 	id ids.ID
 }
@@ -46,7 +46,8 @@ const (
 	leaderless = "leaderless" // a candidate or a follower without a leader; the status does not say which
 )
 
-// newMoment builds a moment from the members' statuses, which every etcd reports.
+// newMoment builds a [moment] from the members' Raft statuses. It uses only information that every implementation
+// of etcd reports.
 func newMoment(all []memberStatus, now time.Time) moment {
 	m := moment{At: now.UnixMilli()}
 	m.Leader, m.Term = leaderOf(connected(all))
@@ -84,8 +85,9 @@ func roleOf(a memberStatus) string {
 
 func (m member) responds() bool { return m.Role != down && m.Role != silent }
 
-// holders returns the names of the members that are known to have an entry. The entry must have been
-// committed, so that any member whose commit index has reached it must have it. An index of 0 has no holders.
+// holders returns the names of the members that are known to have the log entry with the given index and term.
+// The entry must be committed, because holders assumes that a member has the entry if its commit index is at
+// least index. If index is 0, holders returns nil.
 func (m moment) holders(index, term uint64) (names []string) {
 	if index == 0 {
 		return nil
@@ -130,8 +132,8 @@ func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	}
 }
 
-// getJSON fetches and decodes a URL. It returns a nil result if that fails. The HTTP status code is 0 if
-// there was no response at all.
+// getJSON fetches a URL and decodes the JSON response. The result is nil if either step fails. code is the HTTP
+// status code, or 0 if there was no response at all.
 func getJSON[T any](ctx context.Context, url string) (result *T, code int) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -155,12 +157,12 @@ func getJSON[T any](ctx context.Context, url string) (result *T, code int) {
 
 const (
 	historyLength = time.Minute
-	pageTimeout   = 2 * time.Second // a page counts as closed this long after its last request
+	pageTimeout   = 2 * time.Second // a web page is assumed to be closed if it has sent no request for this long
 	maxTraces     = 20
 )
 
-// A history holds the moments of the last minute, and the most recent traces. It is shared by all open
-// pages, and is safe for concurrent use.
+// A history holds the states of the cluster during the last minute, and the most recent request traces. It is
+// shared by all open web pages, and is safe for concurrent use.
 type history struct {
 	mu       sync.Mutex
 	moments  []moment // oldest first
@@ -178,8 +180,8 @@ func (h *history) addTrace(t requestTrace) {
 	}
 }
 
-// traceAt returns the trace of the request that was sent at the given time. If there is none, the result
-// has no hops.
+// traceAt returns the trace of the request that was sent at the given time. If there is no such trace, it
+// returns the zero requestTrace.
 func (h *history) traceAt(at int64) requestTrace {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -189,8 +191,8 @@ func (h *history) traceAt(at int64) requestTrace {
 	return requestTrace{}
 }
 
-// add records a moment, and drops those that are too old. A member that does not respond keeps the term
-// and the log that it last reported.
+// add records the state of the cluster at one moment, and drops the moments that are too old. For a member that
+// did not respond, it carries over the term and the log that the member last reported.
 func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -207,7 +209,8 @@ func (h *history) add(m moment) {
 	}
 }
 
-// read returns the moments, and notes that a page is open.
+// read returns the recorded states of the cluster, oldest first. It also notes that a web page is open; see
+// [history.isWanted].
 func (h *history) read(now time.Time) []moment {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -215,14 +218,16 @@ func (h *history) read(now time.Time) []moment {
 	return h.moments
 }
 
-// isWanted reports whether a page is open. If none is, the members are asked only for their status.
+// isWanted reports whether a web page is currently reading the history. While no page is, the members are asked
+// only for their status, and not for their logs and keys.
 func (h *history) isWanted(now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return now.Sub(h.lastRead) < pageTimeout
 }
 
-// momentAt returns the last moment at or before the given time, or the oldest one if they are all later.
+// momentAt returns the last moment at or before the given time. If all moments are later than that, it returns
+// the oldest.
 func momentAt(all []moment, at int64) moment {
 	for _, m := range slices.Backward(all) {
 		if m.At <= at {

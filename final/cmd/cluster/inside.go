@@ -23,14 +23,14 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// These are the paths of the handlers that inside returns.
+// These are the URL paths at which a member exposes its internals; see the function [inside].
 const (
 	statePath = etcdhttp.InsidePath + "state"
 	trailPath = etcdhttp.InsidePath + "trace"
 )
 
-// inside returns a handler that runs within a member, and exposes internals that etcd's APIs do not. It never
-// changes the member's state, and does no work between requests.
+// inside returns a handler that runs within a member, and exposes internals that are not available through etcd's
+// APIs. The handler never changes the member's state, and does no work between requests.
 func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
 	reader := &insideReader{server: s}
 	mux := http.NewServeMux()
@@ -39,15 +39,15 @@ func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
 	return mux
 }
 
-// These constants limit the duration of one trace, and its number of hops.
+// These constants limit how long one trace may last, and how many hops (steps of a request) it may report.
 const (
 	trailTime = 10 * time.Second
 	trailHops = 10_000
 )
 
-// trailHandler streams the hops of this member's requests, which are the steps that they take through the
-// server, as one line of JSON each. It continues until the client disconnects or a limit is reached. Hops
-// contain no keys or values.
+// trailHandler returns a handler that streams this member's hops, as one line of JSON each. A hop is one step
+// that a request takes through the server, and contains no keys or values. The stream continues until the client
+// disconnects or until trailTime or trailHops is reached.
 func trailHandler(r *trail.Recorder) http.Handler {
 	return etcdhttp.OnlyGET(func(w http.ResponseWriter, request *http.Request) {
 		hops, end, ok := r.Open(trailHops)
@@ -106,8 +106,8 @@ var roles = map[raft.StateType]string{
 	raft.StateLeader:       "leader",
 }
 
-// An insideReader collects a member's state. Entries and values can be megabytes long, so it reuses whatever
-// has not changed since the last call.
+// An insideReader collects a member's internal state. Log entries and values can be megabytes long, so it reuses
+// whatever has not changed since it last read the state.
 type insideReader struct {
 	server *etcdserver.EtcdServer
 	mu     sync.Mutex
@@ -122,7 +122,7 @@ func (r *insideReader) read(ctx context.Context) state {
 	storage := r.server.RaftStorage()
 	first, _ := storage.FirstIndex() // a MemoryStorage never fails
 
-	// Read the revision before the entries, so that they include the one that created this revision.
+	// Read the revision before the log, so that the entries include the entry that created the revision.
 	store := r.server.KV()
 	revision := store.Rev()
 	s := state{
@@ -150,12 +150,13 @@ func (r *insideReader) read(ctx context.Context) state {
 
 const maxEntries = 40
 
-// lastEntries summarizes the end of the log. It decodes only the entries that are not in known.
+// lastEntries summarizes the entries at the end of the log. It reuses the summaries in known, and decodes only
+// the remaining entries.
 func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 	first, _ := storage.FirstIndex()
 	last, _ := storage.LastIndex()
 	after := max(first-1, last-min(last, maxEntries))
-	saved, _ := storage.EntriesAfter(after) // empty if a compaction has just removed them
+	saved, _ := storage.EntriesAfter(after) // empty if a compaction has just removed those entries
 
 	entries := []entry{}
 	for _, e := range saved[max(0, len(saved)-maxEntries):] {
@@ -169,8 +170,8 @@ func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 	return entries
 }
 
-// explain describes what an entry does, and returns the keys that it may change. For most kinds of request
-// it gives only the name, so that it can never reveal a password or a token.
+// explain describes what a log entry does, and returns the keys that the entry may change. For most kinds of
+// request, the description is just the name of the kind, so that it can never reveal a password or a token.
 func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	if e.Type != raftpb.EntryNormal {
 		return "conf change", nil

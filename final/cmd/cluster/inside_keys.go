@@ -12,16 +12,16 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// These constants limit the work that a member does for one response.
+// These constants limit the work that a member does to report its keys for display.
 const (
 	maxKeys      = 8
 	maxRevisions = 8
 	leaseTimeout = 100 * time.Millisecond // a partitioned leader cannot answer questions about leases
 )
 
-// A keyspace is the recent history of a few keys, from the revision From through Revision.
+// A keyspace is the recent history of a few keys. It covers the revisions from From to Revision, inclusive.
 //
-// It is read from the store on demand. A watch would be simpler, but would add work to every write.
+// The history is read from the store on demand. A watch would be simpler, but would add work to every write.
 type keyspace struct {
 	From     int64 `json:"from"`
 	Revision int64 `json:"revision"`
@@ -69,8 +69,8 @@ func withTTLs(ctx context.Context, s *etcdserver.EtcdServer, keys []key) []key {
 	return keys
 }
 
-// newKeyspace returns the history of the keys that the given entries wrote. If there is room for more, it
-// adds the first keys in the store.
+// newKeyspace returns the recent history of the keys that the given log entries wrote. If there are fewer than
+// maxKeys such keys, it fills up the result with the first keys in the store.
 func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace {
 	// A read of the newest revision cannot fail.
 	first, _ := store.Range(interval.All(), mvcc.RangeOptions{Limit: maxKeys, KeysOnly: true})
@@ -97,10 +97,10 @@ func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace 
 	return space
 }
 
-// readKey returns every version and every deletion of a key, working backward from revision to from.
+// readKey returns the versions and deletions of a key, newest first, in the range of revisions [from, revision].
 func readKey(store mvcc.ReadView, name []byte, from, revision int64) key {
 	k := key{Name: printable(name)}
-	absent := false // whether the key was missing at the revision after at
+	absent := false // whether the key was missing at revision at+1
 	for at := revision; at >= from; at-- {
 		found, err := store.Range(interval.Point(name), mvcc.RangeOptions{Rev: at})
 		if err != nil { // the revision has just been compacted

@@ -22,7 +22,7 @@ const (
 	requestTimeout = 8 * time.Second
 )
 
-// request is a request as the user types it, in the terminal or on the live page.
+// A request is an etcd request as the user types it, in the terminal or in the browser.
 type request struct {
 	kind, key, value string
 }
@@ -122,8 +122,8 @@ func awaitMajority(ctx context.Context, c *localcluster.Cluster) *localcluster.M
 	return nil
 }
 
-// connectedLeader returns the leader that a connected majority follows, or nil if there is none. It also
-// returns the statuses on which that is based; see connected.
+// connectedLeader returns the leader that a majority of the members follows, not counting partitioned members,
+// or nil if there is no such leader. It also returns the statuses that it examined; see [connected].
 func connectedLeader(ctx context.Context, c *localcluster.Cluster) (*localcluster.Member, []memberStatus) {
 	all := connected(statuses(ctx, c))
 	leader, _ := leaderOf(all)
@@ -132,9 +132,9 @@ func connectedLeader(ctx context.Context, c *localcluster.Cluster) (*localcluste
 
 // watchKey prints the changes to a key, starting at revision next, until ctx is canceled.
 //
-// If the member that serves the watch exits, the client library moves to another one. A member that is merely
-// partitioned would keep the watch open and send nothing. WithRequireLeader makes it cancel the watch
-// instead, and watchKey then creates a new one.
+// If the member that serves the watch exits, the client library moves to another member. But a member that is
+// merely partitioned would keep the watch open and send nothing. WithRequireLeader makes such a member cancel
+// the watch instead, and watchKey then creates a new watch.
 func watchKey(ctx context.Context, c *localcluster.Cluster, s *screen, key string, next int64) {
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.Endpoints()})
 	if err != nil {

@@ -13,7 +13,8 @@
 // reports what happens, such as which member becomes the leader and whether writes are still possible.
 // When it exits, it stops all members, and removes their data unless -dir was given.
 //
-// The command also serves the companion (final/companion), whose live page shows the members in a browser.
+// The command also serves the book's companion web site (final/companion), whose live page shows the members
+// in a browser.
 //
 // Start reading with main.go. In the terminal, commands.go executes what the user types, keys.go sends
 // requests, trace.go follows a request through the members, and watch.go polls them for changes. They all
@@ -87,12 +88,13 @@ type options struct {
 
 const maxMembers = 9
 
-// emulatedVersion is the version that this command's own members report to clients. With
-// RejectOldCluster, the official client of etcd 3.7 rejects anything older than 3.6.
+// emulatedVersion is the version that this project's members report to clients. They need to claim a recent
+// version because the official client of etcd 3.7 rejects servers older than 3.6 if its RejectOldCluster
+// option is set.
 const emulatedVersion = "3.6.14"
 
-// parse defines the flags that the interactive command and the storm have in common, and then parses args.
-// port is the default for -port.
+// parse defines the flags that the interactive command and the storm subcommand have in common, and then
+// parses args. port is the default for -port.
 func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
 	o.use = map[int]string{}
 	fs.SetOutput(out)
@@ -158,9 +160,10 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	})
 }
 
-// withCluster starts a cluster, waits until it is healthy, and starts serving the live page with the handler
-// that web returns. It then calls use with the page's URL, and shuts everything down when use returns.
-// Changes in the cluster, such as a new leader, are announced on news, and everything else goes to s.
+// withCluster starts a cluster, waits until it is healthy, and serves the web page that shows it. The function
+// web creates the handler for that page's API. withCluster then calls the function use with the page's URL, and
+// shuts everything down when that call returns. Changes in the cluster, such as a new leader, are printed on
+// the screen news, and all other output is printed on the screen s.
 func withCluster(ctx context.Context, o options, s, news *screen,
 	web func(*localcluster.Cluster, *history) http.Handler,
 	use func(c *localcluster.Cluster, page string, hasSources bool),
@@ -206,7 +209,7 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 	return nil
 }
 
-// greet prints the address of the page and the list of commands.
+// greet prints the address of the web page and the list of commands.
 func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSources bool) {
 	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // to fit in 80 columns
 	s.show(fmt.Sprintf(welcome.In(s.in), help.In(s.in), endpoints, page))
@@ -219,7 +222,7 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	}
 }
 
-// startCluster starts the members. Calling clean removes their directory if it is a temporary one.
+// startCluster starts the members. The returned function clean removes their directory if it is temporary.
 func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), err error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -250,13 +253,14 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	return c, clean, nil
 }
 
-// memberCommand returns the command that starts the member with the given number. self is this program.
+// memberCommand returns the command that starts the member with the given number. self is the path of this
+// program's executable.
 func memberCommand(o options, self string, number int) []string {
 	if o.node != "" {
 		return []string{self, "node", o.node}
 	}
 	if program := o.use[number]; program != "" {
-		// These flags keep web pages from reading the member's data, although they can still write to it.
+		// These flags keep other web sites from reading the member's data, but not from writing to it.
 		// etcd 3.4.23 requires the origin to include a port.
 		return []string{program, "--cors=http://none.invalid:1", "--host-whitelist=127.0.0.1,localhost"}
 	}
@@ -264,7 +268,8 @@ func memberCommand(o options, self string, number int) []string {
 }
 
 // runMember is the main function of a member's process, and returns its exit status. withInside enables the
-// endpoints for the live page. It is false only in the benchmark that measures what they cost.
+// endpoints that expose the member's internals for display in a browser. It is false only in the benchmark
+// that measures the cost of those endpoints.
 func runMember(args []string, out io.Writer, withInside bool) int {
 	cfg := embed.NewConfig()
 	if err := cfg.FlagSet().Parse(args); err != nil {

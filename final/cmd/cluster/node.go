@@ -54,8 +54,9 @@ func nodeConfig(flags *embed.Config, program string) serve.Config {
 	return cfg
 }
 
-// nodeCommand returns the command for the value of -node. The value is either the path of a file, which may
-// contain spaces, or a command line, which may use double quotes and begin with environment variables.
+// nodeCommand returns the command to run for the value of the -node flag. The value is either a file path or a
+// command line. A path may contain spaces. A command line may use double quotes, and may begin with environment
+// variables.
 func nodeCommand(program string) *exec.Cmd {
 	_, errStat := os.Stat(program)
 	words, err := cmdline.Split(program)
@@ -70,8 +71,8 @@ func nodeCommand(program string) *exec.Cmd {
 	return cmd
 }
 
-// insideNode serves statePath for a student's node. Only the node knows what its entries contain, so the
-// state is limited to what its status and a serializable range reveal.
+// insideNode reports the internal state of a student's node, at the URL path statePath. Only the node knows what
+// its log entries contain, so the report is limited to the node's status and the result of a serializable read.
 func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 	status := s.NodeStatus()
 	entries := []entry{}
@@ -89,8 +90,9 @@ func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// nodeKeyspace returns the current values of a node's most recently written keys. A node cannot sort by
-// modification, so this looks only at its first few hundred keys. If the read fails, there are no keys.
+// nodeKeyspace returns the current values of a node's most recently written keys. A node cannot sort keys by
+// modification revision, so nodeKeyspace considers only the first few hundred keys. If the read fails, the
+// result has no keys.
 func nodeKeyspace(ctx context.Context, s *serve.Server) keyspace {
 	found, _ := s.Ask(ctx, node.Request{Op: "range", Key: "\x00", End: "\x00", Limit: 25 * maxKeys, Serializable: true})
 	slices.SortStableFunc(found.KVs, func(a, b node.KV) int { return cmp.Compare(b.Mod, a.Mod) })

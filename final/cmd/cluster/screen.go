@@ -32,7 +32,7 @@ const (
 	screenWidth = 79
 )
 
-// These are ANSI control sequences, and the parameters for style.
+// These are ANSI control sequences, followed by the codes that [screen.style] accepts.
 const (
 	clearLine = "\r\x1b[K"
 	lineUp    = "\x1b[A"
@@ -47,8 +47,8 @@ func newScreen(out io.Writer, o options) *screen {
 	return &screen{out: out, in: o.language, logs: o.verbose, color: color, lines: map[string][]string{}}
 }
 
-// isTerminal reports whether stream is a terminal that understands control sequences. The old Windows
-// console does not.
+// isTerminal reports whether stream is a terminal that understands ANSI control sequences. It returns false for
+// the old Windows console, which does not understand them.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
 	isOldConsole := runtime.GOOS == "windows" && os.Getenv("WT_SESSION") == ""
@@ -92,8 +92,8 @@ func (s *screen) allLogs() (text []byte) {
 	return text
 }
 
-// sayEnded reports that a member has exited on its own. The reason is usually at the end of its log, so it
-// prints that too, unless -v has already done so.
+// sayEnded reports that a member has exited on its own. The reason is usually at the end of the member's log,
+// so sayEnded prints the last few lines too, unless they have already been printed because of the -v flag.
 func (s *screen) sayEnded(name string) {
 	s.say(endedItself, name)
 	if !s.logs {
@@ -148,7 +148,8 @@ func (s *screen) showHint(text lang.Text) {
 	fmt.Fprint(s.out, s.hint)
 }
 
-// typed rewrites the line that the user has just entered without the hint, and prints a new prompt.
+// typed is called when the user has entered a line. It redraws that line without the prompt's hint, and prints a
+// new prompt below it.
 func (s *screen) typed(line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

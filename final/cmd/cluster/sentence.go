@@ -7,16 +7,16 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A sentence is the live page's description of a moment. The page shows its first three fields in order.
+// A sentence describes the state of the cluster in words. The web page shows Lead, Trouble and Why, in that order.
 type sentence struct {
 	Lead    string `json:"lead"`    // who the leader is
 	Trouble string `json:"trouble"` // the members that are unavailable, or ""
 	Why     string `json:"why"`     // what that means for the cluster
-	Walk    string `json:"walk"`    // the section number of the walk that explains it
+	Walk    string `json:"walk"`    // the number of the book's section that explains the situation
 }
 
-// describe describes a moment. If the page is following an entry, index and term identify it, and the
-// description may include what has become of it. Otherwise index is 0.
+// describe puts the state of the cluster into words. If the web page is showing a traced request, index and term
+// identify the request's log entry, and the description may say what has become of that entry. Otherwise index is 0.
 func describe(m moment, index, term uint64, in lang.Language) sentence {
 	say := func(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(in), args...) }
 	missing := slices.DeleteFunc(slices.Clone(m.Members), func(one member) bool { return one.responds() && !one.Cut })
@@ -77,7 +77,8 @@ func trouble(m moment, one member, in lang.Language) string {
 	return fmt.Sprintf(isCut.In(in), one.Name)
 }
 
-// A text that follows another one starts with a space in English, but not in Chinese.
+// These are the parts of a [sentence]. A part that follows another part starts with a space in English, but not in
+// Chinese.
 var (
 	leads      = lang.Text{EN: "%s leads term %d.", ZH: "%s是任期%d的Leader。"}
 	noneLeads  = lang.Text{EN: "There is no leader.", ZH: "現在沒有Leader。"}

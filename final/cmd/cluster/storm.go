@@ -28,7 +28,8 @@ const (
 	undecided
 )
 
-// runStorm implements the storm command, and returns its exit status.
+// runStorm implements the storm command, which injects random faults into a cluster and checks every response.
+// It returns the command's exit status.
 func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 	o, cfg, err := parseStorm(args, out)
 	if errors.Is(err, flag.ErrHelp) {
@@ -67,7 +68,7 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 	return status
 }
 
-// repeatCommand returns a command line that repeats a storm, given the arguments of that storm.
+// repeatCommand returns a command line that runs the storm command again with the same arguments and seed.
 func repeatCommand(args []string, seed uint64) string {
 	words := []string{"go run ./final/cmd/cluster storm"}
 	hasSeed := false
@@ -88,7 +89,7 @@ func repeatCommand(args []string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
-// notForNodes lists the faults and clients that need features which a student's node does not have.
+// notForNodes lists the storm's faults and clients that need features that a student's node does not have.
 var notForNodes = []string{"v2", "defrag", "transfer", "replace", "empty-disk"}
 
 // parseStorm parses the flags of the storm command.
@@ -126,7 +127,8 @@ func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err 
 	return o, cfg, err
 }
 
-// subsetFlag defines a flag whose value is a comma-separated subset of the names that list holds now.
+// subsetFlag defines a flag whose value is a comma-separated list of names, which it stores in *list. Only the
+// names that *list holds initially are allowed.
 func subsetFlag(fs *flag.FlagSet, name string, list *[]string) {
 	all := *list
 	choices := strings.Join(all, ",")
@@ -141,8 +143,8 @@ func subsetFlag(fs *flag.FlagSet, name string, list *[]string) {
 	})
 }
 
-// newReadOnlyWeb is like newWeb, but rejects all actions. The storm would report a write or a fault that
-// it did not cause as a violation.
+// newReadOnlyWeb is like newWeb, but rejects all actions. It is used during a storm, which would report a
+// violation if anyone else wrote a key or caused a fault.
 func newReadOnlyWeb(c *localcluster.Cluster, past *history) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /", newWeb(c, past))
@@ -152,8 +154,8 @@ func newReadOnlyWeb(c *localcluster.Cluster, past *history) http.Handler {
 	return mux
 }
 
-// reportVerdict prints the result of a storm, and returns the exit status. Unless the storm passed, it
-// also saves the evidence.
+// reportVerdict prints the result of a storm, and returns the exit status. If the storm did not pass, it also
+// saves the members' logs and a picture of the first violation, if any.
 func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 	var faults []string
 	for _, name := range slices.Sorted(maps.Keys(v.Faults)) {

@@ -7,8 +7,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// A strip is the timeline on the live page. It shows the history as one lane for each member, with a list of
-// events. All times are in milliseconds since 1970.
+// A strip is the timeline on the web page that shows the cluster. It has one lane (a row) for each member, and a
+// list of events. All times are in milliseconds since 1970.
 type strip struct {
 	From   int64   `json:"from"`
 	To     int64   `json:"to"`
@@ -16,11 +16,11 @@ type strip struct {
 	Events []event `json:"events"`
 }
 
-// A lane is the history of one member.
+// A lane is one row of the timeline, which shows the history of one member.
 type lane struct {
 	Name   string  `json:"name"`
 	Spans  []span  `json:"spans"`
-	Faults []int64 `json:"faults"` // the times at which it went down or was partitioned
+	Faults []int64 `json:"faults"` // the times at which the member went down or was partitioned
 }
 
 // A span is a period during which a member kept the same term and role.
@@ -63,7 +63,8 @@ func newStrip(all []moment, in lang.Language) strip {
 	return s
 }
 
-// extend extends the lane to the given time, and starts a new span if the member's term or role has changed.
+// extend extends a member's row of the timeline to the given time. It starts a new span if the member's term or
+// role has changed.
 func (l *lane) extend(m member, at int64) {
 	l.Name = m.Name
 	if n := len(l.Spans); n > 0 {
@@ -76,7 +77,8 @@ func (l *lane) extend(m member, at int64) {
 	l.Spans = append(l.Spans, span{From: at, To: at, Term: m.Term, Role: m.Role})
 }
 
-// happened describes what happened to a member between two moments. It returns the zero Text if nothing did.
+// happened describes what happened to a member between two moments, such as being killed or reconnected. It
+// returns the zero Text if nothing happened.
 func happened(before, now member) (what lang.Text, isFault bool) {
 	switch {
 	case now.State != before.State:

@@ -21,8 +21,8 @@ import (
 
 const (
 	traceTimeout = 8 * time.Second
-	quietTime    = 300 * time.Millisecond // a trace is complete when no hop has arrived for this long
-	callNumber   = 1                      // marks the hops that belong to the traced request
+	quietTime    = 300 * time.Millisecond // a trace is complete when no new step has been reported for this long
+	callNumber   = 1                      // marks the steps (hops) that belong to the traced request
 )
 
 // trace implements the trace command. typed is the request to trace, such as "put a 1".
@@ -46,18 +46,20 @@ func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string
 type requestTrace struct {
 	typed    string    // the request as the user typed it
 	hops     []hop.Hop // the steps that it took, beginning in the client
-	untraced []string  // the members that were running, but did not report their hops
+	untraced []string  // the members that were running but did not report their steps
 }
 
-// at returns the time at which the request was sent, in milliseconds since 1970. The live page uses it to
+// at returns the time at which the request was sent, in milliseconds since 1970. The web page uses this time to
 // identify the trace.
 func (t requestTrace) at() int64 { return t.hops[0].At.UnixMilli() }
 
-// following is held while a request is being traced, because a member reports its hops to only one reader.
+// following is locked while a request is being traced, because a member can stream its trace to only one reader
+// at a time.
 var following sync.Mutex
 
 // follow sends a request, and traces it through all members that support tracing. It sends the request to the
-// leader if that is one of them. Its errors are messages for the user, in the given language.
+// leader if the leader supports tracing, and otherwise to another member that does. Its errors are messages for
+// the user, in the given language.
 func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (t requestTrace, err error) {
 	req, err := parseRequest(typed, in)
 	if err != nil {
@@ -87,7 +89,7 @@ func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, type
 	return requestTrace{typed: printable([]byte(typed)), hops: hops.complete(), untraced: untraced}, nil
 }
 
-// A collector gathers the hops from the client and from all members.
+// A collector gathers hops, which are the steps that a request takes, from the client and from all members.
 type collector struct {
 	mu   sync.Mutex
 	hops []hop.Hop
@@ -99,12 +101,13 @@ func (c *collector) add(hops ...hop.Hop) {
 	c.hops = append(c.hops, hops...)
 }
 
-// traceClient gives up on a member that does not start to respond. There is no timeout for the body, which
-// streams until its context is canceled.
+// traceClient is the HTTP client that reads traces from the members. It gives up on a member that does not send
+// a response header in time. There is no timeout for the body, which streams until its context is canceled.
 var traceClient = http.Client{Transport: &http.Transport{ResponseHeaderTimeout: statusTimeout, DisableKeepAlives: true}}
 
-// listenToAll starts collecting the hops of every member that is running and connected. It returns one of the
-// members that report hops, preferably the leader, or nil if none does. It also names those that do not.
+// listenToAll starts collecting hops (the steps of requests) from every member that is running and connected.
+// target is a member that reports its hops, preferably the leader, or nil if there is no such member. untraced
+// lists the members that failed to report theirs.
 func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster, reading *sync.WaitGroup,
 ) (target *localcluster.Member, untraced []string) {
 	leader, _ := connectedLeader(ctx, cluster)
@@ -121,8 +124,8 @@ func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Clust
 	return target, untraced
 }
 
-// listen collects a member's hops in the background until ctx is canceled. By the time it returns, the member
-// has begun to record them.
+// listen collects a member's hops (the steps of requests) in the background until ctx is canceled. When listen
+// returns without an error, the member has already begun to record hops.
 func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading *sync.WaitGroup) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
 	if err != nil {
@@ -151,7 +154,7 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 	return nil
 }
 
-// send sends a request to a member, and collects the hops within the client.
+// send sends a request to a member, and collects the steps that the request takes within the client library.
 func (c *collector) send(ctx context.Context, m *localcluster.Member, req request) error {
 	recorder := &trail.Recorder{Member: "client"}
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.ClientURL}, Hop: recorder.Hook})
@@ -172,8 +175,8 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, req reques
 	return err
 }
 
-// complete waits until no more hops of the traced request arrive, and then returns them. A slow follower may
-// still be working on the request after the client has its response.
+// complete waits until no more steps of the traced request arrive, and then returns all of its steps. It has to
+// wait because a slow follower may still be working on the request after the client has received its response.
 func (c *collector) complete() []hop.Hop {
 	previous := -1
 	for {

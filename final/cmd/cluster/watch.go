@@ -16,7 +16,7 @@ const (
 )
 
 // watch polls the members until ctx is canceled. It announces changes on the screen, such as a new leader or
-// a member that has exited, and adds each poll to the history for the live page.
+// a member that has exited, and adds the result of each poll to the history that the web page shows.
 func watch(ctx context.Context, c *localcluster.Cluster, s *screen, past *history) {
 	seen := newChanges(s)
 	ticker := time.NewTicker(watchPoll)
@@ -66,8 +66,9 @@ func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 	return responses
 }
 
-// connected returns a copy of the statuses in which those of partitioned members are blank. They would be
-// misleading, because a leader and its followers notice a partition only after an election timeout.
+// connected returns a copy of the statuses, with the Raft status of each partitioned member cleared. Those
+// statuses would be misleading, because a leader and its followers notice a partition only after an election
+// timeout.
 func connected(all []memberStatus) []memberStatus {
 	all = slices.Clone(all)
 	for i, a := range all {
@@ -78,7 +79,8 @@ func connected(all []memberStatus) []memberStatus {
 	return all
 }
 
-// changes compares each poll with the previous ones, and announces every change once.
+// changes tracks the state of the cluster from one poll of the members to the next, and announces each change on
+// the screen once.
 type changes struct {
 	screen   *screen
 	leader   string // the current leader, or "" if there is none
@@ -87,8 +89,8 @@ type changes struct {
 	reported bool      // whether the lack of a leader has been announced
 
 	// These maps are indexed by member name.
-	ended  map[string]bool // whether it has exited on its own
-	silent map[string]bool // whether it has been away, and its return has not been announced yet
+	ended  map[string]bool // whether the member has exited on its own
+	silent map[string]bool // whether the member has been unavailable, and its return has not been announced yet
 	pids   map[string]int
 }
 
@@ -128,7 +130,8 @@ func (c *changes) reportLeader(leader string, term uint64, now time.Time) {
 	c.since = now
 }
 
-// updateMember announces that a member has exited or is back.
+// updateMember announces on the screen that a member has exited on its own or has rejoined the cluster, if either
+// has happened since the last poll.
 func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	if old := c.pids[a.name]; old != a.pid && old != 0 { // it may have restarted between two polls
 		c.silent[a.name] = true

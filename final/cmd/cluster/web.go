@@ -16,8 +16,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// servePages starts the companion, and returns its URL. The members handler is served through the companion,
-// which protects it from requests by other web sites. If the default port is taken, any free one is used.
+// servePages starts serving the companion web site, and returns its URL. The handler members is served as part
+// of that site, which protects it from requests by other web sites. If the default port is taken, servePages uses
+// any free port.
 func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {
@@ -28,8 +29,8 @@ func servePages(o options, project fs.FS, members http.Handler) (url string, sto
 	return companion.Serve(0, pages)
 }
 
-// web serves the HTTP API that the live page and scripts use. Messages are in the language given by the query
-// parameter lang, or else in English.
+// web serves the HTTP API for inspecting and controlling the cluster, which is used by the web page and by shell
+// scripts. Messages are in the language given by the query parameter lang, or in English by default.
 type web struct {
 	cluster *localcluster.Cluster
 	past    *history
@@ -54,7 +55,7 @@ func (h web) status(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, status(r.Context(), h.cluster))
 }
 
-// act performs an action on a member.
+// act performs the action that the URL names, such as kill or restart, on a member.
 func (h web) act(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if h.cluster.Member(name) == nil {
@@ -70,17 +71,17 @@ func (h web) act(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, result.In(languageOf(r))+"\n", name)
 }
 
-// A view holds everything that the live page draws, except for the trace of a request.
+// A view holds everything that the web page draws for one point in time, except for the trace of a request.
 type view struct {
 	moment
 	Sentence sentence `json:"sentence"`
-	Holders  []string `json:"holders"` // the members that have the traced request's entry
+	Holders  []string `json:"holders"` // the members that have the traced request's log entry
 	Strip    strip    `json:"strip"`
 }
 
-// moment responds with the view at the time given by the parameter "at", or with the newest one. The parameter
-// "way" identifies the trace that the page is showing. The response comes from the history alone, so more open
-// pages do not mean more work for the members.
+// moment responds with a [view] of the cluster at the time given by the query parameter "at", or with the newest
+// view if that parameter is missing. The parameter "way" identifies the trace that the page is showing. The
+// response is built from the history alone, so opening more pages does not cause more work for the members.
 func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	all := h.past.read(time.Now())
 	if len(all) == 0 {
@@ -104,7 +105,8 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 
 const maxRequestBytes = 1000
 
-// follow traces the request in the body, such as "put a 1". It responds with the time that identifies the trace.
+// follow sends and traces the etcd request in the HTTP body, such as "put a 1". It responds with the time at which
+// that request was sent, which identifies the trace.
 func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequestBytes))
@@ -122,15 +124,15 @@ func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	respond(w, t.at())
 }
 
-// A waterfall is the live page's diagram of a traced request.
+// A waterfall is the diagram in which the web page shows the steps of a traced request over time.
 type waterfall struct {
 	trail.Timeline
 	At    int64  `json:"at"`
 	Typed string `json:"typed"`
 }
 
-// waterfall responds with the diagram of an earlier trace. It is separate from follow, so that reloading the
-// page does not send the request again.
+// waterfall responds with the diagram of a request that was traced earlier. It is separate from [web.follow], so
+// that reloading the page does not send the request again.
 func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	t := h.past.traceAt(timeOf(r, "way"))
@@ -162,7 +164,7 @@ func timeOf(r *http.Request, parameter string) int64 {
 }
 
 func languageOf(r *http.Request) (in lang.Language) {
-	_ = in.Set(r.URL.Query().Get("lang")) // after an error, the language is still English
+	_ = in.Set(r.URL.Query().Get("lang")) // if the language is missing or unknown, the result is English
 	return in
 }
 

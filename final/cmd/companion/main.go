@@ -1,4 +1,5 @@
-// Command companion serves the walks, the code and the pictures to a browser, without starting a cluster.
+// Command companion serves the book's walks (guided tours of the code), the code itself and animated pictures
+// to a browser, without starting a cluster.
 //
 //	go run ./final/cmd/companion -open          open the pages in a browser
 //	go run ./final/cmd/companion -open FILE…    play a recorded failure, or the traces of one run, in the playground
@@ -63,7 +64,7 @@ func run(root string, port int, open bool, l lang.Language, files []string) erro
 		if err != nil {
 			return err
 		}
-		if port == companion.DefaultPort { // another companion may be showing the walks there
+		if port == companion.DefaultPort { // another instance of this command may be using the default port
 			port = 0
 		}
 	}

@@ -1,5 +1,5 @@
-// Package browser tests the companion in a real browser, driven by chromedp. It uses
-// chromium-headless-shell or chromium from PATH. It is a module of its own, so that the
+// Package browser tests the companion web site in a real browser, driven by chromedp. It uses
+// chromium-headless-shell or chromium from PATH. It is a separate module, so that the rest of the
 // project's tests need no browser. Run go test in this folder.
 //
 // Each test opens a tab, does what a reader would do, and waits for what the reader should see, without ever

@@ -1,12 +1,13 @@
-// Package playground runs Raft for the companion's pictures. It normally runs in the server. On a static site it runs
-// in the browser instead, compiled to WebAssembly (see the folder wasm).
+// Package playground runs Raft for the animated pictures of the companion web site. It normally runs in the server.
+// On a static site it runs in the browser instead, compiled to WebAssembly (see the wasm folder).
 //
 // The package keeps no state. A URL's query describes a run completely, and because the simulator is deterministic,
 // the run can simply be executed again for each request. The query has these parameters:
 //
 //	scene=figure8                                 starts from one of chapter 2's scenes
 //	engine=raft&nodes=5&prevote=1&checkquorum=1   starts a new cluster instead
-//	do=80 crash 1,95 restart 1                    the reader's actions, each after that many moves; see scenario.Act
+//	do=80 crash 1,95 restart 1                    the reader's actions; here, node 1 crashes after 80 moves
+//	                                              and restarts after 95 (see scenario.Act)
 package playground
 
 import (
@@ -26,11 +27,11 @@ import (
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 )
 
-// A Run is a recording in the form that static/raftrun.js expects.
+// A Run is a recording of a simulated Raft cluster, in the form that static/raftrun.js expects.
 type Run struct {
 	record.Recording
-	Texts []string `json:"texts"` // Recording.Texts in one language; filled in by JSON
-	Fixed bool     `json:"fixed"` // whether it was read from a file, so that the reader cannot change it
+	Texts []string `json:"texts"` // Recording.Texts in one language; filled in by the JSON method
+	Fixed bool     `json:"fixed"` // whether the run was read from a file, so that the reader cannot change it
 }
 
 // JSON encodes the run with its texts in the given language.

@@ -18,8 +18,8 @@ import (
 
 var pageURL = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`)
 
-// recordCluster runs final/cmd/cluster, puts it through a short story, and saves its responses. The static site's
-// live page replays them.
+// recordCluster runs final/cmd/cluster, takes it through a short scenario in which the leader fails, and saves its
+// responses. A static site has no cluster to show, so it replays those responses instead.
 func (s site) recordCluster() error {
 	cluster := s.goCommand("run", "./final/cmd/cluster", "-port", "0", "-lang", "en")
 	stdin, err := cluster.StdinPipe()
@@ -55,11 +55,11 @@ func (s site) recordCluster() error {
 	return nil
 }
 
-// A recorder sends the same requests as the live page, and keeps the responses. After the first error, it sends no
-// more requests.
+// A recorder sends the same HTTP requests as the web page that shows a running cluster, and keeps the responses. After
+// the first error, it sends no more requests.
 type recorder struct {
-	page    string // the URL of the cluster's companion
-	traceID string // identifies the request that the page shows
+	page    string // the URL of the web site that the cluster command serves
+	traceID string // identifies the traced request that the page shows
 	views   map[lang.Language][]json.RawMessage
 	err     error
 }
@@ -67,7 +67,8 @@ type recorder struct {
 // keep records err, unless there has been an error already.
 func (r *recorder) keep(err error) { r.err = cmp.Or(r.err, err) }
 
-// A view has the fields that the recorder needs from the type of the same name in final/cmd/cluster.
+// A view describes the cluster at one point in time. It is a subset of the type of the same name in final/cmd/cluster,
+// with only the fields that the recorder needs.
 type view struct {
 	Leader  string
 	Looked  bool
@@ -85,7 +86,7 @@ func (r *recorder) play() {
 		r.traceID = strings.TrimSpace(string(r.send("POST", "follow", lang.English, request)))
 	}
 
-	// The cluster looks inside its members only once a page is open, so discard the views from before that.
+	// The command collects the members' logs and keys only while a page is open, so discard the views without them.
 	r.recordUntil(1, func(v view) bool { return v.Looked })
 	clear(r.views)
 
@@ -101,8 +102,8 @@ func (r *recorder) play() {
 	r.recordUntil(4, haveSameCommit)
 }
 
-// recordUntil records a view every half second, until count of them have satisfied the condition. It returns the
-// last one.
+// recordUntil records a view of the cluster every half second, until count of those views have satisfied the
+// condition. It returns the last view.
 func (r *recorder) recordUntil(count int, condition func(view) bool) (v view) {
 	for tries := 0; count > 0 && r.err == nil; tries++ {
 		time.Sleep(500 * time.Millisecond)

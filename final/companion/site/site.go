@@ -1,9 +1,10 @@
-// Package site writes the companion as static files, which any web server can serve under any path.
+// Package site writes the companion web site as static files, which any web server can serve under any path.
 //
 // It requests every URL from the companion's own handler, saves the response, and makes its links relative
 // (site.go). Requests that a page would normally send to the server later are handled in the browser, by
-// static/site.js. That takes two more files. One is Raft compiled to WebAssembly, so that the reader can still
-// interfere with a run (wasm.go). The other is a recording of a real cluster, for the live page (cluster.go).
+// static/site.js. That script needs two more files. One is Raft compiled to WebAssembly, so that the reader can still
+// intervene in a run (wasm.go). The other is a recording of a real cluster, for the page that normally shows a running
+// cluster (cluster.go).
 package site
 
 import (
@@ -34,9 +35,9 @@ type site struct {
 	pages http.Handler
 }
 
-// Write writes the site for the project that contains the folder root to dir, which must be new or empty. The site's
-// front page redirects to the language first. Write needs the go command and takes about a minute, during which it
-// reports its steps to progress.
+// Write writes the static site to dir, which must be new or empty. root is any folder within the project, and first is
+// the language to which the site's front page redirects. Write needs the go command and takes about a minute. It
+// prints a line to progress at each step.
 func Write(dir, root string, first lang.Language, progress io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if len(entries) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
@@ -64,15 +65,15 @@ func Write(dir, root string, first lang.Language, progress io.Writer) error {
 	return s.recordCluster()
 }
 
-// addressesOf returns every URL that the companion might serve, without the language at the start. The companion will
-// refuse some of them, such as the files of a data directory.
+// addressesOf returns every URL that the companion might serve, without the language prefix. The companion will refuse
+// to serve some of these URLs, such as those of the files in a member's data directory.
 func addressesOf(project fs.FS) []string {
 	all := []string{"", "playground", "live", "index.json"}
 	for _, scene := range scenario.Scenes() {
 		all = append(all, "run.json?scene="+scene.Name)
 	}
 
-	// A recorded scene is named after its chapter and its file, except that chapter 2's have no prefix.
+	// A recorded scene is named after its chapter and its file, except in chapter 2, where the chapter is left out.
 	sceneOf := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "")
 	recordings, _ := fs.Glob(project, "*/book/recordings/*.json") // the pattern is well-formed
 	for _, file := range recordings {
@@ -176,12 +177,12 @@ func FileOf(address *url.URL) string {
 	return name + ".html"
 }
 
-// link matches an attribute that refers to another page or file of the site. It cannot match within text or code,
-// where quotation marks are escaped.
+// link matches an HTML attribute that refers to another page or file of the site. It cannot match within a page's text
+// or code listings, because quotation marks are escaped there.
 var link = regexp.MustCompile(` (href|src)="([^"#?:][^":]*)"`)
 
-// relink rewrites the links in a page that was served at address, so that they lead from the page's file to the files
-// of their targets.
+// relink rewrites the links in a page that was served at address and will be saved as file. Each link becomes a
+// relative path from that file to the file in which the link's target is saved.
 func relink(page []byte, address *url.URL, file string) []byte {
 	return link.ReplaceAllFunc(page, func(attribute []byte) []byte {
 		name, value, _ := strings.Cut(string(attribute), "=")

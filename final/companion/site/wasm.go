@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// buildRaft adds playground/wasm to the site, along with the script that Go provides for running WebAssembly.
+// buildRaft compiles playground/wasm, which runs Raft in the browser, and adds it to the site. It also adds the script
+// that Go provides for running WebAssembly.
 func (s site) buildRaft() error {
 	built, err := filepath.Abs(filepath.Join(s.dir, "raft.wasm"))
 	if err != nil {
@@ -42,7 +43,8 @@ func (s site) buildRaft() error {
 	return s.save("static/wasm_exec.js", script)
 }
 
-// compress returns data in gzip format. It ignores errors, because the level is valid and a buffer never fails.
+// compress returns data in gzip format. It ignores errors, because the compression level is valid and writing to a
+// buffer never fails.
 func compress(data []byte) []byte {
 	var buf bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&buf, gzip.BestCompression)

@@ -1,5 +1,5 @@
-// Package cmdline reads the command line that starts a student's node. It is separate from package
-// node so that the labs program can use it without linking the model and the disk code.
+// Package cmdline parses the command line that starts a student's node. It is separate from package
+// node so that the labs program can use it without linking in that package's dependencies.
 package cmdline
 
 import (
@@ -17,7 +17,7 @@ func Split(line string) ([]string, error) {
 }
 
 // CutVariables separates the environment variables at the start of a command, such as
-// GOMAXPROCS=1, from the program and its arguments. The last word is never taken for a variable.
+// GOMAXPROCS=1, from the program and its arguments. The last word is never treated as a variable.
 func CutVariables(words []string) (variables, command []string) {
 	n := 0
 	for n < len(words)-1 && strings.Contains(words[n], "=") {

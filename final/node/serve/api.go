@@ -24,8 +24,8 @@ import (
 	"insideetcd/final/node"
 )
 
-// api implements the gRPC methods that the stages of the course cover. All other methods return the
-// status Unimplemented.
+// api implements the gRPC methods of etcd that the course "Build your own etcd" covers. All other methods
+// return the status Unimplemented.
 type api struct {
 	*Server
 	self *clientv3.Client // connected to this member, for the Lock service
@@ -96,7 +96,8 @@ func (t *translator) rejectIf(condition bool, feature string) {
 	}
 }
 
-// text converts a key or a value to a string. JSON cannot carry arbitrary bytes, so it must be UTF-8.
+// text converts a key or a value to a string. It records an error unless the bytes are valid UTF-8,
+// because JSON cannot carry arbitrary bytes.
 func (t *translator) text(bytes []byte) string {
 	t.rejectIf(!utf8.Valid(bytes), "keys and values that are not UTF-8")
 	return string(bytes)
@@ -137,7 +138,7 @@ func (t *translator) rangeRequest(m *pb.RangeRequest) node.Request {
 		Serializable: m.Serializable,
 	}
 	if m.Limit > 0 {
-		r.Limit = min(m.Limit, 1<<31) + 1 // the extra key tells rangeResponse whether there are more
+		r.Limit = min(m.Limit, 1<<31) + 1 // ask for one extra key, so that rangeResponse can tell if there are more
 	}
 
 	descending := m.SortOrder == pb.RangeRequest_DESCEND
@@ -193,7 +194,7 @@ func (t *translator) operations(ops []*pb.RequestOp) (all []node.Request) {
 	return all
 }
 
-// execute translates a request to the KV service, and has the cluster execute it.
+// execute translates a request of etcd's KV service to the node's protocol, and has the cluster execute it.
 func (a *api) execute(ctx context.Context, message any) (node.Response, error) {
 	var t translator
 	r := t.request(message)
@@ -341,8 +342,8 @@ func (a *api) LeaseKeepAlive(stream stub.Lease_LeaseKeepAliveServer) error {
 	}
 }
 
-// Lock implements the Lock service as chapter 8 does, by running the client library's mutex against
-// this member. etcdctl does not call it, because it runs that mutex itself.
+// Lock implements the Lock service in the same way as chapter 8, by running the client library's mutex
+// against this member. etcdctl does not call this method, because it runs the mutex on the client side.
 func (a *api) Lock(ctx context.Context, m *v3lockpb.LockRequest) (*v3lockpb.LockResponse, error) {
 	session, err := concurrency.NewSession(a.self,
 		concurrency.WithLease(clientv3.LeaseID(m.Lease)),
@@ -363,7 +364,8 @@ func (a *api) Unlock(ctx context.Context, m *v3lockpb.UnlockRequest) (*v3lockpb.
 	return &v3lockpb.UnlockResponse{Header: a.header(r.Revision)}, err
 }
 
-// HashKV returns a hash of all keys as they were at one revision. etcd's hash also covers their history.
+// HashKV returns a hash of all keys as they were at one revision. Unlike etcd's hash, it does not cover
+// the keys' earlier versions.
 func (a *api) HashKV(ctx context.Context, m *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	all := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: m.Revision, Serializable: true}
 	r, err := a.execute(ctx, all)
@@ -395,11 +397,12 @@ func (a *api) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberList
 	for _, m := range a.Members {
 		list.Members = append(list.Members, &pb.Member{ID: uint64(m.ID), Name: m.Name, PeerURLs: []string{m.PeerURL}})
 	}
-	list.Members[a.id-1].ClientURLs = []string{"http://" + a.ClientAddr} // a member knows only its own
+	list.Members[a.id-1].ClientURLs = []string{"http://" + a.ClientAddr} // a member knows only its own client URL
 	return list, nil
 }
 
-// clientHandler serves the few HTTP endpoints that package localcluster and the live page rely on.
+// clientHandler returns the handler for the plain HTTP endpoints on the client port. It serves only those
+// that package localcluster and the browser's live view of the cluster rely on.
 func (s *Server) clientHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/health", func(w http.ResponseWriter, r *http.Request) {

@@ -12,9 +12,10 @@ import (
 	"insideetcd/final/node"
 )
 
-// fromHeader names the member that sent a request, as it does in etcd. The proxies of package
-// localcluster use it to decide which link a connection belongs to. Requiring it also keeps web pages
-// out, because a browser does not send a custom header to another site without that site's consent.
+// fromHeader is the HTTP header that identifies the member that sent a request, as it does in etcd. The
+// proxies of package localcluster use it to tell which two members a connection links. Requiring the header
+// also keeps web pages out, because a browser does not send a custom header to another site without that
+// site's consent.
 const fromHeader = "X-Server-From"
 
 var peerClient = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
@@ -29,8 +30,8 @@ func (s *Server) post(ctx context.Context, url string, body io.Reader) (*http.Re
 	return peerClient.Do(request)
 }
 
-// stream sends messages to a peer until ctx is canceled. The messages travel as the lines of a single
-// endless HTTP request, which stream starts again whenever it fails.
+// stream sends messages to a peer until ctx is canceled. Each message is one line in the body of a single
+// endless HTTP request. Whenever that request fails, stream starts a new one.
 func (s *Server) stream(ctx context.Context, to Member, messages chan []byte) {
 	for ctx.Err() == nil {
 		// Drop the messages that piled up while the peer was unreachable. They are out of date.
@@ -84,7 +85,7 @@ func (s *Server) forward(ctx context.Context, to Member, r node.Request) (respon
 	return response, err
 }
 
-// servePeer handles the requests that other members send with stream and forward.
+// servePeer handles the requests from other members, which are sent by [Server.stream] and [Server.forward].
 func (s *Server) servePeer(w http.ResponseWriter, r *http.Request) {
 	sender := 1 + slices.IndexFunc(s.Members, func(m Member) bool { return m.ID.String() == r.Header.Get(fromHeader) })
 	if sender == 0 {
@@ -103,7 +104,7 @@ func (s *Server) servePeer(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 
-	// After an error the reply is empty, which makes forward fail.
+	// After an error, leave the reply empty, so that the sender's call to Server.forward fails.
 	var request node.Request
 	if body.Decode(&request) != nil {
 		return

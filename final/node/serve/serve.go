@@ -6,9 +6,9 @@
 //	other members ─ HTTP ─ peers.go ───┘                      └─ a timer
 //
 // Everything that requires consensus is up to the node. Whatever can be derived from the node's
-// responses is done here, to spare the student the work. That includes forwarding requests to the
-// leader, the Lock service, hashes, reads of keys without their values, and the filters and previous
-// values of watches.
+// responses is done here, to spare the student the work. This package forwards requests to the leader,
+// implements the Lock service, computes hashes, handles keys-only reads, and applies the watch options
+// for filters and previous values.
 package serve
 
 import (
@@ -40,13 +40,14 @@ type Config struct {
 	// ClientAddr and PeerAddr are the addresses to listen on, in the form host:port.
 	ClientAddr, PeerAddr string
 
-	// Members lists all members, including this one. Nodes know them by their position, starting at 1.
+	// Members lists all members, including this one. A node's ID is its position in this list, starting at 1.
 	Members []Member
 
 	Tick          time.Duration // the time between two ticks
 	ElectionTicks int           // the election timeout, in ticks
 
-	// Inside, if not nil, handles HTTP requests for InsidePath on the client port.
+	// Inside, if not nil, handles HTTP requests for the path InsidePath on the client port. It lets the
+	// caller expose the member's internal state.
 	Inside     func(*Server, http.ResponseWriter, *http.Request)
 	InsidePath string
 }
@@ -76,21 +77,25 @@ type Server struct {
 	idle []*session // sessions that no write is using; guarded by mu
 }
 
-// An input is an event for the node. If the event is a request, its responses go to the channel,
-// which is closed if it overflows. That can happen only to a watch whose client is too slow.
+// An input is an event for the node. If the event is a request, the node's responses are sent on the
+// responses channel. The channel is closed if it overflows, which can happen only for a watch whose client
+// is too slow.
 type input struct {
 	node.Event
 	responses chan node.Response
 }
 
 // A session is what the node sees as a client. The node needs a client ID and a serial number to
-// recognize a repeated write. etcd's clients have neither, so each write borrows a session.
+// recognize a repeated write. Requests in etcd's API carry neither, so each write borrows a session from
+// the Server.
 type session struct{ client, serial int64 }
 
-// queueLength is the capacity of the inbox, of each peer's outbox, and of each watch's responses.
+// queueLength is the capacity of the channels that hold the node's events, the messages to each peer, and
+// the responses to each watch.
 const queueLength = 4096
 
-// limits are far more generous than the judge's, because a real cluster can hold a lot of data.
+// limits restricts what the node may do for one event. The limits are far more generous than those in the
+// simulator of labs/internal/judge, because a real cluster can hold a lot of data.
 var limits = node.Limits{Time: time.Minute, Bytes: 1 << 30, Effects: 1 << 20}
 
 // Run runs a member until ctx is canceled, in which case it returns nil. It returns an error if the
@@ -177,7 +182,7 @@ func (s *Server) startEvent(files map[string][]byte) *node.Start {
 		Seed:            int64(rand.Int32()),
 		ElectionTicks:   s.ElectionTicks,
 		HeartbeatTicks:  1,
-		TicksPerSecond:  int(time.Second/s.Tick) + 1, // one extra, because a lease may end a tick early
+		TicksPerSecond:  int(time.Second/s.Tick) + 1, // one extra, because a lease could otherwise end a tick early
 		MaxEntries:      64,
 		SnapshotEntries: 1000,
 		Files:           files,
@@ -218,8 +223,8 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 	return err
 }
 
-// sync completes the oldest pending sync, and notifies the node. It first delivers the events that are
-// already queued, so that the node can cover all of their writes with its next sync.
+// sync completes the oldest pending disk sync, and notifies the node. It first delivers the events that
+// are already queued, so that the node's next sync can cover the writes for all of those events at once.
 func (s *Server) sync() error {
 	for range len(s.inbox) {
 		if err := s.turn(<-s.inbox); err != nil {
@@ -234,7 +239,8 @@ func (s *Server) sync() error {
 	return s.turn(input{Event: node.Event{Synced: &id}})
 }
 
-// turn sends one event to the node, and carries out the effects.
+// turn sends one event to the node, and carries out the effects that the node asks for in return, such as
+// sending messages and writing files.
 func (s *Server) turn(in input) error {
 	switch {
 	case in.Request != nil:
@@ -284,7 +290,8 @@ func (s *Server) respond(r node.Response) {
 			delete(s.waiting, r.ID)
 		}
 	default:
-		// Discard all further responses, but keep the ID so that turn passes on the cancellation.
+		// Discard all further responses, but keep the ID so that Server.turn still tells the node when
+		// the request is canceled.
 		close(in.responses)
 		s.waiting[r.ID] = input{}
 	}
@@ -294,7 +301,7 @@ func (s *Server) respond(r node.Response) {
 func (s *Server) NodeStatus() node.Status { return *s.status.Load() }
 
 // submit queues a request for the node, and returns a channel of the given capacity for the responses.
-// The caller must cancel ctx when it no longer wants any.
+// The caller must cancel ctx when it no longer wants responses.
 func (s *Server) submit(ctx context.Context, r node.Request, capacity int) <-chan node.Response {
 	r.ID = int(s.lastRequestID.Add(1))
 	in := input{Event: node.Event{Request: &r}, responses: make(chan node.Response, capacity)}
@@ -321,8 +328,9 @@ func (s *Server) Ask(ctx context.Context, r node.Request) (node.Response, error)
 	}
 }
 
-// do has the cluster execute a request. It tries this member's node and then the leader, and repeats
-// that until it gets a result or runs out of time. Its errors are ready to be returned to a gRPC client.
+// do has the cluster execute a request. It sends the request to this member's node, and forwards it to the
+// leader if the node answers that it is not the leader. It retries until it gets a result or runs out of
+// time. Its errors can be returned to a gRPC client as they are.
 func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second+2*s.electionTimeout())
 	defer cancel()
@@ -366,6 +374,6 @@ func (s *Server) returnSession(session *session) {
 	s.idle = append(s.idle, session)
 }
 
-// newID returns a random ID for a session or a lease. It is below 2^53, so that it survives in
-// languages that represent all numbers as floating point.
+// newID returns a random ID for a session or a lease. The ID is below 2^53, so that it can be represented
+// exactly in languages that store all numbers as floating point.
 func newID() int64 { return 1 + rand.Int64N(1<<53-1) }

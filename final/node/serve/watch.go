@@ -87,7 +87,7 @@ func (s *watchStream) reportProgress() {
 	for _, w := range s.watches {
 		through = min(through, w.through)
 	}
-	_ = s.stream.Send(&pb.WatchResponse{Header: s.header(through), WatchId: -1}) // see sendLocked
+	_ = s.stream.Send(&pb.WatchResponse{Header: s.header(through), WatchId: -1}) // a failure ends the stream
 }
 
 // create starts a watch. It waits for the node's first response before it returns, because a client
@@ -124,7 +124,8 @@ func (s *watchStream) create(ctx context.Context, w *watch) {
 	}
 }
 
-// follow relays the node's responses to a watch, beginning with first, until the watch is canceled.
+// follow relays the node's responses for the watch w to the client, until the watch is canceled. It begins
+// with the response first, which the caller has already received.
 func (s *watchStream) follow(ctx context.Context, w *watch, first node.Response, responses <-chan node.Response) {
 	s.relay(ctx, w, first)
 	for {
@@ -141,7 +142,8 @@ func (s *watchStream) follow(ctx context.Context, w *watch, first node.Response,
 	}
 }
 
-// relay translates one of the node's responses, and sends it if it has events or ends the watch.
+// relay translates one of the node's responses to etcd's API. It sends the result to the client only if the
+// result contains events or cancels the watch.
 func (s *watchStream) relay(ctx context.Context, w *watch, r node.Response) {
 	response := &pb.WatchResponse{Header: s.header(r.Revision), Canceled: r.Error != ""}
 	if r.Error == node.Compacted {
@@ -185,8 +187,8 @@ func (s *watchStream) event(ctx context.Context, w *watch, kv node.KV) *mvccpb.E
 	return e
 }
 
-// sendLocked sends a response unless the watch has ended, and ends the watch if the response says so.
-// The caller must hold s.mu.
+// sendLocked sends a response to the client, unless the watch has already ended. If the response is marked
+// as Canceled, sendLocked then ends the watch. The caller must hold s.mu.
 func (s *watchStream) sendLocked(w *watch, response *pb.WatchResponse) {
 	if s.watches[w.id] == nil || s.stream == nil {
 		return

@@ -25,7 +25,7 @@ func main() {
 
 func play(query, language string) ([]byte, error) {
 	var l lang.Language
-	_ = l.Set(language)                // after an error, the language is still English
+	_ = l.Set(language)                // if the language is unknown, l remains English
 	values, _ := url.ParseQuery(query) // like net/http, use whatever could be parsed
 	run, err := playground.Play(values)
 	if err != nil {
