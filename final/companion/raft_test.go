@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -38,8 +39,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 		for _, written := range w.Cues {
 			at := fmt.Sprint(w.File(), ":", written.Line)
 			found, err := c.findCue(w, written)
-			require.NoError(t, err, at)
-			if isFrames(found.Scene) {
+			if !assert.NoError(t, err, at) || isFrames(found.Scene) {
 				continue
 			}
 			run, err := c.run(url.Values{"scene": {found.Scene}})

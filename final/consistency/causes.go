@@ -67,7 +67,7 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	switch {
 	case isClaimed:
 		after = c.verify(claim, c.head)
-		if after != nil && events != nil && c.TrustWatch && !c.produced(after, events) {
+		if after != nil && events != nil && c.WatchIsComplete && !c.produced(after, events) {
 			want := eventsAt(after, next, allKeys)
 			c.report(claim.blame(Linearizable, nil), lostWrite, next, claim.Source, want, events)
 			after = nil
@@ -79,7 +79,9 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 		if after == nil {
 			c.report(noCause, unexplainedEvents, next, seen, events)
 		}
-	case !c.TrustWatch && !c.HasLeasedKeys(): // otherwise, wait for events that may explain the revision
+	case c.WatchIsComplete || c.HasLeasedKeys():
+		return nil // events that explain the revision may still arrive
+	default:
 		c.report(noCause, unexplained, next, seen)
 	}
 
@@ -97,8 +99,12 @@ func (c *Checker) findCause(events []*mvccpb.Event, seen time.Duration) *model.S
 	first := events[0]
 	isServerKey := c.ServerPrefix != "" && strings.HasPrefix(string(first.Kv.Key), c.ServerPrefix)
 
+	// An unclaimed deletion of a leased key is taken to be the end of its lease, so clients must not delete
+	// such keys themselves. If the events are wrong in any other way, the check of the watch reports it.
 	if id := c.leaseEndedBy(first); id != 0 {
-		if !isServerKey { // the server may delete its own key while the lease is still alive
+		// The server may delete its own key while the lease is still alive, so that is never too early.
+		// The model then revokes the lease only to remove the key, which must be the lease's only one.
+		if !isServerKey {
 			c.lease(id).end = sighting{revision: c.head + 1, at: seen}
 			c.verifyPromise(id)
 		}

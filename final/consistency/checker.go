@@ -29,10 +29,10 @@ type Config struct {
 	// revision each request executes, and does not rely on the revision in the response.
 	Sequential bool
 
-	// TrustWatch is true if AddChange receives the events of every revision. In that case, a write
-	// counts as lost if the events of its revision contradict it. If TrustWatch is false, the events
-	// are used only to find out when leases end.
-	TrustWatch bool
+	// WatchIsComplete is true if AddChange receives the events of every revision. In that case, a write
+	// counts as lost if the events of its revision contradict it. Otherwise the events are used only
+	// to explain the revisions that no write claims, such as the end of a lease.
+	WatchIsComplete bool
 
 	// ServerPrefix, if not empty, is the prefix of the keys that the server writes on its own, as its
 	// Lock service does. Changes to these keys do not need a request to explain them.
@@ -53,7 +53,8 @@ type Checker struct {
 	unanswered []unanswered              // in the order in which they were sent
 	leases     map[int64]*lease
 
-	// Reads and batches of watch events wait here until head reaches their revision.
+	// Operations that claim no revision, which are mostly reads, and batches of watch events wait here
+	// until head reaches their revision.
 	reads   []Operation
 	batches []Batch
 
@@ -71,7 +72,10 @@ type Operation struct {
 	Floor int64         // the highest revision that any client had seen when the request was sent
 
 	Revision int64 // the revision in the response
-	Changed  bool  // whether the response says that the request created that revision
+
+	// Changed is true if the response says that the request created that revision. It is never true for
+	// a lease revocation, whose response does not say whether any keys were deleted.
+	Changed bool
 }
 
 // New returns a checker for a cluster that is at revision 1.
@@ -100,7 +104,7 @@ func (c *Checker) Store() *model.Store { return c.stores[c.head] }
 func (c *Checker) Add(op Operation) {
 	executedAt := op.Revision
 	if op.Changed {
-		executedAt--
+		executedAt-- // a write that creates revision N executes on the state at N-1
 	}
 	read, _ := op.Request.(*pb.RangeRequest)
 	rival, isClaimed := c.claims[op.Revision]

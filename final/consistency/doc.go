@@ -30,9 +30,10 @@
 //  5. A watch receives exactly the events that the model produces for its keys.
 //
 // Responses do not arrive in the order of their revisions, so a read at revision 7 may have to wait
-// for the write that created revision 6. The caller therefore adds what it learns in any order, and
-// calls [Checker.Advance] to check as much as possible. Package judge calls it after every response,
-// and package storm after every round of faults.
+// for the write that created revision 6. The checker therefore works in two steps. For each response,
+// the caller passes the operation to [Checker.Add] and its revision to [Checker.See]. Later, it calls
+// [Checker.Advance] to check as much as possible. Package judge does so after every response, and
+// package storm after every round of faults.
 //
 // Read checker.go (rules 1 and 2) first, then causes.go (rule 3), leases.go and watches.go.
 // sightings.go records when each revision was first seen, and violation.go defines the reports.

@@ -50,6 +50,7 @@ func (c *Checker) HasLeasedKeys() bool {
 // called both when the lease ends and after each grant or renewal, because a faulty cluster may
 // acknowledge a renewal after the lease has ended.
 func (c *Checker) verifyPromise(id int64) {
+	// The lease ended too early if its end was seen before both the promised time and any revocation.
 	l := c.lease(id)
 	if l.end.revision != 0 && l.end.at < min(l.promised, l.revoked) {
 		v := Violation{Rule: Lease, Revision: l.end.revision}

@@ -32,7 +32,8 @@ type Violation struct {
 // model, and compares every response and every watch event with that model. The checker's job is to
 // translate what a round has recorded into that package's terms. It checks only two things itself: that
 // an earlier owner of the lock never writes after a later one (see checkFencing), and that a watch is
-// canceled by a compaction only for a valid reason.
+// canceled by a compaction only for a valid reason. Some further checks need no model, and are made
+// elsewhere while the storm runs. See [client.v2] and [storm.awaitRecovery], for example.
 type checker struct {
 	*consistency.Checker
 	token int64       // the last fencing token that a lock owner wrote; see client.lock
@@ -46,7 +47,7 @@ const (
 )
 
 func newChecker() *checker {
-	config := consistency.Config{Compare: compareResponse, Show: show, TrustWatch: true, ServerPrefix: lockName}
+	config := consistency.Config{Compare: compareResponse, Show: show, WatchIsComplete: true, ServerPrefix: lockName}
 	return &checker{Checker: consistency.New(config)}
 }
 
@@ -159,15 +160,15 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 		}
 
 		// A compaction may cancel a watch only if the storm really requested that compaction, and only
-		// if it removed a revision that the watch still needs.
-		canceledAt := response.CompactRevision
-		isWronglyCanceled := canceledAt != 0 && (canceledAt > compacted || canceledAt <= next)
+		// if it removed a revision that the watch still needs. A compaction keeps its own revision.
+		compactRev := response.CompactRevision
+		isWronglyCanceled := compactRev != 0 && (compactRev > compacted || compactRev <= next)
 
 		switch {
 		case isWronglyCanceled:
 			v := Violation{Rule: consistency.Watch, Member: w.member, revision: next}
 			c.report(v, "the watch {%v} needs revision %d, but was canceled by a compaction at %d",
-				w.request, next, canceledAt)
+				w.request, next, compactRev)
 		case response.Created && next == 0: // with no start revision, a watch begins after the header's revision
 			next = through + 1
 		case !response.Created && !response.Canceled:
