@@ -6,7 +6,7 @@ import (
 )
 
 // A bearer attaches an authentication token to every call on a connection. A single call can override
-// the token by using withToken.
+// the token by using a context from [withToken].
 type bearer struct {
 	mu    sync.Mutex
 	token string
@@ -14,7 +14,8 @@ type bearer struct {
 
 type tokenKey struct{}
 
-// withToken returns a context that makes calls send the given token, or no token if it is empty.
+// withToken returns a context whose gRPC calls send the given authentication token instead of the
+// connection's default token. If the given token is empty, the calls send no token.
 func withToken(ctx context.Context, token string) context.Context {
 	return context.WithValue(ctx, tokenKey{}, token)
 }

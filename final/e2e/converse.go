@@ -17,11 +17,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A conversation is an exchange that lasts for several steps, either with a program that keeps running
-// (such as "etcdctl watch") or over a gRPC stream. Its functions hide the difference between the two.
+// A conversation is an exchange that lasts for several steps of a test script, either with a program
+// that keeps running (such as "etcdctl watch") or over a gRPC stream. Its function fields give both
+// kinds the same interface.
 //
-// Output is not recorded until a step asks for it. If a script depends on something having been
-// received, it must therefore receive it before making further changes.
+// Output is not recorded until a step asks for it. If a script needs some output to have arrived before
+// it makes further changes, it must therefore ask for that output first.
 type conversation struct {
 	name      string
 	items     <-chan item             // delivers the output, and is closed when it ends
@@ -29,7 +30,7 @@ type conversation struct {
 	close     func() error            // closes the input
 	kill      func()                  // ends the conversation immediately; safe to call again
 	interrupt func() error            // sends Ctrl-C to a program; nil for a stream
-	status    func() string           // describes how it ended; valid once items is closed
+	status    func() string           // returns the exit or gRPC status; valid once items is closed
 }
 
 // An item is one line of a program's output, or one message from a stream.
@@ -38,8 +39,8 @@ type item struct {
 	message proto.Message // nil for a line
 }
 
-// next waits for the next item. If the conversation has ended, ok is false and the item's text is the
-// final status.
+// next waits for the next line or message of output. If the program or stream has ended, ok is false
+// and the returned item's text holds the exit code or gRPC status.
 func (c *conversation) next(ctx context.Context) (it item, ok bool, err error) {
 	select {
 	case it, ok = <-c.items:
@@ -52,8 +53,8 @@ func (c *conversation) next(ctx context.Context) (it item, ok bool, err error) {
 	}
 }
 
-// recv returns the text of the next n items. If the conversation ends first, it returns the items that
-// there were, followed by the final status.
+// recv returns the text of the next n lines or messages. If the program or stream ends before then, recv
+// returns the output received so far, followed by the exit code or gRPC status.
 func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	var b strings.Builder
 	for range n {
@@ -69,7 +70,8 @@ func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	return b.String(), nil
 }
 
-// finish closes the input, and returns all remaining output followed by the final status.
+// finish closes the input of the program or stream, and returns all remaining output followed by the
+// exit code or gRPC status.
 func (c *conversation) finish(ctx context.Context) (string, error) {
 	if err := c.close(); err != nil {
 		return "", err
@@ -77,8 +79,8 @@ func (c *conversation) finish(ctx context.Context) (string, error) {
 	return c.recv(ctx, math.MaxInt)
 }
 
-// startProgram starts cmd and returns a conversation that exchanges lines with it. The program's
-// standard error is held back and reported as part of the final status.
+// startProgram starts cmd and returns a [conversation] for writing lines to the program and reading its
+// output. The program's standard error is buffered and reported at the end, along with its exit code.
 func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -128,7 +130,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	}, nil
 }
 
-// readLines sends each line of r to the channel, until r ends or stopped is closed.
+// readLines sends each line of r to the channel, until r is exhausted or the stopped channel is closed.
 func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	reader := bufio.NewReader(r)
 	for {
@@ -164,8 +166,8 @@ func exitLines(cmd *exec.Cmd, stderr string) string {
 	return wholeLines(b.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode())
 }
 
-// conversationStep executes a step that works on a named conversation. The text is the rest of the
-// line after the name.
+// conversationStep executes a script step, such as "send" or "recv", that operates on a named program or
+// stream (see [conversation]). The text is the part of the script's line that follows the name.
 func (r *run) conversationStep(ctx context.Context, step Step, text string) (string, error) {
 	if step.Verb == "open" {
 		return "", r.open(step.Name, step, text)
@@ -208,7 +210,8 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 	return c.recv(ctx, n)
 }
 
-// open starts the conversation that command describes, and registers it under name.
+// open starts the program or gRPC stream that command describes, and registers it under the given name
+// so that later steps can refer to it.
 func (r *run) open(name string, step Step, command string) error {
 	if r.conversations[name] != nil {
 		return fmt.Errorf("%q is already open", name)
@@ -233,8 +236,8 @@ func (r *run) startConversation(step Step, command string) (*conversation, error
 	return startProgram(program, cmd)
 }
 
-// until runs a program that would never exit on its own. It sends the program all of input, and kills
-// it once it has printed step.Count lines.
+// until implements the script's "until" step, which runs a program that would never exit on its own. It
+// writes the input to the program, waits for step.Count lines of output, and then kills the program.
 func (r *run) until(ctx context.Context, step Step, command, input string) (string, error) {
 	c, err := r.startConversation(step, command)
 	if err != nil {
@@ -250,7 +253,7 @@ func (r *run) until(ctx context.Context, step Step, command, input string) (stri
 	return c.recv(ctx, step.Count)
 }
 
-// endConversations kills any conversations that the script has left open.
+// endConversations kills any programs and streams that the script has left open.
 func (r *run) endConversations() {
 	for _, c := range r.conversations {
 		c.kill()

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// A Difference is one row of DIFFERS.md, which describes an intentional difference from etcd 3.4.
+// A Difference describes one way in which this project intentionally differs from etcd 3.4. It
+// corresponds to a table row in DIFFERS.md.
 type Difference struct {
 	ID   string // the name by which scenarios refer to the row
 	Why  string
@@ -49,9 +50,9 @@ func Reasons(rows []Difference) map[string]string {
 	return reasons
 }
 
-// WithoutTest checks that each row is covered either by a scenario or by the test that it names, but
-// not by both, and that no ID is repeated. It returns a message for each problem. The marked map holds
-// the IDs that scenarios use, and top is the project's root directory.
+// WithoutTest checks that every row of DIFFERS.md is tested, either by a scenario or by the Go test that
+// the row names, but not by both. It also checks that no ID is repeated. It returns a message for each
+// problem. The marked map holds the IDs that scenarios refer to, and top is the project's root directory.
 func WithoutTest(rows []Difference, marked map[string]bool, top string) (lines []string) {
 	seen := map[string]bool{}
 	for _, row := range rows {

@@ -13,9 +13,9 @@
 // All four transcripts must be the same. A scenario that never calls etcdctl, or that needs no
 // server, runs in only two combinations.
 //
-// Some output, such as IDs, ports, times and sizes, differs between any two servers. Masks replace it
-// with placeholders before the comparison. There are few of them, and each is named and tested,
-// because a mask that hid too much (a revision, for example) could hide a bug.
+// Some output, such as IDs, ports, times and sizes, differs between any two servers. Masks replace such
+// output with placeholders before the comparison. There are only a few masks, and each is named and
+// tested, because a mask that hid too much (a revision, for example) could hide a bug.
 //
 // Where this project differs from etcd on purpose, the step is marked with "differs: ID", and
 // DIFFERS.md gives the reason under that ID. A marked step is required to differ, so the list of

@@ -30,7 +30,7 @@ const stepTimeout = 30 * time.Second
 // A Transcript is the output of one run of a scenario, with one entry per step.
 type Transcript []Entry
 
-// An Entry holds the output of one step, after masking.
+// An Entry holds the output of one step, with run-specific values replaced by placeholders (see [Mask]).
 type Entry struct {
 	Step   Step
 	Output string
@@ -40,8 +40,8 @@ type Entry struct {
 // programs to use, and all files are created under tmp. Run returns the transcript and the server's
 // log.
 //
-// A command that fails is simply recorded in the transcript. Run returns an error only if the run
-// itself went wrong, because the server did not start or exited, or a command could not be executed.
+// A command that fails is simply recorded in the transcript. Run returns an error only if the scenario
+// could not be completed: the server failed to start, the server exited, or a command could not be run.
 func Run(s Scenario, etcd, etcdctl, tmp string) (t Transcript, log string, err error) {
 	server, err := NewServer(etcd, tmp, Options{Flags: s.ServerFlags, FixedIdentity: s.FixedIdentity})
 	if err != nil {
@@ -86,7 +86,7 @@ type run struct {
 	api           string // the value of ETCDCTL_API
 	mask          *Mask
 	dir           string
-	leases        []string                 // hexadecimal IDs of the leases so far, for $LEASE1, $LEASE2, …
+	leases        []string                 // hexadecimal IDs of the leases seen so far, for $LEASE1, $LEASE2, …
 	conversations map[string]*conversation // the open conversations, by name
 }
 
@@ -187,7 +187,8 @@ func (r *run) program(ctx context.Context, step Step, rest, input string) (strin
 	return wholeLines(stdout.String()) + exitLines(cmd, stderr.String()), nil
 }
 
-// command prepares to run program, which must be etcdctl, curl or sh, with the arguments in rest.
+// command returns an unstarted command that runs program with the arguments in the string rest. The
+// program must be etcdctl, curl or sh.
 func (r *run) command(ctx context.Context, program string, env []string, rest string) (*exec.Cmd, error) {
 	words := []string{"-c", rest}
 	if program != "sh" {
@@ -230,7 +231,7 @@ func (r *run) endpoint() string {
 	return r.server.ClientAddr
 }
 
-// metrics fetches the server's metrics and describes the named ones (see pickMetrics).
+// metrics fetches the server's /metrics page and summarizes the named metrics with [pickMetrics].
 func (r *run) metrics(ctx context.Context, names []string) (string, error) {
 	exposition, err := r.exposition(ctx)
 	if err != nil {
@@ -279,8 +280,9 @@ func (r *run) exposition(ctx context.Context) (string, error) {
 	return string(body), nil
 }
 
-// pickMetrics returns a line for each name that gives the metric's type, or "absent" if exposition
-// does not contain it. If a name ends with "=", the metric's samples follow in sorted order.
+// pickMetrics summarizes the named metrics, given the text of a /metrics page. For each name, it returns
+// a line with the metric's type, or with "absent" if the page lacks that metric. If a name ends with "=",
+// the metric's samples follow in sorted order.
 func pickMetrics(exposition string, names []string) string {
 	var b strings.Builder
 	for _, name := range names {
@@ -315,7 +317,8 @@ var (
 )
 
 // learnLeases looks for new lease IDs in the output of a step. Each server chooses different IDs, so
-// they are masked from now on, and the script refers to them as $LEASE1, $LEASE2 and so on.
+// from then on the transcript shows a placeholder for each one. The script can refer to the IDs as
+// $LEASE1, $LEASE2 and so on.
 func (r *run) learnLeases(step Step, text string) {
 	if !grantsLease.MatchString(step.Rest) {
 		return
@@ -328,7 +331,7 @@ func (r *run) learnLeases(step Step, text string) {
 		}
 	}
 	for _, m := range leaseID.FindAllStringSubmatch(text, -1) {
-		// A small ID was chosen by the script, so it is the same everywhere.
+		// Skip small IDs. They were chosen by the script, so they are the same on every server.
 		if id, err := strconv.ParseUint(m[1]+m[2], 10, 64); err == nil && id>>32 != 0 {
 			ids = append(ids, id)
 		}

@@ -20,7 +20,7 @@ import (
 
 // callGRPC makes a unary call, given in the form "SERVICE/METHOD REQUEST" with the request in protobuf's
 // text format. It returns the status code, followed by either the error message or the fields of the
-// response. The error is non-nil only if the call itself is malformed.
+// response. It returns a non-nil error only if the call string is malformed.
 func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (string, error) {
 	name, text, _ := strings.Cut(call, " ")
 	method, err := findMethod(name)

@@ -9,14 +9,16 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// Judge compares the transcripts of a scenario in all its combinations, and returns a message for each
-// violation of these rules:
+// Judge compares the transcripts that a scenario produced with each combination of etcdctl and server.
+// A step can carry a mark, which says that our server or our etcdctl is meant to differ from Debian's.
+// The reasons map holds the explanation for each mark. Judge returns a message for each violation of
+// these rules:
 //
-//	J1  Swapping Debian's server or etcdctl for ours does not change the output of a step, unless
+//	J1  Replacing Debian's server or etcdctl with ours does not change the output of a step, unless
 //	    the step is marked for that program.
-//	J2  If a step is marked, the swap does change its output, and reasons has an entry for the mark.
+//	J2  If a step is marked, the replacement does change its output, and the mark has a reason.
 //	J3  Each output contains the text that the script requires.
-//	J4  Something is left of every transcript after masking.
+//	J4  Every transcript contains more than just placeholders and success statuses.
 func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) []string {
 	for combo, t := range played {
 		if len(t) != len(s.Steps) {
@@ -44,7 +46,8 @@ func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) [
 	return complaints
 }
 
-// A judgment compares the outputs of one step in all combinations, and collects the violations.
+// A judgment compares the outputs of one step in all combinations of etcdctl and server, and collects
+// the violations of the rules listed at [Judge].
 type judgment struct {
 	step       Step
 	outputs    map[Combo]string
@@ -56,7 +59,9 @@ func (j *judgment) complain(rule, format string, args ...any) {
 	j.complaints = append(j.complaints, where+fmt.Sprintf(format, args...))
 }
 
-// compare checks rules J1 and J2 along one axis. The mark is the step's mark for that axis, if any.
+// compare checks rules J1 and J2 of [Judge] for the program that axis selects, either the server or
+// etcdctl. If mark is empty, our version of that program must give the same output as Debian's.
+// Otherwise, mark is the ID of a row in DIFFERS.md, and the outputs must differ.
 func (j *judgment) compare(axis Axis, mark string, reasons map[string]string) {
 	all := pairs(j.outputs, axis)
 	same := func(p [2]Combo) bool { return j.outputs[p[0]] == j.outputs[p[1]] }
@@ -76,7 +81,8 @@ func (j *judgment) compare(axis Axis, mark string, reasons map[string]string) {
 	}
 }
 
-// checkRequiredText checks rule J3.
+// checkRequiredText checks that each output contains the text that the script requires for this step
+// (rule J3 of [Judge]).
 func (j *judgment) checkRequiredText() {
 	for _, combo := range inOrder(j.outputs) {
 		want := slices.Clone(j.step.Want)
@@ -111,8 +117,8 @@ func allShowSomething(played map[Combo]Transcript) bool {
 	return true
 }
 
-// showsSomething reports whether a transcript contains anything besides the placeholders left by masks
-// and the lines that report success.
+// showsSomething reports whether a transcript contains any text other than the placeholders inserted by
+// a [Mask] and the status lines "[exit 0]" and "[OK]".
 func showsSomething(t Transcript) bool {
 	for _, entry := range t {
 		rest := maskName.ReplaceAllString(entry.Output, "")
@@ -133,7 +139,8 @@ func (t Transcript) String() string {
 	return b.String()
 }
 
-// Diff returns a unified diff from the reference transcript to other, which it labels with name.
+// Diff returns a unified diff between two transcripts. It labels the first one "reference" and the
+// second one with the given name.
 func Diff(reference, other Transcript, name string) string {
 	text, err := difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
 		A:        difflib.SplitLines(reference.String()),

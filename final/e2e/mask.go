@@ -12,7 +12,7 @@ import (
 // it cannot hide a bug, it follows these rules:
 //
 //  1. An ID, address or version is hidden only if it is the exact value that the server reported.
-//     Merely looking like one is not enough.
+//     A value that merely looks like an ID, address or version stays visible.
 //  2. Any other number is hidden only if its context shows which field it belongs to.
 //  3. A hidden value is replaced by a placeholder, so a missing field still shows up as a difference.
 //  4. Only three things are removed altogether: help texts, the progress messages that etcdctl 3.4
@@ -24,7 +24,7 @@ type Mask struct {
 	literals []literal
 }
 
-// A literal hides one exact value wherever it appears as a whole word.
+// A literal is a rule of a [Mask] that replaces one exact value wherever it appears as a whole word.
 type literal struct {
 	value   string
 	pattern *regexp.Regexp
@@ -66,8 +66,8 @@ func (m *Mask) Apply(text string) string {
 	return b.String()
 }
 
-// line masks one line. Regular expressions are slow on lines that contain large values, so each one
-// runs only after a plain substring search has shown that it might match.
+// line masks one line. Regular expressions are slow on lines that contain large values, so each
+// expression runs only after a plain substring search has shown that it might match.
 func (m *Mask) line(line string) string {
 	for _, l := range m.literals {
 		// A match includes the character after the value. If only that character separates two
@@ -160,8 +160,9 @@ func replace(name, pattern, with string, words ...string) fieldMask {
 	return fieldMask{name: name, words: words, pattern: regexp.MustCompile(pattern), with: with}
 }
 
-// field returns a mask for a field that is written as NAME: VALUE, with or without quotes. The
-// argument names lists the field's spellings, separated by "|", and value is a pattern for its value.
+// field returns a mask for a field that is written as NAME: VALUE, with or without quotes. The mask
+// parameter names the placeholder, the names parameter lists the field's spellings separated by "|",
+// and the value parameter is a regular expression that matches the field's value.
 func field(mask, names, value string) fieldMask {
 	pattern := `(\b(?:` + names + `)"? ?: ?)"?` + value + `"?`
 	return replace(mask, pattern, "${1}<"+mask+">", strings.Split(names, "|")...)
@@ -181,7 +182,8 @@ var (
 	tableBlanks = regexp.MustCompile(` {2,}`)
 )
 
-// hideHelp replaces a help page, which is worded differently in our etcdctl, with a placeholder.
+// hideHelp replaces each help page in text with a placeholder, because our etcdctl words its help
+// differently from Debian's.
 func hideHelp(text string) string { return help.ReplaceAllString(text, "<help>\n$1") }
 
 var help = regexp.MustCompile(`(?s)(?:stderr: )?NAME:\n.*?(\[exit \d+\]\n)`)

@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// A Side says whether a program is Debian's or ours.
+// A Side says where a program comes from: Debian's etcd packages or this project.
 type Side int
 
 // These are the two sides of every comparison.
@@ -21,17 +21,18 @@ const (
 // String returns the possessive that goes before a program's name, as in "our etcd".
 func (s Side) String() string { return [...]string{"Debian's", "our"}[s] }
 
-// A Combo is a combination of one side's etcdctl with one side's server.
+// A Combo is a combination of an etcdctl and a server, each of which is either Debian's or ours.
 type Combo struct{ Client, Server Side }
 
-// Reference is the combination with which the others are compared.
+// Reference is the combination of Debian's etcdctl and Debian's server. The output of the other
+// combinations is compared with its output.
 var Reference = Combo{Client: Debian, Server: Debian}
 
 // String describes the combination for use in messages.
 func (c Combo) String() string { return fmt.Sprintf("%s etcdctl on %s etcd", c.Client, c.Server) }
 
-// An Axis selects one of the two programs in a combination. To compare along an axis is to swap that
-// program while keeping the other one the same.
+// An Axis selects one of the two programs in a [Combo], either the server or etcdctl. Comparing along an
+// axis means replacing Debian's version of that program with ours, while the other program stays the same.
 type Axis int
 
 // These axes select the server and etcdctl, respectively.
@@ -40,10 +41,10 @@ const (
 	ClientAxis
 )
 
-// String returns the plural name of the programs that the axis selects.
+// String returns the plural name of the program that the axis selects, for use in messages.
 func (a Axis) String() string { return [...]string{"servers", "etcdctl programs"}[a] }
 
-// side returns whose program c uses on axis a.
+// side reports whether the program that a selects (the server or etcdctl) is Debian's or ours in c.
 func (c Combo) side(a Axis) Side {
 	if a == ServerAxis {
 		return c.Server
@@ -51,7 +52,7 @@ func (c Combo) side(a Axis) Side {
 	return c.Client
 }
 
-// with returns a copy of c that uses side s on axis a.
+// with returns a copy of c in which the program that a selects (the server or etcdctl) comes from s.
 func (c Combo) with(a Axis, s Side) Combo {
 	if a == ServerAxis {
 		c.Server = s
@@ -64,8 +65,9 @@ func (c Combo) with(a Axis, s Side) Combo {
 // Programs holds the paths of the binaries under test. Both arrays are indexed by [Side].
 type Programs struct{ Etcd, Etcdctl [2]string }
 
-// Axes returns the axes along which the scenario is worth comparing. It leaves out the server if the
-// scenario has none, and etcdctl if no step calls it.
+// Axes returns the programs that the scenario uses, and whose two versions can therefore be compared.
+// The result includes [ServerAxis] if the scenario runs a server, and [ClientAxis] if any step calls
+// etcdctl.
 func (s Scenario) Axes() (axes []Axis) {
 	if !s.NoServer {
 		axes = append(axes, ServerAxis)
@@ -76,7 +78,8 @@ func (s Scenario) Axes() (axes []Axis) {
 	return axes
 }
 
-// Combos returns the combinations in which the scenario runs, beginning with the reference.
+// Combos returns the combinations of etcdctl and server in which the scenario runs, beginning with
+// [Reference].
 func (s Scenario) Combos() []Combo {
 	combos := []Combo{Reference}
 	for _, axis := range s.Axes() {
@@ -87,15 +90,16 @@ func (s Scenario) Combos() []Combo {
 	return combos
 }
 
-// Played is the result of running a scenario in one combination. Its fields are the results of [Run].
+// Played is the result of running a scenario with one combination of etcdctl and server. Its fields hold
+// the values that [Run] returned.
 type Played struct {
 	Transcript Transcript
 	Log        string // the server's log
 	Err        error  // non-nil if the run could not be completed
 }
 
-// PlayAll runs a scenario in all its combinations concurrently. Each run gets its own server, and its
-// own directory from newDir.
+// PlayAll runs a scenario concurrently with each combination of etcdctl and server. Each run gets its own
+// server, and its own directory, which PlayAll obtains by calling newDir.
 func PlayAll(s Scenario, p Programs, newDir func() string) map[Combo]Played {
 	results := map[Combo]Played{}
 	var mu sync.Mutex
@@ -114,8 +118,9 @@ func PlayAll(s Scenario, p Programs, newDir func() string) map[Combo]Played {
 	return results
 }
 
-// pairs returns every pair of combinations in played that differ only along axis a. The first element
-// of each pair is the one with Debian's program.
+// pairs returns every pair of the map's keys that differ only in the program that a selects (the server
+// or etcdctl). In each pair, the first element uses Debian's version of that program, and the second
+// uses ours.
 func pairs[T any](played map[Combo]T, a Axis) (all [][2]Combo) {
 	for c := range played {
 		if _, ok := played[c.with(a, Ours)]; ok && c.side(a) == Debian {
@@ -131,12 +136,13 @@ func compareCombos(x, y Combo) int {
 	return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(x.Server, y.Server))
 }
 
-// inOrder returns the combinations in played, sorted so that the reference comes first.
+// inOrder returns the keys of the map, sorted so that [Reference] comes first.
 func inOrder[T any](played map[Combo]T) []Combo {
 	return slices.SortedFunc(maps.Keys(played), compareCombos)
 }
 
-// Diffs returns the diff of each transcript against the reference, one after another.
+// Diffs compares each transcript with the transcript for [Reference], and returns all the diffs as one
+// string.
 func Diffs(played map[Combo]Transcript) string {
 	var b strings.Builder
 	for _, combo := range inOrder(played) {

@@ -16,7 +16,7 @@ import (
 // A Scenario is a parsed script. A script begins with a header:
 //
 //	title: TEXT                a one-line title
-//	proves: TEXT               what it shows if the transcripts are equal
+//	proves: TEXT               what the scenario demonstrates if the transcripts are equal
 //	server: FLAGS              optional; extra flags for the server, or "none" to run without one
 //	identity: fixed            optional; see FixedIdentity
 //	api: 2                     optional; makes etcdctl use the v2 API
@@ -44,8 +44,8 @@ import (
 //
 //	differs: S9                in the next step, our server must differ from Debian's
 //	etcdctl-differs: HELP      in the next step, our etcdctl must differ from Debian's
-//	=debian TEXT               after a marked step, text that the reference must print
-//	=ours TEXT                 after a marked step, text that our marked programs must print
+//	=debian TEXT               after a marked step, text that Debian's programs must print
+//	=ours TEXT                 after a marked step, text that our programs must print
 //
 // A conversation is a program or gRPC stream that stays open across several steps:
 //
@@ -56,7 +56,7 @@ import (
 //	collect w 3                shows the next three events of a watch, sorted by watcher
 //	close w                    closes the input, and shows the remaining output and the final status
 //	interrupt w                does the same after sending Ctrl-C
-//	stop w                     kills it without showing anything
+//	stop w                     ends the conversation immediately, without showing anything
 //	until 9 etcdctl watch a    starts a program, sends it all the input, shows 9 lines and kills it
 type Scenario struct {
 	Name        string // the file's name without ".txt"
@@ -67,8 +67,8 @@ type Scenario struct {
 	API         string // the value of ETCDCTL_API; empty means "3"
 
 	// FixedIdentity makes every server advertise the same URLs, whichever ports it listens on.
-	// Member and cluster IDs are derived from those URLs, so they come out the same and need not be
-	// masked. The same is then true for hashes of the whole database.
+	// Member and cluster IDs are derived from those URLs, so they are the same on every server and need
+	// not be masked. Hashes of the whole database are then the same as well.
 	FixedIdentity bool
 
 	Steps []Step
@@ -80,7 +80,7 @@ type Step struct {
 	Text   string   // the command as it was written
 	Env    []string // the NAME=value settings that precede the verb
 	Verb   string   // a key of the verbs map
-	Name   string   // the conversation's name, if the verb takes one
+	Name   string   // the name of the open program or stream to use, if the verb takes one
 	Rest   string   // everything after the verb and the name
 	Repeat int      // how many times to run the step
 	Count  int      // for "until", the number of lines to wait for
@@ -91,14 +91,15 @@ type Step struct {
 	Differs    string
 	CtlDiffers string
 
-	// These fields list text that the output must contain. An unmarked step uses only Want, and a
-	// marked step uses only the other two.
-	Want       []string // required in every combination
-	WantDebian []string // required in the reference
-	WantOurs   []string // required wherever all the marked programs are ours
+	// These fields list text that the output must contain. A step with Differs or CtlDiffers set uses
+	// WantDebian and WantOurs, and any other step uses Want.
+	Want       []string // required with every combination of etcdctl and server
+	WantDebian []string // required when both programs are Debian's
+	WantOurs   []string // required when every program that is meant to differ is ours
 }
 
-// marked reports whether the step is marked as differing for the server, for etcdctl, or for both.
+// marked reports whether the script says that our server, our etcdctl or both are meant to behave
+// differently from Debian's in this step.
 func (s Step) marked() bool { return s.Differs != "" || s.CtlDiffers != "" }
 
 // callsEtcdctl reports whether the step runs etcdctl.
@@ -109,8 +110,8 @@ func (s Step) callsEtcdctl() bool {
 	return s.Verb == "etcdctl"
 }
 
-// verbs has a key for every valid verb. The value is true if the verb is followed by the name of a
-// conversation.
+// verbs has a key for every word that can begin a step of a script. The value is true if the word must
+// be followed by the name of a program or stream that stays open (see [conversation]).
 var verbs = map[string]bool{
 	"etcdctl": false, "curl": false, "grpc": false, "sh": false, "metrics": false, "await": false,
 	"restart": false, "kill": false, "until": false,
@@ -165,7 +166,7 @@ func ParseScenario(name, text string) (Scenario, error) {
 // A parser builds a scenario from the lines of its script.
 type parser struct {
 	scenario Scenario
-	marks    Step   // holds the "differs" marks that will apply to the next step
+	marks    Step   // holds the "differs:" and "etcdctl-differs:" settings for the next step
 	joined   string // the beginning of a line that was continued with a backslash
 }
 
@@ -196,7 +197,8 @@ func (p *parser) line(number int, line string) error {
 	return p.step(number, line)
 }
 
-// header handles a line of the form "key: value", which is either a mark or part of the header.
+// header handles a line of the form "key: value". The keys "differs" and "etcdctl-differs" apply to the
+// next step. All other keys belong to the script's header, and must come before the first step.
 func (p *parser) header(key, value string) error {
 	switch key {
 	case "differs":

@@ -43,7 +43,7 @@ type Server struct {
 	Version             string
 }
 
-// NewServer prepares to run binary as a server, with its files under tmp. It does not start it.
+// NewServer prepares to run binary as a server, with its files under tmp. Call [Server.Start] to start it.
 func NewServer(binary, tmp string, o Options) (*Server, error) {
 	if o.Dir == "" {
 		o.Dir = filepath.Join(tmp, "data")
@@ -107,7 +107,7 @@ func (s *Server) Start() error { return s.StartUntil(s.ready) }
 // ready returns nil if the server is ready for the test, and records its version and IDs.
 func (s *Server) ready(ctx context.Context) error {
 	if s.Conn.Target() != "passthrough:///"+s.ClientAddr {
-		// Another process took the server's port, so it has been moved to a new one.
+		// Another process took the server's port, so the server has moved to a new port.
 		s.Conn.Close()
 		if err := s.connect(); err != nil {
 			return err

@@ -18,15 +18,15 @@ import (
 )
 
 // A stalledClient sends the beginning of a request and then does nothing more, but keeps its connection
-// open. Tests use such clients to check that they cannot exhaust the server's resources.
+// open. Tests use such clients to check that the server does not run out of resources because of them.
 type stalledClient struct {
 	name string
 	addr func(*Server) string // selects the port to connect to
 	send []byte               // everything that the client ever sends
 }
 
-// stalledClients returns one client for each point at which a request can stall. The last two send a
-// complete request for a large response, and never let the server deliver it.
+// stalledClients returns one client for each point at which a request can stall. The last two clients
+// send a complete request that has a large response, but never let the server deliver that response.
 func stalledClients() []stalledClient {
 	client := func(s *Server) string { return s.ClientAddr }
 	secure := func(s *Server) string { return s.TLSAddr }
@@ -75,8 +75,8 @@ func clientPreface(settings ...http2.Setting) []byte {
 	return b.Bytes()
 }
 
-// prefaceWithoutWindow returns a preface that sets the flow-control window to zero, which forbids the
-// server to send the body of any response.
+// prefaceWithoutWindow returns an HTTP/2 client preface that sets the flow-control window to zero, which
+// prevents the server from sending the body of any response.
 func prefaceWithoutWindow() []byte {
 	return clientPreface(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
 }
@@ -100,7 +100,7 @@ func headers(method string) []byte {
 	return b.Bytes()
 }
 
-// halfHeaders returns a preface followed by the first few bytes of a call's headers.
+// halfHeaders returns an HTTP/2 client preface followed by the first few bytes of a gRPC call's headers.
 func halfHeaders() []byte {
 	b := bytes.NewBuffer(clientPreface())
 	fragment := headers("/etcdserverpb.KV/Range")[:10]
@@ -108,8 +108,9 @@ func halfHeaders() []byte {
 	return b.Bytes()
 }
 
-// stalledCall returns prefaceWithoutWindow followed by a gRPC call. The call claims that its request is
-// longer than it is by the given number of missing bytes, so unless that is 0, the server keeps waiting.
+// stalledCall returns the bytes of an HTTP/2 connection that makes one gRPC call but never accepts the
+// response. If missing is greater than 0, the call also overstates the length of its request by that many
+// bytes, so the server keeps waiting for the rest.
 func stalledCall(method string, request []byte, missing int) []byte {
 	b := bytes.NewBuffer(prefaceWithoutWindow())
 	f := http2.NewFramer(b, nil)

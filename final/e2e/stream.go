@@ -16,7 +16,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// startStream opens a gRPC stream for the method "SERVICE/METHOD", and returns it as a conversation.
+// startStream opens a gRPC stream for a method named as "SERVICE/METHOD", and returns a [conversation].
 // Requests are written in protobuf's text format, and each response becomes one line.
 func startStream(conn grpc.ClientConnInterface, name string) (*conversation, error) {
 	method, err := findMethod(strings.TrimSpace(name))
@@ -95,8 +95,9 @@ func receiveAll(
 // collect returns the next n lines from a watch stream, grouped by watcher. Each event counts as one
 // line, and so does each response that has no events.
 //
-// Unlike recv, it gives the same result in every run. The server is free to choose how it batches events
-// into responses and which watcher it serves first, and only guarantees the order within each watcher.
+// Unlike [conversation.recv], collect gives the same result in every run. The server guarantees only the
+// order of each watcher's events. It is free to choose how to batch events into responses, and which
+// watcher to serve first.
 func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 	byWatcher := map[int64][]string{}
 	for n > 0 {
@@ -119,7 +120,8 @@ func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 	return joinByWatcher(byWatcher), nil
 }
 
-// watchLines returns one line for each event in response, or just text if there are no events.
+// watchLines returns one line for each event in response. If there are no events, it returns the given
+// text as the only line.
 func watchLines(response *pb.WatchResponse, text string) (lines []string) {
 	if len(response.Events) == 0 {
 		return []string{text}

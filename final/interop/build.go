@@ -37,8 +37,8 @@ func (pairs Imports) rewritePath(path string) string {
 // binary. The first package must be the main one. No source file is changed, because the rewritten
 // copies are passed to the go command in an overlay.
 //
-// If imports maps the path of one of the packages to a path in this module, the package is compiled
-// as if it were located there, even though that directory does not exist.
+// If imports maps one of the listed packages to a new path inside this module, the package is compiled
+// as if it were located at the new path, even though no such directory exists.
 func Build(t *testing.T, imports Imports, packages ...string) string {
 	dir := t.TempDir()
 	text, err := json.Marshal(map[string]any{"Replace": writeCopies(t, dir, imports, packages)})

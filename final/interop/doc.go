@@ -4,10 +4,10 @@
 // The programs in the directories scenarios (for the v3 API) and v2 are written for the official
 // clients, and print a transcript of their results. The tests build each program with every client, run
 // it against both servers, and compare the output with a transcript that was recorded with Debian's
-// etcd. To build a program with this project's client, they rewrite nothing but its imports (build.go).
+// etcd. To build a program with this project's client, the tests rewrite only its imports (build.go).
 // Other tests check that both clients export the same names (names.go).
 //
-// This is a separate module, so that the project does not depend on the official clients. They
-// register the same protobuf names as this project's packages, so no program may link both, and the
-// server always runs in a process of its own.
+// This is a separate module, so that the project does not depend on the official clients. Those clients
+// register the same protobuf names as this project's packages, so the two cannot be linked into one
+// program. The server therefore always runs in a process of its own.
 package interop

@@ -17,9 +17,10 @@ import (
 // under names such as "Client.Close".
 type Names map[string]string
 
-// Load returns the exported names of each package, by import path. It reads the compiler's export data,
-// so the packages do not have to be linked into the test. Import paths within types are rewritten with
-// imports, which makes corresponding types in the two clients compare equal.
+// Load returns the exported names of each package, keyed by import path. It reads the compiler's export
+// data, so the packages do not have to be linked into the test. Import paths that appear in types are
+// rewritten according to imports, so that a type in the official client compares equal to its
+// counterpart in this project's client.
 func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
 	compiled := importer.ForCompiler(token.NewFileSet(), "gc", exportData(t, packages))
 	all := map[string]Names{}
@@ -69,7 +70,7 @@ func namesOf(p *types.Package, qualifier types.Qualifier) Names {
 
 		switch under := object.Type().Underlying().(type) {
 		case *types.Struct, *types.Interface:
-			// These are described member by member, so that one of them may have extra members.
+			// These are described member by member below, so that one client's type may have extra members.
 		default:
 			all[name] += " " + types.TypeString(unnamed(under), qualifier)
 		}

@@ -17,7 +17,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// wholeTable lists the rows that "benchmark compare" measures by default.
+// wholeTable names the benchmarks that "benchmark compare" runs by default, each of which becomes one
+// [row] of the results.
 var wholeTable = []string{
 	"put-1", "put", "put-16k", "get", "list", "list-keys", "txn-cas", "mixed",
 	"watch", "watch-own", "lease-grant", "keep-alive",
@@ -25,17 +26,18 @@ var wholeTable = []string{
 	"put-tls", "get-tls", "watch-tls",
 }
 
-// A row is one line of the results: a scenario that runs on a particular shape of cluster. Its name
-// is the scenario's name followed by the shape's suffix, as in "put-3m".
+// A row is one line of the results table. It combines a scenario, such as "put", with a cluster setup,
+// such as three members. Its name is the scenario's name plus the setup's suffix, as in "put-3m".
 type row struct {
 	scenario scenario
 	shape    shape
 }
 
-// A shape describes how the servers are set up for a row.
+// A shape describes the setup of a cluster under test: how many members it has, and whether its clients
+// use TLS.
 type shape struct {
 	suffix  string
-	title   string // the heading in the picture
+	title   string // the heading for this setup in the SVG chart
 	members int    // requests go to all members, and their CPU times are added up
 	tls     bool
 }
@@ -100,8 +102,8 @@ func compareCommand() *cobra.Command {
 	return cmd
 }
 
-// run measures the rows and prints the results. If a row fails, run stops there and prints the rows
-// that it has completed.
+// run measures each of the given rows and prints the table of results. If a measurement fails, run
+// stops, prints the rows that are complete, and returns the error.
 func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer) (table []comparison, err error) {
 	for i, r := range rows {
 		var found comparison
@@ -118,8 +120,8 @@ func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer)
 	return table, err
 }
 
-// size returns the options for one round of a row. A cluster gets half as many operations as a single
-// member, so that its rounds take about as long.
+// size returns the options for a single measurement of row r. A cluster of several members gets half as
+// many operations as a single member does, so that measuring it takes about the same time.
 func (c *runner) size(r row) *options {
 	o := r.scenario.adapted(c.options)
 	if r.shape.members > 1 {
@@ -129,9 +131,9 @@ func (c *runner) size(r row) *options {
 	return o
 }
 
-// compare starts fresh servers and measures all rounds of one row. The servers all keep running
-// throughout, but only one of them is under load at a time. For the progress messages, the caller
-// passes the row's number, counting from 1, and the total number of rows.
+// compare starts a fresh cluster for each server program, and measures row r on each of them c.rounds
+// times. All clusters keep running throughout, but only one is under load at a time. The number and
+// rows parameters are used only in progress messages, as in "row 2 of 5".
 func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
 	dir, err = os.MkdirTemp(dir, r.name()+"-")
 	if err != nil {
@@ -178,14 +180,16 @@ var benchmarkFlags = []string{
 	"--heartbeat-interval", "100", "--election-timeout", "1000", "--quota-backend-bytes", "8589934592",
 }
 
-// httpURLsFlag gives plain HTTP requests a port of their own. etcd has had it since version 3.4.25.
+// httpURLsFlag is the server flag that moves non-gRPC HTTP requests to a separate port. etcd has had
+// this flag since version 3.4.25.
 const httpURLsFlag = "--listen-client-http-urls"
 
 // prepareMembers configures the members of a new cluster without starting them. The caller must close
-// the members that it returns, even if there is also an error.
+// the returned members, even if the error is not nil.
 //
-// The members talk to each other directly. Package localcluster is not used, because its proxies
-// would compete with them for CPU time and change how their messages are batched.
+// The members talk to each other directly. Package localcluster is not used, because it puts proxies
+// between the members, which would compete with them for CPU time and change how their messages are
+// batched.
 func prepareMembers(s server, r row, dir string) (members []*testenv.Server, endpoints []string, err error) {
 	var peers []string
 	for i := range r.shape.members {

@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/codec"
 )
 
-// A result holds the measurements from one run of a load.
+// A result holds the measurements from running one scenario once against one cluster.
 type result struct {
 	operations int // in scenarios with watchers, this is the number of events delivered
 	elapsed    time.Duration
@@ -32,22 +32,22 @@ func (r result) cpuPerOp() float64 {
 	return float64(r.cpu) / float64(time.Microsecond) / float64(r.operations)
 }
 
-// A load runs a scenario against one cluster. It can be run repeatedly, once for each round.
+// A load runs a scenario against one cluster. It can be run repeatedly, to take several measurements.
 type load struct {
 	scenario scenario
 	options  *options
 	conns    []*grpc.ClientConn
-	members  int   // how many members conns are spread over; 0 is treated as 1
+	members  int   // the number of members that the connections lead to; 0 is treated as 1
 	servers  []int // the IDs of the processes whose CPU time is measured
 
-	// clients are created by the first run and reused by later ones, because they remember things
-	// about the store, such as their leases and the revisions of their keys.
+	// The clients are created by the first run and reused by later runs, because they keep state about
+	// the store, such as their leases and the revisions of their keys.
 	clients []*client
 }
 
-// dial opens at least conns connections, assigning them to the endpoints in rotation, and returns
-// them with a function that closes them all. The number is rounded up so that every endpoint gets
-// the same share. Each endpoint must begin with http:// or https://.
+// dial opens at least conns connections, assigning them to the endpoints in rotation. It rounds conns
+// up so that every endpoint gets the same number of connections. It returns the connections and a
+// function that closes them all. Each endpoint must begin with http:// or https://.
 func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 	var open []*grpc.ClientConn
 	closeAll := func() {
@@ -75,7 +75,8 @@ func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 	return open, closeAll, nil
 }
 
-// run prepares the store, warms up, and measures.
+// run creates the keys and watchers that the scenario needs, warms up the server, and then takes one
+// measurement.
 func (l *load) run(ctx context.Context) (result, error) {
 	// Enforce the timeout with a timer instead of a context deadline. gRPC would send a deadline
 	// along with every request, and handling it would add to the server's CPU time.
@@ -160,7 +161,8 @@ func runClients(ctx context.Context, clients []*client, count int, operate opera
 	return context.Cause(ctx)
 }
 
-// fillBatch is how many keys fill puts in one transaction. By default, etcd allows at most 128.
+// fillBatch is the number of keys that [load.fill] writes in one transaction. By default, etcd allows
+// at most 128 operations in a transaction.
 const fillBatch = 100
 
 // fill creates the keys numbered 0 to n-1, so that a scenario has something to read.
@@ -193,7 +195,7 @@ func putOp(key, value []byte) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}}
 }
 
-// options determine the size of a load.
+// The options type holds the settings that determine how much work a benchmark run does.
 type options struct {
 	clients      int           // number of concurrent clients
 	conns        int           // number of HTTP/2 connections that the clients share
@@ -205,7 +207,7 @@ type options struct {
 	timeout      time.Duration // time limit for one run, including preparation and warm-up
 }
 
-// defaultOptions are the options with which final/cost.svg was measured.
+// defaultOptions are the options that were used for the measurements shown in final/cost.svg.
 var defaultOptions = options{
 	clients:      64,
 	conns:        8,
@@ -217,5 +219,5 @@ var defaultOptions = options{
 	timeout:      5 * time.Minute,
 }
 
-// seed is fixed so that the clients of every server generate the same random keys and values.
+// seed is the seed for random keys and values. It is fixed so that every server gets the same data.
 const seed = 1

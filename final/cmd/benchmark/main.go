@@ -8,9 +8,9 @@
 // whatever else the machine is doing.
 //
 // A scenario (scenario.go) defines one kind of operation, such as a put. A load (load.go) has many
-// concurrent clients repeat that operation, first to warm up the server and then to measure it. For
-// each row of the results, compare.go starts every server being compared, as a single member, as a
-// cluster of three, or with TLS. Then runner.go measures the servers in turn, over several rounds.
+// concurrent clients repeat that operation, first to warm up the server and then to measure it. Each
+// row of the results runs one scenario on a single member, on a cluster of three, or over TLS. For each
+// row, compare.go starts the servers being compared, and runner.go measures them in turn, several times.
 // Finally, report.go prints the results and picture.go draws them.
 package main
 

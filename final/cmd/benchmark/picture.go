@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// labels holds the names under which scenarios appear in the picture, where those differ from their
-// names on the command line.
+// labels maps the command-line name of a scenario to its label in the SVG chart. A scenario that is not
+// listed here is labeled with its name.
 var labels = map[string]string{
 	"put-1":       "put, one client",
 	"put-16k":     "put, 16 KiB",
@@ -23,8 +23,8 @@ var labels = map[string]string{
 	"lease-grant": "lease grant",
 }
 
-// pictureStyle is the picture's style sheet. The picture paints its own background, so that it stays
-// legible on both light and dark pages.
+// pictureStyle is the style sheet of the SVG chart. The chart paints its own background, so that it
+// stays legible on both light and dark pages.
 const pictureStyle = `<style>
 svg { --paper: #ffffff; --ink: #1f2328; --faint: #59636e; --bar: #62b8a7; --track: #eef0f2 }
 @media (prefers-color-scheme: dark) {
@@ -45,7 +45,7 @@ const (
 	subtitleY = 56
 	chartTop  = 88
 
-	groupGap   = 32 // from the previous row to the heading of a group of rows
+	groupGap   = 32 // the distance between a group's heading and the row above it
 	rowHeight  = 22
 	noteHeight = 17
 
@@ -83,8 +83,9 @@ func (c *chart) row(y int, label string, ratios []float64) {
 		c.x(slices.Min(ratios)), y-8, c.x(slices.Max(ratios)))
 }
 
-// picture draws the results as an SVG bar chart, with the notes below it. Each bar shows our CPU time
-// for one row as a fraction of the best reference server's.
+// picture returns the results as an SVG bar chart, with the notes printed below it. There is one bar
+// per row of the table. It shows our server's CPU time divided by the CPU time of the most efficient
+// etcd release that was measured.
 func picture(table []comparison, notes ...string) string {
 	// Choose a scale that fits the largest ratio, and always leaves some room to the right of 1.0.
 	largest := 1.1
@@ -98,7 +99,7 @@ func picture(table []comparison, notes ...string) string {
 		"Shorter is better. Bars show the median of the rounds, and whiskers the minimum and maximum.")
 	c.text(c.x(1), chartTop-2, "strong", "middle", "best etcd = 1.0")
 
-	// Draw the rows, grouped by shape. The first heading ends up level with the top of the chart.
+	// Draw the rows, grouped by cluster setup. The first heading is level with the top of the chart.
 	y := chartTop + 2 - groupGap
 	for _, sh := range shapes {
 		needsHeading := true
@@ -136,11 +137,11 @@ func picture(table []comparison, notes ...string) string {
 `, pictureWidth, y+margin, pictureStyle, c.String())
 }
 
-// noteLine matches as many words of a note as fit on one line of the picture.
+// noteLine wraps the notes below the chart. Each match is as many whole words as fit on one line.
 var noteLine = regexp.MustCompile(`.{1,115}( |$)`)
 
-// commandLine returns the command that repeats this run, for a note in the picture. Absolute paths are
-// shortened to their last element, because the rest would mean nothing on another machine.
+// commandLine returns the command that reproduces this run, for a note below the chart. Absolute paths
+// are shortened to their last element, because the directories would mean nothing on another machine.
 func commandLine(args []string) string {
 	line := "go run ./final/cmd/benchmark"
 	for _, arg := range args {

@@ -8,13 +8,15 @@ import (
 	"text/tabwriter"
 )
 
-// A comparison holds the results for one row, with one side for each server. Ours comes first.
+// A comparison holds the results of all servers for one [row] of the table. It has one [side] per
+// server, and the first side is our server.
 type comparison struct {
 	row   row
 	sides []side
 }
 
-// A side holds one server's results for a row, one for each round.
+// A side holds one server's part of a [comparison]. The servers are measured in several rounds, and
+// there is one result per round.
 type side struct {
 	server
 	rounds []result
@@ -31,8 +33,8 @@ func (s side) cpu() (all []float64) {
 	return all
 }
 
-// best returns the reference server with the lowest median CPU time. It returns the zero side if no
-// reference has a known CPU time.
+// best returns the results of the etcd release with the lowest median CPU time. It returns the zero
+// value if no etcd release has a known CPU time.
 func (c comparison) best() (best side) {
 	for _, s := range c.sides {
 		if !s.reference || s.cpu() == nil {
@@ -45,7 +47,8 @@ func (c comparison) best() (best side) {
 	return best
 }
 
-// side returns the side with the given name, or the zero side if there is none.
+// side returns the results of the server with the given name, or the zero value if there is no such
+// server.
 func (c comparison) side(name string) side {
 	if i := slices.IndexFunc(c.sides, func(s side) bool { return s.name == name }); i >= 0 {
 		return c.sides[i]
@@ -53,9 +56,9 @@ func (c comparison) side(name string) side {
 	return side{}
 }
 
-// ratios returns our CPU time divided by the other side's for each round, or nil if either is unknown.
-// Comparing round by round is more robust than comparing medians, because background activity on the
-// machine tends to slow down all the servers in a round alike.
+// ratios returns, for each round of measurements, our server's CPU time divided by the other server's
+// CPU time. It returns nil if either time is unknown. Comparing round by round is more robust than
+// comparing medians, because background activity tends to slow down all servers in a round equally.
 func (c comparison) ratios(other side) (all []float64) {
 	ours, theirs := c.sides[0].cpu(), other.cpu()
 	for i := range min(len(ours), len(theirs)) {
@@ -80,8 +83,9 @@ func printTable(w io.Writer, table []comparison) {
 	t.Flush()
 }
 
-// printRatios prints, for each row, our CPU time as a fraction of the best reference's and of the
-// earlier commit's.
+// printRatios prints two ratios for each row of the table. The first compares our server's CPU time
+// with that of the most efficient etcd release. The second compares it with that of the earlier build
+// of our server given by --before.
 func printRatios(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\t")
@@ -105,7 +109,7 @@ func spread(format string, values []float64) string {
 
 const notAvailable = "n/a"
 
-// median returns the middle value, or the mean of the two in the middle.
+// median returns the middle value or, if the number of values is even, the mean of the two middle ones.
 func median(values []float64) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	n := len(sorted)

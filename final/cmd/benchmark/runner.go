@@ -47,8 +47,8 @@ func (c *runner) register(flags *pflag.FlagSet) {
 		"operations per round; scenarios with expensive operations run fewer")
 }
 
-// withDir checks the options, finds or builds the server programs, and calls do with a temporary
-// directory. It removes the directory afterward, even if do fails or is interrupted.
+// withDir checks the options, finds or builds the server programs, and calls the do function with a
+// temporary directory. It removes the directory afterward, even if the function fails or is interrupted.
 func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
 	if c.rounds < 1 || c.options.total < 1 {
 		return errors.New("--rounds and --total must be at least 1")
@@ -120,9 +120,10 @@ func (c *runner) conditions() string {
 		text, c.rounds, runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 }
 
-// inTurn calls measure with the index of each server, once per round. A different server goes first in
-// each round, so that none of them benefits from its position. After each call, inTurn logs the summary
-// that measure returned, with an estimate of the time needed for this row and rowsLeft more.
+// inTurn runs c.rounds rounds of measurements. In each round, it calls the measure function once with
+// the index of each server. The order rotates from round to round, so that no server benefits from its
+// position. After each call, inTurn logs the summary that was returned and an estimate of the remaining
+// time, assuming that rowsLeft more rows of the table will be measured after this one.
 func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found string, err error)) error {
 	if c.begun.IsZero() {
 		c.begun = time.Now()

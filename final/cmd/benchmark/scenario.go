@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// An operation is the unit of work that a load repeats. It sends one or more requests using client c,
-// and n is its sequence number.
+// An operation is the unit of work that a benchmark repeats. It sends one or more requests using client
+// c. The parameter n is the operation's sequence number.
 type operation func(ctx context.Context, c *client, n int) error
 
 // A scenario describes an operation to measure, and the setup that it needs.
@@ -32,8 +32,8 @@ type scenario struct {
 	// valueSize, if not zero, overrides the size of values in the options.
 	valueSize int
 
-	// watched means that the keys have watchers, and that the result counts the events delivered to
-	// them. There are options.watchers of them, each watching all keys, unless ownKeys is set.
+	// watched means that the keys are being watched, and that the result counts delivered events instead
+	// of operations. Unless ownKeys is set, there are options.watchers watchers, each watching all keys.
 	watched bool
 
 	// ownKeys gives each key a single watcher of its own, so that a put causes exactly one delivery.
@@ -53,8 +53,8 @@ func (s scenario) adapted(o options) *options {
 	return &o
 }
 
-// counted returns how much each operation adds to a result's count. That is 1, unless every operation
-// delivers an event to many watchers.
+// counted returns the amount that each operation adds to [result.operations]. This is normally 1. If
+// every operation delivers an event to many watchers, it is the number of watchers.
 func (s scenario) counted(o *options) int {
 	if s.watched && !s.ownKeys {
 		return o.watchers
@@ -134,8 +134,8 @@ func get(ctx context.Context, c *client, _ int) error {
 }
 
 // compareAndSwap updates a key on the condition that it has not changed since this client last saw it.
-// With N clients, each one has every Nth key to itself, so clients never conflict. Only a client's
-// first attempt on a key can fail, if the key existed already.
+// With N clients, each client has every Nth key to itself, so clients never conflict. The condition can
+// fail only on a client's first attempt to update a key, and only if that key already existed.
 func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	own := max(1, c.o.keySpaceSize/c.o.clients)
 	i := c.number + c.random.IntN(own)*c.o.clients
@@ -214,7 +214,7 @@ func keepAlive(ctx context.Context, c *client, n int) (err error) {
 		}
 	}
 
-	// A stream lasts only as long as the run that opened it, so each run needs a new one.
+	// A stream is closed at the end of the measurement that opened it, so open a new one if necessary.
 	if c.renewals == nil || c.renewals.Context().Err() != nil {
 		c.renewals, err = c.leases.LeaseKeepAlive(ctx)
 		if err != nil {

@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// A watcherSet holds all the watchers of a load, with one stream per connection. It counts how many
-// watchers have received each revision, so that a client can wait until its put has reached them all.
+// A watcherSet holds all the watchers of a benchmark run, with one stream per connection. It counts how
+// many watchers have received each revision, so that a client can wait until its put has reached them all.
 type watcherSet struct {
 	end func() // closes the streams and waits for the goroutines that read them
 	all int    // how many deliveries each revision should have
@@ -31,7 +31,7 @@ func putAndAwait(ctx context.Context, c *client, _ int) error {
 	return c.watchers.await(ctx, response.Header.Revision)
 }
 
-// await waits until every watcher has received the event of this revision.
+// await waits until every watcher has received the event with the given revision.
 func (w *watcherSet) await(ctx context.Context, revision int64) error {
 	select {
 	case <-w.done(revision):
@@ -42,8 +42,8 @@ func (w *watcherSet) await(ctx context.Context, revision int64) error {
 	}
 }
 
-// watch creates the watchers for a load, spread evenly over its connections. If a stream fails before
-// the set's end function is called, watch reports the error to fail.
+// watch creates the watchers that l needs, spread evenly over its connections. If a stream breaks before
+// the returned set's end function is called, the error is passed to the fail function.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
 	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
 	if l.scenario.ownKeys {

@@ -38,7 +38,8 @@ func (c *ctl) alarmCommand() *cobra.Command {
 					return err
 				}
 				if len(r.Alarms) > 0 {
-					// The output looks exactly like that of "alarm list", which is easy to misread.
+					// The output looks exactly like that of "alarm list", so it could be mistaken for a
+					// list of alarms that are still active.
 					printWarning("hint: these alarms were cleared; an alarm is raised again if its cause remains\n")
 				}
 				return c.display.Alarm(r)
@@ -70,12 +71,12 @@ func (e *alarmedError) hints() (lines []string) {
 	return lines
 }
 
-// alarmsAt returns an error if the member at endpoint reports any alarms. It reads them from the
-// member's status because that, unlike listing the alarms, does not add an entry to the Raft log.
+// alarmsAt returns an error if the member at endpoint reports any alarms. It reads the alarms from
+// the member's status, because a request to list them would add an entry to the Raft log.
 func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) error {
 	s, err := client.Status(ctx, endpoint)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
-		// etcd 3.4.45 shows its status only to root. That is no reason to call it unhealthy.
+		// etcd 3.4.45 shows its status only to root, so this error does not make the member unhealthy.
 		return nil
 	}
 	if err != nil {
@@ -84,8 +85,8 @@ func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) err
 	return alarmsOf(s)
 }
 
-// alarmsOf returns an [alarmedError] if the status contains alarms, and nil otherwise. A status has
-// no field for alarms. They appear among its error messages, in protobuf's text format.
+// alarmsOf returns an [alarmedError] if the status contains alarms, and nil otherwise. A status
+// response has no field for alarms. Instead, they appear in s.Errors, in protobuf's text format.
 func alarmsOf(s *clientv3.StatusResponse) error {
 	var alarms []*pb.AlarmMember
 	for _, text := range s.Errors {

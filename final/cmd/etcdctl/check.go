@@ -86,8 +86,8 @@ func (c *ctl) checkPerf(w workload, prefix string, compact, defrag bool) error {
 	return m.printVerdict(w)
 }
 
-// clientsForCheck opens n clients for a check that will write keys under prefix. It fails if such
-// keys already exist, because the check deletes everything under the prefix when it is done.
+// clientsForCheck opens n clients for a check command that will write keys under prefix. It fails if
+// any key already has that prefix, because the command deletes all such keys when it is done.
 func (c *ctl) clientsForCheck(n int, prefix string) ([]*clientv3.Client, error) {
 	var clients []*clientv3.Client
 	for range n {
@@ -126,8 +126,9 @@ type result struct {
 	elapsed   time.Duration
 }
 
-// run starts writes at the workload's rate, handing each to whichever client is free. If the cluster
-// cannot keep up, the run takes longer, and writes begin to fail once it is 30 seconds overdue.
+// run issues writes at the workload's rate, handing each write to whichever client is free. If the
+// cluster cannot keep up, the run takes longer than workloadSeconds. Once the run is 30 seconds
+// overdue, the remaining writes fail.
 func (w workload) run(clients []*clientv3.Client, prefix string) *result {
 	ctx, cancel := context.WithTimeout(context.Background(), (workloadSeconds+30)*time.Second)
 	defer cancel()
@@ -178,9 +179,9 @@ func (m *result) write(ctx context.Context, client *clientv3.Client, prefix stri
 	m.latencies = append(m.latencies, took)
 }
 
-// printVerdict prints whether the cluster passed, and returns an error if it did not. To pass, it
-// must complete every write, sustain more than 90% of the requested rate, take at most 0.5 s for any
-// write, and keep the standard deviation of the latencies within 0.1 s.
+// printVerdict prints whether the cluster passed the check, and returns an error if it did not. To
+// pass, the cluster must complete every write, sustain more than 90% of the requested rate, take at
+// most 0.5 s for any write, and keep the standard deviation of the latencies within 0.1 s.
 func (m *result) printVerdict(w workload) error {
 	ok := len(m.errs) == 0
 	for text, n := range m.errs {
@@ -228,8 +229,8 @@ func spread(values []float64) (largest, deviation float64) {
 	return largest, math.Sqrt(squares / float64(len(values)))
 }
 
-// deleteWritten deletes the keys that a check has written. It can also compact and defragment, which
-// gives their space back.
+// deleteWritten deletes the keys that a check command has written under prefix. To reclaim their
+// space, it then compacts the store if compact is set, and defragments each endpoint if defrag is set.
 func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -261,8 +262,8 @@ func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool)
 	return errors.Join(errs...)
 }
 
-// A progressBar shows how far a check has come. It is drawn on standard error, to keep it out of the
-// results on standard output.
+// A progressBar shows the progress of a check command. It is drawn on standard error, so that it
+// does not get mixed up with the results on standard output.
 type progressBar struct{ total, percent int }
 
 func (b *progressBar) show(done int) {
@@ -323,7 +324,7 @@ func (c *ctl) checkDatascale(d datascale, prefix string, compact, defrag bool) e
 		d.pairs, d.bytes, d.clients)
 	fillErr := d.fill(clients, prefix)
 
-	// Measure while the keys still exist, and delete them even if something has failed.
+	// Measure memory while the keys still exist. Delete the keys even if something has failed.
 	after, measureErr := c.residentBytes(endpoint)
 	deleteErr := deleteWritten(clients[0], prefix, compact, defrag)
 	if err := errors.Join(measureErr, deleteErr); err != nil {
@@ -338,8 +339,8 @@ func (c *ctl) checkDatascale(d datascale, prefix string, compact, defrag bool) e
 	return nil
 }
 
-// fill writes random pairs, with all clients working concurrently. It stops at the first error and
-// returns it.
+// fill writes d.pairs random key-value pairs under prefix, with all clients working concurrently. It
+// stops at the first error and returns that error.
 func (d datascale) fill(clients []*clientv3.Client, prefix string) error {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)

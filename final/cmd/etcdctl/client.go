@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// open chooses the display and returns a new client. The display comes first, so that a mistake in
-// --write-out is reported before any request is sent.
+// open sets up the output format and returns a new client. It sets up the format first, so that a
+// mistake in --write-out is reported before any request is sent.
 func (c *ctl) open() (*clientv3.Client, error) {
 	if err := c.chooseDisplay(); err != nil {
 		return nil, err
@@ -21,8 +21,8 @@ func (c *ctl) open() (*clientv3.Client, error) {
 	return c.globals.client()
 }
 
-// withClient opens a client, passes it to call together with a context that expires after
-// --command-timeout, and closes it again.
+// withClient opens a client, runs the call function with it, and closes the client. The context
+// passed to call expires after --command-timeout.
 func (c *ctl) withClient(call func(context.Context, *clientv3.Client) error) error {
 	client, err := c.open()
 	if err != nil {
@@ -38,8 +38,9 @@ func (c *ctl) withClient(call func(context.Context, *clientv3.Client) error) err
 // A runFunc is the body of a cobra command.
 type runFunc = func(cmd *cobra.Command, args []string) error
 
-// withArgs returns the body of a command that takes exactly n arguments and runs call as withClient
-// does. With any other number of arguments, the command fails with the message in usage.
+// withArgs returns the body of a command that takes exactly n arguments. The command passes its
+// arguments to the call function, along with a client and a context from [ctl.withClient]. Given any
+// other number of arguments, the command fails with usage as its error message.
 func (c *ctl) withArgs(n int, usage string, call func(context.Context, *clientv3.Client, []string) error) runFunc {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != n {
@@ -63,9 +64,10 @@ func (c *ctl) do(op clientv3.Op) (r clientv3.OpResponse, err error) {
 // An endpointFunc sends a request to one particular endpoint.
 type endpointFunc func(ctx context.Context, client *clientv3.Client, endpoint string) error
 
-// forEachEndpoint runs call for each selected endpoint in turn, giving each the full
-// --command-timeout. A failed call does not stop the loop, and the error of the last one is returned
-// in failed. If err is not nil, the loop could not start at all.
+// forEachEndpoint runs the call function for each endpoint that [ctl.selectedEndpoints] returns, one
+// after another. Each call gets the full --command-timeout, and a failed call does not stop the loop.
+// The first result is the error from the last call that failed, if any. The second result is non-nil
+// only if the loop could not start at all.
 func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 	if err := c.chooseDisplay(); err != nil {
 		return nil, err
@@ -90,8 +92,8 @@ func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 	return failed, nil
 }
 
-// selectedEndpoints returns the endpoints that the flags select. If all is set, it instead asks the
-// cluster for the client URLs of all its members.
+// selectedEndpoints returns the endpoints that the global flags select. If the parameter all is true,
+// it instead asks the cluster for the client URLs of every member.
 func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	if !all {
 		return c.globals.endpointList()
@@ -116,13 +118,15 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	return out, err
 }
 
-// firstResponse calls open, which makes the first request of a long-running command such as watch,
-// and returns its result. What happens if open takes longer than --command-timeout depends on
-// whether the user set that flag. If so, firstResponse fails. If not, it prints a hint and keeps
-// waiting, because such commands are often started before the server is.
+// firstResponse calls the open function and returns its result. That function should make the first
+// request of a long-running command such as watch.
 //
-// Once open has returned, the timeout no longer applies, and the context that open received stays
-// valid until parent is canceled.
+// If the request takes longer than --command-timeout and the user set that flag explicitly,
+// firstResponse returns an error. If the flag has its default value, firstResponse prints a hint and
+// keeps waiting, because such commands are often started before the server is running.
+//
+// Once the open function has returned, the timeout no longer applies, and the context that was passed
+// to it stays valid until parent is canceled.
 func firstResponse[Stream any](
 	parent context.Context, c *ctl, client *clientv3.Client, open func(context.Context) (Stream, error),
 ) (Stream, error) {
@@ -148,10 +152,10 @@ func firstResponse[Stream any](
 	return stream, err
 }
 
-// discover finds members by looking up the SRV records _etcd-client-ssl._tcp.DOMAIN and
-// _etcd-client._tcp.DOMAIN. The second kind lists members without TLS, and is used only if insecure
-// is set. A nonempty suffix is appended to the service name after a dash. It is an error only if
-// both lookups fail.
+// discover returns the endpoints listed in the DNS SRV records _etcd-client-ssl._tcp.DOMAIN and
+// _etcd-client._tcp.DOMAIN. The latter records list members without TLS, and are used only if insecure
+// is set. If suffix is not empty, it is appended to both service names after a dash. discover returns
+// an error only if both lookups fail.
 func discover(domain, suffix string, insecure bool) ([]string, error) {
 	kinds := []struct{ service, scheme string }{
 		{"etcd-client-ssl", "https"},

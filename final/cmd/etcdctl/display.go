@@ -36,7 +36,7 @@ type display interface {
 	SnapshotStatus(snapshotStatus) error
 
 	// Changed prints the response to a request that changed a user or a role. The simple format
-	// prints text instead of the response.
+	// prints the text argument instead of the response.
 	Changed(text string, r changed) error
 	UserGet(name string, r *clientv3.AuthUserGetResponse) error
 	UserList(*clientv3.AuthUserListResponse) error
@@ -44,8 +44,8 @@ type display interface {
 	RoleList(*clientv3.AuthRoleListResponse) error
 }
 
-// newDisplay returns the display for a value of --write-out. If hex is set, the simple format
-// escapes keys and values.
+// newDisplay returns the display for a value of --write-out. If hex is set, the simple format prints
+// keys and values as hexadecimal escape sequences.
 func newDisplay(format string, hex bool) (display, error) {
 	switch format {
 	case "simple":
@@ -67,8 +67,8 @@ func (c *ctl) chooseDisplay() (err error) {
 	return err
 }
 
-// unsupported is a display whose methods all fail. Formats that can print only some responses embed
-// it and override the methods that they support.
+// unsupported is a display whose methods all fail. A display that can print only some kinds of
+// response embeds unsupported and overrides the methods for those kinds.
 type unsupported struct{ format string }
 
 func (u unsupported) refuse() error {
@@ -104,7 +104,7 @@ type endpointHealth struct {
 	Took     string `json:"took"`
 	Error    string `json:"error,omitempty"`
 
-	err error // the original error, from which the hints are derived
+	err error // the original error, used to choose hints for the user
 }
 
 // endpointStatus is the result of "endpoint status" for one endpoint.

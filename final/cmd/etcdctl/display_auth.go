@@ -9,10 +9,10 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// This file contains the methods of all displays that print users and roles.
+// This file contains each display's methods for printing users and roles.
 
-// changed is the response to a request that changed a user or a role. Such responses contain only a
-// header.
+// The changed interface is implemented by the responses to requests that change a user or a role.
+// Such responses contain only a header.
 type changed interface {
 	message
 	GetHeader() *pb.ResponseHeader
@@ -67,8 +67,8 @@ func permissionText(key, end string) string {
 	return text
 }
 
-// rangeText formats a range of keys exactly as etcdctl 3.4 does, which leaves out the closing bracket
-// if the range has no upper limit.
+// rangeText formats a range of keys as "[key, end)". To match etcdctl 3.4 exactly, it leaves out the
+// closing parenthesis if the range has no upper limit.
 func rangeText(key, end string) string {
 	if end == "\x00" {
 		return "[" + key + ", <open ended>"

@@ -60,8 +60,8 @@ func (d *jsonDisplay) TimeToLive(r *clientv3.LeaseTimeToLiveResponse, _ bool) er
 	return d.print(r)
 }
 
-// Watch prints only the fields that etcdctl 3.4 prints, which leaves out the reason for a
-// cancellation.
+// Watch prints only the fields that etcdctl 3.4 prints. In particular, it does not print the reason
+// why a watch was canceled.
 func (d *jsonDisplay) Watch(r *clientv3.WatchResponse) error {
 	return d.print(struct {
 		Header            *pb.ResponseHeader

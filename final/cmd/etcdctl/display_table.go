@@ -181,8 +181,8 @@ func drawRow(cells [][]string, widths []int) {
 	}
 }
 
-// wrap breaks text at spaces into lines of at most widestCell columns. A word that is longer than
-// that gets a line to itself. Trailing spaces are preserved.
+// wrap breaks text at spaces into lines of at most widestCell columns. A word that does not fit within
+// that width gets a line to itself. Trailing spaces are preserved.
 func wrap(text string) []string {
 	if lang.Width(text) <= widestCell {
 		return []string{text}

@@ -54,7 +54,7 @@ func (c *ctl) endpointHealth(all bool) error {
 		return err
 	}
 
-	// Creating a configuration may prompt for a password, so it cannot be left to the goroutines.
+	// Create the configurations before starting the goroutines, since this may prompt for a password.
 	configs := make([]clientv3.Config, len(endpoints))
 	for i, endpoint := range endpoints {
 		configs[i], err = c.globals.config([]string{endpoint})
@@ -90,7 +90,8 @@ func (c *ctl) endpointHealth(all bool) error {
 	return nil
 }
 
-// healthOf checks the only endpoint in cfg. It is healthy if it can serve a read and has no alarms.
+// healthOf checks the health of the single endpoint in cfg. An endpoint is healthy if it can serve a
+// read and reports no alarms.
 func (c *ctl) healthOf(cfg clientv3.Config) endpointHealth {
 	h := endpointHealth{Endpoint: cfg.Endpoints[0]}
 	client, err := clientv3.New(cfg)

@@ -58,8 +58,8 @@ func badArgs(format string, args ...any) error { return failf(exitBadArgs, forma
 // it when they have reported the problem themselves.
 func alreadyPrinted(code int) error { return &failure{code, nil} }
 
-// exitCode prints err and its hints, and returns the exit code that goes with it. An error that is
-// not a [failure] gets exitError.
+// exitCode prints err, followed by any hints on how to fix it, and returns the process's exit code.
+// If err is nil, the code is exitSuccess. If err is not a [failure], the code is exitError.
 func exitCode(err error) int {
 	if err == nil {
 		return exitSuccess
@@ -77,8 +77,8 @@ func exitCode(err error) int {
 }
 
 // shortText returns the message of err as etcdctl 3.4 would print it, because scripts may depend on
-// the wording. Our client adds details about what went wrong at each endpoint. Those are removed
-// here, and printHints prints them separately.
+// the wording. Package clientv3 adds details about what went wrong at each endpoint. shortText removes
+// those details, and printHints prints them separately.
 func shortText(err error) string {
 	var unanswered *clientv3.UnansweredError
 	if !errors.As(err, &unanswered) {
@@ -131,8 +131,8 @@ func hints(err error) (lines []string) {
 	return lines
 }
 
-// isAmbiguous reports whether a request that failed with err may have been executed anyway. That is
-// the case if the server timed out waiting for it, or if the connection broke.
+// isAmbiguous reports whether a request that failed with err may have been executed anyway. This is
+// possible if the server timed out waiting for the request to complete, or if the connection broke.
 func isAmbiguous(err error) bool {
 	return errors.Is(err, rpctypes.ErrTimeout) ||
 		errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) ||
@@ -141,8 +141,8 @@ func isAmbiguous(err error) bool {
 }
 
 // flagError rewords an error about an invalid flag value to match etcdctl 3.4, which was built with
-// an older version of pflag. The old message ends with the error from the value's parser, so
-// flagError parses the value again to get it.
+// an older version of pflag. The old message ends with the error from parsing the value, so flagError
+// parses the value again to obtain that error.
 func flagError(err error) error {
 	var invalid *pflag.InvalidValueError
 	if !errors.As(err, &invalid) {

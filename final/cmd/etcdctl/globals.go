@@ -84,9 +84,9 @@ func envName(flag string) string {
 	return envPrefix + strings.ReplaceAll(strings.ToUpper(flag), "-", "_")
 }
 
-// fromEnvironment sets global flags from their environment variables, ignoring empty ones. Setting a
-// flag both on the command line and in the environment is an error. A variable that begins with
-// envPrefix but has no meaning only causes a warning.
+// fromEnvironment sets global flags from the corresponding variables in environ, ignoring variables
+// that are empty. Setting a flag both on the command line and in the environment is an error. An
+// unknown variable whose name begins with envPrefix causes only a warning.
 func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error {
 	var firstErr error
 	var known []string
@@ -189,8 +189,8 @@ func (g *globals) endpointList() ([]string, error) {
 	return endpoints, nil
 }
 
-// tls returns the TLS configuration that the flags describe, or nil if none of them asks for TLS.
-// The client uses TLS for an https endpoint even if the result is nil.
+// tls returns the TLS configuration that the flags describe, or nil if no flag asks for TLS. Even with
+// a nil configuration, the client still uses TLS for https endpoints.
 func (g *globals) tls() (*tls.Config, error) {
 	for _, f := range []struct{ name, value string }{{"cacert", g.cacert}, {"cert", g.cert}, {"key", g.key}} {
 		if g.flags.Changed(f.name) && f.value == "" {

@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch01-intro/version"
 )
 
-// usage prints the help page of a command in the layout of etcdctl 3.4. Like that program, it always
-// writes to standard output, even after an error, when cobra would use standard error.
+// usage prints the help page of a command in the layout of etcdctl 3.4. Like etcdctl 3.4, it always
+// writes to standard output. (Cobra would use standard error when printing the page after an error.)
 func usage(cmd *cobra.Command) error {
 	w := tabwriter.NewWriter(os.Stdout, 0, 8, 1, '\t', 0)
 	section := func(name string) { fmt.Fprintf(w, "\n%s:\n", name) }
@@ -68,7 +68,7 @@ func relativeName(ancestor, cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), ancestor.CommandPath()+" ")
 }
 
-// leafCommands returns the commands below cmd, with each group replaced by its subcommands.
+// leafCommands returns all commands below cmd, at any depth, that have no subcommands of their own.
 func leafCommands(cmd *cobra.Command) (out []*cobra.Command) {
 	for _, c := range cmd.Commands() {
 		if c.HasAvailableSubCommands() {

@@ -113,7 +113,8 @@ func consistencyOption(flag string) ([]clientv3.OpOption, error) {
 	return nil, failf(exitBadFeature, "unknown consistency flag %q", flag)
 }
 
-// keyRange returns the options that tell get or del which keys to include besides the one in args[0].
+// keyRange returns the options that extend a get or del command from the single key args[0] to a range
+// of keys. The range is selected by --prefix, by --from-key, or by a range end in args[1].
 func keyRange(args []string, prefix, fromKey bool) ([]clientv3.OpOption, error) {
 	switch {
 	case prefix && fromKey:

@@ -18,7 +18,7 @@ func (c *ctl) leaseCommand() *cobra.Command {
 }
 
 // parseLease parses the arguments of a command that takes a single lease ID. If the number of
-// arguments is wrong, it returns an error with the message in usage.
+// arguments is wrong, it returns an error whose message is the usage string.
 func parseLease(args []string, usage string) (clientv3.LeaseID, error) {
 	if len(args) != 1 {
 		return 0, badArgs("%s", usage)
@@ -148,8 +148,9 @@ func (c *ctl) leaseKeepAlive() *cobra.Command {
 	return cmd
 }
 
-// keepAlive renews a lease and prints each response. It returns nil once the lease has expired or
-// been revoked, and an error if the cluster is unreachable for so long that it may have expired.
+// keepAlive renews a lease repeatedly and prints each response. It returns nil once the lease has
+// expired or been revoked. It returns an error if the cluster is unreachable for so long that the
+// lease may have expired.
 func (c *ctl) keepAlive(client *clientv3.Client, id clientv3.LeaseID) error {
 	for {
 		r, err := c.renewNow(client, id)

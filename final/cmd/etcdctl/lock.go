@@ -38,9 +38,9 @@ program sends this number along with its writes, the storage can reject writes f
 	return cmd
 }
 
-// inSession calls hold with a new session, whose lease has the given TTL in seconds, and a context
-// that is canceled when the program receives a signal. When hold returns, inSession closes the
-// session, which releases any lock or leadership that was acquired with it.
+// inSession creates a session whose lease has the given TTL in seconds, and calls the hold function
+// with it. The context passed to hold is canceled when the program receives SIGINT or SIGTERM. When
+// hold returns, inSession closes the session, releasing any lock or leadership that the session held.
 func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session) error) error {
 	client, err := c.open()
 	if err != nil {
@@ -60,8 +60,8 @@ func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session
 	return errors.Join(err, s.Close())
 }
 
-// newSession grants a lease and returns a session that keeps it alive. Canceling ctx aborts the
-// grant, but has no effect on the session afterward.
+// newSession grants a lease and returns a session that keeps the lease alive. Canceling ctx aborts the
+// request for the lease, but has no effect once the session exists.
 func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) (*concurrency.Session, error) {
 	lease, err := firstResponse(ctx, c, client, func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) {
 		return client.Grant(ctx, int64(ttl))
@@ -72,8 +72,8 @@ func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) 
 	return concurrency.NewSession(client, concurrency.WithTTL(ttl), concurrency.WithLease(lease.ID))
 }
 
-// lock acquires the named lock and holds it while command runs. If command is empty, it prints the
-// lock's key and holds the lock until ctx is canceled.
+// lock acquires the named lock and holds it while the given command runs. If there is no command, it
+// prints the lock's key and holds the lock until ctx is canceled.
 func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, command []string) error {
 	m := concurrency.NewMutex(s, name)
 	waiting := printWaitingHint(name)
@@ -94,8 +94,8 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 	return c.untilSignal(ctx, s)
 }
 
-// printWaitingHint starts a timer that, after a second, tells the user how to see who else is in the
-// queue. The caller stops the timer when its wait is over.
+// printWaitingHint starts a timer that, after one second, tells the user how to list the clients that
+// hold or are waiting for the named lock or election. The caller stops the timer when its wait is over.
 func printWaitingHint(name string) *time.Timer {
 	return time.AfterFunc(time.Second, func() {
 		printWarning("hint: still waiting; to list the holder and the queue behind it: etcdctl get --prefix %q --sort-by CREATE\n",
@@ -112,7 +112,8 @@ func runLocked(m *concurrency.Mutex, command []string) error {
 	return cmd.Run()
 }
 
-// printKey reads and prints the key that represents a lock or a leadership.
+// printKey reads and prints the key that marks this client as the holder of a lock or the leader of an
+// election.
 func (c *ctl) printKey(ctx context.Context, client *clientv3.Client, key string) error {
 	r, err := client.Get(ctx, key)
 	if err != nil {
@@ -122,8 +123,8 @@ func (c *ctl) printKey(ctx context.Context, client *clientv3.Client, key string)
 }
 
 // untilSignal waits until a signal cancels ctx. It returns an error if the session ends first,
-// because another client may then take over. A session ends when its lease is gone, but also when
-// no member has responded for a whole TTL.
+// because another client may then take over the lock or leadership. A session ends either when its
+// lease has expired or been revoked, or when no member has responded for a whole TTL.
 func (c *ctl) untilSignal(ctx context.Context, s *concurrency.Session) error {
 	select {
 	case <-ctx.Done():
@@ -131,7 +132,7 @@ func (c *ctl) untilSignal(ctx context.Context, s *concurrency.Session) error {
 	case <-s.Done():
 	}
 
-	// Try one more renewal, so that the error can say which of the two happened.
+	// Try one more renewal, to find out whether the lease is gone or the cluster is unreachable.
 	_, err := c.renewNow(s.Client(), s.Lease())
 	if err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return fmt.Errorf("the session could not be renewed, and may have expired: %w", err)
@@ -139,8 +140,8 @@ func (c *ctl) untilSignal(ctx context.Context, s *concurrency.Session) error {
 	return errors.New("session expired")
 }
 
-// electTTL is the TTL of a candidate's session, in seconds. It is how long it can take to replace a
-// leader that has died.
+// electTTL is the session TTL of the elect command, in seconds. If the elected client dies, it can
+// take this long for another client to replace it.
 const electTTL = 60
 
 func (c *ctl) electCommand() *cobra.Command {
@@ -181,8 +182,8 @@ func (c *ctl) electCommand() *cobra.Command {
 	return cmd
 }
 
-// observe prints each leader of an election until ctx is canceled or the election can no longer be
-// read, for example because permission is denied.
+// observe prints the current leader of an election and each new leader. It stops when ctx is canceled
+// or the election's keys can no longer be read, for example because permission is denied.
 func (c *ctl) observe(ctx context.Context, e *concurrency.Election) error {
 	for leader := range e.Observe(ctx) {
 		if err := c.display.Get(leader); err != nil {

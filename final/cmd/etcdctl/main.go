@@ -103,9 +103,9 @@ func (c *ctl) rootCommand() *cobra.Command {
 	return root
 }
 
-// prepare runs before every command, once the flags have been parsed, and fills in the flags that
-// are set in the environment. It also stops cobra from printing errors and the usage, because from
-// here on exitCode reports errors.
+// prepare runs before every command, once the command line has been parsed. It sets global flags from
+// their environment variables. It also stops cobra from printing errors and usage messages, because
+// any later error is printed by the exitCode function.
 func (c *ctl) prepare(cmd *cobra.Command, _ []string) error {
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	if err := c.globals.fromEnvironment(cmd.Flags(), c.environ); err != nil {
@@ -133,7 +133,7 @@ func versionCommand() *cobra.Command {
 const apiVersion = "3.4"
 
 // migrateCommand returns a hidden placeholder for etcdctl's migrate command, which is not
-// implemented. It tells the user where to find the real one.
+// implemented here. The placeholder tells the user to run etcd 3.4's etcdctl instead.
 func migrateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:                "migrate",
@@ -145,9 +145,9 @@ func migrateCommand() *cobra.Command {
 	}
 }
 
-// group returns a command that only contains subcommands. Run on its own, it prints its usage.
-// Unlike etcdctl 3.4, it fails on an unknown subcommand, so that a script with a typo does not
-// appear to succeed.
+// group returns a command whose only purpose is to contain subcommands. When run without arguments,
+// the command prints its usage. An unknown subcommand is an error, although etcdctl 3.4 accepts it, so
+// that a script with a typo does not appear to succeed.
 func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 	g := &cobra.Command{Use: use + " COMMAND", Short: short, SuggestionsMinimumDistance: 3}
 	g.RunE = func(_ *cobra.Command, args []string) error {
@@ -168,9 +168,9 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 	return g
 }
 
-// maxArgs returns a check that prints a hint if there are more than n arguments. Extra arguments are
-// not an error, because etcdctl 3.4 ignores them and scripts may depend on that. They usually mean
-// that the user forgot to quote a value, or gave an endpoint as an argument.
+// maxArgs returns an argument validator that prints a hint if there are more than n arguments. Extra
+// arguments usually mean that the user forgot to quote a value, or gave an endpoint as an argument.
+// They are not an error, because etcdctl 3.4 ignores them and scripts may depend on that.
 func maxArgs(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > n {

@@ -53,9 +53,9 @@ func (c *ctl) defrag(all bool) error {
 	return nil
 }
 
-// printDefragHints prints the hints for a failed defragmentation. The usual hints for a timeout blame
-// the cluster, which would be misleading here. Defragmenting involves no other member, can simply
-// take a long time, and continues after the client has given up.
+// printDefragHints prints advice for a failed defragmentation. The usual advice after a timeout
+// suggests that the cluster is unhealthy, which would be misleading here. Defragmenting involves only
+// one member, can take a long time, and continues after the client has given up.
 func printDefragHints(err error) {
 	var unanswered *clientv3.UnansweredError
 	if errors.As(err, &unanswered) && unanswered.MayHaveTakenEffect {
@@ -66,8 +66,8 @@ func printDefragHints(err error) {
 	printHints(err)
 }
 
-// defragDataDir defragments the database in a data directory. The member must be stopped, because
-// it locks the file while it runs.
+// defragDataDir defragments the database in a member's data directory. The member must be stopped,
+// because a running member keeps the database file locked.
 func defragDataDir(dir string) error {
 	path := filepath.Join(dir, "member", "snap", "db")
 	before, err := os.Stat(path)

@@ -23,8 +23,8 @@ const (
 	mirrorReportEvery = 30 * time.Second
 	mirrorRetryPause  = 500 * time.Millisecond
 
-	// These limit the size of one transaction at the destination. By default, a server accepts at
-	// most 128 operations and 1.5 MiB. A write larger than mirrorBytes is sent on its own.
+	// mirrorOps and mirrorBytes limit the size of one transaction at the destination. By default, a
+	// server accepts at most 128 operations and 1.5 MiB. A write larger than mirrorBytes is sent alone.
 	mirrorOps   = 128
 	mirrorBytes = 512 << 10
 )
@@ -33,8 +33,8 @@ func (c *ctl) makeMirrorCommand() *cobra.Command {
 	m := &mirrorMaker{copied: map[string]int{}}
 	var noPrefix bool
 
-	// The settings for the destination start out as the defaults. They get an empty flag set, because
-	// the global one records which flags were given for the source.
+	// The destination's settings start as a copy of the global defaults. Give the copy an empty flag
+	// set, because the original set records which flags were given for the source cluster.
 	dest := c.globals
 	dest.flags = new(pflag.FlagSet)
 
@@ -107,7 +107,8 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 	return m.run(ctx)
 }
 
-// awaitCluster waits until a cluster can serve a read, with the same timeout rules as firstResponse.
+// awaitCluster waits until a cluster can serve a read. It gives up after --command-timeout only if the
+// user set that flag explicitly (see [firstResponse]).
 func (c *ctl) awaitCluster(client *clientv3.Client) error {
 	_, err := firstResponse(context.Background(), c, client, func(ctx context.Context) (any, error) {
 		return nil, probe(ctx, client)
@@ -115,8 +116,9 @@ func (c *ctl) awaitCluster(client *clientv3.Client) error {
 	return err
 }
 
-// A mirrorMaker copies keys from one cluster to another. It works in rounds. Each round reads all
-// keys from the source and then follows its changes, until a compaction forces a new round.
+// A mirrorMaker copies keys from a source cluster to a destination cluster. It works in rounds. Each
+// round copies all keys and then watches the source for changes. If the source compacts changes that
+// have not been copied yet, a new round begins.
 //
 // Invariants:
 //  1. The destination receives changes in the order in which they happened at the source.
@@ -129,7 +131,7 @@ type mirrorMaker struct {
 	maxOps             int   // the maximum number of writes in one transaction
 
 	written atomic.Int64   // the number of puts and deletes made so far
-	copied  map[string]int // for each key copied, the last round in which the source had it
+	copied  map[string]int // for each copied key, the latest round in which it was seen at the source
 	round   int            // the current round, counting from 1
 }
 
@@ -148,8 +150,8 @@ func (m *mirrorMaker) report(ctx context.Context) {
 }
 
 // run mirrors the source until an error occurs or ctx is canceled. If the source compacts changes
-// that have not been copied yet, run starts a new round. If firstRev is set, it fails instead,
-// because the user did not ask for a copy of all keys.
+// that have not been copied yet, run starts over by copying all keys again. If firstRev is greater
+// than 1, it returns the error instead, because the user asked only for changes, not for all keys.
 func (m *mirrorMaker) run(ctx context.Context) error {
 	if m.firstRev > 1 {
 		return m.copyChanges(ctx, mirror.NewSyncer(m.from, m.prefix, m.firstRev-1))
@@ -200,8 +202,9 @@ func (m *mirrorMaker) copyChanges(ctx context.Context, source mirror.Syncer) err
 	return ctx.Err()
 }
 
-// deleteGone deletes the keys that were copied in an earlier round but not in this one. The source
-// must have deleted them, in a revision that was compacted before the mirror could see it.
+// deleteGone deletes from the destination the keys that were copied in an earlier round (see
+// [mirrorMaker]) but not in the current one. Such keys must have been deleted at the source, in a
+// revision that was compacted before the mirror could see it.
 func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	var ops []clientv3.Op
 	for key, round := range m.copied {
@@ -212,8 +215,8 @@ func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	return m.write(ctx, ops)
 }
 
-// writeEvents applies events to the destination. The events of one revision go into one transaction
-// if they fit, so that the destination sees them atomically too.
+// writeEvents applies events to the destination. All events of one revision go into a single
+// transaction if they fit, so that they take effect atomically, as they did at the source.
 func (m *mirrorMaker) writeEvents(ctx context.Context, events []*clientv3.Event) error {
 	var ops []clientv3.Op
 	for i, e := range events {
@@ -236,13 +239,14 @@ func (m *mirrorMaker) destKey(key string) string {
 	return m.destPrefix + strings.TrimPrefix(key, m.prefix)
 }
 
-// put records that kv has been copied in this round, and returns the operation that copies it.
+// put marks kv as copied in the current round, and returns the operation that writes it to the
+// destination.
 func (m *mirrorMaker) put(kv *mvccpb.KeyValue) clientv3.Op {
 	m.copied[string(kv.Key)] = m.round
 	return clientv3.OpPut(m.destKey(string(kv.Key)), string(kv.Value))
 }
 
-// del forgets a key, and returns the operation that deletes its copy.
+// del removes key from m.copied, and returns the operation that deletes it at the destination.
 func (m *mirrorMaker) del(key string) clientv3.Op {
 	delete(m.copied, key)
 	return clientv3.OpDelete(m.destKey(key))
@@ -275,8 +279,8 @@ func (m *mirrorMaker) batchLen(ops []clientv3.Op) int {
 }
 
 // commit executes ops in one transaction, retrying for as long as the destination is unavailable.
-// An attempt that failed may still have taken effect, but applying the same writes twice in a row
-// leaves the same keys and values.
+// An attempt that failed may still have taken effect. Retrying is safe anyway, because applying the
+// same writes twice in a row results in the same keys and values as applying them once.
 func (m *mirrorMaker) commit(ctx context.Context, ops []clientv3.Op) error {
 	for {
 		_, err := m.to.Txn(ctx).Then(ops...).Commit()

@@ -43,11 +43,11 @@ type restoreFlags struct {
 	bump                 uint64 // how much to add to the snapshot's revision
 	markCompacted        bool
 
-	// These fields are derived from the flags by resolve.
-	memberWAL  string                  // the directory for the log
+	// The resolve method derives these fields from the flags.
+	memberWAL  string                  // the directory for the write-ahead log
 	memberSnap string                  // the directory for the database and the Raft snapshot
 	planned    *membership.RaftCluster // the cluster that --initial-cluster describes
-	self       *membership.Member      // the member of planned that is being restored
+	self       *membership.Member      // the member of that cluster that is being restored
 }
 
 func (f *restoreFlags) declare(fs *pflag.FlagSet) {
@@ -200,8 +200,9 @@ func (f *restoreFlags) restore(path string) error {
 	return nil
 }
 
-// remover returns a function that undoes everything written to dir, which must be empty or not exist
-// yet. If dir exists already, the function only empties it, because it may be a mount point.
+// remover returns a function that removes everything written to dir from now on. When remover is
+// called, dir must be empty or not exist. If dir exists, the returned function empties it instead of
+// deleting it, because it may be a mount point.
 func remover(dir string) func() error {
 	if _, err := os.Stat(dir); err != nil {
 		return func() error { return os.RemoveAll(dir) }
@@ -249,8 +250,8 @@ func (f *restoreFlags) write(path string) error {
 	return nil
 }
 
-// commonFlags returns the optional flags that must be repeated when the other members are restored.
-// Each is preceded by a space.
+// commonFlags returns the optional flags that must be repeated when the other members are restored,
+// as a string to append to a command line. Each flag is preceded by a space.
 func (f *restoreFlags) commonFlags() (flags string) {
 	if f.skipHash {
 		flags += " --skip-hash-check"
@@ -282,8 +283,9 @@ func (f *restoreFlags) printResult(path string) {
 
 func (f *restoreFlags) databasePath() string { return filepath.Join(f.memberSnap, "db") }
 
-// restoreDatabase copies content, the database without its trailing hash, into the data directory
-// and adapts it to the new cluster. The source argument is the same database, opened for reading.
+// restoreDatabase copies a snapshot's database into the data directory and adapts it to the new
+// cluster. The content reader supplies the database's bytes without the snapshot's trailing hash, and
+// source is the same database, opened for reading.
 func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) error {
 	if err := fileutil.TouchDirAll(f.memberSnap); err != nil {
 		return err
@@ -306,12 +308,12 @@ func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) 
 	return f.forgetOldCluster()
 }
 
-// forgetOldCluster removes the old cluster's members from the database, and sets the consistent index
-// to the end of the new log, which has one entry per member. It uses bbolt directly, because the
-// backend never lets the consistent index go backward.
+// forgetOldCluster removes the old cluster's members from the database. It also sets the consistent
+// index (the index of the last applied entry) to the end of the new Raft log, which has one entry per
+// member. It uses bbolt directly, because package backend never lets that index go backward.
 //
-// etcd 3.4 leaves the old members in the database. A later version would find them there and treat
-// them as members that never respond.
+// A restore with etcd 3.4 leaves the old members in the database. A later version of etcd would find
+// them there and treat them as members that never respond.
 func (f *restoreFlags) forgetOldCluster() error {
 	db, err := bolt.Open(f.databasePath(), 0o600, &bolt.Options{NoFreelistSync: true})
 	if err != nil {
@@ -368,8 +370,9 @@ func (f *restoreFlags) addMembers() ([]byte, error) {
 	return tree.Save()
 }
 
-// restoreLog writes the log that a new cluster would have, with one committed entry for adding each
-// member. It also writes a Raft snapshot that covers these entries and has state as its data.
+// restoreLog writes the Raft log that a new cluster would have, with one committed entry to add each
+// member. It also writes a Raft snapshot that covers these entries. The state argument becomes the
+// snapshot's data.
 func (f *restoreFlags) restoreLog(state []byte) error {
 	metadata, err := pb.Metadata{NodeID: uint64(f.self.ID), ClusterID: uint64(f.planned.ID())}.Marshal()
 	if err != nil {
@@ -423,9 +426,10 @@ func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, 
 	return entries, voters, nil
 }
 
-// raiseRevision adds by to the revision of the database, in the same way as etcd 3.4.27. A member
-// takes its revision from the newest record, so raiseRevision writes an empty record at the new
-// revision. It also schedules a compaction at that revision, which the member runs when it starts.
+// raiseRevision increases the database's revision by the given amount, in the same way as etcd 3.4.27.
+// A starting member takes its revision from the newest record in the database, so raiseRevision writes
+// an empty record at the new revision. It also schedules a compaction at that revision, which the
+// member runs when it starts.
 func raiseRevision(tx *bolt.Tx, by uint64) error {
 	records, err := tx.CreateBucketIfNotExists(backend.BucketKey.Name())
 	if err != nil {

@@ -52,8 +52,8 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 }
 
 // snapshotSave downloads a snapshot to path. It writes to a temporary file with the suffix .part and
-// renames that at the end, so a file at path is always complete. If the download fails or is
-// interrupted, the temporary file is removed.
+// renames the file when the download is done, so a file at path is always complete. If the download
+// fails or is interrupted, the temporary file is removed.
 func (c *ctl) snapshotSave(path string) error {
 	part := path + ".part"
 	for _, p := range []string{path, part} {
@@ -90,7 +90,7 @@ func (c *ctl) snapshotSave(path string) error {
 	return nil
 }
 
-// writeSnapshot writes a snapshot to path, verifies its hash and syncs the file. If any of that
+// writeSnapshot writes a snapshot to path, verifies its hash and syncs the file. If any of these steps
 // fails, it removes the file.
 func writeSnapshot(snapshot io.Reader, path string) error {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -177,7 +177,7 @@ func readSnapshotStatus(path string) (s snapshotStatus, err error) {
 	}
 
 	// bbolt maps the file into memory, so reading a missing page causes a memory fault, and a damaged
-	// page can make it panic. Turn both into errors.
+	// page can make bbolt panic. Turn both into errors.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {

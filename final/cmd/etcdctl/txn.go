@@ -68,8 +68,8 @@ func (c *ctl) txn(in *bufio.Reader, interactive bool) error {
 	return c.display.Txn(r.Txn())
 }
 
-// readBlock reads lines up to the next empty one, and returns the result of parsing each. Reaching
-// the end of the input first is an error, so that a truncated transaction is never executed.
+// readBlock reads lines up to the next empty line, and returns the result of parsing each of them. It
+// fails if the input ends before the empty line, so that a truncated transaction is never executed.
 func readBlock[T any](in *bufio.Reader, parse func(line string) (T, error)) ([]T, error) {
 	var block []T
 	for {
@@ -125,8 +125,9 @@ func parseCompare(line string) (clientv3.Cmp, error) {
 	return clientv3.Compare(newCmp(key), op, operand), nil
 }
 
-// compareOperand parses the right-hand side of a condition. A value is taken literally, a lease ID is
-// hexadecimal as it is everywhere in etcdctl, and revisions and versions are decimal.
+// compareOperand parses the right-hand side of a transaction's condition. How it does so depends on
+// the target of the comparison. A key's value is taken literally, a lease ID is parsed as hexadecimal
+// (as it is everywhere in etcdctl), and a revision or version is parsed as decimal.
 func compareOperand(target, value string) (any, error) {
 	switch target {
 	case "val", "value":
@@ -187,7 +188,8 @@ func splitWords(line string) []string {
 	}
 }
 
-// nextWord splits the first word off line, which must not be empty or begin with white space.
+// nextWord splits line into its first word and the rest, using the quoting rules of [splitWords]. The
+// line must not be empty or begin with white space.
 func nextWord(line string) (word, rest string) {
 	switch line[0] {
 	case '"':

@@ -64,9 +64,9 @@ func (c *ctl) userAdd() *cobra.Command {
 	return add
 }
 
-// newUser returns the name and password for "user add". The argument has the form USER[:PASSWORD],
-// and newUser asks for the password if it is missing. If a flag has already given the password, or
-// said that there is none, the whole argument is the name, even if it contains a colon.
+// newUser returns the name and password for "user add". Normally, arg has the form USER[:PASSWORD],
+// and newUser asks for the password if it is missing. If a flag has supplied the password (the given
+// parameter) or noPassword is set, all of arg is the name, even if it contains a colon.
 func newUser(arg, given string, noPassword, interactive bool) (name, password string, err error) {
 	if noPassword || given != "" {
 		return arg, given, nil

@@ -62,8 +62,9 @@ func (f *watchFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVar(&f.progress, "progress-notify", false, "print the current revision after ten minutes without events")
 }
 
-// watchContext returns the context for all watches. It makes a watch fail when its member has no
-// leader. Otherwise a watch on a member that is cut off from the others would silently stall.
+// watchContext returns the context to use for every watch. It makes the watch fail if the member
+// serving it has no leader. Otherwise, a watch on a member that is cut off from the rest of the
+// cluster would silently stall.
 func watchContext() context.Context { return clientv3.WithRequireLeader(context.Background()) }
 
 // startWatch opens a watch and waits until the server has created it.
@@ -105,8 +106,8 @@ func (c *ctl) watch(w watchRequest) error {
 	return failf(exitInterrupted, "watch is canceled by the server")
 }
 
-// watchInteractively executes the watch and progress commands in the input, and prints the events of
-// all the watches that they open. It returns an error when the input ends or a watch fails.
+// watchInteractively reads "watch" and "progress" commands from in and executes them, printing the
+// events of every watch that is opened. It returns an error when the input ends or a watch fails.
 func (c *ctl) watchInteractively(in io.Reader) error {
 	client, err := c.globals.client()
 	if err != nil {
@@ -133,7 +134,7 @@ func (c *ctl) watchInteractively(in io.Reader) error {
 }
 
 // watchLine executes one line of interactive input. If the line starts a watch, a new goroutine
-// prints its events and reports any error on failed.
+// prints the watch's events and sends any error to the failed channel.
 //
 // As in etcdctl 3.4, some mistakes only cause a warning, while others, such as an invalid flag, are
 // returned as errors and make the program exit.
@@ -179,7 +180,7 @@ func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- erro
 }
 
 // printWatch prints responses until the channel is closed. If command is not empty, it also runs the
-// command for each event, and waits for it to finish before going to the next one.
+// command for each event, and waits for it to finish before moving on to the next event.
 func (c *ctl) printWatch(responses clientv3.WatchChan, command []string) error {
 	for r := range responses {
 		if r.Canceled {

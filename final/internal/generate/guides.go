@@ -14,11 +14,11 @@ import (
 )
 
 var (
-	// namedPart matches a generated part of a guide, and captures its name.
+	// namedPart matches a generated block in a guide, including its markers, and captures its name.
 	namedPart = regexp.MustCompile(`(?s)<!-- generated (\w+) -->\n.*?<!-- end -->`)
 
-	// glossaryRow matches a table row. Its second group is the second cell, and the other groups
-	// capture everything else except the third cell.
+	// glossaryRow matches a row of the glossary's table. Group 2 captures the second cell. Groups 1, 3
+	// and 4 capture the rest of the row, except for the third cell, which is not captured.
 	glossaryRow = regexp.MustCompile(`(?m)^(\| [^|\n]+ \| )([^|\n]+)( \| )[^|\n]+( \|.*)`)
 
 	contentsHead = lang.Text{EN: "| guide | walks |", ZH: "| 指南 | 導讀 |"}
@@ -31,7 +31,7 @@ type guide struct {
 	top   fs.FS
 	file  string
 	in    lang.Language
-	walks []walk.Walk // all walks of the project, in the same language
+	walks []walk.Walk // all of the project's walks (guided tours of the code), in the guide's language
 }
 
 // guideParts maps each NAME to the function that produces the text between <!-- generated NAME -->
@@ -44,8 +44,8 @@ var guideParts = map[string]func(guide) string{
 	"figure":    guide.figure,
 }
 
-// guides returns every guide in every language. A document counts as a guide if it has a version in
-// Traditional Chinese.
+// guides returns the generated text of every guide in every language. A guide is a document, such as a
+// README, that has a version in Traditional Chinese.
 func guides(top fs.FS) (output, error) {
 	var names []string
 	for _, pattern := range []string{"*", "*/*", "*/*/*"} {
@@ -73,7 +73,7 @@ func guides(top fs.FS) (output, error) {
 }
 
 // page returns the guide's text with its generated parts filled in, preceded by links to the other
-// languages. The name is the guide's path without its language and extension.
+// languages. The name parameter is the guide's path without the language suffix and file extension.
 func (g guide) page(name string) (string, error) {
 	text, err := readGuide(g.top, name, g.in)
 	text = namedPart.ReplaceAllStringFunc(text, func(old string) string {
@@ -123,10 +123,11 @@ func (g guide) chapter(folder string) string {
 	return linkTo(g.file, walk.TitleOf(text), g.in.Document(folder+"/README"))
 }
 
-// beginsChapter reports whether walk i is the first one in its chapter.
+// beginsChapter reports whether g.walks[i] is the first walk in its chapter.
 func (g guide) beginsChapter(i int) bool { return i == 0 || g.walks[i-1].Chapter != g.walks[i].Chapter }
 
-// contents returns a table with a row for each chapter, which links to all of that chapter's walks.
+// contents returns the table of contents. It has a row for each chapter, with links to all of that
+// chapter's walks (guided tours of the code).
 func (g guide) contents() string {
 	table := contentsHead.In(g.in) + "\n|---|---|"
 	for i, w := range g.walks {
@@ -139,7 +140,8 @@ func (g guide) contents() string {
 	return table + "\n"
 }
 
-// walkTable lists the walks of the guide's chapter, each with its first two questions.
+// walkTable returns a table of the walks (guided tours of the code) in the guide's chapter. Each row
+// shows the first two questions that the walk answers.
 func (g guide) walkTable() string {
 	table := walksHead.In(g.in) + "\n|---|---|\n"
 	for _, w := range g.walks {
@@ -151,10 +153,12 @@ func (g guide) walkTable() string {
 	return table
 }
 
-// pictured lists, for each chapter, the walk whose figure appears in the chapter's README.
+// pictured lists the ID of one [walk.Walk] per chapter. That walk's figure is shown in the chapter's
+// README.
 var pictured = []string{"1.2", "2.2", "3.1.4", "4.2.2-channels", "5.1.3", "6.2.1d", "7.3.3b", "8.2.2"}
 
-// figure returns the figure that represents the guide's chapter, with a link to its walk.
+// figure returns the Markdown for the figure that represents the guide's chapter, with a link to the
+// [walk.Walk] that the figure comes from.
 func (g guide) figure() string {
 	for _, w := range g.walks {
 		if w.Chapter == path.Dir(g.file) && slices.Contains(pictured, w.ID) && len(w.Cues) > 0 {
@@ -164,7 +168,7 @@ func (g guide) figure() string {
 	return ""
 }
 
-// questions lists the questions that each walk answers, grouped by chapter.
+// questions returns a list of the questions that each [walk.Walk] answers, grouped by chapter.
 func (g guide) questions() string {
 	var list string
 	for i, w := range g.walks {
@@ -176,7 +180,8 @@ func (g guide) questions() string {
 	return list
 }
 
-// bugs returns a table of the planted bugs that the walks demonstrate.
+// bugs returns a table of planted bugs, which are deliberate mistakes that show what a piece of code is
+// for. Each row links to the [walk.Walk] that demonstrates the bug.
 func (g guide) bugs() string {
 	table := bugsHead.In(g.in) + "\n|---|---|\n"
 	for _, w := range g.walks {

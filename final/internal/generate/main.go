@@ -61,8 +61,8 @@ func run(root string) error {
 	return updateRecordings()
 }
 
-// pages returns all generated pages. If their sources contain mistakes, it reports every one of them
-// and returns no pages at all, because the remaining pages would lose their links to the broken ones.
+// pages returns all generated Markdown pages. If their sources contain mistakes, it reports every mistake
+// and returns no pages at all, because the valid pages would otherwise lose their links to the broken ones.
 func pages(top fs.FS) (output, error) {
 	all := output{}
 	var errs []error

@@ -46,8 +46,8 @@ var plugins = []plugin{
 	{
 		tool:    "protoc-gen-go-vtproto",
 		options: ",features=marshal+marshal_strict+unmarshal+size+clone+equal",
-		// etcd's messages are all in files without services. A file that has both is an example (see
-		// ch08-client/demo/tinykvpb), for which the standard code is sufficient and easier to read.
+		// etcd's messages are all in files without services. A file with both messages and services is
+		// an example (see ch08-client/demo/tinykvpb), which needs only the simpler standard code.
 		handles: func(f protoreflect.FileDescriptor) bool {
 			return f.Messages().Len() > 0 && f.Services().Len() == 0
 		},

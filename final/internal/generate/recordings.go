@@ -21,14 +21,15 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// stampFolder holds a stamp for each recording that was made in this clone. A stamp is a checksum of
-// the recording and of everything that it was made from, so the recording is up to date as long as its
-// stamp matches. Git ignores the folder. Delete it to record everything again.
+// stampFolder holds a stamp file for each [recording] that was made in this clone of the repository. A
+// stamp is a checksum of the recording and of all its inputs, so the recording is up to date as long as
+// its stamp matches. Git ignores the folder. Delete the folder to record everything again.
 const stampFolder = ".cache/recordings"
 
-// A recording is the output of a scene, stored in a file. The companion plays recordings because it
-// does not start other programs, and so cannot run a scene or plant a bug itself. A walk refers to a
-// recording with a cue, which is a comment that names a scene and a moment in it.
+// A recording is the saved output of a scene, which is a small demo program. The companion web
+// application plays recordings because it does not start other programs, and so cannot run a scene
+// itself or insert a deliberate (planted) bug into one. A documentation page refers to a recording with
+// a cue, which is a Markdown comment that names a scene and a moment in that scene.
 type recording struct {
 	file    string
 	cue     string   // the file and line of the first cue that needs the recording
@@ -37,7 +38,7 @@ type recording struct {
 	inputs  []byte   // a checksum of the chapter's source code, followed by the bug's definition
 }
 
-// updateRecordings records the scenes whose recordings are not up to date.
+// updateRecordings reruns each demo scene whose [recording] is out of date, and saves the new output.
 func updateRecordings() error {
 	all, err := neededRecordings()
 	if err != nil {
@@ -67,7 +68,7 @@ func updateRecordings() error {
 	return errors.Join(errs...)
 }
 
-// neededRecordings returns the recordings that the cues of all walks refer to.
+// neededRecordings returns every [recording] that a [walk.Cue] in the documentation refers to.
 func neededRecordings() ([]recording, error) {
 	walks, err := walk.Read(os.DirFS("."), lang.English)
 	if err != nil {
@@ -96,7 +97,7 @@ func neededRecordings() ([]recording, error) {
 				inputs: slices.Concat(sources[w.Chapter], bugs[cue.Bug]),
 			}
 
-			// The companion runs chapter 2's scripts itself, unless they need a planted bug.
+			// The companion web app runs chapter 2's scripts itself, unless they need a planted bug.
 			playedLive := cue.Paragraph > 0 && cue.Bug == ""
 			listed := slices.ContainsFunc(all, func(other recording) bool { return other.file == r.file })
 			if playedLive || listed {
@@ -113,7 +114,7 @@ func neededRecordings() ([]recording, error) {
 	return all, nil
 }
 
-// commandOf returns the arguments for the "go run" command that prints the recording for a cue.
+// commandOf returns the arguments for the "go run" command that prints the [recording] that cue refers to.
 func commandOf(chapter string, cue walk.Cue) ([]string, error) {
 	command := []string{"./" + chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
@@ -129,7 +130,8 @@ func commandOf(chapter string, cue walk.Cue) ([]string, error) {
 	return command, nil
 }
 
-// bugDefinitions returns the edit that each planted bug makes, by ID.
+// bugDefinitions reads the deliberate (planted) bugs in labs/bugs. It returns a map from each bug's ID to
+// a description of the source edit that introduces the bug.
 func bugDefinitions() (map[string][]byte, error) {
 	definitions := map[string][]byte{}
 	files, _ := fs.Glob(os.DirFS("."), "labs/bugs/*.json") // the pattern is well-formed
@@ -155,8 +157,8 @@ const listSources = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/
 {{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}
 {{end}}{{end}}`
 
-// sourceSum returns a checksum of the code that a chapter's program is built from. It covers other
-// modules by including go.mod, which pins their versions.
+// sourceSum returns a checksum of the code that a chapter's program is built from. Instead of the code of
+// other modules, the checksum includes go.mod, which pins their versions.
 func sourceSum(chapter string) ([]byte, error) {
 	files, err := goCommand("list", "-deps", "-f", listSources, "./"+chapter)
 	if err != nil {
@@ -174,7 +176,8 @@ func sourceSum(chapter string) ([]byte, error) {
 	return sum.Sum(nil), nil
 }
 
-// record runs the scene, and writes the recording and its stamp.
+// record runs the demo scene and saves its output. It also writes the checksum by which later runs can
+// tell that the output is up to date (see [stampFolder]).
 func (r recording) record() error {
 	text, err := goCommand(append([]string{"run"}, r.command...)...)
 	if err != nil {
@@ -184,7 +187,7 @@ func (r recording) record() error {
 	if err := json.Unmarshal(text, &picture); err != nil {
 		return err
 	}
-	if picture.Failure != "" && r.bug == "" { // with a bug, the failure is what the recording shows
+	if picture.Failure != "" && r.bug == "" { // with a planted bug, a failure is not an error
 		return errors.New(picture.Failure)
 	}
 

@@ -22,8 +22,9 @@ Each row names the function that applies the rule in chapter 2, which follows th
 The last column says what the library does differently.
 `
 
-// ruleTable returns RULES.md. It finds the functions of package paper by searching their source for
-// each rule's constant, and takes those of package raft from the library table below.
+// ruleTable generates RULES.md, which links each rule of Raft to the functions that implement it in
+// packages paper and raft. It finds the functions in package paper by searching the source for the
+// rule's constant, and looks up the function in package raft in the [library] map.
 func ruleTable(top fs.FS) (output, error) {
 	inPaper, paperErr := walk.Declarations(top, "ch02-raft/paper")
 	inLibrary, libraryErr := walk.Declarations(top, "ch03-etcdraft/raft")

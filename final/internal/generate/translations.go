@@ -13,18 +13,18 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// sumsFile remembers what the pages said when they were last generated. Each line has the name of an
-// English page, followed by the checksums of its sections in English and in Traditional Chinese.
-// Git merges the file by keeping the lines of both sides (see .gitattributes), so a page may have
-// several lines.
+// sumsFile is the file that records checksums of the pages as they were when last generated. Each line
+// has the name of an English page, followed by the checksums of its sections in English and in
+// Traditional Chinese. Git merges the file by keeping the lines from both branches (see .gitattributes),
+// so a page may have several lines.
 const sumsFile = "final/internal/generate/translations.sum"
 
 // awaitingTranslation marks an English section whose Chinese counterpart is known to be out of date.
 const awaitingTranslation = "<!-- awaiting translation -->"
 
 var (
-	// notTranslated matches the markup that exists only on English pages: code anchors, the part of a
-	// cue that follows its sentence, and the awaitingTranslation mark.
+	// notTranslated matches the markup that exists only on English pages: "code:" comments, the part of
+	// a "cue:" comment that follows its sentence, and the awaitingTranslation mark.
 	notTranslated = regexp.MustCompile(`<!-- code: .* -->| \| .* -->|` + awaitingTranslation)
 
 	// englishName converts the name of a Traditional Chinese page to that of the English one.
@@ -39,7 +39,7 @@ type section struct {
 }
 
 // checkTranslations reports each English section that has changed while its Chinese counterpart has
-// not, unless it is marked as awaiting translation. It returns the new contents of sumsFile.
+// not, unless the section is marked as awaiting translation. It returns the new contents of sumsFile.
 func checkTranslations(top fs.FS, pages output) ([]byte, error) {
 	known := readSums(top)
 	var sums []byte

@@ -32,14 +32,15 @@ func generated(name, text string) string {
 	return "<!-- " + strings.TrimSpace("generated "+name) + " -->\n" + text + "\n<!-- end -->"
 }
 
-// walks returns every walk in every language, with its generated parts filled in.
+// walks returns the text of every walk (a guided tour of the code) in every language, with its generated
+// parts filled in.
 func walks(top fs.FS) (output, error) {
 	english, walksErr := walk.Read(top, lang.English)
 	bridge, bridgeErr := walk.ReadBridge(top)
 	emptied, labsErr := walk.EmptiedByLabs(top)
 	errs := []error{walksErr, bridgeErr, labsErr}
 
-	// Only the English walks have code anchors, so they determine the code for all languages.
+	// Only the English walks say which lines of code to show, so all languages use their excerpts.
 	code := map[string][]stopCode{}
 	for _, w := range english {
 		for _, s := range w.Stops {
@@ -88,7 +89,8 @@ func walksIn(top fs.FS, l lang.Language) ([]walk.Walk, error) {
 	return all, err
 }
 
-// stopCode holds the parts of a stop that are the same in every language.
+// stopCode holds the language-independent parts of a [walk.Stop], which is the section of a guided tour
+// that presents one declaration.
 type stopCode struct {
 	file    string      // the file that contains the stop's declaration
 	excerpt []string    // the lines of code to show
@@ -96,8 +98,9 @@ type stopCode struct {
 	labs    []string    // the labs in which students write this function themselves
 }
 
-// codeOf looks up the code for stop s of walk w. It is an error if the declaration is missing, if the
-// stop's anchors do not match it, or if the bridge, which maps our code to etcd's, has no row for it.
+// codeOf looks up the code to show for s, which is one section of the guided tour w. It returns an error
+// if the declaration that s presents is missing, or does not contain the lines that s selects. It also
+// returns an error if bridge, the table that maps our code to etcd's, has no row for the declaration.
 func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, error) {
 	d, err := w.Declaration(top, s)
 	if err != nil {
@@ -116,8 +119,8 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 	return c, nil
 }
 
-// page returns the complete text of a walk. It is rebuilt from the parsed walk, so, as with gofmt, even
-// the hand-written parts come out in a standard layout.
+// page returns the complete Markdown text of w. The text is rebuilt from the parsed page, so even the
+// hand-written parts come out in a standard layout, much as source code does with gofmt.
 func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) string {
 	parts := []string{navigation, "# " + w.Title, w.Intro.Markdown, examplePart(w.Try)}
 	if len(w.Cues) > 0 {
@@ -151,8 +154,8 @@ func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) str
 	return strings.Join(parts, "\n\n") + "\n"
 }
 
-// linkTo returns a relative Markdown link to file, for use in the page named from. Both names are
-// relative to the project's root.
+// linkTo returns a relative Markdown link with the given text. The link appears on the page whose path is
+// from, and points to file. Both paths are relative to the project's root.
 func linkTo(from, text, file string) string {
 	dir := path.Dir(from)
 	up := ""
@@ -163,14 +166,14 @@ func linkTo(from, text, file string) string {
 	return "[" + text + "](" + up + strings.TrimPrefix(file, dir+"/") + ")"
 }
 
-// figure returns the Markdown that shows a walk's figure in the given file. The sentence of the walk's
-// first cue serves as the caption.
+// figure returns the Markdown that shows the figure of w on the page whose path is file. The caption is
+// the sentence of w's first [walk.Cue].
 func figure(file string, w walk.Walk) string {
 	return "!" + linkTo(file, w.Title, w.Figure()) + "\n\n" + w.Cues[0].Sentence
 }
 
-// navigation returns the line at the top and bottom of walk i. It links to the previous walk, the
-// chapter, the next walk and the other languages.
+// navigation returns the line of links at the top and bottom of the page all[i]. The links lead to the
+// previous page, the chapter's README, the next page, and this page in the other languages.
 func navigation(all []walk.Walk, i int) string {
 	w := all[i]
 	var links []string
@@ -213,8 +216,9 @@ func examplePart(e walk.Example) string {
 	return intro + "\n\n" + fence(mark, e.Commands) + "\n\n" + outputAndText(e)
 }
 
-// outputAndText formats an example's output and the text that follows it. Lines that refer to a stop
-// end with an arrow and the stop's number, and the arrows are aligned.
+// outputAndText formats an example's output and the text that follows it. If a line of output refers to a
+// numbered section of the page (a [walk.Stop]), it ends with an arrow and that section's number. The
+// arrows are aligned.
 func outputAndText(e walk.Example) string {
 	width := 0
 	for _, line := range e.Output {
@@ -237,8 +241,9 @@ func fence(mark string, lines []string) string {
 	return "```" + mark + "\n" + strings.Join(lines, "\n") + "\n```"
 }
 
-// excerpt formats the code of a stop. If the code is the solution to a lab, it is collapsed so that
-// readers do not see it by accident, and its marker names the lab so that "labs start" can remove it.
+// excerpt formats the code in c as a Markdown code block. If the code is the solution to a lab exercise,
+// the block is collapsed so that readers do not see it by accident. The marker comment before such a
+// block names the lab, so that "labs start" can remove the block.
 func excerpt(c stopCode, l lang.Language) string {
 	code := fence(strings.TrimPrefix(path.Ext(c.file), "."), c.excerpt)
 	if c.labs == nil {
@@ -250,8 +255,8 @@ func excerpt(c stopCode, l lang.Language) string {
 	return generated("solution of "+strings.Join(c.labs, " "), collapsed)
 }
 
-// counterparts returns the line below a stop that links to the corresponding code in etcd, both in the
-// version that the book describes and in the current one.
+// counterparts returns the line below a code excerpt that links to the corresponding code in etcd, both
+// in the version that the book describes (3.3) and in the current version.
 func counterparts(rows walk.Bridge, l lang.Language) string {
 	var book, today []walk.Place
 	for _, r := range rows {
@@ -287,7 +292,8 @@ func placeLinks(places []walk.Place) string {
 
 func orDash(links []string) string { return cmp.Or(strings.Join(links, ", "), "–") }
 
-// functionTable returns the collapsed table that maps the book's functions to etcd's and to ours.
+// functionTable returns a collapsed table that shows where each function discussed in the book is found
+// in etcd 3.3, in the current version of etcd, and in this project.
 func functionTable(w walk.Walk, rows walk.Bridge) string {
 	table := fmt.Sprintf(functions.In(w.In), walk.BookTag, walk.TodayTag) + "\n|---|---|---|---|\n"
 	for _, r := range rows {

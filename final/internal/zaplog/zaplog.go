@@ -90,7 +90,7 @@ func (z *handler) WithGroup(name string) slog.Handler {
 }
 
 // likeZap is the JSON handler's ReplaceAttr function. It drops the two fields that Handle writes itself,
-// and formats the others as zap does. For example, durations and IDs are written with their String methods.
+// and formats the others as zap does. For example, a duration or an ID is written using its String method.
 func likeZap(groups []string, a slog.Attr) slog.Attr {
 	if len(groups) == 0 {
 		switch a.Key {

@@ -7,7 +7,8 @@
 //
 // The expected transcripts, which were recorded with Debian's etcd 3.4, are in the transcripts
 // directory. The tests in the parent directory compare the output with them. This is a separate module
-// because a module can require only one version of the client. It uses 3.5, and the parent uses 3.7.
+// because a module can require only one version of the client. This module uses version 3.5, and the
+// parent module uses 3.7.
 //
 // A transcript is the same in every run, on any etcd that no other client is writing to. To achieve
 // that, revisions are shown relative to the start of the scenario, keys are shown without the

@@ -41,7 +41,8 @@ type env struct {
 	lines  []string           // the transcript
 }
 
-// aborted is the panic value that stops a scenario after an unexpected error. Play recovers it.
+// aborted is the panic value that stops a scenario after an unexpected error. [Scenario.Play] recovers
+// from the panic and returns the error.
 type aborted struct{ error }
 
 // setUp opens a client for the named scenario, and deletes any keys left over from earlier runs.
@@ -79,7 +80,8 @@ func (s *env) newClient() *clientv3.Client {
 	return c
 }
 
-// must aborts the scenario if err is not nil. It is for errors that do not belong in the transcript.
+// must aborts the scenario if err is not nil. Use it for errors that are unexpected, and so should not
+// be recorded in the transcript.
 func (s *env) must(err error) {
 	if err != nil {
 		panic(aborted{err})
@@ -125,15 +127,15 @@ func (s *env) rev(revision int64) string {
 	return fmt.Sprintf("%+d", revision-s.base)
 }
 
-// countFromHere makes later revisions relative to the current one. A scenario calls it after steps for
-// which different clients may need different numbers of writes.
+// countFromHere makes the transcript show revisions relative to the store's current revision from now
+// on. A scenario calls it after operations whose number of writes may vary between client libraries.
 func (s *env) countFromHere() {
 	r, err := s.client.Get(s.ctx, s.prefix)
 	s.must(err)
 	s.base = r.Header.Revision
 }
 
-// at is the inverse of rev. It returns the absolute revision that appears as +n in the transcript.
+// at returns the absolute revision that appears as +n in the transcript. It is the inverse of [env.rev].
 func (s *env) at(n int64) int64 { return s.base + n }
 
 func (s *env) kv(kv *mvccpb.KeyValue) string {
@@ -218,7 +220,7 @@ func (s *env) events(label string, w clientv3.WatchChan, n int) {
 	}
 }
 
-// before formats a previous key-value pair for the end of a line. It returns "" if prev is nil.
+// before formats a key's previous value as a suffix for a transcript line. It returns "" if prev is nil.
 func (s *env) before(prev *mvccpb.KeyValue) string {
 	if prev == nil {
 		return ""

@@ -6,7 +6,7 @@ import (
 	"go.etcd.io/etcd/client/v3/kubernetes"
 )
 
-// kube makes the calls that a Kubernetes API server makes, through the client package written for it.
+// kube makes the same calls as a Kubernetes API server, using the client's kubernetes package.
 func kube(s *env) {
 	client, err := kubernetes.New(s.config())
 	s.must(err)

@@ -109,8 +109,8 @@ func compaction(s *env) {
 	s.get("now", "", clientv3.WithPrefix())
 }
 
-// large writes values that each fit into one request, and then reads and watches them together, which
-// makes the responses much larger than any request may be.
+// large writes six values that each fit into one request, and then reads and watches them all together.
+// This makes the responses much larger than the size limit for a request.
 func large(s *env) {
 	value := strings.Repeat("0123456789abcdef", 60_000) // 960,000 bytes
 	for _, name := range []string{"1", "2", "3", "4", "5", "6"} {

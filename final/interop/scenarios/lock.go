@@ -14,7 +14,7 @@ func (s *env) session(c *clientv3.Client) *concurrency.Session {
 }
 
 // waitFor waits until there are exactly n keys under prefix. Every client that holds or is waiting for
-// a lock has one such key, so this shows that a call in the background has joined the queue.
+// a lock has one such key, so a scenario can use waitFor to know that a concurrent call has queued up.
 func (s *env) waitFor(n int64, prefix string) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
@@ -138,8 +138,8 @@ func election(s *env) {
 	s.record("the observer has ended")
 }
 
-// asPointer converts a response received from a channel to a pointer. The client's channels carry
-// values up to version 3.6 and pointers from 3.7 on, and this program has to compile with both.
+// asPointer converts a response received from a channel to a pointer. The official client's channels
+// carry values up to version 3.6 and pointers from 3.7 on, and this program has to compile with both.
 func asPointer(v any) *clientv3.GetResponse {
 	if r, ok := v.(clientv3.GetResponse); ok {
 		return &r

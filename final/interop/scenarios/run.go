@@ -10,7 +10,7 @@ import (
 type Scenario struct {
 	Name   string
 	play   func(s *env)
-	Proves string // what it shows if the transcript matches the recorded one
+	Proves string // what the scenario demonstrates if its transcript matches the recorded one
 }
 
 // restartScenario is the name of the only scenario that needs to restart the server.

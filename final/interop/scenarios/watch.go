@@ -101,7 +101,7 @@ func watchCompacted(s *env) {
 }
 
 // watchRestart checks that watches and a lease survive two restarts of the server. After each restart it
-// writes with a new client, so that only the watches and the lease depend on reconnecting.
+// writes with a new client, so that only the watches and the lease rely on the old client reconnecting.
 func watchRestart(s *env) {
 	grant, err := s.client.Grant(s.ctx, 10)
 	s.must(err)

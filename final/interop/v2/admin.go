@@ -122,8 +122,9 @@ func (s *env) whileAuthEnabled() {
 	}
 }
 
-// code returns the etcd error code of err, or 0 if it has none. The rest of the error is not printed
-// because its index is unpredictable: accounts are stored as keys, so changing them advances the index.
+// code returns the etcd error code of err, or 0 if it has none. Callers print the code instead of the
+// whole error, because the error includes the store's index. That index is unpredictable here, since
+// users and roles are stored as keys, and changing them advances it.
 func code(err error) int {
 	refusal, _ := err.(client.Error)
 	return refusal.Code

@@ -31,7 +31,8 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// begin creates an empty directory for the scenario, and makes its index the base for all others.
+// begin creates an empty directory for the scenario. Indexes are then printed relative to the index at
+// which this directory was created.
 func (s *env) begin(dir string) {
 	_, _ = s.keys.Delete(s.ctx, dir, &client.DeleteOptions{Recursive: true})
 	s.base = must(s.keys.Set(s.ctx, dir, "", &client.SetOptions{Dir: true})).Node.ModifiedIndex
@@ -56,8 +57,8 @@ func (s *env) show(what string, r *client.Response, err error) {
 	}
 }
 
-// print returns a function that calls show. It lets a scenario pass both results of a call directly, as
-// in s.print("get")(s.keys.Get(…)).
+// print returns a function that prints a response or error with [env.show]. It lets a scenario pass both
+// results of a call directly, as in s.print("get")(s.keys.Get(…)).
 func (s *env) print(what string) func(*client.Response, error) {
 	return func(r *client.Response, err error) { s.show(what, r, err) }
 }
@@ -84,10 +85,11 @@ func (s *env) node(n *client.Node) string {
 	return text + ")"
 }
 
-// indexes matches the numbers in an error's cause. When a comparison fails, the cause names two indexes.
+// indexes matches the store indexes in the Cause field of an error. For example, the cause of a failed
+// comparison contains two indexes.
 var indexes = regexp.MustCompile(`\b\d+\b`)
 
-// failure formats an error, converting the indexes in it to relative ones.
+// failure formats an error, making any store indexes in it relative to the start of the scenario.
 func (s *env) failure(err error) string {
 	var refusal client.Error
 	if !errors.As(err, &refusal) {

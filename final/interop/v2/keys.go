@@ -55,8 +55,9 @@ func directories(s *env) {
 	s.print("delete an empty one")(s.keys.Delete(s.ctx, "/directories/made", &client.DeleteOptions{Dir: true}))
 }
 
-// inOrder prints the result of CreateInOrder. The new key is named after its absolute index, so if the
-// name is correct, inOrder replaces it with a placeholder.
+// inOrder prints the result of CreateInOrder. The server names the new key after the index at which it
+// was created, which varies between runs. If the name matches that index, inOrder prints a placeholder
+// instead.
 func (s *env) inOrder(what string, r *client.Response, err error) {
 	if err == nil {
 		want := fmt.Sprintf("/directories/queue/%020d", r.Node.CreatedIndex)

@@ -28,9 +28,9 @@ func watch(s *env) {
 	s.watchFromNow()
 }
 
-// watchFromNow tests a watcher that has no starting index. Such a watcher only sees changes made after
-// its request has reached the server. There is no way to tell when that is, so the key is written
-// repeatedly until an event arrives.
+// watchFromNow tests a watcher that has no starting index. Such a watcher sees only changes made after
+// its request has reached the server. The client cannot tell when the request arrives, so watchFromNow
+// writes the key repeatedly until the watcher receives an event.
 func (s *env) watchFromNow() {
 	w := s.keys.Watcher("/watch/present", nil)
 	ctx, cancel := context.WithCancel(s.ctx)

@@ -16,8 +16,8 @@ import (
 )
 
 // AskHidden prints a question and returns the line that the user types, without echoing it. If
-// standard input is not a terminal, AskHidden reads the line from in instead. It returns an error if
-// the user interrupts it.
+// standard input is not a terminal, AskHidden reads the line from the given reader instead. It returns
+// an error if the user presses Ctrl-C at the prompt.
 func AskHidden(in *bufio.Reader, question string) (string, error) {
 	fmt.Print(question)
 	defer fmt.Println()
@@ -50,8 +50,8 @@ func AskHidden(in *bufio.Reader, question string) (string, error) {
 	}
 }
 
-// LogPrefix returns the start of a log line in etcd 3.4's plain-text format. It consists of the
-// current time and level, which is the first letter of the log level, such as 'W' for a warning.
+// LogPrefix returns the start of a log line in etcd 3.4's plain-text format, which consists of the
+// current time and the log level. The level is given as its first letter, such as 'W' for a warning.
 func LogPrefix(level rune) string {
 	return time.Now().Format("2006-01-02 15:04:05.000000 ") + string(level) + " | "
 }

@@ -28,20 +28,21 @@ import (
 )
 
 // A backup copies a data directory, keeping the keys but not the members, so that
-// "etcd --force-new-cluster" can start a new cluster from the copy. The member may keep running
-// during the backup, unless --with-v3 is set, which also copies the v3 database.
+// "etcd --force-new-cluster" can start a new cluster from the copy. With --with-v3, the v3 database is
+// copied too, and the member must be stopped. Otherwise the member may keep running.
 //
 // Invariants:
 //  1. Nothing is written until the whole log has been read, and an existing backup is never
 //     overwritten.
 //  2. Every entry keeps its index, so the consistent index in the database still matches the log.
-//     An entry that must be left out is therefore replaced by an empty one. (etcd 3.4 removes it.)
+//     An entry that must be left out is therefore replaced by an empty one. (etcd 3.4 removes such
+//     entries instead.)
 type backup struct {
 	dataDir, walDir         string
 	backupDir, backupWALDir string
 	withV3                  bool
 
-	// These fields are filled in by read.
+	// These fields are filled in by the read method.
 	snapshot raftpb.Snapshot // has index 0 if the member has not taken a snapshot yet
 	state    raftpb.HardState
 	entries  []raftpb.Entry // the entries that follow the snapshot
@@ -98,7 +99,8 @@ func (b *backup) run() error {
 	return etcdserver.WriteDataDir(b.backupDir, b.write)
 }
 
-// read loads the newest readable snapshot that the log refers to, and the entries that follow it.
+// read loads the newest readable snapshot that the write-ahead log refers to. It then loads the log's
+// hard state and the entries that follow the snapshot.
 func (b *backup) read() error {
 	dir := logDir(b.dataDir, b.walDir)
 	for _, needed := range []string{snapDir(b.dataDir), dir} {
@@ -155,8 +157,8 @@ func names(files []os.DirEntry) (all []string) {
 }
 
 // excluded returns a description of e if the backup must leave it out, and "" otherwise. Entries
-// about members are left out because the new cluster would wait for members that never come. Unless
-// the v3 database is being copied, v3 requests are left out as well.
+// about members are left out because the new cluster would otherwise wait for the old members forever.
+// Unless the v3 database is being copied, v3 requests are left out as well.
 func (b *backup) excluded(e raftpb.Entry) string {
 	if e.Type != raftpb.EntryNormal {
 		return "EntryConfChange raft entry"
@@ -216,8 +218,8 @@ func (b *backup) write() error {
 
 // writeDatabase creates the backup's v3 database. With --with-v3, that is a copy of the member's
 // database without the membership. Otherwise it is an empty database that claims to have applied all
-// committed entries. It cannot simply be omitted, because etcd would then look for a database that
-// was sent along with the snapshot.
+// committed entries. The database cannot simply be omitted, because etcd would then assume that a
+// leader had sent a database along with the Raft snapshot, and would look for that file.
 func (b *backup) writeDatabase() error {
 	path := filepath.Join(snapDir(b.backupDir), "db")
 	if b.withV3 {

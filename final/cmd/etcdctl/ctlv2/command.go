@@ -18,8 +18,8 @@ type command struct {
 	run      func(args []string) error
 	commands []*command
 
-	// before, if set, is called once a group's flags have been parsed. It returns true if it has
-	// handled the command line itself, as it does for --version.
+	// before is an optional function that is called once a group's flags have been parsed. It returns
+	// true if it has handled the whole command line, for example by printing the version for --version.
 	before func() (done bool)
 }
 
@@ -65,8 +65,8 @@ func (c *command) find(name string) (*command, error) {
 	return c.commands[i], nil
 }
 
-// usageError prints an error from parsing flags, followed by the help page, and returns the error. If
-// err only means that the user asked for help, usageError prints just the page and returns nil.
+// usageError prints err, an error from parsing flags, followed by the help page, and returns err. If
+// err is [flag.ErrHelp], the user asked for help, so usageError prints only the page and returns nil.
 func (c *command) usageError(path, introduction string, err error) error {
 	if errors.Is(err, flag.ErrHelp) {
 		return c.printHelp(path)

@@ -1,10 +1,11 @@
 // Package ctlv2 implements the commands that etcdctl offers when ETCDCTL_API=2 is set. They use the
 // v2 API and have the same flags, output and exit codes as in etcdctl 3.4, so old scripts still work.
 //
-// Every command goes through the same steps. The code in command.go finds it, and flags.go arranges
-// its arguments so that package flag can parse them. The command then gets a client from globals.go,
-// which first asks the cluster for its members, and calls chapter 8's clientv2. Finally, display.go
-// prints the response in the format selected by --output, or exit.go turns an error into an exit code.
+// Every command goes through the same steps. The code in command.go finds the command, and flags.go
+// reorders its arguments so that package flag can parse them. The command then gets a client from
+// globals.go, which first asks the cluster for its members. The client comes from chapter 8's package
+// clientv2. Finally, display.go prints the response in the format selected by --output, or exit.go
+// turns an error into an exit code.
 //
 // The commands are in these files:
 //

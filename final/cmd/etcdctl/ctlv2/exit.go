@@ -21,8 +21,8 @@ const (
 	exitUnhealthy     = 5 // cluster-health found an unhealthy member
 )
 
-// A failure is an error that carries an exit code. Errors of other types are printed without a
-// prefix, and get the code exitError.
+// A failure is an error that carries an exit code. Any other kind of error is printed without the
+// "Error: " prefix and results in the code exitError.
 type failure struct {
 	status int
 	err    error
@@ -39,8 +39,8 @@ func failWithText(status int, format string, args ...any) error {
 	return &failure{status: status, err: fmt.Errorf(format, args...), plain: true}
 }
 
-// keysError gives the error from a key command the exit code exitServerError. It returns nil if err
-// is nil.
+// keysError attaches the exit code exitServerError to an error from a command that reads or writes
+// keys. It returns nil if err is nil.
 func keysError(err error) error {
 	if err == nil {
 		return nil
@@ -48,8 +48,8 @@ func keysError(err error) error {
 	return fail(exitServerError, err)
 }
 
-// exitStatus prints err and returns the exit code that goes with it. If all members failed, their
-// errors appear twice, first in the message and again below it, as they do in etcdctl 3.4.
+// exitStatus prints err and returns the corresponding exit code. If a request failed on every member,
+// the members' errors are printed twice, once in the message and again below it, as in etcdctl 3.4.
 func exitStatus(err error) int {
 	var f *failure
 	switch {

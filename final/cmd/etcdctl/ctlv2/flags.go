@@ -9,15 +9,16 @@ import (
 
 // newFlags returns an empty flag set that leaves the printing of errors to its caller.
 //
-// The v2 commands use package flag and not cobra, because scripts for etcdctl 3.4 may write a long
-// flag with a single dash, as in -no-sync, and an argument that begins with a dash, as in "set k -5".
+// The v2 commands use package flag instead of cobra, because scripts written for etcdctl 3.4 may spell
+// a long flag with a single dash, as in -no-sync, or pass an argument that begins with a dash, as in
+// "set k -5".
 func newFlags() *flag.FlagSet {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	return flags
 }
 
-// alias declares short as a second name for the existing flag long.
+// alias declares the name in short as an alternative for the existing flag whose name is in long.
 func alias(flags *flag.FlagSet, short, long string) {
 	flags.Var(flags.Lookup(long).Value, short, "short for -"+long)
 }

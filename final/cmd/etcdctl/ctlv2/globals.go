@@ -74,8 +74,9 @@ func (c *ctl) declare(flags *flag.FlagSet) {
 	alias(flags, "v", "version")
 }
 
-// readEnvironment sets the values that apply if their flags are not given. They are not declared as the
-// flags' defaults, because the help would then print the password in ETCDCTL_USERNAME.
+// readEnvironment initializes the global flags from environment variables, which the command line can
+// then override. The variables are not used as the flags' declared defaults, because the help page
+// prints the defaults and would reveal a password in ETCDCTL_USERNAME.
 func (c *ctl) readEnvironment(getenv func(string) string) {
 	c.endpoints = getenv("ETCDCTL_ENDPOINTS")
 	c.endpoint = getenv("ETCDCTL_ENDPOINT")
@@ -116,8 +117,8 @@ func (c *ctl) client() (clientv2.Client, error) {
 }
 
 // sync replaces the client's endpoints with the client URLs of all members. It returns an error only
-// if the command itself would fail too, because no member responds or none has published a client
-// URL. It ignores other errors, since a member that cannot list the members may still serve keys.
+// if no member responds or none has published a client URL, since the user's command would then fail
+// too. It ignores other errors, because a server that cannot list the members may still serve keys.
 func (c *ctl) sync(client clientv2.Client) error {
 	given := strings.Join(client.Endpoints(), ",")
 	c.debugf("start to sync cluster using endpoints(%s)", given)
@@ -144,7 +145,8 @@ func (c *ctl) debugf(format string, args ...any) {
 	}
 }
 
-// unsynced returns a client that uses only the endpoints that the flags select.
+// unsynced returns a client for the endpoints that the flags select. Unlike [ctl.client], it does not
+// ask the cluster for the URLs of the other members.
 func (c *ctl) unsynced() (clientv2.Client, error) {
 	endpoints, err := c.endpointList()
 	if err != nil {
@@ -192,7 +194,7 @@ func (c *ctl) transport() (*http.Transport, error) {
 }
 
 // splitPassword splits user, which has the form NAME[:PASSWORD]. If the password is missing, it
-// prints question and reads the password from the terminal.
+// prompts with the given question and reads the password from the terminal.
 func splitPassword(user, question string) (name, password string, err error) {
 	name, password, ok := strings.Cut(user, ":")
 	if !ok {

@@ -53,7 +53,8 @@ func (c *ctl) healthCommand() *command {
 	return cmd
 }
 
-// errUnhealthy only sets the exit code. It has no message because the results have been printed.
+// errUnhealthy makes the program exit with the code exitUnhealthy. Its message is empty because the
+// results of the health check have already been printed.
 var errUnhealthy = failWithText(exitUnhealthy, "")
 
 // health prints the health of each member and of the cluster. The cluster is healthy if all members

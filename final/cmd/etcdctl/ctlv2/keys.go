@@ -36,8 +36,8 @@ func (c *ctl) keyCommand(name, args, short string, do keyFunc) *command {
 
 var errNoKey = fail(exitError, errors.New("key required"))
 
-// readValue returns the first argument in rest. If there is none, it returns all of standard input,
-// which must not be empty.
+// readValue returns the value to write, given the arguments that follow the key. The value is the
+// first of those arguments or, if there are none, all of standard input, which must not be empty.
 func readValue(rest []string) (string, error) {
 	if len(rest) > 0 {
 		return rest[0], nil
@@ -179,7 +179,8 @@ func (c *ctl) mkCommand() *command {
 	return cmd
 }
 
-// printResult prints the response to a key command, or returns err with its exit code.
+// printResult prints the response to a command that works on a key. If err is not nil, it instead
+// returns err with the exit code exitServerError attached.
 func (c *ctl) printResult(r *clientv2.Response, err error) error {
 	if err != nil {
 		return keysError(err)
@@ -215,8 +216,8 @@ func (c *ctl) updatedirCommand() *command {
 	return c.makeDirectory("updatedir", "change the TTL of an existing directory", clientv2.PrevExist)
 }
 
-// makeDirectory returns a command that sets a directory. The commands differ only in exist, which
-// says whether the directory must already exist, must not, or may.
+// makeDirectory returns the mkdir, setdir or updatedir command. These differ only in the exist
+// parameter, which says whether the directory must already exist, must not exist, or may do either.
 func (c *ctl) makeDirectory(name, short string, exist clientv2.PrevExistType) *command {
 	var ttl int
 	cmd := c.keyCommand(name, "KEY", short,

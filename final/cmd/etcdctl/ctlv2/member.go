@@ -19,8 +19,9 @@ func (c *ctl) memberCommand() *command {
 // A clientFunc is the body of a subcommand. Its context expires after --total-timeout.
 type clientFunc func(ctx context.Context, client clientv2.Client, args []string) error
 
-// subcommand returns a command for the member, user, role or auth group. The command calls check on
-// its arguments first, so that a mistake is reported without contacting the cluster.
+// subcommand returns a subcommand of member, user, role or auth, with the do function as its body. The
+// subcommand first validates its arguments with the check function, so that a mistake is reported
+// without contacting the cluster.
 func (c *ctl) subcommand(name, args, short string, check func(args []string) error, do clientFunc) *command {
 	cmd := &command{name: name, args: args, short: short, flags: newFlags()}
 	cmd.run = func(args []string) error {
@@ -39,7 +40,8 @@ func (c *ctl) subcommand(name, args, short string, check func(args []string) err
 	return cmd
 }
 
-// exactly returns a check that fails with the given message unless there are exactly n arguments.
+// exactly returns an argument validator that fails with the given message unless there are exactly n
+// arguments.
 func exactly(n int, message string) func([]string) error {
 	return func(args []string) error {
 		if len(args) != n {

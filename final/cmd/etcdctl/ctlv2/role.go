@@ -120,7 +120,8 @@ type roleChange func(
 	api clientv2.AuthRoleAPI, ctx context.Context, role string, paths []string, kind clientv2.PermissionType,
 ) (*clientv2.Role, error)
 
-// rolePaths returns the "role grant" or "role revoke" command, depending on change.
+// rolePaths returns the "role grant" or "role revoke" command. The change parameter is the API method
+// that the command calls.
 func (c *ctl) rolePaths(name, short string, change roleChange) *command {
 	var a access
 	var kind clientv2.PermissionType

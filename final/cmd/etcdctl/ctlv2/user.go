@@ -82,7 +82,8 @@ func (c *ctl) userRemove() *command {
 // A userChange is the GrantUser or RevokeUser method of [clientv2.AuthUserAPI].
 type userChange func(api clientv2.AuthUserAPI, ctx context.Context, user string, roles []string) (*clientv2.User, error)
 
-// userRoles returns the "user grant" or "user revoke" command, depending on change.
+// userRoles returns the "user grant" or "user revoke" command. The change parameter is the API method
+// that the command calls.
 func (c *ctl) userRoles(name, short string, change userChange) *command {
 	var roles []string
 	check := func(args []string) error {
@@ -133,8 +134,8 @@ func (c *ctl) authCommand() *command {
 		c.authSwitch("disable", "allow every request", "Authentication Disabled", clientv2.AuthAPI.Disable))
 }
 
-// authSwitch returns the "auth enable" or "auth disable" command, which calls change and then prints
-// the message in done.
+// authSwitch returns the "auth enable" or "auth disable" command. The command calls the change
+// function and, if that succeeds, prints the string passed as done.
 func (c *ctl) authSwitch(name, short, done string, change func(clientv2.AuthAPI, context.Context) error) *command {
 	return c.subcommand(name, "", short, exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {

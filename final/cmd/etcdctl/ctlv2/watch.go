@@ -28,8 +28,8 @@ func (w *watchOptions) declare(flags *flag.FlagSet) {
 // An eventHandler processes one event of a watch, and reports whether the watch should stop.
 type eventHandler func(*clientv2.Response) (done bool, err error)
 
-// watch calls handle for each change to key, until handle is done or fails. Pressing Ctrl-C is the
-// normal way to stop a watch, so it is not an error.
+// watch calls the handler for each change to key, until the handler reports that it is done or returns
+// an error. Pressing Ctrl-C is the normal way to stop a watch, so it is not treated as an error.
 func watch(client clientv2.Client, key string, w watchOptions, handle eventHandler) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -109,8 +109,9 @@ func (c *ctl) execWatchCommand() *command {
 	return cmd
 }
 
-// keyAndProgram splits the arguments of exec-watch, after flagsFirst has reordered them. If they
-// still contain "--", they have the form KEY -- PROGRAM. Otherwise the key comes last.
+// keyAndProgram splits the arguments of exec-watch into the key to watch and the program to run. The
+// arguments have already been reordered by [flagsFirst]. If they still contain "--", they have the form
+// KEY -- PROGRAM. Otherwise the key comes last.
 func keyAndProgram(args []string) (key string, program []string) {
 	switch {
 	case len(args) < 2:

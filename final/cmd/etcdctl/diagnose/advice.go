@@ -37,8 +37,8 @@ func Advice(err error) string {
 		return "try again: the cluster may be electing a leader, or a large request may need a longer --command-timeout. " +
 			"Otherwise a majority may be down, or the leader's disk is slow: etcdctl diagnose"
 	case silent:
-		// A member opens its port when it starts, but serves it only after it has reached a majority.
-		// Until then, a client cannot tell it from a process that is paused.
+		// A starting member opens its port early, but serves requests only after it has contacted a
+		// majority. Until then, a client cannot distinguish it from a paused process.
 		return "if the other members are down, it is waiting for a majority: start them. " +
 			"Otherwise it is still starting, overloaded or paused: read its log, or kill -CONT PID"
 	}

@@ -8,8 +8,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// compareMembers looks for problems with the cluster as a whole, using what the visits have learned
-// about each member. It returns nil if no member responded.
+// compareMembers looks for problems with the cluster as a whole, using the responses collected from
+// each endpoint (see [visit]). It returns nil if no member responded.
 func compareMembers(visits []*visit) Report {
 	var answered []*visit
 	for _, v := range visits {
@@ -64,7 +64,8 @@ func versions(visits []*visit) Finding {
 // minor removes the patch number from a version, so that "3.4.23" becomes "3.4".
 func minor(version string) string { return version[:max(0, strings.LastIndex(version, "."))] }
 
-// membersWithoutEndpoint returns a warning for each member that none of the visits reached.
+// membersWithoutEndpoint returns a warning for each member of the cluster that has never started, or
+// that did not respond at any of the examined endpoints.
 func membersWithoutEndpoint(visits []*visit) (all Report) {
 	var members []*pb.Member
 	for _, v := range visits {
@@ -92,7 +93,7 @@ func membersWithoutEndpoint(visits []*visit) (all Report) {
 }
 
 // ExplainAlarm returns a description of an alarm, and the commands that fix its cause and clear it.
-// The revision should be the cluster's newest. The advice for NOSPACE is to compact up to it.
+// Pass the cluster's newest revision, because the advice for NOSPACE is to compact up to that revision.
 func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 	id := fmt.Sprintf("%x", alarm.MemberID)
 	member := "member " + id
@@ -117,8 +118,8 @@ func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 	return seen, advice
 }
 
-// alarms returns a finding for each active alarm. Alarms are replicated, so it is enough to look at
-// the first member that listed them.
+// alarms returns a finding for each active alarm, or a single OK finding if there are none. Alarms are
+// replicated, so it uses only the first endpoint that returned a list of alarms.
 func alarms(visits []*visit) (all Report) {
 	for _, v := range visits {
 		if v.alarms == nil {

@@ -1,5 +1,5 @@
 // Package diagnose finds out why a cluster does not respond, and suggests a command or flag that
-// fixes the problem. It works with any version 3 of etcd, and does not change the cluster's data.
+// fixes the problem. It works with any 3.x version of etcd, and does not change the cluster's data.
 //
 // [Run] examines all endpoints concurrently. For each one, it tries the steps that a normal request
 // depends on, in order, and stops at the first that fails, because the rest would fail for the same
@@ -7,10 +7,10 @@
 //
 //	configuration → name → TCP → TLS → HTTP/2 → gRPC → member → leader → sign-in → quorum → clock → disk
 //
-// If a member shows its status only to authenticated users, the sign-in moves up to follow gRPC.
+// If a member shows its status only to authenticated users, the sign-in step comes right after gRPC.
 //
-// Run then examines the cluster as a whole. It reports alarms, mixed versions, and members that none
-// of the endpoints led to.
+// Run then examines the cluster as a whole. It reports alarms, mixed versions, and members that were
+// not reached through any of the endpoints.
 //
 // The steps for one endpoint are in visit.go, except for those that use plain HTTP, which are in
 // probe.go. The checks on the whole cluster are in cluster.go, and advice.go maps errors to fixes.
@@ -24,7 +24,7 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// An Outcome says whether a step succeeded.
+// An Outcome says whether one step of a diagnosis succeeded.
 type Outcome string
 
 // These are the possible outcomes. Only Failed makes a report unhealthy.
@@ -34,7 +34,8 @@ const (
 	Failed  Outcome = "failed"
 )
 
-// A Finding is the result of one step.
+// A Finding is the result of one step of a diagnosis, such as connecting to an endpoint or checking
+// that there is a leader.
 type Finding struct {
 	Endpoint string  `json:"endpoint,omitempty"` // empty if the finding is about the whole cluster
 	Step     string  `json:"step"`
@@ -57,8 +58,8 @@ func (r Report) Healthy() bool {
 	return true
 }
 
-// Run examines the endpoints in cfg and reports what it finds. The timeout applies separately to
-// each request that it makes, and 0 means that there is no limit.
+// Run examines the endpoints in cfg and reports what it finds. The timeout applies to each request
+// separately. A timeout of 0 means no limit.
 func Run(ctx context.Context, cfg clientv3.Config, timeout time.Duration) Report {
 	visits := make([]*visit, len(cfg.Endpoints))
 	var wg sync.WaitGroup

@@ -17,8 +17,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// identify describes why gRPC could not use an endpoint, and how to fix it. For the errors that
-// suggest a wrong port or scheme, it probes the endpoint to find out what is really listening there.
+// identify describes why gRPC could not use an endpoint, and how to fix the problem. If the error
+// suggests a wrong port or scheme, it probes the endpoint to find out what is really listening there.
 func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (seen, advice string) {
 	seen, advice = failure.Err.Error(), Advice(failure)
 	switch {
@@ -50,8 +50,8 @@ func (v *visit) scheme() string {
 }
 
 // peerPort checks whether the endpoint is a member's peer port, by requesting the list of members
-// that etcd serves there. If so, it returns that member's name and client URLs. Otherwise the name
-// is empty.
+// that etcd serves on that port. If it is, peerPort returns the member's name and client URLs.
+// Otherwise it returns an empty name.
 func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string) {
 	_, body, err := v.get(ctx, v.scheme(), "/members")
 	if err != nil {
@@ -71,12 +71,12 @@ func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string)
 		}
 	}
 
-	// The peers know this member by a different address, so there is no telling which one it is.
+	// The member advertises a different peer address, so we cannot tell which member it is.
 	return "a member", members[0].ClientURLs
 }
 
-// speaksTLS reports whether the endpoint responds to a TLS handshake. A server that rejects the
-// handshake with a TLS alert counts too.
+// speaksTLS reports whether the endpoint responds to a TLS handshake. Rejecting the handshake with a
+// TLS alert counts as a response.
 func (v *visit) speaksTLS(ctx context.Context) bool {
 	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
@@ -91,7 +91,7 @@ func (v *visit) speaksTLS(ctx context.Context) bool {
 }
 
 // get sends an HTTP GET request to the endpoint, and returns the response and the first MiB of its
-// body. All of etcd's pages are smaller than that.
+// body. All of etcd's HTTP pages are smaller than that limit.
 func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, []byte, error) {
 	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
@@ -111,11 +111,12 @@ func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, [
 }
 
 const (
-	// maxSkew is the largest clock difference that is tolerated. It is generous because the Date
-	// header is rounded to seconds and takes time to arrive.
+	// maxSkew is the largest acceptable difference between the server's clock and the local one. It is
+	// generous because the server's time comes from the HTTP Date header, which is rounded to seconds
+	// and takes time to arrive.
 	maxSkew = 5 * time.Second
 
-	// expiresSoon is how long before a certificate expires the warnings begin.
+	// expiresSoon is the remaining validity below which a certificate causes a warning.
 	expiresSoon = 30 * 24 * time.Hour
 
 	// maxFsync is the fsync time above which a disk is considered slow. It equals the default
@@ -123,9 +124,9 @@ const (
 	maxFsync = 100 * time.Millisecond
 )
 
-// machine checks the member's certificate, clock and disk, all from one request for /metrics. It
-// skips whatever it cannot see, for example because the endpoint is a Unix socket or the metrics are
-// served on another port.
+// machine checks the member's certificate, clock and disk, using a single HTTP request for /metrics.
+// It skips any check for which it cannot get the data, for example because the endpoint is a Unix
+// socket or the metrics are served on another port.
 func (v *visit) machine(ctx context.Context) bool {
 	if strings.HasPrefix(v.endpoint, "unix") {
 		return true
@@ -164,9 +165,9 @@ func (v *visit) machine(ctx context.Context) bool {
 	return true
 }
 
-// fsyncTime returns the 99th percentile of the time that the member has needed to sync its log since
-// it started. The metrics contain only a histogram, so the result is rounded up to the upper bound of
-// a bucket. The boolean is false if the metrics do not record any syncs.
+// fsyncTime returns the 99th percentile of the member's WAL fsync durations since it started, given
+// the text of its /metrics page. The metrics contain only a histogram, so the result is rounded up to
+// the upper bound of a bucket. The boolean result is false if no fsyncs have been recorded.
 func fsyncTime(metrics string) (time.Duration, bool) {
 	type bucket struct{ bound, count float64 }
 	var buckets []bucket

@@ -18,7 +18,7 @@ import (
 // and reports whether the visit should continue.
 type visit struct {
 	cfg      clientv3.Config // the user's configuration, restricted to this endpoint
-	reader   clientv3.Config // like cfg, but anonymous unless the member requires a user
+	reader   clientv3.Config // like cfg, but without credentials unless the member requires them
 	endpoint string
 	timeout  time.Duration
 
@@ -30,7 +30,8 @@ type visit struct {
 	alarms  *pb.AlarmResponse
 }
 
-// add records a finding, and reports whether the visit should continue.
+// add records a finding for this endpoint. It reports whether the remaining steps should run, which is
+// the case unless the outcome is Failed.
 func (v *visit) add(step string, outcome Outcome, seen, advice string) bool {
 	f := Finding{Endpoint: v.endpoint, Step: step, Outcome: outcome, Seen: seen, Advice: advice}
 	v.findings = append(v.findings, f)
@@ -46,7 +47,7 @@ func (v *visit) fail(step string, err error) bool {
 }
 
 func (v *visit) run(ctx context.Context) {
-	// Signing in needs a majority, so the visit gets as far as it can without a user.
+	// Signing in requires a majority of the members, so run as many steps as possible anonymously.
 	v.reader = v.cfg
 	v.reader.Username, v.reader.Password = "", ""
 
@@ -60,8 +61,8 @@ func (v *visit) run(ctx context.Context) {
 	}
 }
 
-// configuration records how the client is going to connect, and fails if the client's certificate
-// has expired or is not valid yet.
+// configuration records a finding that describes the client's TLS and user settings. The step fails if
+// the client's certificate has expired or is not valid yet.
 func (v *visit) configuration(context.Context) bool {
 	var facts []string
 	switch {
@@ -114,8 +115,8 @@ func (v *visit) withTimeout(ctx context.Context) (context.Context, context.Cance
 // A request makes one call to the cluster.
 type request func(context.Context, *clientv3.Client) error
 
-// ask makes a request with a new client. The visit's timeout covers both the request and creating
-// the client, which includes signing in.
+// ask creates a client from cfg and uses it to make one request. The timeout in v covers both the
+// request and the creation of the client, which includes signing in.
 func (v *visit) ask(ctx context.Context, cfg clientv3.Config, call request) error {
 	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
@@ -134,9 +135,10 @@ func (v *visit) readStatus(ctx context.Context, client *clientv3.Client) (err er
 	return err
 }
 
-// connect requests the member's status, which works even without a leader. This covers all the steps
-// from name resolution to gRPC, because if there is no response, the client's error says how far it
-// got. A member that rejects the request because it requires a user has still responded.
+// connect requests the member's status, which works even without a leader. This one request tests
+// every step from name resolution to gRPC, because if there is no response, the client's error says
+// which step failed. If the member rejects the request for lack of a user, the connection still counts
+// as working.
 func (v *visit) connect(ctx context.Context) bool {
 	begin := time.Now()
 	once := v.reader
@@ -165,8 +167,8 @@ func (v *visit) connect(ctx context.Context) bool {
 	return v.ok(reached.String(), "answered after %s", time.Since(begin).Round(100*time.Microsecond))
 }
 
-// signIn requests the status again as the configured user, if the member refused to show it to an
-// anonymous client.
+// signIn requests the member's status again, this time as the configured user. It does nothing if the
+// earlier, anonymous request for the status succeeded.
 func (v *visit) signIn(ctx context.Context) bool {
 	if v.status != nil {
 		return true
@@ -211,9 +213,9 @@ func (v *visit) address() string {
 	return strings.TrimSuffix(address, "/")
 }
 
-// member finds out which member responded, and checks that the endpoint is its client port. Getting
-// a response does not prove that, because etcd 3.4 also serves clients on its peer port unless
-// --peer-client-cert-auth is set.
+// member finds out which member responded, and checks that the endpoint is that member's client port.
+// A successful request does not prove that the port is right, because etcd 3.4 also serves clients on
+// its peer port unless --peer-client-cert-auth is set.
 func (v *visit) member(ctx context.Context) bool {
 	if v.status.IsLearner { // a learner refuses to list the members
 		return v.ok("member", "%x, a learner, etcd %s", v.status.Header.MemberId, v.status.Version)
@@ -238,7 +240,7 @@ func (v *visit) member(ctx context.Context) bool {
 		}
 	}
 
-	// The request may have failed anyway for lack of a majority. Leave that to the later steps.
+	// If the request failed for lack of a majority, let the leader and quorum steps report that.
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, rpctypes.ErrNoLeader) {
 		return v.fail("member", err)
 	}
@@ -298,8 +300,8 @@ func (v *visit) quorum(ctx context.Context) bool {
 	return v.ok("quorum", "a majority confirmed a read after %s", time.Since(begin).Round(100*time.Microsecond))
 }
 
-// askAlarms fetches the list of alarms for compareMembers. It runs after the quorum step, because
-// etcd 3.4 needs a majority to list alarms.
+// askAlarms fetches the list of alarms and saves it for [compareMembers] to report. It runs after the
+// quorum has been checked, because etcd 3.4 needs a majority to list alarms.
 func (v *visit) askAlarms(ctx context.Context) bool {
 	if v.status.IsLearner {
 		return true
