@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// checkGo reports the version of Go. The check cannot fail, because a toolchain that is too old for
-// go.mod could not have built this program.
+// checkGo returns a finding that shows the Go version. The check cannot fail, because a toolchain that
+// is too old for go.mod could not have built this program.
 func checkGo() finding {
 	return finding{verdict: verdictOK, observed: builtWith.With(runtime.Version())}
 }
@@ -30,8 +30,8 @@ func checkModules() finding {
 	return finding{verdict: verdictOK, observed: modulesPresent}
 }
 
-// measureFsync times how long it takes to write to a file in dir and fsync it, as etcd's log does for
-// every write. It takes samples for up to three seconds, and returns their 99th percentile.
+// measureFsync repeatedly writes to a file in dir and fsyncs it, as etcd's log does for every write.
+// It runs for up to three seconds, and returns the 99th percentile of the latencies.
 func measureFsync(dir string) (p99 time.Duration, err error) {
 	file, err := os.CreateTemp(dir, "etcd-doctor-")
 	if err != nil {

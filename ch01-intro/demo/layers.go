@@ -26,8 +26,8 @@ var (
 
 const module = "insideetcd/"
 
-// layers prints the packages that the server is built from, and the chapters that they import. It
-// gets them from the go command, so the output always reflects the current source.
+// layers prints the packages that the server is built from, and the chapters that they import. The
+// information comes from "go list", so it always reflects the current source.
 func layers(story lang.Story) error {
 	list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"final/cmd/etcd")
 	list.Stderr = os.Stderr
@@ -64,8 +64,8 @@ func layers(story lang.Story) error {
 	return nil
 }
 
-// splitImportPath returns the first two folders of a package's path within this module. ours is
-// false if the package belongs to another module.
+// splitImportPath returns the first two elements of importPath after the module name. ours is false
+// if the package belongs to another module.
 func splitImportPath(importPath string) (folder, name string, ours bool) {
 	path, ours := strings.CutPrefix(importPath, module)
 	folder, path, _ = strings.Cut(path, "/")

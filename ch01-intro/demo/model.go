@@ -15,8 +15,8 @@ import (
 )
 
 // dataModel demonstrates etcd's data model, using package model. A store is a list of changes, and
-// every other feature is a way of reading that list. Near the end, one log feeds both a v3 and a v2
-// database, and a timeline shows their easily confused counters side by side.
+// every other feature is a way of reading that list. Near the end, the demonstration applies one log to
+// both a v3 and a v2 database and shows their counters side by side, since they are easy to confuse.
 func dataModel(story lang.Story) error {
 	store := model.New()
 	picture := changeSheet(story, store)
@@ -170,8 +170,8 @@ var log = []entry{
 	{3, "v3 put color = green", put("color", "green")},
 }
 
-// timeline applies the entries in the log variable to a v3 store and a v2 tree. After each entry, it
-// prints the counters of both databases.
+// timeline applies an example Raft log to a v3 store and a v2 tree. After each entry, it prints the
+// counters of both databases.
 func timeline(story lang.Story) {
 	story.Scene(timelineScene)
 	story.Show("raft                                       v3        key color               v2     file /color")
@@ -253,7 +253,8 @@ func lastChanges(store *model.Store, n int) []string {
 	return lines[len(lines)-n:]
 }
 
-// get returns a key as of rev, or as of now if rev is 0. It returns nil if the key did not exist.
+// get returns key as it was at revision rev, or its current state if rev is 0. It returns nil if the
+// key did not exist.
 func get(store *model.Store, key string, rev int64) *mvccpb.KeyValue {
 	resp, err := store.Range(&pb.RangeRequest{Key: []byte(key), Revision: rev})
 	must(err)

@@ -65,7 +65,7 @@ func rowsOfKey(store *model.Store, key string, fields ...string) (rows []*Row) {
 	return rows
 }
 
-// fieldOf returns one of the fields listed in allFields. kv may be nil.
+// fieldOf returns the named field of kv, which may be nil. The name must be one of allFields.
 func fieldOf(kv *mvccpb.KeyValue, field string) any {
 	switch field {
 	case "create_revision":
@@ -103,8 +103,8 @@ func rowsOfV2(tree *v2.Tree, paths ...string) []*Row {
 	return rows
 }
 
-// changeSheet returns the sheet for the first four paragraphs of the "model" scene. As long as
-// every request changes a key, column i corresponds to revision i+2.
+// changeSheet returns the [Sheet] that illustrates the first four sections of the "model"
+// demonstration. As long as every request changes a key, column i corresponds to revision i+2.
 func changeSheet(story lang.Story, store *model.Store) *Sheet {
 	return NewSheet(story, "request", rowsOfV3(store), rowsOfKey(store, "size", allFields...),
 		rowsOfKey(store, "lang", "value", "mod_revision"), rowsOfKey(store, "by", "value", "mod_revision"))
@@ -152,8 +152,8 @@ func (s *Sheet) drawCompaction(store *model.Store) {
 	s.Add("compact", fmt.Sprint(store.Compacted()), isCompacted)
 }
 
-// logSheet returns the sheet that the timeline function fills in. The first two rows hold the Raft
-// term and index, whose values addEntry supplies.
+// logSheet returns the [Sheet] that shows how each log entry affects store and tree. Its first two
+// rows are the entry's term and index, which addEntry fills in.
 func logSheet(story lang.Story, store *model.Store, tree *v2.Tree) *Sheet {
 	raft := []*Row{{Owner: "raft", Name: "term"}, {Owner: "raft", Name: "index"}}
 	color := rowsOfKey(store, "color", allFields...)
@@ -191,8 +191,8 @@ func drawIntervals(story lang.Story, store *model.Store, gets []interval) {
 	story.Draw("prefixes", s, areIntervals)
 }
 
-// drawWindow draws the sheet with an extra row for each of the two databases. The extra rows show
-// what a watch receives if it starts at the first column: an error from v2, and the values from v3.
+// drawWindow draws the sheet with two extra rows, which show what a watch receives if it starts at
+// the first column. The v2 row shows the error, and the v3 row shows the values.
 func (s Sheet) drawWindow(refusal *v2.Error, values []string) {
 	failure := fmt.Sprint(refusal.Code, ": no history")
 	inV2 := &Row{Owner: "v2", Name: "watch", Cells: []string{failure}, Broken: []int{0}}
@@ -271,7 +271,7 @@ var (
 	isAtOnce     = lang.Text{EN: "v3 changes both keys at one revision.", ZH: "v3在同一個revision改變兩個鍵。"}
 )
 
-// captions holds the column heading and the explanatory sentence for each entry in the log variable.
+// captions holds the column heading and the explanatory sentence for each entry of the example log.
 var captions = []struct {
 	request, detail string
 	sentence        lang.Text

@@ -98,8 +98,8 @@ func namesOf(row walk.Row) (names []string) {
 	return names
 }
 
-// showPlace prints one location. It never wraps the line, so that a terminal can turn the location
-// into a link.
+// showPlace prints a name and its source location. The line is never wrapped, so that a terminal can
+// turn the location into a link.
 func showPlace(story lang.Story, label, name, place string) {
 	fmt.Fprintf(story.Out, "%s %-32s %s\n", lang.Pad(label, 7), name, place)
 }

@@ -71,7 +71,7 @@ func priceOfHistory(story lang.Story) error {
 	return nil
 }
 
-// valuesFrom returns the values that a watch from rev receives.
+// valuesFrom returns the values that a watch on key receives if it starts at revision rev.
 func valuesFrom(store *model.Store, key string, rev int64) (values []string) {
 	watcher := scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: rev}))
 	events, _, err := store.Events(watcher)

@@ -20,7 +20,7 @@ type File struct {
 	err  error // the first failed write
 }
 
-// OpenFile opens or creates the file at path, in which to record the named member's steps.
+// OpenFile opens or creates the file at path, and returns a File that records member's steps in it.
 func OpenFile(path, member string) (*File, error) {
 	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {

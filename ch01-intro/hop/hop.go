@@ -17,7 +17,7 @@ type Hook func(Step, IDs)
 
 // IDs holds the numbers that identify a request. No single layer knows all of them. The caller knows
 // the ID of its proposal, the log knows only the term and the index, and the store knows only the
-// revision. When a step reports two IDs together, it shows that both belong to the same request.
+// revision. Two IDs that appear in the same step are known to belong to the same request.
 type IDs struct {
 	Call     uint64 `json:",omitempty"` // number of a traced call; see With
 	Request  uint64 `json:",omitempty"` // ID of the proposal, or of a read's ReadIndex request
@@ -35,8 +35,8 @@ func (h Hook) At(step Step, of IDs) {
 	}
 }
 
-// AtCall records a step of the call that ctx belongs to. The request argument is the call's request
-// ID, or 0 if none has been assigned yet.
+// AtCall records a step of the call that ctx belongs to. The request argument is the request's ID, or
+// 0 if none has been assigned yet.
 func (h Hook) AtCall(ctx context.Context, step Step, request uint64) {
 	if h != nil {
 		h(step, IDs{Call: CallOf(ctx), Request: request})

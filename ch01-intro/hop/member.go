@@ -1,6 +1,6 @@
 package hop
 
-// These steps report changes in a member's own state, and are not part of any request. For the four
+// These steps mark changes in a member's own state, and are not part of any request. For the four
 // steps that name a Raft role, IDs.Peer is the member's leader, or 0 if the leader is unknown.
 const (
 	Started      Step = "started"  // the member has started, and IDs.Peer is its own ID

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A Hop is a [Step] of a request, together with when it happened and where in the code.
+// A Hop is a [Step] of a request, together with its time and its location in the code.
 type Hop struct {
 	At        time.Time
 	Member    string
@@ -24,9 +24,9 @@ const (
 	maxFrames = 64 // maximum depth of the stack to examine
 )
 
-// Capture returns the Hop for a step that is being reported right now. It must be called from
-// within a Hook, because it reads the source location from the stack. The goroutine is named after the
-// outermost function on the stack that is not a function literal.
+// Capture returns a Hop for step, with the current time and source location. It must be called from
+// within a Hook, because it reads the location from the stack. Hop.Goroutine is set to the outermost
+// function on the stack that is not a function literal.
 func Capture(member string, step Step, of IDs) Hop {
 	h := Hop{At: time.Now(), Member: member, Step: step, IDs: of}
 	pcs := make([]uintptr, maxFrames)
@@ -61,8 +61,8 @@ func split(function string) (folder, name string) {
 	return function[:begin] + folder, name
 }
 
-// enclosingFunction returns the name of the declared function that contains the named function
-// literal. It returns any other name unchanged.
+// enclosingFunction strips the suffix from the name of a function literal, so that "F.func1" becomes
+// "F". It returns any other name unchanged.
 func enclosingFunction(name string) string {
 	name, _, _ = strings.Cut(name, ".func")
 	return name

@@ -1,7 +1,6 @@
-// Package logbound keeps clients and other members from flooding this process's log with the lines
-// that their requests cause. [Handler] limits how long each value in a line can be. [Incident] lets
-// a recurring problem be logged only when it begins and when it ends, rather than every time that
-// it occurs.
+// Package logbound prevents clients and other members from flooding this process's log.
+// [Handler] limits the length of each logged value. [Incident] makes it possible to log a recurring
+// problem only when it begins and when it ends, rather than every time it occurs.
 package logbound
 
 import (
@@ -74,7 +73,7 @@ func cut(s string) string {
 	return fmt.Sprintf("%s… (%d bytes)", strings.ToValidUTF8(s[:maxBytes], ""), len(s))
 }
 
-// quietTime is how long there must be no failures before an incident is considered over. A single
+// quietTime is how long an incident must go without a failure to be considered over. A single
 // success is not enough, because an overloaded queue accepts the occasional message and then fills
 // up again.
 const quietTime = 5 * time.Second

@@ -12,8 +12,8 @@ import (
 // branches. A real server can be configured with a different limit.
 const MaxTxnOps = 128
 
-// Check returns an error if a request is invalid, meaning that a server would reject it regardless of
-// the user and the contents of the store.
+// Check returns an error if request is invalid. A request is invalid if a server would reject it no
+// matter who sent it or what the store contains.
 func Check(request any) error {
 	switch r := request.(type) {
 	case *pb.RangeRequest:

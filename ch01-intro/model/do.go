@@ -6,7 +6,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// A Call is a request together with the user who makes it. User is empty if the client has not
+// A Call is a request together with the user who sent it. User is empty if the client has not
 // signed in.
 type Call struct {
 	User    string

@@ -8,12 +8,11 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// MaxTTL is the longest TTL, in seconds, that a lease can be granted.
+// MaxTTL is the longest TTL that a lease can have, in seconds.
 const MaxTTL = 9_000_000_000
 
-// A lease holds a TTL and an expiry time, but no list of its keys. Instead, the latest version of each
-// key records the key's lease, so any put or delete automatically detaches the key from its previous
-// lease.
+// A lease holds a TTL and an expiry time, but no list of its keys. Instead, each key-value stores the
+// ID of its lease, so any put or delete automatically detaches the key from its previous lease.
 type lease struct {
 	ttl     int64         // granted TTL, in seconds
 	expires time.Duration // expiry time on the store's clock

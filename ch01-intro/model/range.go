@@ -67,10 +67,9 @@ func (s *Store) read(r *pb.RangeRequest) *pb.RangeResponse {
 
 func (s *Store) header() *pb.ResponseHeader { return &pb.ResponseHeader{Revision: s.Rev()} }
 
-// head returns the leading part of kvs that etcd would read, in order to reproduce an optimization
-// that clients can observe. If a request has no filters and no sort order, etcd reads only Limit keys,
-// plus one to find out whether there are more. If such a request has a sort target, only the keys
-// that were read are sorted.
+// head returns the prefix of kvs that etcd would read. It reproduces an optimization that clients can
+// observe: if a request has no filters and no sort order, etcd reads only Limit keys, plus one to find
+// out whether there are more. If such a request has a sort target, only those keys are sorted.
 func head(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	isFiltered := r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 	if r.Limit <= 0 || r.Limit >= int64(len(kvs)) || isFiltered || r.SortOrder != pb.RangeRequest_NONE {
@@ -91,8 +90,8 @@ func filtered(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	})
 }
 
-// sorted sorts kvs as the request specifies, and returns it. The input is in key order, which is
-// preserved among equal elements. If the request has no sort order, the sort is ascending.
+// sorted sorts kvs in place as r specifies, and returns kvs. The sort is stable, so equal elements
+// stay in key order. If r has no sort order, the sort is ascending.
 func sorted(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	compare := func(a, b *mvccpb.KeyValue) int {
 		switch r.SortTarget {

@@ -24,7 +24,7 @@ import (
 //     is one higher than the previous revision.
 //  3. If an existing key is attached to a lease, that lease exists.
 type Store struct {
-	// MinTTL is the shortest TTL, in seconds, that a lease can be granted. A real server uses 1.5
+	// MinTTL is the shortest TTL that a lease can have, in seconds. A real server uses 1.5
 	// election timeouts, rounded up. New assumes etcd's default election timeout of one second.
 	MinTTL int64
 	AuthStore
@@ -58,7 +58,7 @@ func (s *Store) Rev() int64 {
 // Compacted returns the revision of the latest compaction, or -1 if there has been none.
 func (s *Store) Compacted() int64 { return s.compacted }
 
-// Clone returns an independent copy.
+// Clone returns an independent copy of s.
 func (s *Store) Clone() *Store {
 	c := *s
 	c.history = slices.Clip(s.history) // forces the next append to copy the array
@@ -67,9 +67,9 @@ func (s *Store) Clone() *Store {
 	return &c
 }
 
-// Forget discards the changes that no longer affect the current state. Afterward, watches and reads
-// at past revisions give wrong results. In return, requests do not slow down as the history grows,
-// which matters when checking very long histories.
+// Forget discards the changes that no longer affect the current state. This keeps requests from
+// slowing down as the history grows, which matters when checking very long histories. Afterward,
+// however, watches and reads at past revisions give wrong results.
 func (s *Store) Forget() {
 	all := s.history
 	s.history = nil
@@ -127,7 +127,7 @@ func digest(words []uint64, rest []byte) uint64 {
 	return h.Sum64()
 }
 
-// add appends a change. This is the only place where the key space changes.
+// add appends e to the history. This is the only place where the key space changes.
 func (s *Store) add(e *mvccpb.Event) {
 	s.history = append(s.history, e)
 	kv := e.Kv

@@ -100,8 +100,8 @@ func (s *Store) willRun(r *pb.TxnRequest) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// checkOps returns an error if any of the operations cannot be executed on s. It checks all puts
-// before any ranges, which determines the error when several operations are at fault.
+// checkOps returns an error if any of the operations cannot be executed on s. Puts are checked before
+// ranges, so if both would fail, the put's error is returned.
 //
 // A negative revision means "now" in a standalone Range. In a transaction it is checked like any
 // other revision, so the range fails if its revision is less than the compacted revision.
@@ -127,8 +127,8 @@ func (s *Store) checkOps(ops []*pb.RequestOp) error {
 	return nil
 }
 
-// execute runs r, making its changes at revision rev. The compares are evaluated against the before
-// argument, which is the store as it was when the outermost transaction began.
+// execute runs r, making its changes at revision rev. The before argument is the store as it was when
+// the outermost transaction began, and all compares are evaluated against it.
 func (s *Store) execute(r *pb.TxnRequest, before *Store, rev int64) *pb.TxnResponse {
 	ops, succeeded := before.branch(r)
 	resp := &pb.TxnResponse{Header: &pb.ResponseHeader{}, Succeeded: succeeded}

@@ -55,8 +55,8 @@ func (*PreVoteReply) wellFormed(Message) bool           { return true }
 func (*ReadIndex) wellFormed(Message) bool              { return true }
 func (*TimeoutNow) wellFormed(Message) bool             { return true }
 
-// isPosition reports whether an entry with the given index and term can exist on a server whose
-// current term is the now argument. It also accepts (0, 0), the position before the first entry.
+// isPosition reports whether an entry with the given index and term can exist on a server. The now
+// argument is the server's current term. The position before the first entry, (0, 0), is also accepted.
 func isPosition(index, term, now uint64) bool {
 	return index < limit && term <= now && (index == 0) == (term == 0)
 }

@@ -13,8 +13,8 @@ type Entry struct {
 // two entries are identical (Raft §5.3).
 type position struct{ index, term uint64 }
 
-// A Snapshot holds the contents of the state machine after it has applied the entry with the given
-// Index and Term (Raft §7).
+// A Snapshot holds the contents of the state machine as of the log entry that Index and Term identify
+// (Raft §7).
 type Snapshot struct {
 	Index, Term uint64
 	State       []byte

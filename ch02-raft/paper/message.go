@@ -87,7 +87,7 @@ type AppendEntriesReply struct {
 	Stamp Stamp
 }
 
-// InstallSnapshot sends the leader's snapshot to a follower that needs entries which the leader has
+// InstallSnapshot carries the leader's snapshot to a follower that needs entries which the leader has
 // already compacted (Raft §7, Figure 13). Unlike in the paper, the snapshot is not split into chunks.
 type InstallSnapshot struct {
 	Snapshot Snapshot

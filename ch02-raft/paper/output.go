@@ -25,9 +25,9 @@ type Output struct {
 	Values []map[string]string
 }
 
-// A Save is a change to the persistent state. The whole change must be durable before the caller calls
-// [Server.Saved] or sends Output.SendAfterSave. A crash may leave only part of a Save on disk. However,
-// if an entry survives, the entries before it and the Save's snapshot must survive too.
+// A Save is a change to the persistent state. The caller must make the whole change durable before
+// calling [Server.Saved] or sending Output.SendAfterSave. A crash may leave only part of a Save on disk.
+// However, if an entry survives, the entries before it and the Save's snapshot must survive too.
 type Save struct {
 	// State is nil if the term and the vote are unchanged.
 	State *HardState

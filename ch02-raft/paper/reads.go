@@ -152,10 +152,10 @@ func (s *Server) answer(r read) {
 	s.send(r.from, &ReadIndexReply{ID: r.id, Index: r.index})
 }
 
-// holdsLease reports whether it is still too early for another leader to have been elected. The lease
-// starts when the leader sent the latest message that a majority has replied to. Counting from the
-// time of sending errs on the safe side, because the other servers withhold their votes for
-// ElectionTicks from the time that they received the message.
+// holdsLease reports whether the leader's lease is still valid, meaning that no other leader can have
+// been elected yet. The lease is counted from when the leader sent the latest message that a majority
+// has replied to. This errs on the safe side, because the other servers withhold their votes for
+// ElectionTicks after receiving that message.
 func (s *Server) holdsLease() bool {
 	s.self().acked = s.stamp()
 	sent := reachedByMajority(s, func(p *peer) int64 { return p.acked.SentAt })

@@ -140,8 +140,8 @@ func (s *Server) onAppendEntriesReply(m Message) {
 	}
 }
 
-// replicated records that the follower has saved all entries up to index. Replies can arrive out of
-// order, so matchIndex is never moved backward.
+// replicated records that follower p has saved all entries up to index. Replies can arrive out of
+// order, so it never moves matchIndex backward.
 func (s *Server) replicated(p *peer, index uint64) {
 	if index > s.log.last() || index < p.matchIndex {
 		return

@@ -6,10 +6,11 @@ import (
 )
 
 // Role is the part that a server currently plays in the cluster (Raft §5.1). PreCandidate comes from
-// §9.6 of the dissertation.
+// §9.6 of Ongaro's dissertation.
 type Role uint8
 
-// These are the roles. They also serve as the first index into the handlers table.
+// These are the roles that a server can have. They also serve as the first index into the handlers
+// table.
 const (
 	Follower Role = iota
 	PreCandidate
@@ -255,8 +256,8 @@ func (s *Server) check() {
 	}
 }
 
-// panicInvariant reports a broken invariant. A server that kept running in such a state could
-// corrupt the data of the other servers.
+// panicInvariant panics with a message about a broken invariant. A server that kept running in such a
+// state could corrupt the data of the other servers.
 func (s *Server) panicInvariant(format string, args ...any) {
 	detail := fmt.Sprintf(format, args...)
 	panic(fmt.Sprintf("paper: server %d, %v in term %d: invariant %s", s.ID, s.role, s.currentTerm, detail))
@@ -271,7 +272,7 @@ type Status struct {
 	LastTerm, SnapshotTerm     uint64
 }
 
-// Status returns the current state.
+// Status returns a summary of the server's current state.
 func (s *Server) Status() Status {
 	return Status{
 		ID:           s.ID,

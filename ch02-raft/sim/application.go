@@ -99,8 +99,8 @@ type Machine interface {
 	Lines() []string
 }
 
-// A Carrier is a [Machine] that attaches data of its own to Raft messages. This is needed when the
-// Raft snapshot does not contain the machine's whole state.
+// A Carrier is a [Machine] that attaches data of its own to Raft messages. A machine needs to do so if
+// the Raft snapshot does not contain its whole state.
 type Carrier interface {
 	// Pack attaches data to a message before it is sent, and Unpack removes it before the node
 	// receives the message. A message may be unpacked twice. If either method fails, the message is

@@ -130,8 +130,8 @@ func (b *Bench) Sync(id uint64) {
 	b.settle(m)
 }
 
-// Crash crashes a server. The keep argument is how many of the records that the server was writing
-// reach the disk. The later records are lost.
+// Crash crashes a server. If the server is in the middle of writing, keep says how many records
+// reach the disk before the crash. The remaining records are lost.
 func (b *Bench) Crash(id uint64, keep int) { b.crash(b.members[id-1], keep) }
 
 // Start starts a server from the state on its disk.
@@ -155,7 +155,7 @@ func (b *Bench) ReadLocally(id uint64, key string) (number uint64) {
 // GiveUp makes the client stop waiting for the request with the given number.
 func (b *Bench) GiveUp(number uint64) { b.giveUp(&b.history[number-1]) }
 
-// Transfer asks server id to transfer leadership to the server whose ID is to.
+// Transfer asks the server with the given id to transfer leadership. The to argument is the target's ID.
 func (b *Bench) Transfer(id, to uint64) {
 	if m := b.members[id-1]; m.up {
 		m.node.Transfer(to)
@@ -170,7 +170,7 @@ func (b *Bench) Compact(id uint64) {
 	b.settle(m)
 }
 
-// History returns all requests so far.
+// History returns all the client requests that have been made so far.
 func (b *Bench) History() []Op { return slices.Clone(b.history) }
 
 // Watch sends all subsequent events to sink.

@@ -63,7 +63,8 @@ type Action struct {
 	Key  string
 }
 
-// These are the kinds of actions. Their comments refer to the fields of [Action].
+// These are the values of Action.Kind. In the comments below, Node, Peer, Arg and Key are fields of
+// [Action].
 const (
 	Crash        = "crash"         // Node crashes; Arg determines how much of its unsynced data survives
 	CrashWriting = "crash-writing" // like Crash, but delayed until Node's next write
@@ -173,7 +174,7 @@ func (d dice) oneIn(n int) bool { return d.IntN(n) == 0 }
 // between returns a number in [low, high].
 func (d dice) between(low, high int64) int64 { return low + d.Int64N(high-low+1) }
 
-// choose returns one of the choices.
+// choose returns one of its arguments at random.
 func (d dice) choose(choices ...int64) int64 { return choices[d.IntN(len(choices))] }
 
 func drawRates(d dice) Rates {
@@ -222,9 +223,9 @@ func drawRates(d dice) Rates {
 	return r
 }
 
-// atRandomTimes calls f with a series of random times within the phase of the run in which faults
-// occur. The mean argument is the average interval between them, in microseconds. The number of calls
-// is capped, because too many faults would keep anything else from happening.
+// atRandomTimes calls f with a series of random times during the fault phase of a run. On average, the
+// times are mean microseconds apart. The number of calls is capped, because too many faults would keep
+// anything else from happening.
 func atRandomTimes(d dice, c *Case, mean int64, f func(at int64)) {
 	const maxCalls = 2000
 	at := d.between(0, 2*mean)

@@ -79,7 +79,7 @@ func (i Invariant) String() string {
 	return fmt.Sprintf("invariant %d, %s", int(i), invariantNames[i])
 }
 
-// A Violation is an error that describes the first invariant that a run broke.
+// A Violation is an error that describes the first invariant violated in a run.
 type Violation struct {
 	Invariant Invariant `json:"invariant"`
 	At        int64     `json:"at"` // virtual time, in microseconds
@@ -87,7 +87,7 @@ type Violation struct {
 	Message   string    `json:"message"` // what went wrong, including the values involved
 }
 
-// Error reports which invariant was violated, when, by which server and how.
+// Error returns a message that says which invariant was violated, when, by which server and how.
 func (v *Violation) Error() string {
 	who := ""
 	if v.Node != 0 {
@@ -122,8 +122,8 @@ type chain struct {
 	sum  uint64
 }
 
-// A commit describes a committed entry. The known field is the term of the server that first reported
-// the entry as committed, so the entry was committed in that term or an earlier one.
+// A commit describes a committed entry. The known field is the term in which a server was first seen to
+// have committed the entry. The entry may have been committed in an earlier term, but not a later one.
 type commit struct {
 	chain
 	known uint64
@@ -237,8 +237,8 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 }
 
 // rebase makes m.shadow, the checker's copy of the server's log, start at the same index as the real
-// log. The start moves when the server compacts its log or installs a snapshot. If rebase finds that
-// an invariant is violated, it returns false.
+// log, whose start moves when the server compacts it or installs a snapshot. It returns false if an
+// invariant is violated.
 func (c *Cluster) rebase(m *member, st *Status) bool {
 	s, base := &m.shadow, st.First-1
 	if base == s.base {
@@ -336,8 +336,8 @@ func hashOf[T string | []byte](text T) uint64 {
 	return sum
 }
 
-// register records that m's log has the entry v at index. It reports a violation of [LogMatching] and
-// returns false if some log has had an entry with the same index and term but a different hash.
+// register records that m's log has the entry v at index. If any log has ever had an entry with the same
+// index and term but a different hash, register fails the run with [LogMatching] and returns false.
 func (c *Cluster) register(m *member, index uint64, v chain) bool {
 	for uint64(len(c.check.versions)) <= index {
 		c.check.versions = append(c.check.versions, nil)
@@ -506,13 +506,13 @@ func (c *Cluster) checkStable(m *member, st *Status) {
 	}
 }
 
-// failMachine records an error from m's state machine as the violation of an invariant.
+// failMachine fails the run because m's state machine returned err.
 func (c *Cluster) failMachine(m *member, err error, format string, args ...any) {
 	c.failBy(err, StateMachineSafety, m.id, fmt.Sprintf(format, args...)+": ")
 }
 
-// failBy records an error from the application as a violation of the given rule. If the error is itself
-// a *Violation, the invariant and the server that it names take precedence over rule and node.
+// failBy fails the run because the application returned err. The failure counts as a violation of rule
+// by the given node, unless err is a *Violation that names its own invariant and node.
 func (c *Cluster) failBy(err error, rule Invariant, node uint64, doing string) {
 	if v, ok := errors.AsType[*Violation](err); ok {
 		rule = v.Invariant

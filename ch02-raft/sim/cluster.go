@@ -192,7 +192,8 @@ func (c *Cluster) start(m *member) {
 	c.settle(m)
 }
 
-// known returns the [chain] for the given index and term, if any log has ever contained that entry.
+// known returns the [chain] of the entry with the given index and term, or false if no log has ever
+// contained that entry.
 func (c *Cluster) known(index, term uint64) (chain, bool) {
 	if index < uint64(len(c.check.versions)) {
 		for _, v := range c.check.versions[index] {
@@ -204,8 +205,8 @@ func (c *Cluster) known(index, term uint64) (chain, bool) {
 	return chain{}, false
 }
 
-// crash crashes a server. The keep argument is how many of the records that the server was writing
-// reach the disk. The later records are lost.
+// crash crashes a server. If the server is in the middle of writing, keep says how many records
+// reach the disk before the crash. The remaining records are lost.
 func (c *Cluster) crash(m *member, keep int) {
 	if !m.up {
 		return
@@ -286,8 +287,8 @@ func (c *Cluster) body(msg Message) string {
 // entry at a time.
 const maxReadies = 50_000
 
-// settle takes every [Ready] that a server's node has to offer, and then checks the invariants for that
-// server.
+// settle takes each [Ready] from m's node until there are none left, and then checks the invariants
+// for m.
 func (c *Cluster) settle(m *member) {
 	for n := 0; m.up && c.failed == nil; n++ {
 		rd, ok := m.node.Ready()
@@ -302,7 +303,7 @@ func (c *Cluster) settle(m *member) {
 	c.observe(m)
 }
 
-// take queues a [Ready] for saving, and does the work in it that need not wait for the disk.
+// take queues rd to be saved, and does the parts of rd that need not wait for the disk.
 func (c *Cluster) take(m *member, rd Ready) {
 	if !c.checkReady(m, &rd) {
 		return

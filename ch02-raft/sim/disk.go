@@ -44,7 +44,8 @@ func (d *disk) holds(index, term uint64) bool {
 	return at < uint64(len(d.synced.Entries)) && d.synced.Entries[at].Term == term
 }
 
-// save makes s durable, both in the simulator's record and on the engine's own disk, if any.
+// save makes s durable. It updates the simulator's copy of the disk and, if the engine provides its own
+// disk, writes to that as well.
 func (d *disk) save(s Save) error {
 	if d.own != nil && !s.IsEmpty() {
 		if err := d.own.Save(s); err != nil {
@@ -97,9 +98,9 @@ func (d *disk) writeEntries(entries []Entry) error {
 	return nil
 }
 
-// crash discards the pending writes, which consist of records that reach the disk atomically (see the
-// records function). The keep argument is how many of the leading records survive. The result is the
-// number of records that were lost.
+// crash simulates a crash during the pending writes. The writes consist of records, each of which
+// reaches the disk atomically. The keep argument says how many records get there before the crash.
+// The result is the number of records that were lost.
 func (d *disk) crash(keep int) (lost int, err error) {
 	if d.own != nil {
 		return d.crashOwn(keep)
@@ -144,7 +145,7 @@ func records(s Save) []Save {
 	return parts
 }
 
-// found returns what a server reads when it starts.
+// found returns the state that a starting server finds on the disk.
 func (d *disk) found() Stored {
 	found := d.synced
 	found.Entries = slices.Clone(found.Entries)
@@ -228,9 +229,9 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 		describeStored(found), describeStored(d.synced), pending)
 }
 
-// matches reports whether found holds the same log as want. The log may also have been compacted by a
-// snapshot in d.late, which went missing in an earlier crash. A disk starts using such a snapshot once
-// its log shows that the snapshot's last entry is committed.
+// matches reports whether found holds the same log as want. It allows for found having been compacted by
+// one of the snapshots in d.late, which went missing in an earlier crash. A disk starts using such a
+// snapshot once its log shows that the snapshot's last entry is committed.
 func (d *disk) matches(found, want Stored) bool {
 	return sameLog(found, want) || slices.ContainsFunc(d.late, func(s Snapshot) bool {
 		rest, ok := entriesAfter(want, s)

@@ -182,8 +182,8 @@ type Entry struct {
 	Config      uint8
 }
 
-// A Snapshot holds the contents of the state machine after it has applied the entry with the given
-// Index and Term. Engine holds any private data of the engine, such as the membership.
+// A Snapshot holds the contents of the state machine as of the log entry that Index and Term identify.
+// Engine holds the engine's private data, if any, such as the membership.
 type Snapshot struct {
 	Index, Term uint64
 	State       []byte

@@ -118,8 +118,8 @@ func (s *Sim) endFaults() {
 	s.restart(0)
 }
 
-// healed reports whether every member has applied the test write that shows that the cluster has
-// recovered. If no test write is outstanding, healed sends a new one.
+// healed reports whether the cluster has recovered, meaning that every member has applied a test write.
+// If no test write is outstanding, healed sends a new one.
 func (s *Sim) healed() bool {
 	h := &s.healing
 	s.stopRemoved()

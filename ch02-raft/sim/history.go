@@ -33,8 +33,9 @@ type Op struct {
 // Outcome is the state of a request from the client's point of view.
 type Outcome uint8
 
-// These are the outcomes. Unknown means that the request timed out or that its server crashed. Such a
-// request may already have been executed, may be executed later, or may never be executed.
+// These are the possible outcomes of a request. Unknown means that the request timed out or that its
+// server crashed. Such a request may already have been executed, may be executed later, or may never
+// be executed.
 const (
 	Waiting Outcome = iota
 	Answered
@@ -118,7 +119,7 @@ func (c *Cluster) call(m *member, op Op) bool {
 	return err == nil
 }
 
-// answerReads makes the state machine answer the reads whose index has been applied.
+// answerReads tells m's state machine to answer each pending read whose read index has been applied.
 func (c *Cluster) answerReads(m *member) {
 	left := m.reads[:0]
 	for _, read := range m.reads {
@@ -193,9 +194,9 @@ var register = porcupine.Model{
 	},
 }
 
-// Linearizable checks that a history is linearizable, one key at a time. Each write reports the value
-// that it replaced, which makes the check stricter. The error lists the requests for the first key
-// that fails the check, ending with the response that no sequential order can explain.
+// Linearizable checks that a history is linearizable, one key at a time. The response to a write
+// includes the value that it replaced, which makes the check stricter. The error lists the requests for
+// the first key that fails the check, ending with the response that no sequential order can explain.
 //
 // A write without a response would make the search very slow, because it could have taken effect at
 // any later time. However, every value is written by only one request. If some response contains the

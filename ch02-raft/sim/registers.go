@@ -54,7 +54,7 @@ func (r *registers) CompleteRequest(op *Op, history []Op) {
 	}
 }
 
-// lastSeen returns the current value of key according to the latest response to any client.
+// lastSeen returns the value that key had according to the latest response to any client.
 func lastSeen(history []Op, key string) (value string) {
 	newest := int64(0)
 	for i := range history {

@@ -61,7 +61,7 @@ func (s *shrinker) dropRest() {
 }
 
 // dropActions tries to remove all the actions at once, then each half of them, then each quarter, and
-// so on down to single actions. It keeps every removal after which the case still fails.
+// so on down to single actions. A removal is kept if the case still fails without those actions.
 func (s *shrinker) dropActions() {
 	for size := len(s.best.Case.Actions); size > 0; size /= 2 {
 		for from := 0; from < len(s.best.Case.Actions); {

@@ -53,7 +53,7 @@ type diskFaults struct {
 	crashTime int64
 }
 
-// An Option changes what a run reports, without affecting what happens in it.
+// An Option changes how a simulation is observed, without affecting what happens in it.
 type Option func(*Sim)
 
 // Explain is an [Option] that makes the engine report the Raft rules that it follows in Ready.Rules,
@@ -133,8 +133,8 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	return s, nil
 }
 
-// Step executes the next event. It returns false when the run is over, after which Err reports
-// whether an invariant was violated.
+// Step executes the next event. It returns false when the run is over, after which Err returns the
+// violated invariant, if any.
 func (s *Sim) Step() bool {
 	if s.done || s.failed != nil {
 		return false
@@ -146,7 +146,7 @@ func (s *Sim) Step() bool {
 	return !s.done && s.failed == nil
 }
 
-// guard calls f. If f panics, guard reports the panic as a violation of [EngineContract].
+// guard calls f. If f panics, guard turns the panic into a violation of [EngineContract].
 func (s *Sim) guard(f func()) {
 	defer func() {
 		if v := recover(); v != nil {

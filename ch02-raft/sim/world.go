@@ -138,9 +138,9 @@ func (s *Sim) stop(m *member, draw uint64, down int64) {
 	}
 }
 
-// wholeWrites uses the random number draw to choose how many of the pending writes survive a crash, and
-// returns the number of records in those writes. It ignores Readies that have nothing to write, because
-// the [Explain] option produces more such Readies and must not change the course of a run.
+// wholeWrites chooses how many of the pending writes survive a crash, based on the random number draw,
+// and returns the number of records in those writes. It ignores Readies that have nothing to write,
+// because the [Explain] option adds such Readies and must not change the course of a run.
 func wholeWrites(d *disk, draw uint64) (count int) {
 	ends := []int{0}
 	for _, rd := range d.writing {
@@ -245,8 +245,7 @@ func (s *Sim) cut(a Action, m *member) {
 	}
 }
 
-// cutsLink reports whether the action a, aimed at server m, cuts the link from one given server to the
-// other.
+// cutsLink reports whether action a, aimed at server m, cuts the one-way link from → to.
 func cutsLink(a Action, m, from, to *member) bool {
 	switch a.Kind {
 	case Partition:
@@ -342,9 +341,8 @@ func (s *Sim) request(a Action) {
 	}
 }
 
-// claimedLeader returns the ID of a server that believes it is the leader. If there are several, it
-// picks the one with the lowest term if lowest is true, and the one with the highest term otherwise. If
-// there are none, it returns 1.
+// claimedLeader returns the ID of a server that believes it is the leader, or 1 if there is none. If
+// there are several, it picks the one with the highest term, or with the lowest term if lowest is set.
 func (s *Sim) claimedLeader(lowest bool) uint64 {
 	found, term := uint64(1), uint64(0)
 	for _, m := range s.members {

@@ -51,8 +51,8 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	return raftReq, v2, nil
 }
 
-// MayBeV2 reports whether an entry may contain a v2 request, without decoding it. It only looks for
-// field 2, which is the method in a bare Request and the embedded v2 request in an
+// MayBeV2 reports whether an entry may contain a v2 request. Rather than decoding the entry, it only
+// looks for field 2, which is the method in a bare Request and the embedded v2 request in an
 // InternalRaftRequest.
 func MayBeV2(data []byte) bool {
 	for len(data) > 0 {

@@ -6,8 +6,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// largeValueBytes is the size above which it is cheaper to locate a put's value in the encoded
-// request, and to share those bytes, than to copy the value.
+// largeValueBytes is the size above which it is cheaper to let a put's value alias the encoded
+// request than to copy the value.
 const largeValueBytes = 2 << 10
 
 // unmarshalSharingValue is like UnmarshalVT, except that the value of a large put aliases data.

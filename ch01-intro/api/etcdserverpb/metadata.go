@@ -9,10 +9,10 @@ type Metadata struct {
 	ClusterID uint64
 }
 
-// Size returns the length of the encoding in bytes.
+// Size returns the length of m's encoding in bytes.
 func (m Metadata) Size() int { return wire.SizeVarint(1, m.NodeID) + wire.SizeVarint(2, m.ClusterID) }
 
-// AppendTo appends the encoding to b.
+// AppendTo appends the encoding of m to b.
 func (m Metadata) AppendTo(b []byte) []byte {
 	b = wire.AppendVarint(b, 1, m.NodeID)
 	return wire.AppendVarint(b, 2, m.ClusterID)
@@ -33,8 +33,8 @@ func (m *Metadata) decode(d wire.Decoder) error {
 // Marshal returns the encoding of m. The error is always nil.
 func (m Metadata) Marshal() ([]byte, error) { return wire.Marshal(m) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short, it
-// returns an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding of m to the beginning of b, and returns the number of bytes written.
+// If b is too short, it returns an error that wraps io.ErrShortBuffer.
 func (m Metadata) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(m, b) }
 
 // Unmarshal replaces m with the message encoded in b. After an error, the contents of m are

@@ -29,7 +29,7 @@ type Request struct {
 	Refresh    *bool `json:",omitempty"` // nil means false
 }
 
-// Size returns the length of the encoding in bytes.
+// Size returns the length of r's encoding in bytes.
 func (r Request) Size() int {
 	n := wire.SizeVarint(1, r.ID) +
 		wire.SizeText(2, r.Method) +
@@ -55,7 +55,7 @@ func (r Request) Size() int {
 	return n
 }
 
-// AppendTo appends the encoding to b.
+// AppendTo appends the encoding of r to b.
 func (r Request) AppendTo(b []byte) []byte {
 	b = wire.AppendVarint(b, 1, r.ID)
 	b = wire.AppendText(b, 2, r.Method)
@@ -114,8 +114,8 @@ func (r *Request) decode(d wire.Decoder) error {
 // Marshal returns the encoding of r. The error is always nil.
 func (r Request) Marshal() ([]byte, error) { return wire.Marshal(r) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short, it
-// returns an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding of r to the beginning of b, and returns the number of bytes written.
+// If b is too short, it returns an error that wraps io.ErrShortBuffer.
 func (r Request) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(r, b) }
 
 // Unmarshal replaces r with the message encoded in b. After an error, the contents of r are

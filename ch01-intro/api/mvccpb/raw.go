@@ -23,7 +23,7 @@ import (
 //  1. If the encoding is well formed, every accessor returns the same result as Decode.
 //  2. Accessors never allocate or panic. If the bytes are corrupt, they return the field if it
 //     comes before the corruption, and zero otherwise. Only Decode reports an error.
-//  3. The results of Key and Value share the receiver's memory, which they keep from being garbage
+//  3. The results of Key and Value alias the RawKeyValue, so they keep all of it from being garbage
 //     collected. They must not be modified.
 type RawKeyValue []byte
 
@@ -48,7 +48,7 @@ func (r RawKeyValue) Value() []byte { return r.bytesField(fieldValue) }
 // CreateRevision returns the main revision of the put that most recently created the key.
 func (r RawKeyValue) CreateRevision() int64 { return r.intField(fieldCreateRevision) }
 
-// ModRevision returns the main revision of the last put.
+// ModRevision returns the main revision of the last put to the key.
 func (r RawKeyValue) ModRevision() int64 { return r.intField(fieldModRevision) }
 
 // Version returns the number of puts since the key was created. It is 0 in a tombstone.
@@ -99,8 +99,8 @@ type Header struct {
 	HasOtherFields                       bool // whether there is a lease or an unknown field
 }
 
-// Header reads all the header fields in one pass. ok reports whether r is well formed, that is,
-// whether Decode would succeed.
+// Header decodes the key, the revisions and the version in one pass. ok reports whether r is well
+// formed, that is, whether Decode would succeed.
 func (r RawKeyValue) Header() (h Header, ok bool) {
 	for rest := []byte(r); len(rest) > 0; {
 		tag, n, size := firstField(rest)

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Message is the interface that a hand-written message implements in order to be encoded.
+// Message is the interface that hand-written protobuf messages implement so that they can be encoded.
 type Message interface {
 	// Size returns the length of the encoding in bytes.
 	Size() int
@@ -21,8 +21,8 @@ func Marshal[M Message](m M) ([]byte, error) {
 	return m.AppendTo(make([]byte, 0, m.Size())), nil
 }
 
-// MarshalTo writes the encoding of m to the beginning of b and returns its length. If b is too
-// short, it leaves b unchanged and returns an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding of m to the beginning of b, and returns the number of bytes written.
+// If b is too short, it leaves b unchanged and returns an error that wraps io.ErrShortBuffer.
 func MarshalTo[M Message](m M, b []byte) (int, error) {
 	n := m.Size()
 	if n > len(b) {

@@ -12,8 +12,8 @@ import (
 //
 // Invariants:
 //  1. buf runs from the start of the outermost message to the end of the message being decoded, and
-//     the field named at holds the offset of the next unread byte. Offsets in errors therefore match
-//     a hex dump of the whole input.
+//     buf[at] is the next unread byte. Offsets in errors therefore match a hex dump of the whole
+//     input.
 //  2. pending is true if a tag has been read but its value has not. Next skips such a value.
 //  3. After an error, at == len(buf), which ends the iteration.
 type Decoder struct {
@@ -28,14 +28,14 @@ type Decoder struct {
 	err      error
 }
 
-// ErrWireType is wrapped by the error for a known field that has the wrong wire type. The input may
-// be valid protobuf, but it is not the expected kind of message.
+// ErrWireType indicates that a known field has the wrong wire type. The input may be valid protobuf,
+// but it is not the expected kind of message. The Decoder returns this error wrapped.
 var ErrWireType = errors.New("wrong wire type")
 
-// ErrTag is wrapped by the error for an invalid tag.
+// ErrTag indicates that a field's tag is invalid. The Decoder returns this error wrapped.
 var ErrTag = errors.New("no tag with a field number from 1 to 536870911")
 
-// NewDecoder returns a Decoder for the fields of b. The name of the message is used in errors.
+// NewDecoder returns a Decoder for the fields of b. The message argument is the name to use in errors.
 func NewDecoder(message string, b []byte) Decoder {
 	return Decoder{message: message, buf: b}
 }
@@ -148,7 +148,8 @@ func (d *Decoder) Nested(message string) Decoder {
 	return Decoder{message: message, buf: d.buf[:d.at], at: d.at - len(b), aliasing: d.aliasing}
 }
 
-// Join records the error from decoding a nested message, if err is not nil.
+// Join passes the error from a nested message's Decoder up to d, which then stops iterating. It does
+// nothing if err is nil or d has already failed.
 func (d *Decoder) Join(err error) {
 	if err != nil && d.err == nil {
 		d.err = fmt.Errorf("%s: field %d: %w", d.message, d.field, err)

@@ -224,9 +224,9 @@ func (t *Tree) Advance(now time.Time) []*Event {
 	return events
 }
 
-// Do executes a request in the form that it has in a server's log, and returns an event or an
-// *Error. The request's method and conditions select the operation. SYNC only advances the clock,
-// and returns no event. Do panics if the method is unknown.
+// Do executes a request as it appears in a server's log, and returns an event or an *Error. The
+// request's method and conditions select the operation. SYNC only advances the clock, and returns no
+// event. Do panics if the method is unknown.
 //
 // The path must be relative to this tree, without the /1 prefix that clients' paths have in a real
 // log.

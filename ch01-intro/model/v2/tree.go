@@ -40,7 +40,7 @@ func New(index uint64, now time.Time) *Tree {
 // Index returns the index of the latest change.
 func (t *Tree) Index() uint64 { return t.index }
 
-// Clone returns an independent copy.
+// Clone returns an independent copy of t.
 func (t *Tree) Clone() *Tree {
 	c := *t
 	c.nodes = maps.Clone(t.nodes)
@@ -157,8 +157,8 @@ func (t *Tree) record(e *Event) *Event {
 	return e
 }
 
-// Skip advances the index to the given value. A real server has a second tree for its own data, which
-// shares the index, and Skip accounts for the changes to that tree.
+// Skip advances the tree's index to index. A real server keeps its own data in a second tree that
+// shares the same index, and Skip accounts for the changes to that second tree.
 func (t *Tree) Skip(index uint64) {
 	for t.index < index {
 		t.record(&Event{isRefresh: true}) // a placeholder that no watch matches

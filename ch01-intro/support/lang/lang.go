@@ -48,7 +48,7 @@ func (t Text) In(l Language) string {
 // use these tags.
 func (l Language) String() string { return [...]string{"en", "zh-TW", "zh-CN"}[l] }
 
-// Name returns the name of the language in that language.
+// Name returns the language's native name, such as "English" or "简体".
 func (l Language) Name() string { return [...]string{"English", "繁體", "简体"}[l] }
 
 // Document returns the file name of the named Markdown document in language l. For example, "README"

@@ -54,8 +54,8 @@ func (s Story) Draw(name string, state any, sentence Text) {
 	s.Picture.Frames = append(s.Picture.Frames, Frame{Name: name, Sentence: sentence, State: values})
 }
 
-// With treats both versions of t as format strings, and returns the result of formatting args with
-// each.
+// With uses the English and Chinese versions of t as format strings for args, and returns the
+// formatted Text.
 func (t Text) With(args ...any) Text {
 	return Text{EN: fmt.Sprintf(t.EN, args...), ZH: fmt.Sprintf(t.ZH, args...)}
 }

@@ -19,8 +19,8 @@ var (
 	characters string
 )
 
-// twoMeanings takes the place of a translation in words.txt when the right translation depends on
-// the context.
+// twoMeanings marks an ambiguous word in words.txt. It appears instead of a translation when the right
+// one depends on the context.
 const twoMeanings = "?"
 
 // Simplify converts text from the characters and vocabulary of Taiwan to those of mainland China.
@@ -52,9 +52,9 @@ func convert(text string) (simplified string, unsettled []string) {
 
 type entry struct{ from, to string }
 
-// longestEntry returns the longest table entry that is a prefix of text. If there is none, it returns
-// an entry for the first character. That entry maps a Chinese character to twoMeanings, so that
-// [Unsettled] reports it, and maps any other character to itself.
+// longestEntry returns the longest entry in the conversion tables that matches the start of text. If
+// none matches, it makes up an entry for the first character. A Chinese character is mapped to
+// twoMeanings, so that [Unsettled] reports it, and any other character is mapped to itself.
 func longestEntry(text string) entry {
 	first, size := utf8.DecodeRuneInString(text)
 	for _, e := range entries()[first] {
@@ -68,7 +68,8 @@ func longestEntry(text string) entry {
 	return entry{text[:size], text[:size]}
 }
 
-// entries returns the contents of both tables, grouped by first character and sorted longest first.
+// entries returns the entries of the word table and the character table, grouped by first character
+// and sorted longest first.
 var entries = sync.OnceValue(func() map[rune][]entry {
 	all := map[rune][]entry{}
 	add := func(from, to string) {
@@ -88,7 +89,7 @@ var entries = sync.OnceValue(func() map[rune][]entry {
 	return all
 })
 
-// rows returns the fields of each line of a table that is neither empty nor a comment.
+// rows splits each line of table into fields, skipping empty lines and comments.
 func rows(table string) (all [][]string) {
 	for line := range strings.Lines(table) {
 		if fields := strings.Fields(line); len(fields) > 0 && fields[0] != "#" {

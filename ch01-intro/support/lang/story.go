@@ -21,7 +21,7 @@ func (s Story) Scene(headline Text, args ...any) {
 	fmt.Fprintf(s.Out, "\n"+headline.In(s.In)+"\n", args...)
 }
 
-// Explain prints an explanation below the headline.
+// Explain prints text as an indented paragraph in the reader's language.
 func (s Story) Explain(text Text, args ...any) {
 	for line := range strings.Lines(fmt.Sprintf(text.In(s.In), args...)) {
 		s.lines(Fold(strings.TrimSuffix(line, "\n"), pageWidth), "")

@@ -12,7 +12,7 @@ import (
 // errReset is returned by operations on a connection that has been reset.
 var errReset = errors.New("memnet: connection reset by peer")
 
-// An Addr is either the address of a listener or the name of a host that dialed one.
+// An Addr is the address of a listener or, at the dialing end of a connection, the name of the host.
 type Addr string
 
 // Network returns "mem".
@@ -30,7 +30,7 @@ type conn struct {
 
 var _ net.Conn = (*conn)(nil)
 
-// Read blocks until there are bytes from the other end, or an error.
+// Read blocks until data arrives from the other end or an error occurs.
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.in.read(p)
 	return n, c.explain("read", err)

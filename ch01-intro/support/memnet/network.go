@@ -111,8 +111,8 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 	}
 }
 
-// connect makes one attempt to connect to addr. If the link is cut, connect returns no connection, but
-// a channel that is closed the next time any link is healed.
+// connect makes one attempt to connect to addr. If the link is cut, it returns a channel instead of a
+// connection. The channel is closed the next time any link is healed.
 func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err error) {
 	n := h.n
 	n.mu.Lock()
@@ -148,7 +148,8 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 	return here, nil, nil
 }
 
-// Cut holds back all bytes between two hosts, in both directions, without causing an error.
+// Cut stops all traffic between two hosts, in both directions. Neither side gets an error, and the
+// bytes are held until [Network.Heal] is called.
 func (n *Network) Cut(a, b string) { n.setCut(newPair(a, b), true) }
 
 // Heal undoes [Network.Cut], and delivers the bytes that were held back.

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// failure is the value with which Must panics.
+// A failure wraps the error that [Must] panics with.
 type failure struct{ error }
 
 // Must aborts the running scene if err is not nil. It keeps error handling from cluttering the calls
@@ -31,8 +31,8 @@ func Get[T any](value T, err error) T {
 	return value
 }
 
-// Check aborts the running scene with an error if holds is false. The what argument describes the
-// claim being checked.
+// Check aborts the running scene if holds is false. The what argument describes the claim being
+// checked, and appears in the error message.
 func Check(holds bool, what string) {
 	if !holds {
 		Must(errors.New("does not hold: " + what))
@@ -106,9 +106,10 @@ type Step struct {
 }
 
 // PlaySteps returns a function for Scene.Play that runs the steps in order, stopping at the first
-// failure, and then prints the closing text. The steps are separated by empty lines, so that the
-// `labs without` command, which compares the output with and without a bug, can show each changed
-// line under the claim that it belongs to.
+// failure, and then prints the closing text.
+//
+// The output has an empty line after each step. This lets `labs without`, which compares the output
+// with and without a bug, show each changed line under the claim that it belongs to.
 func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {

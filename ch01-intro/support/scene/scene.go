@@ -155,8 +155,8 @@ func Suggest(story lang.Story, typed string, names []string) {
 	}
 }
 
-// Similar returns up to eight of the names that either begin with the typed string or differ from it
-// in at most two characters.
+// Similar returns up to eight names that resemble what the user typed. A name qualifies if it begins
+// with the typed string or differs from it by at most two characters.
 func Similar(typed string, names []string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {

@@ -22,7 +22,7 @@ type Tour struct {
 	Next []Command
 }
 
-// A Part of a tour plays one scene, or some of its paragraphs.
+// A Part is one section of a [Tour]. It plays a scene, or selected paragraphs of a scene.
 type Part struct {
 	// Intro connects the scene to the previous part, and points out what to look for in its output.
 	Intro lang.Text

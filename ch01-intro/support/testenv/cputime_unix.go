@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// CPUTime returns the CPU time that this process has used so far, on all cores. Benchmarks report it
-// because other programs on the machine affect it much less than they affect the elapsed time.
+// CPUTime returns the CPU time that this process has used so far, on all cores. Benchmarks use it
+// because it is much less sensitive than elapsed time to other programs running on the machine.
 func CPUTime() time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {

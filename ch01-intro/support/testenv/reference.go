@@ -18,8 +18,8 @@ const allTests = "INSIDEETCD_ALL"
 // is a failure.
 func All() bool { return os.Getenv(allTests) != "" }
 
-// Size returns the number of seeds or cases that a test should use. It returns the full argument if
-// [All] reports true, and the sample argument otherwise.
+// Size returns the number of seeds or cases that a test should use: full if the full test suite was
+// requested (see [All]), and sample otherwise.
 func Size[N int | int64 | uint64](sample, full N) N {
 	if All() {
 		return full
@@ -46,9 +46,9 @@ type T interface {
 	Fatalf(format string, args ...any)
 }
 
-// Reference returns the path of the reference server, Debian's etcd 3.4. If that server or any of the
-// programs named in others is not installed, Reference skips the test, or fails the test if [All]
-// reports true.
+// Reference returns the path of the reference server, Debian's etcd 3.4. It skips the test if that
+// server or any of the other named programs is not installed. If the full test suite was requested (see
+// [All]), it fails the test instead.
 func Reference(t T, others ...string) (etcd string) {
 	t.Helper()
 	for _, program := range append(others, "etcd") {
@@ -64,7 +64,8 @@ func Reference(t T, others ...string) (etcd string) {
 	return etcd
 }
 
-// installed returns the path of a program. For etcd and etcdctl, it also requires version 3.4.
+// installed returns the path of program. It returns an error if the program is not installed, or if it
+// is etcd or etcdctl and its version is not 3.4.
 func installed(program string) (path string, err error) {
 	path, err = exec.LookPath(program)
 	if checkVersion := versions[program]; checkVersion != nil && err == nil {
@@ -123,7 +124,8 @@ func Launch(t T, p *Process) *Process {
 	return p
 }
 
-// CloseAfter closes the process when the test ends, and shows its log if the test has failed.
+// CloseAfter arranges for the process to be closed when the test ends. If the test has failed, the
+// process's log is printed first.
 func (p *Process) CloseAfter(t T) {
 	t.Cleanup(func() {
 		p.Kill()

@@ -126,7 +126,7 @@ type Writer struct {
 	err    error
 }
 
-// NewWriter returns a Writer that writes to w. The caller must call Flush when it is done.
+// NewWriter returns a Writer that writes to w. The caller must call Flush after the last event.
 func NewWriter(w io.Writer) *Writer { return &Writer{buffer: bufio.NewWriter(w)} }
 
 // Event writes e as one line.
@@ -144,7 +144,7 @@ func (w *Writer) Event(e Event) {
 	_, w.err = w.buffer.Write(append(line, '\n'))
 }
 
-// Flush writes any buffered data, and reports any error that has occurred since the Writer was
+// Flush writes any buffered data, and returns any error that has occurred since the Writer was
 // created.
 func (w *Writer) Flush() error {
 	return errors.Join(w.err, w.buffer.Flush())

@@ -83,7 +83,7 @@ func ReadBridge(top fs.FS) (Bridge, error) {
 	return bridge, r.joined()
 }
 
-// About returns the rows that mention d. If some of those rows belong to walk w, About omits the rest.
+// About returns the rows that mention d. If any of them belong to walk w, it returns only those.
 func (b Bridge) About(w Walk, d Declaration) Bridge {
 	rows := slices.DeleteFunc(slices.Clone(b), func(r Row) bool {
 		return !slices.ContainsFunc(r.Ours, func(n Name) bool { return n.File == d.File && n.Line == d.Line })
@@ -164,8 +164,8 @@ func (r *bridgeReader) find(name string) (found Name, ok bool) {
 	return Name{Name: name}, false
 }
 
-// Declared searches all packages for declarations of name, which may be qualified by a type and a
-// package.
+// Declared searches all packages for declarations of name. The name may have the form Name, Type.Name,
+// pkg.Name or pkg.Type.Name.
 func Declared(top fs.FS, name string) (found []Name) {
 	for pkg, folders := range packageFolders(top) {
 		for _, folder := range folders {

@@ -120,8 +120,8 @@ type CueLines struct {
 	First, Last int // line numbers in that stop's file
 }
 
-// LinesOf finds the lines that c.Code refers to. If the cue is in the text of a [Stop], the lines must
-// be in that stop's declaration. Otherwise they are taken from the first stop that contains them.
+// LinesOf finds the lines of code that cue c highlights. If the cue is in the text of a [Stop], only
+// that stop's declaration is searched. Otherwise LinesOf uses the first stop that contains the lines.
 func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 	own := slices.IndexFunc(w.Stops, func(s Stop) bool {
 		return s.Text.Line <= c.Line && c.Line <= s.Text.Line+strings.Count(s.Text.Markdown, "\n")
@@ -142,8 +142,8 @@ func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 		w.File(), c.Line, c.Code.First, c.Code.Last)
 }
 
-// RecordingFile returns the path at which go generate stores a recorded animation. The name is that of
-// a scene, or of a planted bug (a bug that is introduced on purpose to show its effect).
+// RecordingFile returns the path at which go generate stores a recorded animation. The name argument
+// identifies the scene or the deliberately planted bug that the animation shows.
 func RecordingFile(chapter, name string) string {
 	return chapter + "/book/recordings/" + name + ".json"
 }
@@ -152,8 +152,8 @@ func RecordingFile(chapter, name string) string {
 // `bash .ci/run pictures`.
 func (w Walk) Figure() string { return path.Dir(w.File()) + "/figures/" + w.ID + ".svg" }
 
-// ReplaceCues replaces each cue comment in markdown, in order, with the string that the given
-// function returns.
+// ReplaceCues replaces each cue comment in markdown with a string from the given function, which is
+// called once per cue, in order.
 func ReplaceCues(markdown string, with func() string) string {
 	return cueComment.ReplaceAllStringFunc(markdown, func(string) string { return with() })
 }

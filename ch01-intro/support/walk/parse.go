@@ -68,8 +68,8 @@ type reader struct {
 	mistakes
 }
 
-// Parse parses text as the walk that w.Chapter, w.ID and w.In identify. If the text has mistakes, the
-// error lists each on a line of its own, with the file name and line number.
+// Parse parses the Markdown text of a walk. Only the Chapter, ID and In fields of w need to be set. If
+// the text has mistakes, the error lists them one per line, with the file name and line number.
 func Parse(w Walk, text string) (Walk, error) {
 	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes: mistakes{file: w.File()}}
 	text = WithoutGenerated(text)
@@ -105,7 +105,7 @@ func WithoutGenerated(page string) string {
 	return generated.ReplaceAllStringFunc(page, blankLines)
 }
 
-// title parses the first heading and the introduction.
+// title parses the first heading of a walk and the introduction that follows it.
 func (r *reader) title(chunk Text) {
 	heading, body := chunk.cutLine()
 	begin := r.walk.ID + " "
@@ -220,7 +220,7 @@ func (r *reader) prose(t Text) Text {
 	return t
 }
 
-// plainCommand matches the commands that work unchanged in every shell.
+// plainCommand matches a "go run" command that is simple enough to work unchanged in every shell.
 var plainCommand = regexp.MustCompile(`^go run \./[\w./-]+( [\w./=:,@%+-]+)*$`)
 
 // example parses a code block of commands, a code block of their output, and the text around them.

@@ -14,9 +14,9 @@ import (
 	"strings"
 )
 
-// Find resolves the name of a file or folder that is mentioned in a document in dir. It tries the
-// name relative to dir and then relative to the root of top. It returns the path from the root, or ""
-// if there is no such file or folder. A name that ends in a slash must refer to a folder.
+// Find resolves a file or folder name that appears in a document. It looks first in dir, the document's
+// folder, and then in the root of top. It returns the path from the root, or "" if there is no such
+// file or folder. A name that ends in a slash must refer to a folder.
 func Find(top fs.FS, dir, name string) string {
 	for _, found := range []string{path.Join(dir, name), path.Clean(name)} {
 		if info, err := fs.Stat(top, found); err == nil && (info.IsDir() || !strings.HasSuffix(name, "/")) {
@@ -47,8 +47,9 @@ func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	return declared[s.Symbol], err
 }
 
-// EmptiedByLabs finds the functions whose bodies the labs ask students to write. The result maps each
-// function, written as "folder Function", to the IDs of the labs that ask for it.
+// EmptiedByLabs finds the functions that students have to write in the labs. Each key of the result is
+// a package folder and a function name, separated by a space. Its value lists the IDs of the labs that
+// ask for that function.
 func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 	labs := map[string][]string{}
 	files, _ := fs.Glob(top, "labs/*/lab.json") // the pattern is well-formed
@@ -97,7 +98,7 @@ const longestExcerpt = 15
 // LineKind describes how a line of source code is treated in an excerpt.
 type LineKind uint8
 
-// These are the kinds of lines.
+// These are the ways in which an excerpt can treat a line.
 const (
 	Omitted LineKind = iota // a comment, an empty line, or a later line of a gap
 	Shown

@@ -65,7 +65,7 @@ func (w Walk) FileIn(l lang.Language) string {
 	return path.Join(w.Chapter, "book", l.String(), w.ID+".md")
 }
 
-// Section returns the number of the book's section, such as "3.1.5".
+// Section returns the number of the book section that w covers, such as "3.1.5".
 func (w Walk) Section() string { return walkID.FindStringSubmatch(w.ID)[1] }
 
 // IsWhy reports whether w explains a design decision. The titles of such walks begin with "Why so?".
@@ -112,7 +112,7 @@ type Stop struct {
 // to show its effect. The bug's ID follows the prefix.
 const withoutCommand = "go run ./labs without "
 
-// Planted returns the IDs of the bugs that the example's commands plant in the code on purpose.
+// Planted returns the IDs of the bugs that the example's commands deliberately introduce.
 func (e Example) Planted() (ids []string) {
 	for _, c := range e.Commands {
 		if id, ok := strings.CutPrefix(c, withoutCommand); ok {

@@ -187,7 +187,7 @@ func (p *Player) server(word string) uint64 {
 	return id
 }
 
-// runningServer is like the server method, but also aborts the command if the server is not running.
+// runningServer is like p.server, but also aborts the command if the server is not running.
 func (p *Player) runningServer(word string) uint64 {
 	id := p.server(word)
 	if !p.bench.Up(id) {
@@ -196,7 +196,8 @@ func (p *Player) runningServer(word string) uint64 {
 	return id
 }
 
-// request parses the number of a request that a client has made.
+// request parses word as the number of a client request. It aborts the command if there is no such
+// request.
 func (p *Player) request(word string) uint64 {
 	n := parseNumber(word)
 	if n == 0 || n > uint64(len(p.bench.History())) {

@@ -15,10 +15,9 @@ import (
 // This file contains the parts of a script player that do not depend on the kind of cluster. The
 // player in chapter 3 uses them too.
 
-// Execute resets out, splits each line of commands into words, and passes the words to the function
-// do. It returns what that function has written to out, or "ok" if nothing was written. If the
-// function calls [Failf] or panics, Execute skips the remaining lines, and reports the problem both
-// in the output and as an error.
+// Execute resets out, and then calls do with the words of each line in commands. It returns the text
+// that the calls wrote to out, or "ok" if they wrote nothing. If a call panics or calls [Failf], Execute
+// skips the remaining lines, adds the problem to the output, and also returns it as an error.
 func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output string, err error) {
 	out.Reset()
 	for line := range strings.Lines(commands) {
@@ -37,12 +36,11 @@ func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output
 	return out.String(), nil
 }
 
-// Failure is the value with which [Failf] panics.
+// A Failure wraps the error that [Failf] panics with.
 type Failure struct{ err error }
 
-// Failf aborts the current command with an error, much as t.Fatalf aborts a test. This spares the
-// commands from handling errors in their arguments. Failf may only be called while a command is
-// being executed.
+// Failf aborts the current command with an error, much as t.Fatalf aborts a test, so that commands need
+// no error handling for bad arguments. Failf may only be called while a command is being executed.
 func Failf(format string, args ...any) {
 	panic(Failure{fmt.Errorf(format, args...)})
 }
@@ -90,7 +88,8 @@ func parseNumber(word string) uint64 {
 	return n
 }
 
-// Options parses words of the form NAME or NAME=VALUE. It accepts only the known names.
+// Options parses words of the form NAME or NAME=VALUE. It calls [Failf] if a NAME is not listed in
+// known.
 func (w Words) Options(known ...string) Options {
 	options := Options{}
 	for _, word := range w {

@@ -10,16 +10,16 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// An Act is a command with which the reader interrupts a scene, for example to crash a server. It is
-// executed when the number of moves so far (ticks, deliveries and other small changes) reaches After.
-// The rest of the scene's own commands are then skipped.
+// An Act is a command that the reader of an animation inserts into a scene, for example to crash a
+// server. It is executed when the number of moves so far (ticks, deliveries and other small changes)
+// reaches After. The rest of the scene's own commands are then skipped.
 type Act struct {
 	After   int
 	Command string
 }
 
-// The reader's commands (see [Act]) are untrusted input, so these constants limit the size of a
-// recording.
+// These constants limit the size of a recording. The limits are needed because readers can add their
+// own commands (see [Act]), which are untrusted input.
 const (
 	maxActs     = 100
 	maxCommand  = 60 // in bytes
@@ -31,8 +31,8 @@ const (
 // command (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
-// Record plays the scene and returns a recording of every step. The acts are commands with which the
-// reader interrupts the scene. After each of them, the cluster keeps running on its own for a while.
+// Record plays the scene and returns a recording of every step. Each of the acts interrupts the scene
+// with an extra command, after which the cluster keeps running on its own for a while.
 func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
 	if len(acts) > maxActs {
 		return record.Recording{}, fmt.Errorf("scenario: %d acts; a run has at most %d", len(acts), maxActs)

@@ -92,8 +92,8 @@ func Text(name string) (string, error) {
 	return string(text), nil
 }
 
-// In returns the script with only the comments for the given language. English comments begin with
-// "#", and Chinese ones with "#zh".
+// In returns a copy of script that keeps only the comments in the given language. English comments
+// begin with "#", and Chinese ones with "#zh".
 func In(script string, language lang.Language) string {
 	var out strings.Builder
 	for line := range strings.Lines(script) {

@@ -73,8 +73,8 @@ func comment(lines string) (title, text lang.Text) {
 	return title, text
 }
 
-// keepRunning holds the commands that run a cluster for longer than any election timeout, so that
-// readers can see the consequences of a command that they have added (see [Act]).
+// keepRunning holds the script commands that run a cluster for longer than any election timeout. They
+// are played after each [Act], so that its consequences become visible.
 var keepRunning = []string{"deliver", "run 30"}
 
 // NewScene returns a scene in which a new cluster runs undisturbed. The settings are the arguments of

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Engine implements [sim.Engine] with package paper.
+// Engine implements [sim.Engine] using the Raft implementation in package paper.
 type Engine struct{}
 
 // Name returns "paper".
@@ -82,8 +82,8 @@ func (n *node) Step(m sim.Message) {
 	n.server.Step(paper.Message{From: m.From, To: m.To, Term: m.Term, Body: body})
 }
 
-// Compact passes a snapshot to the server. It panics on an error, because the simulator must compact
-// only entries that it has applied.
+// Compact passes a snapshot to the server. It panics if the server returns an error, because the
+// simulator must never compact entries that have not been applied.
 func (n *node) Compact(index uint64, state []byte) {
 	if err := n.server.Compact(index, state); err != nil {
 		panic(err)

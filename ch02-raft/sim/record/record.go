@@ -95,8 +95,8 @@ type Message struct {
 	Lost  bool   `json:"lost,omitempty"`
 }
 
-// Find returns the index of the first step that belongs to the given paragraph of the script and whose
-// Lines contain the text event. If event is empty, Find returns the paragraph's last step.
+// Find returns the index of the first step in the given paragraph of the script whose Lines mention
+// event. If event is empty, Find returns the index of the paragraph's last step.
 func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	at = -1
 	for i, step := range r.Steps {
@@ -113,8 +113,8 @@ func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	return at, nil
 }
 
-// shownEntries is the number of entries that are recorded from the end of each log. The animation has
-// no room for more.
+// shownEntries is how many of the latest entries in each log are recorded. The animation has no room
+// for more.
 const shownEntries = 100
 
 // A Recorder builds a [Recording]. Use it as the trace.Sink for the run's events, and call Moved after
@@ -154,9 +154,9 @@ func (r *Recorder) Add(text lang.Text) Text {
 	return r.texts[text]
 }
 
-// Moved records a [Step] from the events since the previous call. The command argument is the script
-// command that caused them, if any, and after is the resulting state. Consecutive steps that have the
-// same command and no events are merged into one.
+// Moved tells r that a move has ended, and adds a [Step] for the events since the previous call. The
+// command argument is the script command that caused the events, if any, and the after argument is the
+// resulting state. Consecutive steps that have the same command and no events are merged into one.
 func (r *Recorder) Moved(command string, after sim.Frame) {
 	r.Next.Moves++
 	step := r.Next

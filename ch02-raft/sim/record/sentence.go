@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// describe fills in the fields of step that describe its events in words.
+// describe fills in the text fields of step from the events of the current move.
 func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 	sentence, about, routine := r.sentence(command)
 	for _, e := range r.events {
@@ -159,8 +159,7 @@ func isRefusal(r *Recorder, e trace.Event) bool {
 }
 
 // eventSentences holds the sentence templates that describe events, most important first. A template
-// applies to events of the given kind. If the only field is not nil, that function must also return
-// true for the event.
+// applies to all events of its kind, unless the "only" field holds a function that narrows them down.
 var eventSentences = []struct {
 	kind trace.Kind
 	only func(*Recorder, trace.Event) bool

@@ -108,10 +108,10 @@ func write(s *sim.ServerFrame, first, last uint64) {
 	}
 }
 
-// travel updates the list of messages in flight to reflect e. It returns the new list and the Value
-// that e should have. If e is the arrival or loss of a message, that Value is the message's Seq. A real
-// server does not know the Seq of a message that it receives, so such a message is identified by the
-// index of its first entry.
+// travel updates wire, the list of messages in flight, to reflect e. It returns the updated list and a
+// replacement for e.Value, which is the message's Seq if e is an arrival or a loss. A real server does
+// not know the Seq of a message that it receives, so travel identifies such a message by the index
+// of its first entry.
 func travel(wire []sim.FlightFrame, e trace.Event) (after []sim.FlightFrame, value uint64) {
 	if e.Kind == trace.Send && e.Peer != 0 {
 		isReply := strings.HasSuffix(e.Msg, "Resp") || strings.HasSuffix(e.Msg, "Reply")

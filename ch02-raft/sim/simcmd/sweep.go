@@ -27,8 +27,8 @@ type totals struct {
 	failures []sim.Result
 }
 
-// runBatch runs the next few seeds, at most limit of them, on all processors. It adds the results in
-// the order of their seeds, so the totals do not depend on how the runs were scheduled.
+// runBatch runs the simulator in parallel on the next batch of at most limit seeds. It adds the results
+// to t in seed order, so the totals do not depend on how the runs were scheduled.
 func (t *totals) runBatch(engine sim.Engine, limit uint64) error {
 	workers := runtime.GOMAXPROCS(0)
 	results := make([]sim.Result, min(uint64(32*workers), limit))

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// A Step is one element of a history, which is a random sequence of requests and other actions. The
-// Step is the seed from which its request or action is generated.
+// A Step is the random seed from which one request or other action is generated. A sequence of steps
+// is called a history.
 type Step uint64
 
 // History generates n steps from a seed.
@@ -59,8 +59,8 @@ func (step Step) draw(s *model.Store, o Options) any {
 
 // Shrink searches for a shorter list of steps on which the target still diverges from the model. It
 // tries removing runs of steps, starting with long runs, and keeps a removal if the remaining steps
-// still diverge. It calls the diverges function at most budget times, and returns the shortest list
-// that it found along with that list's divergence.
+// still diverge. It calls diverges at most budget times, and returns the shortest list that it found
+// along with that list's divergence.
 func Shrink(steps []Step, first *Divergence, budget int, diverges func([]Step) *Divergence) ([]Step, *Divergence) {
 	for size := (len(steps) + 1) / 2; size > 0; {
 		isShorter := false

@@ -17,17 +17,17 @@ import (
 const (
 	pollInterval = 2 * time.Millisecond
 
-	// settleTime is how long to wait for missing watch events before blaming their absence on a known
-	// difference between the model and the target.
+	// settleTime is how long to wait for missing watch events before attributing their absence to a
+	// known difference between the model and the target.
 	settleTime = 400 * time.Millisecond
 )
 
 // maxWatches is the maximum number of watches that are open at the same time.
 const maxWatches = 5
 
-// Run executes the steps on a new model and on a target that must be empty. It returns the first
+// Run executes the steps on both a new model and target, which must be empty. It returns the first
 // divergence that is not a known difference. An error means that the target failed in some other
-// way, such as a lost connection.
+// way, for example because the connection was lost.
 func Run(target Target, steps []Step, o Options) (Report, *Divergence, error) {
 	r := newRun(target, o)
 	for _, step := range steps {
@@ -248,8 +248,8 @@ func (r *run) compareWatches() error {
 	return nil
 }
 
-// compareWatch waits for the target to deliver the events that the model expects. The result named
-// over reports whether the watch has ended.
+// compareWatch waits for the target to deliver the events that the model expects for w, and reports
+// whether the watch has ended.
 func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	events, watcher, ended := r.model.Events(w.watcher)
 	w.watcher = watcher

@@ -91,7 +91,7 @@ type Outcome struct {
 	Err      error
 }
 
-// String returns the response, or why the request was refused.
+// String formats the response, or the error if the request was refused.
 func (o Outcome) String() string {
 	if o.Err != nil {
 		return "refused: " + o.Err.Error()

@@ -41,7 +41,7 @@ func (d draw) authRequest() model.Call {
 	return call
 }
 
-// missing returns the next request needed to create the user and the role and to enable
+// missing returns the next setup request that is still needed to create user, create role and enable
 // authentication. It returns nil if there is nothing to do.
 func (d draw) missing(user, role string) any {
 	if _, err := d.s.UserRoles(user); err != nil {

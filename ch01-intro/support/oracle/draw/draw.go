@@ -91,9 +91,9 @@ func (d draw) someLease() int64 {
 	return leases[d.IntN(len(leases))].ID
 }
 
-// interval generates a key and a range end. The range end is often empty. If Options.Accounts is set,
-// the interval always contains the key, because the permissions that etcd 3.4 requires for an empty
-// interval depend on the shape of its internal tree.
+// interval generates a key and a range end, which is often omitted. If Options.Accounts is set, the
+// interval is never empty, because the permissions that etcd 3.4 requires for an empty interval depend
+// on the shape of its internal tree.
 func (d draw) interval() (key, end []byte) {
 	key = d.key()
 	switch d.IntN(6) {
@@ -281,7 +281,7 @@ func (d draw) leaseRequest() any {
 	return &pb.LeaseLeasesRequest{}
 }
 
-// invalidRequest generates a request that is invalid or only just valid.
+// invalidRequest generates a request that is invalid or just barely valid.
 func (d draw) invalidRequest() any {
 	bad := &pb.RequestOp{}
 	switch d.IntN(9) {

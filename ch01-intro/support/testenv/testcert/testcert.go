@@ -137,7 +137,7 @@ func (ca *CA) withSerial(t testing.TB, der []byte, serial *big.Int) []byte {
 	return ca.sign(t, fields)
 }
 
-// Revoke writes a revocation list for the certificates in the given files, and returns its path.
+// Revoke revokes the certificates in certFiles, and returns the path of the revocation list.
 func (ca *CA) Revoke(t testing.TB, certFiles ...string) string { return ca.revoke(t, 2, certFiles) }
 
 // RevokeV1 is like [CA.Revoke], but writes a version 1 list, as OpenSSL does when no crlnumber is

@@ -87,8 +87,8 @@ func CheckWriting[T any, M Message[T]](t *testing.T, s Schema, name string, seed
 	}
 }
 
-// CheckBytes decodes bytes that a real server wrote, and checks that every encoding method
-// reproduces them. It returns the decoded message.
+// CheckBytes decodes b, which a real server wrote, and checks that every encoding method reproduces b
+// exactly. It returns the decoded message.
 func CheckBytes[T any, M Message[T]](t *testing.T, b []byte) T {
 	t.Helper()
 	var v T

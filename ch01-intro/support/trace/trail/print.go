@@ -30,7 +30,7 @@ func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
 	}
 }
 
-// since formats the time between two hops. It returns "" if h is the first.
+// since formats the time between two consecutive hops. It returns "" if h is the first hop.
 func since(before, h hop.Hop) string {
 	if before.At.IsZero() {
 		return ""

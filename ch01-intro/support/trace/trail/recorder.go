@@ -36,8 +36,8 @@ func (r *Recorder) Hook(step hop.Step, of hop.IDs) {
 	}
 }
 
-// Record calls the function do, and returns the hops that the recorders collected while it ran. None
-// of the recorders may already be open.
+// Record calls do, and returns the hops that the recorders collected during the call. The recorders
+// must not already be open.
 func Record(do func() error, recorders ...*Recorder) (hops []hop.Hop, err error) {
 	kept := make(chan hop.Hop, 10_000)
 	for _, r := range recorders {

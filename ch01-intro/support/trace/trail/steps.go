@@ -300,5 +300,5 @@ var steps = map[hop.Step]description{
 	},
 }
 
-// identifier returns a Text that reads as word in every language.
+// identifier returns word as a Text that is the same in every language.
 func identifier(word string) lang.Text { return lang.Text{EN: word, ZH: word} }

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Timeline is the path of a request through a cluster. It has one row for each layer of each
-// member that the request passed through. It is drawn by final/companion/static/live-way.js.
+// A Timeline shows the path of a request through a cluster. For each member, it has one row per layer
+// that the request passed through. It is drawn by final/companion/static/live-way.js.
 type Timeline struct {
 	Index    uint64   `json:"index"` // index of the request's log entry, or 0 if it has none
 	Term     uint64   `json:"term"`

@@ -22,8 +22,8 @@ type Way struct {
 	Response string `json:"response,omitempty"`
 }
 
-// A Box is one step in a [Way]. The step was either reported by a hop.Hook or added by the
-// demonstration that draws it.
+// A Box is one step in a [Way] diagram. It comes either from a hop.Hook or from the demonstration that
+// draws the diagram.
 type Box struct {
 	Row    string   `json:"row"`
 	Step   hop.Step `json:"step"`
@@ -42,7 +42,7 @@ type code struct {
 	Line     int    `json:"line"`
 }
 
-// requestID is shown in place of the request's real ID.
+// requestID is the placeholder that diagrams show instead of a request's real ID.
 const requestID = "ID #1"
 
 // Refused is the step in which a gRPC service rejects a request instead of passing it on.
@@ -97,8 +97,8 @@ func (w Way) has(step hop.Step) bool {
 	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
 }
 
-// DrawHops adds one animation frame per hop to the story. Each frame is named after its step. If the
-// name argument is not empty, it is used as a prefix.
+// DrawHops adds one animation frame per hop to the story. Each frame is named after its step, prefixed
+// with name unless name is empty.
 func (w Way) DrawHops(story lang.Story, name string) {
 	for i, h := range w.Hops {
 		w.At, w.Code = i, h.code
