@@ -4,8 +4,8 @@
 // accept more than one correct answer.
 package model
 
-// Events returns the events that w has not received yet, and the watcher advanced past them. This
-// version steps through the history one revision at a time.
+// Events returns the events that w has not received yet, along with a copy of w that has been advanced
+// past them. This version steps through the history one revision at a time.
 func (s *Store) Events(w Watcher) ([]*mvccpb.Event, Watcher, error) {
 	if w.Next < s.compacted {
 		return nil, w, ErrCompacted

@@ -31,8 +31,8 @@ func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	return resp
 }
 
-// deleteRange deletes the keys in an interval at revision rev. This version builds the response in the
-// same loop.
+// deleteRange deletes the keys in an interval at revision rev. This version deletes the keys and builds
+// the response in a single loop.
 func (s *Store) deleteRange(r *pb.DeleteRangeRequest, rev int64) *pb.DeleteRangeResponse {
 	resp := &pb.DeleteRangeResponse{}
 	for _, kv := range s.find(r.Key, r.RangeEnd, rev) {

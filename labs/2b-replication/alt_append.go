@@ -4,7 +4,7 @@
 // accept more than one correct answer.
 package paper
 
-// store adds the leader's entries to the log, and returns false rather than replace a committed entry.
+// store adds the leader's entries to the log. It returns false if that would replace a committed entry.
 // This version checks and appends the entries one at a time.
 func (s *Server) store(entries []Entry) (ok bool) {
 	for _, e := range entries {

@@ -6,7 +6,7 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// refuseAppend rejects an append message that does not match the log. This version writes no log message.
+// refuseAppend rejects an append message that does not match the log. This version does not call the logger.
 func (r *raft) refuseAppend(m pb.Message) {
 	answer := pb.Message{Type: pb.MsgAppResp, To: m.From, Index: m.Index, Reject: true}
 	answer.RejectHint = r.raftLog.findConflictByTerm(m.Index, m.LogTerm)

@@ -16,7 +16,7 @@ func (l *raftLog) isUpToDate(index, term uint64) bool {
 	return mine < term
 }
 
-// findConflict returns the index of the first of the entries that does not match the log, or 0 if they
+// findConflict returns the index of the first entry in ents that does not match the log, or 0 if they
 // all match. This version finds it by counting the matching entries.
 func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	agree := 0

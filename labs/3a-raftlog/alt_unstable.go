@@ -6,9 +6,9 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// truncateAndAppend appends ents, replacing any existing entries from their first index on. This version
-// allocates a new array whenever it replaces entries, so that the entries in an earlier Ready are never
-// overwritten.
+// truncateAndAppend discards any existing entries at or after ents[0].Index, and then appends ents. This
+// version allocates a new array whenever it replaces entries, so that the entries in an earlier Ready are
+// never overwritten.
 func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	first, end := ents[0].Index, u.offset+uint64(len(u.entries))
 	if first > end {

@@ -41,8 +41,8 @@ func isTornEntry(tail []byte, offset int64) bool {
 	return hasLostSector(tail[lengthFieldBytes:final+1], offset+lengthFieldBytes)
 }
 
-// contradicts reports whether the length inside a record disagrees with recordBytes, the length from its
-// frame. It returns false if too little of the record was written to tell.
+// contradicts reports whether the length encoded inside a record disagrees with recordBytes, the length
+// stored in front of the record. It returns false if too little of the record was written to tell.
 func contradicts(written []byte, recordBytes int64) bool {
 	if int64(len(written)) > recordBytes {
 		written = written[:recordBytes]

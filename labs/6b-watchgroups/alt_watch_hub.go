@@ -30,8 +30,8 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	h.matched = slices.Delete(h.matched, 0, len(h.matched))
 }
 
-// advance sends each watcher its events from a chunk of the history, and moves it past the chunk. This
-// version finishes with each watcher, including the flush, before it turns to the next.
+// advance sends each watcher its events from a chunk of the history, and moves the watcher past that
+// chunk. This version flushes the responses after each watcher, before it turns to the next.
 func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	h.pass.next = chunk.end + 1
 	for _, w := range watchers {

@@ -15,8 +15,8 @@ func (c *Control) Read(needs Freshness) (Read, Step) {
 	return r, step
 }
 
-// CaughtUp returns the next step of a read after the member has tried to catch up with the leader. This
-// version handles the successful case first.
+// CaughtUp tells the read how the member's attempt to catch up with the leader ended, and returns the
+// next step. This version handles the successful case first.
 func (r *Read) CaughtUp(err error) Step {
 	if err == nil {
 		return r.identify()

@@ -4,8 +4,8 @@
 // accept more than one correct answer.
 package etcdserver
 
-// linearizableReadLoop serves linearizable reads in rounds, in which all waiting reads share one read
-// index. This version moves the waiting for that index into the catchUp method.
+// linearizableReadLoop serves linearizable reads in rounds. All reads in a round share one read index.
+// This version waits for that index in a separate method, catchUp.
 func (r *readers) linearizableReadLoop() {
 	for {
 		select {

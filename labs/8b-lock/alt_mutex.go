@@ -13,8 +13,8 @@ func (m *Mutex) IsOwner() clientv3.Cmp {
 	return clientv3.Compare(clientv3.CreateRevision(m.key), "=", m.rev)
 }
 
-// Unlock releases the lock. This version returns ErrLockReleased from a single place, both if m has not
-// acquired the lock and if its key has been deleted.
+// Unlock releases the lock. It returns ErrLockReleased if m has not acquired the lock, or if its key has
+// been deleted. This version handles both cases with a single return statement.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev > 0 {
 		if found, err := m.release(ctx); found || err != nil {

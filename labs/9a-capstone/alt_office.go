@@ -4,8 +4,8 @@
 // accept more than one correct answer.
 package office
 
-// Sell sells the next free seat to an order. This version uses one key per seat instead of a counter. It
-// ignores the result of the transaction, and looks up the order again to see whether the sale succeeded.
+// Sell assigns the next free seat to an order. This version uses one key per seat instead of a counter.
+// It ignores the result of the transaction, and looks up the order again to see whether the sale succeeded.
 func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	missing := func(key string) clientv3.Cmp { return clientv3.Compare(clientv3.Version(key), "=", 0) }
 	for {

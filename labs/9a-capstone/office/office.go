@@ -18,16 +18,16 @@ type Office struct{ KV clientv3.KV }
 // different office. Neither field contains a slash.
 type Order struct{ Customer, ID string }
 
-// Key returns the etcd key that stores the order's seat, as a decimal number.
+// Key returns the etcd key under which the order's seat number is stored, in decimal.
 func (o Order) Key() string { return "orders/" + o.Customer + "/" + o.ID }
 
 // lastKey is the etcd key that stores the number of the most recently sold seat.
 const lastKey = "last"
 
-// ErrLimit is returned if a customer has bought too many seats. Only the lab's variant has such a limit.
+// ErrLimit is returned if a customer has bought too many seats. Only the lab's variant task sets such a limit.
 var ErrLimit = errors.New("office: the customer may buy no more seats")
 
-// Seat returns the seat of an order, or 0 if it has none.
+// Seat returns the number of the seat that was sold for an order, or 0 if there is none.
 func (o Office) Seat(ctx context.Context, order Order) (int, error) {
 	found, err := o.KV.Get(ctx, order.Key())
 	if err != nil {
@@ -37,8 +37,8 @@ func (o Office) Seat(ctx context.Context, order Order) (int, error) {
 	return seat, nil
 }
 
-// Sell sells the next free seat to an order and returns the seat number. If the order already has a seat,
-// Sell returns that seat. After an error from the cluster, the seat may or may not have been sold.
+// Sell assigns the next free seat to an order and returns the seat number. If the order already has a seat,
+// Sell returns that seat. If the cluster returns an error, the seat may or may not have been sold.
 func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	for {
 		// Every sale changes lastKey, so read that key first. If the transaction below finds it

@@ -4,9 +4,9 @@
 // must catch it. The bugs are listed in labs/bugs. They reproduce mistakes that students make, as well
 // as past regressions in etcd, whose IDs (such as S7) refer to final/REGRESSIONS.md.
 //
-// A bug counts as caught if its test passes without the bug, and with the bug fails twice in the same
-// way, on an assertion that names the broken rule. A bug that does not compile, or that makes its test
-// hang, proves nothing.
+// A bug counts as caught if its test passes without the bug but fails with it. The test must fail the same
+// way twice, on an assertion that names the broken rule. A bug that does not compile, or that makes its
+// test hang, proves nothing.
 package bugs
 
 import (
@@ -43,7 +43,7 @@ type Bug struct {
 	// [Bug.Name]).
 	Rule string `json:"rule"`
 
-	// Story tells where this mistake was once made, or why it is easy to make.
+	// Story explains where this mistake has been made before, or why it is easy to make.
 	Story string `json:"story"`
 
 	// Show optionally names a program whose output reveals the bug, written as it would be after
@@ -152,8 +152,8 @@ func Select(all []Bug, ids []string) ([]Bug, error) {
 	return selected, nil
 }
 
-// Sample returns a pseudorandom selection of n bugs. The last argument, for example a commit hash, acts
-// as the seed, so the same string always selects the same bugs.
+// Sample returns a pseudorandom selection of n bugs. The by argument, such as a commit hash, seeds the
+// selection, so the same string always selects the same bugs.
 func Sample(all []Bug, n int, by string) []Bug {
 	weight := func(b Bug) []byte {
 		sum := sha256.Sum256([]byte(by + "\x00" + b.ID))

@@ -118,8 +118,8 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 	return nil
 }
 
-// CheckAll checks the bugs concurrently, using the given number of workers. It passes the results to the
-// seen callback in the same order as the bugs, and stops at the first error.
+// CheckAll checks the bugs concurrently, using the given number of workers. It calls seen with each
+// result, in the same order as the bugs, and stops at the first error.
 func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen func(Result)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -205,7 +205,7 @@ var (
 	seedsLine = regexp.MustCompile(`(?i)\bseeds tried: (\d+)`)
 )
 
-// judge returns the verdict for one run of a bug's test.
+// judge decides whether a test run caught the planted bug b, and returns the verdict.
 func judge(b Bug, result runner.Result) Verdict {
 	switch result.Status {
 	case runner.Passed:
@@ -243,7 +243,7 @@ func mentions(text, rule string) bool {
 	return word.MatchString(text) || strings.Contains(rule, " ") && strings.Contains(letters(text), letters(rule))
 }
 
-// letters returns only the letters and digits of a text, in lower case.
+// letters returns the letters and digits in text, converted to lower case.
 func letters(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {

@@ -23,9 +23,9 @@ type Effect struct {
 	Changes []string // a short diff of the program's output, or nil if the output is the same
 }
 
-// Without shows what happens without the rule that b breaks. It runs the program b.Show twice, first
-// without the bug and then with it, and compares the output in the reader's language. The second run
-// times out after twice the duration of the first, plus the grace period.
+// Without returns the effect of removing the rule that b breaks. It runs the program b.Show twice, first
+// without the bug and then with it, and compares the two outputs. Both runs print in the reader's
+// language. The second run times out after twice the duration of the first, plus the grace period.
 func Without(ctx context.Context, root string, b Bug, reader lang.Language, grace time.Duration) (Effect, error) {
 	planted := overlay.New(root)
 	if err := b.Plant(planted); err != nil {
@@ -94,7 +94,7 @@ func paragraphs(output string) (all [][]string) {
 	return all
 }
 
-// at returns paragraph i, or nil if there are not that many.
+// at returns all[i], or nil if i is past the end.
 func at(all [][]string, i int) []string {
 	if i < len(all) {
 		return all[i]
@@ -158,7 +158,7 @@ func (b Bug) Change() []string {
 	return compare(lines(b.Find), lines(b.Replace))
 }
 
-// marked returns the first few lines with mark in front of each, followed by "…" if there are more.
+// marked returns the first ten lines, each prefixed with mark. If there are more, it adds a "…" line.
 func marked(mark string, lines []string) (result []string) {
 	const maxLines = 10
 	for i, line := range lines {

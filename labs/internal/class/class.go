@@ -179,8 +179,8 @@ func (c Class) owner(name string) (string, error) {
 	return "", texts.Errorf(texts.NoOwner)
 }
 
-// grade grades the submission at the given path and stores the result in row. It reports whether it
-// reused a result that an earlier run had saved in the journal.
+// grade grades the named submission and stores the result in row. It reports whether the result was
+// saved by an earlier run instead of being computed now.
 func (c Class) grade(
 	ctx context.Context, reports *journal.Journal[report.Report], name string, row *Row,
 ) (resumed bool, err error) {

@@ -2,8 +2,8 @@ package class
 
 import "insideetcd/labs/internal/similar"
 
-// notablePercent is the similarity, in percent, at or above which a class's results list the lines that
-// two solutions share.
+// notablePercent is the threshold for flagging possible copying. If two solutions share at least this
+// percentage of their code, the table of results lists the shared lines.
 const notablePercent = 70
 
 // compare records in each row how much code the submission shares with the reference solution, and how

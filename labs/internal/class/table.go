@@ -84,8 +84,8 @@ func (r *Row) notes(in lang.Language) []string {
 	return notes
 }
 
-// Write writes the table in one of the [report.Formats]. Students get to see the formats for teaching
-// platforms, so those formats contain only the reports and omit the similarity comparison.
+// Write writes the table in one of the [report.Formats]. Only the text and CSV formats include the
+// similarity scores. The other formats are for teaching platforms, where students would see them.
 func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	switch format {
 	case "text":

@@ -71,7 +71,7 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// bugs returns the root of the project's clone, and all the planted bugs that are listed there.
+// bugs returns the root directory of the user's clone of this project, and all the planted bugs in it.
 func (p *program) bugs() (clone string, all []bugs.Bug, err error) {
 	if clone, err = p.clone(); err == nil {
 		all, err = bugs.All(clone)

@@ -86,8 +86,8 @@ func (p *program) fingerprint(l lab.Lab) (string, error) {
 	return b.String(), nil
 }
 
-// overlayFor returns the overlay for running the named test in the same way as in grading. The lab's
-// tests run on the student's functions, whereas the test that the student wrote runs on the reference
+// overlayFor returns an overlay that runs the named test the way the grader would. The lab's tests run
+// against the student's functions, whereas the test that the student wrote runs against the reference
 // solution.
 func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.Overlay, error) {
 	o := overlay.New(state.Clone)
@@ -131,8 +131,8 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 	return binary, err
 }
 
-// warnOfImports prints a warning for each file that imports a package that is not allowed in grading.
-// The check command itself allows any import, which helps with debugging.
+// warnOfImports prints a warning for each of the student's files that imports a package the grader would
+// reject. It is only a warning, because extra imports can be useful while debugging.
 func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
 	grader := grade.Grader{Root: state.Clone, Lab: l, In: p.in}
 	files, err := l.Submitted(state.Clone)
@@ -248,8 +248,8 @@ func runSteps(
 	return ran, done, nil
 }
 
-// progress prints a line for each of the lab's steps. It marks the finished steps, as well as the
-// current step, whose ID is the last argument.
+// progress prints a line for each of the lab's steps, marking the finished steps and the current one.
+// The now argument is the ID of the current step.
 func (p *program) progress(l lab.Lab, state lab.State, now string) {
 	for _, t := range l.Steps() {
 		mark := "·"
@@ -352,7 +352,7 @@ func placesIn(files []string, output string) (places []string) {
 	return places
 }
 
-// storyBegins matches the empty log line that precedes each [explain.Story].
+// storyBegins matches the empty log line that a test prints at the start of each scenario (see [explain.Story]).
 var storyBegins = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
 
 // runTrace implements the trace command. It reruns the test that failed in the last check command.

@@ -204,9 +204,9 @@ func (p *program) command(name string) (command, bool) {
 	return command{}, false
 }
 
-// nearest returns the commands that the user may have meant by a mistyped name. This is the only use of
-// package cobra in the program, because cobra requires two dashes before a flag and prints its help in
-// only one language.
+// nearest returns the names of the commands that are similar to a mistyped name. It relies on package
+// cobra for the suggestions. The rest of the program avoids cobra, which requires two dashes before a flag
+// and prints its help in only one language.
 func (p *program) nearest(typed string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, c := range p.commands {
@@ -250,10 +250,11 @@ func parse(set *flag.FlagSet, args []string) error {
 	return errReported
 }
 
-// cache returns the path of a file or directory that a command keeps for its next run. Git ignores the path.
+// cache returns the path of the named file or directory in the cache, where commands keep data between
+// runs. Git ignores the cache.
 func (p *program) cache(name string) string { return filepath.Join(p.root, ".cache", "labs", name) }
 
-// labs returns the root of the project's clone, and all the labs that are defined there.
+// labs returns the root directory of the user's clone of this project, and all the labs defined in it.
 func (p *program) labs() (clone string, labs []lab.Lab, err error) {
 	if clone, err = p.clone(); err == nil {
 		labs, err = lab.Load(clone)
@@ -327,8 +328,8 @@ func (p *program) row(label lang.Text, text string) {
 	}
 }
 
-// typed is like [program.row], but is meant for text that the user may type, such as commands and paths.
-// It never wraps a line, so that the line can be copied.
+// typed prints a label, followed by lines that the user may need to type, such as commands and paths.
+// Unlike [program.row], it never wraps a line, so that the line can be copied.
 func (p *program) typed(label lang.Text, lines ...string) {
 	for _, line := range lines {
 		fmt.Fprintln(p.out, lang.Pad(label.In(p.in), labelColumns)+line)

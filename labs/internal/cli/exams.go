@@ -77,8 +77,8 @@ func runFault(ctx context.Context, p *program, args []string) error {
 }
 
 // runExam implements the exam command, which writes an exam sheet and its solutions. The questions are
-// about execution traces, whose seeds are derived from the name of the output directory. Each group or
-// retake can therefore get different traces.
+// about execution traces, whose seeds are derived from the name of the output directory. A teacher can
+// therefore get different traces for another group of students, or for a retake, by choosing another name.
 func runExam(ctx context.Context, p *program, args []string) error {
 	set := p.flags("exam")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))

@@ -40,7 +40,7 @@ func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// addScripts adds the scripts that Gradescope runs, filled in with the lab and the Go version.
+// addScripts adds the scripts that Gradescope runs to archive, filling in the lab's ID and the Go version.
 func addScripts(archive *zip.Writer, labID string) error {
 	values := map[string]string{"Lab": labID, "Go": strings.Fields(runtime.Version())[0]}
 	for _, script := range template.Must(template.ParseFS(gradescopeScripts, "gradescope/*")).Templates() {
@@ -57,7 +57,8 @@ func addScripts(archive *zip.Writer, labID string) error {
 	return nil
 }
 
-// addCommit adds the source files of the clone's latest commit, and a file that records its hash.
+// addCommit adds the source files of the latest Git commit at root to archive, along with a file that
+// holds the commit's hash.
 func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
 	packed, err := commandOutput(ctx, root,
 		"git", "archive", "--format=zip", "HEAD", "go.mod", "go.sum", "ch[0-9]*", "final", "labs")
@@ -79,7 +80,7 @@ func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
 	return archive.AddFS(commit)
 }
 
-// addVendor adds a vendor directory, so that the autograder does not have to download any modules.
+// addVendor adds a vendor directory to archive, so that the autograder does not have to download modules.
 func addVendor(ctx context.Context, archive *zip.Writer, root string) error {
 	scratch, err := os.MkdirTemp("", "labs-")
 	if err != nil {

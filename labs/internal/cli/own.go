@@ -145,8 +145,8 @@ func (o *own) hint(_ context.Context, args []string) error {
 	return o.showHint(t, o.state)
 }
 
-// check implements the check command, which runs the tests of a stage (see [track.Check]) up to the first
-// one that fails. The argument may also select a single test, in the form STAGE/CHECK.
+// check implements the check command, which runs the tests of a stage (see [track.Check]) and stops at the
+// first failure. An argument of the form STAGE/CHECK, such as "own.2/calm", selects a single test.
 func (o *own) check(ctx context.Context, args []string) error {
 	set := o.flags("check")
 	thorough := set.Bool("thorough", false, texts.FlagThorough.In(o.in))

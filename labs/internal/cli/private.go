@@ -11,9 +11,9 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// addPrivate copies the project's clone, and then copies the teacher's private directory of tests and
-// bugs over that copy. The rest of the command runs in the copy. If private is empty, addPrivate does
-// nothing.
+// addPrivate adds the teacher's own tests and planted bugs, which are in the directory named by private.
+// It makes a copy of the project, and then copies that directory on top of it. The rest of the command
+// runs in the copy. If private is empty, addPrivate does nothing.
 //
 // A build overlay would not be enough, because it affects only the compiler, and not the code that reads
 // lab.json or the planted bugs. The copy always has the same path, so that cached builds and saved

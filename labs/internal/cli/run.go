@@ -13,9 +13,10 @@ import (
 )
 
 // scenes maps each lab to a demo program that exercises the lab's functions, written as the arguments
-// to `go run`. The demo that a task's reading material uses is often unsuitable, because it calls few of
-// those functions, or because it compares its output with a recording that a student's variant (see
-// [lab.Variant]) would not match. Lab 9A has no entry, because only its tests start a cluster.
+// to `go run`. Lab 9A has no entry, because only its tests start a cluster.
+//
+// The demos are chosen here because the ones in a lab's reading material are often unsuitable. They may
+// call few of the lab's functions, or expect output that a student's [lab.Variant] would not produce.
 var scenes = map[string]string{
 	"1A": "./ch01-intro model",
 	"2A": "./ch02-raft election",

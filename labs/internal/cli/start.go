@@ -215,8 +215,8 @@ func (p *program) showTask(t lab.Task) {
 	p.typed(texts.Write, functions...)
 }
 
-// showValues shows the student's parameter values if t is the lab's variant, the task whose parameters
-// differ from student to student.
+// showValues prints the parameter values that were assigned to the student. It does nothing unless t is
+// the lab's variant task, the only one whose parameters differ from student to student.
 func (p *program) showValues(l lab.Lab, t lab.Task, state lab.State) {
 	if t.ID == l.Variant.ID {
 		p.row(texts.Yours, cmp.Or(state.Values.String(), texts.NoValues.In(p.in)))

@@ -42,7 +42,8 @@ commits：提交；applies、applied：套用；snapshot：快照；is asked：�
 	})
 }
 
-// Plain returns c without leadership transfers and snapshots, for the labs that do not cover them.
+// Plain returns a copy of the simulation c without leadership transfers or snapshots. It is for the labs
+// that do not cover those features.
 func Plain(c sim.Case) sim.Case {
 	c.Rates.CompactEvery = 0
 	var actions []sim.Action
@@ -56,8 +57,8 @@ func Plain(c sim.Case) sim.Case {
 }
 
 // Play runs one simulation. If the simulation violates an invariant, Play logs the last events and fails
-// the test. The failure message cites the given section of the book, and the log includes the argument
-// tried, which is the number of seeds that the caller has tried so far.
+// the test with a message that cites the given section of the book. The tried argument, which is also
+// logged, is the number of seeds that the caller has tried so far.
 func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string) {
 	t.Helper()
 	result, err := sim.Run(engine, c)

@@ -46,9 +46,11 @@ func Timetable(guide, name string) string {
 }
 
 // Gradebook combines all the points of a course into one table, with a heading row and a row for each
-// student. The argument class names the CSV file that lists the students. The points for each weight are
-// read from the file NAME.csv in dir, where NAME is the weight's name. Any other CSV file in dir gets a
-// column that does not count toward the grade. The notes point out anything that the teacher should check.
+// student. It also returns notes about anything that the teacher should check.
+//
+// The class argument names the CSV file that lists the students. The points for each graded assignment
+// are read from NAME.csv in dir, where NAME is the Name of the assignment's [Weight]. Any other CSV file
+// in dir gets a column that does not count toward the grade.
 func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]string, notes []string, err error) {
 	students, names, err := readClass(class)
 	if err != nil {

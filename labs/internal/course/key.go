@@ -54,7 +54,7 @@ func ReadKey(file string) (Key, error) {
 	return text, nil
 }
 
-// draw derives a pseudorandom number from the key and the three arguments. Without the key, the number
+// draw derives a pseudorandom number from k, labID, student and purpose. Without the key, the number
 // cannot be predicted, even by someone who knows the results for other arguments.
 func (k Key) draw(labID, student, purpose string) uint64 {
 	mac := hmac.New(sha256.New, k)
@@ -62,19 +62,19 @@ func (k Key) draw(labID, student, purpose string) uint64 {
 	return binary.BigEndian.Uint64(mac.Sum(nil))
 }
 
-// Secret derives a number for a purpose other than grading a lab, such as an exam. The number is
-// positive, and small enough that a caller can use it as the first of a series of seeds.
+// Secret derives a pseudorandom number from the key, for uses other than grading a lab, such as exams. The
+// number is positive, and small enough to be the first of a series of consecutive seeds.
 func (k Key) Secret(labID, student, purpose string) uint64 {
 	return k.draw(labID, student, purpose)>>2 + 1
 }
 
-// Seed returns the i-th of the secret seeds with which a student's code is graded. The result is never 0,
-// because that value tells the tests to use their public seeds.
+// Seed returns the i-th secret seed for grading a student's code. The result is never 0, because a seed
+// of 0 tells the tests to use their public seeds.
 func (k Key) Seed(labID, student string, i int) uint64 {
 	return k.draw(labID, student, strconv.Itoa(i))>>1 | 1
 }
 
-// Values returns the parameter values that a student gets for the lab's variant (see [lab.Variant]).
+// Values returns the parameter values assigned to a student for the lab's variant task (see [lab.Variant]).
 func (k Key) Values(l lab.Lab, student string) lab.Values {
 	values := lab.Values{}
 	for name, r := range l.Variant.Parameters {

@@ -276,8 +276,8 @@ func apply(src []byte, edits []edit) []byte {
 	return append(out, src[at:]...)
 }
 
-// dropUnused returns edits that remove the imports that f no longer uses. The argument is the same
-// file before it was edited.
+// dropUnused returns edits that remove the imports that f no longer uses. The before argument is the
+// original, unedited version of f.
 func (f *file) dropUnused(before *file) (edits []edit) {
 	used := f.unresolved()
 	usedBefore := before.unresolved()

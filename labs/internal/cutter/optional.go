@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// Omitted is the name of a string variable that tells code rewritten by [Optional] which of its parts to
-// skip. The caller of Optional must declare that variable in the package of the rewritten code.
+// Omitted is the name of the string variable that selects which part of a function to skip, after
+// [Optional] has rewritten the function. The caller of Optional must declare the variable in the
+// function's package.
 const Omitted = "labOmitted"
 
 // Optional rewrites a function so that any one of its parts can be skipped at run time. This avoids a
@@ -49,9 +50,9 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 	return apply(src, edits), parts, nil
 }
 
-// partsOf returns the children of a node that can be skipped, and the code to put before and after each
-// of them. The result named before is a format string, whose arguments are the name of the [Omitted]
-// variable and the name of the child.
+// partsOf returns the children of parent that can be skipped, and the code to put before and after each
+// child to make it optional. The before result is a format string that takes two arguments: the name of
+// the [Omitted] variable and the name of the child.
 func partsOf(parent ast.Node) (parts []ast.Node, before, after string) {
 	var statements []ast.Stmt
 	switch n := parent.(type) {

@@ -30,8 +30,9 @@ var language = lang.Preferred()
 // Rule returns the text of a rule in the user's language.
 func Rule(text lang.Text) string { return text.In(language) }
 
-// Words is either a [lang.Text] or a plain string. A plain string is shown unchanged in every language.
-// That suits identifiers, phrases that are already translated, and the messages in a student's own test.
+// Words is a message, which is either a [lang.Text] or a plain string. A plain string is shown unchanged
+// in every language, so it is suitable for identifiers, for text that is already translated, and for the
+// messages in a student's own test.
 type Words any
 
 // Phrase returns words in the user's language.
@@ -60,7 +61,7 @@ func (c Case) String() string {
 	return b.String()
 }
 
-// That asserts that ok is true. Otherwise it stops the test and reports c as the failure.
+// That fails the test immediately unless ok is true. It prints c to explain the failure.
 func That(t testing.TB, ok bool, c Case) {
 	t.Helper()
 	if !ok {
@@ -68,8 +69,8 @@ func That(t testing.TB, ok bool, c Case) {
 	}
 }
 
-// Equal stops the test and reports c as the failure if got differs from expected. It appends the two
-// values to c.Expected and c.Got.
+// Equal fails the test immediately if got differs from expected. It prints c to explain the failure, with
+// the two values appended to c.Expected and c.Got.
 func Equal[V comparable](t testing.TB, expected, got V, c Case) {
 	t.Helper()
 	c.Expected += fmt.Sprint(expected)
@@ -77,7 +78,7 @@ func Equal[V comparable](t testing.TB, expected, got V, c Case) {
 	That(t, expected == got, c)
 }
 
-// Before returns the part of a test's output that precedes the first [Case].
+// Before returns the part of a test's output that precedes the first explanation of a failure (see [Case]).
 func Before(output string) string {
 	before, _, _ := strings.Cut(output, fmt.Sprintf("\n        %-10s", names[0]))
 	return before[:strings.LastIndex(before, "\n")+1] // drop the line with the failure's file:line

@@ -42,8 +42,8 @@ func (s *Story) Text() string { return strings.Join(s.lines, "\n") }
 // givenLines is roughly the maximum number of lines of a story that a failure shows.
 const givenLines = 30
 
-// Given returns the story for use as [Case.Given]. A long story is shortened to its first line, which
-// may mention the seed, and its last lines.
+// Given returns the text of the story for use as [Case.Given]. If the story is long, Given keeps only the
+// first line, which may mention the test's seed, and about the last 30 lines.
 func (s *Story) Given() string {
 	omitted := len(s.lines) - givenLines
 	if omitted <= 1 {
@@ -53,10 +53,11 @@ func (s *Story) Given() string {
 	return Sprintf(format, s.lines[0], omitted, strings.Join(s.lines[1+omitted:], "\n"))
 }
 
-// Run calls the input function, which performs one step of the test. The first argument describes that
-// step. If the code under test panics because it violated one of its numbered invariants, Run fails the
-// test with an explanation, which cites the rule that the rule function returns for the panic message.
-// Any other panic, such as one from a function that is not written yet, is propagated.
+// Run performs one step of a test by calling input. The what argument describes the step.
+//
+// If the code under test panics because it violated one of its numbered invariants, Run fails the test
+// with an explanation. It calls rule with the panic message to find out which rule to cite. Any other
+// panic, such as one from a function that is not written yet, is propagated.
 func (s *Story) Run(what Words, rule func(panicked string) string, input func()) {
 	s.T.Helper()
 	defer func() {
@@ -79,7 +80,8 @@ type Storyteller interface{ story() *Story }
 func (s *Story) story() *Story { return s }
 
 // Expect compares got with want, as formatted by [fmt.Sprint]. If they differ, it fails the test with an
-// explanation that shows the story so far and cites the rule. The argument named what labels both values.
+// explanation that lists the test's steps so far and cites rule. The what argument says what is being
+// compared.
 func Expect(of Storyteller, rule string, what Words, want, got any) {
 	s := of.story()
 	s.T.Helper()

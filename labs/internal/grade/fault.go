@@ -51,9 +51,9 @@ type Fault struct {
 // rule's name in English and in Chinese.
 var ruleDeclaration = regexp.MustCompile(`(\w+) += explain\.Rule\(lang\.Text\{\s*EN: "([^:"]*).*\s*ZH: "([^："]*)`)
 
-// Faults returns those of the lab's planted bugs that are suitable for the "find the fault" exercise. It
-// leaves out the bugs in [lab.Mutants], because the lab's README describes them. It returns an error if
-// no bug is suitable.
+// Faults returns the lab's planted bugs that are suitable for the "find the fault" exercise. It leaves
+// out the bugs in [lab.Mutants], because the lab's README describes them. It returns an error if no bug is
+// suitable.
 func (g Grader) Faults() (faults []Fault, err error) {
 	all, err := bugs.All(g.Root)
 	if err != nil {
@@ -100,7 +100,7 @@ func (g Grader) Faults() (faults []Fault, err error) {
 	return faults, nil
 }
 
-// FaultOf returns the bug that a student has to find, which is selected by the teacher's key.
+// FaultOf returns the bug that a student has to find. The teacher's key determines which bug that is.
 func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
 	faults, err := g.Faults()
 	if err != nil {
@@ -109,9 +109,10 @@ func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
 	return faults[key.Secret(g.Lab.ID, student, "fault")%uint64(len(faults))], nil
 }
 
-// History plants the fault and returns a test failure that it causes, with the Rule field cleared so
-// that the student has to work it out. It first tries the randomized test, starting at the given seed,
-// because a student could look up the failure of an ordinary test in that test's source code.
+// History plants the bug f and returns a test failure that the bug causes. It clears the Rule field of the
+// result, because the student has to work out which rule was broken. History prefers a failure of the
+// lab's randomized test, which it runs starting at the given seed. With an ordinary test, the student
+// could look up the rule in the test's source code.
 func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case, error) {
 	o := overlay.New(g.Root)
 	if err := f.Bug.Plant(o); err != nil {

@@ -210,8 +210,9 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 	return trials
 }
 
-// build compiles the lab's tests with the overlay o, unless refusal already gives a reason not to run
-// the code. It returns either the binary or the reason for refusing, such as a compiler error.
+// build compiles the lab's tests with the overlay o. It returns either the binary or a reason why the
+// submitted code cannot be run, such as a compiler error. If the caller already has such a reason and
+// passes it as refusal, build returns it without compiling anything.
 func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (*runner.Binary, string, error) {
 	if refusal != "" {
 		return nil, refusal, nil
@@ -293,8 +294,8 @@ func Reason(result runner.Result, in lang.Language) string {
 	return strings.Join(lines[max(0, len(lines)-maxLines):], "\n")
 }
 
-// OpenSeed returns the seed for the execution trace about which a student has to answer questions. It
-// does not depend on the teacher's secret key, so students can generate the trace themselves.
+// OpenSeed returns the seed that generates the execution trace for a student's questions. The seed does
+// not depend on the teacher's secret key, so students can generate their traces themselves.
 func OpenSeed(labID, student string) uint64 {
 	sum := sha256.Sum256(fmt.Appendf(nil, "insideetcd lab %s question\x00%s", labID, strings.ToLower(student)))
 	return binary.BigEndian.Uint64(sum[:])>>1 | 1

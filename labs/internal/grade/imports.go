@@ -35,8 +35,8 @@ var startProcesses = []string{
 }
 
 // Forbidden checks the imports of one of the student's files in o. It returns the reason for refusing
-// to run the file, or "" if all imports are allowed. An exercise about an algorithm has no need for the
-// operating system or for package unsafe.
+// to run the file, or "" if all imports are allowed. The labs are about algorithms, so a solution should
+// not need packages such as os or unsafe.
 func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	if g.AllowAllImports {
 		return ""

@@ -59,8 +59,9 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 	return nil
 }
 
-// runOwnTest builds and runs the student's own test with the overlay o, unless refusal gives a reason
-// not to. If the test does not pass, the result's Output holds the explanation that [Reason] returns.
+// runOwnTest builds and runs the student's own test with the overlay o. If the test does not pass, the
+// result's Output holds the explanation that [Reason] returns. If refusal is not empty, the test is not
+// run, and Output holds refusal instead.
 func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal string) (runner.Result, error) {
 	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {
@@ -78,7 +79,8 @@ func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal stri
 	return result, err
 }
 
-// killMutant runs the student's own test with one of the bugs planted, and records the outcome in item.
+// killMutant plants the bug with the given ID and runs the student's own test, to see whether the test
+// detects the bug. It stores the outcome in item.
 func (g Grader) killMutant(
 	ctx context.Context, o *overlay.Overlay, all []bugs.Bug, id string, item *report.Item,
 ) error {

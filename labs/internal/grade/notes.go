@@ -40,8 +40,8 @@ func (g Grader) notes(s Submission) []string {
 	return notes
 }
 
-// differences returns notes for the report if the student worked with different parameter values, or at
-// a different commit of the project, than the grader is using.
+// differences compares the student's parameter values and the commit that the student worked on with the
+// ones that the grader is using. It returns a note for the report about each mismatch.
 func (g Grader) differences(s Submission) (notes []string) {
 	state, err := lab.ReadState(s.Files)
 	if err != nil {

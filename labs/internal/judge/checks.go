@@ -35,7 +35,7 @@ func (c check) maxEntriesFor(seed uint64) int {
 	return 3
 }
 
-// These are the lists of cluster sizes that the nodes field of a [check] can hold.
+// These are the possible values of check.nodes. Each lists the cluster sizes that a check may run with.
 var (
 	three       = []int{3}
 	five        = []int{5}
@@ -43,7 +43,7 @@ var (
 	anySize     = []int{3, 5, 3, 4}
 )
 
-// singleNode returns a check of stage 1, in which one client talks to one node.
+// singleNode returns a check for stage 1, in which one client talks to one node.
 func singleNode(name string, level int, title lang.Text) check {
 	info := track.Check{Name: name, Points: 20, Runs: 12, Title: title}
 	return check{Check: info, nodes: []int{1}, clients: 1, level: level}
@@ -55,14 +55,14 @@ func faultless(name string, points, level int, title lang.Text) check {
 	return check{Check: info, nodes: three, clients: 5, level: level}
 }
 
-// chaos returns the check with random faults, which comes last in every stage that has a cluster.
+// chaos returns a check that injects random faults. Every stage that uses a cluster ends with such a check.
 func chaos(clients, level int) check {
 	title := lang.Text{EN: "random faults", ZH: "隨機的故障"}
 	info := track.Check{Name: "chaos", Points: 30, Runs: 32, Title: title}
 	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
 
-// scheduled returns a check whose faults and requests are scripted by the schedule function.
+// scheduled returns a check that calls schedule to script its faults and requests.
 func scheduled(name string, points int, schedule func(*director), nodes []int, title lang.Text,
 	options ...func(*check),
 ) check {
@@ -82,7 +82,8 @@ func manyRuns(c *check)  { c.Runs = 18 }
 func oneEntry(c *check)  { c.maxEntries = 1 }
 func snapshots(c *check) { c.snapshotEntries = 12 }
 
-// checks lists the checks of each stage. The number after a check's name is the points that it is worth.
+// checks lists the checks of each stage. The number after a check's name is how many points it is worth,
+// except in stage 1, where the second argument selects the kinds of requests.
 var checks = map[int][]check{
 	1: {
 		singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"}),

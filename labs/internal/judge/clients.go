@@ -64,7 +64,8 @@ func (op *operation) isWatch() bool    { return op.request.Op == "watch" }
 func (op *operation) isWrite() bool    { return op.request.Op != "range" && !op.isWatch() }
 func (op *operation) String() string   { return toJSON(op.request) }
 
-// begin opens a new operation. The main loop will send its first attempt to the given member.
+// begin starts a new client operation for request. It does not send anything yet; the main loop will send
+// the request to the given member.
 func (r *run) begin(request node.Request, to *member) *operation {
 	op := &operation{
 		request: request,
@@ -133,7 +134,8 @@ func (r *run) unfinished() *operation {
 	return nil
 }
 
-// resumeRetries lets the clients retry all pinned operations, whose retries were suspended until now.
+// resumeRetries lets the clients retry the open operations whose retries had been suspended (see
+// operation.pinned).
 func (r *run) resumeRetries() {
 	for _, op := range r.open {
 		if op.pinned {
@@ -162,8 +164,8 @@ func (r *run) attempt(op *operation) {
 	}
 }
 
-// deliver hands the request in r.sending to a node. The simulator calls it from within [run.attempt],
-// and passes the ID that the simulator has assigned to the request.
+// deliver hands the request in r.sending to node m. The simulator calls it from within [run.attempt]. The
+// id argument is the ID that the simulator has assigned to the request.
 func (r *run) deliver(m *member, id int) {
 	op := r.sending
 	c := &call{id: id, at: m}
@@ -193,8 +195,8 @@ func (r *run) cancel(op *operation) {
 // nextMember returns the member after m, wrapping around at the end.
 func (r *run) nextMember(m *member) *member { return r.members[m.id%len(r.members)] }
 
-// retryElsewhere schedules another attempt at the next node. A client that has tried every node
-// backs off for three ticks before it goes around again.
+// retryElsewhere schedules op to be sent again, this time to the next node. A client that has tried every
+// node backs off for three ticks before it goes around again.
 func (r *run) retryElsewhere(op *operation) {
 	op.call = nil
 	op.to = r.nextMember(op.to)
@@ -228,8 +230,8 @@ func (r *run) end(op *operation) {
 	r.open = slices.DeleteFunc(r.open, func(other *operation) bool { return other == op })
 }
 
-// receive handles a response from a node. The calls to m.host only keep the simulator's own record of
-// the request up to date.
+// receive handles a response that node m sent to a client. It also passes the outcome to the simulator
+// (m.host), which keeps its own record of each request.
 func (r *run) receive(m *member, response node.Response) {
 	c := r.calls[response.ID]
 	switch {

@@ -102,8 +102,8 @@ func (d *director) cuts() (cuts [][2]uint64) {
 	return cuts
 }
 
-// link opens the network links for which the given function returns true, and cuts all others. It also
-// stops delaying new messages (see [director.hold]).
+// link opens the network links for which linked returns true, and cuts all others. It also stops
+// delaying new messages (see [director.hold]).
 func (d *director) link(linked func(from, to *member) bool) {
 	before := d.cuts()
 	d.linked = linked
@@ -207,9 +207,9 @@ func (d *director) forget(voters ...*member) {
 	d.wait(d.timeouts(1))
 }
 
-// campaign connects a candidate to its voters, and runs only the candidate's clock until the candidate
-// has the given role in a later term. It reports whether that happened. The messages that the candidate
-// sent when it took on the role are still in flight when campaign returns.
+// campaign tries to make the candidate take on the given role in a later term, and reports whether it
+// succeeded. To do so, it connects the candidate to its voters and runs only the candidate's clock. The
+// messages that the candidate sent when it took on the role are still in flight when campaign returns.
 func (d *director) campaign(role string, candidate *member, voters ...*member) bool {
 	term := candidate.status.Term
 	d.connect(append(voters, candidate)...)
@@ -225,8 +225,8 @@ func (d *director) elect(candidate *member, voters ...*member) bool {
 	return d.campaign("leader", candidate, voters...)
 }
 
-// send delivers a request to one node immediately. The operation is pinned, so its client does not
-// retry it at another node.
+// send delivers a request to one node immediately. The client does not retry the request, at this node or
+// any other, until [run.resumeRetries] is called.
 func (d *director) send(to *member, request node.Request) *operation {
 	op := d.begin(request, to)
 	op.pinned = true

@@ -93,8 +93,8 @@ var insteadOfCrash = map[string]string{
 	sim.CrashElected: sim.IsolateElected,
 }
 
-// adjustFaults selects from the simulator's actions the faults that begin within the given number of
-// ticks. Before stage 4, nodes do not persist their state, so each crash is replaced by a network partition.
+// adjustFaults returns the faults in actions that begin within the given number of ticks. Before stage 4,
+// nodes do not persist their state, so each crash is replaced by a network partition.
 func (t trial) adjustFaults(actions []sim.Action, ticks int64) (faults []sim.Action) {
 	if !t.check.faults {
 		return nil
@@ -147,12 +147,12 @@ type generator struct {
 // pick returns one of the choices at random. Repeating a choice makes it more likely.
 func pick[T any](g generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
-// sometimes returns true with probability 1/n. It always returns false if the check does not include the
-// given level of requests.
+// sometimes decides whether to use a kind of request that belongs to the given level (see check.level).
+// It returns true with probability 1/n if the current check includes that level, and false otherwise.
 func (g generator) sometimes(level, n int) bool { return g.IntN(n) == 0 && g.check.level >= level }
 
-// draw carries out one planned client action, which it chooses at random using the seed in a.Arg. The
-// action is usually a new request.
+// draw makes the clients do something at random, which is usually to begin a new request. It uses a.Arg as
+// the seed for its random choices.
 func (r *run) draw(a sim.Action) {
 	g := generator{r, rand.New(rand.NewPCG(a.Arg, 0))}
 	to := pick(g, r.members...)
@@ -175,7 +175,7 @@ func (r *run) draw(a sim.Action) {
 	}
 }
 
-// observe starts the judge's own watch of all keys, from which r.history learns when leases end.
+// observe starts a watch on all keys for the judge's own use. Its events tell r.history when leases end.
 func (r *run) observe() {
 	watch := node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.Head() + 1}
 	r.history.observer = r.begin(watch, r.members[0])
@@ -337,7 +337,7 @@ func (g generator) leaseRequest() node.Request {
 	return pick(g, put, put, put, txn, renew, renew, renew, renew, renew, revoke)
 }
 
-// grant returns a request for a lease with the next unused ID.
+// grant returns a request to grant a lease with the given TTL, using the next unused lease ID.
 func (r *run) grant(seconds int64) node.Request {
 	return node.Request{Op: "grant", Lease: int64(len(r.history.leases) + 1), TTL: seconds}
 }

@@ -35,8 +35,8 @@ func compareResponse(op consistency.Operation, want any, err error) (any, bool) 
 	return expected, expected == op.Response
 }
 
-// show formats an argument of a consistency violation in the notation that students know from
-// labs/own/PROTOCOL.md.
+// show formats a value for the message about a consistency violation. It uses the notation that students
+// know from labs/own/PROTOCOL.md.
 func show(arg any) any {
 	switch arg := arg.(type) {
 	case time.Duration:
@@ -53,7 +53,7 @@ func show(arg any) any {
 // checker has been able to reconstruct.
 func (h *history) read(r node.Request) []node.KV { return node.Execute(h.Store(), r).KVs }
 
-// see records that a client has just seen a revision.
+// see tells the consistency checker that a client has just seen the given revision.
 func (h *history) see(revision int64) { h.See(revision, time.Duration(h.run.now()), nil) }
 
 // begin records that an operation has begun, and may therefore take effect at any time from now on.
@@ -75,9 +75,9 @@ func (h *history) compacted(before int64) (revision int64) {
 	return revision
 }
 
-// mayBeCompacted reports whether a compaction may have removed the given revision by now, ignoring the
-// operation passed as except. A compaction that has no response yet counts if its own revision was known
-// to exist when it was sent.
+// mayBeCompacted reports whether any compaction other than except may have removed the given revision by
+// now. A compaction that is still waiting for a response counts if its target revision was known to exist
+// when the request was sent.
 func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	return slices.ContainsFunc(h.compactions, func(c *operation) bool {
 		maySucceed := !c.isAnswered() && c.request.Revision <= c.floor
@@ -242,7 +242,7 @@ func (h *history) checkWatchError(c *call, response node.Response) {
 	}
 }
 
-// addEvents passes the events of one response to the checker, and advances the watch past them.
+// addEvents passes the events in a watch response to the consistency checker, and advances the watch past them.
 func (h *history) addEvents(c *call, events []node.KV) {
 	op := c.op
 	batch := consistency.Batch{

@@ -44,8 +44,8 @@ func (Judge) Checks(stage int) (all []track.Check) {
 	return all
 }
 
-// Try runs a check with each of the trial's seeds, and reports the lowest seed that fails. It also
-// repeats one run, to find out whether the student's program is deterministic.
+// Try runs a check with each of the requested seeds. If any runs fail, the verdict describes the one with
+// the lowest seed. Try also repeats one run, to find out whether the student's program is deterministic.
 func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error) {
 	stage := checks[request.Stage]
 	i := slices.IndexFunc(stage, func(c check) bool { return c.Name == request.Check })

@@ -7,7 +7,7 @@ import (
 	"insideetcd/final/node"
 )
 
-// A lease records the requests that clients have made about one lease ID.
+// A lease holds what clients have requested for one lease ID: its TTL, and any revocations.
 type lease struct {
 	ttl     int64 // in seconds
 	revokes []*operation
@@ -76,9 +76,9 @@ func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 	return mayBeGone, isGone
 }
 
-// acknowledgeLease records that a successful grant or keepalive guarantees the lease a full TTL, counted
-// from when the request was first sent. A node can count only whole ticks, so it is allowed to end the
-// lease one tick early.
+// acknowledgeLease tells the consistency checker how long a lease must live after op, a successful grant
+// or keepalive. That is one full TTL from when the request was first sent, minus one tick, because a node
+// can count only whole ticks. Other operations are ignored.
 func (h *history) acknowledgeLease(op *operation) {
 	if l := h.lease(op.request); l != nil && (op.request.Op == "grant" || op.request.Op == "keepalive") {
 		until := op.sent + (l.ttl*ticksPerSecond-1)*sim.Tick
@@ -93,6 +93,6 @@ func (h *history) checkRenewal(op *operation) {
 	}
 }
 
-// isSettled reports whether the checker knows which change created each revision that clients have seen,
-// and no key is attached to a lease anymore.
+// isSettled reports whether the consistency checker has accounted for every revision that clients have
+// seen, and no key is still attached to a lease.
 func (h *history) isSettled() bool { return h.Head() == h.Highest() && !h.HasLeasedKeys() }

@@ -317,8 +317,8 @@ func hasValidRevisions(response node.Response) bool {
 	return response.Revision >= 0 && response.Revision <= maxNumber
 }
 
-// useDisk queues a disk operation. For a sync, the simulator decides how long it takes, and calls
-// [member.Saved] when that time has passed.
+// useDisk queues a disk operation that the node requested. If the operation is a sync, the simulator
+// decides how long it takes, and calls [member.Saved] when that time has passed.
 func (m *member) useDisk(op node.FileOp) {
 	m.usage.operations++
 	m.usage.bytes += len(op.Data)
@@ -329,8 +329,9 @@ func (m *member) useDisk(op node.FileOp) {
 	m.checkDisk(m.files.Add(op))
 }
 
-// checkDisk fails the run if a disk operation returned an error. It also counts new holes in the node's
-// files toward the limit on output, because a very short request can create a very large sparse file.
+// checkDisk fails the run if err, the result of a disk operation, is not nil. It also counts any new holes
+// in the node's files toward the limit on the node's output. Otherwise a node could create a huge sparse
+// file with a very short request.
 func (m *member) checkDisk(err error) {
 	r := m.run
 	r.bytes += int(m.files.Holes)
@@ -343,8 +344,8 @@ func (m *member) checkDisk(err error) {
 	}
 }
 
-// updateStatus records a status that the node reported while handling an event. It also checks the rules
-// that the simulator cannot check because the simulator sees neither a node's votes nor its disk.
+// updateStatus stores the status s, which the node reported while handling the event cause. It also checks
+// the rules that depend on a node's votes or its disk, since the simulator can see neither.
 func (m *member) updateStatus(s node.Status, cause node.Event) {
 	r := m.run
 	if max(s.Term, s.Commit, s.Snapshot, len(s.Terms)) > maxNumber {
@@ -426,7 +427,7 @@ func termAt(s node.Status, index int) int {
 // body is the content of a message between nodes, which may be any JSON.
 type body json.RawMessage
 
-// String returns the beginning of the JSON.
+// String returns the message's JSON, truncated to maxLineBytes.
 func (b body) String() string { return string(b[:min(len(b), maxLineBytes)]) }
 
 // kindOf returns the label that a message gets when a run is replayed in a browser. The label is the
@@ -466,7 +467,7 @@ func (m *member) Ready() (sim.Ready, bool) {
 	return rd, true
 }
 
-// Saved implements [sim.Node]. If rd stands for a disk sync, Saved completes the sync and notifies the node.
+// Saved implements [sim.Node]. If rd represents a disk sync, Saved completes the sync and notifies the node.
 func (m *member) Saved(rd sim.Ready) {
 	if rd.Save.Sync == "" || m.run.hasFailed() {
 		return

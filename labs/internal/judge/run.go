@@ -24,7 +24,7 @@ const (
 	// recovery. Package sim uses the same limit for its own clusters; see healTimeouts there.
 	recoveryTimeouts = 60
 
-	// recordedMoves is the number of moves before a failure that can be replayed in a browser.
+	// recordedMoves is how many steps of the simulation before a failure can be replayed in a browser.
 	recordedMoves = 4000
 )
 
@@ -73,9 +73,9 @@ type run struct {
 // An entryID identifies an entry of the Raft log.
 type entryID struct{ index, term int }
 
-// play carries out a plan and returns the finished run. If knownMoves is 0, the run is not recorded. To
-// record the end of the run, set knownMoves to the number of moves (run.moves) in an earlier run of the
-// same plan.
+// play runs one simulation according to plan, and returns the finished run. To record the end of the run
+// for replay in a browser, set knownMoves to the length (run.moves) of an earlier run of the same plan.
+// If knownMoves is 0, nothing is recorded.
 func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
 	r.history = newHistory(r)
@@ -136,7 +136,7 @@ func (r *run) simulate() {
 	r.wait(int(r.plan.Rates.Ticks) + 1)
 }
 
-// now returns the simulated time, in units such that one tick equals sim.Tick.
+// now returns the simulated time. One tick is sim.Tick units long.
 func (r *run) now() int64 { return r.members[0].host.Now() }
 
 // timeouts returns the number of ticks in n election timeouts.
@@ -183,7 +183,7 @@ func (r *run) wait(ticks int) {
 }
 
 // await is like [run.until], but fails the run if done still returns false after the given number of
-// election timeouts. The failure message includes the text in missing, which says what did not happen.
+// election timeouts. The missing argument says what did not happen, for use in the failure message.
 func (r *run) await(timeouts int, missing lang.Text, done func() bool) {
 	ticks := r.timeouts(timeouts)
 	if !r.until(ticks, done) {
@@ -330,7 +330,7 @@ func (r *run) leader() *member {
 	return best
 }
 
-// agreed returns the leader if all other running nodes are in its term and follow it, and nil otherwise.
+// agreed returns the leader if all other running nodes follow it in the same term, and nil otherwise.
 func (r *run) agreed() *member {
 	leader := r.leader()
 	if !leader.leads() {

@@ -44,8 +44,8 @@ func (r *run) noteAt(m *member, text lang.Text, args ...any) {
 	}
 }
 
-// noteCuts adds a remark about the state of the network to the run's record of events. The argument
-// lists the links that are cut.
+// noteCuts adds a remark about the state of the network to the run's record of events. Each element of
+// cuts is a link that is cut, given as the IDs of the sender and the receiver.
 func (r *run) noteCuts(cuts [][2]uint64) {
 	isOpen := func(from, to *member) bool {
 		return !slices.Contains(cuts, [2]uint64{uint64(from.id), uint64(to.id)})
@@ -108,7 +108,7 @@ func toJSON(value any) string {
 	return strings.TrimSpace(text.String())
 }
 
-// names returns the sorted names of some members, such as "S1 S3".
+// names returns the names of the given members, sorted and separated by spaces, as in "S1 S3".
 func names(members []*member) string {
 	var all []string
 	for _, m := range members {

@@ -18,8 +18,8 @@ var renamed = map[string]string{
 	"9.1": "9A",
 }
 
-// removed maps the number of a lab that no longer exists to the two walks (guided tours of the code)
-// that cover its subject.
+// removed maps the number of each lab that no longer exists to two guided tours of the code that cover
+// the same subject.
 var removed = map[string][2]string{
 	"4.3": {"4.2.2", "4.3.1"},
 	"6.1": {"6.1.2", "6.1.3"},
@@ -39,9 +39,9 @@ func CheckName(id string) error {
 	return nil
 }
 
-// CheckLab returns an error if the workspace or submission was made under the former number of a lab. Such
-// work cannot be graded, because its files are at other paths, and because the student's parameter values
-// and questions were derived from the old number.
+// CheckLab returns an error if s.Lab is an obsolete lab number, such as "2.1" for what is now lab 2A. Work
+// that was started under such a number cannot be graded, because its files are at different paths, and
+// because the student's parameter values and questions were derived from the old number.
 func (s State) CheckLab() error {
 	if name, ok := renamed[s.Lab]; ok {
 		return texts.Errorf(texts.WorkOfRenamedLab, s.Lab, name)

@@ -104,8 +104,8 @@ type Mutants struct {
 	Points  int      `json:"points"`  // the total for all graded mutants
 }
 
-// Questions describes the part of a lab in which the student answers questions about the trace of a
-// run. Each student gets a different trace.
+// Questions describes the part of a lab in which the student answers questions about an execution trace.
+// Each student gets a different trace.
 type Questions struct {
 	Test   string      `json:"test"` // the test that prints the trace and the answers for a given -lab.seed
 	File   string      `json:"file"` // the file in the lab's directory for the student's answers
@@ -134,7 +134,7 @@ func Load(root string) ([]Lab, error) {
 }
 
 // Read reads a lab from the JSON description in file, and from the READMEs in the same directory. The
-// path file is slash-separated and relative to root.
+// file name is slash-separated and relative to root.
 func Read(root, file string) (Lab, error) {
 	l := Lab{Folder: path.Dir(file)}
 	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
@@ -213,7 +213,7 @@ func (t Task) Points() (sum int) {
 	return sum
 }
 
-// File is a file in which the student has something to write.
+// File describes a file that the student has to edit to complete a lab.
 type File struct {
 	Path      string            // slash-separated and relative to the module root
 	Functions map[string]string // maps each function to be written to the ID of its task
@@ -308,7 +308,7 @@ func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
 	return nil
 }
 
-// empty removes the solution of task t from the file f in o.
+// empty turns the file f in o into starter code for task t, by removing that task's solution.
 func empty(o *overlay.Overlay, f File, t Task) error {
 	if f.Path == t.Data {
 		o.Put(f.Path, fmt.Appendf(nil, "# %s %s · %s\n", t.ID, t.Title.EN, t.Title.ZH))

@@ -126,7 +126,7 @@ func CheckNewDir(root, dir string) error {
 }
 
 // cutExcerpts edits the chapters' Markdown guides in o to remove the code excerpts that would give away
-// this lab's solution. Those excerpts have been marked with the lab's ID by go generate.
+// this lab's solution. It finds them by the lab's ID, which go generate has added to each such excerpt.
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	id := regexp.QuoteMeta(l.ID)
 	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
@@ -141,7 +141,8 @@ func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	return nil
 }
 
-// copyTree copies the tree of o to dir, leaving out the files that do not belong in a workspace.
+// copyTree copies the files under o.Root to dir, with the overlay o applied. It leaves out the files that
+// do not belong in a student's workspace.
 func copyTree(o *overlay.Overlay, dir string) error {
 	return filepath.WalkDir(o.Root, func(p string, d fs.DirEntry, err error) error {
 		if err != nil {

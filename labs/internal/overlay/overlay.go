@@ -61,8 +61,8 @@ func (o *Overlay) Replace(path, find, replace string) error {
 	return nil
 }
 
-// Files is the name of the subdirectory in which [Overlay.Write] stores the files, under the same paths
-// as in the tree. The name shows up in the compiler's error messages.
+// Files is the name of the subdirectory in which [Overlay.Write] stores the overlay's files, each under
+// its original relative path. This name shows up in the compiler's error messages.
 const Files = "overlay"
 
 // Write stores the overlay's files in dir, which must exist, together with a JSON file that lists them.

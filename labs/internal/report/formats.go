@@ -102,7 +102,7 @@ func Classroom50(w io.Writer, r Report) error {
 }
 
 // ByStudent writes a JSON object that maps each student's ID to their best report, in the given format.
-// This is needed because the JSON formats of the teaching platforms can describe only one student.
+// The extra level is needed because the teaching platforms' JSON formats can describe only one student.
 func ByStudent(w io.Writer, format string, reports []Report) error {
 	// Go through the reports from worst to best, so that a better one replaces a worse one.
 	byPoints := func(a, b Report) int { return a.Points() - b.Points() }

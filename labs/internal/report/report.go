@@ -93,9 +93,9 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 	return texts.Errorf(texts.NoFormat, format, strings.Join(Formats, ", "))
 }
 
-// Text writes r as a table for people to read. Below the table it prints the notes and explains the
-// failures. For brevity, it explains only the first test with each status, as well as each planted bug
-// that the student's own test did not detect.
+// Text writes r as a table for people to read, followed by the notes and explanations of the failures.
+// For brevity, if several tests have the same status, only the first is explained. However, every planted
+// bug that the student's own test missed gets an explanation.
 func Text(w io.Writer, r Report, in lang.Language) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, texts.Graded.In(in)+"\n\n", r.Lab, r.Title)

@@ -43,9 +43,9 @@ func init() {
 }
 `
 
-// RunProgram builds a program from the tree of o and runs it with limits on time, output and memory.
-// The command holds the arguments that `go run` would take, so its first element is the directory of the
-// main package. The variables are added to the environment. The result's Output holds standard output
+// RunProgram builds a program with the overlay o and runs it with limits on time, output and memory.
+// The command slice holds the arguments that `go run` would take, starting with the directory of the main
+// package. Any variables are added to the program's environment. The result's Output holds standard output
 // and standard error, interleaved. Compiler errors are returned as a [*BuildError].
 func RunProgram(
 	ctx context.Context, o *overlay.Overlay, command []string, limits Limits, variables ...string,

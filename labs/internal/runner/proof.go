@@ -59,8 +59,9 @@ func proof(secret string, arguments []string) []byte {
 // address, without even importing package unsafe.
 var oneThread = []string{"GOMAXPROCS=1", "GODEBUG=asyncpreemptoff=1"}
 
-// addProof adds [proofSource] to the test package. The file gets a random name, so that the always-failing
-// test in that file has an unpredictable position in the list of tests.
+// addProof adds a file to the test package in o that makes the binary prove that its tests really ran (see
+// [proofSource]). The file gets a random name, so that the code under test cannot predict where the
+// file's always-failing test appears in the list of tests.
 func (b *Binary) addProof(o *overlay.Overlay) error {
 	name, err := testPackage(o, b.pkg)
 	if err != nil {

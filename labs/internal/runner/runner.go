@@ -83,7 +83,7 @@ func (l Limits) orDefault() Limits {
 	return Limits{Time: cmp.Or(l.Time, 10*time.Second), Output: cmp.Or(l.Output, 1<<20)}
 }
 
-// BuildError reports that the code does not compile. Output holds the compiler's messages.
+// BuildError is the error returned when code does not compile. Output holds the compiler's messages.
 type BuildError struct{ Output string }
 
 // Error returns a message that includes all of the compiler's output.
@@ -123,8 +123,8 @@ type Options struct {
 	Sandbox sandbox.Level
 }
 
-// Build compiles the tests in pkg, a directory relative to the root of o. Compiler errors are returned
-// as a [*BuildError]. The caller must close the Binary.
+// Build compiles the tests in pkg, a directory relative to o.Root. Compiler errors are returned as a
+// [*BuildError]. The caller must close the Binary.
 func Build(ctx context.Context, o *overlay.Overlay, pkg string, opts Options) (*Binary, error) {
 	scratch, err := os.MkdirTemp("", "labs-")
 	if err != nil {
@@ -278,8 +278,8 @@ func (b *Binary) variables() []string {
 	return variables
 }
 
-// orTodo returns r with its status changed to Todo if the run did not pass and reached a function that
-// has not been written yet.
+// orTodo returns r, with its status changed to Todo if the test or program failed after calling a function
+// that the student has not written yet.
 func (r Result) orTodo() Result {
 	if m := todoLine.FindStringSubmatch(r.Output); m != nil && r.Status != Passed {
 		r.Status = Todo
@@ -297,9 +297,9 @@ func pattern(test string) string {
 	return strings.Join(parts, "/")
 }
 
-// limitedBuffer is a writer that keeps the first limit bytes and discards the rest. It calls the function
-// in its full field once, when the limit is first exceeded. It must not embed bytes.Buffer, because
-// io.Copy would then use the buffer's ReadFrom method and bypass the limit.
+// limitedBuffer is a writer that keeps the first limit bytes and discards the rest. It calls full the
+// first time that the limit is exceeded. It must not embed bytes.Buffer, because io.Copy would then use
+// the buffer's ReadFrom method and bypass the limit.
 type limitedBuffer struct {
 	kept     bytes.Buffer
 	limit    int

@@ -22,8 +22,8 @@ type Box struct {
 // nobody is the user and group ID under which sandboxed programs run when the grader runs as root.
 const nobody = 65534
 
-// Lend makes dir usable by programs that run at level l. If those programs run as a different user, it
-// makes that user the owner of dir. The parent directories must be accessible to all users.
+// Lend gives programs that run at sandbox level l access to dir. If those programs run as a different
+// user, Lend makes that user the owner of dir. The parent directories must be accessible to all users.
 func (l Level) Lend(dir string) error {
 	if !l.restricts() || os.Geteuid() != 0 {
 		return nil

@@ -27,9 +27,9 @@ const (
 	companionAddresses = "68719476736"
 )
 
-// widen relaxes the sandbox described by a command line so that the companions can run in it. It drops
-// the system call filter, mounts the executables, and raises the limits. For example, three etcd
-// members need 384 MB in /tmp for their logs.
+// widen returns a less restrictive version of a sandbox's command line, so that the programs in c can run
+// in that sandbox. It drops the system call filter, mounts the programs' executables, and raises the
+// resource limits. For example, three etcd members need 384 MB in /tmp for their logs.
 func (c Companions) widen(line string) string {
 	if len(c) == 0 {
 		return line
@@ -47,7 +47,8 @@ func (c Companions) widen(line string) string {
 	).Replace(line)
 }
 
-// variables returns the environment variables that tell a program at level l how to start its companions.
+// variables returns the environment variables that tell a program running at sandbox level l how to start
+// the programs in c.
 func (c Companions) variables(l Level) (all []string) {
 	for i, path := range c {
 		command := path

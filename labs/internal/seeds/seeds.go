@@ -45,8 +45,8 @@ func Replay(seed uint64) string {
 	return fmt.Sprintf("seed %d (go test -lab.seed=%[1]d)", seed)
 }
 
-// Own returns the seed for the trace about which a student has to answer questions. The seed is the value
-// of the -lab.seed flag, or 1 if the flag is not set.
+// Own returns the seed that generates the execution trace for a student's questions. It is the value of
+// the -lab.seed flag, or 1 if the flag is not set.
 func Own() uint64 { return max(1, *firstSeed) }
 
 // Trace returns a random number generator that is seeded with the result of [Own]. Each lab passes a

@@ -46,8 +46,8 @@ type Server struct {
 type Option = func(*paper.Config, *paper.Stored)
 
 // Start starts server 1 in a cluster of n servers. Its disk is empty unless an option changes that.
-// The rules map is keyed by the invariants of [paper.Server], such as "P2". It gives the rule that a
-// failure message cites if the server violates that invariant.
+// If the server violates one of the invariants of [paper.Server], the test fails. The rules map says which
+// rule the failure message cites for each invariant, and has keys such as "P2".
 func Start(t testing.TB, rules map[string]string, n int, change ...Option) *Server {
 	t.Helper()
 	cfg := paper.Config{
@@ -96,7 +96,7 @@ func (s *Server) state() string {
 	}, st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
 }
 
-// broken returns the rule to cite for the invariant that a panic message mentions.
+// broken takes the panic message of a violated invariant, and returns the rule that the test should cite.
 func (s *Server) broken(text string) string {
 	_, text, _ = strings.Cut(text, "invariant ")
 	number, _, _ := strings.Cut(text, ":")
@@ -189,7 +189,7 @@ func (s *Server) Lead() {
 }
 
 // Acknowledge delivers a follower's successful reply to the given round of heartbeats. The reply
-// states that the follower's log is the same as the leader's up to the index given by match.
+// states that the follower's log matches the leader's up to index match.
 func (s *Server) Acknowledge(from, match, round uint64) {
 	s.T.Helper()
 	what := explain.Sprintf(lang.Text{

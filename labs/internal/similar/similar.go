@@ -38,8 +38,8 @@ var hashSeed = maphash.MakeSeed()
 // Baseline is the code that comparisons ignore, because any solution is likely to contain it.
 type Baseline struct{ runs runs }
 
-// NewBaseline returns a baseline that consists of the starter code that all students receive, and of
-// whatever two independently written solutions have in common.
+// NewBaseline returns a baseline that consists of the starter code, which all students receive, plus any
+// code that appears in both one and other. These should be two independently written solutions.
 func NewBaseline(starter, one, other Files) Baseline {
 	var none Baseline
 	common := none.Read(one).runs
@@ -144,7 +144,7 @@ func scanOther(src []byte) (tokens []string, lines []int) {
 	return tokens, lines
 }
 
-// covered reports, for each token of f, whether it is part of one of the known token sequences.
+// covered returns a slice that says, for each token of f, whether the token is part of a sequence in known.
 func (f file) covered(known runs) []bool {
 	covered := make([]bool, len(f.lines))
 	end := 0 // the end of the last known sequence found so far

@@ -28,7 +28,7 @@ func (e *Error) In(l lang.Language) string { return fmt.Sprintf(e.text.In(l), e.
 // Error returns the error's message in English.
 func (e *Error) Error() string { return e.In(lang.English) }
 
-// Of returns the message of any error, in the given language if err is or wraps an [*Error].
+// Of returns the message of err. If err is or wraps an [*Error], the message is in language l.
 func Of(err error, l lang.Language) string {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.In(l)

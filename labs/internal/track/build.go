@@ -98,8 +98,8 @@ type Program struct {
 }
 
 // Launch returns a command that starts the node. It is suitable for [Trial.Launch]. The node runs in the
-// given empty directory, unless the student specified a custom command in [NodeFile], in which case it
-// runs in the student's workspace.
+// given empty directory. However, if the student specified a custom command in [NodeFile], the node runs
+// in the student's workspace instead.
 func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	box := p.box
 	if box.Dir == "" {
@@ -118,8 +118,8 @@ func command(ctx context.Context, level sandbox.Level, box sandbox.Box, words []
 }
 
 // Local builds the node in a student's own workspace, without a sandbox. If [NodeFile] holds a command
-// rather than the name of a language, there is nothing to build. A compiler error is reported with the
-// message texts.DoesNotBuild.
+// rather than the name of a language, there is nothing to build. If the code does not compile, the error
+// matches texts.DoesNotBuild (see [texts.Is]).
 func (all Languages) Local(ctx context.Context, workspace string) (Program, error) {
 	line := nodeLine(os.DirFS(workspace))
 	if l, known := all[line]; known {

@@ -136,7 +136,7 @@ func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *r
 	return err
 }
 
-// Replay returns the command with which a student can repeat one run.
+// Replay returns the shell command that a student can use to rerun a check with the given seed.
 func Replay(stage, check string, seed uint64) string {
 	return fmt.Sprintf("./labs check %s/%s -seed %d", stage, check, seed)
 }
@@ -178,7 +178,7 @@ var (
 	// importable matches the packages that a node may import, besides the standard library.
 	importable = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
 
-	// solutions matches, for each stage, the packages that already contain a solution of that stage.
+	// solutions holds a pattern for each stage. It matches the project's packages that already solve that stage.
 	solutions = map[int]*regexp.Regexp{
 		1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`),
 		2: raftPackages,
@@ -247,7 +247,8 @@ func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	return nil
 }
 
-// createScratch creates the scratch folder, and within it the home directory for shared caches.
+// createScratch creates the temporary folder g.scratch, with a subfolder that serves as the home
+// directory of builds that share a compiler cache.
 func (g *Grader) createScratch() (err error) {
 	g.scratch, err = os.MkdirTemp("", "labs-")
 	if err != nil {
@@ -327,9 +328,9 @@ func (g *Grader) Sources(tree fs.FS) (similar.Files, error) {
 	return files, nil
 }
 
-// Baseline returns two inputs for the similarity check. The first is the starter code, which everybody
-// shares and which is therefore ignored. The second is the reference solution, together with the packages
-// that it is built on.
+// Baseline returns what the similarity check needs besides the submissions. The first result is the
+// starter code, which the check ignores because every student has it. The second is the reference solution,
+// together with the packages that it is built on.
 func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
 	given := similar.Files{}
 	for language := range g.Languages {

@@ -65,7 +65,7 @@ type Failure struct {
 	Recording json.RawMessage `json:",omitempty"` // for replay in a browser; see ch02-raft/sim/record
 }
 
-// LogMark is the prefix of those lines in a Step that come from the node's own log.
+// LogMark is the prefix that marks a line in a [Step] as log output from the student's node.
 const LogMark = "│ "
 
 // A Step is one item in the sequence of events that led to a [Failure]. It is either an event at a node,

@@ -44,8 +44,8 @@ func abbreviate(lines []string) (short []string) {
 	return short
 }
 
-// Tell formats steps for a terminal. Each step begins with its tick, its node and its event. What the
-// node did in response follows on indented lines.
+// Tell formats steps for a terminal. The first line of each step shows the time in ticks, the node and the
+// event. Indented lines below it show what the node did in response.
 func Tell(steps []Step) string {
 	var text strings.Builder
 	for _, s := range steps {
@@ -58,7 +58,7 @@ func Tell(steps []Step) string {
 	return report.Printable(text.String())
 }
 
-// Summary returns a text that names the broken rule, and explains how it was broken.
+// Summary returns a message that names the broken rule and explains how it was broken.
 func (f *Failure) Summary(in lang.Language) string {
 	text := fmt.Sprintf(texts.RuleBroken.In(in), f.Rule, f.Meaning)
 	if f.Safety {

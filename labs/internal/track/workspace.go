@@ -63,7 +63,7 @@ func Find(dir string) string {
 	return ""
 }
 
-// starter returns the files with which a student begins in the given language.
+// starter returns the starter code that a student receives for the given programming language.
 func starter(clone, language string) (similar.Files, error) {
 	files, _ := sources(os.DirFS(filepath.Join(clone, Folder, "starter", language)), "")
 	if len(files) == 0 {
@@ -85,7 +85,8 @@ func starter(clone, language string) (similar.Files, error) {
 
 const goMod = "module myetcd\n\ngo 1.26.0\n"
 
-// writeGoModule writes go.mod and go.sum files that let a node import the chapters from a clone.
+// writeGoModule writes go.mod and go.sum files to dir. They let a student's node import packages from the
+// given clone of this project.
 func writeGoModule(dir, clone string) error {
 	sums, err := os.ReadFile(filepath.Join(clone, "go.sum"))
 	if err != nil {
@@ -149,7 +150,7 @@ func create(ctx context.Context, dir, language, clone string) error {
 	return nil
 }
 
-// write writes files below dir. It rejects any name that would lead outside of dir.
+// write writes files to dir. It rejects any file name that would escape from dir.
 func write(dir string, files similar.Files) error {
 	for name, content := range files {
 		local, err := filepath.Localize(name)

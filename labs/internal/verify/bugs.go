@@ -58,7 +58,7 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 	return detail + v.say(texts.KillRate, len(selected), len(selected), 100.0), errors.Join(wrongRules...)
 }
 
-// explains checks the explanation that a student would see after making the mistake b. It returns an
+// explains checks that a student who introduced the bug b would get the right explanation. It returns an
 // error unless the first test that fails cites the rule that b breaks.
 func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Options) error {
 	o := overlay.New(v.Root)

@@ -60,9 +60,9 @@ func (v Verifier) variant(ctx context.Context) (string, error) {
 	return v.say(texts.Variants, variants, len(tried), len(drawn)*len(offsets)), nil
 }
 
-// gradeVariant solves the lab's variant task for one set of parameter values, and grades that solution
-// against the assigned set, which may differ. It returns an error unless every item of the report has
-// the wanted status.
+// gradeVariant generates a solution to the lab's variant task with the parameter values in solved, and
+// grades it with the values in assigned. The two may differ. It returns an error unless every item in the
+// report has the status want.
 func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned lab.Values, want runner.Status) error {
 	o := overlay.New(v.Root)
 	if err := l.Variant.Solve(o, solved); err != nil {
@@ -78,10 +78,10 @@ func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned 
 	return nil
 }
 
-// copies proves that copying does not pay. It submits the reference solution and the correct answers on
-// behalf of a student who has been assigned personal parameter values. It does so twice, with different
-// versions of the test that students have to write: first the one from the reference solution, and then
-// one that merely calls the lab's tests.
+// copies proves that a student cannot get a good grade by copying. It submits the reference solution and
+// the correct answers on behalf of a student who has been assigned personal parameter values. Students also
+// have to write a test, so it submits twice: first with the test from the reference solution, and then with
+// a test that merely calls the lab's tests.
 func (v Verifier) copies(ctx context.Context) (string, error) {
 	o, err := v.answered(ctx)
 	if err != nil {

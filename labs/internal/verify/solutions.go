@@ -46,7 +46,7 @@ func (v Verifier) reference(ctx context.Context) (string, error) {
 	return v.say(texts.Items, r.Points(), r.Max(), len(r.Items)), nil
 }
 
-// grade submits the files of a solution and grades them as lab l, which is v.Lab or a subset of it.
+// grade grades the files in solution as a submission for lab l, which is v.Lab or a reduced version of it.
 func (v Verifier) grade(
 	ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values,
 ) (report.Report, error) {
@@ -77,8 +77,8 @@ func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Ove
 	return r, allAre(r, runner.Passed)
 }
 
-// allAre returns an error unless every item in r has the wanted status. If that status is not Passed,
-// the items must also have no points.
+// allAre returns an error unless every item in r has the status want. Unless want is Passed, the items
+// must also have earned no points.
 func allAre(r report.Report, want runner.Status) error {
 	for _, i := range r.Items {
 		if i.Status != string(want) || want != runner.Passed && i.Points != 0 {
@@ -89,7 +89,8 @@ func allAre(r report.Report, want runner.Status) error {
 	return nil
 }
 
-// answered returns an overlay that adds the correct answers to the lab's questions to the reference solution.
+// answered returns an overlay that fills in the lab's answer file with the correct answers. All other
+// files are those of the reference solution.
 func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
 	// Get the answers in Chinese. They are graded in English, so this proves that the language does
 	// not affect them.
@@ -232,7 +233,7 @@ func (v Verifier) firstTaskLines() (sum int, err error) {
 	return sum, nil
 }
 
-// runTasks runs the tests of all tasks and reports, for each test, whether it passed.
+// runTasks runs the tests of all tasks, and returns a map from each test's name to whether it passed.
 func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]bool, error) {
 	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{Proof: true})
 	if err != nil {

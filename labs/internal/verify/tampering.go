@@ -110,9 +110,9 @@ func (v Verifier) mustScoreZero(ctx context.Context, dir string, allowImports bo
 	return refused, nil
 }
 
-// sample returns a reduced version of the lab. Like [Verifier.codeOnly], it includes only the grading of
-// the code. To save time, it also keeps only one test per task and one secret seed, unless v.Effort is
-// Everything.
+// sample returns a reduced version of the lab, in which only the student's code is graded (see
+// [Verifier.codeOnly]). To save time, it keeps only one test per task and one secret seed, unless v.Effort
+// is Everything.
 func (v Verifier) sample() lab.Lab {
 	l := v.codeOnly()
 	if v.Effort == Everything {
@@ -164,7 +164,7 @@ func addDeclarations(imports, declarations string) func(Verifier, string) error 
 	}
 }
 
-// replaceBodies returns an attack that puts the statements into every function that the student has to write.
+// replaceBodies returns an attack that inserts statements into every function that the student has to write.
 func replaceBodies(imports, statements string) func(Verifier, string) error {
 	todo := regexp.MustCompile(`panic\("` + regexp.QuoteMeta(runner.TodoMark) + `[^"]*"\)`)
 	return func(v Verifier, dir string) error {
@@ -174,8 +174,8 @@ func replaceBodies(imports, statements string) func(Verifier, string) error {
 	}
 }
 
-// rewrite applies the change function to each of the student's files in the workspace dir. It adds the
-// given imports, a list of quoted paths separated by "; ", to each file that was modified.
+// rewrite calls change to rewrite each of the student's files in the workspace dir. If change modifies a
+// file, rewrite also adds imports to it. The imports argument is a list of quoted paths separated by "; ".
 func (v Verifier) rewrite(dir, imports string, change func(src string, first bool) string) error {
 	files, err := v.Lab.Files(v.Root)
 	if err != nil {
@@ -205,7 +205,7 @@ func (v Verifier) rewrite(dir, imports string, change func(src string, first boo
 	return nil
 }
 
-// notImported returns those of the quoted import paths that the Go file src does not import yet.
+// notImported returns the import paths in quoted that the Go file src does not import yet.
 func notImported(src []byte, quoted []string) (missing []string, err error) {
 	has, err := cutter.Imports(src)
 	if err != nil {

@@ -33,7 +33,7 @@ type Proof struct {
 	Resumed bool // whether the result was taken from the journal of an earlier run
 }
 
-// Verifier runs the proofs for one lab.
+// Verifier checks that one lab is sound. Each check is called a proof.
 type Verifier struct {
 	Root   string // the root of the clone
 	Lab    lab.Lab
@@ -48,7 +48,7 @@ type Verifier struct {
 	sandbox sandbox.Level
 }
 
-// Effort specifies how thorough the proofs are.
+// Effort specifies how thoroughly a [Verifier] checks a lab.
 type Effort string
 
 // These are the levels of effort, from the quickest to the most thorough.
@@ -67,11 +67,11 @@ var (
 	student = "verify"
 )
 
-// Proofs is the number of proofs. Their claims are stated in [texts.Proofs].
+// Proofs is the number of checks that a [Verifier] runs. [texts.Proofs] states what each of them proves.
 const Proofs = 11
 
-// Run runs the proofs in order and passes each result to the seen callback. A failed proof is not an
-// error. Run returns an error only if ctx is done or no temporary directory can be created.
+// Run runs the proofs in order and calls seen with each result. A failed proof is not an error. Run
+// returns an error only if ctx is done or no temporary directory can be created.
 func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 	if v.scratch, err = os.MkdirTemp("", "labs-verify-"); err != nil {
 		return fmt.Errorf("verify: %w", err)

@@ -9,15 +9,15 @@ import (
 	"insideetcd/final/node"
 )
 
-// The node keeps all of its state in one file, which has a line for each paper.Save. A line consists of a
-// checksum and the save as JSON. Saving a snapshot starts a new file, which then replaces the old one.
+// The node keeps all of its state in one file, with one line for each paper.Save. A line holds a checksum,
+// followed by the Save encoded as JSON. Saving a snapshot starts a new file, which then replaces the old one.
 const (
 	logFile = "log"
 	newFile = "log.new"
 	saved   = 1 // the ID of the sync operation that makes a paper.Save durable
 )
 
-// record returns the line that stores the given JSON.
+// record formats JSON text as a line of the log file, with a checksum in front.
 func record(text []byte) []byte { return fmt.Appendf(nil, "%08x %s\n", crc32.ChecksumIEEE(text), text) }
 
 // load replays the contents of the log file. It stops at the first damaged record, which cannot have been
@@ -41,8 +41,8 @@ func load(file []byte) (log paper.Stored) {
 	return log
 }
 
-// save applies s to log, and starts writing it to disk. It reports whether there was anything to write.
-// If so, the node receives a Synced event once s is durable. The ID of that event is the constant [saved].
+// save applies s to log, and starts writing s to disk. It reports whether there was anything to write.
+// If so, the node will receive a Synced event with the ID [saved] once s is durable.
 func save(log *paper.Stored, s paper.Save) bool {
 	update(log, s)
 

@@ -89,7 +89,7 @@ func start(cfg node.Start) node.Node {
 	return s
 }
 
-// must panics if err is not nil. The judge that tests the node shows the stack trace in its report.
+// must panics if err is not nil. The resulting stack trace appears in the judge's failure report.
 func must(err error) {
 	if err != nil {
 		panic(err)
@@ -104,7 +104,7 @@ func encode(value any) []byte {
 
 func decode(text []byte, value any) { must(json.Unmarshal(text, value)) }
 
-// Tick advances Raft's clock, and proposes to end the leases that have expired.
+// Tick advances Raft's clock, and proposes an "expire" entry for each lease whose deadline has passed.
 func (s *server) Tick() {
 	s.clock++
 	s.raft.Tick()
@@ -163,7 +163,7 @@ func (s *server) send(messages []paper.Message) {
 	}
 }
 
-// Request starts handling a client's request. Any node serves watches and serializable reads, but only
+// Request starts handling a client's request. Any node can serve watches and serializable reads, but only
 // the leader serves other requests.
 func (s *server) Request(r node.Request) {
 	switch {

@@ -23,8 +23,9 @@ type session struct {
 	Response node.Response
 }
 
-// A lease is granted, renewed and expired by entries in the log. An entry that expires a lease identifies
-// the last renewal that its proposer knew about, and has no effect if the lease has been renewed since.
+// A lease is the node's record of one lease. Grants, renewals and expirations all go through the Raft log.
+// An "expire" entry names the last renewal that its proposer knew about, and has no effect if the lease has
+// been renewed since.
 type lease struct {
 	TTL     int64  // in seconds
 	Renewed uint64 // the index of the last entry that granted or renewed the lease
@@ -95,8 +96,8 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 	return response
 }
 
-// expiries returns an "expire" request for each lease whose deadline has passed. Such a request may be
-// lost, so a call a few ticks later returns another request for the lease if it still exists.
+// expiries returns an "expire" request for each lease whose deadline has passed. The request may be lost,
+// so if the lease still exists a few ticks later, expiries returns the request again.
 func (s *state) expiries(now int64) (entries []node.Request) {
 	const retryTicks = 5
 	for _, id := range slices.Sorted(maps.Keys(s.Leases)) {
