@@ -16,8 +16,8 @@ type saveMoment struct {
 }
 
 // drawSaves draws a frame for each moment, showing which records are buffered, written and synced.
-// The log's write buffer cannot be inspected, so the buffered records are taken from the argument
-// whole, which holds the final contents of the log file.
+// The log's write buffer cannot be inspected, so the buffered records are read from the finished log
+// file instead. The last argument holds that file's contents.
 func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	story.Drawing("log", saveWords)
 	all, _ := recordsOf(whole)
@@ -51,9 +51,9 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	}
 }
 
-// firstSaves returns the records that the first few calls to Save wrote, where saves is the number
-// of calls. It relies on each call ending with a state record. To save space in the picture, it
-// merges consecutive entries into one record.
+// firstSaves returns the records written by the first calls to Save. The saves argument says how
+// many calls to include, and each call must have ended with a state record. To save space in the
+// picture, consecutive entries are merged into one record.
 func firstSaves(all []logRecord, saves int) (records []logRecord) {
 	isEntry := func(r logRecord) bool { return strings.Contains(r.Text, "/") }
 	for i, r := range all {

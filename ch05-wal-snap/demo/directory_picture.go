@@ -77,8 +77,8 @@ func (m *member) directory() directory {
 	return d
 }
 
-// since returns d extended with the files that have been removed since the earlier frame, before.
-// Those files are marked as gone.
+// since compares d with an earlier frame. It returns d with the files that have been removed in the
+// meantime added back and marked as gone.
 func (d directory) since(before directory) directory {
 	for _, f := range before.Files {
 		if !slices.ContainsFunc(d.Files, func(now file) bool { return now.Path == f.Path }) {
@@ -90,8 +90,9 @@ func (d directory) since(before directory) directory {
 	return d
 }
 
-// gives returns a copy of d that shows text as the result of reading the files. The argument asked
-// names the function that read them, or is "" for a restart, and wrong marks a silent loss of data.
+// gives returns a copy of d that shows text as the result of reading the files. The asked argument
+// names the function that read them, or is "" for a restart. If wrong is true, the result is marked
+// as a silent loss of data.
 func (d directory) gives(asked, text string, wrong bool) directory {
 	d.Asked = asked
 	d.Found = []outcome{{Text: text, Wrong: wrong}}
@@ -134,8 +135,8 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	}
 }
 
-// drawSnapshots draws the three different things that are called a snapshot: the one that a member
-// makes for itself, a backup, and the one that the leader sends.
+// drawSnapshots draws the three different things that are called a snapshot: a member's own
+// snapshot, a backup, and a snapshot sent by the leader.
 func drawSnapshots(story lang.Story) {
 	if story.Picture == nil {
 		return

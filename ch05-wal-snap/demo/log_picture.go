@@ -206,10 +206,10 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 	return f
 }
 
-// conditionsOf reports which of the three conditions for a torn (partly written) record hold for the
-// record at the offset given by at: it is incomplete (T1), only zeros follow it (T2), and its length
-// fields agree (T3). See isTornEntry in package wal. The zeros argument is the offset at which the
-// segment's trailing zeros begin.
+// conditionsOf checks the record at segment[at:] against the three conditions for a torn (partly
+// written) record, and returns a result for each: the record is incomplete (T1), only zeros follow it
+// (T2), and its length fields agree (T3). See isTornEntry in package wal. The zeros argument is the
+// offset at which the segment's trailing zeros begin.
 func conditionsOf(segment []byte, at, zeros int) []bool {
 	const lengthMask = 1<<56 - 1 // the top byte of a length field describes the padding
 	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])&lengthMask)
@@ -225,8 +225,8 @@ func conditionsOf(segment []byte, at, zeros int) []bool {
 	return []bool{incomplete, onlyZerosFollow, consistent}
 }
 
-// frame returns the picture frame that shows the damage to m's log. The member m must have been
-// created by memberWith(d).
+// frame returns the picture frame that shows the damage to m's log. The caller must have created m
+// with memberWith(d).
 func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	intact := threeEntries()
 	records, _ := recordsOf(intact)

@@ -97,7 +97,7 @@ func snapshotAt(index uint64) raftpb.Snapshot {
 	return raftpb.Snapshot{Data: []byte("{}"), Metadata: raftpb.SnapshotMetadata{Index: index, Term: 1}}
 }
 
-// showRecords prints a line for each segment, with its records.
+// showRecords prints one line for each log segment, listing the segment's records.
 func (m *member) showRecords(story lang.Story) error {
 	records := map[string][]string{}
 	err := m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
@@ -183,8 +183,8 @@ type powerCuts struct {
 	restart      func(*member) (found string, err error) // restarts the member and describes its state
 }
 
-// show runs the experiment, and prints a line for each disk call with the distinct results of the
-// restarts.
+// show runs the experiment. For each disk call, it prints a line that lists what a restart can find
+// if the power fails after that call.
 func (p powerCuts) show(story lang.Story) error {
 	story.Explain(columns)
 	_, calls, err := p.run(0, -1)

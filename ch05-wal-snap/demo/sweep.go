@@ -44,9 +44,9 @@ func playFlip(story lang.Story) error {
 	return nil
 }
 
-// sweep restarts a member on many damaged copies of a three-entry log, one copy for each byte offset
-// starting at first, and prints how often each outcome occurred. To damage a copy, it calls damage
-// with the bytes from that offset to the end.
+// sweep tries damaging a three-entry log at every byte offset, beginning with first. For each offset,
+// it copies the log, calls damage with the bytes from that offset to the end, and restarts a member on
+// the copy. Finally it prints how often each outcome occurred.
 func sweep(story lang.Story, kind string, first int, damage func(rest []byte)) (frames []logFrame) {
 	story.Drawing("log", withWords(logWords, map[string]lang.Text{"hint": sweepHint}))
 	intact := threeEntries()

@@ -99,7 +99,7 @@ func (l *Log) files() wal.Config {
 	return wal.Config{Logger: l.lg, FS: l.cfg.FS, SegmentBytes: l.cfg.SegmentBytes}
 }
 
-// setWAL makes w the Log's write-ahead log. The log w must be open for appending.
+// setWAL makes l use w, which must be open for appending.
 func (l *Log) setWAL(w *wal.WAL) {
 	if l.cfg.UnsafeNoFsync {
 		w.SetUnsafeNoFsync()

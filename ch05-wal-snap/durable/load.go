@@ -83,14 +83,14 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 // Load reads the log that follows the snapshot returned by LoadSnapshot, and opens it for saving. It
 // repairs a torn (partly written) last record if necessary. If it fails, it leaves no files open.
 //
-// The consistentIndex is the index of the last entry applied to the member's database, or 0 if there
+// The consistentIndex argument is the index of the last entry applied to the database, or 0 if there
 // is no database. If the log ends before that entry or before HardState.Commit, then synced entries
 // have been lost, and Load fails without modifying the log.
 //
 // The entries in the database must have been committed, even if the HardState that said so was
-// never synced. Load therefore raises the returned Commit to at least consistentIndex. Otherwise a
-// new leader could wait forever for a majority to confirm those entries, while a member that it needs
-// for that majority waits for a snapshot that contains them.
+// never synced. Load therefore raises the returned Commit to at least consistentIndex. Otherwise the
+// cluster could deadlock: a new leader would wait for a majority to confirm those entries, while a
+// member needed for that majority would wait for a snapshot that contains them.
 func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, error) {
 	found, w, err := l.read(snapshot, l.files().Open, consistentIndex)
 	if errors.Is(err, wal.ErrTorn) {

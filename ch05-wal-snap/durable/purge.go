@@ -15,7 +15,7 @@ const PurgeInterval = 30 * time.Second
 // received from the leader that are older than the newest valid snapshot.
 //
 // Freeing gigabytes can be slow, so Purge does not block Save. It logs errors instead of returning
-// them, because having too many old files is no reason to stop serving.
+// them, because a member can keep serving even if old files remain.
 func (l *Log) Purge() {
 	l.mu.Lock()
 	valid := l.valid

@@ -56,8 +56,8 @@ func MakeDirAllIn(fsys FS, dir string) error {
 	return fsys.SyncDir(parent)
 }
 
-// RemoveMatching removes and logs each file in dir whose name satisfies match. It is meant for
-// cleaning up after a crash. It is not an error if dir does not exist.
+// RemoveMatching removes each file in dir for which match returns true, and logs the removal. It is
+// meant for cleaning up after a crash. It is not an error if dir does not exist.
 func RemoveMatching(lg *slog.Logger, dir string, match func(name string) bool) error {
 	return RemoveMatchingIn(OS, lg, dir, match)
 }

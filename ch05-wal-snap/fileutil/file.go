@@ -43,8 +43,8 @@ func Preallocate(f *os.File, size int64) error {
 	return reserveAndExtend(f, info.Size(), size)
 }
 
-// extendTo grows f from its current length, have, to want bytes, without reserving any disk blocks.
-// It never shrinks the file.
+// extendTo grows f to the wanted length in bytes, without reserving any disk blocks. The have argument
+// is the file's current length. extendTo never shrinks the file.
 func extendTo(f *os.File, have, want int64) error {
 	if have >= want {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// PurgeOnce removes the oldest files in dir whose names end in suffix, until the number left equals
-// keep, and returns the paths that it removed. The names must sort from oldest to newest, as the
+// PurgeOnce removes the oldest files in dir whose names end in suffix, and returns their paths. The
+// keep argument says how many such files to leave. The names must sort from oldest to newest, as the
 // names of log segments and snapshots do.
 //
 // It stops at the first locked file. That file is still in use, and removing later ones would leave a
@@ -70,8 +70,8 @@ func RemoveUnlocked(fsys FS, path string) error {
 	return fsys.Remove(path)
 }
 
-// RenameLocked renames a locked file, replacing any file that has the new name, and closes f, the
-// handle that holds the lock. The lock is held during the rename, except on Windows, which cannot
+// RenameLocked renames a file that is locked through f, and closes f. It replaces any file that
+// already has the new name. The lock is held during the rename, except on Windows, which cannot
 // rename an open file. The caller must call SyncDir to make the new name durable.
 func RenameLocked(fsys FS, f File, from, to string) error {
 	if changeWhileOpen {

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Fdatasync syncs a file's contents, along with only the metadata that is needed to read them. That
-// includes the length but not the timestamps. For a preallocated file, this avoids a write to the
+// Fdatasync syncs a file's contents, but skips metadata that is not needed to read them. For example,
+// it syncs the length but not the timestamps. For a preallocated file, this avoids a write to the
 // file system's journal.
 func Fdatasync(f *os.File) error {
 	for {

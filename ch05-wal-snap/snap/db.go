@@ -83,8 +83,8 @@ func (s *Snapshotter) receive(r io.Reader, name string) (n int64, err error) {
 	return n, err
 }
 
-// tempName returns a temporary path that is unique even if the same database arrives twice
-// concurrently.
+// tempName returns a temporary path for the database file called name. Each call returns a different
+// path, because the same database may be received twice concurrently.
 func (s *Snapshotter) tempName(name string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -265,7 +265,7 @@ func parseDBName(name string) (index uint64, ok bool) {
 // the member is starting from, and reports whether it had to replace the database. It must be called
 // while the database is closed.
 //
-// The consistentIndex is the index of the last entry applied to the database. If it is below the
+// The consistentIndex argument is the last log index applied to the database. If it is below the
 // snapshot's index, the member crashed after recording a snapshot from the leader but before
 // installing the database that came with the snapshot. The received database still exists (invariant
 // D2), so RecoverDB installs it now.

@@ -180,9 +180,9 @@ func (s *Snapshotter) loadSnap(name string) (*raftpb.Snapshot, error) {
 	return nil, nil
 }
 
-// Purge removes the oldest snapshot files until the number left equals keep, and returns the paths
-// that it removed. The valid argument identifies the snapshot that a restart would use. Purge never
-// removes that snapshot or any newer one.
+// Purge removes the oldest snapshot files and returns their paths. The keep argument says how many
+// files to leave, and valid identifies the snapshot that a restart would use. Purge never removes
+// that snapshot or any newer one.
 func (s *Snapshotter) Purge(valid walpb.Snapshot, keep uint) (removed []string, err error) {
 	names, err := s.snapNames()
 	if err != nil {
@@ -215,7 +215,7 @@ var (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// unknownField is an encoded protobuf field that is not part of a snapshot, so decoders skip it.
+// unknownField is an encoded protobuf field that raftpb.Snapshot does not define, so decoders skip it.
 var unknownField = wire.AppendVarint(nil, 15, 0)
 
 // encode returns the contents of a snapshot file. etcd 3.4 mistakes a checksum of 0 for a missing

@@ -54,8 +54,9 @@ func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	return w, nil
 }
 
-// staging describes where a new log is built before it gets its final name. Normally the whole
-// directory is renamed at the end. If the directory already existed, only the first segment is.
+// staging describes where a new log is built before it gets its final name. Normally the log is built
+// in a temporary directory, which is then renamed. If the log's directory already exists, only the
+// first segment gets a temporary name.
 type staging struct {
 	segment  string // temporary path of the first segment
 	from, to string // temporary and final path of the directory or segment that is renamed

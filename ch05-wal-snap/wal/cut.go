@@ -119,8 +119,8 @@ func (fp *filePipeline) prepare() error {
 	return fp.alloc()
 }
 
-// Open hands over the spare file. If none is ready, Open creates one now. This is worth trying even
-// if an earlier call to prepare failed, because disk space may have been freed since.
+// Open returns the spare file, which then belongs to the caller. If none is ready, Open creates one,
+// even if an earlier attempt failed, because disk space may have been freed since.
 func (fp *filePipeline) Open() (spareFile, error) {
 	fp.mu.Lock()
 	defer fp.mu.Unlock()

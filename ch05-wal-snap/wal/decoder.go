@@ -162,8 +162,8 @@ func (d *decoder) record(recordBytes int64) (walpb.Record, error) {
 	return rec, nil
 }
 
-// next returns the next n bytes, or fewer along with an error. The result points into a buffer that
-// is reused, so it is valid only until the next call.
+// next returns the next n bytes. If it cannot read that many, it returns what it has read and an
+// error. The result points into a buffer that is reused, so it is valid only until the next call.
 func (d *decoder) next(n int) ([]byte, error) {
 	if n <= d.r.Size() {
 		b, err := d.r.Peek(n)

@@ -68,7 +68,7 @@ func (e *DamageError) Error() string {
 // Is reports whether target is [ErrTorn] and the damage looks like an interrupted write.
 func (e *DamageError) Is(target error) bool { return target == ErrTorn && e.Torn }
 
-// Unwrap returns the reason, for example ErrCRCMismatch.
+// Unwrap returns e.Reason, the underlying error.
 func (e *DamageError) Unwrap() error { return e.Reason }
 
 // recordError adds the file and offset to an error about a record that passed its checksum. If no

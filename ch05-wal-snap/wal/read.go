@@ -115,8 +115,8 @@ type replay struct {
 	// none. Once a HardState has committed the start snapshot, baseTerm is start.Term.
 	baseTerm uint64
 
-	// replaced reports whether the start snapshot appears to have replaced the entries in ents. They
-	// are not dropped until that is certain. See [replay.snapshot].
+	// replaced is true if the start snapshot appears to have replaced the entries in ents. They are
+	// not dropped until that is certain. See [replay.snapshot].
 	replaced bool
 
 	metadata  []byte
@@ -257,7 +257,8 @@ func (r *replay) dropReplaced() {
 	}
 }
 
-// finish must be called after the last record. It fails if the log had no record of r.start.
+// finish completes the replay after the last record. It fails if the log has no record of the
+// starting snapshot.
 func (r *replay) finish() error {
 	r.dropReplaced()
 	if !r.found {

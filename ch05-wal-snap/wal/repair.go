@@ -73,9 +73,9 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 	return report, nil
 }
 
-// findDamage scans a segment. If the segment ends in a torn (partly written) record, findDamage
-// describes that record in its first result. It returns any other damage as an error. Both results
-// are nil if the segment is intact.
+// findDamage scans a segment for damage. If the segment ends in a torn (partly written) record, the
+// first result describes that record. Any other damage is returned in the second result. Both
+// results are nil if the segment is intact.
 func findDamage(f fileutil.File, path string) (*DamageError, error) {
 	size, err := f.Size()
 	if err != nil {

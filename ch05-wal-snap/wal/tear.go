@@ -23,9 +23,9 @@ const sectorBytes = 512
 //	    inside the record. Otherwise a flipped bit in the length of an old record would make the
 //	    whole rest of the log look like one torn record.
 //
-// No other damage counts as torn, because the record may have been acknowledged. That even goes for
-// an interrupted write whose later sectors reached the disk while the one with the length field did
-// not. The bytes alone cannot distinguish such a write from the loss of an old sector.
+// No other damage counts as torn, because the record may have been acknowledged. This applies even to
+// an interrupted write that lost the sector with the length field but kept later sectors, because
+// the result looks exactly like an old record that has lost a sector.
 func isTornEntry(tail []byte, offset int64) bool {
 	written := len(bytes.TrimRight(tail, "\x00"))
 	if written <= lengthFieldBytes {

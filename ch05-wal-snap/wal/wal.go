@@ -73,7 +73,7 @@ func (w *WAL) SetUnsafeNoFsync() {
 	w.unsafeNoFsync = true
 }
 
-// writable returns the reason why the log cannot be appended to, or nil if it can.
+// writable returns nil if the log can be appended to, and otherwise an error that says why not.
 func (w *WAL) writable() error {
 	if w.failed != nil {
 		return w.failed

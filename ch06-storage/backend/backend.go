@@ -48,8 +48,8 @@ type Backend interface {
 	ConsistentIndex() uint64
 
 	// Defrag shrinks the file by rewriting it without its free pages, while reads and writes
-	// continue. Calls that arrive while Defrag is running wait for it to finish, and then share a
-	// single further run and its result.
+	// continue. Calls that arrive during a defragmentation wait for it to finish. One more
+	// defragmentation then runs on behalf of all of them, and they all get its result.
 	//
 	// An open snapshot keeps reading the old file, whose disk space is freed when the snapshot is
 	// closed. Windows cannot replace an open file, so on Windows, Defrag and all requests instead
@@ -233,8 +233,8 @@ func (b *backend) ConcurrentReadTx() ReadTx {
 // empties their buffers of uncommitted changes. The caller must have released the previous view, and
 // must hold b.mu unless b is not yet in use.
 //
-// Call it after beginning the next write transaction. When a write transaction begins, bbolt reclaims
-// the pages that no reader needs, and an open view could keep some of them from being reclaimed.
+// The caller should begin the next write transaction first. That is when bbolt reclaims the pages that
+// no reader needs, and an open view could keep some of them from being reclaimed.
 func (b *backend) beginView() {
 	tx, err := b.db.Begin(false)
 	if err != nil {

@@ -21,8 +21,8 @@ var (
 )
 
 // maxBacklogChunks limits the backlog of writes that a defragmentation has yet to apply to its copy
-// of the database. The unit is Config.DefragChunk bytes. Beyond this limit, writers are made to wait
-// until the copy has caught up.
+// of the database. It is measured in chunks of Config.DefragChunk bytes. When the backlog exceeds the
+// limit, writers have to wait until the copy has caught up.
 const maxBacklogChunks = 32
 
 // maxPairBytes caps how much a single key-value pair counts toward the size of a chunk, the amount

@@ -6,7 +6,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// A changes value is a list of changes whose keys and values share one reusable buffer. If each key
+// The changes type is a list of writes whose keys and values share one reusable buffer. If each key
 // and value were allocated separately, a defragmentation would produce garbage equal to the size of
 // the database, and the garbage collector would slow down requests.
 type changes struct {

@@ -101,8 +101,8 @@ func prepare(cfg Config) error {
 	return f.RepairFreelist(cfg.Path, cfg.Logger) // f's lock keeps other writers out
 }
 
-// RepairFreelist does nothing if the freelist of f is intact. Otherwise it logs a warning and
-// repairs the file at path, which must be f itself or an unchanged copy of f.
+// RepairFreelist repairs a damaged list of free pages, and logs a warning. It does nothing if f's list
+// is intact. The repair is written to the file at path, which must be f itself or an exact copy of it.
 //
 // The repair writes a new meta page that points to the same tree but to no freelist. When bbolt opens
 // such a file for writing, it rebuilds the freelist from the pages that the tree does not use.
@@ -156,7 +156,8 @@ func finishCreation(path string, size int64, lg *slog.Logger) error {
 	return overwrite(path, image, 0)
 }
 
-// isPartOf reports whether every sector of found either matches image or is all zeros.
+// isPartOf reports whether found could be a partly written copy of image, meaning that each of its
+// sectors either matches image or is all zeros.
 func isPartOf(image, found []byte) bool {
 	zeros := make([]byte, sector)
 	for at := 0; at < len(found); at += sector {

@@ -130,7 +130,7 @@ func newChecker(file io.ReaderAt, m meta) *checker {
 	return c
 }
 
-// enter descends one level, and returns the buffer for that level.
+// enter descends one level in the tree of pages, and returns the scratch buffer for that level.
 func (c *checker) enter() *pageBuffer {
 	if c.depth == len(c.buffers) {
 		c.buffers = append(c.buffers, &pageBuffer{page: make([]byte, c.meta.pageSize)})
@@ -254,7 +254,7 @@ func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, v
 	return c.descend(p, elements, keys, bounds, visit)
 }
 
-// descend visits the elements of a leaf, or checks the subtrees of a branch.
+// descend calls visit for each element if p is a leaf, or checks each subtree if p is a branch.
 func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bounds keyBounds, visit leafVisitor) error {
 	for i, e := range elements {
 		if p.kind == leafPage {

@@ -26,9 +26,9 @@ var laterVersionKeys = []struct {
 }
 
 // termAndConfState lists two keys in which etcd 3.5 stores the Raft term and the membership as of the
-// last applied entry. These keys are no reason to reject a file, because the 3.5 tools also write
-// them when restoring a snapshot, and 3.4 can use the result. But they become stale as soon as
-// another entry is applied, so the backend deletes them whenever it writes the consistent index.
+// last applied entry. The 3.5 tools also write them when restoring a snapshot, and 3.4 can use the
+// restored file, so Open accepts these keys. They become stale as soon as another entry is applied,
+// however, so the backend deletes them whenever it writes the consistent index.
 var termAndConfState = [][]byte{[]byte("term"), []byte("confState")}
 
 const (
@@ -36,13 +36,13 @@ const (
 	clusterVersion = "clusterVersion"
 
 	// maxRestoredVersion is the highest cluster version that Open accepts. It is 3.5 rather than 3.4
-	// because a directory restored from a snapshot still has the old cluster's version. The new
-	// cluster's version is in its log.
+	// because a database restored from a 3.5 snapshot still holds the old cluster's version. At that
+	// point, the new cluster's version is only in the write-ahead log.
 	maxRestoredVersion = "3.5.0"
 )
 
-// checkVersion returns an error if the file comes from a later version of etcd, so that a 3.4 server
-// must not write to it.
+// checkVersion returns an error if the file comes from a later version of etcd. A 3.4 server must not
+// write to such a file.
 func checkVersion(tx *bolt.Tx) error {
 	const wayOut = "open it with that version, or start a new cluster from it with 'etcdctl snapshot restore'"
 	for _, mark := range laterVersionKeys {

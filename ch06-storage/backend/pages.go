@@ -28,8 +28,8 @@ const (
 	boltMagic   = 0xED0CDAED
 	boltVersion = 2
 
-	// noFreelist in place of a page number means that the file has no list of free pages. Any page
-	// that the tree does not use is then free.
+	// noFreelist is stored in place of the freelist's page number if the file has no list of free
+	// pages. Any page that the tree does not use is then free.
 	noFreelist = ^uint64(0)
 
 	branchPage   = 0x01

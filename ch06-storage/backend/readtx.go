@@ -123,8 +123,8 @@ func (t *concurrentReadTx) UnsafeGet(bucket Bucket, key []byte) []byte {
 	return t.committed(bucket, key)
 }
 
-// maxSteps is how many keys [concurrentReadTx.committed] moves its cursor forward before it gives up
-// and searches from the root of the tree. A search costs about as much as ten such moves.
+// maxSteps is how many times [concurrentReadTx.committed] advances its cursor in search of a key
+// before it starts over from the root of the tree. Starting over costs about as much as ten steps.
 const maxSteps = 4
 
 // committed looks up key in the last commit, ignoring buffered changes. When keys are read in
@@ -238,8 +238,8 @@ func get(c *bolt.Cursor, key []byte) []byte {
 	return nil
 }
 
-// visitCommitted calls fn for each of c's pairs in the range [key, end) until fn returns false. A
-// nil end means that there is no upper bound.
+// visitCommitted uses c to iterate over the keys in the range [key, end), and calls fn for each
+// key-value pair until fn returns false. A nil end means that there is no upper bound.
 func visitCommitted(c *bolt.Cursor, key, end []byte, fn func(k, v []byte) bool) {
 	if c == nil {
 		return
@@ -263,8 +263,8 @@ func one(key, val []byte) (keys, vals [][]byte) {
 	return [][]byte{key}, [][]byte{val}
 }
 
-// collect returns the key-value pairs that the visit function produces. If limit is positive, it
-// stops after that many pairs.
+// collect returns the key-value pairs produced by an iterator. If limit is positive, it stops after
+// that many pairs.
 func collect(limit int64, visit func(fn func(k, v []byte) bool)) (keys, vals [][]byte) {
 	visit(func(k, v []byte) bool {
 		keys, vals = append(keys, k), append(vals, v)
@@ -273,8 +273,8 @@ func collect(limit int64, visit func(fn func(k, v []byte) bool)) (keys, vals [][
 	return keys, vals
 }
 
-// forEach calls visitor for each key-value pair that the iterator function visit produces. It stops
-// at the first error and returns it.
+// forEach calls visitor for each key-value pair produced by an iterator. It stops at the first
+// error and returns it.
 func forEach(visitor func(k, v []byte) error, visit func(fn func(k, v []byte) bool)) (err error) {
 	visit(func(k, v []byte) bool {
 		err = visitor(k, v)

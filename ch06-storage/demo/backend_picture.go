@@ -50,8 +50,7 @@ func newBatchPicture(story lang.Story, s *storage) *batchPicture {
 	return &batchPicture{story: story, s: s, keys: map[int64][]byte{}, gone: batchRecords{}}
 }
 
-// draw adds a frame for the storage's current state. The read argument is the result of a read, which
-// the frame shows too.
+// draw adds a frame that shows the storage's current state, together with the result of a read.
 func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Text) {
 	if p.story.Picture == nil {
 		return
@@ -90,7 +89,8 @@ func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Te
 	p.story.Draw(name, f, sentence)
 }
 
-// file returns what a member would find if it started from the named file.
+// file returns the records and the consistent index that a member would find if it started from the
+// named database file.
 func (p *batchPicture) file(name string) batchPlace {
 	crashed := p.s.openCopy(name)
 	defer crashed.remove()

@@ -135,8 +135,8 @@ func (f *boltFile) commit(n, size int, key func(i int) []byte) int64 {
 // pageLetters abbreviates bbolt's page types.
 var pageLetters = map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}
 
-// pages returns a letter for the type of each page in the file. An asterisk marks the pages that
-// differ from before, which holds the file's earlier contents.
+// pages returns a letter for the type of each page in the file, and marks changed pages with an
+// asterisk. The before argument holds the earlier file contents to compare with.
 func (f *boltFile) pages(before []byte) (line string) {
 	now := f.bytes()
 	must(f.View(func(tx *bolt.Tx) error {

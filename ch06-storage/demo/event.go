@@ -61,8 +61,8 @@ func playEvent(story lang.Story) error {
 	return watchThePast(p, s, "late from")
 }
 
-// watchThePast watches /app/color from index 2 and from index 3, and shows the results. The names
-// of the frames begin with prefix.
+// watchThePast watches /app/color from index 2 and from index 3, and draws a picture frame for each
+// result. The frames' names begin with prefix.
 func watchThePast(p *v2Picture, s v2store.Store, prefix string) error {
 	for _, index := range []uint64{2, 3} {
 		frame := fmt.Sprint(prefix, " ", index)

@@ -207,7 +207,8 @@ func (c *cluster) checkpoint(_ context.Context, r *pb.LeaseCheckpointRequest) er
 	return nil
 }
 
-// show prints a line for a step, and draws its frame.
+// show prints a line for one step of the demo, with the lease's expiry time on each member, and adds
+// a frame to the picture.
 func (c *cluster) show(step, line string) {
 	c.story.Show("%-6s  %-30s  S1 %-6s  S2 %s", fmt.Sprintf("%.1fs", c.clock), line, c.expiry(c.s1), c.expiry(c.s2))
 	c.draw(step)

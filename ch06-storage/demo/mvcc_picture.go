@@ -47,8 +47,8 @@ type record struct {
 	Why    lang.Text `json:"why,omitzero"`     // why it is or is not needed
 }
 
-// historyOf returns a frame for the store's current state. If the read argument is not 0, it is a
-// revision, and the frame marks the records that a read at that revision returns.
+// historyOf returns a frame for the store's current state. The read argument is a revision, or 0 for
+// none. The frame marks the records that a read at that revision returns.
 func historyOf(s *storage, saved commit, read int64) history {
 	h := history{Rev: s.Rev(), Saved: saved, Read: read, Keys: map[string][][]string{}}
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: read})
@@ -82,9 +82,9 @@ func historyOf(s *storage, saved commit, read int64) history {
 	return h
 }
 
-// compacted returns the frame and the caption for a store that has just been compacted. The
-// argument before is the frame for a read at the compact revision, made before any compaction.
-// Comparing the two reveals which records were removed, and whether any of them were still needed.
+// compacted returns the frame and the caption for a store that has just been compacted. The before
+// argument must be a frame, made before any compaction, that shows a read at the compact revision.
+// Comparing it with the store reveals which records were removed, and whether any were still needed.
 func compacted(s *storage, before history) (history, lang.Text) {
 	h := historyOf(s, s.reached(), 0)
 	kept := h.Records

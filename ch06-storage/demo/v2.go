@@ -23,7 +23,7 @@ func until(n float64) v2store.TTLOptionSet { return v2store.TTLOptionSet{ExpireT
 // show prints an operation and its result in two columns.
 func show(story lang.Story, operation, result string) { story.Show("%-28s → %s", operation, result) }
 
-// outcome describes the node that an operation returned, or its error.
+// outcome describes the result of a v2 operation: the error if it failed, and otherwise the node.
 func outcome(e *v2store.Event, err error) string {
 	if err != nil {
 		return err.Error()
@@ -42,7 +42,7 @@ func describe(n *v2store.NodeExtern) string {
 	return fmt.Sprintf("%s (created %d, modified %d)", text, n.CreatedIndex, n.ModifiedIndex)
 }
 
-// writeOften sets the file /n the given number of times.
+// writeOften writes to the key /n the given number of times.
 func writeOften(s v2store.Store, times int) error {
 	for i := range times {
 		if _, err := s.Set("/n", file, strconv.Itoa(i), permanent); err != nil {

@@ -97,7 +97,7 @@ func newV2Picture(story lang.Story, sentences map[string]lang.Text, recent int) 
 	return &v2Picture{Story: story, sentences: sentences, recent: recent}
 }
 
-// show prints a request with its response, and draws them.
+// show prints a request and its response, and adds a frame for them to the picture.
 func (p *v2Picture) show(frame, request, response string) {
 	show(p.Story, request, response)
 	p.draw(frame, request, response)
@@ -112,8 +112,8 @@ func (p *v2Picture) showWatchers(frame, request, response string) {
 }
 
 // expect checks a condition that one of the labs' deliberate bugs might violate. If holds is false,
-// the next frame is the last one, shows the caption named "damage", and marks place as wrong. The
-// place argument names a path, a watcher or an event.
+// the picture ends with the next frame, which shows the "damage" caption and marks the faulty part.
+// The place argument identifies that part, and names a path, a watcher or an event.
 func (p *v2Picture) expect(holds bool, place string) {
 	if !holds {
 		p.broken = place
@@ -138,8 +138,8 @@ func (p *v2Picture) draw(frame, request, response string) {
 	p.Draw(frame, f, sentence)
 }
 
-// state describes the member's store, including its newest events, whose number is limited by the
-// recent argument. To see the store's internals, it decodes a snapshot, which contains the whole tree
+// state describes the member's store. The recent argument says how many of the newest events to
+// include. To see the store's internals, the method decodes a snapshot, which contains the whole tree
 // and the whole event history.
 func (m v2Member) state(recent int) v2State {
 	var saved struct {

@@ -61,7 +61,7 @@ func watchEventsOf(id mvcc.WatchID, responses []mvcc.WatchResponse) (events []wa
 	return events
 }
 
-// watchPicture remembers the things that the picture needs but that the store does not keep.
+// watchPicture holds state that the "watchers" picture needs and that the store does not keep.
 type watchPicture struct {
 	follower bool
 	history  []watchEvent         // every put so far, including those that have been compacted

@@ -37,7 +37,7 @@ const (
 	unbounded       // begin <= k
 )
 
-// New returns the set of keys that the API denotes by the pair (key, rangeEnd).
+// New returns the interval that the API describes with the pair (key, rangeEnd).
 func New(key, rangeEnd []byte) Interval {
 	switch {
 	case len(rangeEnd) == 0:
@@ -52,10 +52,10 @@ func New(key, rangeEnd []byte) Interval {
 	return Interval{shape: bounded, begin: key, end: rangeEnd}
 }
 
-// Point returns the set that contains only key.
+// Point returns the interval that contains only key.
 func Point(key []byte) Interval { return Interval{shape: point, begin: key} }
 
-// All returns the set of all keys.
+// All returns the interval that contains all keys.
 func All() Interval { return Interval{shape: unbounded} }
 
 // isSuccessor reports whether next is the smallest key greater than key.
@@ -63,17 +63,17 @@ func isSuccessor(key, next []byte) bool {
 	return len(next) == len(key)+1 && next[len(key)] == 0 && bytes.HasPrefix(next, key)
 }
 
-// IsPoint reports whether the set contains exactly one key, which Begin returns.
+// IsPoint reports whether iv contains exactly one key. If so, Begin returns that key.
 func (iv Interval) IsPoint() bool { return iv.shape == point }
 
-// IsEmpty reports whether the set contains no keys.
+// IsEmpty reports whether iv contains no keys.
 func (iv Interval) IsEmpty() bool { return iv.shape == empty }
 
-// Begin returns the smallest key in the set, or nil if the set is empty.
+// Begin returns the smallest key in iv, or nil if iv is empty.
 func (iv Interval) Begin() []byte { return iv.begin }
 
-// End returns the smallest key that is greater than all keys in the set. It returns (nil, false) if
-// the set has no upper bound, and (nil, true) if the set is empty.
+// End returns the smallest key that is greater than all keys in iv. It returns (nil, false) if iv has
+// no upper bound, and (nil, true) if iv is empty.
 func (iv Interval) End() (end []byte, isBounded bool) {
 	switch iv.shape {
 	case point:
@@ -84,12 +84,12 @@ func (iv Interval) End() (end []byte, isBounded bool) {
 	return iv.end, true
 }
 
-// Contains reports whether key is in the set.
+// Contains reports whether key is in iv.
 func (iv Interval) Contains(key []byte) bool {
 	return iv.shape != empty && bytes.Compare(iv.begin, key) <= 0 && iv.EndsAfter(key)
 }
 
-// EndsAfter reports whether key is less than the set's upper bound. It ignores the lower bound.
+// EndsAfter reports whether key is less than iv's upper bound. It ignores the lower bound.
 func (iv Interval) EndsAfter(key []byte) bool {
 	switch iv.shape {
 	case point:
@@ -102,7 +102,7 @@ func (iv Interval) EndsAfter(key []byte) bool {
 	return false
 }
 
-// String returns the set in mathematical notation.
+// String formats iv in mathematical notation, such as ["a", "c").
 func (iv Interval) String() string {
 	switch iv.shape {
 	case point:

@@ -45,8 +45,8 @@ func (s Set) Covers(iv Interval) bool {
 // equal to its argument, and reports whether there is such a key.
 type Seeker func(from []byte) (key []byte, found bool)
 
-// CoversAll reports whether the set contains every key of the collection that seek searches. When it
-// finds a key in one of the set's intervals, it skips all other keys in that interval. Its cost
+// CoversAll reports whether s contains every key in a collection, which it searches by calling seek.
+// Once it has found a key in one of s's intervals, it skips to the end of that interval. Its cost
 // therefore depends on the number of intervals that hold keys, and not on the number of keys.
 func (s Set) CoversAll(seek Seeker) bool {
 	var from []byte
@@ -87,8 +87,8 @@ func (iv Interval) reaches(key []byte) bool {
 	return bytes.Equal(iv.end, key)
 }
 
-// extendedTo returns the union of iv and next. The interval next must begin inside iv or exactly
-// where iv ends.
+// extendedTo returns the union of iv and next. It requires next to begin inside iv or exactly where
+// iv ends.
 func (iv Interval) extendedTo(next Interval) Interval {
 	if iv.endsWithOrAfter(next) {
 		return iv

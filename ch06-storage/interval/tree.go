@@ -66,10 +66,10 @@ func boundOf(iv Interval) bound {
 	return bound{key: end, open: !isBounded}
 }
 
-// Len returns the number of intervals.
+// Len returns the number of intervals in the tree.
 func (t *Tree[V]) Len() int { return t.size }
 
-// Get returns the value stored for exactly this interval, if there is one.
+// Get returns the value stored for iv, and reports whether there is one. Only an exact match counts.
 func (t *Tree[V]) Get(iv Interval) (value V, found bool) {
 	end := boundOf(iv)
 	for n := t.root; n != nil; {
@@ -110,7 +110,7 @@ func (t *Tree[V]) set(n *node[V], iv Interval, end bound, value V) *node[V] {
 	return n.balanced()
 }
 
-// Delete removes the interval and reports whether it existed.
+// Delete removes iv from the tree, and reports whether it was present.
 func (t *Tree[V]) Delete(iv Interval) bool {
 	before := t.size
 	t.root = t.delete(t.root, iv, boundOf(iv))

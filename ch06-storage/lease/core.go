@@ -151,7 +151,7 @@ func (c *core) keys(id ID) (keys []string, err error) {
 	return keys, nil
 }
 
-// seek returns the smallest key attached to the lease that is greater than or equal to the given key.
+// seek returns the smallest key k that is attached to the lease and satisfies k >= from.
 func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
 	l := c.leases[id]
 	if l == nil {
@@ -165,7 +165,7 @@ func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
 	return key, found
 }
 
-// attach assigns items to a lease, taking them away from any lease that they had before.
+// attach attaches items to a lease, after detaching them from any previous lease.
 func (c *core) attach(id ID, items []LeaseItem) error {
 	l := c.leases[id]
 	if l == nil {

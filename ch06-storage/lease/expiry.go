@@ -36,8 +36,8 @@ func (c *core) start(l *lease, expiry, now time.Time) {
 }
 
 // life returns how long a lease should live after this member becomes the leader. That is the time
-// left at the lease's last checkpoint, or else its full TTL. If checkpoints are disabled, any
-// checkpoint from an earlier leader is ignored, because later renewals would not have cleared it.
+// left at the lease's last checkpoint, or its full TTL if it has none. If checkpoints are disabled,
+// a checkpoint from an earlier leader is ignored, because later renewals would not have cleared it.
 func (c *core) life(l *lease) time.Duration {
 	if c.checkpointInterval > 0 && l.remaining > 0 {
 		return seconds(l.remaining)
@@ -50,9 +50,9 @@ func (c *core) life(l *lease) time.Duration {
 // again, or the time left at its last checkpoint. The extend argument is added to that, to cover the
 // period during which the old primary may still be renewing leases.
 //
-// On its own, that would make all leases with the same TTL expire at the same moment. To spread them
-// out, each lease expires at least one second after the one that is promotedRate places ahead of it.
-// This only ever delays an expiry. (etcd 3.4 spreads them too, but with a different formula.)
+// If that were all, leases with the same TTL would all expire at the same moment. They are therefore
+// spread out, so that at most promotedRate of them expire per second. This only ever delays an
+// expiry. (etcd 3.4 spreads them too, but with a different formula.)
 func (c *core) promote(now time.Time, extend time.Duration) {
 	c.demote()
 	c.primary = true
@@ -108,7 +108,7 @@ func (c *core) demote() {
 
 // renew extends a lease and returns its TTL in seconds. If it returns errExpired or errCheckpointed,
 // the caller should try again later. After errCheckpointed, the caller must first clear the lease's
-// checkpoint through the Raft log, and then pass true for cleared.
+// checkpoint through the Raft log, and then call renew with cleared set to true.
 func (c *core) renew(id ID, now time.Time, cleared bool) (ttl int64, err error) {
 	l := c.leases[id]
 	switch {

@@ -97,8 +97,8 @@ func (l *lease) persistTo(tx backend.BatchTx) {
 	tx.UnsafePut(backend.BucketLease, recordKey(l.id), l.record())
 }
 
-// readRecord restores one lease from its key and value in the "lease" bucket. A TTL below this
-// server's minimum is raised to the minimum.
+// readRecord restores one lease from its key and value in the "lease" bucket. If the lease's TTL is
+// below this server's minimum, the minimum is used instead.
 func (c *core) readRecord(k, v []byte) error {
 	damaged := func(what string) error {
 		return fmt.Errorf("lease: record of lease %x is damaged (%s): restore the member from a snapshot", k, what)

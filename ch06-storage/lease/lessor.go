@@ -51,7 +51,7 @@ type Lessor interface {
 	Revoke(id ID) error
 	// Checkpoint records how long a lease has left. A value of 0 clears the checkpoint.
 	Checkpoint(id ID, remainingTTLSeconds int64) error
-	// Attach assigns keys to a lease, taking them away from any lease that they had before.
+	// Attach attaches keys to a lease, after detaching them from any previous lease.
 	Attach(id ID, items []LeaseItem) error
 	// Detach removes keys from a lease. It ignores keys that belong to another lease.
 	Detach(id ID, items []LeaseItem) error
@@ -248,8 +248,8 @@ func (s *lessor) checkpointInterval() time.Duration {
 	return s.cfg.CheckpointInterval
 }
 
-// write calls fn with both the backend's batch lock and s.mu held. If fn succeeds and sets persist,
-// write then saves the returned lease to the backend.
+// write calls fn with both the backend's batch lock and s.mu held. If fn succeeds and its persist
+// result is true, the lease that fn returned is saved to the backend.
 func (s *lessor) write(fn func(c *core) (l *lease, persist bool, err error)) error {
 	tx := s.batchTx()
 	tx.Lock()

@@ -20,8 +20,8 @@ const (
 
 func (s *lessor) ExpiredLeasesC() <-chan []*Lease { return s.expiredC }
 
-// An offer is a list of expired leases for the server to revoke. It is valid until the term context
-// is done, which happens when this member stops being the leader.
+// An offer is a list of expired leases for the server to revoke. It is valid only while this member
+// remains the leader. The context in its term field is canceled when the leadership ends.
 type offer struct {
 	leases []*Lease
 	term   context.Context

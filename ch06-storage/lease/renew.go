@@ -104,9 +104,9 @@ func (s *lessor) Demote() {
 	s.core.demote()
 }
 
-// changeTerm cancels everything that the lessor has in progress on behalf of the leader. It also wakes
-// up waiting calls to Renew, which then fail if this member has lost the leadership, and may succeed
-// if it has just gained it. The caller must hold mu.
+// changeTerm is called when the lessor's role changes. It cancels any work that the lessor started
+// as the leader, and wakes up waiting calls to Renew. Those calls then fail if this member has lost
+// the leadership, and may succeed if it has just gained it. The caller must hold mu.
 func (s *lessor) changeTerm() {
 	s.endTerm()
 	// Make the next renewal confirm the leadership, which also waits for other leaders' entries to be applied.
@@ -117,8 +117,8 @@ func (s *lessor) changeTerm() {
 	}
 }
 
-// Leadership tells the lessor whether this member is still the leader. That takes a quorum, because
-// a leader that was paused or cut off believes that it is in charge until it hears from its
+// Leadership tells the lessor whether this member is still the leader. Finding out requires a quorum,
+// because a leader that was paused or cut off believes that it is in charge until it hears from its
 // successor. The server implements this interface with Raft.
 type Leadership interface {
 	// ConfirmLeadership returns nil once a quorum has confirmed that this member is the leader,
@@ -184,8 +184,9 @@ func (s *lessor) confirm(ctx context.Context) error {
 	return s.recordConfirmation(began, term, ls.ConfirmLeadership(ctx))
 }
 
-// recordConfirmation records err, the result of a leadership confirmation that started at the given
-// time. It ignores the result if the term context is done, meaning that the leadership has changed.
+// recordConfirmation handles the result, err, of a leadership check that started at the given time.
+// If the check succeeded, renewals need no further check until s.extend after that time. The result
+// is ignored if term is done, which means that the leadership has changed in the meantime.
 func (s *lessor) recordConfirmation(began time.Time, term context.Context, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

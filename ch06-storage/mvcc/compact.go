@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// Compact makes all revisions before rev unreadable, and returns once that fact is on disk. The
+// Compact makes all revisions before rev unreadable, and returns once that change is on disk. The
 // returned channel is closed when the obsolete records have been removed. See [KV] for details.
 func (s *Store) Compact(rev int64) (<-chan struct{}, error) {
 	s.writeMu.Lock()
@@ -139,7 +139,7 @@ type unneeded struct {
 }
 
 // removeUnneeded examines the next chunk of records up to the compact revision, and removes those that
-// are obsolete. It reports whether more chunks remain, and otherwise marks the compaction as finished.
+// are obsolete. It reports whether more chunks remain. If none do, it marks the compaction as finished.
 func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	start := time.Now()
 	if c.began.IsZero() {

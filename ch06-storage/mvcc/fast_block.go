@@ -107,7 +107,7 @@ func (b *block) updateCounts(i int, wasLive bool) {
 
 // countLive returns how many of the keys at positions [i, j) exist at the given revision, and how many
 // keys it had to look at. If the range is the whole block and the block has not changed since that
-// revision, countLive uses the stored count, and reports having looked at one key.
+// revision, countLive uses the stored count, which counts as looking at one key.
 func (b *block) countLive(i, j int, at int64) (n int64, looked int) {
 	if i == 0 && j == len(b.keys) && b.newest <= at {
 		return int64(b.live), 1
@@ -129,12 +129,13 @@ func (b *block) appendKeyOnly(to []byte, i int, rev Revision) ([]byte, bool) {
 	return to, false
 }
 
-// isFull reports whether adding key would exceed either the given number of keys or maxBlockBytes.
+// isFull reports whether the block has no room for key, either because it has reached the given limit
+// on the number of keys or because its keys would exceed maxBlockBytes.
 func (b *block) isFull(key []byte, limit int) bool {
 	return len(b.keys) >= limit || len(b.keys) > 0 && len(b.names)+len(key) > maxBlockBytes
 }
 
-// split moves the keys at the given position and after it to a new block, and returns that block.
+// split moves the keys from the given position onward to a new block, and returns that block.
 func (b *block) split(at int) *block {
 	begin := len(b.names)
 	if at == 0 {

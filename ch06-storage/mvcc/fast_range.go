@@ -73,8 +73,8 @@ func Recycle(framed []byte) {
 	arenas.Put(&framed)
 }
 
-// lookUp returns the record for each of revs, in the same order as revs, which is sorted by key. It
-// fetches the records in revision order, however, because that is how the backend stores them.
+// lookUp calls record to fetch the record for each of revs, and returns the results in the order of
+// revs. It makes the calls in revision order, because that is how the backend stores the records.
 func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue {
 	kvs := make([]mvccpb.RawKeyValue, len(revs))
 	if slices.IsSortedFunc(revs, Revision.Compare) {

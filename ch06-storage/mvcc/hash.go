@@ -25,9 +25,9 @@ func (s *Store) Hash() (sum uint32, rev int64, err error) {
 
 // HashByRev implements [KV].
 //
-// Two members that have compacted at the same revision may not have removed the same records yet. So
-// that they still get the same hash, records up to the compact revision are skipped unless they hold
-// a key's value as of rev, as in etcd 3.4. In particular, a tombstone at the compact revision itself
+// Two members that have compacted at the same revision may not have removed the same records yet. To
+// give them the same hash anyway, records up to the compact revision are skipped unless they hold a
+// key's value as of rev, as in etcd 3.4. In particular, a tombstone at the compact revision itself
 // is skipped, since etcd 3.4 removes such a tombstone but this store keeps it (regression S7).
 func (s *Store) HashByRev(rev int64) (sum uint32, currentRev, compactRev int64, err error) {
 	return s.BeginHash(rev)()

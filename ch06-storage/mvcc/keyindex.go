@@ -7,8 +7,8 @@ import (
 )
 
 // A generation is one lifetime of a key, from its creation to its deletion. It is called open while
-// the key still exists. Only the open generation is tracked, because the key's next record has to
-// include these two numbers.
+// the key still exists. The index keeps this struct only for the open generation, whose create
+// revision and version are needed to write the key's next record.
 type generation struct {
 	created int64 // main revision of the put that created the key
 	ver     int64 // number of puts since then, including that one
@@ -93,8 +93,8 @@ func (ki *keyIndex) tombstone(rev Revision) {
 	ki.append(rev, generation{})
 }
 
-// append adds rev as the key's newest revision, and sets the key's current [generation] to the one
-// given.
+// append adds rev as the key's newest revision. The open argument describes the key's [generation]
+// after that change.
 func (ki *keyIndex) append(rev Revision, open generation) {
 	switch {
 	case ki.newest.Main == 0 && (rev.Tombstone || open == generation{rev.Main, 1}):
@@ -210,9 +210,9 @@ func (ki *keyIndex) forget(rev Revision) {
 	ki.dropEmptyPast()
 }
 
-// dropOlder removes p.older[i]. That is almost always the first element, which is dropped without
-// moving the others, since there may be millions of them. To release the unused memory, the slice is
-// reallocated whenever its length falls to a power of two.
+// dropOlder removes p.older[i]. That is almost always the first element, in which case dropOlder just
+// reslices, to avoid moving what may be millions of revisions. To release the unused memory, it
+// reallocates the slice whenever its length falls to a power of two.
 func (p *keyPast) dropOlder(i int) {
 	if i > 0 {
 		p.older = slices.Delete(p.older, i, i+1)

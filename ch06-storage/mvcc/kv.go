@@ -118,7 +118,7 @@ type KV interface {
 	// Write waits for any other write transaction to end, and then begins a new one.
 	Write() TxnWrite
 
-	// Compact makes all revisions before rev unreadable, and returns once that fact is on disk. The
+	// Compact makes all revisions before rev unreadable, and returns once that change is on disk. The
 	// obsolete records are removed in the background, and the returned channel is closed when they
 	// are gone. If the store is closed before then, the channel is never closed.
 	//

@@ -7,11 +7,12 @@ const (
 	// that consecutive responses share is counted only once.
 	outboxBytes = 4 << 20
 
-	// responseBytes is the overhead that each response counts toward outboxBytes, on top of its events.
+	// responseBytes is the fixed cost of each response. It counts toward outboxBytes in addition to
+	// the size of the response's events.
 	responseBytes = 48
 
-	// smallOutbox is the capacity, in responses, up to which an outbox always reuses its slice. A
-	// larger slice is released when it is mostly unused.
+	// smallOutbox is the largest capacity, in responses, at which an outbox always reuses its slice.
+	// A larger slice is released when it is mostly unused.
 	smallOutbox = 256
 )
 
@@ -75,8 +76,8 @@ func (o *outbox) count() {
 }
 
 // add adds a response to the outbox, or returns false if it does not fit. The caller must have locked
-// the outbox with [outbox.hold]. If r has events, the last argument must point to the position of the
-// watcher's previous response. add merges r into that response if it can, and updates the position.
+// the outbox with [outbox.hold]. If r has events, *last must be the position of the watcher's previous
+// response. In that case r is merged into that response if possible, and *last is kept up to date.
 func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	cost := 0
 	if len(r.Events) > 0 && !isSameList(o.newest, r.Events) {
@@ -112,8 +113,8 @@ func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	return true
 }
 
-// join returns the events of the watcher's previous response, whose position is given by last,
-// followed by the events of r. It reports false if the two responses cannot be merged.
+// join concatenates the events of the waiting response at position *last with the events of r. It
+// returns false if the two responses cannot be merged.
 func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok bool) {
 	if len(r.Events) == 0 || last.round != o.round || last.at < o.joinFrom || last.at >= len(o.waiting) {
 		return nil, false

@@ -116,8 +116,8 @@ func (t *storeTxnRead) record(rev Revision) []byte {
 }
 
 // rangeKeys implements Range for both read and write transactions, where rev is the transaction's
-// revision. It fetches each record with the given function, and copies the records because their
-// bytes are valid only until the transaction ends.
+// revision. It calls record to fetch each record, and returns copies, because the original bytes are
+// valid only until the transaction ends.
 func rangeKeys(
 	x *treeIndex, record func(Revision) []byte, firstRev, rev int64, iv interval.Interval, ro RangeOptions,
 ) (RangeResult, error) {

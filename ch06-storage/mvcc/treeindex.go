@@ -231,8 +231,8 @@ func (x *treeIndex) len() int {
 const chunkSteps = 512
 
 // Revisions returns the revisions of the records that a read of iv at the given revision should see,
-// in key order. If limit is positive, it returns at most that many. The total is the number of records
-// that there would be without the limit.
+// in key order. If limit is positive, it returns at most that many. It also returns the total number
+// of matching records, regardless of the limit.
 func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Revision, total int64) {
 	if iv.IsPoint() {
 		if rev, ok := x.liveRevision(iv.Begin(), at); ok {
@@ -340,8 +340,8 @@ func (x *treeIndex) anyLive(at int64) (found bool) {
 	return found
 }
 
-// isLive reports whether rev identifies the record that a read of key would return. The last argument
-// is the revision of that read.
+// isLive reports whether a read of key would return the record identified by rev. The at argument is
+// the revision of that read.
 func (x *treeIndex) isLive(key []byte, rev Revision, at int64) bool {
 	found, ok := x.liveRevision(key, at)
 	return ok && found == rev

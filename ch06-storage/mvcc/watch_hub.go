@@ -138,8 +138,8 @@ func (h *watchHub) addSlow(w *watcher, n int) {
 // stream's receiver does not see the response until [watchHub.flush] is called.
 func (h *watchHub) offer(st *watchStream, r WatchResponse) bool { return h.offerEvents(st, r, nil) }
 
-// offerEvents is like [watchHub.offer], but r may have events. In that case, the last argument must
-// point to the position of the watcher's previous response in the outbox.
+// offerEvents is like [watchHub.offer], but r may have events. In that case, *last must be the
+// position of the watcher's previous response in the outbox.
 func (h *watchHub) offerEvents(st *watchStream, r WatchResponse, last *outboxSlot) bool {
 	if !st.held {
 		st.held = true
@@ -165,8 +165,8 @@ type pastReader interface {
 	previousRecord(Change) mvccpb.RawKeyValue
 }
 
-// commit sends the changes of a transaction to the watchers that are up to date. It uses the
-// pastReader at most once per change, and only if a watcher has asked for previous values.
+// commit sends the changes of a transaction to the watchers that are up to date. If any of them has
+// asked for previous values, commit looks those up with past.previousRecord, at most once per change.
 func (h *watchHub) commit(rev int64, changes []Change, past pastReader) {
 	if rev != h.rev+1 {
 		panic(fmt.Sprintf("mvcc: commit of revision %d reaches the watchers after revision %d (invariant 2)",
@@ -279,9 +279,9 @@ func (h *watchHub) progressAll(st *watchStream) {
 	h.flush()
 }
 
-// storeReplaced works out again which watchers are up to date, after the store's contents have been
-// replaced by a snapshot at revision rev. No watcher is sent events that it has already seen
-// (regression W2), and watchers that start in the future keep waiting (regression W5).
+// storeReplaced tells the hub that the store's contents have been replaced by a snapshot at revision
+// rev. The hub then rechecks which watchers are up to date. No watcher is sent events that it has
+// already seen (regression W2), and watchers that start in the future keep waiting (regression W5).
 func (h *watchHub) storeReplaced(rev int64) {
 	seen := h.rev
 	h.rev = rev

@@ -74,8 +74,8 @@ func (s *WatchableStore) syncWatchersLoop() {
 }
 
 // SyncWatchers sends a chunk of past events to some of the watchers that are behind. It returns false
-// if no watchers are waiting to catch up. A background goroutine normally calls it, so only the owner
-// of a store that was opened with Config.Manual needs to.
+// if no watchers are waiting to catch up. It is normally called by a background goroutine. If the
+// store was opened with Config.Manual, the store's owner must call it instead.
 func (s *WatchableStore) SyncWatchers() bool {
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -91,7 +91,7 @@ func (s *WatchableStore) SyncWatchers() bool {
 
 // planRound chooses the watchers that SyncWatchers will serve next, and the revision that they should
 // reach. If those watchers have nearly caught up, planRound serves them itself while it still holds
-// the lock, and sets isServed.
+// the lock, and returns true for isServed.
 func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

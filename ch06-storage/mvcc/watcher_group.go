@@ -2,8 +2,8 @@ package mvcc
 
 import "insideetcd/ch06-storage/interval"
 
-// A watcherSet holds the watchers of one interval. It uses a slice rather than a map, because every
-// event iterates over it, and the order must be deterministic.
+// A watcherSet holds the watchers of one interval. It uses a slice rather than a map, because it is
+// iterated over for every event, and the order must be deterministic.
 type watcherSet struct{ list []*watcher }
 
 func (s *watcherSet) add(w *watcher) {
@@ -58,7 +58,7 @@ func (g *watcherGroup) delete(w *watcher) {
 	}
 }
 
-// setOf returns the watchers of exactly this interval, or nil if there are none.
+// setOf returns the watchers whose interval is exactly iv, or nil if there are none.
 func (g *watcherGroup) setOf(iv interval.Interval) *watcherSet {
 	if iv.IsPoint() {
 		return g.keyWatchers[string(iv.Begin())]
@@ -67,7 +67,7 @@ func (g *watcherGroup) setOf(iv interval.Interval) *watcherSet {
 	return set
 }
 
-// appendSets appends every set whose interval contains key.
+// appendSets appends every watcherSet whose interval contains key, and returns the extended slice.
 func (g *watcherGroup) appendSets(sets []*watcherSet, key []byte) []*watcherSet {
 	if set := g.keyWatchers[string(key)]; set != nil {
 		sets = append(sets, set)

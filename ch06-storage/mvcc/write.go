@@ -68,8 +68,8 @@ func (t *storeTxnWrite) Range(iv interval.Interval, ro RangeOptions) (RangeResul
 	return rangeKeys(t.s.kvindex, t.record, t.firstRev, t.Rev(), iv, ro)
 }
 
-// record returns the record at rev. It is either one of this transaction's own changes, or comes from
-// the backend.
+// record returns the record at rev, taking it from the transaction's own changes if rev is new, and
+// from the backend otherwise.
 func (t *storeTxnWrite) record(rev Revision) []byte {
 	if rev.Main > t.beginRev {
 		return t.changes[rev.Sub].data.record

@@ -88,8 +88,8 @@ type Error struct {
 	Index uint64 `json:"index"`
 }
 
-// NewError returns an error with the standard message for code. The index is the store's current
-// index.
+// NewError returns an error with the standard message for code. The index argument should be the
+// store's current index.
 func NewError(code int, cause string, index uint64) *Error {
 	return &Error{ErrorCode: code, Message: codes[code].message, Cause: cause, Index: index}
 }

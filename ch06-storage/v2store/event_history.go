@@ -59,9 +59,9 @@ func (q *eventQueue) insert(e *Event) {
 // scan returns the first event at or after index that concerns nodePath. If the all argument is true,
 // it returns every such event. It skips events that only refresh a TTL.
 //
-// It matches slightly more events than a waiting watcher would have been sent. It includes events
-// for hidden nodes, and it includes the removal of a directory above nodePath even if nodePath did
-// not exist.
+// Searching the history finds slightly more events than a watcher would have received as they
+// happened. The result includes events for hidden nodes, and the removal of a directory above
+// nodePath even if nodePath did not exist.
 func (h *EventHistory) scan(nodePath string, recursive bool, index uint64, all bool) ([]*Event, *Error) {
 	if index < h.StartIndex {
 		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", h.StartIndex, index)

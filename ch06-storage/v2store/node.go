@@ -129,8 +129,8 @@ const (
 )
 
 // repr returns a copy of the node for use in a response. The copy includes descendants down to the
-// given depth, or all descendants if depth is negative. Children are always sorted by name. Clients
-// may ask for that order, and clients that do not ask are not promised any particular order.
+// given depth, or all descendants if depth is negative. Children are always sorted by name, although
+// the API promises that order only to clients that ask for it.
 func (n *node) repr(depth int, now time.Time) *NodeExtern {
 	// Allocate the copy together with the string that its Value points to.
 	shown := &struct {

@@ -43,8 +43,8 @@ func (s *store) findWritable(nodePath string) (*node, error) {
 	return s.internalGet(nodePath)
 }
 
-// makeDirs creates the missing ancestors of nodePath, and returns nodePath's parent. The argument n is
-// the deepest ancestor that exists, and the argument below is the part of nodePath after n. The new
+// makeDirs creates the missing ancestors of nodePath, and returns nodePath's parent. It starts at n,
+// the deepest ancestor that exists. The last argument is the part of nodePath after n. The new
 // directories' paths are substrings of nodePath, because separate copies could take gigabytes for a
 // single very deep path.
 func (s *store) makeDirs(n *node, nodePath, below string) *node {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// CheckSavable enforces maxDepth and maxPathBytes. Every node is saved with its full path, so the
-	// directories above a single very deep key of one megabyte would take gigabytes.
+	// maxDepth and maxPathBytes are the limits on a path that CheckSavable enforces. Every node is saved
+	// with its full path, so the directories above a very deep 1 MB key would take gigabytes.
 	maxDepth     = 1000
 	maxPathBytes = 32 << 10
 
@@ -86,8 +86,8 @@ func (s *store) Clone() Store {
 }
 
 // Recovery replaces the store's contents with a saved state, which must contain all the namespaces
-// that were passed to New. Existing watchers are kept, and are sent the events between the two
-// states.
+// that were passed to New. Existing watchers are kept, and are sent the events that happened between
+// the store's old state and the saved one.
 func (s *store) Recovery(state []byte) error {
 	var saved store
 	if err := json.Unmarshal(state, &saved); err != nil {

@@ -2,7 +2,7 @@ package v2store
 
 import "container/list"
 
-// watchBuffer is the number of new events that can be waiting for a watcher's receiver.
+// watchBuffer is the number of new events that a watcher's channel can hold before it overflows.
 const watchBuffer = 100
 
 // A Watcher receives the events for a path (book §6.1.3).

@@ -39,8 +39,8 @@ func describe(rec walpb.Record) (string, error) {
 	return fmt.Sprintf("%08x", rec.Crc), nil // A record of CrcType has no data.
 }
 
-// describeEntry describes the request or membership change in an entry. If it finds neither, as in
-// the log of a program other than etcd, it gives only the size of the data.
+// describeEntry describes the request or membership change in e. If e holds neither, as in a log
+// written by a program other than etcd, the description gives only the entry's type and size.
 func describeEntry(e raftpb.Entry) string {
 	unknown := fmt.Sprintf("%v with %d bytes of data", e.Type, len(e.Data))
 	if e.Type == raftpb.EntryConfChange {
@@ -88,7 +88,7 @@ func hideSecrets(m protoreflect.Message) {
 	}
 }
 
-// describeV2 returns the method, path, value and conditions of a request of the v2 API.
+// describeV2 describes a v2 API request by its method, path, value and conditions.
 func describeV2(r pb.Request) string {
 	text := fmt.Sprintf("v2 %s %q", r.Method, r.Path)
 	if strings.HasPrefix(r.Path, "/2/users/") {

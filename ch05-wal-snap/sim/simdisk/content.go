@@ -90,8 +90,8 @@ func (n *content) resize(size int64) {
 	n.reserved = size
 }
 
-// sync makes the pending changes durable. That does not include changes lost by an earlier failed
-// sync, which are no longer pending.
+// sync makes the pending changes durable. Changes that an earlier failed sync dropped are no longer
+// pending, so they never reach the disk.
 func (n *content) sync() {
 	for i := range n.pending {
 		n.pending[i].apply(&n.durable)

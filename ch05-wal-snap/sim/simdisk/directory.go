@@ -31,9 +31,9 @@ func newDirectory(id uint64) *directory {
 	return &directory{id: id, seen: map[string]node{}, durable: map[string]node{}}
 }
 
-// A nameChange renames a file or directory. If the from field is empty it creates the node instead,
-// and if the to field is empty it removes the node. As in a journaling file system, the change
-// survives a power failure either entirely or not at all.
+// A nameChange renames, creates or removes a file or directory. An empty from field means creation,
+// and an empty to field means removal. As in a journaling file system, the change survives a power
+// failure either entirely or not at all.
 type nameChange struct {
 	from, to string
 	node     node

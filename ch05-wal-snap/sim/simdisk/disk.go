@@ -18,7 +18,7 @@ var ErrStopped = errors.New("simdisk: stopped")
 // An Op is a kind of file system operation.
 type Op string
 
-// These are the operations that are reported to the function passed to [Disk.SetBefore].
+// These are the operations that trigger the hook installed by [Disk.SetBefore].
 const (
 	Create      Op = "create" // open with os.O_CREATE
 	Open        Op = "open"

@@ -120,7 +120,7 @@ func (n *content) sector(sector int64, kept int, random uint64) []byte {
 
 // versions returns every version that the sector has had since the last sync. It also returns the
 // inclusive range [low, high] of the versions that can survive a power failure, assuming that the
-// file ends up with the length that it had after the first few pending changes, namely pending[:kept].
+// file ends up with the length that it had after the changes in n.pending[:kept].
 //
 // If a truncation that affects the sector survived, then no earlier version can survive. If the
 // truncation was lost, then no later version can, because the later versions may have been written

@@ -6,9 +6,9 @@ import (
 	"insideetcd/ch05-wal-snap/durable"
 )
 
-// ownSnapshot tracks the saving of a snapshot that the server has made itself, as opposed to one from
+// ownSnapshot tracks the saving of a snapshot that the server took itself rather than received from
 // the leader. Saving takes two steps, writing the file and recording it in the log, and entries may
-// be saved in between. At most one of the fields made and file is set.
+// be saved in between. At most one of the two pointer fields is set.
 type ownSnapshot struct {
 	made  *sim.Snapshot         // a snapshot whose file has yet to be written
 	file  *durable.SnapshotFile // a file that has yet to be recorded in the log
@@ -21,8 +21,8 @@ type held struct {
 	entries []sim.Entry
 }
 
-// covers reports whether the log contains the last entry of snapshot s. If so, the server made s
-// itself, because Raft never installs a snapshot from the leader whose last entry it already has.
+// covers reports whether the log contains the last entry of s. If it does, s must be the server's own
+// snapshot, because Raft installs a snapshot from the leader only if the log lacks that entry.
 func (h *held) covers(s sim.Snapshot) bool {
 	at := s.Index - h.base - 1 // wraps around to a huge number if s is not after base
 	return at < uint64(len(h.entries)) && h.entries[at].Term == s.Term

@@ -244,7 +244,7 @@ func (d *Disk) restart(kill bool) (sim.Stored, error) {
 	return found, d.countRepairs()
 }
 
-// end stops the server. Unless kill is set, it also cuts the machine's power.
+// end stops the server. If kill is true, only the process dies. Otherwise the machine loses power.
 func (d *Disk) end(kill bool) {
 	d.disk.Stop()
 	d.log.Close()
@@ -286,8 +286,8 @@ func (d *Disk) write(writing []sim.Save) error {
 
 // scheduleFault chooses a fault, either a crash or an I/O error, and the disk call at which it will
 // happen. The kill argument says whether the caller plans to kill only the process rather than cut
-// the power, and the result is the updated plan. It is always false for an I/O error, because the
-// cache may then contain pages that were never written, so the machine has to be restarted too.
+// the power. For a crash, scheduleFault returns kill unchanged. For an I/O error it returns false,
+// because the cache may then hold pages that were never written, so the machine must restart too.
 func (d *Disk) scheduleFault(kill bool) bool {
 	d.calls = d.random.IntN(1 + d.random.IntN(12)) // favor small numbers, since most saves make two calls
 	d.fault = func() error {

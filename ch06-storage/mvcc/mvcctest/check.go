@@ -216,8 +216,8 @@ func (c *checker) requireAtomic(i int, rev int64) {
 	}
 }
 
-// requireContent checks that the watch asked for event e, and that e has the same contents as the
-// corresponding event in the history, known.
+// requireContent checks that the watch asked for the received event e, and that e matches the
+// corresponding event in the history. The known argument is that event from the history.
 func (c *checker) requireContent(e, known *mvccpb.Event) {
 	if !c.w.wants(known) {
 		c.violated(Faithful, "not asked for: %s", show(e))
@@ -236,7 +236,8 @@ func (c *checker) requireContent(e, known *mvccpb.Event) {
 	}
 }
 
-// missed reports the events that should have arrived by the end of the stream.
+// missed records a violation for each event that should have arrived by the end of the stream but
+// did not.
 func (c *checker) missed() {
 	through := c.reached
 	if !c.ended {
