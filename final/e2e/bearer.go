@@ -14,8 +14,8 @@ type bearer struct {
 
 type tokenKey struct{}
 
-// withToken returns a context whose gRPC calls send the given authentication token instead of the
-// connection's default token. If the given token is empty, the calls send no token.
+// withToken returns a context that makes gRPC calls authenticate with token instead of the
+// connection's default token. If token is empty, the calls are made without one.
 func withToken(ctx context.Context, token string) context.Context {
 	return context.WithValue(ctx, tokenKey{}, token)
 }

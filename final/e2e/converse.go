@@ -130,7 +130,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	}, nil
 }
 
-// readLines sends each line of r to the channel, until r is exhausted or the stopped channel is closed.
+// readLines reads lines from r and sends them on the channel, until r is exhausted or stopped is closed.
 func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	reader := bufio.NewReader(r)
 	for {
@@ -166,8 +166,8 @@ func exitLines(cmd *exec.Cmd, stderr string) string {
 	return wholeLines(b.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode())
 }
 
-// conversationStep executes a script step, such as "send" or "recv", that operates on a named program or
-// stream (see [conversation]). The text is the part of the script's line that follows the name.
+// conversationStep executes a step of a test script, such as "send" or "recv", that operates on a named
+// program or gRPC stream. The text argument is the part of the script's line that follows the name.
 func (r *run) conversationStep(ctx context.Context, step Step, text string) (string, error) {
 	if step.Verb == "open" {
 		return "", r.open(step.Name, step, text)

@@ -50,9 +50,10 @@ func Reasons(rows []Difference) map[string]string {
 	return reasons
 }
 
-// WithoutTest checks that every row of DIFFERS.md is tested, either by a scenario or by the Go test that
-// the row names, but not by both. It also checks that no ID is repeated. It returns a message for each
-// problem. The marked map holds the IDs that scenarios refer to, and top is the project's root directory.
+// WithoutTest checks the rows of DIFFERS.md, which lists the intentional differences from etcd, and
+// returns a message for each problem. Every row must have a unique ID, and must be tested either by a
+// scenario or by a Go test that the row names, but not by both. The marked map holds the IDs that
+// scenarios refer to, and top is the project's root directory.
 func WithoutTest(rows []Difference, marked map[string]bool, top string) (lines []string) {
 	seen := map[string]bool{}
 	for _, row := range rows {

@@ -115,7 +115,8 @@ func (r *run) values(i int) *strings.Replacer {
 
 var repeatCall = regexp.MustCompile(`\$\(repeat ([^ ()]+) (\d+)\)`)
 
-// expand replaces the variables in text, and then replaces each $(repeat TEXT N) with N copies of TEXT.
+// expand uses values to replace the variables in text. It then expands each $(repeat WORD N) into N
+// copies of WORD.
 func expand(text string, values *strings.Replacer) string {
 	return repeatCall.ReplaceAllStringFunc(values.Replace(text), func(call string) string {
 		m := repeatCall.FindStringSubmatch(call)
@@ -127,7 +128,7 @@ func expand(text string, values *strings.Replacer) string {
 	})
 }
 
-// once executes repetition i of a step and returns its raw output.
+// once executes a step a single time, with the script variable $I set to i, and returns its raw output.
 func (r *run) once(step Step, i int) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
@@ -166,8 +167,8 @@ func (r *run) once(step Step, i int) (string, error) {
 	return "", fmt.Errorf("unknown command %q", step.Verb)
 }
 
-// program runs a program to completion, and returns its standard output, standard error and exit code
-// as one text.
+// program runs the step's program to completion, and returns its standard output, standard error and
+// exit code in a single string.
 func (r *run) program(ctx context.Context, step Step, rest, input string) (string, error) {
 	cmd, err := r.command(ctx, step.Verb, step.Env, rest)
 	if err != nil {
@@ -187,8 +188,8 @@ func (r *run) program(ctx context.Context, step Step, rest, input string) (strin
 	return wholeLines(stdout.String()) + exitLines(cmd, stderr.String()), nil
 }
 
-// command returns an unstarted command that runs program with the arguments in the string rest. The
-// program must be etcdctl, curl or sh.
+// command returns an [exec.Cmd] that runs program, which must be etcdctl, curl or sh. The rest string
+// holds the program's arguments, quoted as in bash. For sh, it is the shell command to run.
 func (r *run) command(ctx context.Context, program string, env []string, rest string) (*exec.Cmd, error) {
 	words := []string{"-c", rest}
 	if program != "sh" {

@@ -18,9 +18,9 @@ import (
 	_ "insideetcd/ch08-client/v3rpc/stub" // registers etcd's services
 )
 
-// callGRPC makes a unary call, given in the form "SERVICE/METHOD REQUEST" with the request in protobuf's
-// text format. It returns the status code, followed by either the error message or the fields of the
-// response. It returns a non-nil error only if the call string is malformed.
+// callGRPC makes a unary gRPC call. The call string has the form "SERVICE/METHOD REQUEST", where REQUEST
+// is in protobuf's text format. callGRPC returns the status code, followed by either the error message
+// or the fields of the response. It returns a non-nil error only if the call string is malformed.
 func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (string, error) {
 	name, text, _ := strings.Cut(call, " ")
 	method, err := findMethod(name)

@@ -46,8 +46,8 @@ func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) [
 	return complaints
 }
 
-// A judgment compares the outputs of one step in all combinations of etcdctl and server, and collects
-// the violations of the rules listed at [Judge].
+// A judgment checks the outputs that one step of a script produced with each combination of etcdctl and
+// server. It collects a message for each violation of the rules listed in the documentation of [Judge].
 type judgment struct {
 	step       Step
 	outputs    map[Combo]string
@@ -59,9 +59,9 @@ func (j *judgment) complain(rule, format string, args ...any) {
 	j.complaints = append(j.complaints, where+fmt.Sprintf(format, args...))
 }
 
-// compare checks rules J1 and J2 of [Judge] for the program that axis selects, either the server or
-// etcdctl. If mark is empty, our version of that program must give the same output as Debian's.
-// Otherwise, mark is the ID of a row in DIFFERS.md, and the outputs must differ.
+// compare checks how the step's output changes when Debian's server or etcdctl, as selected by axis, is
+// replaced with ours. If mark is empty, the output must stay the same. Otherwise, mark is the ID of an
+// intentional difference in DIFFERS.md, and the output must change. These are rules J1 and J2 of [Judge].
 func (j *judgment) compare(axis Axis, mark string, reasons map[string]string) {
 	all := pairs(j.outputs, axis)
 	same := func(p [2]Combo) bool { return j.outputs[p[0]] == j.outputs[p[1]] }

@@ -160,9 +160,9 @@ func replace(name, pattern, with string, words ...string) fieldMask {
 	return fieldMask{name: name, words: words, pattern: regexp.MustCompile(pattern), with: with}
 }
 
-// field returns a mask for a field that is written as NAME: VALUE, with or without quotes. The mask
-// parameter names the placeholder, the names parameter lists the field's spellings separated by "|",
-// and the value parameter is a regular expression that matches the field's value.
+// field returns a mask that hides the value in text of the form NAME: VALUE, with or without quotes.
+// NAME is any of the names, which are separated by "|", and VALUE must match the regular expression in
+// value. The mask argument names the placeholder, so "term" produces "<term>".
 func field(mask, names, value string) fieldMask {
 	pattern := `(\b(?:` + names + `)"? ?: ?)"?` + value + `"?`
 	return replace(mask, pattern, "${1}<"+mask+">", strings.Split(names, "|")...)

@@ -24,8 +24,8 @@ func (s Side) String() string { return [...]string{"Debian's", "our"}[s] }
 // A Combo is a combination of an etcdctl and a server, each of which is either Debian's or ours.
 type Combo struct{ Client, Server Side }
 
-// Reference is the combination of Debian's etcdctl and Debian's server. The output of the other
-// combinations is compared with its output.
+// Reference is the combination of Debian's etcdctl and Debian's server. It is the baseline against which
+// the other combinations are compared.
 var Reference = Combo{Client: Debian, Server: Debian}
 
 // String describes the combination for use in messages.
@@ -44,7 +44,8 @@ const (
 // String returns the plural name of the program that the axis selects, for use in messages.
 func (a Axis) String() string { return [...]string{"servers", "etcdctl programs"}[a] }
 
-// side reports whether the program that a selects (the server or etcdctl) is Debian's or ours in c.
+// side returns the origin (Debian's or ours) of c's server if a is [ServerAxis], and that of its etcdctl
+// otherwise.
 func (c Combo) side(a Axis) Side {
 	if a == ServerAxis {
 		return c.Server
@@ -52,7 +53,7 @@ func (c Combo) side(a Axis) Side {
 	return c.Client
 }
 
-// with returns a copy of c in which the program that a selects (the server or etcdctl) comes from s.
+// with returns a copy of c with one field set to s: Server if a is [ServerAxis], and Client otherwise.
 func (c Combo) with(a Axis, s Side) Combo {
 	if a == ServerAxis {
 		c.Server = s
@@ -65,9 +66,8 @@ func (c Combo) with(a Axis, s Side) Combo {
 // Programs holds the paths of the binaries under test. Both arrays are indexed by [Side].
 type Programs struct{ Etcd, Etcdctl [2]string }
 
-// Axes returns the programs that the scenario uses, and whose two versions can therefore be compared.
-// The result includes [ServerAxis] if the scenario runs a server, and [ClientAxis] if any step calls
-// etcdctl.
+// Axes returns the programs that the scenario can compare with Debian's versions. The result includes
+// [ServerAxis] if the scenario runs a server, and [ClientAxis] if any step calls etcdctl.
 func (s Scenario) Axes() (axes []Axis) {
 	if !s.NoServer {
 		axes = append(axes, ServerAxis)
@@ -118,9 +118,9 @@ func PlayAll(s Scenario, p Programs, newDir func() string) map[Combo]Played {
 	return results
 }
 
-// pairs returns every pair of the map's keys that differ only in the program that a selects (the server
-// or etcdctl). In each pair, the first element uses Debian's version of that program, and the second
-// uses ours.
+// pairs returns the pairs of keys in played that differ in just one program: the server if a is
+// [ServerAxis], and etcdctl otherwise. In each pair, the first element uses Debian's version of that
+// program, and the second uses ours.
 func pairs[T any](played map[Combo]T, a Axis) (all [][2]Combo) {
 	for c := range played {
 		if _, ok := played[c.with(a, Ours)]; ok && c.side(a) == Debian {

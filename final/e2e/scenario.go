@@ -110,8 +110,8 @@ func (s Step) callsEtcdctl() bool {
 	return s.Verb == "etcdctl"
 }
 
-// verbs has a key for every word that can begin a step of a script. The value is true if the word must
-// be followed by the name of a program or stream that stays open (see [conversation]).
+// verbs is the set of commands that a test script can use. A command maps to true if its first argument
+// names a program or gRPC stream that stays open across steps, and to false otherwise.
 var verbs = map[string]bool{
 	"etcdctl": false, "curl": false, "grpc": false, "sh": false, "metrics": false, "await": false,
 	"restart": false, "kill": false, "until": false,

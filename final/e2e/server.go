@@ -104,7 +104,7 @@ func FreeAddr() string {
 // linearizable read.
 func (s *Server) Start() error { return s.StartUntil(s.ready) }
 
-// ready returns nil if the server is ready for the test, and records its version and IDs.
+// ready returns nil if the server is ready for the test. It also stores the server's version and IDs in s.
 func (s *Server) ready(ctx context.Context) error {
 	if s.Conn.Target() != "passthrough:///"+s.ClientAddr {
 		// Another process took the server's port, so the server has moved to a new port.

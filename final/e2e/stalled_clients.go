@@ -18,7 +18,7 @@ import (
 )
 
 // A stalledClient sends the beginning of a request and then does nothing more, but keeps its connection
-// open. Tests use such clients to check that the server does not run out of resources because of them.
+// open. Tests use such clients to check that they cannot exhaust the server's resources.
 type stalledClient struct {
 	name string
 	addr func(*Server) string // selects the port to connect to
@@ -48,7 +48,8 @@ func stalledClients() []stalledClient {
 	}
 }
 
-// bigKeys is the prefix under which a test stores large values, to make the unread responses large.
+// bigKeys is the key prefix under which a test stores large values, so that a request for these keys
+// produces a large response.
 const bigKeys = "big/"
 
 // allBigKeys returns an encoded request that reads all keys under bigKeys.
@@ -108,9 +109,9 @@ func halfHeaders() []byte {
 	return b.Bytes()
 }
 
-// stalledCall returns the bytes of an HTTP/2 connection that makes one gRPC call but never accepts the
-// response. If missing is greater than 0, the call also overstates the length of its request by that many
-// bytes, so the server keeps waiting for the rest.
+// stalledCall returns the bytes that an HTTP/2 client sends to make one gRPC call without ever accepting
+// the response. If missing is greater than 0, the call also overstates the length of its request by that
+// many bytes, so the server keeps waiting for the rest.
 func stalledCall(method string, request []byte, missing int) []byte {
 	b := bytes.NewBuffer(prefaceWithoutWindow())
 	f := http2.NewFramer(b, nil)

@@ -16,8 +16,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// startStream opens a gRPC stream for a method named as "SERVICE/METHOD", and returns a [conversation].
-// Requests are written in protobuf's text format, and each response becomes one line.
+// startStream opens a gRPC stream to the named method, such as "Watch/Watch". The returned [conversation]
+// accepts requests in protobuf's text format, and delivers each response as a single line of text.
 func startStream(conn grpc.ClientConnInterface, name string) (*conversation, error) {
 	method, err := findMethod(strings.TrimSpace(name))
 	if err != nil {
@@ -70,8 +70,8 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 	}, nil
 }
 
-// receiveAll forwards the responses on stream, which are messages of the given kind, to the channel. It
-// returns the error that ended the stream, which is io.EOF after a normal end.
+// receiveAll reads messages of the given kind from stream and forwards them to the channel. It returns
+// the error that ended the stream, or io.EOF if the stream ended normally.
 func receiveAll(
 	ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item,
 ) error {
@@ -92,12 +92,12 @@ func receiveAll(
 	}
 }
 
-// collect returns the next n lines from a watch stream, grouped by watcher. Each event counts as one
-// line, and so does each response that has no events.
+// collect reads from a watch stream and returns the next n lines of output, grouped by watcher. Each
+// event produces one line, and so does each response that has no events.
 //
-// Unlike [conversation.recv], collect gives the same result in every run. The server guarantees only the
-// order of each watcher's events. It is free to choose how to batch events into responses, and which
-// watcher to serve first.
+// The server guarantees only the order of each watcher's events. It is free to choose how to batch them
+// into responses and which watcher to serve first. collect hides those choices, so unlike
+// [conversation.recv], it gives the same result in every run.
 func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 	byWatcher := map[int64][]string{}
 	for n > 0 {
@@ -120,8 +120,8 @@ func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 	return joinByWatcher(byWatcher), nil
 }
 
-// watchLines returns one line for each event in response. If there are no events, it returns the given
-// text as the only line.
+// watchLines formats each event in response as a line of text. If there are no events, it returns the
+// text argument as the only line.
 func watchLines(response *pb.WatchResponse, text string) (lines []string) {
 	if len(response.Events) == 0 {
 		return []string{text}
@@ -142,7 +142,7 @@ func joinByWatcher(byWatcher map[int64][]string) string {
 	return b.String()
 }
 
-// pathOf returns the HTTP/2 path that calls a method.
+// pathOf returns the HTTP/2 request path for a gRPC method, such as "/etcdserverpb.KV/Range".
 func pathOf(method protoreflect.MethodDescriptor) string {
 	return "/" + string(method.Parent().FullName()) + "/" + string(method.Name())
 }

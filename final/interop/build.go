@@ -58,8 +58,8 @@ func goBuild(t *testing.T, dir string, args ...string) string {
 	return program
 }
 
-// writeCopies writes copies of the packages' files into dir, with their imports rewritten. It returns a
-// map from the place where the go command will look for each file to the path of the copy.
+// writeCopies writes copies of the packages' files into dir, with their imports rewritten. It returns an
+// overlay for the go command, which maps the path where each file is expected to the path of its copy.
 func writeCopies(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
 	files := map[string]string{}
 	for _, p := range list(t, packages) {

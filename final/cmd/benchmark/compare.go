@@ -120,8 +120,8 @@ func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer)
 	return table, err
 }
 
-// size returns the options for a single measurement of row r. A cluster of several members gets half as
-// many operations as a single member does, so that measuring it takes about the same time.
+// size returns the options for a single measurement of row r. It halves the number of operations for
+// a cluster with several members, so that the measurement takes about as long as with one member.
 func (c *runner) size(r row) *options {
 	o := r.scenario.adapted(c.options)
 	if r.shape.members > 1 {
@@ -131,9 +131,9 @@ func (c *runner) size(r row) *options {
 	return o
 }
 
-// compare starts a fresh cluster for each server program, and measures row r on each of them c.rounds
-// times. All clusters keep running throughout, but only one is under load at a time. The number and
-// rows parameters are used only in progress messages, as in "row 2 of 5".
+// compare starts a fresh cluster for each server program, and runs the benchmark r against each cluster
+// c.rounds times. All clusters keep running throughout, but only one is under load at a time. The
+// number and rows parameters are used only in progress messages, as in "row 2 of 5".
 func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
 	dir, err = os.MkdirTemp(dir, r.name()+"-")
 	if err != nil {

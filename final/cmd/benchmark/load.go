@@ -45,9 +45,9 @@ type load struct {
 	clients []*client
 }
 
-// dial opens at least conns connections, assigning them to the endpoints in rotation. It rounds conns
-// up so that every endpoint gets the same number of connections. It returns the connections and a
-// function that closes them all. Each endpoint must begin with http:// or https://.
+// dial opens connections to the endpoints in round-robin order. The number of connections is conns,
+// rounded up so that every endpoint gets an equal share. It returns the connections and a function
+// that closes them all. Each endpoint must begin with http:// or https://.
 func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 	var open []*grpc.ClientConn
 	closeAll := func() {

@@ -137,7 +137,8 @@ func picture(table []comparison, notes ...string) string {
 `, pictureWidth, y+margin, pictureStyle, c.String())
 }
 
-// noteLine wraps the notes below the chart. Each match is as many whole words as fit on one line.
+// noteLine is used to word-wrap the notes below the chart. It matches as many whole words as fit on
+// one line.
 var noteLine = regexp.MustCompile(`.{1,115}( |$)`)
 
 // commandLine returns the command that reproduces this run, for a note below the chart. Absolute paths

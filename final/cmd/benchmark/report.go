@@ -15,8 +15,7 @@ type comparison struct {
 	sides []side
 }
 
-// A side holds one server's part of a [comparison]. The servers are measured in several rounds, and
-// there is one result per round.
+// A side holds one server's results in a [comparison], with one result for each round of measurements.
 type side struct {
 	server
 	rounds []result

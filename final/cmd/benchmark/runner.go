@@ -47,8 +47,8 @@ func (c *runner) register(flags *pflag.FlagSet) {
 		"operations per round; scenarios with expensive operations run fewer")
 }
 
-// withDir checks the options, finds or builds the server programs, and calls the do function with a
-// temporary directory. It removes the directory afterward, even if the function fails or is interrupted.
+// withDir checks the options, finds or builds the server programs, and calls do with the path of a
+// temporary directory. It removes the directory afterward, even if do fails or is interrupted.
 func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
 	if c.rounds < 1 || c.options.total < 1 {
 		return errors.New("--rounds and --total must be at least 1")
@@ -120,10 +120,10 @@ func (c *runner) conditions() string {
 		text, c.rounds, runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 }
 
-// inTurn runs c.rounds rounds of measurements. In each round, it calls the measure function once with
-// the index of each server. The order rotates from round to round, so that no server benefits from its
-// position. After each call, inTurn logs the summary that was returned and an estimate of the remaining
-// time, assuming that rowsLeft more rows of the table will be measured after this one.
+// inTurn runs c.rounds rounds of measurements. In each round, it calls measure(i) for each server i.
+// The order rotates from round to round, so that no server benefits from its position. After each call,
+// inTurn logs the summary that measure returned and an estimate of the time remaining. The estimate
+// assumes that rowsLeft more benchmarks will follow this one.
 func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found string, err error)) error {
 	if c.begun.IsZero() {
 		c.begun = time.Now()

@@ -53,8 +53,8 @@ func (s scenario) adapted(o options) *options {
 	return &o
 }
 
-// counted returns the amount that each operation adds to [result.operations]. This is normally 1. If
-// every operation delivers an event to many watchers, it is the number of watchers.
+// counted returns how many times each operation is counted in the results. This is normally 1. If an
+// operation delivers an event to many watchers, it is counted once per watcher.
 func (s scenario) counted(o *options) int {
 	if s.watched && !s.ownKeys {
 		return o.watchers

@@ -42,8 +42,8 @@ func (w *watcherSet) await(ctx context.Context, revision int64) error {
 	}
 }
 
-// watch creates the watchers that l needs, spread evenly over its connections. If a stream breaks before
-// the returned set's end function is called, the error is passed to the fail function.
+// watch creates the watchers that l needs, spread evenly over its connections. If a stream breaks while
+// the watchers are still in use, fail is called with the error.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
 	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
 	if l.scenario.ownKeys {

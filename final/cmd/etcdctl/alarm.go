@@ -48,8 +48,8 @@ func (c *ctl) alarmCommand() *cobra.Command {
 	return group("alarm", "List and clear the alarms that make a cluster reject requests", list, disarm)
 }
 
-// An alarmedError reports that a member responds, but is unhealthy because an alarm is active and
-// requests may be rejected. Its message is the same as in etcdctl 3.5.
+// An alarmedError indicates that a member is reachable but unhealthy, because an active alarm may cause
+// it to reject requests. The error's message is the same as in etcdctl 3.5.
 type alarmedError struct {
 	alarms   []*pb.AlarmMember
 	revision int64 // the member's current revision, which the hints suggest compacting to

@@ -118,7 +118,7 @@ func closeAll(clients []*clientv3.Client) {
 	}
 }
 
-// A result collects the measurements of a workload.
+// A result holds the latencies and errors that "check perf" measures while it runs a workload.
 type result struct {
 	mu        sync.Mutex
 	latencies []float64      // in seconds, one for each successful write

@@ -21,8 +21,8 @@ func (c *ctl) open() (*clientv3.Client, error) {
 	return c.globals.client()
 }
 
-// withClient opens a client, runs the call function with it, and closes the client. The context
-// passed to call expires after --command-timeout.
+// withClient invokes call with a new client and a context that expires after --command-timeout. It
+// closes the client afterward.
 func (c *ctl) withClient(call func(context.Context, *clientv3.Client) error) error {
 	client, err := c.open()
 	if err != nil {
@@ -38,9 +38,9 @@ func (c *ctl) withClient(call func(context.Context, *clientv3.Client) error) err
 // A runFunc is the body of a cobra command.
 type runFunc = func(cmd *cobra.Command, args []string) error
 
-// withArgs returns the body of a command that takes exactly n arguments. The command passes its
-// arguments to the call function, along with a client and a context from [ctl.withClient]. Given any
-// other number of arguments, the command fails with usage as its error message.
+// withArgs returns the body of a command that takes exactly n arguments. The command invokes call with
+// those arguments, a new client, and a context that expires after --command-timeout. If the number of
+// arguments is wrong, the command fails with usage as its error message.
 func (c *ctl) withArgs(n int, usage string, call func(context.Context, *clientv3.Client, []string) error) runFunc {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != n {
@@ -64,10 +64,10 @@ func (c *ctl) do(op clientv3.Op) (r clientv3.OpResponse, err error) {
 // An endpointFunc sends a request to one particular endpoint.
 type endpointFunc func(ctx context.Context, client *clientv3.Client, endpoint string) error
 
-// forEachEndpoint runs the call function for each endpoint that [ctl.selectedEndpoints] returns, one
-// after another. Each call gets the full --command-timeout, and a failed call does not stop the loop.
-// The first result is the error from the last call that failed, if any. The second result is non-nil
-// only if the loop could not start at all.
+// forEachEndpoint invokes call for each endpoint in turn. If all is set, it uses the endpoints of every
+// member instead of those that the flags select. Each call gets the full --command-timeout, and a failed
+// call does not stop the loop. The first result is the error from the last call that failed, if any.
+// The second result is non-nil only if the loop could not start at all.
 func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 	if err := c.chooseDisplay(); err != nil {
 		return nil, err
@@ -92,8 +92,8 @@ func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 	return failed, nil
 }
 
-// selectedEndpoints returns the endpoints that the global flags select. If the parameter all is true,
-// it instead asks the cluster for the client URLs of every member.
+// selectedEndpoints returns the endpoints that the global flags select. If all is set, it instead asks
+// the cluster for the client URLs of every member.
 func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	if !all {
 		return c.globals.endpointList()
@@ -118,15 +118,15 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	return out, err
 }
 
-// firstResponse calls the open function and returns its result. That function should make the first
-// request of a long-running command such as watch.
+// firstResponse calls open, which should make the first request of a long-running command such as
+// watch, and returns the result.
 //
 // If the request takes longer than --command-timeout and the user set that flag explicitly,
 // firstResponse returns an error. If the flag has its default value, firstResponse prints a hint and
 // keeps waiting, because such commands are often started before the server is running.
 //
-// Once the open function has returned, the timeout no longer applies, and the context that was passed
-// to it stays valid until parent is canceled.
+// Once open has returned, the timeout no longer applies, and the context passed to open stays valid
+// until parent is canceled.
 func firstResponse[Stream any](
 	parent context.Context, c *ctl, client *clientv3.Client, open func(context.Context) (Stream, error),
 ) (Stream, error) {

@@ -76,9 +76,9 @@ func exitCode(err error) int {
 	return f.code
 }
 
-// shortText returns the message of err as etcdctl 3.4 would print it, because scripts may depend on
-// the wording. Package clientv3 adds details about what went wrong at each endpoint. shortText removes
-// those details, and printHints prints them separately.
+// shortText returns the message of err without the per-endpoint details that package clientv3 adds.
+// The result matches what etcdctl 3.4 prints, because scripts may depend on the wording. The details
+// are printed separately, by printHints.
 func shortText(err error) string {
 	var unanswered *clientv3.UnansweredError
 	if !errors.As(err, &unanswered) {

@@ -18,7 +18,7 @@ func (c *ctl) leaseCommand() *cobra.Command {
 }
 
 // parseLease parses the arguments of a command that takes a single lease ID. If the number of
-// arguments is wrong, it returns an error whose message is the usage string.
+// arguments is wrong, it returns an error with usage as its message.
 func parseLease(args []string, usage string) (clientv3.LeaseID, error) {
 	if len(args) != 1 {
 		return 0, badArgs("%s", usage)

@@ -38,9 +38,9 @@ program sends this number along with its writes, the storage can reject writes f
 	return cmd
 }
 
-// inSession creates a session whose lease has the given TTL in seconds, and calls the hold function
-// with it. The context passed to hold is canceled when the program receives SIGINT or SIGTERM. When
-// hold returns, inSession closes the session, releasing any lock or leadership that the session held.
+// inSession creates a session whose lease has the given TTL in seconds, and passes it to hold. The
+// context passed to hold is canceled when the program receives SIGINT or SIGTERM. When hold returns,
+// inSession closes the session, releasing any lock or leadership that the session held.
 func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session) error) error {
 	client, err := c.open()
 	if err != nil {
@@ -94,8 +94,8 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 	return c.untilSignal(ctx, s)
 }
 
-// printWaitingHint starts a timer that, after one second, tells the user how to list the clients that
-// hold or are waiting for the named lock or election. The caller stops the timer when its wait is over.
+// printWaitingHint prints a hint after one second, unless the caller stops the returned timer first.
+// The hint tells the user how to list the clients that are competing for the named lock or election.
 func printWaitingHint(name string) *time.Timer {
 	return time.AfterFunc(time.Second, func() {
 		printWarning("hint: still waiting; to list the holder and the queue behind it: etcdctl get --prefix %q --sort-by CREATE\n",

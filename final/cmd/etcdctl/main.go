@@ -146,8 +146,8 @@ func migrateCommand() *cobra.Command {
 }
 
 // group returns a command whose only purpose is to contain subcommands. When run without arguments,
-// the command prints its usage. An unknown subcommand is an error, although etcdctl 3.4 accepts it, so
-// that a script with a typo does not appear to succeed.
+// the command prints its usage. Unlike in etcdctl 3.4, an unknown subcommand is an error, so that a
+// script with a typo does not appear to succeed.
 func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 	g := &cobra.Command{Use: use + " COMMAND", Short: short, SuggestionsMinimumDistance: 3}
 	g.RunE = func(_ *cobra.Command, args []string) error {

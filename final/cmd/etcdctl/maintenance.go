@@ -53,9 +53,9 @@ func (c *ctl) defrag(all bool) error {
 	return nil
 }
 
-// printDefragHints prints advice for a failed defragmentation. The usual advice after a timeout
-// suggests that the cluster is unhealthy, which would be misleading here. Defragmenting involves only
-// one member, can take a long time, and continues after the client has given up.
+// printDefragHints prints advice for a failed defragmentation. After a timeout, it tells the user that
+// the member is probably still working, because defragmenting can take a long time and continues after
+// the client has given up. The usual advice, which suggests an unhealthy cluster, would be misleading.
 func printDefragHints(err error) {
 	var unanswered *clientv3.UnansweredError
 	if errors.As(err, &unanswered) && unanswered.MayHaveTakenEffect {

@@ -92,8 +92,8 @@ func (c *ctl) memberAdd() *cobra.Command {
 }
 
 // printStartSettings prints the environment variables needed to start the newly added member. It takes
-// the list of members from the MemberAdd response instead of making another request. A linearizable
-// request could hang, because the cluster may have no majority until the new member is running.
+// the list of members from the MemberAdd response. A separate linearizable request for the list could
+// hang, because the cluster may have no majority until the new member is running.
 func printStartSettings(name string, added *clientv3.MemberAddResponse) {
 	var cluster []string
 	for _, m := range added.Members {
@@ -187,7 +187,7 @@ func (c *ctl) memberPromote() *cobra.Command {
 }
 
 // withMember returns the body of a command whose only argument is a member ID in hexadecimal. The
-// command passes the ID to the call function, along with a client and a context from [ctl.withClient].
+// command invokes call with that ID, a new client, and a context that expires after --command-timeout.
 func (c *ctl) withMember(call func(ctx context.Context, client *clientv3.Client, id uint64) error) runFunc {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {

@@ -202,9 +202,9 @@ func (m *mirrorMaker) copyChanges(ctx context.Context, source mirror.Syncer) err
 	return ctx.Err()
 }
 
-// deleteGone deletes from the destination the keys that were copied in an earlier round (see
-// [mirrorMaker]) but not in the current one. Such keys must have been deleted at the source, in a
-// revision that was compacted before the mirror could see it.
+// deleteGone deletes from the destination any keys that were copied earlier but were missing when the
+// source was last read in full. Such keys must have been deleted at the source, in a revision that was
+// compacted before the mirror could see it.
 func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	var ops []clientv3.Op
 	for key, round := range m.copied {
@@ -239,8 +239,8 @@ func (m *mirrorMaker) destKey(key string) string {
 	return m.destPrefix + strings.TrimPrefix(key, m.prefix)
 }
 
-// put marks kv as copied in the current round, and returns the operation that writes it to the
-// destination.
+// put returns the operation that writes kv to the destination. It also adds the key to m.copied, noting
+// that the key was seen in the current round of copying.
 func (m *mirrorMaker) put(kv *mvccpb.KeyValue) clientv3.Op {
 	m.copied[string(kv.Key)] = m.round
 	return clientv3.OpPut(m.destKey(string(kv.Key)), string(kv.Value))

@@ -312,8 +312,8 @@ func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) 
 // index (the index of the last applied entry) to the end of the new Raft log, which has one entry per
 // member. It uses bbolt directly, because package backend never lets that index go backward.
 //
-// A restore with etcd 3.4 leaves the old members in the database. A later version of etcd would find
-// them there and treat them as members that never respond.
+// Unlike this program, etcd 3.4's restore leaves the old members in the database, where a later version
+// of etcd would find them and treat them as members that never respond.
 func (f *restoreFlags) forgetOldCluster() error {
 	db, err := bolt.Open(f.databasePath(), 0o600, &bolt.Options{NoFreelistSync: true})
 	if err != nil {

@@ -112,8 +112,8 @@ func writeSnapshot(snapshot io.Reader, path string) error {
 	return nil
 }
 
-// checkContent returns an error unless file is a nonempty regular file. Given an empty file, bbolt
-// would silently create a new database, and reading something like a named pipe could block forever.
+// checkContent returns an error unless file is a nonempty regular file. Without this check, bbolt would
+// silently turn an empty file into a new database, and reading from a named pipe could block forever.
 func checkContent(file fs.FileInfo, path string) error {
 	switch {
 	case !file.Mode().IsRegular():

@@ -65,8 +65,8 @@ func (c *ctl) userAdd() *cobra.Command {
 }
 
 // newUser returns the name and password for "user add". Normally, arg has the form USER[:PASSWORD],
-// and newUser asks for the password if it is missing. If a flag has supplied the password (the given
-// parameter) or noPassword is set, all of arg is the name, even if it contains a colon.
+// and newUser asks for the password if it is missing. The given parameter holds the password from
+// --new-user-password. If it is not empty or noPassword is set, all of arg is taken as the name.
 func newUser(arg, given string, noPassword, interactive bool) (name, password string, err error) {
 	if noPassword || given != "" {
 		return arg, given, nil

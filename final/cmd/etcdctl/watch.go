@@ -136,8 +136,8 @@ func (c *ctl) watchInteractively(in io.Reader) error {
 // watchLine executes one line of interactive input. If the line starts a watch, a new goroutine
 // prints the watch's events and sends any error to the failed channel.
 //
-// As in etcdctl 3.4, some mistakes only cause a warning, while others, such as an invalid flag, are
-// returned as errors and make the program exit.
+// As in etcdctl 3.4, some mistakes in the line cause only a warning. For others, such as an invalid
+// flag, watchLine returns an error, which makes the program exit.
 func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- error) error {
 	words := splitWords(line)
 	if len(words) == 0 {

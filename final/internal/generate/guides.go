@@ -34,8 +34,8 @@ type guide struct {
 	walks []walk.Walk // all of the project's walks (guided tours of the code), in the guide's language
 }
 
-// guideParts maps each NAME to the function that produces the text between <!-- generated NAME -->
-// and <!-- end -->.
+// guideParts maps the name of a generated block in a document to the function that produces its text.
+// The text goes between the markers <!-- generated NAME --> and <!-- end -->.
 var guideParts = map[string]func(guide) string{
 	"contents":  guide.contents,
 	"walks":     guide.walkTable,
@@ -92,8 +92,8 @@ func (g guide) page(name string) (string, error) {
 	return generated("", links) + "\n\n" + text, err
 }
 
-// readGuide returns the source of a guide without its links to the other languages. For Simplified
-// Chinese, which has no source of its own, it converts the Traditional text.
+// readGuide returns the Markdown of the named document in language l, without its links to the other
+// languages. Simplified Chinese is not written by hand, so readGuide converts it from Traditional.
 func readGuide(top fs.FS, name string, l lang.Language) (string, error) {
 	if l == lang.Simplified {
 		text, err := readGuide(top, name, lang.Traditional)
@@ -123,7 +123,7 @@ func (g guide) chapter(folder string) string {
 	return linkTo(g.file, walk.TitleOf(text), g.in.Document(folder+"/README"))
 }
 
-// beginsChapter reports whether g.walks[i] is the first walk in its chapter.
+// beginsChapter reports whether g.walks[i] is the first of its chapter's guided tours.
 func (g guide) beginsChapter(i int) bool { return i == 0 || g.walks[i-1].Chapter != g.walks[i].Chapter }
 
 // contents returns the table of contents. It has a row for each chapter, with links to all of that
@@ -153,8 +153,8 @@ func (g guide) walkTable() string {
 	return table
 }
 
-// pictured lists the ID of one [walk.Walk] per chapter. That walk's figure is shown in the chapter's
-// README.
+// pictured lists, for each chapter, the ID of the walk (a guided tour of the code) whose figure is shown
+// in the chapter's README.
 var pictured = []string{"1.2", "2.2", "3.1.4", "4.2.2-channels", "5.1.3", "6.2.1d", "7.3.3b", "8.2.2"}
 
 // figure returns the Markdown for the figure that represents the guide's chapter, with a link to the
@@ -180,8 +180,8 @@ func (g guide) questions() string {
 	return list
 }
 
-// bugs returns a table of planted bugs, which are deliberate mistakes that show what a piece of code is
-// for. Each row links to the [walk.Walk] that demonstrates the bug.
+// bugs returns a Markdown table of planted bugs, which are mistakes inserted on purpose to show why a
+// piece of code is needed. Each row links to the page that demonstrates the bug.
 func (g guide) bugs() string {
 	table := bugsHead.In(g.in) + "\n|---|---|\n"
 	for _, w := range g.walks {

@@ -61,8 +61,8 @@ func run(root string) error {
 	return updateRecordings()
 }
 
-// pages returns all generated Markdown pages. If their sources contain mistakes, it reports every mistake
-// and returns no pages at all, because the valid pages would otherwise lose their links to the broken ones.
+// pages returns all generated Markdown pages. If any page has mistakes, it returns an error that lists
+// them all, and no pages, because the valid pages would otherwise lose their links to the broken ones.
 func pages(top fs.FS) (output, error) {
 	all := output{}
 	var errs []error

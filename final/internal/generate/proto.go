@@ -107,8 +107,8 @@ func compile(top fs.FS) (linker.Files, error) {
 	return files, nil
 }
 
-// request builds the request that asks p to generate code for the files that it handles. The protocol
-// requires ProtoFile to list every file after the files that it imports.
+// request builds the request that asks p to generate code for the files that it handles. As the plugin
+// protocol requires, each file in the request is listed after its imports.
 func request(p plugin, files linker.Files) *pluginpb.CodeGeneratorRequest {
 	req := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + modulePath + p.options)}
 	seen := make(map[string]bool)

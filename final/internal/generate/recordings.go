@@ -21,15 +21,15 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// stampFolder holds a stamp file for each [recording] that was made in this clone of the repository. A
-// stamp is a checksum of the recording and of all its inputs, so the recording is up to date as long as
-// its stamp matches. Git ignores the folder. Delete the folder to record everything again.
+// stampFolder is the directory that holds a checksum, or stamp, for each [recording] made in this clone of
+// the repository. A stamp covers the recording and all its inputs, so a recording is up to date as long
+// as its stamp matches. Git ignores the directory. Delete it to record everything again.
 const stampFolder = ".cache/recordings"
 
-// A recording is the saved output of a scene, which is a small demo program. The companion web
-// application plays recordings because it does not start other programs, and so cannot run a scene
-// itself or insert a deliberate (planted) bug into one. A documentation page refers to a recording with
-// a cue, which is a Markdown comment that names a scene and a moment in that scene.
+// A recording is the saved output of a scene, which is a small demo program. The project's web application
+// does not start other programs, so it plays back recordings instead of running the scenes. Some scenes
+// are recorded with a deliberate (planted) bug in the code. A documentation page refers to a recording
+// with a cue, which is a Markdown comment that names a scene and a moment in that scene.
 type recording struct {
 	file    string
 	cue     string   // the file and line of the first cue that needs the recording
@@ -114,7 +114,7 @@ func neededRecordings() ([]recording, error) {
 	return all, nil
 }
 
-// commandOf returns the arguments for the "go run" command that prints the [recording] that cue refers to.
+// commandOf returns the "go run" arguments that produce the [recording] for cue.
 func commandOf(chapter string, cue walk.Cue) ([]string, error) {
 	command := []string{"./" + chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
@@ -157,8 +157,8 @@ const listSources = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/
 {{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}
 {{end}}{{end}}`
 
-// sourceSum returns a checksum of the code that a chapter's program is built from. Instead of the code of
-// other modules, the checksum includes go.mod, which pins their versions.
+// sourceSum returns a checksum of the code that a chapter's program is built from. Third-party modules
+// are represented only by go.mod, which pins their versions.
 func sourceSum(chapter string) ([]byte, error) {
 	files, err := goCommand("list", "-deps", "-f", listSources, "./"+chapter)
 	if err != nil {
@@ -176,8 +176,8 @@ func sourceSum(chapter string) ([]byte, error) {
 	return sum.Sum(nil), nil
 }
 
-// record runs the demo scene and saves its output. It also writes the checksum by which later runs can
-// tell that the output is up to date (see [stampFolder]).
+// record runs the demo scene and saves its output. It also saves a checksum, so that later runs can tell
+// whether the output is still up to date (see [stampFolder]).
 func (r recording) record() error {
 	text, err := goCommand(append([]string{"run"}, r.command...)...)
 	if err != nil {

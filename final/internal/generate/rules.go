@@ -23,8 +23,8 @@ The last column says what the library does differently.
 `
 
 // ruleTable generates RULES.md, which links each rule of Raft to the functions that implement it in
-// packages paper and raft. It finds the functions in package paper by searching the source for the
-// rule's constant, and looks up the function in package raft in the [library] map.
+// packages paper and raft. For package paper, it searches the source for uses of the rule's constant.
+// For package raft, it consults the [library] map.
 func ruleTable(top fs.FS) (output, error) {
 	inPaper, paperErr := walk.Declarations(top, "ch02-raft/paper")
 	inLibrary, libraryErr := walk.Declarations(top, "ch03-etcdraft/raft")

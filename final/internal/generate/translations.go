@@ -76,7 +76,8 @@ const untranslated = `%s: the section %q has changed, but its translation has no
 	- if you do not read Chinese, add the line %s after the paragraph that you changed;
 	- if the translation is still right, delete the page's line from %s`
 
-// readSums returns the checksums in sumsFile by page. If the file is missing, every page counts as new.
+// readSums reads sumsFile and returns its checksums, keyed by page name. If the file is missing, the map
+// is empty, so every page counts as new.
 func readSums(top fs.FS) map[string][]string {
 	text, _ := fs.ReadFile(top, sumsFile)
 	known := map[string][]string{}

@@ -98,9 +98,9 @@ type stopCode struct {
 	labs    []string    // the labs in which students write this function themselves
 }
 
-// codeOf looks up the code to show for s, which is one section of the guided tour w. It returns an error
-// if the declaration that s presents is missing, or does not contain the lines that s selects. It also
-// returns an error if bridge, the table that maps our code to etcd's, has no row for the declaration.
+// codeOf looks up the code to show for s, a section of the guided tour w that presents one declaration.
+// It returns an error if the declaration does not exist, lacks the lines that s selects, or has no row
+// in bridge, the table that maps our code to etcd's.
 func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, error) {
 	d, err := w.Declaration(top, s)
 	if err != nil {
@@ -154,8 +154,8 @@ func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) str
 	return strings.Join(parts, "\n\n") + "\n"
 }
 
-// linkTo returns a relative Markdown link with the given text. The link appears on the page whose path is
-// from, and points to file. Both paths are relative to the project's root.
+// linkTo returns a Markdown link to file with the given text. The link is relative to from, the path of
+// the page on which it will appear. Both file and from are relative to the project's root.
 func linkTo(from, text, file string) string {
 	dir := path.Dir(from)
 	up := ""
@@ -166,8 +166,8 @@ func linkTo(from, text, file string) string {
 	return "[" + text + "](" + up + strings.TrimPrefix(file, dir+"/") + ")"
 }
 
-// figure returns the Markdown that shows the figure of w on the page whose path is file. The caption is
-// the sentence of w's first [walk.Cue].
+// figure returns the Markdown that embeds w's figure in the given file, followed by a caption taken
+// from w's first [walk.Cue].
 func figure(file string, w walk.Walk) string {
 	return "!" + linkTo(file, w.Title, w.Figure()) + "\n\n" + w.Cues[0].Sentence
 }
@@ -188,8 +188,8 @@ func navigation(all []walk.Walk, i int) string {
 	return generated("", strings.Join(links, " · ")+" ｜ "+languageLinks(w.In, w.FileIn))
 }
 
-// languageLinks returns links from the page in one language to its versions in the others. The file
-// function gives the page's name in each language.
+// languageLinks returns the links that lead from a page to its translations. The in parameter is the
+// page's own language, and file(l) returns the path of the page in language l.
 func languageLinks(in lang.Language, file func(lang.Language) string) string {
 	var links []string
 	for _, l := range slices.Backward(lang.All) {

@@ -36,8 +36,9 @@ func LevelName(l slog.Level) string {
 	return strings.ToLower(l.String())
 }
 
-// handler writes a line's level and timestamp into a buffer itself, and has slog's JSON handler append the
-// remaining fields. Handlers derived with WithAttrs and WithGroup share that buffer and its lock.
+// A handler formats log records as zap does. It writes the level and timestamp to a buffer, and then lets
+// slog's JSON handler append the remaining fields. Handlers derived with WithAttrs and WithGroup share
+// that buffer and its lock.
 type handler struct {
 	rest slog.Handler
 	line *sharedLine

@@ -150,7 +150,7 @@ func (s *env) kv(kv *mvccpb.KeyValue) string {
 	return text
 }
 
-// put writes a key and records the result.
+// put writes a key and adds the result to the transcript.
 func (s *env) put(name, value string, opts ...clientv3.OpOption) {
 	r, err := s.client.Put(s.ctx, s.key(name), value, opts...)
 	if err != nil {
@@ -160,7 +160,7 @@ func (s *env) put(name, value string, opts ...clientv3.OpOption) {
 	s.record("put %s at %s%s", name, s.rev(r.Header.Revision), s.before(r.PrevKv))
 }
 
-// get reads keys and records the result under the given label.
+// get reads keys and adds the result to the transcript under the given label.
 func (s *env) get(label, name string, opts ...clientv3.OpOption) {
 	r, err := s.client.Get(s.ctx, s.key(name), opts...)
 	if err != nil {
@@ -177,7 +177,7 @@ func (s *env) recordRange(label string, r *clientv3.GetResponse) {
 	}
 }
 
-// delete deletes keys and records the result under the given label.
+// delete deletes keys and adds the result to the transcript under the given label.
 func (s *env) delete(label, name string, opts ...clientv3.OpOption) {
 	r, err := s.client.Delete(s.ctx, s.key(name), opts...)
 	if err != nil {
@@ -190,15 +190,15 @@ func (s *env) delete(label, name string, opts ...clientv3.OpOption) {
 	}
 }
 
-// watch opens a watch on a key, and records the notification that it has been created.
+// watch opens a watch on a key, waits until the server has created it, and notes this in the transcript.
 func (s *env) watch(ctx context.Context, label, name string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	w := s.client.Watch(ctx, s.key(name), append(opts, clientv3.WithCreatedNotify())...)
 	s.created(label, w)
 	return w
 }
 
-// events records the next n events of a watch. It ignores how they are batched into responses, since
-// that depends on timing.
+// events receives the next n events from w and adds them to the transcript. It ignores how they are
+// batched into responses, since that depends on timing.
 func (s *env) events(label string, w clientv3.WatchChan, n int) {
 	for n > 0 {
 		r, ok := next(s, w)
@@ -228,7 +228,7 @@ func (s *env) before(prev *mvccpb.KeyValue) string {
 	return ", before: " + s.kv(prev)
 }
 
-// created records the notification that a watch was created.
+// created receives the first response from w, and notes in the transcript whether the watch was created.
 func (s *env) created(label string, w clientv3.WatchChan) {
 	r, ok := next(s, w)
 	s.record("%s created %t, open %t", label, r.Created, ok)

@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/client/v3/mirror"
 )
 
-// mirrored copies the keys under from/ to to/, in the same way as "etcdctl make-mirror". It first reads
+// mirrored copies the keys under "from/" to "to/", in the same way as "etcdctl make-mirror". It first reads
 // all keys as of one revision, which takes several batches, and then follows every later change.
 func mirrored(s *env) {
 	const keys = 2100
@@ -55,7 +55,8 @@ func mirrored(s *env) {
 	s.record("%d keys here, %d there, equal %t", len(from), len(to), slices.Equal(from, to))
 }
 
-// changeSource makes five changes under from/ after the initial copy: two puts and three deletions.
+// changeSource makes five changes to the keys under "from/" for the mirror to follow: two puts and three
+// deletions.
 func (s *env) changeSource() error {
 	if _, err := s.client.Put(s.ctx, s.key("from/0000"), "changed"); err != nil {
 		return err

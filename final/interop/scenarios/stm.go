@@ -45,7 +45,7 @@ func stm(s *env) {
 }
 
 // transfers runs eight goroutines that make three transfers each at the given isolation level, and
-// records how many of them failed.
+// adds the number of failed transfers to the transcript.
 func (s *env) transfers(label string, level concurrency.Isolation) {
 	accounts := []string{s.key("x"), s.key("y"), s.key("z")}
 	var failed atomic.Int64

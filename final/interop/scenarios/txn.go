@@ -5,7 +5,7 @@ import clientv3 "go.etcd.io/etcd/client/v3"
 // txn begins a transaction on the scenario's client.
 func (s *env) txn() clientv3.Txn { return s.client.Txn(s.ctx) }
 
-// commit commits a transaction, and records which branch it took and the response to each operation.
+// commit commits t, and adds its outcome and the response to each operation to the transcript.
 func (s *env) commit(label string, t clientv3.Txn) {
 	r, err := t.Commit()
 	if err != nil {

@@ -27,7 +27,7 @@ func members(s *env) {
 	fmt.Println("cluster version", must(s.client.GetVersion(s.ctx)).Cluster)
 }
 
-// printRole returns a function that prints the result of a call that returns a role.
+// printRole returns a function that prints a role or an error under the given label.
 func printRole(what string) func(*client.Role, error) {
 	return func(r *client.Role, err error) {
 		if err != nil {
@@ -38,7 +38,7 @@ func printRole(what string) func(*client.Role, error) {
 	}
 }
 
-// printUser returns a function that prints the result of a call that returns a user.
+// printUser returns a function that prints a user or an error under the given label.
 func printUser(what string) func(*client.User, error) {
 	return func(u *client.User, err error) {
 		if err != nil {

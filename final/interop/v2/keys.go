@@ -56,8 +56,7 @@ func directories(s *env) {
 }
 
 // inOrder prints the result of CreateInOrder. The server names the new key after the index at which it
-// was created, which varies between runs. If the name matches that index, inOrder prints a placeholder
-// instead.
+// was created, which varies between runs, so inOrder replaces that index in the name with "INDEX".
 func (s *env) inOrder(what string, r *client.Response, err error) {
 	if err == nil {
 		want := fmt.Sprintf("/directories/queue/%020d", r.Node.CreatedIndex)

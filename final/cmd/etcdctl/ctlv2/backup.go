@@ -27,9 +27,9 @@ import (
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
-// A backup copies a data directory, keeping the keys but not the members, so that
-// "etcd --force-new-cluster" can start a new cluster from the copy. With --with-v3, the v3 database is
-// copied too, and the member must be stopped. Otherwise the member may keep running.
+// A backup holds the state of the backup command. The command copies a data directory, keeping the keys
+// but not the membership, so that "etcd --force-new-cluster" can start a new cluster from the copy. With
+// --with-v3, the v3 database is copied too, and the member must be stopped. Otherwise it may keep running.
 //
 // Invariants:
 //  1. Nothing is written until the whole log has been read, and an existing backup is never
@@ -217,8 +217,8 @@ func (b *backup) write() error {
 }
 
 // writeDatabase creates the backup's v3 database. With --with-v3, that is a copy of the member's
-// database without the membership. Otherwise it is an empty database that claims to have applied all
-// committed entries. The database cannot simply be omitted, because etcd would then assume that a
+// database without the membership. Otherwise it is an empty database in which all committed entries
+// are marked as applied. Even an empty one is needed, because without it etcd would assume that a
 // leader had sent a database along with the Raft snapshot, and would look for that file.
 func (b *backup) writeDatabase() error {
 	path := filepath.Join(snapDir(b.backupDir), "db")

@@ -65,7 +65,7 @@ func (c *command) find(name string) (*command, error) {
 	return c.commands[i], nil
 }
 
-// usageError prints err, an error from parsing flags, followed by the help page, and returns err. If
+// usageError handles an error from parsing flags. It prints err and the help page, and returns err. If
 // err is [flag.ErrHelp], the user asked for help, so usageError prints only the page and returns nil.
 func (c *command) usageError(path, introduction string, err error) error {
 	if errors.Is(err, flag.ErrHelp) {

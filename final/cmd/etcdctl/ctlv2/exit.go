@@ -21,8 +21,8 @@ const (
 	exitUnhealthy     = 5 // cluster-health found an unhealthy member
 )
 
-// A failure is an error that carries an exit code. Any other kind of error is printed without the
-// "Error: " prefix and results in the code exitError.
+// A failure is an error that carries an exit code. An error that is not a failure is printed without
+// the usual "Error: " prefix, and the program exits with the code exitError.
 type failure struct {
 	status int
 	err    error

@@ -18,7 +18,7 @@ func newFlags() *flag.FlagSet {
 	return flags
 }
 
-// alias declares the name in short as an alternative for the existing flag whose name is in long.
+// alias defines a short name for an existing flag, such as -o for -output.
 func alias(flags *flag.FlagSet, short, long string) {
 	flags.Var(flags.Lookup(long).Value, short, "short for -"+long)
 }

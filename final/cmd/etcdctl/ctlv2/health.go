@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// healthInterval is the pause between two checks of cluster-health --forever.
+// healthInterval is how long "cluster-health --forever" pauses between checks.
 const healthInterval = 10 * time.Second
 
 func (c *ctl) healthCommand() *command {

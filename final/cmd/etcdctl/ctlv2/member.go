@@ -19,9 +19,9 @@ func (c *ctl) memberCommand() *command {
 // A clientFunc is the body of a subcommand. Its context expires after --total-timeout.
 type clientFunc func(ctx context.Context, client clientv2.Client, args []string) error
 
-// subcommand returns a subcommand of member, user, role or auth, with the do function as its body. The
-// subcommand first validates its arguments with the check function, so that a mistake is reported
-// without contacting the cluster.
+// subcommand returns a subcommand of "member", "user", "role" or "auth". The subcommand calls check to
+// validate its arguments, so that a mistake is reported without contacting the cluster. It then calls
+// do with a client for the cluster.
 func (c *ctl) subcommand(name, args, short string, check func(args []string) error, do clientFunc) *command {
 	cmd := &command{name: name, args: args, short: short, flags: newFlags()}
 	cmd.run = func(args []string) error {

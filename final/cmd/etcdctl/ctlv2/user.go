@@ -134,8 +134,8 @@ func (c *ctl) authCommand() *command {
 		c.authSwitch("disable", "allow every request", "Authentication Disabled", clientv2.AuthAPI.Disable))
 }
 
-// authSwitch returns the "auth enable" or "auth disable" command. The command calls the change
-// function and, if that succeeds, prints the string passed as done.
+// authSwitch returns the "auth enable" or "auth disable" command. The command calls change to turn
+// authentication on or off, and prints the message in done if that succeeds.
 func (c *ctl) authSwitch(name, short, done string, change func(clientv2.AuthAPI, context.Context) error) *command {
 	return c.subcommand(name, "", short, exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {

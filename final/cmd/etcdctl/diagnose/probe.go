@@ -116,7 +116,7 @@ const (
 	// and takes time to arrive.
 	maxSkew = 5 * time.Second
 
-	// expiresSoon is the remaining validity below which a certificate causes a warning.
+	// expiresSoon is how long before a certificate expires the diagnosis starts to warn about it.
 	expiresSoon = 30 * 24 * time.Hour
 
 	// maxFsync is the fsync time above which a disk is considered slow. It equals the default

@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// A visit is the examination of one endpoint. Each of its steps is a method that records findings
-// and reports whether the visit should continue.
+// A visit holds the state of the checks that are run against one endpoint. Each check, or step, is a
+// method that adds its findings to the visit and reports whether the remaining steps should run.
 type visit struct {
 	cfg      clientv3.Config // the user's configuration, restricted to this endpoint
 	reader   clientv3.Config // like cfg, but without credentials unless the member requires them
@@ -135,10 +135,10 @@ func (v *visit) readStatus(ctx context.Context, client *clientv3.Client) (err er
 	return err
 }
 
-// connect requests the member's status, which works even without a leader. This one request tests
-// every step from name resolution to gRPC, because if there is no response, the client's error says
-// which step failed. If the member rejects the request for lack of a user, the connection still counts
-// as working.
+// connect tests the connection by requesting the member's status, which works even without a leader.
+// This one request covers every step from name resolution to gRPC, because the client's error says
+// which step failed. If the member rejects the request because no user has signed in, the connection
+// still counts as working.
 func (v *visit) connect(ctx context.Context) bool {
 	begin := time.Now()
 	once := v.reader
@@ -213,9 +213,9 @@ func (v *visit) address() string {
 	return strings.TrimSuffix(address, "/")
 }
 
-// member finds out which member responded, and checks that the endpoint is that member's client port.
-// A successful request does not prove that the port is right, because etcd 3.4 also serves clients on
-// its peer port unless --peer-client-cert-auth is set.
+// member finds out which member responded, and checks that the endpoint is that member's client port
+// and not its peer port. The mistake could otherwise go unnoticed, because etcd 3.4 also serves clients
+// on its peer port unless --peer-client-cert-auth is set.
 func (v *visit) member(ctx context.Context) bool {
 	if v.status.IsLearner { // a learner refuses to list the members
 		return v.ok("member", "%x, a learner, etcd %s", v.status.Header.MemberId, v.status.Version)
