@@ -126,10 +126,10 @@ func New(o Options) http.Handler {
 
 const contentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-// guard protects a handler from other web sites that are open in the same browser, which could otherwise kill
-// members or write keys. Requests from those sites' forms and scripts are rejected because of their origin. A site
-// that makes its own name resolve to 127.0.0.1 (DNS rebinding) passes the origin check, so guard checks the Host
-// header too.
+// guard protects a handler from other web sites that are open in the same browser, which could otherwise
+// kill members or write keys. It rejects cross-origin requests from their forms and scripts. It also
+// checks the Host header, because a site can get past the origin check by making its own name resolve to
+// 127.0.0.1 (DNS rebinding).
 func guard(next http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -192,7 +192,7 @@ func (p *page) Link(path string) string { return "/" + p.In.String() + "/" + pat
 // HTMLLang returns the value of the page's lang attribute, which browsers use to choose their fonts.
 func (p *page) HTMLLang() string { return [...]string{"en", "zh-Hant", "zh-Hans"}[p.In] }
 
-// A link is a hyperlink, for the templates.
+// A link holds the data that a template needs to render a hyperlink.
 type link struct {
 	Text, URL string
 	Current   bool // whether the link points to the page on which it appears
@@ -210,7 +210,7 @@ func (p *page) Languages() (links []link) {
 // Contents returns the URL of the project's README.
 func (p *page) Contents() string { return p.Link(p.In.Document("README")) }
 
-// render responds with the named template in pages/.
+// render executes the named template from pages/, and sends the result with the given HTTP status.
 func (p *page) render(status int, name string) {
 	var html bytes.Buffer
 	if err := p.template.ExecuteTemplate(&html, name+".html", p); err != nil {

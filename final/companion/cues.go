@@ -38,7 +38,7 @@ func newPane(p *page) *pane {
 	return &pane{Words: translateWords(paneWords, p.In), Bugs: []bugRun{}, Scenes: []sceneChoice{}}
 }
 
-// translateWords returns the texts in one language, under the same keys.
+// translateWords returns a map with the same keys as texts, in which each value is the text in language l.
 func translateWords(texts map[string]lang.Text, l lang.Language) map[string]string {
 	words := map[string]string{}
 	for key, text := range texts {
@@ -53,8 +53,8 @@ func (r *pane) JSON() (string, error) {
 	return string(text), err
 }
 
-// A cue is a link in a walk that moves the animated picture to one step of a scene. It is a [walk.Cue] whose step
-// and lines of code have been looked up, and is the data for the template "cue".
+// A cue is the data for the template "cue", which renders a link that moves a walk's animation to a
+// particular step. It is built from a [walk.Cue] by looking up that step and the lines of code to highlight.
 type cue struct {
 	moment
 	Sentence, Mark string
@@ -67,9 +67,9 @@ type cue struct {
 // playsScript matches a command that plays one of chapter 2's scripts, and optionally a paragraph within it.
 var playsScript = regexp.MustCompile(`^go run \./ch02-raft (\w+)(?: (\d+))?`)
 
-// addPane adds the animated picture to a walk, if the walk has cues (links to steps of the animation). The picture
-// starts with the script that the walk asks the reader to run, if there is one, and otherwise at the walk's first
-// cue. english is the English version of the walk.
+// addPane adds the animation to a walk's page, if the walk has any cues that link to one. The animation
+// starts at the script that the walk asks the reader to run, or at the first cue if there is no such
+// script. The english argument is the English version of the walk.
 func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	if len(english.Cues) == 0 {
 		return
@@ -104,8 +104,8 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	}
 }
 
-// linkCues replaces each [cue] in a walk with a link to its step of the animation. It omits the cues that cannot be
-// resolved. That happens in a student's workspace for a lab, where some of the code is missing.
+// linkCues replaces each [cue] in a walk with a link to its step of the animation. It omits any cue that it
+// cannot resolve, as happens in a student's lab workspace, where some of the code is missing.
 func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	n := -1
 	nextLink := func() string {

@@ -93,7 +93,8 @@ func isSource(name string) bool {
 	return name == "final/deploy/Dockerfile"
 }
 
-// file serves a path in the project as a folder, a walk, a document, an image or source code.
+// file serves the file or folder of the project that the URL names. A file is shown as a walk, a document,
+// an image or source code, depending on its type.
 func (c *companion) file(p *page) {
 	if c.Project == nil {
 		p.fail(http.StatusNotFound, noSources.In(p.In))
@@ -185,8 +186,8 @@ var converter = goldmark.New(
 	goldmark.WithRendererOptions(html.WithUnsafe()),
 )
 
-// focusable makes code blocks and tables accept the keyboard focus, so that readers can use the keyboard to scroll
-// the ones that are wider than their column.
+// focusable adds a tabindex to code blocks and tables, so that readers can scroll wide ones with the
+// keyboard.
 var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 
 // markdown converts Markdown to HTML.

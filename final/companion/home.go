@@ -28,7 +28,7 @@ type mark struct {
 	X              int // the horizontal offset within the station
 }
 
-// These constants lay out a chapter's walks and labs as a row of symbols on the home page; see [mark].
+// These constants set the spacing of the symbols for a chapter's walks and labs on the home page.
 const (
 	markWidth = 14
 	labsGap   = 8 // the space between the walks and the labs

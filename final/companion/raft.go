@@ -14,8 +14,8 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// fileScene is the scene name that selects the recording in Options.File. The name of any other Raft scene is either
-// the ID of a planted bug or a name that package playground knows.
+// fileScene is the scene name that selects the recording in Options.File. All other Raft scenes are named
+// after a planted bug or after one of chapter 2's scenes.
 const fileScene = "file"
 
 // A sceneChoice is an item in the menu of scenes.
@@ -79,8 +79,8 @@ func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
 	return run.JSON(l)
 }
 
-// run returns the run of Raft that a query describes. If the scene has been recorded in advance, as scenes with a
-// planted bug are, it returns the recording. Otherwise it executes the scene.
+// run returns the simulated Raft run that query describes. If the scene was recorded in advance, as
+// scenes with a planted bug are, run returns that recording. Otherwise it runs the simulator.
 func (c *companion) run(query url.Values) (playground.Run, error) {
 	name := query.Get("scene")
 	if name == fileScene && c.File != nil {

@@ -60,10 +60,10 @@ type section struct {
 // stopID returns the HTML ID of a walk's nth stop, counting from 1. A stop is a section about one declaration.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
 
-// answeredAt matches the reference at the end of one of a walk's opening questions, which says where the question is
-// answered. The reference may be in English or Chinese, and names either stops, as in "(stops 5 and 6)", or the
-// heading of a section. Chinese headings are matched mostly by their number of characters, so that the pattern works
-// for both Traditional and Simplified Chinese.
+// answeredAt matches the note at the end of a walk's opening question that says where to find the answer.
+// The note names either stops, as in "(stops 5 and 6)", or a section heading, in English or Chinese.
+// Chinese headings are matched mostly by their length, so that the pattern works for both Traditional
+// and Simplified Chinese.
 var answeredAt = regexp.MustCompile(
 	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$` +
 		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
@@ -188,8 +188,8 @@ func exampleID(n int) string {
 	return fmt.Sprint("bug", n-1)
 }
 
-// stopCode returns the current code of the declaration that a stop of a walk discusses. It returns nil if the
-// declaration is missing, as it may be in a student's workspace for a lab.
+// stopCode returns the current code of the declaration discussed at stop s of the walk w. It returns nil
+// if the declaration is missing, as it may be in a student's lab workspace.
 func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	d, err := w.Declaration(c.Project, s)
 	if err != nil {
@@ -198,7 +198,7 @@ func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	return declaredCode(p, d, s.Spans)
 }
 
-// declaredCode returns the code of a declaration, folded so that only the lines in the spans are visible. If the
+// declaredCode returns the code of the declaration d, with all lines outside of spans folded away. If the
 // spans no longer match the code, nothing is folded.
 func declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
 	c := newCode(p, d.File, d.Source, d.FirstLine)

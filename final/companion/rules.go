@@ -21,7 +21,7 @@ type rulePlace struct {
 	function    walk.Declaration
 }
 
-// A ruleCode is a rulePlace that has been prepared for a page in one language.
+// A ruleCode holds one rule of the Raft paper and the code that implements it, ready to be shown on a page.
 type ruleCode struct {
 	rulePlace
 	Says   string // the text of the rule
@@ -63,8 +63,8 @@ func findRules(project fs.FS) (places []rulePlace) {
 	return places
 }
 
-// around returns the range of lines to highlight for a Raft rule whose constant appears in lines[at]. That line says
-// little on its own, so the range also includes the condition before the line and the action after it.
+// around returns the range of lines to highlight for a Raft rule that is mentioned in lines[at]. That line
+// says little on its own, so the range also includes the condition before it and the action after it.
 func around(lines []string, at int) (first, last int) {
 	first, last = at, at
 	before := lines[at-1]
@@ -88,7 +88,7 @@ func around(lines []string, at int) (first, last int) {
 	return first, last
 }
 
-// ruleCodes returns the rules of the Raft paper, each with the code that implements it, in the language of a page.
+// ruleCodes returns the rules of the Raft paper in p's language, each with the code that implements it.
 func (c *companion) ruleCodes(p *page) (codes []ruleCode) {
 	for _, place := range c.rules() {
 		source := strings.ReplaceAll(place.Section, "d. ", inDissertation.In(p.In))

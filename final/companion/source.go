@@ -71,8 +71,8 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 	return whole
 }
 
-// reportsHop matches a call that reports a step of a request to a trace, and captures the name of the step's
-// hop.Step constant.
+// reportsHop matches a line of code that adds a step to a request's trace. It captures the name of the
+// step's hop.Step constant.
 var reportsHop = regexp.MustCompile(`At\w*\(.*\bhop\.([A-Z]\w+)`)
 
 // highlight converts Go source to one piece of HTML per line, with keywords in <b> and comments in <i>. It does not

@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// A bugRun is a scene played on code into which a bug has been planted, to show what goes wrong when the code omits
-// one of its rules. Planting a bug requires a compiler, so go generate records these runs in advance.
+// A bugRun is a run of a scene with a deliberate bug in the code, which shows what goes wrong when a rule
+// is left out. Planting the bug requires a compiler, so go generate records these runs in advance.
 type bugRun struct {
 	moment        // the step at which this run diverges from the correct run
 	With   string `json:"with"` // the name of the scene with the correct run
@@ -21,7 +21,7 @@ type bugRun struct {
 	Code   *code  `json:"-"`    // the function that contains the bug
 }
 
-// bugRuns returns a recorded run for each planted bug that the walk's cues (its links to the animation) refer to.
+// bugRuns returns a recorded run for each planted bug that appears in the walk's animation.
 func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 	all := []bugRun{}
 	seen := map[string]bool{}
@@ -53,8 +53,8 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 // are a subset of those of type Bug in labs/internal/bugs.
 type plantedBug struct{ ID, Package, File, Find, Replace string }
 
-// changedCode returns the function in which a bug is planted, as a diff. It returns nil if the text that the bug
-// replaces is not in the code, as may happen in a student's workspace for a lab.
+// changedCode returns a diff of the function that the planted bug with the given ID modifies. It returns
+// nil if the text that the bug replaces is missing, as it may be in a student's lab workspace.
 func (c *companion) changedCode(p *page, id string) *code {
 	bug := c.bugs()[id]
 	declared, _ := walk.Declarations(c.Project, path.Join(bug.Package, bug.File))

@@ -52,10 +52,12 @@ func signatureOf(request any) string {
 	return ""
 }
 
-// nextStore finds the cause of the revision after c.head (rule 3 in the package comment), and returns
-// the model store at that revision. It returns nil if it needs more information. After reporting a
-// violation, it builds the store from the events that the watch reported, so that one wrong response
-// does not make all later responses look wrong too. See [Checker.Advance] for openSince.
+// nextStore finds the cause of revision c.head+1 (rule 3 in the package comment), and returns the model
+// store at that revision. It returns nil if it needs more information. See [Checker.Advance] for the
+// meaning of openSince.
+//
+// If nextStore finds a violation, it builds the store from the revision's watch events instead, so that
+// one wrong response does not make all later responses look wrong too.
 func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	next := c.head + 1
 	claim, isClaimed := c.claims[next]
@@ -91,10 +93,10 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	return after
 }
 
-// findCause looks for the cause of the revision after c.head, which no client's write claims to have
-// created. It is given the revision's events and the time at which the revision was first seen. The
-// possible causes are the end of a lease, a write by the server itself, and a write that never got a
-// response. findCause returns the model store at that revision, or nil if no cause explains the events.
+// findCause looks for the cause of revision c.head+1 when no write claims to have created it. The arguments
+// are the revision's events and the time at which it was first seen. The cause may be the end of a lease,
+// a write by the server itself, or a write that never got a response. findCause returns the model store at
+// that revision, or nil if none of these explains the events.
 func (c *Checker) findCause(events []*mvccpb.Event, seen time.Duration) *model.Store {
 	first := events[0]
 	isServerKey := c.ServerPrefix != "" && strings.HasPrefix(string(first.Kv.Key), c.ServerPrefix)
@@ -141,8 +143,7 @@ func (c *Checker) takeUnanswered(e *mvccpb.Event, seen time.Duration) any {
 	return nil
 }
 
-// replay returns the model store at the revision after c.head. It builds that store by making the
-// changes that the events describe.
+// replay applies events to a copy of the model at revision c.head, and returns the copy.
 func (c *Checker) replay(events []*mvccpb.Event) *model.Store {
 	txn := &pb.TxnRequest{}
 	for _, e := range events {
@@ -161,8 +162,8 @@ func (c *Checker) replay(events []*mvccpb.Event) *model.Store {
 	return after
 }
 
-// produced reports whether the store after has exactly the given events at revision c.head+1. The
-// store is a candidate for the state of the model at that revision.
+// produced reports whether after, a candidate for the model at revision c.head+1, has exactly the given
+// events at that revision.
 func (c *Checker) produced(after *model.Store, events []*mvccpb.Event) bool {
 	return slices.EqualFunc(eventsAt(after, c.head+1, allKeys), events, sameEvent)
 }

@@ -11,10 +11,10 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// Never is later than any other time.
+// Never stands for a time that never comes. It is later than any other time.
 const Never time.Duration = math.MaxInt64
 
-// Config connects a Checker to its caller.
+// Config holds the settings and callbacks for a Checker.
 type Config struct {
 	// Compare reports whether an operation's response agrees with the model's response or error. It
 	// also returns the expected response, in the same form as Operation.Response.
@@ -91,8 +91,8 @@ func New(config Config) *Checker {
 	}
 }
 
-// Head returns the newest revision for which the checker knows the cause, such as the write that
-// created it.
+// Head returns the newest revision whose cause the checker has identified. The cause is usually a
+// client's write.
 func (c *Checker) Head() int64 { return c.head }
 
 // Store returns the model at Head. It holds the current keys but not their older versions. The
@@ -164,7 +164,7 @@ func (c *Checker) Advance(openSince time.Duration) []Violation {
 	return found
 }
 
-// extend advances head by one revision, and records next as the model store at that revision.
+// extend advances c.head by one revision, and saves next as the state of the model at the new revision.
 func (c *Checker) extend(next *model.Store) {
 	c.head++
 	c.stores[c.head] = next
@@ -205,10 +205,9 @@ func (c *Checker) keysAt(revision int64) *pb.RangeResponse {
 	return keys
 }
 
-// execute runs a request on a copy of the model at the given revision. It returns the copy, along with
-// the response or the error. The copy discards old versions of its keys before it runs the request, so
-// it stays small however long the history is. It still holds the events that the request causes, and
-// the previous values of their keys.
+// execute runs a request on a copy of the model at the given revision, and returns the copy along with
+// the response or error. To keep the copy small, execute first discards the old versions of its keys.
+// The events that the request causes, including their previous values, can still be read from the copy.
 func (c *Checker) execute(request any, at int64) (*model.Store, any, error) {
 	store := c.stores[at].Clone()
 	store.Forget()

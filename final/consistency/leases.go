@@ -23,8 +23,8 @@ func (c *Checker) lease(id int64) *lease {
 	return c.leases[id]
 }
 
-// Promise records that a grant or a renewal was acknowledged, so that the lease must live until the
-// given time.
+// Promise tells the checker that the cluster has granted or renewed the lease with the given ID. The lease
+// must then stay alive until the given time, unless it is revoked.
 func (c *Checker) Promise(id int64, until time.Duration) {
 	l := c.lease(id)
 	l.promised = max(l.promised, until)
@@ -34,8 +34,8 @@ func (c *Checker) Promise(id int64, until time.Duration) {
 // Promised returns the time until which a lease must live, or 0 if nothing was promised.
 func (c *Checker) Promised(id int64) time.Duration { return c.lease(id).promised }
 
-// Revoking records that a client sent a request to revoke a lease. From then on the lease may end,
-// whether or not the client gets a response.
+// Revoking tells the checker that a client has sent a request to revoke a lease. The lease may end at any
+// time after sent, whether or not the client gets a response.
 func (c *Checker) Revoking(id int64, sent time.Duration) {
 	l := c.lease(id)
 	l.revoked = min(l.revoked, sent)
@@ -66,8 +66,8 @@ func (c *Checker) verifyRevoked(op Operation, id, at int64) {
 	}
 }
 
-// leaseEndedBy returns the ID of the lease that was attached to the key that e deletes. The event must
-// belong to the revision after c.head. The result is 0 if e is a put, or if the key had no lease.
+// leaseEndedBy returns the lease ID of the key that e deletes, or 0 if e is a put or the key had no lease.
+// The event must belong to revision c.head+1.
 func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	if e.Type != mvccpb.Event_DELETE {
 		return 0
@@ -79,9 +79,9 @@ func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	return response.Kvs[0].Lease
 }
 
-// grantLeases creates in store the leases that a request's puts refer to, except for leases that have
-// already ended at the store's revision. Leases are created on demand because a grant does not create a
-// revision, so the checker cannot tell exactly where a grant belongs in the order of requests.
+// grantLeases creates the leases that the puts in request refer to, unless they have already ended by
+// store's revision. Leases are created on demand because granting one does not create a revision, so the
+// checker cannot tell exactly where the grant belongs in the order of requests.
 func (c *Checker) grantLeases(store *model.Store, request any) {
 	switch r := request.(type) {
 	case *pb.TxnRequest:

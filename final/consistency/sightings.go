@@ -13,8 +13,8 @@ type sighting struct {
 	witness  any
 }
 
-// See records that a client saw a revision at the given time. witness is the [Operation.Source] of the
-// operation whose response contained the revision, or nil.
+// See tells the checker that a client saw a revision at the given time. The witness is the
+// [Operation.Source] of the operation whose response contained the revision, or nil.
 func (c *Checker) See(revision int64, at time.Duration, witness any) {
 	if revision <= c.HighestAt(at) {
 		return

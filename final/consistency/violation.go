@@ -22,7 +22,7 @@ type Violation struct {
 	Args []any
 }
 
-// report completes a violation with its message, and keeps it for Advance to return.
+// report fills in v's message from text and args, and adds v to the violations that Advance will return.
 func (c *Checker) report(v Violation, text lang.Text, args ...any) {
 	v.Text = text
 	for _, arg := range args {
@@ -31,7 +31,8 @@ func (c *Checker) report(v Violation, text lang.Text, args ...any) {
 	c.found = append(c.found, v)
 }
 
-// blame returns a Violation that says that op broke the given rule. See [Violation] for witness.
+// blame returns a Violation stating that op broke the given rule. The witness is the Source of another
+// operation that proves it, or nil.
 func (op Operation) blame(rule string, witness any) Violation {
 	return Violation{Rule: rule, Revision: op.Revision, Source: op.Source, Witness: witness}
 }

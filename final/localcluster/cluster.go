@@ -142,8 +142,8 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	return m, nil
 }
 
-// listen chooses the address of member i's client port, and opens the listener for the proxy through which
-// the other members reach it.
+// listen chooses the client address of member i, and opens the listener for its proxy. The other members
+// reach member i through that proxy.
 func (c *Cluster) listen(i int) (client string, peer net.Listener, err error) {
 	port := c.cfg.BasePort + 100*i
 	switch {
@@ -193,7 +193,7 @@ func (c *Cluster) setID(m *Member, id ids.ID) {
 	c.byID[id] = m.Name
 }
 
-// ID returns a member's ID. Unlike reading m.ID, it is safe while Join may be changing the ID.
+// ID returns m's ID. Unlike reading m.ID directly, calling ID is safe during a concurrent call to Join.
 func (c *Cluster) ID(m *Member) ids.ID {
 	c.mu.Lock()
 	defer c.mu.Unlock()

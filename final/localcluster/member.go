@@ -122,8 +122,8 @@ func (m *Member) Stop() {
 // the process has written to its files, even without an fsync.
 func (m *Member) Kill() { m.end(Killed, (*testenv.Process).Kill) }
 
-// Pause suspends the process until Resume is called, much as migrating a virtual machine would. Its
-// connections stay open, and the process is not notified.
+// Pause suspends the process until Resume is called, as can happen while a virtual machine is being
+// migrated. The process is not notified, and its connections stay open.
 func (m *Member) Pause() error { return m.signal((*testenv.Process).Pause) }
 
 // Resume continues a process that was suspended by Pause.
@@ -138,7 +138,8 @@ func (m *Member) signal(how func(*testenv.Process) error) error {
 	return how(m.process)
 }
 
-// end terminates the process by calling the function how, and sets the member's state to the given one.
+// end sets the member's state and calls how to terminate the process. If the member is no longer running,
+// end just waits for the process to exit.
 func (m *Member) end(state State, how func(*testenv.Process)) {
 	m.mu.Lock()
 	process := m.process
@@ -241,8 +242,8 @@ type Status struct {
 	Commit uint64 // the commit index
 }
 
-// Status returns the member's status. It works even if the cluster has no majority. It reads /debug/vars
-// because the Status call of the v3 API requires a user once authentication is enabled.
+// Status returns the member's Raft status, even if the cluster has no majority. It reads /debug/vars
+// because the v3 API's Status method requires credentials once authentication is enabled.
 func (m *Member) Status(ctx context.Context) (Status, error) {
 	body, err := m.get(ctx, "/debug/vars")
 	if err != nil {

@@ -239,8 +239,8 @@ func (l *links) change(f func()) {
 	l.changed = make(chan struct{})
 }
 
-// pass waits until data may flow in the given direction, and returns true. It returns false if the channel
-// gone is closed first.
+// pass waits until data may flow in the given direction, and returns true. It returns false if gone is
+// closed first.
 func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	for {
 		l.mu.Lock()
@@ -261,9 +261,9 @@ func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	}
 }
 
-// delay returns a reader that yields the same bytes as the given reader, half a round trip later. It keeps
-// reading while earlier bytes are being delayed, so it adds latency without limiting the throughput. Its
-// goroutines exit when the given reader returns an error.
+// delay wraps a reader so that each byte arrives half a round trip late. The wrapper keeps reading while
+// earlier bytes are being delayed, so it adds latency without limiting throughput. Its goroutines exit
+// when the underlying reader returns an error.
 func (l *links) delay(from io.Reader) io.ReadCloser {
 	if l.roundTrip == 0 {
 		return io.NopCloser(from)

@@ -21,8 +21,8 @@ type Files struct {
 	FS  fileutil.FS
 	Dir string
 
-	// If MaxBytes is not 0, a write or a truncation fails if it would leave a hole that makes the total
-	// length of the files exceed MaxBytes. The disk itself would allow that, because holes take up no space.
+	// MaxBytes, if not 0, limits the size of sparse files, whose holes take up no space on the disk. An
+	// operation fails if it would create a hole that brings the total length of the files above MaxBytes.
 	MaxBytes int64
 
 	// Holes is the number of bytes by which the files have grown without data being written. The
@@ -145,7 +145,7 @@ func (f *Files) execute(op FileOp) error {
 	})
 }
 
-// withFile opens a file, creating it if necessary, and passes the file and its size to the function use.
+// withFile opens the named file, creating it if necessary, and calls use with the file and its size.
 func (f *Files) withFile(name string, use func(file fileutil.File, size int64) error) error {
 	file, err := f.FS.OpenFile(filepath.Join(f.Dir, name), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -47,8 +47,8 @@ func ResponseOf(message any, err error) Response {
 	return out
 }
 
-// Changes returns the events for a watch request, from watch.Revision to the store's revision. It
-// reports false if some of those events may have been compacted.
+// Changes returns the events that a watch request must receive, from watch.Revision up to the store's
+// current revision. If some of those events may have been compacted, ok is false.
 func Changes(s *model.Store, watch Request) (events []KV, ok bool) {
 	all, _, err := s.Events(model.Watcher{Request: watch.Watch(), Next: watch.Revision})
 	return EventsOf(all), err == nil
@@ -78,7 +78,7 @@ func (kv KV) Event() *mvccpb.Event {
 	return e
 }
 
-// Watch returns a request in etcd's API that watches the keys of r. It does not set the start revision.
+// Watch returns an etcd watch request for the same keys as r. It does not set the start revision.
 func (r Request) Watch() *pb.WatchCreateRequest {
 	return &pb.WatchCreateRequest{Key: []byte(r.Key), RangeEnd: []byte(r.End)}
 }
@@ -164,7 +164,7 @@ func (c Compare) message() *pb.Compare {
 	return m
 }
 
-// responseOf translates everything in a response from etcd's API except for its header.
+// responseOf translates a response from etcd's API to the node protocol, ignoring the response's header.
 func responseOf(message any) (r Response) {
 	switch m := message.(type) {
 	case *pb.PutResponse:

@@ -174,7 +174,8 @@ func (p *Process) readLine(byteLimit int) (line []byte, _ *Mistake) {
 	}
 }
 
-// explainEOF returns the reason why the node's output has ended, given its unfinished last line.
+// explainEOF returns a Mistake that explains why the node's output has ended. partial is the unfinished
+// last line of that output, if any.
 func (p *Process) explainEOF(partial []byte) *Mistake {
 	timedOut := p.timedOut.Load()
 	if !timedOut {

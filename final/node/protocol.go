@@ -11,7 +11,7 @@ import (
 // methods act by calling Send, Respond and Disk. Use package log for debugging output, because standard
 // output belongs to the protocol. PROTOCOL.md explains all the fields of the types in this file.
 type Node interface {
-	// Tick reports that a unit of time has passed.
+	// Tick tells the node that a unit of time has passed.
 	Tick()
 
 	// Message delivers a message from another node.
@@ -20,10 +20,10 @@ type Node interface {
 	// Request delivers a request from a client. The node may respond to it now or later.
 	Request(r Request)
 
-	// Cancel reports that the client is no longer waiting for the request with this ID.
+	// Cancel tells the node that the client is no longer waiting for the request with this ID.
 	Cancel(id int)
 
-	// Synced reports that the sync with this ID has completed.
+	// Synced tells the node that the sync with this ID has completed.
 	Synced(id int)
 
 	// Status is called after every event. In stage 1 of the course, it may return the zero Status.

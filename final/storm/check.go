@@ -95,10 +95,9 @@ func (c *checker) check(round recorded) []Violation {
 	return c.found
 }
 
-// addOperation passes one request and its response to package consistency. It must be called in the
-// order in which the requests were sent. That way, every response that arrived before this request was
-// sent has already been added, and HighestAt can tell the oldest revision at which the request may have
-// executed.
+// addOperation passes one request and its response to package consistency. Operations must be added in
+// the order in which they were sent, so that the checker already has every response that arrived before
+// op was sent. Those responses determine the oldest revision at which op may have executed.
 func (c *checker) addOperation(op *operation) {
 	revision := revisionOf(op.response)
 	if revoke, ok := op.request.(*pb.LeaseRevokeRequest); ok {
@@ -146,9 +145,9 @@ func hasChanged(response any) bool {
 	return false
 }
 
-// addWatch passes the responses of one watch to package consistency. Each response must continue exactly
-// where the previous one left off, so addWatch works out which revisions each one has to cover.
-// compacted is the highest revision at which the storm has requested a compaction.
+// addWatch passes the responses of one watch to package consistency, along with the range of revisions
+// that each must cover. A response must continue exactly where the previous one left off. The compacted
+// argument is the highest revision at which the storm has requested a compaction.
 func (c *checker) addWatch(w *watch, compacted int64) {
 	next := w.request.StartRevision // the first revision that the watch has not covered yet
 	for _, response := range w.responses {

@@ -29,9 +29,9 @@ const (
 // keysBegin and keysEnd delimit the range that contains all keys returned by client.key.
 var keysBegin, keysEnd = []byte("key/"), []byte("key0")
 
-// kinds describes the kinds of clients, by name. Reads are sent by separate clients, so that a member
-// still receives reads while all the clients that write to it are blocked. A stale read is most likely
-// at such times.
+// kinds describes each kind of client, by name. Readers and writers are separate clients, so that a
+// member keeps receiving reads even when all of its writers are blocked. That is when a stale read is
+// most likely.
 var kinds = map[string]struct {
 	act       func(*client, context.Context) // called in a loop
 	perMember int                            // the number of such clients for each member
@@ -223,8 +223,8 @@ func (c *client) get(ctx context.Context) {
 	}
 }
 
-// pastRevision returns a revision for a read or a watch of the past. It chooses either a random recent
-// revision or the exact revision of a recent compaction, where a store is most likely to be wrong.
+// pastRevision returns a past revision to read at or to watch from. It is either a random recent
+// revision or the exact revision of a recent compaction, a boundary that a store can easily get wrong.
 func (c *client) pastRevision() int64 {
 	compacted, head := c.history.revisions()
 	if c.oneIn(2) && compacted > max(0, head-3000) {
@@ -306,10 +306,9 @@ type nodeV2 struct {
 	ModifiedIndex uint64
 }
 
-// v2 sets a single key in the v2 store, or reads it with a quorum read. The model does not cover the v2
-// API, so the client checks the response itself. The version in the response must be newer than any
-// version that a client had seen before the request was sent, except that a read may return the last
-// seen version again.
+// v2 either sets a key through the v2 API, or reads that key with a quorum read. The checker's model does
+// not cover v2, so the client checks the response itself. A write must return a newer version of the key
+// than the last one seen before the request was sent. A read must return that version or a newer one.
 func (c *client) v2(ctx context.Context) {
 	sleep(ctx, c.upTo(20*time.Millisecond))
 	method := http.MethodPut
@@ -332,7 +331,8 @@ func (c *client) v2(ctx context.Context) {
 	c.lastV2.CompareAndSwap(before, &got) // if another client stored a version first, that version is good enough
 }
 
-// sendV2 reads or sets the v2 key, and returns the key's version. It reports false if the request fails.
+// sendV2 reads or sets the key that the v2 clients share, depending on the HTTP method, and returns the
+// key's version. If the request fails, ok is false.
 func (c *client) sendV2(ctx context.Context, method string) (_ nodeV2, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -129,8 +129,8 @@ func (s *storm) leader(ctx context.Context) *member {
 	return nil
 }
 
-// hold waits for the duration of the fault. It returns the result for [Fault.Do], which consists of the
-// affected members followed by that duration.
+// hold waits for the duration of the fault. It then returns the description that [Fault.Do] needs,
+// which names the affected members and the duration, as in "m1 2.5s".
 func (in *Injection) hold(ctx context.Context, affected string) (string, error) {
 	sleep(ctx, in.duration)
 	return fmt.Sprintf("%s %.1fs", affected, in.duration.Seconds()), nil
@@ -236,9 +236,8 @@ func slowDisk(ctx context.Context, in *Injection) (string, error) {
 	return description, nil
 }
 
-// compact repeatedly compacts the store at a revision just below the newest one. It never compacts beyond
-// the last revision that the history has recorded, because the checker would then have no way to learn
-// the events of the revisions in between.
+// compact repeatedly compacts the store at a recent revision. It never compacts beyond the last revision
+// in the storm's history, because that would discard events that the checker still needs.
 func compact(ctx context.Context, in *Injection) (description string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
@@ -334,7 +333,7 @@ func emptyDisk(ctx context.Context, in *Injection) (string, error) {
 	return replace(ctx, in)
 }
 
-// replace removes a member from the cluster, and adds a new member without data at the same address.
+// replace removes a member from the cluster, and adds a new, empty member at the same address.
 func replace(ctx context.Context, in *Injection) (string, error) {
 	if len(in.members) < 3 {
 		return "", nil

@@ -31,7 +31,7 @@ type change struct {
 	seen   time.Duration
 }
 
-// A watch holds the request for one watch, and all the responses that it received.
+// A watch holds the request that created one watch, and all the responses to that request.
 type watch struct {
 	member    string
 	request   *pb.WatchCreateRequest
@@ -92,9 +92,9 @@ func (h *history) revisions() (compacted, head int64) {
 	return h.compacted, h.head
 }
 
-// addEvents records one response from a member's watch of all keys. Every member reports every revision,
-// but only the first report of a revision is added to h.changes. The checker later compares the other
-// reports with the model, as it does the responses of any other watch.
+// addEvents records the events of one response from a member's watch of all keys. Every member sends the
+// events of every revision, but only the first copy to arrive is added to h.changes. The checker later
+// compares the other copies with the model, like the responses of any other watch.
 func (h *history) addEvents(member string, events []*mvccpb.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -115,8 +115,8 @@ func (h *history) addEvents(member string, events []*mvccpb.Event) {
 	}
 }
 
-// checkWatched returns an error unless a member's watch of all keys has reached the given revision, and
-// every revision up to there has been recorded as a change.
+// checkWatched returns an error unless the member's watch of all keys has reached the given revision, and
+// the history holds the events of every revision up to that one.
 func (h *history) checkWatched(member string, revision int64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -56,9 +56,9 @@ func (v Violation) Draw(w io.Writer) error {
 	return porcupine.Visualize(model, info, w)
 }
 
-// around chooses the operations to draw for a violation. The operation with the wrong response comes first,
-// then the operation that proves it wrong, and then the linearizable operations whose revisions are close
-// to the revision of the violation.
+// around chooses which operations to draw for the violation v. The operation with the wrong
+// response comes first, then the one that proves it wrong, and then the linearizable operations whose
+// revisions are close to v's.
 func around(v Violation, all []*operation) []*operation {
 	const maxOperations, maxDistance = 24, 3
 
@@ -116,8 +116,9 @@ func show(arg any) any {
 	return arg
 }
 
-// summarize lists the keys and revisions of the first and last few events. A short list is also shown
-// in full, because the expected and the actual events may differ only in a value or a version.
+// summarize describes a list of events by the keys and revisions of the first few and the last few. It
+// also includes a short list in full, because the expected and actual events may differ only in a value
+// or a version.
 func summarize(events []*mvccpb.Event) string {
 	var words []string
 	for _, e := range events {

@@ -49,8 +49,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// Flags are the etcd flags that the members should run with. They shorten elections and make snapshots
-// more frequent, so that a storm sees more of both.
+// Flags are the etcd flags that the members should run with. They make elections faster and snapshots
+// more frequent, so that more of both happen during a storm.
 var Flags = []string{"--heartbeat-interval=50", "--election-timeout=500", "--snapshot-count=1000"}
 
 // recoveryTimeout is how long a cluster may take for each step of its recovery. It is generous, so that
@@ -222,9 +222,9 @@ func (s *storm) runRound(ctx context.Context, number int) (faults []string, err 
 	return faults, errors.Join(err, s.awaitRecovery(ctx))
 }
 
-// awaitRecovery waits until all members work again and agree with each other. If they do not, it records
-// a violation and returns an error. The exception is a mismatch between the members' hashes, which is
-// recorded as a violation but is not an error.
+// awaitRecovery waits until all members are working again and agree with each other. If a member fails to
+// recover, it records a violation and returns an error. If the members' hashes differ, it records a
+// violation but does not return an error.
 func (s *storm) awaitRecovery(ctx context.Context) error {
 	var revision int64 // the revision of the last put below
 
@@ -291,8 +291,7 @@ func (s *storm) compareHashes(ctx context.Context, revision int64) error {
 	return nil
 }
 
-// A permanent wraps an error that will not go away. The function [eventually] does not retry after such
-// an error.
+// A permanent wraps an error to tell [eventually] that retrying will not help.
 type permanent struct{ error }
 
 // eventually calls try until it succeeds or returns a permanent error. It gives up with the last error

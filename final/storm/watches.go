@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// watchAllKeys keeps a watch of all keys open at each member, until stop is called. These watches tell
-// the storm about every change, including the writes whose clients never got a response.
+// watchAllKeys watches all keys on every member until stop is called. These watches see every change,
+// including the writes whose clients never got a response.
 func (s *storm) watchAllKeys(ctx context.Context) (stop func()) {
 	h := s.history
 	var all []func(context.Context)

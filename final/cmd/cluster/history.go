@@ -85,9 +85,9 @@ func roleOf(a memberStatus) string {
 
 func (m member) responds() bool { return m.Role != down && m.Role != silent }
 
-// holders returns the names of the members that are known to have the log entry with the given index and term.
-// The entry must be committed, because holders assumes that a member has the entry if its commit index is at
-// least index. If index is 0, holders returns nil.
+// holders returns the names of the members that are known to have the log entry with the given index and
+// term, or nil if index is 0. The entry must be committed, because holders assumes that any member whose
+// commit index has reached index has the entry.
 func (m moment) holders(index, term uint64) (names []string) {
 	if index == 0 {
 		return nil
@@ -218,8 +218,8 @@ func (h *history) read(now time.Time) []moment {
 	return h.moments
 }
 
-// isWanted reports whether a web page is currently reading the history. While no page is, the members are asked
-// only for their status, and not for their logs and keys.
+// isWanted reports whether a web page has read the history recently. If not, the caller can skip asking
+// the members for their logs and keys.
 func (h *history) isWanted(now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -23,7 +23,7 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// These are the URL paths at which a member exposes its internals; see the function [inside].
+// These are the URL paths at which a member exposes its internals; see [inside].
 const (
 	statePath = etcdhttp.InsidePath + "state"
 	trailPath = etcdhttp.InsidePath + "trace"
@@ -45,9 +45,9 @@ const (
 	trailHops = 10_000
 )
 
-// trailHandler returns a handler that streams this member's hops, as one line of JSON each. A hop is one step
-// that a request takes through the server, and contains no keys or values. The stream continues until the client
-// disconnects or until trailTime or trailHops is reached.
+// trailHandler returns a handler that streams this member's hops as JSON, one per line. A hop is one step
+// that a request takes through the server, and contains no keys or values. The stream ends when the client
+// disconnects, when trailTime has passed, or when trailHops hops have been sent.
 func trailHandler(r *trail.Recorder) http.Handler {
 	return etcdhttp.OnlyGET(func(w http.ResponseWriter, request *http.Request) {
 		hops, end, ok := r.Open(trailHops)
@@ -150,8 +150,8 @@ func (r *insideReader) read(ctx context.Context) state {
 
 const maxEntries = 40
 
-// lastEntries summarizes the entries at the end of the log. It reuses the summaries in known, and decodes only
-// the remaining entries.
+// lastEntries summarizes the last maxEntries entries of the log. If known already has the summary of an
+// entry, lastEntries reuses it instead of decoding the entry again.
 func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 	first, _ := storage.FirstIndex()
 	last, _ := storage.LastIndex()

@@ -69,8 +69,8 @@ func withTTLs(ctx context.Context, s *etcdserver.EtcdServer, keys []key) []key {
 	return keys
 }
 
-// newKeyspace returns the recent history of the keys that the given log entries wrote. If there are fewer than
-// maxKeys such keys, it fills up the result with the first keys in the store.
+// newKeyspace returns the recent history of the keys written by the given log entries. If there are fewer
+// than maxKeys such keys, it adds keys from the beginning of the store to make up the difference.
 func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace {
 	// A read of the newest revision cannot fail.
 	first, _ := store.Range(interval.All(), mvcc.RangeOptions{Limit: maxKeys, KeysOnly: true})

@@ -27,11 +27,11 @@ type request struct {
 	kind, key, value string
 }
 
-// argumentCounts is the number of words that must follow each kind of request.
+// argumentCounts maps each kind of request to the number of arguments that it takes.
 var argumentCounts = map[string]int{"put": 2, "get": 1, "del": 1, "watch": 1, "lease": 0}
 
-// parseRequest parses a line such as "put a 1". It never fills in a missing word or ignores an extra one, because
-// that could change a key in a way that the user did not ask for. Its error is a message in the given language.
+// parseRequest parses a line such as "put a 1". It rejects a line with too few or too many words, because
+// guessing could change a key in a way that the user did not intend. Errors are in the given language.
 func parseRequest(line string, in lang.Language) (request, error) {
 	kind, rest, _ := strings.Cut(line, " ")
 	count, ok := argumentCounts[kind]

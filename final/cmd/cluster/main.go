@@ -160,10 +160,11 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	})
 }
 
-// withCluster starts a cluster, waits until it is healthy, and serves the web page that shows it. The function
-// web creates the handler for that page's API. withCluster then calls the function use with the page's URL, and
-// shuts everything down when that call returns. Changes in the cluster, such as a new leader, are printed on
-// the screen news, and all other output is printed on the screen s.
+// withCluster starts a cluster, waits until it is healthy, and serves a web page that shows it. It then
+// calls use with the cluster and the page's URL, and shuts everything down when use returns.
+//
+// The web argument creates the handler for the page's API. Changes in the cluster, such as a new leader,
+// are printed to news, and all other output goes to s.
 func withCluster(ctx context.Context, o options, s, news *screen,
 	web func(*localcluster.Cluster, *history) http.Handler,
 	use func(c *localcluster.Cluster, page string, hasSources bool),
@@ -222,7 +223,7 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	}
 }
 
-// startCluster starts the members. The returned function clean removes their directory if it is temporary.
+// startCluster starts a cluster. Calling clean removes the cluster's data directory, if it is temporary.
 func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), err error) {
 	self, err := os.Executable()
 	if err != nil {

@@ -71,8 +71,8 @@ func nodeCommand(program string) *exec.Cmd {
 	return cmd
 }
 
-// insideNode reports the internal state of a student's node, at the URL path statePath. Only the node knows what
-// its log entries contain, so the report is limited to the node's status and the result of a serializable read.
+// insideNode is the HTTP handler for statePath on a member that runs a student's node. Only the node knows
+// what its log entries contain, so the response holds just the node's status and a few of its keys.
 func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 	status := s.NodeStatus()
 	entries := []entry{}

@@ -13,9 +13,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A screen prints the command's output, and keeps the members' recent log lines. In an interactive terminal
-// it keeps a prompt with a hint about the commands on the last line, and prints everything else above that.
-// A screen is safe for concurrent use.
+// A screen prints the command's output, and remembers the members' recent log lines. In an interactive
+// terminal, it reserves the last line for a prompt that lists a few commands, and prints everything else
+// above that line. A screen is safe for concurrent use.
 type screen struct {
 	out   io.Writer
 	in    lang.Language
@@ -92,8 +92,8 @@ func (s *screen) allLogs() (text []byte) {
 	return text
 }
 
-// sayEnded reports that a member has exited on its own. The reason is usually at the end of the member's log,
-// so sayEnded prints the last few lines too, unless they have already been printed because of the -v flag.
+// sayEnded tells the user that a member has exited on its own. The reason is usually at the end of the
+// member's log, so sayEnded also prints its last few lines, unless the -v flag has already shown them.
 func (s *screen) sayEnded(name string) {
 	s.say(endedItself, name)
 	if !s.logs {

@@ -77,8 +77,7 @@ func trouble(m moment, one member, in lang.Language) string {
 	return fmt.Sprintf(isCut.In(in), one.Name)
 }
 
-// These are the parts of a [sentence]. A part that follows another part starts with a space in English, but not in
-// Chinese.
+// These texts are the parts of a [sentence]. In English, those that follow another part begin with a space.
 var (
 	leads      = lang.Text{EN: "%s leads term %d.", ZH: "%s是任期%d的Leader。"}
 	noneLeads  = lang.Text{EN: "There is no leader.", ZH: "現在沒有Leader。"}

@@ -89,7 +89,8 @@ func repeatCommand(args []string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
-// notForNodes lists the storm's faults and clients that need features that a student's node does not have.
+// notForNodes lists the faults and clients that a storm cannot use with a student's node, because the node
+// lacks the features they need.
 var notForNodes = []string{"v2", "defrag", "transfer", "replace", "empty-disk"}
 
 // parseStorm parses the flags of the storm command.

@@ -105,9 +105,9 @@ func (c *collector) add(hops ...hop.Hop) {
 // a response header in time. There is no timeout for the body, which streams until its context is canceled.
 var traceClient = http.Client{Transport: &http.Transport{ResponseHeaderTimeout: statusTimeout, DisableKeepAlives: true}}
 
-// listenToAll starts collecting hops (the steps of requests) from every member that is running and connected.
-// target is a member that reports its hops, preferably the leader, or nil if there is no such member. untraced
-// lists the members that failed to report theirs.
+// listenToAll starts collecting traces from every member that is running and connected. It returns as
+// target one of the members being traced, preferably the leader, or nil if there are none. It also returns
+// the names of the members that could not be traced.
 func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster, reading *sync.WaitGroup,
 ) (target *localcluster.Member, untraced []string) {
 	leader, _ := connectedLeader(ctx, cluster)
@@ -124,8 +124,8 @@ func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Clust
 	return target, untraced
 }
 
-// listen collects a member's hops (the steps of requests) in the background until ctx is canceled. When listen
-// returns without an error, the member has already begun to record hops.
+// listen collects a member's trace in the background until ctx is canceled. If it returns nil, the member
+// has already started tracing.
 func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading *sync.WaitGroup) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
 	if err != nil {

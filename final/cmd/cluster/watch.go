@@ -66,9 +66,8 @@ func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 	return responses
 }
 
-// connected returns a copy of the statuses, with the Raft status of each partitioned member cleared. Those
-// statuses would be misleading, because a leader and its followers notice a partition only after an election
-// timeout.
+// connected returns a copy of all in which the Raft status of each partitioned member is cleared. Such a
+// member's status can be misleading, because Raft notices a partition only after an election timeout.
 func connected(all []memberStatus) []memberStatus {
 	all = slices.Clone(all)
 	for i, a := range all {
@@ -98,7 +97,7 @@ func newChanges(s *screen) *changes {
 	return &changes{screen: s, ended: map[string]bool{}, silent: map[string]bool{}, pids: map[string]int{}}
 }
 
-// update processes one poll of all members.
+// update announces any changes since the last poll, given the members' responses to the current one.
 func (c *changes) update(responses []memberStatus, now time.Time) {
 	leader, term := leaderOf(responses)
 	switch {

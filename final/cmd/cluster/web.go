@@ -16,9 +16,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// servePages starts serving the companion web site, and returns its URL. The handler members is served as part
-// of that site, which protects it from requests by other web sites. If the default port is taken, servePages uses
-// any free port.
+// servePages starts serving the companion web site, and returns its URL. It mounts the members handler
+// within the site, where it is protected against requests from other web sites. If the default port is
+// taken, servePages uses any free port.
 func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {

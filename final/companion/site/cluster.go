@@ -64,7 +64,7 @@ type recorder struct {
 	err     error
 }
 
-// keep records err, unless there has been an error already.
+// keep saves err in r.err, unless r.err already holds an error.
 func (r *recorder) keep(err error) { r.err = cmp.Or(r.err, err) }
 
 // A view describes the cluster at one point in time. It is a subset of the type of the same name in final/cmd/cluster,
@@ -75,7 +75,8 @@ type view struct {
 	Members []struct{ Commit uint64 }
 }
 
-// play writes a few keys, kills the leader, writes again, and restarts the old leader.
+// play runs the scenario to be recorded. It writes a few keys, kills the leader, writes again, and
+// restarts the old leader.
 func (r *recorder) play() {
 	for _, request := range []string{
 		"put /config/color blue",

@@ -181,8 +181,8 @@ func FileOf(address *url.URL) string {
 // or code listings, because quotation marks are escaped there.
 var link = regexp.MustCompile(` (href|src)="([^"#?:][^":]*)"`)
 
-// relink rewrites the links in a page that was served at address and will be saved as file. Each link becomes a
-// relative path from that file to the file in which the link's target is saved.
+// relink rewrites the links in page as relative paths between the files of the static site. The page was
+// served at address, and will be saved as file.
 func relink(page []byte, address *url.URL, file string) []byte {
 	return link.ReplaceAllFunc(page, func(attribute []byte) []byte {
 		name, value, _ := strings.Cut(string(attribute), "=")

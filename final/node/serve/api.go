@@ -89,7 +89,8 @@ func (s *Server) header(revision int64) *pb.ResponseHeader {
 // so that a caller can translate a whole request and check err only once.
 type translator struct{ err error }
 
-// rejectIf records that the request uses an unsupported feature, if the condition is true.
+// rejectIf sets t.err to an error saying that feature is unsupported, if condition is true. It does not
+// overwrite an earlier error.
 func (t *translator) rejectIf(condition bool, feature string) {
 	if condition && t.err == nil {
 		t.err = unsupported(feature)
@@ -103,7 +104,7 @@ func (t *translator) text(bytes []byte) string {
 	return string(bytes)
 }
 
-// request translates a put, a delete, a range or a transaction.
+// request translates a put, delete, range or transaction request from etcd's API to the node's protocol.
 func (t *translator) request(message any) (r node.Request) {
 	if err := model.Check(message); err != nil && t.err == nil {
 		t.err = status.Error(codes.InvalidArgument, err.Error())
@@ -175,7 +176,7 @@ func (t *translator) compares(compares []*pb.Compare) (all []node.Compare) {
 	return all
 }
 
-// operations translates one branch of a transaction.
+// operations translates the success or failure branch of a transaction to the node's protocol.
 func (t *translator) operations(ops []*pb.RequestOp) (all []node.Request) {
 	for _, op := range ops {
 		var r node.Request

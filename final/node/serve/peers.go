@@ -12,9 +12,9 @@ import (
 	"insideetcd/final/node"
 )
 
-// fromHeader is the HTTP header that identifies the member that sent a request, as it does in etcd. The
-// proxies of package localcluster use it to tell which two members a connection links. Requiring the header
-// also keeps web pages out, because a browser does not send a custom header to another site without that
+// fromHeader is the HTTP header in which a member identifies itself to a peer, as in etcd. The proxies in
+// package localcluster read it to learn which member opened a connection. Requiring it also blocks
+// requests from web pages, because a browser cannot send a custom header to another site without that
 // site's consent.
 const fromHeader = "X-Server-From"
 

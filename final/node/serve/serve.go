@@ -170,10 +170,10 @@ func newServer(cfg Config) *Server {
 	return s
 }
 
-// member returns the member that the nodes know by the given number.
+// member returns the member whose node has the given ID. Node IDs start at 1.
 func (s *Server) member(id int) Member { return s.Members[id-1] }
 
-// startEvent returns the first event for a node that has the given files.
+// startEvent returns the event that starts the node. It carries the node's settings and the given files.
 func (s *Server) startEvent(files map[string][]byte) *node.Start {
 	start := &node.Start{
 		Protocol:        node.Version,
@@ -330,7 +330,7 @@ func (s *Server) Ask(ctx context.Context, r node.Request) (node.Response, error)
 
 // do has the cluster execute a request. It sends the request to this member's node, and forwards it to the
 // leader if the node answers that it is not the leader. It retries until it gets a result or runs out of
-// time. Its errors can be returned to a gRPC client as they are.
+// time. Any error that it returns is a gRPC error, ready to be sent to the client.
 func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second+2*s.electionTimeout())
 	defer cancel()

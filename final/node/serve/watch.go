@@ -75,7 +75,8 @@ func (s *watchStream) cancel(id int64) {
 	}
 }
 
-// reportProgress sends the revision up to which all watches on the stream have received their events.
+// reportProgress sends the client a progress notification. Its revision is the highest one that every
+// watch on the stream has reached.
 func (s *watchStream) reportProgress() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -124,8 +125,8 @@ func (s *watchStream) create(ctx context.Context, w *watch) {
 	}
 }
 
-// follow relays the node's responses for the watch w to the client, until the watch is canceled. It begins
-// with the response first, which the caller has already received.
+// follow relays the node's responses for w to the client until the watch is canceled. It starts with
+// first, the response that the caller has already taken from the channel.
 func (s *watchStream) follow(ctx context.Context, w *watch, first node.Response, responses <-chan node.Response) {
 	s.relay(ctx, w, first)
 	for {
