@@ -32,7 +32,8 @@ type Changer struct {
 }
 
 // Simple applies changes that add or remove at most one voter in total. Such changes need no joint
-// configuration, because if two sets differ by only one voter, their majorities always overlap.
+// configuration, because if the old and new sets of voters differ by only one voter, their majorities
+// always overlap.
 func (c Changer) Simple(ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.ProgressMap, error) {
 	if c.Tracker.Joint() {
 		return refuse(errors.New("a simple change must wait until the joint configuration has ended"))
@@ -218,7 +219,7 @@ func add(set *map[uint64]struct{}, id uint64) {
 	(*set)[id] = struct{}{}
 }
 
-// finish validates the draft and returns the result.
+// finish validates the draft, and returns its configuration and the progress of its members.
 func (d *draft) finish() (tracker.Config, tracker.ProgressMap, error) {
 	if err := check(d.config, d.progress); err != nil {
 		return refuse(err)

@@ -61,16 +61,16 @@ func (c *cluster) elect() *raftexample.Server {
 	return first
 }
 
-// catchUp waits until member id has applied as many entries as the other member. Reads are correct without
-// this wait. It is there to keep the output repeatable when a bug has been planted in the read path.
+// catchUp waits until the first member has applied as many entries as the second. A correct read does not
+// need this wait, but it keeps the scene's output repeatable when a bug has been planted in the read path.
 func (c *cluster) catchUp(id, other uint64) {
 	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// statusOf returns a member's status. A member does not respond while it is handling a Ready, so statusOf
-// also has the effect of waiting until the current Ready has been handled.
+// statusOf returns a member's status. A member cannot respond while it is handling a Ready, so scenes also
+// call statusOf to wait until the current Ready has been handled.
 func statusOf(member *raftexample.Server) raftexample.Status {
 	return scene.Get(member.Status(background))
 }

@@ -59,8 +59,8 @@ func playConfig(s lang.Story) error {
 	return expect(dropped > 0, "the log of a leader without a majority is limited")
 }
 
-// refusal starts a node with a Config that the edit function has modified. It returns the value that the node
-// panics with, or nil if the node accepts the Config.
+// refusal applies edit to a valid Config, and creates a node from the result. It returns the value that raft
+// panics with, or nil if raft accepts the Config.
 func refusal(edit func(*raft.Config)) (reason any) {
 	defer func() { reason = recover() }()
 	c := config(diskOfThree())

@@ -67,8 +67,8 @@ func playHTTP(s lang.Story) error {
 	return expect(status != http.StatusOK, "no GET returns an overwritten value")
 }
 
-// serve passes r to the HTTP handler of member id. The members' clocks never tick, so serve simulates a timeout
-// by canceling the request as soon as the network has lost the corresponding raft message.
+// serve passes r to the HTTP handler of member id, and returns the response. Requests never time out on their
+// own, because the members' clocks never tick. Instead, serve cancels r if the network loses its raft message.
 func (c *cluster) serve(id uint64, r *http.Request) *httptest.ResponseRecorder {
 	ctx, giveUp := context.WithCancel(background)
 	var watcher sync.WaitGroup

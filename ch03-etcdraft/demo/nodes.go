@@ -25,8 +25,8 @@ func config(disk *raft.MemoryStorage) *raft.Config {
 	}
 }
 
-// diskOfThree returns the storage of a node in a cluster of three voters. It holds only a snapshot at index 1,
-// term 1.
+// diskOfThree returns the initial storage for a node in a cluster of three voters. The storage holds a snapshot
+// at index 1, term 1, and no entries.
 func diskOfThree() *raft.MemoryStorage {
 	disk := raft.NewMemoryStorage()
 	must(disk.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: three}}))

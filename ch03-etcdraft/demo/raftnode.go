@@ -19,8 +19,8 @@ var twoPuts = lang.Text{
 	ZH: "只有一個節點的叢集。Put x=1成功；Put x=2的時候磁碟故障：",
 }
 
-// A shownLog wraps a Log so that it prints what it saves and can be made to fail. Its step method prints the
-// other stages of each proposal, so the output shows where the save falls among them.
+// A shownLog is a Log that prints what it saves and can be made to fail. It also prints when each proposal is
+// appended, applied and acknowledged, so the output shows the order of all these events.
 type shownLog struct {
 	raftexample.Log
 	*sequence.Diagram

@@ -50,7 +50,7 @@ func (l *shownLog) rows() []sequence.Row {
 	return []sequence.Row{onDisk(l.Log), told}
 }
 
-// drawStep adds one stage of a put to the diagram. The step method calls it after printing that stage.
+// drawStep adds an arrow to the diagram when a put is appended, applied or acknowledged.
 func (l *shownLog) drawStep(step hop.Step, of hop.IDs) {
 	put := l.answers + 1
 	entry := fmt.Sprintf("%d/t%d", of.Index, of.Term)
@@ -111,8 +111,8 @@ func (r *requests) begin(s lang.Story) {
 	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))
 }
 
-// rows shows the applied index of member 1 and of the member that responded most recently. It leaves out the
-// other members, because their progress depends on the scheduler and would differ between runs.
+// rows returns a diagram row with the applied indexes of member 1 and of the member that responded last. It
+// leaves out the other members, because their progress depends on the scheduler and would differ between runs.
 func (r *requests) rows() []sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
@@ -122,8 +122,8 @@ func (r *requests) rows() []sequence.Row {
 	return []sequence.Row{row}
 }
 
-// draw adds a request to member id, and its response, to the diagram. If the request succeeded even though the
-// member is cut off, the call is marked as wrong.
+// draw adds a client's request and the response of member id to the diagram. If the request succeeded even though
+// the member is cut off, the call is marked as wrong.
 func (r *requests) draw(name string, id uint64, request string, status int, answer string, sentence lang.Text) {
 	c := sequence.Call{From: clients, To: memberParty(id), Ask: request, Reply: fmt.Sprint(status, " ", answer)}
 	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
@@ -149,8 +149,8 @@ func (r *requests) drawCut() {
 
 // ---------- kvstore ----------
 
-// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. The scene draws that
-// state, but cannot read it directly, because by then the member has already taken the snapshot.
+// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. This lets the scene draw
+// the log as it was before the snapshot, even though the member has already taken the snapshot by then.
 type snapshotLog struct {
 	raftexample.Log
 	before *sequence.Row

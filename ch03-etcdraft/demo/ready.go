@@ -50,9 +50,9 @@ func leaderSends(s lang.Story) {
 	drawCommit(s, n, &planner, rd, plan)
 }
 
-// askForVote starts a node from the given storage, and passes it a vote request from candidate. If powerFails is
-// set, the node stops before it saves the resulting Ready. The votes slice lists the candidates that have been
-// sent this node's vote so far. askForVote appends candidate if a vote was sent, and returns the slice.
+// askForVote starts a node from disk, and passes it a vote request from candidate. If powerFails is set, the node
+// stops before it saves the resulting Ready. If the node sends its vote, askForVote appends candidate to votes.
+// It returns the updated slice.
 func askForVote(s lang.Story, disk *raft.MemoryStorage, candidate uint64, powerFails bool, votes []uint64) []uint64 {
 	send := func(when string, messages []pb.Message) {
 		showMessages(s, when, messages)

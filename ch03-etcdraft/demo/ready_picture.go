@@ -18,8 +18,8 @@ func rulerOf(disk *raft.MemoryStorage) script.Ruler {
 }
 
 // handling returns a frame that shows the node partway through handling rd. The parts argument lists the steps
-// involved, and done is how many of them are complete. A Node does not expose its unstable entries, so the frame
-// shows rd.Entries, which are the same entries until Advance is called.
+// involved, and done says how many of them are complete. A Node does not expose its unstable entries, so the
+// frame shows rd.Entries in their place.
 func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Ruler {
 	status := n.Status()
 	r := rulerOf(n.disk).Running(status.BasicStatus)

@@ -68,7 +68,7 @@ func entryBoxes(saved []pb.Entry, commit uint64) (boxes []sequence.Box) {
 	return boxes
 }
 
-// call draws a call to a method that merely sends a value on the given channel.
+// call draws a call to a Node method, as an arrow labeled with the channel that the method sends on.
 func (g goroutines) call(name, method, channel string, sentence lang.Text) {
 	g.Draw(name, sequence.Call{From: callers, To: loop, Ask: method, Via: channel}, sentence)
 }
@@ -91,8 +91,8 @@ func (g goroutines) notTaken(name, word string, err error, sentence lang.Text) {
 	g.Draw(name, c, sentence)
 }
 
-// taken draws the application receiving a Ready. To show that the application is busy with that Ready, its lane
-// in the diagram is drawn as a thick line until the scene clears g.Thick.
+// taken draws the application receiving rd. To show that the application is now busy, its line in the diagram
+// stays thick until the scene clears g.Thick.
 func (g goroutines) taken(name string, rd raft.Ready, sentence lang.Text) {
 	g.Thick = []sequence.Party{application}
 	g.Draw(name, sequence.Call{From: loop, To: application, Ask: "Ready: " + contents(rd), Via: "readyc"}, sentence)
@@ -125,8 +125,8 @@ func (g goroutines) votesTaken(rd raft.Ready) {
 	g.Draw("votes", c, sentence)
 }
 
-// dropped draws a proposal that raft has dropped, and for which Propose returned err. If err is nil, the caller
-// was not told about the drop, so the call is marked as wrong.
+// dropped draws a call to Propose whose proposal raft has dropped. The err argument is what Propose returned. If
+// it is nil, the caller was not told about the drop, so the call is marked as wrong.
 func (g goroutines) dropped(err error) {
 	c := proposeCall("b", err)
 	c.Wrong = err == nil

@@ -109,13 +109,13 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{Tune: raftengine.DrawLimits}}),
 }
 
-// must aborts the scene if its argument is an error. It keeps error handling from hiding the calls that a
-// scene is meant to show.
+// must aborts the scene if it is passed a non-nil error. Scenes use it so that error handling does not obscure
+// the calls that they demonstrate.
 var must = scene.Must
 
 var background = context.Background()
 
-// expect returns an error if holds is false. The what argument describes the property being checked.
+// expect returns an error unless holds is true. The error quotes what, a description of the expected property.
 func expect(holds bool, what string) error {
 	if !holds {
 		return errors.New("does not hold: " + what)

@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// finishDrawn calls n.finish(rd), and draws one frame before the call and one after it. The before argument is
-// the counter's state before rd is applied, and value is the counter's value afterward.
+// finishDrawn is like finish, but also draws a frame before and after handling rd. The before argument is the
+// state of the scene's counter before rd is applied, and value is the counter's value afterward.
 func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
 	if value != before.value {

@@ -28,8 +28,8 @@ func withTerms(disk *raft.MemoryStorage, indexes ...uint64) script.Ruler {
 	return r
 }
 
-// drawAnswer draws the Ready in which the node responds to a candidate whose log lacks entry 3, an entry that
-// the node has compacted. If the node grants its vote, the frame is marked as wrong.
+// drawAnswer draws rd, which holds the node's response to a vote request. The candidate lacks entry 3, which the
+// node has committed and compacted, so the frame is marked as wrong if the node grants its vote.
 func drawAnswer(s lang.Story, disk *raft.MemoryStorage, rd raft.Ready) {
 	r := withTerms(disk, 3)
 	r.Ready = script.Parts(rd)

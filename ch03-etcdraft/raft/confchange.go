@@ -29,10 +29,9 @@ func decodeConfChange(e pb.Entry) (pb.ConfChangeV2, error) {
 	return v2, nil
 }
 
-// checkConfChange validates e, which is about to be appended at the given index. It does nothing
-// unless e is a configuration change. As in etcd 3.4, a rejected change is not reported as an error.
-// Instead, e is replaced with an empty entry, so that the other entries in the proposal keep their
-// indexes.
+// checkConfChange validates e if it is a configuration change. The index argument is where e is about
+// to be appended. As in etcd 3.4, a rejected change causes no error. Instead, e is replaced with an
+// empty entry, so that the other entries in the proposal keep their indexes.
 func (r *raft) checkConfChange(e *pb.Entry, index uint64) {
 	if !isConfChange(*e) {
 		return

@@ -121,8 +121,7 @@ type Config struct {
 	RandIntn func(n int) int
 }
 
-// validate checks the settings and fills in the defaults. An invalid Config is a programming error,
-// so newRaft turns the error into a panic.
+// validate checks the settings and fills in the defaults.
 func (c *Config) validate() error {
 	switch {
 	case c.ID == None:

@@ -30,7 +30,7 @@ func isPromise(m pb.Message) bool {
 }
 
 // maySendEarly reports whether m may be sent while an earlier Ready is still being written. A leader
-// that is the only voter sends nothing early, because the vote that elected it may not be on disk yet.
+// that is the only voter sends nothing early, because its vote for itself may not be on disk yet.
 func (r *raft) maySendEarly(m pb.Message) bool {
 	ownVoteOnly := r.state == StateLeader && r.isOnlyVoter()
 	return !isPromise(m) && !ownVoteOnly
@@ -64,8 +64,8 @@ func (rn *RawNode) HasEarlyReady() bool {
 	return rn.handedOut && (len(r.msgs) > 0 || len(r.readStates) > 0 || r.softState() != rn.prevSoftSt)
 }
 
-// EarlyReady returns the output that does not have to wait for the last Ready to be saved. The result
-// contains only SoftState, ReadStates and Messages, and needs no Advance.
+// EarlyReady returns the output that the application may handle while it is still saving the last
+// Ready. The result contains only SoftState, ReadStates and Messages, and needs no call to Advance.
 func (rn *RawNode) EarlyReady() Ready {
 	rd := rn.peekEarlyReady()
 	rn.acceptEarlyReady(rd)

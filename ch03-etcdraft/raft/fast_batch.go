@@ -45,10 +45,10 @@ const (
 	busyEntries = 8
 )
 
-// add adds a proposal to the batch. Some proposals bypass the batch and go to raft on their own, so
-// that a rejection does not affect the other proposals. These are the proposals that might exceed the
-// limit on uncommitted data, and those that raft has to validate. When tracing is on, forwarded
-// proposals also bypass the batch, because a batch does not record where its entries came from.
+// add adds a proposal to the batch. A proposal that raft might reject goes to raft on its own instead,
+// so that it cannot make the whole batch fail. That applies to a proposal that needs validation or
+// would exceed the limit on uncommitted data. When tracing is on, forwarded proposals also bypass the
+// batch, because a batch does not record where its entries came from.
 func (b *batch) add(p *proposal) {
 	size := payload(p.m.Entries)
 	if size > 0 && b.raft.uncommittedSize+b.bytes+size > b.raft.maxUncommittedSize {
@@ -72,8 +72,8 @@ func (b *batch) add(p *proposal) {
 	}
 }
 
-// proposeEach passes the entries of m to raft one by one, and returns the first error. Raft accepts
-// or drops a message as a whole, but m may be a follower's batch of unrelated proposals.
+// proposeEach passes the entries of m to raft one by one, and returns the first error. The entries may
+// be unrelated proposals that a follower has batched, so they should not all fail together.
 func (b *batch) proposeEach(m pb.Message) (err error) {
 	for entry := range slices.Chunk(m.Entries, 1) {
 		m.Entries = entry
@@ -113,7 +113,7 @@ func (b *batch) mustWait() bool {
 	return wait
 }
 
-// propose passes the batch to raft, reports the result to each proposer, and starts a new batch.
+// propose passes the batch to raft, sends the result to each proposer, and starts a new batch.
 func (b *batch) propose() {
 	if len(b.proposals) == 0 {
 		return

@@ -70,10 +70,10 @@ func (r *raft) checkCommitted(m pb.Message) {
 	}
 }
 
-// refuseAppend rejects an append message. The rejection includes a hint, which is the last entry on
+// refuseAppend rejects an append message. As a hint to the leader, the rejection names the last entry on
 // which the two logs might agree. Terms never decrease along a log, so none of the leader's entries up
-// to m.Index has a term above m.LogTerm. The hint can therefore skip all local entries with a higher
-// term.
+// to m.Index has a term above m.LogTerm. The search for that entry can therefore skip all local entries
+// with a higher term.
 func (r *raft) refuseAppend(m pb.Message) {
 	hint := r.raftLog.findConflictByTerm(min(m.Index, r.raftLog.lastIndex()), m.LogTerm)
 	hintTerm, err := r.raftLog.term(hint)
@@ -111,10 +111,9 @@ func (r *raft) handleHeartbeat(m pb.Message) error {
 // handleSnapshot replaces this node's log with the leader's snapshot, unless the log already contains
 // everything that the snapshot covers.
 //
-// The membership in a snapshot takes effect immediately. If the application is still applying older
-// entries, one of them could be a configuration change, which would then be applied on top of the
-// newer membership. (That is what happens in etcd.) In that situation, handleSnapshot therefore sets
-// the snapshot aside until the application calls Advance.
+// If the application is still applying older entries, handleSnapshot sets the snapshot aside until
+// Advance is called. The membership in a snapshot takes effect immediately, so a configuration change
+// among those entries would otherwise be applied on top of the newer membership, as it is in etcd.
 func (r *raft) handleSnapshot(m pb.Message) error {
 	r.heardFromLeader(m)
 	if r.raftLog.applying > r.raftLog.applied {
@@ -145,8 +144,8 @@ func (r *raft) handleWaitingSnapshot() {
 // restore replaces the log and the configuration with those of a snapshot, and reports whether it
 // did so.
 //
-// The snapshot does not have to list this node as a member, because the node may have been added by
-// a later entry. (etcd ignores such a snapshot, so a new etcd member has to wait for the next one.)
+// A snapshot is accepted even if it does not list this node as a member, because a later entry may have
+// added the node. (etcd ignores such a snapshot, so a new etcd member has to wait for the next one.)
 func (r *raft) restore(s pb.Snapshot) bool {
 	at := s.Metadata
 	switch {
@@ -215,7 +214,7 @@ func (r *raft) panicContradiction(m pb.Message, format string, args ...any) {
 	panic(c)
 }
 
-// checkProgress panics unless invariant P1 of tracker.Progress holds.
+// checkProgress panics unless pr.Match < pr.Next ≤ last index + 1 (invariant P1 of tracker.Progress).
 func (r *raft) checkProgress(pr *tracker.Progress) {
 	if last := r.raftLog.lastIndex(); pr.Match >= pr.Next || pr.Next > last+1 {
 		r.panicInvariant("P1: match %d < next %d ≤ last index %d + 1", pr.Match, pr.Next, last)

@@ -12,8 +12,8 @@ const numMessageTypes = int(pb.MsgPreVoteResp) + 1
 // handler for the node's current role is ignored.
 var handlers = handlerTable()
 
-// handlerTable builds the handlers table. (etcd expresses the same rules as one switch statement per
-// role.) The handlers do not compare terms, because checkTerm has already done so.
+// handlerTable returns a table of message handlers, indexed by role and message type. (etcd has one
+// switch statement per role instead.) A handler runs only after checkTerm has checked the message's term.
 func handlerTable() (t [numStates][numMessageTypes]stepFunc) {
 	for role := range t {
 		t[role][pb.MsgHup] = (*raft).handleHup
@@ -175,9 +175,9 @@ func (r *raft) inLease() bool {
 // current term (Raft paper, Figure 2, rule 1 for the receiver of AppendEntries).
 //
 // A node that was cut off may come back with a higher term than the leader's, and will then ignore the
-// leader's messages. The node may also be unable to force an election, because of leases or pre-votes,
-// or because it is a learner. Its response makes the leader step down, so that a leader can be elected
-// in a term that this node accepts. (etcd responds only if CheckQuorum or PreVote is set. Without
+// leader's messages. It may also be unable to force an election, because of leases or pre-votes, or
+// because it is a learner. Telling the leader the higher term makes the leader step down, so that a new
+// election can bring the node back in. (etcd responds only if CheckQuorum or PreVote is set. Without
 // those settings, a learner whose term was raised by a removed member never follows its leader again.)
 func (r *raft) answerLowerTerm(m pb.Message) {
 	switch m.Type {

@@ -5,8 +5,8 @@ import pb "insideetcd/ch03-etcdraft/raftpb"
 // This file recognizes messages that no correct node would send. Step ignores them, so that a faulty
 // peer cannot use them to make this node panic.
 
-// unreachableNumber is larger than any term or index that a real cluster reaches. Rejecting such
-// values keeps arithmetic on terms and indexes from overflowing.
+// unreachableNumber is larger than any term or index in a real cluster. Messages with values this large
+// are ignored, so that arithmetic on terms and indexes cannot overflow.
 const unreachableNumber = 1 << 63
 
 // malformed returns the reason why no correct node could have sent m, or "" if m is well formed.

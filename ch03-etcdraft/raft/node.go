@@ -71,10 +71,10 @@ type Node interface {
 	// Status returns a copy of the node's current state, or the zero Status after Stop.
 	Status() Status
 
-	// ReportUnreachable reports that the last message to the given member was not delivered.
+	// ReportUnreachable tells the node that the last message to member id was not delivered.
 	ReportUnreachable(id uint64)
 
-	// ReportSnapshot reports whether a snapshot was successfully sent to the given member. It must
+	// ReportSnapshot tells the node whether a snapshot was successfully sent to member id. It must
 	// be called for every MsgSnap. Otherwise, if the snapshot is lost, the leader never sends that
 	// member entries again.
 	ReportSnapshot(id uint64, status SnapshotStatus)
@@ -123,7 +123,7 @@ type node struct {
 
 var _ Node = (*node)(nil)
 
-// A proposal is a MsgProp together with a channel on which the node's goroutine reports the result.
+// A proposal is a MsgProp together with a channel on which the node's goroutine sends the result.
 type proposal struct {
 	m      pb.Message
 	entry  [1]pb.Entry // backs m.Entries in the common case of a single entry
@@ -179,8 +179,8 @@ func start(rn *RawNode, c *Config) Node {
 	return n
 }
 
-// end is deferred by the run method. It closes n.done. If run panicked with a Contradiction, end
-// passes that value to Config.OnContradiction, if one was set.
+// end marks the node as stopped by closing n.done. It runs as a deferred call in n.run. If n.run
+// panicked with a Contradiction and Config.OnContradiction is set, end recovers and calls that function.
 func (n *node) end() {
 	if n.onContradiction == nil {
 		close(n.done)
@@ -258,8 +258,8 @@ func (n *node) run() {
 	}
 }
 
-// logLeaderChange logs a message if the current leader differs from the previous leader, whose ID is
-// passed in before. It returns the current leader.
+// logLeaderChange logs a message if the leader has changed, and returns the current leader's ID. The
+// before argument is the previous leader's ID.
 func (n *node) logLeaderChange(before uint64) uint64 {
 	r := n.rn.raft
 	switch {

@@ -44,13 +44,14 @@ type Plan struct {
 	SendAfterSave  []pb.Message
 
 	// ConfChange is the index of the last configuration change in CommittedEntries, or 0 if there is
-	// none. The application must call ApplyConfChange for that change before calling Advance. Messages
-	// do not have to wait for the change. The node cannot campaign until Advance, so there is no risk
-	// that it counts votes among the wrong members (invariant I7 of the raft type).
+	// none. The application must call ApplyConfChange for that change before calling Advance, but it
+	// may send the messages first. That is safe because the node cannot campaign until Advance, and so
+	// never counts votes among the wrong members (invariant I7 of the raft type).
 	ConfChange uint64
 }
 
-// Plan returns the plan for rd. The result shares its slices with rd.
+// Plan works out which parts of rd must wait until rd has been saved, and which can be handled right
+// away. The result shares its slices with rd.
 func (p *Planner) Plan(rd Ready) (plan Plan) {
 	if rd.SoftState != nil {
 		p.isLeader = rd.SoftState.RaftState == StateLeader

@@ -186,7 +186,7 @@ func (r *raft) loadState(hs pb.HardState) {
 	r.Term, r.Vote = hs.Term, hs.Vote
 }
 
-// newRandIntn returns a randomly seeded generator for use by a single node.
+// newRandIntn returns a function like rand.IntN that has its own randomly seeded source.
 func newRandIntn() func(int) int {
 	return rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())).IntN
 }
@@ -274,7 +274,7 @@ func (r *raft) becomeLeader() {
 }
 
 // resetProgress initializes a new leader's view of one member. The leader does not know yet how much
-// of the log a follower has, so it starts by assuming that the follower has everything up to last.
+// of the log a follower has, so it assumes that the follower has every entry up to index last.
 // If that is wrong, the follower's rejection tells the leader where to continue (see nextIndex in
 // Figure 2 of the Raft paper).
 func (r *raft) resetProgress(id uint64, pr *tracker.Progress, last uint64) {
@@ -414,7 +414,7 @@ func (r *raft) panicInvariant(format string, args ...any) {
 	r.logger.Panicf("raft %x: broken invariant "+format, append([]any{r.id}, args...)...)
 }
 
-// roles maps each role to the tracing event that is reported when a node enters that role.
+// roles maps each role to the tracing event that is emitted when a node enters that role.
 var roles = [numStates]hop.Step{
 	StateFollower:     hop.Follower,
 	StatePreCandidate: hop.PreCandidate,
@@ -422,7 +422,7 @@ var roles = [numStates]hop.Step{
 	StateLeader:       hop.Leader,
 }
 
-// traceChanges reports any change of term, vote, role or leader to the tracing hook.
+// traceChanges calls the tracing hook if the node's term, vote, role or leader has changed.
 func (r *raft) traceChanges(was, now checkpoint) {
 	if now.term != was.term || now.vote != was.vote {
 		r.hop.At(hop.Voted, hop.IDs{Term: now.term, Peer: now.vote})

@@ -107,7 +107,7 @@ func (l *raftLog) appliedTo(i uint64) {
 	l.applying = max(l.applying, i)
 }
 
-// acceptApplying records that ents, which nextEnts returned, have been handed to the application.
+// acceptApplying records that the committed entries in ents have been handed to the application.
 func (l *raftLog) acceptApplying(ents []pb.Entry) {
 	if len(ents) == 0 {
 		return
@@ -192,8 +192,8 @@ func (l *raftLog) lastTerm() uint64 {
 	return t
 }
 
-// term returns the term of entry i, or 0 if i is outside the log. The term of the entry just before
-// firstIndex is still known. The only possible errors are Storage's ErrCompacted and ErrUnavailable.
+// term returns the term of entry i, or 0 if i is outside the log. It also works for the last compacted
+// entry, at index firstIndex-1. The only possible errors are ErrCompacted and ErrUnavailable.
 func (l *raftLog) term(i uint64) (uint64, error) {
 	if i+1 < l.firstIndex() || i > l.lastIndex() {
 		return 0, nil
@@ -233,9 +233,9 @@ func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	return 0
 }
 
-// findConflictByTerm searches backward from the given index for an entry whose term is no higher than
-// the given term, and returns that entry's index, or firstIndex-1 if there is no such entry. The
-// entries that it skips cannot match a log that has the given term at the given index. For example:
+// findConflictByTerm returns the highest index, up to the given index, whose entry has at most the
+// given term. It returns firstIndex-1 if there is none. If another log has the given term at the given
+// index, the result is the last index at which the two logs might still match. For example:
 //
 //	index   1 2 3 4 5 6 7 8 9
 //	term    1 3 3 3 5 5 5 5 5
@@ -250,8 +250,8 @@ func (l *raftLog) findConflictByTerm(index, term uint64) uint64 {
 	return index
 }
 
-// entries returns the entries from index lo to the end of the log, or nil if lo is beyond the end. The
-// size limit and the errors are the same as for the slice method.
+// entries returns the entries from index lo to the end of the log, or nil if lo is beyond the end. Like
+// l.slice, it limits the result to maxSize bytes, and returns ErrCompacted if lo has been compacted.
 func (l *raftLog) entries(lo, maxSize uint64) ([]pb.Entry, error) {
 	if lo > l.lastIndex() {
 		return nil, nil
@@ -259,8 +259,8 @@ func (l *raftLog) entries(lo, maxSize uint64) ([]pb.Entry, error) {
 	return l.slice(lo, l.lastIndex()+1, maxSize)
 }
 
-// stableIndex returns the last index up to which the log is known to be on disk. While a snapshot is
-// waiting to be saved, that is the applied index.
+// stableIndex returns the last index up to which the log is known to be on disk. If a snapshot is
+// waiting to be saved, it returns the applied index.
 func (l *raftLog) stableIndex() uint64 {
 	if l.unstable.snapshot != nil {
 		return l.applied

@@ -193,8 +193,8 @@ func (rn *RawNode) Ready() Ready {
 	return rd
 }
 
-// newReady builds the next Ready without changing any state. The node considers that Ready delivered
-// only once it has been passed to acceptReady.
+// newReady builds the next Ready without changing any state. If the Ready is then delivered to the
+// application, the caller must pass it to acceptReady.
 func (rn *RawNode) newReady() Ready {
 	r := rn.raft
 	rd := Ready{
@@ -306,12 +306,12 @@ func (rn *RawNode) TransferLeader(transferee uint64) {
 	_ = rn.raft.Step(pb.Message{Type: pb.MsgTransferLeader, From: transferee})
 }
 
-// ReportUnreachable reports that the last message to id was not delivered.
+// ReportUnreachable tells the node that the last message to member id was not delivered.
 func (rn *RawNode) ReportUnreachable(id uint64) {
 	_ = rn.raft.Step(pb.Message{Type: pb.MsgUnreachable, From: id})
 }
 
-// ReportSnapshot reports whether a snapshot was successfully sent to the given member.
+// ReportSnapshot tells the node whether a snapshot was successfully sent to member id.
 func (rn *RawNode) ReportSnapshot(id uint64, status SnapshotStatus) {
 	_ = rn.raft.Step(pb.Message{Type: pb.MsgSnapStatus, From: id, Reject: status == SnapshotFailure})
 }

@@ -77,9 +77,8 @@ func newReadOnly(c *Config) readOnly {
 	return ro
 }
 
-// reset discards all waiting reads and restarts the numbering of heartbeat rounds. A late response to
-// an old round cannot be mistaken for a response to a new round, because it carries an earlier term and
-// is ignored.
+// reset discards all waiting reads and restarts the numbering of heartbeat rounds. Reusing the numbers
+// is safe, because a late response to an old round carries an earlier term and is ignored.
 func (ro *readOnly) reset(electionTicks int) {
 	clear(ro.acks)
 	*ro = readOnly{option: ro.option, acks: ro.acks}
@@ -89,10 +88,10 @@ func (ro *readOnly) reset(electionTicks int) {
 	}
 }
 
-// holdsLease reports whether the lease is still valid, in which case no other leader can exist.
+// holdsLease reports whether this leader has an unexpired lease, in which case no other leader can exist.
 func (ro *readOnly) holdsLease() bool { return ro.now < ro.leaseUntil }
 
-// endLease gives up the lease, and disables leases for the rest of the term.
+// endLease gives up the leader's lease, and disables lease-based reads for the rest of the term.
 func (ro *readOnly) endLease() { ro.leaseTicks, ro.leaseUntil = 0, 0 }
 
 // addRequest queues a read for the next round of heartbeats. It reports whether that round can begin
@@ -215,8 +214,8 @@ func (r *raft) confirmReads(from uint64, context []byte) {
 	r.answerConfirmedReads()
 }
 
-// answerConfirmedReads answers each read for which a quorum has acknowledged a round of heartbeats. If
-// other reads are waiting for the next round, it begins that round.
+// answerConfirmedReads answers the reads whose round of heartbeats has been acknowledged by a quorum. If
+// other reads are waiting and no round is in progress, it begins the next round.
 func (r *raft) answerConfirmedReads() {
 	ro := &r.readOnly
 	ro.acks[r.id] = ro.round
@@ -256,7 +255,7 @@ func (r *raft) forwardReadIndex(m pb.Message) error {
 	return nil
 }
 
-// handleReadIndexResp passes the leader's response to the application.
+// handleReadIndexResp passes the read index that the leader has sent on to the application.
 func (r *raft) handleReadIndexResp(m pb.Message) error {
 	r.readStates = append(r.readStates, ReadState{Index: m.Index, RequestCtx: m.Entries[0].Data})
 	return nil

@@ -61,8 +61,8 @@ type Ready struct {
 // IsEmptyHardState reports whether st is the zero value.
 func IsEmptyHardState(st pb.HardState) bool { return st == pb.HardState{} }
 
-// IsEmptySnap reports whether sp is empty. A Ready or a message that carries no snapshot has an empty
-// one in its Snapshot field.
+// IsEmptySnap reports whether sp is empty. In a Ready or a message, an empty Snapshot field means that
+// there is no snapshot.
 func IsEmptySnap(sp pb.Snapshot) bool { return sp.Metadata.Index == 0 }
 
 // MustSync reports whether an fsync is needed when the HardState changes from prev to st and entsnum

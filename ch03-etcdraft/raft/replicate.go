@@ -108,8 +108,8 @@ func (r *raft) bcastAppend() {
 	})
 }
 
-// needsAppend reports whether there is a reason to send a member an append message. That is the case
-// if the member is in StateProbe, lacks entries, or has not been sent the current commit index.
+// needsAppend reports whether the leader should send a member an append message. It should if the
+// member is in StateProbe, lacks entries, or has not been sent the current commit index.
 func (r *raft) needsAppend(pr *tracker.Progress) bool {
 	return pr.State == tracker.StateProbe ||
 		pr.Next <= r.raftLog.lastIndex() ||
@@ -334,8 +334,8 @@ func (r *raft) handleSnapStatus(m pb.Message) error {
 	return nil
 }
 
-// payload returns the total size of the data in ents. The limits on uncommitted and in-flight bytes
-// count only data, so that they never hold back an empty entry.
+// payload returns the total size of the Data fields in ents. The limits on uncommitted and in-flight
+// bytes are measured in this way, so that an empty entry never counts against them.
 func payload(ents []pb.Entry) (n uint64) {
 	for i := range ents {
 		n += uint64(len(ents[i].Data))

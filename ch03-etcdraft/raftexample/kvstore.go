@@ -46,8 +46,8 @@ func decodeKV(b []byte) (c kv, err error) {
 	return c, nil
 }
 
-// apply executes c and returns the previous value. For the purpose of the comparison, a missing key has the
-// empty string as its value.
+// apply stores c.Val under c.Key, and returns the previous value. If c.If is set, it stores the value only if
+// the previous value equals c.Old. A missing key counts as the empty string in that comparison.
 func (s *kvstore) apply(c kv) Result {
 	before, found := s.kvStore[string(c.Key)]
 	if c.If && before != string(c.Old) {

@@ -57,8 +57,8 @@ func (s Saved) storage() (*raft.MemoryStorage, error) {
 	return ms, ms.Append(entries)
 }
 
-// withoutReplaced takes the entries that follow a snapshot of the given term, and drops those that the
-// snapshot has invalidated.
+// withoutReplaced returns entries without those that a snapshot has made obsolete. The entries must follow
+// the snapshot, and term is the snapshot's term.
 //
 // A snapshot from the leader replaces a member's whole log, but an append-only log still contains the old
 // entries, including any beyond the snapshot's index. They can be recognized by having a lower term than

@@ -80,8 +80,8 @@ func (n *raftNode) addresses() map[uint64]string {
 	return all
 }
 
-// proposeConfChange proposes a membership change, and calls the answer function once the change has taken
-// effect or has failed.
+// proposeConfChange proposes a membership change, and calls answer once the change has taken effect or has
+// failed.
 //
 // If an earlier change is still pending, the leader replaces this one with an empty entry. That entry has no
 // request ID, so the caller gets ErrTimeout.

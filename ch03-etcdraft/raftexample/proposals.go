@@ -23,9 +23,9 @@ type proposal struct {
 	until  int // the tick at which the request times out
 }
 
-// propose proposes c, and calls the answer function once the entry has been committed and applied on this
-// member. A proposal can vanish without an error, for example if a message is lost or the leader is deposed.
-// If the entry is not applied in time, the function is therefore called with ErrTimeout.
+// propose proposes c, and calls answer once the entry has been committed and applied on this member. A
+// proposal can vanish without an error, for example if a message is lost or the leader is deposed. If the
+// entry is not applied in time, answer is therefore called with ErrTimeout.
 func (n *raftNode) propose(c kv, answer func(Result, error)) {
 	c.ID = n.addProposal(answer)
 	n.finishProposal(c.ID, n.node.Propose(c.encode()))
@@ -39,16 +39,16 @@ func (n *raftNode) addProposal(answer func(Result, error)) uint64 {
 	return id
 }
 
-// finishProposal fails the request with the given ID if raft dropped its proposal. The err argument is the
-// error that raft returned for the proposal.
+// finishProposal handles the error that raft returned when request id was proposed. If err is not nil, raft
+// dropped the proposal, so the request fails with ErrNotTaken.
 func (n *raftNode) finishProposal(id uint64, err error) {
 	if err != nil {
 		n.answer(id, Result{}, ErrNotTaken)
 	}
 }
 
-// answer responds to the caller that is waiting for the given request. Usually no caller is waiting, because
-// the request was made on another member or before the last restart, and the method then does nothing.
+// answer delivers a result to the caller that is waiting for request id. It does nothing if no caller is
+// waiting, as when the request was made on another member or before the last restart.
 func (n *raftNode) answer(id uint64, r Result, err error) {
 	if p, ok := n.proposals[id]; ok {
 		delete(n.proposals, id)

@@ -50,7 +50,7 @@ func (n *raftNode) leadership() leadership {
 	return leadership{lead: s.Lead, term: s.Term}
 }
 
-// read starts a linearizable read of key. The answer function is called later with the result.
+// read starts a linearizable read of key, and arranges for answer to be called with the result.
 func (n *raftNode) read(key string, answer func(Result, error)) {
 	n.reads.waiting = append(n.reads.waiting, read{key: key, answer: answer, until: n.now + n.requestTicks})
 }

@@ -214,9 +214,8 @@ type outcome struct {
 	err error
 }
 
-// call runs the ask function on the member's goroutine, passing it a callback named answer. It waits until
-// that callback is invoked, and returns the callback's arguments. The result channel is buffered, so the
-// member's goroutine never blocks on a caller that has given up.
+// call runs ask on the member's goroutine, and waits for the result, which ask must deliver by calling answer.
+// The result channel is buffered, so the member's goroutine never blocks on a caller that has given up.
 func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Result, error))) (Result, error) {
 	c := make(chan outcome, 1)
 	answer := func(r Result, err error) { c <- outcome{Result: r, err: err} }
@@ -241,7 +240,7 @@ func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Res
 	}
 }
 
-// send hands the input function to the member's goroutine, without waiting for the function to finish.
+// send asks the member's goroutine to run input, and returns without waiting for input to finish.
 func (s *Server) send(ctx context.Context, input func(*raftNode)) error {
 	select {
 	case s.inbox <- input:
@@ -264,8 +263,8 @@ func (s *Server) Put(ctx context.Context, key, val string) (Result, error) {
 	return s.propose(ctx, kv{Key: []byte(key), Val: []byte(val)})
 }
 
-// CompareAndSwap is like Put, but stores val only if the key's current value equals the old argument. A
-// missing key matches the empty string. A mismatch is reported in Result.Refused, and is not an error.
+// CompareAndSwap is like Put, but stores val only if the key's current value equals old. A missing key matches
+// the empty string. If the values differ, CompareAndSwap sets Result.Refused and returns no error.
 func (s *Server) CompareAndSwap(ctx context.Context, key, old, val string) (Result, error) {
 	return s.propose(ctx, kv{Key: []byte(key), Val: []byte(val), If: true, Old: []byte(old)})
 }
@@ -347,13 +346,13 @@ func (s *Server) Process(ctx context.Context, m pb.Message) error {
 	}
 }
 
-// ReportUnreachable reports that a message to id was not delivered.
+// ReportUnreachable tells raft that a message to member id was not delivered.
 func (s *Server) ReportUnreachable(id uint64) {
 	// The only possible error is that the member has stopped, and then the report no longer matters.
 	_ = s.send(context.Background(), func(n *raftNode) { n.node.ReportUnreachable(id) })
 }
 
-// ReportSnapshot reports whether a snapshot was successfully sent to the given member.
+// ReportSnapshot tells raft whether a snapshot was successfully sent to member id.
 func (s *Server) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	_ = s.send(context.Background(), func(n *raftNode) { n.node.ReportSnapshot(id, status) })
 }

@@ -170,8 +170,8 @@ func (t *HTTPTransport) deliver(p *httpPeer) {
 	}
 }
 
-// report tells raft if m could not be delivered. If m is a snapshot, it also reports whether the snapshot
-// was sent successfully.
+// report tells raft the outcome of sending m. If err is not nil, it tells raft that the recipient is
+// unreachable. If m is a snapshot, it also tells raft whether the snapshot was sent.
 func (t *HTTPTransport) report(m pb.Message, err error) {
 	if err != nil {
 		t.lg.Debug("a message was not delivered", "to", m.To, "type", m.Type, "error", err)

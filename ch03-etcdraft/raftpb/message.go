@@ -42,8 +42,8 @@ const (
 	MsgSnap           MessageType = 7  // the InstallSnapshot RPC
 	MsgHeartbeat      MessageType = 8  // a heartbeat, which in the paper is an empty AppendEntries RPC
 	MsgHeartbeatResp  MessageType = 9  // the response to MsgHeartbeat
-	MsgUnreachable    MessageType = 10 // reports that a message was not delivered (local)
-	MsgSnapStatus     MessageType = 11 // reports whether a snapshot was delivered (local)
+	MsgUnreachable    MessageType = 10 // tells the leader that a message was not delivered (local)
+	MsgSnapStatus     MessageType = 11 // tells the leader whether a snapshot was delivered (local)
 	MsgCheckQuorum    MessageType = 12 // makes the leader check that it still has a quorum (local)
 	MsgTransferLeader MessageType = 13 // asks the leader to transfer leadership to From
 	MsgTimeoutNow     MessageType = 14 // tells the recipient to start an election immediately

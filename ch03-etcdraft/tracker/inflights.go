@@ -59,8 +59,8 @@ func (in *Inflights) Indexes() (all []uint64) {
 // Bytes returns the total size of the messages in flight.
 func (in *Inflights) Bytes() uint64 { return in.bytes }
 
-// Add records a message of the given size whose last entry has the given index. It panics if the
-// window is full.
+// Add adds a message to the window. The index argument is the index of the message's last entry, and
+// bytes is the message's size. Add panics if the window is full.
 func (in *Inflights) Add(index, bytes uint64) {
 	if in.Full() {
 		panic(fmt.Sprintf("invariant F1: message up to index %d added to a full window of %d messages, %d bytes",
@@ -84,8 +84,8 @@ func (in *Inflights) grow() {
 	in.start, in.buffer = 0, grown
 }
 
-// FreeLE records that the follower has acknowledged the entries up to the given index. It removes every
-// message whose last entry has that index or a lower one.
+// FreeLE removes from the window every message whose last entry is at or before index. It is called
+// when the follower acknowledges that index.
 func (in *Inflights) FreeLE(index uint64) {
 	for in.count > 0 && in.buffer[in.start].index <= index {
 		in.bytes -= in.buffer[in.start].bytes

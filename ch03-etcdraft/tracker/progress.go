@@ -74,7 +74,7 @@ type Progress struct {
 }
 
 // ResetState switches to the given state and forgets the messages in flight. Those messages may have
-// been lost, so ResetState also forgets that they carried a commit index to the member.
+// been lost, so it also clears sentCommit, the commit index that they would have given the member.
 func (pr *Progress) ResetState(state StateType) {
 	pr.State = state
 	pr.ProbeSent = false
@@ -95,9 +95,9 @@ func (pr *Progress) BecomeProbe() {
 	pr.sentCommit = snapshot
 }
 
-// BecomeReplicate switches to StateReplicate, starting with the first entry that the member lacks. The
-// member has responded to the last probe or snapshot, so it has received the commit index in that
-// message. BecomeReplicate therefore keeps that index in sentCommit, capped at pr.Match.
+// BecomeReplicate switches to StateReplicate, starting with the first entry that the member lacks.
+// Unlike ResetState, it remembers the commit index sent with the last probe or snapshot (up to
+// pr.Match), because the member's response shows that this message arrived.
 func (pr *Progress) BecomeReplicate() {
 	commit := min(max(pr.sentCommit, pr.PendingSnapshot), pr.Match)
 	pr.ResetState(StateReplicate)

@@ -65,8 +65,8 @@ func playPipelineHandler(w *world) {
 	w.settle()
 }
 
-// raftWithTenEntries creates a raft node for member 2 whose log ends at index 10. It returns a function that passes
-// a message to that node and, if the node panics, records the panic as an event to print.
+// raftWithTenEntries creates a raft node for member 2, with a log that ends at index 10. It returns a function that
+// passes a message to that node. If the node panics, the function recovers and adds the panic to the scene's output.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
 	at := pb.SnapshotMetadata{Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}}}

@@ -45,6 +45,6 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
 }
 
-// must and check abort a scene that cannot continue. They keep error handling from hiding the calls that a scene
-// is meant to show.
+// must and check abort a scene that cannot continue. Scenes use them so that error handling does not obscure the
+// calls that they demonstrate.
 var must, check = scene.Must, scene.Check

@@ -21,8 +21,8 @@ const (
 	removedID ids.ID = 9 // a former member of the cluster
 )
 
-// A stubMember is a Transport and its HTTP server, without a raft node or a disk behind them. It stands in for
-// both, and records the calls that the Transport makes.
+// A stubMember is a member that has a real Transport and HTTP server, but no raft node or disk. It records the
+// calls that the Transport would have made to them.
 type stubMember struct {
 	*rafthttp.Transport
 	w        *world
@@ -106,8 +106,8 @@ func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 	return m.channel
 }
 
-// flood sends one MsgApp after another, with consecutive indexes starting from the given one, until the named
-// channel stops accepting them.
+// flood sends MsgApps with consecutive indexes, starting at first, until the named channel (such as a stream or the
+// pipeline) stops accepting them.
 func (m *stubMember) flood(to ids.ID, first uint64, channel string) {
 	index := first
 	for m.sendQuietly(to, appendOf(index)) == channel {
@@ -150,7 +150,8 @@ func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	m.w.note("%s: ReportSnapshot(%d, %s)", m.ID, id, name)
 }
 
-// SaveDBFrom reads and discards a database. If that succeeds, it waits for syncTime and records the call.
+// SaveDBFrom pretends to save a database. It reads and discards the data, sleeps for m.syncTime to simulate an
+// fsync, and adds the call to the scene's output.
 func (m *stubMember) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 	n, err := io.Copy(io.Discard, r)
 	if err == nil {

@@ -28,7 +28,7 @@ type world struct {
 	film
 }
 
-// inWorld returns a scene function that calls the play function with a new world, and stops all members afterward.
+// inWorld returns a scene function that calls play with a new world, and stops all members afterward.
 func inWorld(play func(*world)) func(lang.Story) error {
 	return func(story lang.Story) error {
 		w := &world{Story: story, net: memnet.New()}
@@ -184,8 +184,8 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 	return r
 }
 
-// ask sends r, and records the response as an event to print, using the what argument as its label. If the response
-// is a stream, ask returns the response body. Otherwise it returns http.NoBody.
+// ask sends r, and adds the response to the scene's output under the given label. If the response is a stream, ask
+// returns its body. Otherwise it returns http.NoBody.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 	w.mu.Lock()
 	w.asked = what

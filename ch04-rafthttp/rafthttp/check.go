@@ -43,7 +43,8 @@ var (
 // been removed from the cluster. The local member must then stop.
 var ErrMemberRemoved = errors.New("the member has been permanently removed from the cluster")
 
-// noVersion is the version assumed for a member that sends no version header, like etcd before 2.1.
+// noVersion is the version assumed for a member that sends no version header. Versions of etcd before 2.1
+// send none.
 var noVersion = version.Version{Major: 2}
 
 // checkVersionCompatibility returns an error if the version headers show that the sender is too old for
@@ -155,15 +156,15 @@ func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method 
 	return true
 }
 
-// refuse rejects a request with the given status, and counts the refusal. See [Transport.writeError] for
-// the meaning of the two errors.
+// refuse rejects a request with the given status, and counts the refusal in the metrics. It sends public to
+// the client, and logs reason, which may contain more detail.
 func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, status int, public, reason error) {
 	refused.WithLabelValues(http.StatusText(status)).Inc()
 	t.writeError(w, r, status, public, reason)
 }
 
-// writeError responds to a request with an error status. The client receives only the text of the public
-// error. The reason argument, which may contain more detail, is written to the log.
+// writeError responds to a request with an error status. It sends public to the client, and logs reason,
+// which may contain more detail.
 func (t *Transport) writeError(w http.ResponseWriter, r *http.Request, status int, public, reason error) {
 	t.lg.Log(r.Context(), levelOf(reason), "refused a peer", "path", r.URL.Path, "remote", r.RemoteAddr,
 		"from", truncate(r.Header.Get(fromHeader)), "status", status, "error", reason)
@@ -219,9 +220,9 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 	return false
 }
 
-// processPosted checks a message from a POST request and passes it to raft. If it returns false, it has
-// already written an error response. If raft rejects the message, processPosted sends the failed argument
-// as the error text, and then aborts the handler by panicking with http.ErrAbortHandler.
+// processPosted checks a message from a POST request and passes it to raft. If the check fails, it writes an
+// error response and returns false. If raft rejects the message, it responds with status 500 and the text in
+// failed, and then aborts the handler by panicking with http.ErrAbortHandler.
 func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.Message, failed string) bool {
 	if !t.allowMessage(w, r, &m) {
 		return false
@@ -240,9 +241,9 @@ func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.M
 
 type postedKey struct{}
 
-// IsPosted reports whether ctx, as passed to Raft.Process, belongs to a message that was posted to /raft.
-// Such a message deserves less trust, because without TLS any program that can reach the port can post
-// one. Messages on a stream, by contrast, come from a peer URL that this member dialed itself.
+// IsPosted reports whether a message arrived in a POST to /raft, given the context that Raft.Process received
+// with it. Such a message is less trustworthy, because without TLS any program that can reach the port can
+// post one. Messages on a stream, by contrast, come from a peer URL that this member dialed itself.
 func IsPosted(ctx context.Context) bool { return ctx.Value(postedKey{}) != nil }
 
 // addRemoteFromRequest remembers the address of r's sender if that member is not known yet, because raft may
@@ -261,8 +262,8 @@ var (
 	errRemovedSender = errors.New("cannot process message from removed member")
 )
 
-// checkMessage returns an error if m must not be passed to raft. A message addressed to another member
-// indicates a misconfigured URL. (etcd has checked for that since 3.4.32.)
+// checkMessage returns an error if m is addressed to another member, is of a local type, or comes from a
+// removed member. A wrong recipient indicates a misconfigured URL. (etcd has checked the recipient since 3.4.32.)
 func (t *Transport) checkMessage(m *pb.Message) error {
 	switch {
 	case m.To != uint64(t.ID):

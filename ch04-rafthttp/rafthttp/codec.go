@@ -36,7 +36,7 @@ func isLinkHeartbeatMessage(m *pb.Message) bool {
 	return m.Type == pb.MsgHeartbeat && m.From == 0 && m.To == 0
 }
 
-// A frames value buffers encoded messages, so that many small messages can be sent in a single write.
+// frames buffers encoded messages, so that many small messages can be sent in a single write.
 type frames struct {
 	w   io.Writer
 	buf []byte

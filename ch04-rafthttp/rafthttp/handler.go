@@ -177,7 +177,7 @@ func (h *streamHandler) identify(w http.ResponseWriter, r *http.Request) (typ st
 	return typ, p, true
 }
 
-// A closeNotifier is an io.Closer that signals Close by closing a channel.
+// A closeNotifier is an io.Closer whose Close method closes the channel c.
 type closeNotifier struct {
 	once sync.Once
 	c    chan struct{}

@@ -13,8 +13,8 @@ import (
 // The readers in this file protect a member from a peer that sends too much, sends too slowly, or stops
 // reading. You do not need them to understand how messages are delivered.
 
-// A budgetReader shares a limit on the number of bytes read with other budgetReaders. Read fails once they
-// have together read more than maxBytes. The release method subtracts this reader's bytes from the total.
+// A budgetReader is one of a group of readers that share a byte limit. Read fails once the group as a whole
+// has read more than maxBytes. The release method subtracts this reader's bytes from the group's total.
 type budgetReader struct {
 	r        io.Reader
 	budget   *atomic.Int64 // the bytes held by all readers

@@ -130,8 +130,8 @@ func (d *dropLog) dropped(m *pb.Message) {
 	}
 }
 
-// delivered records that a message was queued successfully, and logs a line if a period of dropping
-// messages has come to an end. It is cheap unless messages have been dropped recently.
+// delivered is called after a message has been queued successfully. If messages were being dropped and that
+// has now stopped, it logs how many were lost. It is cheap unless messages have been dropped recently.
 func (d *dropLog) delivered() {
 	if count, lasted, over := d.incident.Ended(); over {
 		d.lg.Info("no longer dropping messages: "+d.receiver+" has caught up",

@@ -36,7 +36,7 @@ const (
 type streamPosition struct{ term, index uint64 }
 
 // continues reports whether m begins where the previous append ended, in the same term. If so, the
-// decoder can infer its Term, LogTerm and Index.
+// decoder can infer m's Term, LogTerm and Index, and they need not be sent.
 func (s streamPosition) continues(m *pb.Message) bool {
 	return s.index == m.Index && s.term == m.LogTerm && m.LogTerm == m.Term
 }

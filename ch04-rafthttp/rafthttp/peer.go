@@ -46,8 +46,8 @@ const (
 	disconnected                // the channel has no connection, so the next channel should be tried
 )
 
-// These are the names of the ways in which a message can be sent, as reported by Transport.Trace and
-// Transport.Channel.
+// These constants name the ways in which a message can be sent. They are passed to Transport.Trace and
+// returned by Transport.Channel.
 const (
 	ChannelMsgApp   = "stream msgapp"
 	ChannelMessage  = "stream message"
@@ -147,8 +147,8 @@ func (p *peer) deliver(queue *mailbox) {
 	}
 }
 
-// logResult logs when raft starts rejecting this peer's messages, and when it accepts them again. The
-// err argument is the error that raft returned for a message of type typ.
+// logResult logs a line when raft starts rejecting this peer's messages, and another when it accepts them
+// again. The err argument is the error that raft returned for a message of type typ.
 func (p *peer) logResult(typ pb.MessageType, err error) {
 	if err == nil {
 		if count, lasted, over := p.refused.Ended(); over {
@@ -228,7 +228,8 @@ func (p *peer) attachOutgoingConn(conn *outgoingConn) {
 
 func (p *peer) activeSince() time.Time { return p.status.activeSince() }
 
-// pause sets whether the peer drops all messages, without closing any connections. See CutPeer.
+// pause pauses or resumes the peer. A paused peer drops all messages, but keeps its connections open. See
+// Transport.CutPeer.
 func (p *peer) pause(paused bool) {
 	p.mu.Lock()
 	p.paused = paused
@@ -252,9 +253,9 @@ func (p *peer) stop() {
 	p.status.forget()
 }
 
-// A remote is a member that is not in the local configuration yet, but that raft has to respond to.
-// For example, a node that is catching up can receive entries from a leader that joined the cluster
-// after the last entry in the node's log. A remote has only a pipeline, and no streams.
+// A remote is a member that raft has to respond to, even though it is not in the local configuration yet.
+// For example, a node that is catching up may hear from a leader that joined the cluster recently, before
+// it has received the entry that added that leader. A remote has only a pipeline, and no streams.
 type remote struct {
 	id       ids.ID
 	tr       *Transport
@@ -387,8 +388,8 @@ func (p *urlPicker) pick() (url.URL, bool) {
 	return p.urls[p.picked], true
 }
 
-// unreachable records that a request to u has failed. The picker moves on to the next URL, unless it has
-// already done so because another goroutine reported the same failure.
+// unreachable tells the picker that a request to u has failed. The picker moves on to the next URL, unless
+// it has already moved past u.
 func (p *urlPicker) unreachable(u url.URL) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

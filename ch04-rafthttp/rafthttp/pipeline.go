@@ -91,7 +91,7 @@ func (p *pipeline) handle() {
 	}
 }
 
-// send posts m and reports the outcome to raft.
+// send posts m to the peer. It tells raft if the post fails, and also if a snapshot is sent successfully.
 func (p *pipeline) send(m *pb.Message) {
 	start := time.Now()
 	body := m.AppendTo(make([]byte, 0, m.Size()))

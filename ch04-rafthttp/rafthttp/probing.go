@@ -60,7 +60,7 @@ func newProber(lg *slog.Logger, rt http.RoundTripper, name string) *prober {
 	return &prober{lg: lg, rt: rt, name: name, probes: map[ids.ID]*probe{}}
 }
 
-// A probe is the goroutine that probes one peer, together with its latest result.
+// A probe holds the state of the goroutine that probes one peer, including its latest result.
 type probe struct {
 	*prober
 	id     ids.ID

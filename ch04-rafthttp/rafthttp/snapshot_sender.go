@@ -22,8 +22,8 @@ type SnapshotStore interface {
 	SaveDBFrom(r io.Reader, index uint64) (int64, error)
 }
 
-// A SnapshotMessage is a MsgSnap together with the backend database. The database has to be sent along
-// because raft's own snapshot contains only the v2 store, and not the v3 keys.
+// A SnapshotMessage is a MsgSnap together with the backend database. The database has to be sent as well,
+// because the snapshot in the message contains only the data of etcd's v2 API, and not the v3 keys.
 type SnapshotMessage struct {
 	pb.Message
 	Database      io.ReadCloser
@@ -50,8 +50,8 @@ func (m *SnapshotMessage) Err() error { return m.err }
 // errNotSent means that no attempt was made to send a snapshot.
 var errNotSent = errors.New("rafthttp: the peer is paused or has been removed")
 
-// CloseWithError records err as the outcome, and closes the database and the Done channel. Only the first
-// call has any effect.
+// CloseWithError ends the attempt to send m. It closes the database and the Done channel, and makes Err
+// return err. A nil err means that m was sent. Only the first call has any effect.
 func (m *SnapshotMessage) CloseWithError(err error) {
 	m.once.Do(func() {
 		if closeErr := m.Database.Close(); err == nil && closeErr != nil {
@@ -116,7 +116,7 @@ func newSnapshotSender(
 	return &snapshotSender{to: to, tr: t, picker: picker, status: status, ctx: ctx}
 }
 
-// send sends a snapshot and reports the outcome. It blocks until the attempt is over.
+// send sends a snapshot and tells raft whether it succeeded. It blocks until the attempt is over.
 func (s *snapshotSender) send(m *SnapshotMessage) {
 	to := s.to.String()
 	start := time.Now()
@@ -149,7 +149,8 @@ func (s *snapshotSender) send(m *SnapshotMessage) {
 		"peer", s.to, "index", m.Snapshot.Metadata.Index, "bytes", m.DatabaseBytes, "took", time.Since(start))
 }
 
-// post makes the HTTP request, and returns the size of its body in bytes.
+// post sends m and its database to the peer in a single POST request. It returns the size of the request
+// body in bytes.
 func (s *snapshotSender) post(m *SnapshotMessage) (sent int64, err error) {
 	u, ok := s.picker.pick()
 	if !ok {

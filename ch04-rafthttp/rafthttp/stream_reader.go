@@ -172,8 +172,8 @@ func (cr *streamReader) dial(ctx context.Context) (io.ReadCloser, error) {
 	return resp.Body, nil
 }
 
-// check returns an error unless resp is the start of a stream. After an error, the next attempt will use
-// another of the peer's URLs.
+// check returns an error unless resp, the response from u, is the start of a stream. If it is not, the next
+// attempt to open the stream will use the peer's next URL.
 func (cr *streamReader) check(resp *http.Response, u url.URL) error {
 	switch resp.StatusCode {
 	case http.StatusOK:

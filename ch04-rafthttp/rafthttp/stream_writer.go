@@ -234,8 +234,8 @@ func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *
 	return nil
 }
 
-// fail records that a batch containing the given number of MsgApps could not be written, and reports the
-// peer as unreachable. It returns err.
+// fail handles a failed write. It updates the failure counts, tells raft that the peer is unreachable, and
+// returns err. The appends argument is the number of MsgApps in the batch that was being written.
 func (w *streamWriter) fail(appends int, err error) error {
 	w.failed.Inc()
 	for range appends {

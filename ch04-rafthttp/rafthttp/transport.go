@@ -29,8 +29,9 @@ type Raft interface {
 	// IsIDRemoved reports whether the given member has been removed from the cluster.
 	IsIDRemoved(id uint64) bool
 
-	// ReportUnreachable and ReportSnapshot may be called from within Send or SendSnapshot. They must
-	// not wait for the goroutine that is sending, or they would deadlock.
+	// ReportUnreachable tells raft that a message to member id was not delivered, and ReportSnapshot
+	// tells it whether a snapshot was. Both may be called from within Send or SendSnapshot, so they
+	// must not wait for the goroutine that is sending.
 	ReportUnreachable(id uint64)
 	ReportSnapshot(id uint64, status raft.SnapshotStatus)
 }
@@ -223,7 +224,8 @@ func (t *Transport) Send(messages []pb.Message) {
 	}
 }
 
-// SendSnapshot implements Transporter. It reports a failure if the recipient is not a peer.
+// SendSnapshot implements Transporter. If the recipient is not a peer, it closes m with an error and tells
+// raft that the snapshot has failed.
 func (t *Transport) SendSnapshot(m *SnapshotMessage) {
 	if p := t.peer(ids.ID(m.To)); p != nil {
 		p.sendSnap(m)
@@ -392,8 +394,8 @@ func (t *Transport) setPaused(id ids.ID, paused bool) {
 	}
 }
 
-// Channel reports how a message of the given type would be sent to the given peer at this moment. It returns
-// the name of a stream or of the pipeline, such as ChannelMsgApp, or ChannelNone if the peer is unknown.
+// Channel returns the name of the stream or pipeline that would currently carry a message of type typ to peer
+// id, such as ChannelMsgApp. It returns ChannelNone if the peer is unknown.
 func (t *Transport) Channel(id ids.ID, typ pb.MessageType) string {
 	if p := t.peer(id); p != nil {
 		for _, ch := range p.channels(&pb.Message{Type: typ}) {
@@ -419,7 +421,7 @@ func (t *Transport) process(ctx context.Context, m pb.Message) error {
 	return t.Raft.Process(ctx, m)
 }
 
-// reportUndelivered reports to raft that a message was not delivered.
+// reportUndelivered tells raft that m was not delivered.
 func (t *Transport) reportUndelivered(m *pb.Message) {
 	t.Raft.ReportUnreachable(m.To)
 	if isMsgSnap(m) {

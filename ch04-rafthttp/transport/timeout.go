@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// A timeoutConn applies a timeout to each read and write. If the caller sets an earlier deadline, that
-// deadline takes precedence. Without this rule, each call would push back a server's deadline for the whole
+// A timeoutConn applies a timeout to each read and write. If the caller has set an earlier deadline, that
+// deadline takes precedence. Otherwise every read would override an HTTP server's deadline for the whole
 // request, and a client could hold the connection forever by sending one byte at a time.
 type timeoutConn struct {
 	net.Conn
@@ -30,8 +30,7 @@ type limit struct {
 	userDeadline time.Time // the deadline set by the caller, or the zero time for none
 }
 
-// begin computes the deadline for a read or write that is about to start, and installs it by calling the
-// set function.
+// begin computes the deadline for a read or write that is about to start, and calls set to install it.
 func (l *limit) begin(set func(time.Time) error) error {
 	if l.perCall == 0 {
 		return nil
@@ -46,8 +45,8 @@ func (l *limit) begin(set func(time.Time) error) error {
 	return set(at)
 }
 
-// setUserDeadline records the caller's deadline. It also installs the deadline by calling the set function,
-// so that the deadline applies to any read or write that is already in progress.
+// setUserDeadline stores the caller's deadline. It also calls set to install the deadline right away, so that
+// it applies to any read or write that is already in progress.
 func (l *limit) setUserDeadline(end time.Time, set func(time.Time) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

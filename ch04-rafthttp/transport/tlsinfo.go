@@ -93,8 +93,8 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	return base, nil
 }
 
-// RequiresClientCert reports whether clients must present a certificate. A certificate is required if any
-// setting that checks client certificates is in use. As in etcd, that includes merely specifying a trusted CA.
+// RequiresClientCert reports whether clients must present a certificate. They must if any of the settings for
+// checking certificates is in use. As in etcd, setting TrustedCAFile is enough.
 func (info TLSInfo) RequiresClientCert() bool {
 	return info.ClientCertAuth || info.TrustedCAFile != "" ||
 		info.AllowedCN != "" || info.AllowedHostname != "" || info.CRLFile != ""

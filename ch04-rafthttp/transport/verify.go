@@ -40,8 +40,8 @@ func (info TLSInfo) verifyClient(
 	return nil
 }
 
-// verify checks the other side's certificate against the allowed names and the revocation list. Both ends
-// of a connection perform this check, because a member also entrusts its data to the peers that it dials.
+// verify checks the other side's certificate against the allowed names and the revocation list. Clients
+// perform this check as well as servers, because a member also sends its data to the peers that it dials.
 func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificate) error {
 	cert := state.PeerCertificates[0]
 	if !allows(info.AllowedCN, func(name string) bool { return name == cert.Subject.CommonName }) {
@@ -57,9 +57,9 @@ func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificat
 	return checkRevoked(info.CRLFile, state.VerifiedChains, trusted)
 }
 
-// allows reports whether a comma-separated list of names is empty or contains a name that satisfies the
-// matches function. It also tries the whole list as a single name, because etcd 3.4 accepts only one name,
-// and that name may contain a comma, as in "Acme, Inc.".
+// allows reports whether matches returns true for any name in a comma-separated list. An empty list allows
+// everything. The whole list is also tried as a single name, because etcd 3.4 accepts only one name, and that
+// name may contain a comma, as in "Acme, Inc.".
 func allows(list string, matches func(name string) bool) bool {
 	if list == "" {
 		return true

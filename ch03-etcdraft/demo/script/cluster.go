@@ -22,7 +22,7 @@ type cluster struct {
 	events  happened
 }
 
-// happened is the set of events that the next frame of the drawing has to show.
+// happened holds the events that have occurred since the last frame was drawn.
 type happened struct {
 	arrived, lost []pb.Message
 	answers       []answer

@@ -122,8 +122,8 @@ func lines(messages []pb.Message) (all []string) {
 	return all
 }
 
-// paintCluster draws an overview after a command, unless nothing has changed. The err argument is the command's
-// result.
+// paintCluster draws an overview of the cluster after a script command, unless nothing has changed. The err
+// argument is the error that the command returned.
 func (p *painter) paintCluster(c *cluster, err error) {
 	verb := p.command[0]
 	events := c.events
@@ -188,8 +188,8 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 }
 
 // findFault looks for two kinds of violation: two leaders in the same term, and a member that ignores a stale
-// leader instead of telling it the new term. If it finds one, it marks the members involved and returns a caption
-// that describes the violation.
+// leader instead of telling it the new term. If there is a violation, findFault marks the members involved and
+// returns a caption that describes it.
 func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) {
 	for i, r := range o.Rows {
 		if r.Role == "leader" && i != o.Leader && r.Term == o.Rows[o.Leader].Term {

@@ -80,14 +80,15 @@ func (p *painter) beginCommand(command scenario.Words) {
 	}
 }
 
-// paintRound draws the cluster after one of the rounds in which the "settle" command delivers messages.
+// paintRound draws the cluster after the "settle" command has delivered one round of messages.
 func (p *painter) paintRound(c *cluster) {
 	if p != nil && !slices.Contains(p.command, "quietly") {
 		p.paint(c, nil)
 	}
 }
 
-// paint draws the state of the cluster after a command. The err argument is the command's result.
+// paint draws the state of the cluster after a script command. The err argument is the error that the command
+// returned.
 func (p *painter) paint(c *cluster, err error) {
 	switch {
 	case p == nil:

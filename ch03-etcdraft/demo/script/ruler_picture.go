@@ -87,8 +87,8 @@ func saving(rd raft.Ready) Part {
 	return part("save", "Entries", positions(rd.Entries), "HardState", hardState)
 }
 
-// advancing returns the Part for the call to Advance. It shows the last entry in rd.Entries, because that is the
-// entry that Advance passes to raft's stableTo method to mark the log as saved.
+// advancing returns a Part that represents the call to Advance. The Part shows the last entry in rd.Entries,
+// because Advance marks the log as saved up to that entry.
 func advancing(rd raft.Ready) Part {
 	return part("advance", "stableTo", positions(rd.Entries[max(0, len(rd.Entries)-1):]))
 }
@@ -199,8 +199,8 @@ func (p *painter) paintMember(c *cluster) {
 	}
 }
 
-// paintReady draws a frame when rd is handed to the application, and another after each step of handling rd that
-// had any work to do. The what argument is "ready" for the first frame, and the name of the step for the others.
+// paintReady draws one stage in the handling of rd, unless that stage had no work to do. The what argument names
+// the stage. It is "ready" when the application receives rd, and after that the name of the Part just completed.
 func (p *painter) paintReady(c *cluster, what string, rd raft.Ready) {
 	r, fault := p.rulerOf(c)
 	// Skip the "elect" command, and any Ready that an earlier "ready" command has already drawn.

@@ -54,8 +54,8 @@ type Box struct {
 	Wrong bool   `json:"wrong,omitempty"`
 }
 
-// A Frame adds one call to a diagram. It does not repeat the earlier calls, which the drawing takes from the
-// earlier frames.
+// A Frame adds one call to a diagram. It holds only that call, because the browser gets the earlier calls from
+// the earlier frames.
 type Frame struct {
 	Call
 	Parties []Party `json:"parties,omitempty"` // set only in the first frame of a diagram

@@ -101,15 +101,15 @@ type node struct {
 	sending     []sending
 }
 
-// A sending value tracks a snapshot that has been sent, but whose outcome has not been reported to raft yet.
+// sending tracks a snapshot that has been sent, until raft is told the outcome.
 type sending struct {
 	to    uint64
 	ticks int // the ticks left until it is reported
 }
 
-// Tick advances raft's clock, and does two of the application's periodic jobs. First, if this node is the
-// leader but is no longer a voter, Tick transfers its leadership, because it would otherwise remain the leader
-// until another node is elected. Second, Tick reports each outgoing snapshot as sent once reportTicks ticks
+// Tick advances raft's clock, and does two of the application's periodic jobs. If this node is the leader but
+// is no longer a voter, Tick transfers the leadership, because the node would otherwise keep leading until
+// another one is elected. Tick also tells raft that an outgoing snapshot has been sent once reportTicks ticks
 // have passed, whether or not the snapshot has arrived.
 func (n *node) Tick() {
 	n.rn.Tick()
@@ -148,8 +148,8 @@ func (n *node) Transfer(to uint64) {
 
 func (n *node) leads() bool { return n.rn.BasicStatus().RaftState == raft.StateLeader }
 
-// Compact records a snapshot of the state machine. The snapshot is saved with the next Ready, and only then is
-// the log compacted.
+// Compact takes state as a snapshot of the state machine at index. The snapshot is saved with the next Ready,
+// and only then is the log compacted.
 func (n *node) Compact(index uint64, state []byte) {
 	term, err := n.store.Term(index)
 	if errors.Is(err, raft.ErrCompacted) {
@@ -163,8 +163,8 @@ func (n *node) Compact(index uint64, state []byte) {
 	}
 }
 
-// A readyRecord is stored in the Engine field of a sim.Ready. When the simulator passes that sim.Ready back to
-// the Saved and Applied methods, the record tells them which raft.Ready it was made from.
+// A readyRecord links a sim.Ready to the raft.Ready that it was made from. It is stored in the Engine field of
+// the sim.Ready, so that it is available when the simulator calls Saved and Applied.
 type readyRecord struct {
 	rd           raft.Ready
 	needsAdvance bool         // whether rd is a regular Ready from raft, which needs an Advance
@@ -312,8 +312,8 @@ func (n *node) EntryAt(index uint64) (sim.Entry, bool) {
 	return entry(e), ok
 }
 
-// DrawLimits is a function for Engine.Tune. It uses the node's random source to choose the limits in
-// raft.Config, ranging from tiny to unlimited, and whether a removed leader steps down.
+// DrawLimits chooses random values for the limits in c, ranging from tiny to unlimited. It also decides at
+// random whether a removed leader steps down. It is meant to be used as Engine.Tune.
 func DrawLimits(c *raft.Config, cfg sim.Config) {
 	draw := func(choices ...uint64) uint64 { return choices[cfg.Rand.IntN(len(choices))] }
 	c.MaxSizePerMsg = draw(0, 40, 200, 1<<20)

@@ -63,9 +63,9 @@ func WithSnapshot(m sim.Message, s pb.Snapshot) sim.Message {
 	return m
 }
 
-// Change proposes a random membership change, using the draw argument as the seed. The change may affect one
-// member or several, and may be simple or joint. Many of these changes are invalid on purpose, to test that
-// raft rejects them.
+// Change proposes a random membership change, using draw as the seed. The change may affect one member or
+// several, and may be simple or joint. Many of these changes are invalid on purpose, to test that raft rejects
+// them.
 func (n *node) Change(draw uint64) error {
 	rnd := rand.New(rand.NewPCG(draw, 0))
 	return n.rn.ProposeConfChange(drawChange(rnd, n.servers, n.store.conf))

@@ -58,8 +58,8 @@ func load(cfg sim.Config, disk sim.Stored) (*storage, error) {
 
 func (s *storage) setMembers(conf pb.ConfState) { s.conf, s.members = conf, members(conf) }
 
-// mustHold panics unless the entries are already stored. It checks invariant P1 of raft.Planner for the
-// entries that a Plan allows to be applied before the save.
+// mustHold panics unless the entries are already stored. It is used to check that a raft.Plan never allows an
+// entry to be applied before it has been saved (invariant P1 of raft.Planner).
 func (s *storage) mustHold(entries []pb.Entry) {
 	if len(entries) == 0 {
 		return

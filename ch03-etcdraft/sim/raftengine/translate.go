@@ -40,7 +40,7 @@ var roles = map[raft.StateType]sim.Role{
 func contextOf(id uint64) []byte { return binary.BigEndian.AppendUint64(nil, id) }
 func idOf(context []byte) uint64 { return binary.BigEndian.Uint64(context) }
 
-// save returns what the simulator has to write to disk for t.
+// save returns the parts of t that the simulator has to write to disk.
 func save(t readyRecord) sim.Save {
 	out := sim.Save{Entries: toSim(t.rd.Entries)}
 	if hs := t.rd.HardState; !raft.IsEmptyHardState(hs) {
@@ -70,7 +70,7 @@ func toSim(ents []pb.Entry) []sim.Entry {
 	return out
 }
 
-// toRaft converts entries that were read from a disk.
+// toRaft converts entries from the simulator's form to raft's.
 func toRaft(ents []sim.Entry) []pb.Entry {
 	out := make([]pb.Entry, len(ents))
 	for i, e := range ents {

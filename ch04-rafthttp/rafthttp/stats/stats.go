@@ -35,7 +35,7 @@ func (ls *LeaderStats) Follower(id string) *FollowerStats {
 	return fs
 }
 
-// Forget removes a member that has left the cluster.
+// Forget discards the statistics for a member that has left the cluster.
 func (ls *LeaderStats) Forget(id string) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
@@ -78,7 +78,7 @@ type counts struct {
 	Success uint64 `json:"success"`
 }
 
-// Succ records that a message was sent successfully, and that sending it took the duration d.
+// Succ counts a message that was sent successfully, and adds its latency d to the statistics.
 func (fs *FollowerStats) Succ(d time.Duration) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -95,7 +95,7 @@ func (fs *FollowerStats) Succ(d time.Duration) {
 	l.StandardDeviation = math.Sqrt(max(0, fs.sumSquares/(n+1)-l.Average*l.Average))
 }
 
-// Fail records a message that could not be sent.
+// Fail counts a message that could not be sent.
 func (fs *FollowerStats) Fail() {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
