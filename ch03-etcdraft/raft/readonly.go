@@ -255,7 +255,7 @@ func (r *raft) forwardReadIndex(m pb.Message) error {
 	return nil
 }
 
-// handleReadIndexResp passes the read index that the leader has sent on to the application.
+// handleReadIndexResp receives a read index from the leader, and queues it for the next Ready.
 func (r *raft) handleReadIndexResp(m pb.Message) error {
 	r.readStates = append(r.readStates, ReadState{Index: m.Index, RequestCtx: m.Entries[0].Data})
 	return nil

@@ -29,9 +29,9 @@ func playServer(w *world) {
 	w.Show("silent client: %s", sendHeader(w, ""))
 }
 
-// sendHeader starts a request but never finishes its header. Every two seconds it extends the last header line by
-// the string more, until the server closes the connection or an hour has passed. It returns a description of the
-// outcome.
+// sendHeader starts a request but never finishes its header. The more argument is the text to add to the last header
+// line every two seconds. When the server closes the connection, or after an hour, sendHeader returns a description
+// of the outcome.
 func sendHeader(w *world, more string) (outcome string) {
 	conn, err := w.net.Host("client").DialContext(context.Background(), "tcp", addr(1))
 	must(err)

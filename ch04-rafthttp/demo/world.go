@@ -184,8 +184,8 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 	return r
 }
 
-// ask sends r, and adds the response to the scene's output under the given label. If the response is a stream, ask
-// returns its body. Otherwise it returns http.NoBody.
+// ask sends r, and adds the response to the scene's output. The what argument describes the request in that output.
+// If the response is a stream, ask returns its body. Otherwise it returns http.NoBody.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 	w.mu.Lock()
 	w.asked = what

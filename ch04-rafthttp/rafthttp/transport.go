@@ -394,8 +394,8 @@ func (t *Transport) setPaused(id ids.ID, paused bool) {
 	}
 }
 
-// Channel returns the name of the stream or pipeline that would currently carry a message of type typ to peer
-// id, such as ChannelMsgApp. It returns ChannelNone if the peer is unknown.
+// Channel returns the name of the stream or pipeline that would currently carry a message of type typ to the
+// given peer. The name is a constant such as ChannelMsgApp, or ChannelNone if the peer is unknown.
 func (t *Transport) Channel(id ids.ID, typ pb.MessageType) string {
 	if p := t.peer(id); p != nil {
 		for _, ch := range p.channels(&pb.Message{Type: typ}) {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// A timeoutConn applies a timeout to each read and write. If the caller has set an earlier deadline, that
-// deadline takes precedence. Otherwise every read would override an HTTP server's deadline for the whole
-// request, and a client could hold the connection forever by sending one byte at a time.
+// A timeoutConn applies a timeout to each read and write, but never extends a deadline that the caller has
+// set. If it did, every read would push back an HTTP server's deadline for the whole request, and a client
+// could hold the connection forever by sending one byte at a time.
 type timeoutConn struct {
 	net.Conn
 	read, write limit
