@@ -53,7 +53,7 @@ func TestTheReferenceIsAccurate(t *testing.T) {
 	}
 	for _, row := range table(t, page, "Limits") {
 		flag, limit := namesIn(row[2])[0], strings.TrimSpace(row[1])
-		require.Regexp(t, `(?m)^ +`+flag+` .*(default |is )`+limit+`\b`, string(help), "a limit")
+		require.Regexp(t, `(?m)^ +`+flag+` .*(default|means) `+limit+`\b`, string(help), "a limit")
 	}
 
 	s := start(t, ours(t), Options{Flags: []string{"--enable-v2", "--enable-pprof"}})

@@ -162,7 +162,7 @@ func declareExperimental(fs *pflag.FlagSet, c *Config) {
 	fs.DurationVar(&c.ExperimentalWatchProgressNotifyInterval, "watch-progress-notify-interval",
 		c.ExperimentalWatchProgressNotifyInterval, "how often to report progress to an idle watch (at least 100ms)")
 	fs.DurationVar(&c.ExperimentalWarningApplyDuration, "warning-apply-duration",
-		c.ExperimentalWarningApplyDuration, "log entries that take longer than this to apply")
+		c.ExperimentalWarningApplyDuration, "warn about entries that take longer than this to apply")
 	fs.DurationVar(&c.WarningUnaryRequestDuration, "warning-unary-request-duration",
 		c.WarningUnaryRequestDuration, "log gRPC calls that take longer than this (0 logs none)")
 }

@@ -77,10 +77,11 @@ func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) 
 func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, command []string) error {
 	m := concurrency.NewMutex(s, name)
 	waiting := printWaitingHint(name)
-	if err := m.Lock(ctx); err != nil {
+	err := m.Lock(ctx)
+	waiting.Stop()
+	if err != nil {
 		return err
 	}
-	waiting.Stop()
 
 	if len(command) > 0 {
 		if err := runLocked(m, command); err != nil {
@@ -166,10 +167,11 @@ func (c *ctl) electCommand() *cobra.Command {
 				}
 
 				waiting := printWaitingHint(args[0])
-				if err := e.Campaign(ctx, args[1]); err != nil {
+				err := e.Campaign(ctx, args[1])
+				waiting.Stop()
+				if err != nil {
 					return err
 				}
-				waiting.Stop()
 
 				if err := c.printKey(ctx, s.Client(), e.Key()); err != nil {
 					return err
