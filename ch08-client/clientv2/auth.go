@@ -122,8 +122,9 @@ func (u *httpAuthUserAPI) ListUsers(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// roleName is the name of a role in a user's JSON. It accepts two forms, because the server sends just
-// the name in response to a change, and the whole Role in response to a read.
+// roleName is a role's name, decoded from the JSON for a user. It accepts either a string or a Role
+// object, because the server sends just the name in response to a change, and the whole Role in response
+// to a read.
 type roleName string
 
 func (r *roleName) UnmarshalJSON(text []byte) error {

@@ -91,9 +91,9 @@ type httpClusterClient struct {
 	pinnedEndpoints
 }
 
-// Do sends a request first to the pinned (currently preferred) endpoint, and then to each of the others
-// for as long as retrying is safe. If no attempt succeeds, it returns a *ClusterError, or the context's
-// error if ctx is done.
+// Do sends a request to the preferred (pinned) endpoint. If that fails, it tries each of the others in
+// turn, for as long as retrying is safe. If no attempt succeeds, it returns a *ClusterError, or the
+// context's error if ctx is done.
 func (c *httpClusterClient) Do(ctx context.Context, act httpAction) (*http.Response, []byte, error) {
 	c.RLock()
 	endpoints := c.order()

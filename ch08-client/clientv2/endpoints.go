@@ -20,7 +20,7 @@ func (p pinnedEndpoints) order() []url.URL {
 	return slices.Concat(p.endpoints[p.pinned:], p.endpoints[:p.pinned])
 }
 
-// answered records a response from endpoint by pinning it, so that later requests try it first. It does
+// answered pins an endpoint that has just responded, so that later requests try it first. It does
 // nothing if the endpoint has been removed from the list in the meantime.
 func (p *pinnedEndpoints) answered(endpoint url.URL) {
 	if i := slices.Index(p.endpoints, endpoint); i >= 0 {
@@ -28,8 +28,8 @@ func (p *pinnedEndpoints) answered(endpoint url.URL) {
 	}
 }
 
-// failed records that a request to endpoint has failed. If that endpoint is still pinned (tried first),
-// the next one in the list takes its place.
+// failed is called when a request to endpoint has failed. If endpoint is still the one that is tried
+// first, the next one in the list takes its place.
 func (p *pinnedEndpoints) failed(endpoint url.URL) {
 	if len(p.endpoints) > 0 && p.endpoints[p.pinned] == endpoint {
 		p.pinned = (p.pinned + 1) % len(p.endpoints)

@@ -82,7 +82,7 @@ func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Respon
 }
 
 // limitHeader starts a timer that cancels the request if its response headers take too long. The returned
-// function stops the timer, and reports whether the timer was stopped before it fired.
+// function stops the timer, and reports whether it did so before the timer fired.
 func (c *simpleHTTPClient) limitHeader(req *http.Request, cancel context.CancelCauseFunc) func() bool {
 	if c.headerTimeout <= 0 || isWatch(req) {
 		return func() bool { return true }

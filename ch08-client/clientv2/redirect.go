@@ -64,9 +64,9 @@ func (r *redirectedHTTPAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return req
 }
 
-// mayHavePassword reports whether a request's password may be sent along when the request is redirected
-// from its original URL (named) to location. That is allowed if the host stays the same and the redirect
-// does not downgrade https to http.
+// mayHavePassword reports whether a request may keep its password when it is redirected. The named
+// argument is the original URL, and location is the new one. The password is kept if the host stays the
+// same and the redirect does not downgrade https to http.
 func mayHavePassword(named, location url.URL) bool {
 	return named.Hostname() == location.Hostname() && (named.Scheme != "https" || location.Scheme == "https")
 }

@@ -46,9 +46,9 @@ func (k *httpKeysAPI) Watcher(key string, opts *WatcherOptions) Watcher {
 	return &httpWatcher{client: k.client, nextWait: act}
 }
 
-// httpWatcher uses long polling. It sends one request per change, and the server responds when the change
-// happens. Once any response headers have arrived, nextWait.waitIndex is the first index that has not
-// been reported yet.
+// httpWatcher implements Watcher with long polling. It sends one request per change, and the server
+// responds when the change happens. Once any response headers have arrived, nextWait.waitIndex is the
+// first index that Next has not returned yet.
 type httpWatcher struct {
 	client   httpClient
 	nextWait *waitAction

@@ -235,7 +235,7 @@ type silence struct {
 const silentAfter = time.Second
 
 // processStart is the instant from which silence.since is measured. It is set one second in the past so
-// that a measured time is never 0, which that field reserves for "no unanswered request".
+// that a measured time is never 0, which silence.since uses to mean "no unanswered request".
 var processStart = time.Now().Add(-time.Second)
 
 // requestSent records the time at which a request was sent to the member. It does nothing if an earlier
@@ -279,10 +279,10 @@ func (s *silence) probe() {
 // The value stored under the key is that member's *silence.
 type probeOf struct{}
 
-// probeSilent checks on members that have stopped responding, until the client is closed. For each
-// member that it receives from the probes channel, it sends a linearizable read. Any response marks the
-// member as responsive again. If there is no response, the call stays open long enough for gRPC's
-// keep-alive pings to fail and close the connection.
+// probeSilent checks on members that have stopped responding, until the client is closed. It sends a
+// linearizable read to each member whose detector arrives on probes. Any response marks the member as
+// responsive again. If there is no response, the call stays open long enough for gRPC's keep-alive
+// pings to fail and close the connection.
 func (c *Client) probeSilent(probes <-chan *silence) {
 	timeout := max(c.cfg.DialKeepAliveTime, 10*time.Second) + c.cfg.DialKeepAliveTimeout + time.Second
 	var running sync.WaitGroup

@@ -114,9 +114,9 @@ func NewFromURL(url string) (*Client, error) { return NewFromURLs([]string{url})
 // NewFromURLs returns a client for the given endpoints, with the default configuration.
 func NewFromURLs(urls []string) (*Client, error) { return New(Config{Endpoints: urls}) }
 
-// connectParams returns the reconnection settings, which allow dialTimeout for each attempt. A timeout
-// of zero is replaced by gRPC's usual 20 seconds. Otherwise gRPC would limit the first attempt to the
-// backoff delay, which is only a tenth of a second.
+// connectParams returns the reconnection settings, which limit each attempt to dialTimeout. If
+// dialTimeout is zero, it uses gRPC's usual 20 seconds, because gRPC would otherwise limit the first
+// attempt to the backoff delay of a tenth of a second.
 func connectParams(dialTimeout time.Duration) grpc.ConnectParams {
 	if dialTimeout == 0 {
 		dialTimeout = 20 * time.Second

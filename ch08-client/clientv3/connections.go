@@ -38,8 +38,8 @@ type stream[Request, Response any] interface {
 	Recv() (*Response, error)
 }
 
-// errStreamEnded replaces io.EOF when a member closes a stream cleanly. Its code, Unavailable, tells
-// the code that uses the stream that it is worth opening a new one.
+// errStreamEnded replaces io.EOF when a member closes a stream cleanly. It has the status code
+// Unavailable, so that callers treat it as temporary and open a new stream.
 var errStreamEnded = status.Error(codes.Unavailable, "etcdclient: the member ended the stream")
 
 // run opens one stream after another until ctx is done.

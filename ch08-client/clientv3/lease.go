@@ -163,7 +163,8 @@ func (l *lessor) KeepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAl
 	return l.keeper.keepAlive(ctx, id)
 }
 
-// KeepAliveOnce retries after a failure, unlike other writes, because renewing a lease twice is harmless.
+// KeepAliveOnce renews a lease once. Unlike other writes, it is retried after a failure, because
+// renewing a lease twice is harmless.
 func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse, error) {
 	for round := 0; ; round++ {
 		r, err := l.renew(ctx, id)

@@ -38,10 +38,10 @@ func (b *backlog) add(r *report) (pause bool) {
 	return true
 }
 
-// taken subtracts the size of a response that the watch's caller has received, and reports whether a
-// paused watch should now resume. A watch resumes when the backlog falls to half the limit, so that the
-// caller has something to read while the watch is being recreated. The size must have been measured
-// before delivery, because the caller is free to modify the response.
+// taken subtracts bytes from the backlog after a response of that size has been delivered, and reports
+// whether a paused watch should now resume. A watch resumes when the backlog falls to half the limit, so
+// that its reader has something to read while the watch is being recreated. The size must be measured
+// before delivery, because the reader is free to modify the response.
 func (b *backlog) taken(bytes int64) (resume bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -160,8 +160,8 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// atEndpoint opens a temporary connection to a single member, and passes a client for it to the
-// function call.
+// atEndpoint opens a temporary connection to endpoint, and invokes call with a Maintenance client that
+// uses the connection.
 func (c *Client) atEndpoint(ctx context.Context, endpoint string, call func(stub.MaintenanceClient) error) error {
 	conn, err := c.Dial(endpoint)
 	if err != nil {

@@ -88,10 +88,9 @@ func (c *Client) pause(ctx context.Context, attempt int) bool {
 // backoffFor returns how long to wait before reopening a stream. Rounds are counted from 0.
 func backoffFor(round int) time.Duration { return pauseBefore(round+1, firstPause, jitter) }
 
-// pauseBefore returns the pause before the given round of retries. In round 1 the pause equals the
-// argument first, and it doubles with each later round, up to longPause. The result is varied at random
-// by up to the fraction given in spread, so that clients that failed at the same time do not all retry
-// at the same time.
+// pauseBefore returns how long to pause before the given round of retries, counting from 1. The pause
+// starts at first and doubles with each round, up to longPause. It is then varied at random by up to the
+// fraction spread, so that clients that failed together do not all retry together.
 func pauseBefore(round int, first time.Duration, spread float64) time.Duration {
 	d := max(first, min(longPause, first<<min(round-1, 10)))
 	return d + time.Duration((rand.Float64()*2-1)*spread*float64(d))

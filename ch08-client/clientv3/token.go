@@ -91,8 +91,8 @@ func (c *Client) signIn() error {
 	return c.getToken(ctx)
 }
 
-// getToken requests a new token. If authentication is off, it drops the old token instead, because
-// etcd before 3.4.28 would keep rejecting calls that carry that token.
+// getToken requests a new token. If authentication turns out to be off, it drops the old token, because
+// etcd before 3.4.28 would keep rejecting calls that carry one.
 func (c *Client) getToken(ctx context.Context) error {
 	response, err := c.Authenticate(ctx, c.token.username, c.token.password)
 	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {

@@ -88,19 +88,19 @@ type Cmp struct {
 	value  []byte // operand for a value
 }
 
-// CreateRevision selects the revision at which key was created, for [Compare]. It is 0 for a missing key.
+// CreateRevision makes [Compare] test the revision at which key was created, which is 0 for a missing key.
 func CreateRevision(key string) Cmp { return Cmp{target: pb.Compare_CREATE, key: []byte(key)} }
 
-// ModRevision selects the revision at which key was last modified, for [Compare].
+// ModRevision makes [Compare] test the revision at which key was last modified.
 func ModRevision(key string) Cmp { return Cmp{target: pb.Compare_MOD, key: []byte(key)} }
 
-// Version selects the number of times that key has been written since it was created, for [Compare].
+// Version makes [Compare] test the number of times that key has been written since it was created.
 func Version(key string) Cmp { return Cmp{target: pb.Compare_VERSION, key: []byte(key)} }
 
-// Value selects the value of key, for [Compare].
+// Value makes [Compare] test the value of key.
 func Value(key string) Cmp { return Cmp{target: pb.Compare_VALUE, key: []byte(key)} }
 
-// LeaseValue selects the ID of the lease that key is attached to, for [Compare].
+// LeaseValue makes [Compare] test the ID of the lease that key is attached to.
 func LeaseValue(key string) Cmp { return Cmp{target: pb.Compare_LEASE, key: []byte(key)} }
 
 // Compare returns a condition that compares an attribute of a key with v:

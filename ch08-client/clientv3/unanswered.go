@@ -207,9 +207,9 @@ func (r *attempts) everConnected() bool {
 	return r.connected
 }
 
-// failed records why a connection to endpoint failed. The argument step is the step to blame, and the
-// argument during is the step that was in progress. A timeout does not replace a more specific earlier
-// error, because gRPC sometimes closes a connection before reading why the server rejected it.
+// failed records that a connection to endpoint failed with err. The during argument is the step that was
+// in progress, and step is the one to blame. A timeout does not replace an earlier, more specific error,
+// because gRPC sometimes closes a connection before reading why the server rejected it.
 func (r *attempts) failed(endpoint string, during, step Step, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -387,8 +387,8 @@ func (g *checkedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write implements net.Conn. It records a failure too, because a write may be the first operation to
-// notice that the server has hung up.
+// Write implements net.Conn. Like Read, it records why a new connection failed, because a write may be
+// the first operation to notice that the server has hung up.
 func (g *checkedConn) Write(p []byte) (int, error) {
 	n, err := g.Conn.Write(p)
 	if err != nil && g.checked.CompareAndSwap(false, true) {

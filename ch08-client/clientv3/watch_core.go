@@ -145,9 +145,9 @@ func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	return nil
 }
 
-// pause returns the request that cancels an open watch on the server, but remembers how far the watch
-// got. Events that are already in flight are dropped, and the server sends them again when the watch is
-// resumed (invariant 2).
+// pause suspends an open watch, remembering how far it got, and returns the request that cancels it on
+// the server. Events that are already in flight are dropped, and the server sends them again when the
+// watch is resumed (invariant 2).
 func (c *watchCore) pause(w *watchState) []*pb.WatchRequest {
 	if w.phase != phaseOpen {
 		return nil
@@ -275,8 +275,8 @@ func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 	return out
 }
 
-// end closes the watch w because of the server's response r. It returns the final response for the
-// watch's caller.
+// end closes a watch that the server has canceled or rejected with the response r. It returns the final
+// response for the watch's caller.
 func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 	w.phase = phaseClosed
 	w.pieces = nil

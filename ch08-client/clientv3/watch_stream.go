@@ -162,8 +162,8 @@ func (s *watchStream) take(in streamInput) {
 }
 
 // send sends the create requests for new watches, followed by any pending cancel and progress requests.
-// If no gRPC stream is open, the requests are kept for the next stream. They cannot include a cancel
-// request meant for an earlier stream, because cancel requests are produced only while a stream is open.
+// If no gRPC stream is open, the requests are kept for the next stream. That is safe because cancel
+// requests, which are valid only on one stream, are never produced while no stream is open.
 func (s *watchStream) send() {
 	if s.sendQueue == nil {
 		return

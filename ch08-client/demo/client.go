@@ -72,8 +72,8 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	return ctx.Err()
 }
 
-// lossy simulates an unreliable network. Its methods named call and open are gRPC interceptors that print
-// each request, and can replace the member's next response with the error for a broken connection.
+// lossy simulates an unreliable network. It provides two gRPC interceptors, [lossy.call] and [lossy.open],
+// which print each request and can replace the member's next response with a connection error.
 type lossy struct {
 	story    lang.Story
 	loseNext atomic.Bool
@@ -81,7 +81,7 @@ type lossy struct {
 }
 
 // received returns the error that the client should see for a response. That is normally err, the real
-// result, but if the response is meant to be lost, it is the error for a broken connection.
+// result, but it is a connection error if the response is meant to be lost.
 func (l *lossy) received(err error) error {
 	if err != nil || !l.loseNext.Swap(false) {
 		return err

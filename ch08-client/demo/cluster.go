@@ -34,8 +34,8 @@ type cluster struct {
 	slowM3  atomic.Bool // if set, m3 takes 10 s to apply its next entry
 }
 
-// inCluster returns a function that runs a demonstration. The function starts a simulated cluster with
-// the named members, and passes that cluster to play.
+// inCluster returns a demonstration that starts a simulated cluster with the named members, and then
+// calls play with that cluster.
 func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
 	return func(story lang.Story) error {
 		dir := scene.Get(os.MkdirTemp("", "ch08-scene-"))
@@ -149,7 +149,7 @@ func report(watch clientv3.WatchChan) string {
 	}
 }
 
-// expect prints the result, labeled with what. It fails the demonstration unless the result contains want.
+// expect prints result after the label what, and fails the demonstration unless result contains want.
 func (c *cluster) expect(what, result, want string) {
 	c.Show("%-29s %s", what, result)
 	scene.Check(strings.Contains(result, want), what+" "+want)

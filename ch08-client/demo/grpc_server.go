@@ -146,7 +146,8 @@ func callsMeet() (seen []string, err error) {
 	return append(seen, "two calls on one connection: one handler waited for the other"), nil
 }
 
-// slow is a server whose Get closes the begun channel, and then blocks until the release channel is closed.
+// slow is a server whose Get signals that it has started by closing begun, and then blocks until release
+// is closed.
 type slow struct {
 	*tinykv.Server
 	begun, release chan struct{}

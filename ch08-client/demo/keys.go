@@ -73,9 +73,9 @@ func showRequest(story lang.Story, r *http.Request) string {
 	return line
 }
 
-// writeDuringWatch intercepts watch requests. Each time the member accepts a watch, writeDuringWatch sets
-// the key /b to the next number in the series 1, 2, 3 and so on. It also cuts off the response to the
-// first watch, just after the headers.
+// writeDuringWatch intercepts watch requests, and writes the key /b each time the member accepts one. The
+// values written are 1, 2, 3 and so on. It also cuts off the response to the first watch, just after the
+// headers.
 type writeDuringWatch struct {
 	story   lang.Story
 	keys    clientv2.KeysAPI

@@ -36,8 +36,8 @@ func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture 
 	return &v2Picture{story: story, stored: stored}
 }
 
-// leaves appends a diagram box for each key under node. If a box has the same text as an earlier one,
-// which means that a job was queued twice, the box is marked as wrong.
+// leaves appends a diagram box for each key under node. A box that has the same text as an earlier one is
+// marked as wrong, because it means that a job was queued twice.
 func leaves(node *clientv2.Node, boxes []sequence.Box) []sequence.Box {
 	if !node.Dir {
 		box := keyBox(node)
@@ -73,8 +73,8 @@ func (p *v2Picture) begin(parties ...sequence.Party) {
 
 // The following declarations draw the "keys" scene.
 
-// sending records a request line for the next step of the diagram. It shortens the line by dropping the
-// path prefix and the options that do not matter.
+// sending saves an HTTP request line, to be drawn in the next step of the diagram. It shortens the line by
+// dropping the path prefix and the options that do not matter.
 func (p *v2Picture) sending(line string) {
 	short := strings.NewReplacer("/v2/keys", "", "recursive=false", "", "sorted=false", "", "?", " ", "&", " ")
 	p.request = strings.Join(strings.Fields(short.Replace(line)), " ")
@@ -120,7 +120,7 @@ func (p *v2Picture) waiting(attempt int, response *http.Response) {
 	p.Draw("cut", broken, keysSentences["cut"])
 }
 
-// written draws another client's write of the given node.
+// written draws the step in which another client writes node.
 func (p *v2Picture) written(node *clientv2.Node) {
 	c := sequence.Call{From: aWriter, To: aMember, Ask: keyBox(node).Text}
 	p.Draw("write "+node.Value, c, getsIndex.With(node.Value, node.ModifiedIndex))

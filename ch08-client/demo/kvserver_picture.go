@@ -9,7 +9,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// drawRequest draws how far a request got inside the member, given the steps (hops) that it recorded.
+// drawRequest draws how far a request got inside the member. The hops are the steps that were recorded
+// for the request.
 func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpResponse, err error) {
 	w := trail.WayOf(name, hops)
 	sentence := takesNoEntry

@@ -91,7 +91,7 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 	l.Draw("lock "+name, c, sentence)
 }
 
-// returned draws the result of a Lock call that had to wait. It returns its result argument unchanged.
+// returned draws the outcome of a Lock call that had to wait, and returns result unchanged.
 func (l *contenders) returned(name, result string) string {
 	c := sequence.Call{From: contender(name), To: theCluster, Reply: name + ": " + result}
 	sentence := findsNoKey.With(name)
@@ -131,8 +131,8 @@ func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	l.Draw("no token", c, overwrites)
 }
 
-// commitOf returns the diagram arrow for the commit of one attempt at an STM transaction. The argument
-// read holds the value and revision that the attempt saw for the key "v".
+// commitOf returns the diagram arrow for one attempt to commit an STM transaction. The read argument
+// holds the value and revision that the attempt saw for the key "v".
 func commitOf(read sequence.Box, reply string) sequence.Call {
 	ask := fmt.Sprintf("if mod_revision=%d: put v=%sx", read.Rev, read.Text)
 	return sequence.Call{From: theSTM, To: theCluster, Ask: ask, Reply: reply}

@@ -54,8 +54,8 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return n.around(r, n.Transport.RoundTrip)
 }
 
-// withV2 starts a member, and calls play with a v2 client for that member. The play function must set the
-// network's "around" field before it makes any request.
+// withV2 starts a member and calls play with a v2 client for it. Before making any request, play must set
+// network.around.
 func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *network) error) error {
 	return v3rpctest.Serve(nil, func(_ *etcdserver.EtcdServer, addr string) error {
 		n := &network{Transport: &http.Transport{
@@ -80,7 +80,7 @@ func cut(response *http.Response) {
 	response.Body = io.NopCloser(iotest.ErrReader(errors.New("the connection broke")))
 }
 
-// withPair starts a two-member cluster and passes the members to play. Member m1 is the leader, and m2
+// withPair starts a two-member cluster and calls play with its members. Member m1 is the leader, and m2
 // calls hook at each step of a request.
 func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) error {
 	dir, err := os.MkdirTemp("", "ch08-scene-")

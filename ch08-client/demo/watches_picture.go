@@ -50,14 +50,14 @@ func (r *resuming) begin(story lang.Story) {
 	}, aClient, aMember, aWriter)
 }
 
-// sent adds the request that creates the watch to the queue of messages to be drawn.
+// sent queues the request that creates the watch, to be drawn later.
 func (r *resuming) sent(create *pb.WatchCreateRequest) {
 	ask := fmt.Sprintf("Watch %s, StartRevision %d", create.Key, create.StartRevision)
 	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: ask}
 }
 
-// arrived adds a response from the member to the queue of messages to be drawn. If lost is true, the
-// response is drawn as never reaching the client.
+// arrived queues a response from the member, to be drawn later. If lost is true, the response is drawn as
+// never reaching the client.
 func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
 	var changes, revisions []string
 	for _, e := range response.Events {
@@ -85,8 +85,7 @@ func (r *resuming) put(value string, revision int64) {
 	r.Draw("put "+value, sequence.Call{From: aWriter, To: aMember, Ask: "Put b=" + value}, makesRevision.With(revision))
 }
 
-// reported draws the queued messages. It is called once the watch's caller has received the given events,
-// which are added to the diagram too.
+// reported draws the queued messages, along with the events that the watch's caller has just received.
 func (r *resuming) reported(events []*clientv3.Event) {
 	for len(r.messages) > 0 {
 		c := <-r.messages
@@ -111,8 +110,8 @@ func (r *resuming) reported(events []*clientv3.Event) {
 	}
 }
 
-// watchSteps holds the name and caption of the diagram step for each message of the watch, in the order
-// in which the messages occur.
+// watchSteps holds the name and caption of each step in the diagram of a resumed watch. There is one step
+// per message, in the order in which the messages occur.
 var watchSteps = []struct {
 	name     string
 	sentence lang.Text
@@ -146,8 +145,8 @@ func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 	}
 }
 
-// reportOf draws the result that a watch delivered. It then prints the result, labeled with what, and
-// fails the demonstration unless the result contains want.
+// reportOf draws the result that a watch delivered. Then, like cluster.expect, it prints the result and
+// fails the demonstration unless it contains want.
 func (c *cluster) reportOf(
 	d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text,
 ) {

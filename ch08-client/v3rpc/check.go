@@ -15,7 +15,7 @@ import (
 // key is written twice.
 
 // checkRangeRequest rejects a request that has no key, or has an unknown sort order or sort target.
-// etcd 3.4 crashes on unknown sort options, and etcd 3.6 returns the same error as this function.
+// The error for an unknown sort option is the one that etcd 3.6 returns; etcd 3.4 crashes instead.
 func checkRangeRequest(r *pb.RangeRequest) error {
 	if len(r.Key) == 0 {
 		return rpctypes.ErrGRPCEmptyKey

@@ -101,9 +101,9 @@ func togRPCError(err error) error {
 	return status.Error(codes.Unknown, err.Error())
 }
 
-// learnerError returns the error with which a learner rejects a call. The status code depends on the
-// etcd version that the member emulates, because etcd 3.6 changed the code. The official client tries
-// another endpoint only if it sees the code that etcd used in the client's own version.
+// learnerError returns the error with which a learner rejects a call. Its status code depends on the
+// etcd version that the member emulates. etcd 3.6 changed the code, and each release of the official
+// client tries another endpoint only if it sees the code that the same release of etcd sends.
 func learnerError(member RaftStatus) error {
 	if member.EmulatedVersion().Less(version.Version{Major: 3, Minor: 6}) {
 		return rpctypes.ErrGPRCNotSupportedForLearner

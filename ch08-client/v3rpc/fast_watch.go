@@ -53,8 +53,8 @@ func (a *watchResponse) AppendTo(b []byte) []byte {
 	return b
 }
 
-// isPlain reports whether the response contains only a header and a watch ID, apart from its events.
-// That is true of nearly all responses.
+// isPlain reports whether the response contains nothing but a header, a watch ID and events. That is
+// true of nearly all responses.
 func (a *watchResponse) isPlain() bool {
 	f := &a.frame
 	return !f.Created && !f.Canceled && !f.Fragment && f.CompactRevision == 0 && f.CancelReason == ""

@@ -91,9 +91,9 @@ type inProcessWatcher struct {
 }
 
 // Watch delivers events until ctx is done, the events are compacted, or the caller loses permission
-// to read the keys. It ignores filters. It skips the initial permission check, because locks and
-// elections only watch keys that they have just read. Like any other watch, a watch that was started
-// while authentication was off keeps running when authentication is enabled.
+// to read the keys. It ignores the filter options. It does not check permissions when the watch starts,
+// because locks and elections only watch keys that they have just read. Like any other watch, one that
+// was started while authentication was off keeps running when authentication is enabled.
 func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)

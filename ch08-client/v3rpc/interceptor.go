@@ -127,8 +127,8 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 //
 // When the server has too many connections, it closes some to make room for others, but it spares those
 // that are serving a request (see package limit). gRPC starts a call as soon as its headers arrive, and
-// the dec function then waits for the request body. The connection is protected only once the body has
-// arrived, so that a client cannot gain that protection by sending headers alone.
+// dec then waits for the request body. The call counts as being served only once the body has arrived,
+// so that a client cannot protect its connection by sending headers alone.
 func (g *interceptor) serveUnary(
 	srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error,
 ) (any, error) {

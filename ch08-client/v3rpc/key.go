@@ -27,8 +27,8 @@ var kvDesc = grpc.ServiceDesc{
 	},
 }
 
-// unary returns a gRPC handler that decodes a request and passes it to the function call. The handler
-// ignores gRPC's interceptor argument, because this server wraps its methods itself (see [interceptor]).
+// unary adapts call to a gRPC handler, which decodes the request before invoking it. The handler ignores
+// gRPC's interceptor argument, because this server wraps its methods itself (see [interceptor]).
 func unary[Server, Req, Resp any](call func(Server, context.Context, *Req) (*Resp, error)) grpc.MethodHandler {
 	return func(srv any, ctx context.Context, dec func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		req := new(Req)

@@ -45,8 +45,8 @@ func (i *txnInspector) Inspect(encoded []byte) any {
 	return i.txn
 }
 
-// These are the numbers of the fields that lead from a transaction to a nested one. Field 1 of a
-// TxnRequest holds the comparisons.
+// These are the protobuf field numbers that measureTxn follows to find nested transactions. The only
+// other field of a TxnRequest is field 1, which holds the comparisons.
 const (
 	fieldTxnSuccess = 2 // TxnRequest.success, a RequestOp
 	fieldTxnFailure = 3 // TxnRequest.failure, a RequestOp
@@ -60,9 +60,9 @@ type txnPart struct {
 }
 
 // measureTxn returns an error if the encoded TxnRequest b has too many operations or is nested too
-// deeply. It rejects only malformed requests and requests that checkTxnShape would reject too.
-// Malformed requests cannot be left to the protobuf decoder, which is more lenient and might go on to
-// decode a part that has not been measured.
+// deeply. Except for txnDepthLimit, its limits are no stricter than those of checkTxnShape. It also
+// rejects malformed requests, because the protobuf decoder is more lenient and might otherwise decode a
+// part that has not been measured.
 func measureTxn(b []byte, maxOps int) error {
 	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost transaction may be empty
 

@@ -63,9 +63,9 @@ var (
 // failureCounters counts the broken streams of one API.
 type failureCounters struct{ receive, send prometheus.Counter }
 
-// countFailure counts a stream error, unless the client has gone away or the server is stopping. It
-// checks the error's code as well as ctx, because ctx is derived from gRPC's context and may not be
-// canceled until a moment after gRPC has returned the error.
+// countFailure increments failures for a stream that broke with err, unless the client has gone away or
+// the server is stopping. It checks the error's code as well as ctx, because ctx may not be canceled
+// until a moment after gRPC has returned the error.
 func countFailure(ctx context.Context, failures prometheus.Counter, err error) {
 	if code := codeOf(err); ctx.Err() == nil && code != codes.Canceled && code != codes.DeadlineExceeded {
 		failures.Inc()

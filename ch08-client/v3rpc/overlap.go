@@ -129,10 +129,10 @@ func boolOrder(b bool) int {
 	return 0
 }
 
-// reach summarizes how far the deleted key ranges extend, as the conflict function scans a
-// transaction's writes in key order. It needs to remember only two deletes. A put conflicts only with
-// deletes from other operations, so the put is checked against the delete that extends farthest, unless
-// that delete belongs to the put's own operation. In that case it is checked against the runner-up.
+// reach tracks how far the deleted key ranges extend while [conflict] scans a transaction's writes in
+// key order. A put can conflict only with a delete from a different operation, so two deletes are
+// enough to remember. Each put is checked against the delete that extends farthest or, if that one
+// belongs to the put's own operation, against the runner-up.
 type reach struct {
 	first  *write // the delete that ends last
 	second *write // the delete that ends last among the operations other than first.op
@@ -153,7 +153,7 @@ func (r *reach) add(w *write) {
 	}
 }
 
-// covers reports whether the key that put writes is in a range that a different operation deletes.
+// covers reports whether the key written by put falls in a range that a different operation deletes.
 func (r *reach) covers(put *write) bool {
 	d := r.first
 	if d != nil && d.op == put.op {

@@ -141,8 +141,8 @@ func (e *streamEnds) monitorLeader(allGone chan struct{}) {
 	}
 }
 
-// endAll terminates all streams. It also records that the monitorLeader goroutine is about to exit. If
-// another stream opens later, a new goroutine is therefore started, which terminates that stream too.
+// endAll terminates all streams, and marks the monitorLeader goroutine as no longer running. A stream
+// that opens later then starts a new goroutine, which terminates that stream too.
 func (e *streamEnds) endAll(allGone chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

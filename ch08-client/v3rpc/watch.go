@@ -273,7 +273,7 @@ func (sws *serverWatchStream) watch(keys interval.Interval, o mvcc.WatchOptions)
 	return sws.watches.Watch(keys, o)
 }
 
-// watched returns the range of keys that r asks to watch. Keys are never empty, so an empty start key
+// watched returns the range of keys that r asks to watch. No stored key is empty, so an empty start key
 // is taken to mean the smallest possible key, "\x00".
 func watched(r *pb.WatchCreateRequest) interval.Interval {
 	key := r.Key
@@ -363,7 +363,8 @@ func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ende
 	return ended, nil
 }
 
-// forward sends one response from the store, which reports a compaction, progress or events.
+// forward sends the client one response from the store. The response is a compaction notice, a progress
+// notification or a batch of events.
 func (sws *serverWatchStream) forward(r mvcc.WatchResponse) error {
 	if r.CompactRevision != 0 {
 		delete(sws.watchers, r.WatchID)
@@ -407,9 +408,9 @@ func (sws *serverWatchStream) sendFragments(events []mvcc.Event) error {
 	return nil
 }
 
-// requestProgress asks the store to send a progress notification to each watcher that wants such
-// notifications and has had no events for a whole interval. Going through the store keeps the
-// notifications in order with the events.
+// requestProgress asks the store to send a progress notification to each watcher that wants one and has
+// had no events for a whole interval. Going through the store keeps the notifications in order with
+// the events.
 func (sws *serverWatchStream) requestProgress() {
 	for _, id := range slices.Sorted(maps.Keys(sws.watchers)) {
 		if w := sws.watchers[id]; w.progressNotify {
@@ -421,8 +422,8 @@ func (sws *serverWatchStream) requestProgress() {
 	}
 }
 
-// begin resets the reusable response, sws.response, for the watcher with the given ID, and returns that
-// response. The revision in its header is set to rev, even if rev is 0.
+// begin resets and returns sws.response, which is reused for every send. It addresses the response to
+// the watcher with the given ID, and sets the revision in its header to rev, even if rev is 0.
 func (sws *serverWatchStream) begin(id mvcc.WatchID, rev int64) *watchResponse {
 	a := &sws.response
 	if a.frame.Header == nil {

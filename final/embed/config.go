@@ -54,8 +54,8 @@ const (
 	DefaultBackendFreelistType = "map"
 	DefaultAuthToken           = "simple"
 
-	// maxAuthTokenTTL is one year, in seconds. It rules out tokens that never expire in practice, and
-	// values that would overflow a time.Duration.
+	// maxAuthTokenTTL is one year, in seconds. A much longer TTL would mean that tokens effectively never
+	// expire, and could overflow a time.Duration.
 	maxAuthTokenTTL = 365 * 24 * 3600
 
 	// maxElectionMs keeps a typo from making a cluster wait minutes for a new leader.

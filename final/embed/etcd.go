@@ -280,8 +280,8 @@ func (e *Etcd) serveClients() error {
 	return e.serveAll(e.Clients, e.clientURLs, serveClient, "ready to serve client requests")
 }
 
-// serveAll passes each listener to the serve function, adding TLS if the corresponding URL requires it. For
-// each listener it also logs a line, whose message is the ready argument.
+// serveAll calls serve with each listener, adding TLS if the corresponding URL requires it. It logs the
+// message ready once for each listener.
 func (e *Etcd) serveAll(listeners []net.Listener, urls []url.URL, serve func(net.Listener), ready string) error {
 	lg := e.cfg.logger()
 	for i, l := range listeners {
@@ -453,8 +453,8 @@ func (e *Etcd) Close() {
 	})
 }
 
-// hook returns a hook that reports each step of a request to both the trace file and Config.Hop. It
-// returns nil if neither is configured.
+// hook returns a tracing hook that passes each step of a request to both the trace file and Config.Hop.
+// It returns nil if neither is configured.
 func (e *Etcd) hook() hop.Hook {
 	if e.trace == nil {
 		return e.cfg.Hop

@@ -14,12 +14,12 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// groups maps the sections of a configuration file to the prefix of the flags that they contain. For
+// groups maps each section of a configuration file to the prefix that turns its keys into flag names. For
 // example, cert-file in the section peer-transport-security sets --peer-cert-file.
 var groups = map[string]string{"client-transport-security": "", "peer-transport-security": "peer-"}
 
-// inGroups gives the flag names for those keys in a configuration file whose flag is not simply the
-// section's prefix (see groups) followed by the key. It is indexed by SECTION.KEY.
+// inGroups maps SECTION.KEY in a configuration file to a flag name. It lists only the exceptions to the
+// usual rule, under which the flag name is the section's prefix (see groups) followed by the key.
 var inGroups = map[string]string{
 	"client-transport-security.allowed-hostname": "client-cert-allowed-hostname",
 	"peer-transport-security.allowed-hostname":   "peer-cert-allowed-hostname",
@@ -45,7 +45,7 @@ func ConfigFromFile(path string) (*Config, error) {
 
 // SetFromFile sets the flags in fs from a YAML file whose keys are flag names. It accepts everything that
 // etcd 3.4 does, and also accepts strings in place of numbers and lists. Like etcd, it ignores unknown
-// keys, but it calls the warn function to report them.
+// keys, but it calls warn with a message that lists them.
 func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {

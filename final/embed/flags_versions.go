@@ -188,7 +188,7 @@ func declareUnsupported(fs *pflag.FlagSet) {
 func hide(fs *pflag.FlagSet, name string) { fs.Lookup(name).Hidden = true }
 
 // RefuseUnsupported checks a parsed [Config.FlagSet] for etcd flags that this server does not implement.
-// It calls the warn function to report harmless flags, and returns an error that lists the others. Neither
+// It calls warn with a list of the harmless ones, and returns an error that lists the others. Neither
 // message includes the flags' values, which may be secret.
 func RefuseUnsupported(fs *pflag.FlagSet, warn func(string)) error {
 	var refused, unused []string

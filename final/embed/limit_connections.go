@@ -12,9 +12,9 @@ const (
 	reservedFiles = 150
 
 	// Peer connections may use a sixteenth of the file descriptors, within these bounds. The minimum is
-	// counted as part of reservedFiles, and covers the forty connections that a member of a busy
-	// seven-member cluster has. A higher limit is useful because a follower opens a connection for every
-	// lease renewal that is still pending.
+	// part of reservedFiles, and is enough for a member of a busy seven-member cluster, which has about
+	// forty connections. A higher limit is useful because a follower opens a connection for each pending
+	// lease renewal.
 	minPeerConnections = 64
 	maxPeerConnections = 1024
 

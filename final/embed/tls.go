@@ -66,9 +66,9 @@ func (c *Config) urlsForClients() []url.URL {
 }
 
 // checkEffect returns an error if info asks for certificates to be checked, but the rest of the
-// configuration makes that impossible. In that situation etcd 3.4 starts anyway and lets everyone in. The
-// last two arguments are used to name flags in the error: side is "client" or "peer", and prefix is "--"
-// or "--peer-" respectively.
+// configuration makes that impossible. In that situation etcd 3.4 starts anyway and lets everyone in.
+// The side and prefix arguments build the flag names in the error. They are "client" and "--" for
+// clients, and "peer" and "--peer-" for peers.
 func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) error {
 	var flag string
 	switch {

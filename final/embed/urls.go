@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// ParseURLs parses a comma-separated list of URLs, and returns them without duplicates. It sorts them as
-// etcd does, because a member's ID depends on their order. Its error messages match etcd 3.4's.
+// ParseURLs parses a comma-separated list of URLs and removes duplicates. It sorts the URLs as etcd does,
+// because a member's ID depends on their order. Its error messages match etcd 3.4's.
 func ParseURLs(s string) ([]url.URL, error) { return parseURLs(s, membership.ParseURL) }
 
 // ParsePeerURLs is like [ParseURLs], but applies the rules of [transport.ParsePeerURL] for URLs that a
@@ -85,9 +85,9 @@ func (c *Config) listenFlags() []listenFlag {
 	}
 }
 
-// ports finds the addresses that appear in urls with two different schemes, such as http and https. Such
-// an address needs a single listener that serves both schemes. The first result is urls without the second
-// URL for each of these addresses, and the second result is the set of these addresses.
+// ports works out which listeners are needed for urls. An address that appears with two different schemes,
+// such as http and https, needs a single listener that serves both. The result once has one URL per
+// listener, and mixed is the set of addresses that serve two schemes.
 func ports(urls []url.URL) (once []url.URL, mixed map[string]bool) {
 	schemes := map[string]string{} // maps each address to its first scheme
 	mixed = map[string]bool{}

@@ -27,7 +27,7 @@ type Election struct{ position }
 func NewElection(s *Session, name string) *Election { return &Election{newPosition(s, name)} }
 
 // ResumeElection returns a handle for an election that the session has already won, possibly in another
-// process. The arguments leaderKey and leaderRev are the results of Key and Rev on the original handle.
+// process. Pass the results of Key and Rev on the original handle as leaderKey and leaderRev.
 func ResumeElection(s *Session, name string, leaderKey string, leaderRev int64) *Election {
 	e := NewElection(s, name)
 	e.key, e.rev = leaderKey, leaderRev
@@ -117,8 +117,8 @@ type observer struct {
 	rev int64
 }
 
-// follow reports the current leader and each change to the leader's value, and returns when that leader
-// is gone. If there is no leader, it returns once a candidate appears. Returning early is harmless,
+// follow sends the current leader, and then each change to its value, on o.out. It returns when that
+// leader is gone or, if there is no leader, once a candidate appears. Returning early is harmless,
 // because Observe calls follow in a loop and o.report suppresses duplicates.
 func (o *observer) follow(ctx context.Context) error {
 	now, err := o.client.Get(ctx, o.prefix, clientv3.WithFirstCreate()...)

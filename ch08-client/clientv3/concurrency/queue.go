@@ -85,9 +85,9 @@ func (p *position) acquire(ctx context.Context, value string) error {
 // P3 of [position]), continuing in the background if necessary. If an earlier call had already made the
 // session the owner of the lock or election, the key is left alone.
 //
-// The argument joined is the key's create revision, or 0 if that is unknown because the call got no
-// response. If the revision is known, the key is deleted only if it still has that create revision.
-// Without this check, a delayed copy of the request could delete a key that the session creates later.
+// The joined argument is the key's create revision, or 0 if the call got no response. If the revision
+// is known, the key is deleted only if it still has that create revision. Without this check, a delayed
+// copy of the delete request could remove a key that the session creates later.
 func (p *position) withdraw(ctx context.Context, joined int64) {
 	there := clientv3.Compare(clientv3.CreateRevision(p.key), ">", p.rev)
 	if joined > p.rev {
@@ -160,9 +160,8 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 	}
 }
 
-// look finds the key just ahead of the session's key in the queue. The argument rev is the create
-// revision of the session's key. If that key has since been deleted or recreated, look returns an empty
-// view.
+// look finds the key just ahead of the session's key, which was created at revision rev. If the
+// session's key has since been deleted or recreated, look returns an empty view.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(p.newestKey(clientv3.WithMaxCreateRev(rev - 1))).Commit()
@@ -199,8 +198,8 @@ func (p *position) release(ctx context.Context) (found bool, err error) {
 }
 
 // createdAt returns a condition that is true while the session's key has the create revision rev. If rev
-// is 0, the condition is never true (invariant P5 of [position]). Comparing with 0 would not achieve
-// that, because 0 is the create revision of a missing key.
+// is 0, the condition must never be true (invariant P5 of [position]). A missing key has the create
+// revision 0, so createdAt compares with -1 in that case.
 func (p *position) createdAt(rev int64) clientv3.Cmp {
 	if rev == 0 {
 		rev = -1

@@ -68,10 +68,10 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, e
 	}
 }
 
-// run carries out the removal r. If the argument before is not nil, run first waits for that earlier
-// removal to finish. It retries until it gets a definite answer or the client is closed. It does not stop
-// when the session ends, because the lease may outlive the session. That happens, for example, with the
-// sessions that the server's Lock service creates for its callers.
+// run carries out the removal r, first waiting for the previous removal, before, if there is one. It
+// retries until it gets a definite answer or the client is closed. It does not stop when the session
+// ends, because the lease may outlive the session, as it does for the sessions that the server's Lock
+// service creates for its callers.
 func (s *Session) run(ctx context.Context, r, before *removal) {
 	defer close(r.done)
 	if before != nil {

@@ -105,12 +105,12 @@ func (s *stm) begin() {
 	s.snapshot = 0
 }
 
-// failed is the panic value that aborts the transaction's function when a request fails. The panic is
+// failed is the panic value that unwinds the caller's apply function when a request fails. The panic is
 // recovered in stm.attempt.
 type failed struct{ error }
 
-// attempt calls the apply function once and tries to commit its writes. It returns nil, nil if the
-// revision that was being read has been compacted, in which case the caller should start over.
+// attempt calls apply once and tries to commit its writes. It returns nil, nil if the revision being
+// read has been compacted, in which case the caller should start over.
 func (s *stm) attempt(apply func(STM) error) (r *clientv3.TxnResponse, err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -170,8 +170,7 @@ func (s *stm) write(key string, op clientv3.Op) {
 	s.writes[key] = op
 }
 
-// read fetches the keys, records that the transaction has read them all, and returns the state of the
-// first key.
+// read fetches the keys, marks them all as read by the transaction, and returns the state of the first.
 func (s *stm) read(keys ...string) seen {
 	s.fetch(keys)
 	for _, key := range keys {

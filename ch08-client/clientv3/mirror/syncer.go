@@ -67,8 +67,8 @@ func (s *syncer) SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, ch
 	return base, failed
 }
 
-// read sends the keys to the base channel, one batch at a time. Each batch starts just after the last
-// key of the previous batch.
+// read sends the keys under the prefix to base, one batch at a time. Each batch starts just after the
+// last key of the previous one.
 func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) error {
 	from, end := s.prefix, clientv3.GetPrefixRangeEnd(s.prefix)
 	if from == "" {

@@ -102,7 +102,7 @@ type kv struct {
 }
 
 // NewKV returns a KV that adds the prefix p to keys in requests, and removes it from keys in responses.
-// It modifies the responses of the wrapped KV, inner, in place, so that KV must not retain them.
+// It modifies inner's responses in place, so inner must not retain them.
 func NewKV(inner clientv3.KV, p string) clientv3.KV { return &kv{inner, prefix(p)} }
 
 func (k *kv) Put(ctx context.Context, key, val string, opts ...clientv3.OpOption) (*clientv3.PutResponse, error) {
@@ -162,8 +162,8 @@ type watcher struct {
 	running sync.WaitGroup
 }
 
-// NewWatcher returns a Watcher for the keys under the prefix p. Closing it also closes the wrapped
-// Watcher, inner, so pass client.Watcher rather than the client itself.
+// NewWatcher returns a Watcher for the keys under the prefix p. Closing it also closes inner, so pass
+// client.Watcher rather than the client itself.
 func NewWatcher(inner clientv3.Watcher, p string) clientv3.Watcher {
 	w := &watcher{Watcher: inner, prefix: prefix(p)}
 	w.ctx, w.cancel = context.WithCancel(context.Background())
@@ -189,9 +189,9 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOpti
 	return out
 }
 
-// pass forwards responses from the inner channel to the out channel, with the prefix removed from their
-// keys, until inner is closed. Once ctx is done or the watcher is closed, pass no longer waits for the
-// caller, who may have stopped reading.
+// pass forwards responses from inner to out, removing the prefix from their keys, until inner is closed.
+// Once ctx is done or the watcher is closed, pass no longer blocks on out, because the caller of Watch
+// may have stopped reading.
 func (w *watcher) pass(ctx context.Context, inner clientv3.WatchChan, out chan<- clientv3.WatchResponse) {
 	defer close(out)
 	for r := range inner {

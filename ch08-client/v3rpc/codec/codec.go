@@ -65,8 +65,8 @@ var responseBuffers = func() mem.BufferPool {
 }()
 
 // splitEncoder is a message that may already have most of its encoding in memory. Pieces returns the
-// encoding in three parts: list is the part that was already in memory, and the other two results are
-// the bytes that precede and follow it. If list is nil, the message has to be encoded in the usual way.
+// encoding in three consecutive parts, of which the middle one, list, is the part that was already in
+// memory. If list is nil, the message has to be encoded in the usual way.
 type splitEncoder interface {
 	Pieces() (before, list, behind []byte)
 	Recycle()

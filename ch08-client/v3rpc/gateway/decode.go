@@ -65,8 +65,8 @@ func decodeField(text value, m protoreflect.Message, fd protoreflect.FieldDescri
 	return nil
 }
 
-// decodeList appends the elements of a JSON array to list. A null element becomes a zero value. (etcd
-// 3.4 drops the connection in that case.)
+// decodeList appends the elements of a JSON array to list. A null element becomes a zero value, whereas
+// etcd 3.4 would drop the connection.
 func decodeList(text value, list protoreflect.List, fd protoreflect.FieldDescriptor, depth int) error {
 	given, err := text.elements()
 	if err != nil {

@@ -15,8 +15,8 @@ type value struct {
 	sizes []int32
 }
 
-// newValue returns a value for text, which must be valid JSON. It records the size of every object and
-// array in the text.
+// newValue returns a value for text, which must be valid JSON. It precomputes the size of every object
+// and array in the text.
 func newValue(text json.RawMessage) value {
 	v := value{text: text, sizes: make([]int32, len(text))}
 	var open []int

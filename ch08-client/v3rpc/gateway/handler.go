@@ -201,8 +201,8 @@ func (in *input) next(kind protoreflect.MessageType) (protoreflect.Message, erro
 	return m, decodeMessage(newValue(text), m, 1)
 }
 
-// only reads the request message for a method that takes a single request rather than a stream. An
-// empty body counts as an empty message.
+// only reads the sole request message of a method whose requests are not streamed. An empty body counts
+// as an empty message.
 func (in *input) only(kind protoreflect.MessageType) (protoreflect.Message, error) {
 	m, err := in.next(kind)
 	switch {

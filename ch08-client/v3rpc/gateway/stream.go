@@ -92,9 +92,9 @@ func upload(stream grpc.ClientStream, m protoreflect.Message, in *input, kind pr
 	_ = stream.CloseSend()
 }
 
-// forward writes each response from the gRPC stream to w as one line, and flushes it. Some clients parse
-// every HTTP chunk as JSON, so each line must be passed to a single Write, which net/http sends as a
-// single chunk.
+// forward copies the responses from the gRPC stream to w, as one line of JSON each, and flushes w after
+// every line. Each line is written with a single Write, so that net/http sends it as one HTTP chunk.
+// Some clients depend on that, because they parse each chunk as a complete JSON value.
 func forward(w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.MessageType) error {
 	header, err := stream.Header()
 	if err != nil {

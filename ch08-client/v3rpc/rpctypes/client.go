@@ -69,8 +69,8 @@ func ErrorDesc(err error) string {
 	return err.Error()
 }
 
-// byMessage indexes the known errors by message. The Err… variables below depend on it through the
-// Error function, so Go initializes byMessage before them.
+// byMessage indexes the known errors by message. Go initializes it before the Err… variables below,
+// because their initializers call Error, which uses it.
 var byMessage = func() map[string]EtcdError {
 	m := make(map[string]EtcdError, len(serverErrors))
 	for _, err := range serverErrors {

@@ -47,8 +47,8 @@ func Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	return c
 }
 
-// Serve starts a member in a temporary directory and passes it to the function do. Afterward it stops the
-// member and removes the directory. The hook may be nil.
+// Serve starts a member in a temporary directory and calls do with the member and its address. When do
+// returns, Serve stops the member and removes the directory. The hook may be nil.
 func Serve(hook hop.Hook, do func(s *etcdserver.EtcdServer, addr string) error) error {
 	dir, err := os.MkdirTemp("", "ch08-demo-")
 	if err != nil {
@@ -64,8 +64,8 @@ func Serve(hook hop.Hook, do func(s *etcdserver.EtcdServer, addr string) error) 
 	return do(s, addr)
 }
 
-// WithClient starts a member, and passes a client that is connected to it to the function do. It panics
-// on any error, because it is meant for Example functions, which have no testing.T.
+// WithClient starts a member and calls do with a client connected to the member. It panics on any
+// error, because it is meant for Example functions, which have no testing.T.
 func WithClient(do func(c *clientv3.Client) error) {
 	err := Serve(nil, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}})

@@ -184,9 +184,9 @@ func variables(environ []string) (names []string, values map[string]string) {
 	return slices.Compact(names), values
 }
 
-// setFromEnvironment sets flags from the non-empty environment variables. It is an error to set a flag
-// both there and on the command line, because it is unclear which value the operator wants. A warning about
-// an unknown variable gives only the variable's name, since its value may be secret.
+// setFromEnvironment sets flags from the non-empty ETCD_ variables in environ. It is an error to set a flag
+// both in the environment and on the command line, because it is unclear which value the operator wants.
+// The warning about an unknown variable gives only its name, since its value may be secret.
 func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) error {
 	var wrong, unknown []string
 	given := map[*pflag.Flag]bool{}
@@ -226,8 +226,8 @@ func printVersion(w io.Writer) {
 	fmt.Fprintf(w, "Inside etcd Version: %s\n", version.Own)
 }
 
-// archivedCommit is replaced with the commit hash by git archive (see .gitattributes). It identifies builds
-// from a source archive, which has no .git directory.
+// archivedCommit identifies the commit when the program is built from a source archive, which has no .git
+// directory. "git archive" replaces its value with the commit hash (see .gitattributes).
 const archivedCommit = "$Format:%H$"
 
 // gitSHA returns the commit that this program was built from. "go build" records it, but "go run" does not.

@@ -77,12 +77,13 @@ func (o logOptions) check() error {
 	return nil
 }
 
-// json reports whether to log in JSON. The --log-format flag decides if it is set. Otherwise the log is in
-// JSON only if --logger is zap.
+// json reports whether to log in JSON. If --log-format is set, it decides. Otherwise the log is in JSON
+// only if --logger is zap.
 func (o logOptions) json() bool { return o.format == "json" || o.format == "" && o.logger == "zap" }
 
-// reportEnd reports a fatal error both in the log and as plain text on standard error. If the log itself
-// goes to standard error, the error is written only once, in the form that matches the log's format.
+// reportEnd writes a fatal error both to the log and, as plain text, to standard error. If the log itself
+// goes to standard error, the error is written only once: as a log entry if the log is in JSON, and as
+// plain text otherwise.
 func (o logOptions) reportEnd(lg *slog.Logger, stderr io.Writer, err error) {
 	same := slices.Contains(o.outputs, "default") || slices.Contains(o.outputs, "stderr")
 	if o.json() || !same {

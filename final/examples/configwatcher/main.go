@@ -92,8 +92,8 @@ func (w *watcher) read(ctx context.Context) error {
 	return nil
 }
 
-// change starts using the values last read from etcd, if they are valid. It passes the new settings, or the
-// reason for rejecting them, to w.report.
+// change puts the values last read from etcd into effect, if they are valid. It calls w.report with the
+// new settings, or with the reason for rejecting them.
 func (w *watcher) change() {
 	s, err := parse(w.values)
 	if err == nil && s == w.inUse {

@@ -102,7 +102,7 @@ func waitFor(ctx context.Context, web *registry, want []string) error {
 	}
 }
 
-// writeOtherKeys makes count concurrent writes to unrelated keys, to push older changes out of the history.
+// writeOtherKeys makes count writes to unrelated keys, to push older changes out of the server's history.
 func writeOtherKeys(ctx context.Context, keys clientv2.KeysAPI, count int) error {
 	const writers = 50
 	errs := make([]error, writers)

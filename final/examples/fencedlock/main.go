@@ -74,8 +74,8 @@ func (w *worker) pay(ctx context.Context, sum int, fenced bool) (accepted bool, 
 	return r.Succeeded, nil
 }
 
-// round has two workers pay 30 and 50 into an account that holds 100, and returns the final balance. It
-// calls the function named meanwhile during the first worker's pause.
+// round has two workers pay 30 and 50 into an account that holds 100, and returns the final balance. The
+// meanwhile callback runs while the first worker is paused.
 func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile func() error) (string, error) {
 	if _, err := client.Put(ctx, account, "100"); err != nil {
 		return "", err

@@ -82,7 +82,7 @@ func (s *scheduler) serve(ctx context.Context) error {
 	}
 }
 
-// claim claims the next job and returns its number. It reports false if the scheduler is not the leader.
+// claim claims the next job and returns its number. If the scheduler is not the leader, leads is false.
 func (s *scheduler) claim(ctx context.Context, election *concurrency.Election) (job int, leads bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -77,8 +77,8 @@ type ran struct {
 	job int
 }
 
-// writer returns the function that a scheduler calls to run a job. That function sends the job to the log,
-// but gives up if the alive context is done first.
+// writer returns the function that a scheduler calls to run a job. That function adds the job to the log,
+// unless alive is canceled first.
 func (j *jobLog) writer(alive context.Context) func(by string, job int) {
 	return func(by string, job int) {
 		select {

@@ -41,7 +41,7 @@ type Endpoint struct {
 // Operation is the kind of change that an [Update] makes.
 type Operation uint8
 
-// These are the operations.
+// These are the kinds of change that an [Update] can make.
 const (
 	Add    Operation = iota // adds an endpoint, or replaces the one with the same key
 	Delete                  // removes an endpoint; the Update's Endpoint field is unused
