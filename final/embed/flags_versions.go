@@ -207,7 +207,7 @@ func RefuseUnsupported(fs *pflag.FlagSet, warn func(string)) error {
 		warn("these flags have no effect here: " + strings.Join(unused, ", "))
 	}
 	if len(refused) > 0 {
-		return errors.New("not built here: " + strings.Join(refused, ", ") + "; remove these flags")
+		return errors.New("not supported: " + strings.Join(refused, ", ") + "; remove these flags")
 	}
 	return nil
 }

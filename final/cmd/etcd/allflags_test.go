@@ -175,7 +175,7 @@ func TestNoFlagOfAnyVersionIsUnknown(t *testing.T) {
 	}
 	for _, args := range lines(refused) {
 		_, err := parse(args, nil)
-		require.ErrorContains(t, err, "not built here", args)
+		require.ErrorContains(t, err, "not supported", args)
 	}
 }
 
@@ -188,7 +188,7 @@ func TestAllRefusedFlagsAreNamedAtOnce(t *testing.T) {
 	_, err := parse(all, nil)
 	for _, args := range lines(refused) {
 		_, alone := parse(args, nil)
-		named, _, _ := strings.Cut(strings.TrimPrefix(alone.Error(), "not built here: "), "; remove")
+		named, _, _ := strings.Cut(strings.TrimPrefix(alone.Error(), "not supported: "), "; remove")
 		require.ErrorContains(t, err, named, "all at once")
 	}
 	require.NotContains(t, err.Error(), "http://a", "values may be secret")

@@ -90,7 +90,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"snapshot-count: x\nmax-wals: y": `max-wals in line 2: invalid argument "y" for "--max-wals" flag: must be a non-negative integer; snapshot-count in line 1`,
 		"name: {a: b}":                   "name in line 1: want a value, not a section",
 		"peer-transport-security: no":    "peer-transport-security in line 1 must contain keys",
-		"discovery: http://a\nproxy: on": "not built here: --discovery (name the members in --initial-cluster), --proxy",
+		"discovery: http://a\nproxy: on": "not supported: --discovery (name the members in --initial-cluster), --proxy",
 		"heartbeat-interval: 5000":       "--election-timeout[1000ms]",
 	} {
 		_, err := parse([]string{"--config-file", file(t, text)}, nil)

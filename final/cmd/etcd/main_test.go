@@ -170,7 +170,7 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 		{"election and heartbeat", []string{"--election-timeout=200"}, "", "--election-timeout[200ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
 		{"flag and variable", []string{"--name=a"}, "ETCD_NAME=b", `conflicting environment variable "ETCD_NAME" is shadowed by corresponding command-line flag`},
 		{"bad variable", nil, "ETCD_SNAPSHOT_COUNT=x", "environment variable ETCD_SNAPSHOT_COUNT: invalid argument"},
-		{"a flag that is not built", []string{"--discovery=http://x"}, "", "not built here: --discovery (name the members in --initial-cluster)"},
+		{"an unsupported flag", []string{"--discovery=http://x"}, "", "not supported: --discovery (name the members in --initial-cluster)"},
 		{"an unknown feature gate", []string{"--feature-gates=Any=true"}, "", `wrong flag: invalid argument "Any=true" for "--feature-gates" flag: unrecognized feature gate: Any`},
 		{"no such file", []string{"--config-file=nowhere.yaml"}, "", "--config-file: open nowhere.yaml"},
 		{"no such logger", []string{"--logger=loud"}, "", `--logger "loud" is none of`},

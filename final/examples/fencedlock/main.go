@@ -142,7 +142,7 @@ func run(ctx context.Context, endpoints string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("   The balance is %s. 50 are lost.\n", balance)
+	fmt.Printf("   The balance is %s, so the payment of 50 was lost.\n", balance)
 
 	fmt.Println("2. With the fencing token, while the cluster loses its leader as well:")
 	balance, err = round(ctx, client, true, stopLeader)
