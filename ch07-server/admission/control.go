@@ -31,7 +31,7 @@ type Control struct {
 	MaxRequestBytes int            // maximum size of an encoded request
 }
 
-// Member is what a Control needs to know about the member that it works for.
+// A Member gives a [Control] the current status of the cluster member that it belongs to.
 type Member interface {
 	ID() ids.ID
 	Leader() ids.ID // returns 0 if no leader is known
@@ -57,8 +57,8 @@ func (c *Control) NoSpaceAlarm() *pb.InternalRaftRequest {
 	}}
 }
 
-// encode gives r a header with a new request ID and, if who is not nil, the user's name and auth
-// revision. It returns the ID and the encoded request.
+// encode adds a header to r, and returns the new request ID from that header and the encoding of r.
+// If who is not nil, the header also holds the user's name and auth revision.
 func (c *Control) encode(r *pb.InternalRaftRequest, who *auth.Info) (id uint64, data []byte, err error) {
 	id = c.IDs.Next()
 	r.Header = &pb.RequestHeader{ID: id}

@@ -48,8 +48,8 @@ func (c *Control) Read(needs Freshness) (Read, Step) {
 	return r, step
 }
 
-// CaughtUp reports the outcome of a CatchUp step. If catching up failed and permission had already
-// been denied, the read ends with that denial rather than with err.
+// CaughtUp tells the read how its CatchUp step ended, and returns the next step. If catching up
+// failed after permission had been denied, the read ends with that denial rather than with err.
 func (r *Read) CaughtUp(err error) Step {
 	if err != nil {
 		return refuse(cmp.Or(r.refusal, err))
@@ -64,9 +64,9 @@ func (r *Read) identify() Step {
 	return Step{Do: Identify}
 }
 
-// Identified reports the outcome of an Identify step. A nil who means an anonymous caller. If the
-// permitted function accepts the user, Identified calls the do function to read the data. The two
-// functions are arguments rather than fields of Read so that they do not escape to the heap.
+// Identified tells the read how its Identify step ended, and returns the next step. If the client is
+// anonymous, who is nil. Identified calls permitted to check the user and, if the check passes, calls
+// do to read the data. These functions are not stored in r, so that they do not escape to the heap.
 func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) error, do func() error) Step {
 	if err != nil {
 		return refuse(err)

@@ -52,7 +52,7 @@ func (c *Control) Write(r *pb.InternalRaftRequest) (Write, Step) {
 	return w, w.begin()
 }
 
-// begin starts an attempt to process the request (a round, see [Write]) and returns its first step.
+// begin starts a new attempt to process the request, and returns its first step.
 func (w *Write) begin() Step {
 	w.caughtUp = false
 	if w.readsAtRevision || w.request.Authenticate != nil { // both depend on the latest state
@@ -61,7 +61,7 @@ func (w *Write) begin() Step {
 	return w.identify()
 }
 
-// CaughtUp reports the outcome of a CatchUp step.
+// CaughtUp tells the write how its CatchUp step ended, and returns the next step.
 func (w *Write) CaughtUp(err error) Step {
 	if err != nil {
 		return refuse(err)
@@ -80,7 +80,8 @@ func (w *Write) identify() Step {
 	return Step{Do: Identify}
 }
 
-// Identified reports the outcome of an Identify step. A nil who means an anonymous caller.
+// Identified tells the write how its Identify step ended, and returns the next step. If the client
+// is anonymous, who is nil.
 func (w *Write) Identified(who *auth.Info, err error) Step {
 	if err == nil {
 		err = w.c.Permitted(who, w.request)
@@ -94,7 +95,7 @@ func (w *Write) Identified(who *auth.Info, err error) Step {
 	return refuse(err)
 }
 
-// propose returns the step that proposes the request on behalf of who.
+// propose returns the step that proposes the request on behalf of the given user.
 func (w *Write) propose(who *auth.Info) Step {
 	r, err := w.prepare()
 	if err != nil {
@@ -153,8 +154,8 @@ func (w *Write) checkSpace(r *pb.InternalRaftRequest) (*pb.InternalRaftRequest, 
 	return w.c.NoSpaceAlarm(), nil
 }
 
-// Applied reports the outcome of a Propose step. A non-nil err means that no result arrived, so the
-// entry may or may not have been applied.
+// Applied tells the write how its Propose step ended, and returns the next step. A non-nil err means
+// that no result arrived, so the entry may or may not have been applied.
 func (w *Write) Applied(res apply.Result, err error) Step {
 	switch {
 	case w.full:
@@ -181,16 +182,16 @@ func (w *Write) authStoreChanged(refusal error) bool {
 }
 
 // tookOtherBranch reports whether an [apply.PreparedTxn] took the branch that was left empty in its
-// proposal, and therefore did nothing. Otherwise, tookOtherBranch adds the results of the reads of
-// old revisions to the response.
+// proposal, and therefore did nothing. If it took the expected branch, tookOtherBranch completes the
+// response with the reads that were done in advance.
 func (w *Write) tookOtherBranch(res apply.Result) bool {
 	resp, ok := res.Resp.(*apply.TxnResponse)
 	return ok && w.prepared != nil && !w.prepared.Complete(resp)
 }
 
-// complete fills in the fields that a client may leave empty, and removes the fields added in
-// etcd 3.5, which a 3.4 member would store or misinterpret. It rejects requests that would make
-// such a member panic, both when it applies the entry and at every restart after that.
+// complete fills in the fields of r that a client may leave empty. It also removes the fields added
+// in etcd 3.5, which an etcd 3.4 member would store or misinterpret. It returns an error if applying
+// r would make a 3.4 member panic, because that member would panic again at every restart.
 //
 // The keys in a request are checked by the gRPC layer (package v3rpc in chapter 8).
 func (c *Control) complete(r *pb.InternalRaftRequest) error {
@@ -222,8 +223,8 @@ func (c *Control) complete(r *pb.InternalRaftRequest) error {
 // Other changes to users and roles must not cause a retry, because a steady stream of such changes
 // would then keep everyone from signing in.
 
-// PasswordChecked reports the outcome of a CheckPassword step. Its arguments are the results of
-// [auth.Store.CheckPassword].
+// PasswordChecked tells the write how its CheckPassword step ended, and returns the next step. Its
+// arguments are the results of [auth.Store.CheckPassword].
 func (w *Write) PasswordChecked(hash []byte, err error) Step {
 	if err != nil {
 		return refuse(err)

@@ -96,9 +96,9 @@ func Check(r *pb.AlarmRequest) error {
 	return fmt.Errorf("%w %d", ErrUnknownAction, r.Action)
 }
 
-// Apply executes the request in the entry with the given Raft index. The response, which has no
-// header yet, lists the requested alarms or the alarm that was activated or deactivated. If the set
-// of alarms changes, Apply also advances the consistent index. Otherwise the caller must do so.
+// Apply executes r, the request in the Raft entry with the given index. The response has no header
+// yet. It lists the alarms that r asked for, or the alarm that was activated or deactivated. If the
+// set of alarms changes, Apply also advances the consistent index. Otherwise the caller must do so.
 //
 // Another server may have proposed a request that [Check] rejects. Such a request changes nothing.
 func (a *AlarmStore) Apply(index uint64, r *pb.AlarmRequest) *pb.AlarmResponse {
@@ -262,8 +262,8 @@ func damaged(key []byte, reason error) error {
 		key, backend.BucketAlarm, reason)
 }
 
-// write calls the change function and sets the consistent index, both in one transaction. An index
-// of 0 leaves the consistent index unchanged.
+// write calls change and sets the consistent index, both in one transaction. An index of 0 leaves
+// the consistent index unchanged.
 func write(be backend.Backend, index uint64, change func(backend.BatchTx)) {
 	tx := be.BatchTx()
 	tx.Lock()

@@ -36,8 +36,7 @@ type guardedApplierV3 struct {
 }
 
 // Guard returns an applier that checks the alarms and the size limit, and then passes the entry to
-// the next applier. It calls the raise function, which must not block, when the NOSPACE alarm
-// should be proposed.
+// next. When the NOSPACE alarm should be proposed, the applier calls raise, which must not block.
 func Guard(next ApplierV3, alarms *alarm.AlarmStore, limit SizeLimit, raise func()) ApplierV3 {
 	return &guardedApplierV3{ApplierV3: next, alarms: alarms, limit: limit, raise: raise}
 }

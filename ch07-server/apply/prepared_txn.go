@@ -82,9 +82,9 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	return s, nil
 }
 
-// atCurrentRevision returns op with a negative read revision replaced by 0. Both mean the current
-// revision, but a negative revision is valid only as long as nothing has been compacted. PrepareTxn
-// has checked that condition, but a compaction could still be applied before the transaction's entry.
+// atCurrentRevision replaces a negative revision in a read with 0, without modifying op. Both mean
+// the current revision, but a negative one is valid only as long as nothing has been compacted, and a
+// compaction could be applied between PrepareTxn and the transaction's entry.
 func atCurrentRevision(op *pb.RequestOp) *pb.RequestOp {
 	if op.GetRequestRange().GetRevision() < 0 {
 		op = op.CloneVT()

@@ -48,7 +48,7 @@ func Range(view mvcc.ReadView, r *pb.RangeRequest) (*RangeResponse, error) {
 // Normally that is one more than r's limit, to find out whether the limit cuts off any pairs. If the
 // pairs have to be filtered or sorted before the limit applies, all of them are needed.
 //
-// Two kinds of sorting are exempt. Sorting by ascending key is the order that the store returns
+// Two kinds of sorting do not need all the pairs. Ascending key order is how the store returns them
 // anyway. And if r has a sort target but no sort order, etcd 3.4 sorts only the first pairs it reads.
 func readLimit(r *pb.RangeRequest) int64 {
 	ascendingKeys := r.SortTarget == pb.RangeRequest_KEY && r.SortOrder == pb.RangeRequest_ASCEND
@@ -75,8 +75,8 @@ func filter(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) []mvccpb.RawKeyValue {
 	})
 }
 
-// sortKvs sorts kvs, which must be in ascending key order, as r requests. As in etcd, a sort target
-// without a sort order means ascending.
+// sortKvs sorts kvs in the order that r asks for. They must initially be in ascending key order. As
+// in etcd, a sort target without a sort order means ascending.
 func sortKvs(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) {
 	if r.SortTarget == pb.RangeRequest_KEY {
 		if r.SortOrder == pb.RangeRequest_DESCEND {

@@ -280,8 +280,8 @@ func applyTxn(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
 	return resp, nil
 }
 
-// readOnlyTxn adapts a read transaction to the interface of a write transaction, so that the execute
-// function can be used with both kinds.
+// readOnlyTxn adapts a read transaction to the interface of a write transaction, so that the same
+// code can execute both kinds. Its Put and DeleteRange methods panic.
 type readOnlyTxn struct{ mvcc.TxnRead }
 
 func (readOnlyTxn) Put(key, value []byte, lease int64) int64 {

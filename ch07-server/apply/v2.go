@@ -139,8 +139,8 @@ func IsAttributesPath(path string) bool { return attributesPath.MatchString(path
 var attributesPath = regexp.MustCompile("/0/members/[[:xdigit:]]{1,16}/attributes")
 
 // putAttributes stores the attributes of the member whose ID is the next-to-last element of the path.
-// If that element is not the ID of a member, or the value is not valid JSON, it changes nothing and
-// reports ErrNoAttributes. An etcd 3.4 member panics in those cases.
+// If that element is not the ID of a member, or the value is not valid JSON, nothing changes and the
+// result holds ErrNoAttributes. An etcd 3.4 member panics in those cases.
 func (a *applierV2store) putAttributes(r *pb.Request) Result {
 	id, err := ids.Parse(path.Base(path.Dir(r.Path)))
 	var attributes membership.Attributes

@@ -47,9 +47,9 @@ type applierV3backend struct {
 	reads     boundedReads // wraps the transaction being applied; kept here to avoid an allocation
 }
 
-// NewApplierV3 returns an applier that executes requests on the given stores. It advances the
-// consistent index in the transactions of kv, alarms and authStore. The lessor has to be set up to do
-// that itself, through [lease.Config.OnWrite] and its RangeDeleter.
+// NewApplierV3 returns an applier that executes requests on the given stores. Whenever it changes kv,
+// alarms or authStore, it advances the consistent index in the same transaction. The lessor has to be
+// set up to do that itself, through [lease.Config.OnWrite] and its RangeDeleter.
 func NewApplierV3(kv mvcc.KV, lessor lease.Lessor, alarms *alarm.AlarmStore, authStore *auth.Store) ApplierV3 {
 	return &applierV3backend{kv: kv, lessor: lessor, alarms: alarms, authStore: authStore}
 }

@@ -26,8 +26,8 @@ type At struct {
 	RequestID uint64 // the ID in the entry's header
 }
 
-// saltFor derives the salt for a password from the entry that sets it. That is safe because a salt
-// has to be unique but not secret, and request IDs are unique.
+// saltFor derives the salt for a password from the Raft entry that sets the password. A salt has to
+// be unique but need not be secret, and the entry's request ID is unique.
 func saltFor(at At, username string) [16]byte {
 	b := binary.BigEndian.AppendUint64([]byte("salt of a password"), at.RequestID)
 	b = binary.BigEndian.AppendUint64(b, at.Index)
@@ -74,7 +74,7 @@ func HashPassword(password string, cost int) string {
 	return string(bcryptHash(password, cost, salt))
 }
 
-// Matches reports whether hash is a hash of password. It takes as long as computing the hash did.
+// Matches reports whether password matches the bcrypt hash. It is as slow as computing the hash.
 func Matches(hash []byte, password string) bool {
 	return bcrypt.CompareHashAndPassword(hash, []byte(password)) == nil
 }

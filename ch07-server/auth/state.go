@@ -158,10 +158,9 @@ func permitted(p *authpb.Permission) interval.Interval {
 	return interval.New(p.Key, p.RangeEnd)
 }
 
-// Keys returns the interval that a request with the given key and range end needs permission for.
-// That is normally the interval that the request operates on. If that interval is empty, the user
-// needs permission for key itself, because etcd 3.4 requires it and would otherwise reject a
-// transaction that this server executes.
+// Keys returns the interval for which a request with the given key and range end needs permission.
+// That is normally the interval that the request operates on, but if that is empty, it is key alone.
+// etcd 3.4 has the same rule, and all members must agree on which transactions to reject.
 func Keys(key, rangeEnd []byte) interval.Interval {
 	if keys := interval.New(key, rangeEnd); !keys.IsEmpty() {
 		return keys

@@ -77,8 +77,8 @@ func (s *Store) Restore() error {
 	return nil
 }
 
-// publish makes its argument the current state. The steps are ordered so that tokens work whenever
-// readers can see that authentication is enabled.
+// publish replaces the current state with a new one. Its steps are ordered so that tokens always
+// work while readers see authentication as enabled.
 func (s *Store) publish(a *state) {
 	if a.enabled {
 		s.tokens.Enable()
@@ -92,9 +92,9 @@ func (s *Store) publish(a *state) {
 	currentRevision.Set(float64(a.revision))
 }
 
-// change calls the alter function to modify a draft of the current state, then writes the result to
-// the database and makes it the current state. If alter fails, change returns its error and
-// modifies nothing.
+// change calls alter with a draft of the current state, then writes the modified draft to the
+// database and makes it the current state. If alter fails, change returns its error and modifies
+// nothing.
 func (s *Store) change(at At, alter func(*draft) error) error {
 	d := s.state.Load().draft()
 	if err := alter(d); err != nil {
@@ -143,8 +143,9 @@ func (s *Store) Tokens() TokenProvider { return s.tokens }
 // same value, nothing changed in between.
 func (s *Store) Version() Version { return s.state.Load().version }
 
-// A Version numbers the states of one Store, starting at 1. Unlike the auth revision, it is not saved
-// on disk, and it also changes when authentication is enabled or a snapshot is restored.
+// A Version identifies one state of a Store. It starts at 1 and increases with every change. Unlike the
+// auth revision, it is not saved on disk, and it also increases when authentication is enabled or a
+// snapshot is restored.
 type Version uint64
 
 // Enable enables authentication. It fails unless the root user exists and has the root role.
@@ -366,7 +367,8 @@ var (
 	ErrNameTooLong          = errors.New("auth: the name of a user or role has more than 32768 bytes") // not in 3.4
 )
 
-// maxNameBytes is the longest key that the database accepts.
+// maxNameBytes is the maximum length of a user or role name. Names are used as database keys, and
+// the database accepts no longer ones.
 const maxNameBytes = 32768
 
 // CheckName returns ErrNameTooLong if the name of a new user or role is too long to be stored. It

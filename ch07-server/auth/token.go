@@ -28,8 +28,8 @@ func WithCredentials(ctx context.Context, c Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, c)
 }
 
-// WithCredentialsOf is like WithCredentials, but extracts the credentials lazily, by calling the
-// given function whenever they are needed. That saves work for requests that never look at them.
+// WithCredentialsOf is like WithCredentials, but takes a function that is called whenever the
+// credentials are needed. That saves work for requests that never look at them.
 func WithCredentialsOf(ctx context.Context, of func(context.Context) Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, of)
 }
@@ -89,8 +89,8 @@ type TokenProvider interface {
 	// InvalidateUser invalidates all of the user's tokens, if the provider is able to.
 	InvalidateUser(username string)
 
-	// Follow tells the provider how to find out how far the member has applied the log. It is called
-	// once, before the member serves any request.
+	// Follow gives the provider a way to check how much of the log the member has applied. It is
+	// called once, before the member serves any request.
 	Follow(p Progress)
 }
 

@@ -71,8 +71,8 @@ func (g *group) run(names ...string) {
 	})
 }
 
-// until polls a condition until it holds. If that takes more than 20 seconds, it fails the demo,
-// using the first argument as the message.
+// until waits for a condition to become true, by polling it. If that takes more than 20 seconds, the
+// demo fails with the given message.
 func until(what string, holds func() bool) {
 	deadline := time.Now().Add(20 * time.Second)
 	for !holds() {

@@ -55,8 +55,8 @@ func ready(story lang.Story, m *member) error {
 	return nil
 }
 
-// pausedPut writes value to the key "k", and calls the meanwhile function while the Raft loop is
-// paused just before saving the entry. It reports whether the response arrived before the entry was
+// pausedPut writes value to the key "k". It pauses the Raft loop just before the entry is saved, and
+// calls meanwhile during the pause. It reports whether the response arrived before the entry was
 // saved, which happens only if a bug has been planted in the server as an exercise.
 func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (early bool, err error) {
 	saving := m.pauseAt(hop.Saving)

@@ -170,7 +170,7 @@ func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
 	})
 }
 
-// commit encodes a request and applies it as the next entry.
+// commit calls encode to get a request, and applies that request as the next log entry.
 func (m machine) commit(encode func() ([]byte, error)) apply.Result {
 	data, err := encode()
 	if err != nil {

@@ -55,14 +55,15 @@ func put(ctx context.Context, s *etcdserver.EtcdServer) error {
 	return err
 }
 
-// receive waits for the first responses on a watch stream, and then closes the received channel.
+// receive waits for the first responses on a watch stream, and then signals their arrival by closing
+// the channel.
 func receive(watches mvcc.WatchStream, received chan<- struct{}) {
 	<-watches.Chan()
 	watches.Take()
 	close(received)
 }
 
-// trace prints the path of one request, from the call of the server's method to its return.
+// trace makes one request of the given kind, and prints each step that it takes through the member.
 func trace(story lang.Story, m *member, kind string) error {
 	recorder := &trail.Recorder{Member: "m1"}
 	m.cfg.Hop = recorder.Hook

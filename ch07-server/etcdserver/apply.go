@@ -153,8 +153,8 @@ type applyQueue struct {
 	endFull context.CancelFunc
 }
 
-// toApply is one batch of work for the apply loop (the type "apply" in book §7.1). The snapshot, if
-// there is one, is applied before the entries.
+// toApply is one batch of work for the apply loop. If it includes a snapshot, the snapshot is applied
+// before the entries. Book §7.1 calls this type "apply".
 type toApply struct {
 	snapshot *receivedSnapshot
 	entries  []raftpb.Entry
@@ -276,8 +276,8 @@ func (a *appliedIndex) reached(index uint64) <-chan struct{} {
 	return c
 }
 
-// wait blocks until every entry up to index has been applied. It returns ErrStopped if the given
-// context is canceled first.
+// wait blocks until every entry up to index has been applied. It returns ErrStopped if the context
+// is canceled first.
 func (a *appliedIndex) wait(running context.Context, index uint64) error {
 	if a.index.Load() >= index {
 		return nil

@@ -192,9 +192,9 @@ func (s *EtcdServer) RoleRevokePermission(ctx context.Context,
 	return responseOf[*pb.AuthRoleRevokePermissionResponse](s.raftRequest(ctx, request))
 }
 
-// readAuthStore serves a query about users or roles as a linearizable read. If the caller is
-// permitted, it sets the revision in h, which is the header of resp, and calls the read function to
-// fill in the rest of resp.
+// readAuthStore serves a query about users or roles as a linearizable read. If the caller has
+// permission, it sets the revision in h, which must be resp's header, and calls read to fill in the
+// rest of resp.
 func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*auth.Info) error,
 	resp *T, h *pb.ResponseHeader, read func() error) (*T, error) {
 	err := s.stepRead(ctx, admission.Linearizable, permitted, func() error {
@@ -207,15 +207,15 @@ func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*au
 	return resp, nil
 }
 
-// allowed identifies the caller, passes that identity to the check function, and returns the result.
-// It uses this member's auth store as it is now, without first catching up with the leader.
+// allowed identifies the user who is making the request, and returns the result of calling check for
+// that user. It uses this member's auth store as it is now, without first catching up with the leader.
 func (s *EtcdServer) allowed(ctx context.Context, check func(*auth.Info) error) error {
 	return s.stepRead(ctx, admission.Local, check, func() error { return nil })
 }
 
-// stepRead takes a read through the steps of package admission. It catches up with the leader if the
-// freshness f requires that, and identifies the caller. If the check function accepts the caller,
-// stepRead calls the read function.
+// stepRead runs a read through the steps that package admission asks for. It catches up with the
+// leader if f requires it, identifies the user, and calls check to verify the user's permission. If
+// the check passes, it calls read.
 func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness,
 	check func(*auth.Info) error, read func() error) error {
 	r, step := s.admission.Read(f)

@@ -52,8 +52,8 @@ type bootstrapped struct {
 	remotes []*membership.Member
 }
 
-// NewServer opens or creates the data directory, and returns a server for the member that lives in
-// it (book §7.3.1). The server does nothing until Start is called.
+// NewServer opens or creates the data directory, and returns a server for the member whose data it
+// holds (book §7.3.1). The server does nothing until Start is called.
 //
 // NewServer returns a descriptive error if the directory is damaged, is in use, or contains data
 // that this build does not support. It leaves such a directory unchanged, apart from removing
@@ -285,9 +285,9 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 	return b.restartRaft(cfg, found)
 }
 
-// loadLog reads the newest snapshot, finishes installing its database if necessary, and reads the
-// entries after it. It gives the database's consistent index (the last applied index) to the log, so
-// that missing entries are detected.
+// loadLog reads the newest snapshot and the log entries after it. If a crash interrupted the
+// installation of that snapshot's database, loadLog finishes it. It returns an error if the log is
+// missing entries that have already been applied to the database.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {

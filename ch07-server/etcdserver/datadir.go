@@ -22,10 +22,11 @@ import (
 // unfinished is the name of a marker file that exists while a tool is filling a data directory.
 const unfinished = "unfinished"
 
-// WriteDataDir creates dir and calls the write function to fill it from a backup. If that fails or
-// the process is killed, a marker file remains that stops any member from starting there. Writing to a
-// temporary directory and renaming it would not be enough, because after a failure the member would
-// find no directory at all, and would start as a new member with no keys.
+// WriteDataDir creates dir and calls write to fill it from a backup. If that fails or the process is
+// killed, a marker file is left behind that keeps any member from starting there.
+//
+// The usual technique of filling a temporary directory and renaming it would not be enough. After a
+// failure the member would find no directory at all, and would start as a new member with no keys.
 func WriteDataDir(dir string, write func() error) error {
 	if err := fileutil.TouchDirAll(dir); err != nil {
 		return err
@@ -126,9 +127,9 @@ func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
 		consistentIndex, sn.Metadata.Index)
 }
 
-// adviseOnLog extends an error about a lost or damaged log with the operator's options, starting
-// with the one that loses the least data. It can safely recommend restoring from the database,
-// because the database has already been opened successfully. Other errors are returned unchanged.
+// adviseOnLog adds recovery advice to an error about a lost or damaged log, starting with the option
+// that loses the least data. One option is to restore from the database, so the database must have
+// been opened successfully. Other errors are returned unchanged.
 func adviseOnLog(cfg *ServerConfig, err error) error {
 	if !errors.Is(err, wal.ErrLostEntries) && !errors.As(err, new(*wal.DamageError)) {
 		return err

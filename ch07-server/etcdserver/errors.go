@@ -46,5 +46,5 @@ type timeoutError string
 
 func (e timeoutError) Error() string { return string(e) }
 
-// Timeout reports that this error is a timeout.
+// Timeout always returns true.
 func (timeoutError) Timeout() bool { return true }

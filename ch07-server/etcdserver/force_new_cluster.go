@@ -138,9 +138,9 @@ func (r roster) apply(e raftpb.Entry) error {
 // removeOthers returns the configuration changes that leave this member (self) as the only member.
 // They make it a voter first, so that the cluster always has at least one voter.
 //
-// If self is not in the roster at all, it is added with a placeholder URL, because another member
-// may still be using its real URLs. In that case the list ends with the move argument, which is the
-// change that sets the real URLs.
+// If self is not in the roster at all, it is first added with a placeholder URL, because another
+// member may still be using its real URLs. The move argument, which is the change that sets the real
+// URLs, is then appended after the removals.
 func (r roster) removeOthers(self ids.ID, move raftpb.ConfChange) (changes []raftpb.ConfChange) {
 	known := r[self]
 	switch known {

@@ -63,9 +63,9 @@ func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err erro
 	return others, renewals, nil
 }
 
-// onLeader runs a request on whichever member is the leader. It first calls the here function, which
-// handles the request locally, and falls back to atLeader, which forwards it. The leader can change
-// at any time, so onLeader alternates between the two for as long as they fail with "not leader".
+// onLeader runs a request on whichever member is the leader. Its first argument handles the request
+// locally, and its second forwards the request to the leader. The leader can change at any time, so
+// onLeader calls the two in turn for as long as they fail with "not leader".
 func onLeader[A any](here, atLeader func() (A, error)) (response A, err error) {
 	for {
 		response, err = here()
@@ -88,9 +88,9 @@ func isNotLeader(err error) bool {
 // could not be reached.
 type askFunc func(ctx context.Context, peerURL string) (responded bool, err error)
 
-// askLeader calls the ask function until the leader responds, the request times out or ctx is done.
-// It returns ErrNotLeader if this member has become the leader in the meantime, in which case the
-// caller should handle the request locally.
+// askLeader calls ask repeatedly until the leader responds, the request times out or ctx is done. It
+// returns ErrNotLeader if this member has become the leader in the meantime, in which case the caller
+// should handle the request locally.
 func (s *EtcdServer) askLeader(ctx context.Context, ask askFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
 	defer cancel()

@@ -39,9 +39,9 @@ type peerCluster struct {
 	origin  string               // the data that the responding member started with; see findOrigin
 }
 
-// askPeers asks the peers at urls to describe the cluster, one after another, until the given
-// function accepts a description by returning nil. A rejected description does not end the search,
-// because the peer that sent it may lag behind the others.
+// askPeers asks the peers at urls to describe the cluster, one after another, and calls good with
+// each description until it returns nil. An error from good does not end the search, because the peer
+// may simply be lagging behind the others.
 func askPeers(cfg *ServerConfig, timeout time.Duration, urls []string, good func(*peerCluster) error) error {
 	errs := []error{errors.New("could not retrieve cluster information from the given URLs")}
 	for _, u := range slices.Sorted(slices.Values(urls)) {
@@ -241,7 +241,7 @@ type versions struct {
 const undecided = "not_decided"
 
 // checkCompatible returns an error if this server does not support the running cluster's version,
-// or if no other member reports that version.
+// or if none of the other members can say what that version is.
 func checkCompatible(cfg *ServerConfig, running *peerCluster, self ids.ID) error {
 	lowest, highest := version.MustParse(version.MinCluster), version.MustParse(version.Compatible)
 	decided := 0

@@ -95,8 +95,8 @@ func (d *duties) run(ctx context.Context) {
 	d.compactor.Stop()
 }
 
-// repeat calls the given function at the given interval, and also whenever termBegun fires, but only
-// while this member is the leader. It returns when ctx is canceled.
+// repeat calls do periodically, and also whenever termBegun fires, but only while this member is the
+// leader. It returns when ctx is canceled.
 func (d *duties) repeat(ctx context.Context, every time.Duration, termBegun <-chan struct{}, do func(context.Context)) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -291,9 +291,9 @@ func (d *duties) raiseClusterVersion(ctx context.Context) {
 	}
 }
 
-// nextClusterVersion returns the new cluster version, or nil if it should not change. The argument
-// now is the current cluster version, or nil if none has been set. The argument common is the lowest
-// version among the members, or nil if one of them did not respond.
+// nextClusterVersion returns the new cluster version, or nil if it should not change. The now
+// argument is the current cluster version, or nil if none has been set. The common argument is the
+// lowest version among the members, or nil if one of them did not respond.
 func nextClusterVersion(now, common *version.Version) *version.Version {
 	switch {
 	case now == nil && common == nil:
@@ -489,7 +489,8 @@ func (r *raftNode) leaderLostAround(start time.Time) bool {
 	return start.After(lost) && start.Before(elected)
 }
 
-// updateLeadership reports a change of leader to the metrics, the statistics and the leader's duties.
+// updateLeadership updates the metrics and statistics after a change of leader, and starts or pauses
+// the tasks that only the leader performs.
 func (s *EtcdServer) updateLeadership(lead uint64, leading bool) {
 	setTo(hasLeader, lead != 0)
 	setTo(isLeader, leading)

@@ -34,8 +34,8 @@ import (
 // writes on its own. An elected leader always has a higher term.
 const initialTerm = 1
 
-// A past records whether a member has run before. The question arises only for a member whose log
-// has no entry from a leader, because such a member is either new or has lost its log.
+// A past value says whether a member has run before. That is in doubt only if the member's log has no
+// entry from a leader, in which case the member either is new or has lost its log.
 type past int
 
 const (
@@ -65,8 +65,8 @@ func pastOf(self, sender ids.ID, heard map[string]*peerCluster) past {
 	return verdict
 }
 
-// unaskedURLs returns those of the sender's peer URLs that are listed in the peers' responses but
-// have not been queried yet.
+// unaskedURLs returns the sender's peer URLs that have not been queried yet. It finds them in heard,
+// which maps each queried URL to its response.
 func unaskedURLs(sender ids.ID, heard map[string]*peerCluster) (urls []string) {
 	for _, c := range heard {
 		for _, u := range c.urlsOf(sender) {
@@ -251,10 +251,10 @@ func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[str
 	all.Wait()
 }
 
-// A PeerView is the membership as this member reports it to its peers. It includes client URLs that
-// have been published in the log but not yet applied. A member that proposed such an entry has run,
-// whether or not the entry is ever committed. Besides, right after a restart this member does not
-// yet know how much of its log is committed.
+// A PeerView is the membership as this member reports it to its peers, which use a member's client
+// URLs as proof that it has run before. The view includes client URLs from log entries that have not
+// been applied yet, because a member that proposed such an entry has run even if the entry is never
+// committed. Besides, right after a restart this member does not know how much of its log is committed.
 type PeerView struct {
 	*membership.RaftCluster
 	server *EtcdServer
@@ -350,9 +350,10 @@ func (b *bootstrapped) findOrigin() string {
 // peers can check that they began with the same data.
 func (v PeerView) Origin() string { return v.server.r.lostLog.origin }
 
-// checkOrigins stops this member if one of its peers started with different keys. There is one
-// exception: if the peer started empty and its cluster has never run, this member, which was restored
-// from a snapshot, only rejects that peer's messages and leaves it to the peer to stop.
+// checkOrigins returns an error and stops this member if a peer began with different data, for
+// example because only one of the two was restored from a snapshot. There is one exception. If the
+// peer began empty and its cluster has never run, it is the peer that has to stop, so this member
+// only rejects that peer's messages.
 func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster) error {
 	for url, c := range heard {
 		if c == nil || strings.HasPrefix(c.origin, l.origin) || strings.HasPrefix(l.origin, c.origin) {
@@ -408,9 +409,8 @@ func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	return nil
 }
 
-// checkCommitted returns an error if this member has committed an entry at index whose term differs
-// from the given one. It accepts entries that have been compacted, because Raft cannot compare those
-// either.
+// checkCommitted returns an error if this member has committed the entry at index with a different
+// term. It ignores entries that have been compacted, because their terms are no longer known.
 func (r *raftNode) checkCommitted(m raftpb.Message, index, term uint64) error {
 	if index > r.committedIndex.Load() {
 		return nil

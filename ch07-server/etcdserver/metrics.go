@@ -75,7 +75,7 @@ func (s *EtcdServer) quotaBytes() int64 {
 	return -1
 }
 
-// setTo sets g to 1 if the condition is true, and to 0 otherwise.
+// setTo sets g to 1 if yes is true, and to 0 otherwise.
 func setTo(g prometheus.Gauge, yes bool) {
 	if yes {
 		g.Set(1)

@@ -200,9 +200,9 @@ func isAck(m raftpb.Message) bool { return m.Type == raftpb.MsgAppResp && !m.Rej
 type ack struct{ to, term, index uint64 }
 
 // repeatsAck reports whether m is identical to the previous acknowledgment, and so need not be sent.
-// That happens after every isolated put, when the leader sends an append that carries only the new
-// commit index. A leader that does need the response, because the first one was lost or because it
-// is probing, asks again after the next heartbeat, and that response is not suppressed.
+// Such duplicates are common, because after a single put the leader sends another append that carries
+// only the new commit index. If the leader does need the response, because the first one was lost or
+// because it is probing, it asks again after the next heartbeat, and then the response is sent.
 func (s *messageSender) repeatsAck(m raftpb.Message) bool {
 	before := s.acked
 	switch {
@@ -306,7 +306,8 @@ func newHeartbeats(tick time.Duration) *heartbeats {
 	return &heartbeats{maxInterval: 2 * tick, last: map[uint64]time.Time{}}
 }
 
-// sent records that heartbeat m is being sent now. It returns how late m is, or 0 if it is on time.
+// sent records that heartbeat m is being sent at the given time. It returns how late m is, or 0 if
+// it is on time.
 func (h *heartbeats) sent(m *raftpb.Message, now time.Time) time.Duration {
 	if m.Term != h.term {
 		h.term = m.Term
@@ -321,8 +322,8 @@ func (h *heartbeats) sent(m *raftpb.Message, now time.Time) time.Duration {
 	return max(0, now.Sub(before)-h.maxInterval)
 }
 
-// countLate updates the metric of late heartbeats for the given messages. If several heartbeats in a
-// row are late, it logs a warning only for the first.
+// countLate counts the late heartbeats among messages in a metric, and logs a warning. If several
+// heartbeats in a row are late, only the first is logged.
 func (s *EtcdServer) countLate(h *heartbeats, messages []raftpb.Message) {
 	for i := range messages {
 		if messages[i].Type != raftpb.MsgHeartbeat {

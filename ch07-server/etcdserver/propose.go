@@ -44,7 +44,8 @@ func (s *EtcdServer) raftRequest(ctx context.Context, r *pb.InternalRaftRequest)
 	return s.stepWrite(ctx, r, s.proposeAndWait)
 }
 
-// stepWrite takes r through the steps of package admission until there is a result.
+// stepWrite runs the write request r through the steps that package admission asks for, and returns
+// the result. It calls propose to send the request through the Raft log.
 func (s *EtcdServer) stepWrite(ctx context.Context, r *pb.InternalRaftRequest,
 	propose func(ctx context.Context, id uint64, data []byte) (apply.Result, error)) (apply.Result, error) {
 	w, step := s.admission.Write(r)
@@ -69,8 +70,8 @@ func (s *EtcdServer) proposeAndWait(ctx context.Context, id uint64, data []byte)
 	return s.callers.await(ctx, id, func(deadline context.Context) error { return s.propose(ctx, deadline, data) })
 }
 
-// callers matches requests with their results. Each request has a unique ID, under which its caller
-// waits until the entry has been applied.
+// callers delivers the result of each request to the goroutine that is waiting for it. The two are
+// matched by the request's unique ID.
 //
 // Invariants:
 //  1. An ID is never reused, even after a restart, so a result cannot reach the wrong caller.
@@ -87,7 +88,7 @@ type callers struct {
 	leaderLostAround func(start time.Time) bool
 }
 
-// await registers id, calls the propose function, and waits for the result of the entry with that ID.
+// await registers id, calls propose, and waits for the result of the request with that ID.
 func (c *callers) await(ctx context.Context, id uint64,
 	propose func(deadline context.Context) error) (apply.Result, error) {
 	result := c.register(id)
@@ -172,8 +173,8 @@ func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 	return s.r.Propose(deadline, data)
 }
 
-// responseOf extracts a response of type T from res. It returns err, or the error in res, if either
-// is set.
+// responseOf extracts a response of type T from res. If err or res.Err is not nil, it returns that
+// error instead.
 func responseOf[T any](res apply.Result, err error) (T, error) {
 	var none T
 	if err != nil {
@@ -190,10 +191,10 @@ func responseOf[T any](res apply.Result, err error) (T, error) {
 	return resp, nil
 }
 
-// parseProposeCtxErr chooses the error to report for a request that began at the given start time and
-// got no result. It distinguishes a stopping server, a canceled request, a rejected proposal and a
-// timeout, and for a timeout it tries to name the cause. err is the error from proposing, or nil if
-// Raft accepted the proposal.
+// parseProposeCtxErr returns the error for a request that got no result. It distinguishes a stopping
+// server, a canceled request, a rejected proposal and a timeout. For a timeout, it uses the request's
+// start time to tell whether a leader failure was the likely cause. The err argument is the error
+// from proposing, or nil if Raft accepted the proposal.
 func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.Time, err error) error {
 	switch {
 	case c.running.Err() != nil:

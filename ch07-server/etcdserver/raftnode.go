@@ -82,7 +82,7 @@ type raftNode struct {
 	done  chan struct{}
 }
 
-// raftReadyHandler is what a raftNode needs from its server.
+// raftReadyHandler holds the server methods that a raftNode calls.
 type raftReadyHandler interface {
 	updateLeadership(lead uint64, isLeader bool)
 	waitApplied(index uint64) error
@@ -183,9 +183,8 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	return nil
 }
 
-// waitFor runs the given function in another goroutine and returns its result. In the meantime it
-// keeps Raft's clock ticking, and sends the messages that need not wait for the disk (invariant 6 of
-// [raftNode]).
+// waitFor runs work in another goroutine and returns its result. In the meantime it keeps Raft's
+// clock ticking, and sends the messages that need not wait for the disk (invariant 6 of [raftNode]).
 func (r *raftNode) waitFor(work func() error, h raftReadyHandler) error {
 	done := make(chan error, 1)
 	go func() { done <- work() }()
@@ -246,8 +245,8 @@ func (r *raftNode) holdDatabase(snapshot raftpb.Snapshot) (*snap.HeldDB, error) 
 	return database, nil
 }
 
-// report publishes the leader, the term and the ReadIndex responses in rd, none of which has to wait
-// for the disk.
+// report makes the leader, the term and the ReadIndex responses in rd available to the rest of the
+// server. None of them has to wait until rd has been saved.
 func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	if rd.SoftState != nil {
 		r.lead.Store(rd.SoftState.Lead)
@@ -288,9 +287,10 @@ func (r *raftNode) send(messages []raftpb.Message) {
 	r.sender.send(messages)
 }
 
-// commitIndexSentAsLeader returns the highest commit index that this member has sent to a follower,
-// which may have applied those entries first. It returns 0 if this member is not the leader, because
-// a follower forwards requests instead of serving them, and might wait in vain for those entries.
+// commitIndexSentAsLeader returns the highest commit index that this member has sent to a follower.
+// The follower may have applied the entries up to that index before this member has. If this member
+// is not the leader, the result is 0, because it then forwards requests instead of serving them, and
+// might wait in vain for those entries.
 func (r *raftNode) commitIndexSentAsLeader() uint64 {
 	if r.lead.Load() != uint64(r.id) {
 		return 0

@@ -48,10 +48,10 @@ func (s *EtcdServer) UpdateMember(ctx context.Context, id ids.ID, peerURLs []str
 	return s.configure(ctx, s.Cluster().UpdateConfChange(id, peerURLs))
 }
 
-// mayChangeMembers requires the root role if authentication is enabled, no matter which API the
-// request came through, because a new member receives a copy of all data. A configuration change
-// names no user and cannot be checked again when it is applied, so this member catches up with the
-// leader before checking the caller's role.
+// mayChangeMembers returns an error if authentication is enabled and the caller lacks the root role.
+// The role is required in every API, because a new member receives a copy of all data. A configuration
+// change names no user and cannot be checked again when it is applied, so this member catches up with
+// the leader before checking the caller's role.
 func (s *EtcdServer) mayChangeMembers(ctx context.Context) error {
 	return s.stepRead(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, func() error { return nil })
 }

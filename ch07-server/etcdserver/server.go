@@ -164,9 +164,9 @@ func (s *EtcdServer) Start() {
 // goAttach runs f in a goroutine that Stop waits for.
 func (s *EtcdServer) goAttach(f func()) { s.wg.Go(f) }
 
-// Stop shuts the member down and closes its files. All acknowledged writes are on disk. KV and
-// Backend must not be used afterward, so client connections have to be closed first. It is safe to
-// call Stop more than once.
+// Stop shuts the member down and closes its files. No acknowledged write is lost. KV and Backend must
+// not be used afterward, so client connections have to be closed first. It is safe to call Stop more
+// than once.
 func (s *EtcdServer) Stop() {
 	if s.started.Load() {
 		s.duties.transferLeadership(s.ctx)

@@ -148,9 +148,9 @@ func (s *snapshots) lastDropped(snapi uint64) uint64 {
 // The receiver needs the entries that follow the snapshot in order to catch up.
 const keepLogAfterSnapshot = 30 * time.Second
 
-// snapshotsToSend returns the channel of Raft's requests to send a snapshot. It returns nil while
-// this member is replaying its log, because no consistent snapshot can be taken then. The requests
-// are not delayed for long, since replaying does not depend on any other member.
+// snapshotsToSend returns the channel on which Raft's requests to send a snapshot arrive. It returns
+// nil while this member is replaying its log, because no consistent snapshot can be taken then. That
+// does not delay the requests for long, since replaying does not depend on any other member.
 func (s *EtcdServer) snapshotsToSend() <-chan raftpb.Message {
 	if s.machine.Replays() {
 		return nil
@@ -186,8 +186,8 @@ func (s *EtcdServer) sendSnapshot(m raftpb.Message) error {
 	return nil
 }
 
-// await keeps the in-memory log from being truncated while m is being sent and, if the transfer
-// succeeds, for a while afterward.
+// await keeps the in-memory log from being truncated while the snapshot m is being sent. If the
+// transfer succeeds, it continues to do so for keepLogAfterSnapshot.
 func (s *snapshots) await(ctx context.Context, m *rafthttp.SnapshotMessage) {
 	defer s.sending.Add(-1)
 	<-m.Done() // also closed when the transport stops

@@ -30,8 +30,10 @@ const (
 // under /0.
 //
 // An error of type [*v2store.Error] means that the request was rejected. After any other error, the
-// request may or may not have taken effect. Keys that could not be restored from a snapshot are
-// rejected here rather than when the entry is applied, because etcd 3.4 would still apply the entry.
+// request may or may not have taken effect.
+//
+// Some keys cannot be restored from a snapshot. DoV2 rejects them before proposing the request,
+// because an etcd 3.4 member would accept them once they were in the log.
 func (s *EtcdServer) DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error) {
 	if err := v2store.CheckSavable(r.Path, r.Val); err != nil {
 		return nil, err
@@ -137,11 +139,11 @@ func (s *EtcdServer) proposeUntilApplied(r pb.Request) bool {
 	}
 }
 
-// repeatAnnouncement makes [EtcdServer.publish] propose again right away instead of waiting for a
-// timeout. It is called after two events that a new member often runs into while it is publishing
-// its attributes. The first is the transport replacing its connections, which drops the queued
-// messages, including the proposal. The second is the installation of a snapshot, which may cover
-// the proposed entry, so that the entry's result never arrives.
+// repeatAnnouncement makes [EtcdServer.publish] propose this member's attributes again immediately,
+// instead of waiting for a timeout. It is called after two events that are common while a new member
+// is starting. When the transport replaces its connections, it drops the queued messages, including
+// the proposal. When a snapshot is installed, it may already include the proposed entry, whose result
+// then never arrives.
 func (s *EtcdServer) repeatAnnouncement() {
 	// Without a leader, the proposal has not been sent yet and so cannot have been lost.
 	if cancel := s.announcing.Load(); cancel != nil && s.Leader() != 0 {

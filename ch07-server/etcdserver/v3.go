@@ -47,8 +47,8 @@ func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnRespo
 	})
 }
 
-// readPermitted calls the read function and returns its result, provided that the caller is permitted
-// to see it. Unless serializable is set, it first waits for this member to catch up with the leader.
+// readPermitted checks the caller's permission and, if the check passes, calls read and returns its
+// result. Unless serializable is set, it first waits for this member to catch up with the leader.
 func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
 	permitted func(*auth.Info) error, read func() (*T, error)) (*T, error) {
 	f := admission.Linearizable

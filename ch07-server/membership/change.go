@@ -13,7 +13,7 @@ import (
 
 // Recover reloads the membership from the v2 tree, after the tree has been restored from a
 // snapshot. If there is a cluster version and onSet is not nil, Recover calls onSet with the version.
-// After that, it returns ErrClusterVersionTooHigh if this server is too old for the version.
+// It returns ErrClusterVersionTooHigh if this server is too old for that version.
 func (c *RaftCluster) Recover(onSet func(version.Version)) error {
 	tree := c.stores().tree
 	members, removed, err := tree.membersFromStore()
@@ -120,9 +120,8 @@ func (c *RaftCluster) UpdateAttributes(id ids.ID, published Attributes) error {
 	return nil
 }
 
-// SetVersion stores the cluster version that the leader has chosen and, if onSet is not nil, calls
-// onSet with the version. After that, it returns ErrClusterVersionTooHigh if this server is too old
-// for the version.
+// SetVersion stores v as the cluster version and, if onSet is not nil, calls onSet(v). It then
+// returns ErrClusterVersionTooHigh if this server is too old for v.
 func (c *RaftCluster) SetVersion(v version.Version, onSet func(version.Version)) error {
 	to := c.stores()
 	c.mu.Lock()

@@ -47,11 +47,10 @@ func RemoveConfChange(id ids.ID) raftpb.ConfChange {
 
 // UpdateConfChange returns the change that sets a member's peer URLs.
 //
-// As in etcd 3.4, an update replaces all of the member's RaftAttributes, so the change has to
-// repeat the current learner flag. etcd leaves it out, with the result that a learner whose URLs
-// are updated becomes a voter in the member list but not in Raft. We cannot fix that when the
-// change is applied, because all members need the same attributes in order to validate the next
-// change.
+// As in etcd 3.4, an update replaces all of the member's RaftAttributes, so the change has to include
+// the current learner flag. etcd omits the flag, so a learner whose URLs are updated becomes a voter
+// in the member list but not in Raft. The flag cannot be corrected when the change is applied, because
+// all members must end up with the same attributes in order to validate the next change.
 func (c *RaftCluster) UpdateConfChange(id ids.ID, peerURLs []string) raftpb.ConfChange {
 	m := Member{ID: id, RaftAttributes: RaftAttributes{PeerURLs: slices.Sorted(slices.Values(peerURLs))}}
 	if now := c.Member(id); now != nil {

@@ -75,9 +75,9 @@ func (t v2Tree) setVersion(v version.Version) {
 	must(t.store.Set(storeVersionKey, false, v.String(), v2store.TTLOptionSet{}))
 }
 
-// membersFromStore reads the members and the removed IDs. The store counts reads, and those counts
-// end up in snapshots. To match etcd 3.4, this method therefore reads each directory exactly once,
-// and skips the second directory if the first one is missing.
+// membersFromStore reads the members and the IDs of removed members from the v2 tree. The tree counts
+// its reads, and those counts end up in snapshots. To match etcd 3.4, this method therefore reads each
+// of the two directories once, and skips the removed members if the members directory is missing.
 func (t v2Tree) membersFromStore() (map[ids.ID]*Member, map[ids.ID]bool, error) {
 	members, removed := make(map[ids.ID]*Member), make(map[ids.ID]bool)
 	dir, err := t.store.Get(storeMembersPrefix, true)

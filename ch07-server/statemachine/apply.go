@@ -14,7 +14,7 @@ import (
 
 // An Outcome is the result of applying one entry.
 type Outcome struct {
-	Request uint64 // ID of the request, under which its caller waits for Result
+	Request uint64 // ID of the request, used to find the caller that is waiting for Result
 	Result  apply.Result
 	Effects
 }
@@ -133,7 +133,7 @@ func (m *Machine) applyConfChange(e *raftpb.Entry) (uint64, apply.Result, error)
 	return cc.ID, apply.Result{Resp: m.cluster.Members()}, nil
 }
 
-// SetConfState records the ConfState that Raft returned for [Effects.ConfChange].
+// SetConfState stores cs, the ConfState that Raft returned when it applied [Effects.ConfChange].
 func (m *Machine) SetConfState(cs raftpb.ConfState) {
 	m.applied.ConfState = cs
 	m.needsConfState = false
@@ -162,8 +162,8 @@ type CompactionHash struct {
 	Revision, CompactRevision int64
 }
 
-// hashingCompactions is an applier that hashes the history before each compaction. It begins the hash
-// first, which keeps the compaction from removing anything until the hash is complete. Further
+// hashingCompactions is an applier that hashes the history whenever it is compacted. The hash is
+// started before the compaction, which then removes nothing until the hash is complete. Further
 // entries can be applied in the meantime.
 type hashingCompactions struct {
 	apply.ApplierV3

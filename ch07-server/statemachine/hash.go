@@ -47,8 +47,9 @@ func (h Hash) String() string {
 func hashTree(m *Machine) uint32      { return m.tree.Hash() }
 func hashAuthStore(m *Machine) uint32 { return m.authStore.Hash() }
 
-// hashMembers hashes the membership and the cluster version. It leaves out the members' names, because
-// an unpublished name is known from the initial configuration but is missing from snapshots.
+// hashMembers hashes the membership and the cluster version. It leaves out the members' names,
+// because a name that has not been published yet is missing from snapshots. A member that started
+// from the initial configuration would know the name, but one that started from a snapshot would not.
 func hashMembers(m *Machine) uint32 {
 	sum := crc32.NewIEEE()
 	fmt.Fprintln(sum, m.cluster.Version())

@@ -88,8 +88,8 @@ type Config struct {
 }
 
 // OpenDatabase opens the database file, creating it if necessary. It must be called before the log is
-// opened, because the database's file lock keeps other servers out, and its consistent index shows
-// how far the log has to reach.
+// opened, because the database's file lock keeps other servers out, and the index of the last entry
+// applied to the database is needed to check that the log is complete.
 func (c Config) OpenDatabase() (backend.Backend, error) {
 	cfg := c.Database
 	cfg.Manual = c.Manual

@@ -51,10 +51,9 @@ func (m *Machine) snapshot() Snapshot {
 	return Snapshot{m.applied, m.tree.Clone()}
 }
 
-// Install replaces the entire state with a snapshot from another member. It calls the place function
-// to move the received database to this machine's database path. It returns the old database, which
-// readers may still be using. The caller must close the old database, and doing so blocks until those
-// readers are done.
+// Install replaces the entire state with a snapshot from another member. It calls place to move the
+// received database to this machine's database path, and returns the old database. The caller must
+// close the old database, which blocks until its remaining readers are done.
 //
 // If Install returns an error, this member must stop.
 func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Backend, err error) {

@@ -96,8 +96,8 @@ func openLeases(m *Machine, _ []byte) (err error) {
 	return nil
 }
 
-// setConsistentIndex records the index of the entry being applied in tx, the same transaction that
-// holds the entry's changes (invariant 1 of [Machine]).
+// setConsistentIndex writes the index of the current entry to tx, so that the index is committed
+// together with the entry's changes (invariant 1 of [Machine]).
 func (m *Machine) setConsistentIndex(tx backend.BatchTx) { tx.UnsafeSetConsistentIndex(m.applying) }
 
 func replaceLeases(m *Machine, _ []byte) error { return m.lessor.Recover(m.db, m.beginLeaseDelete) }

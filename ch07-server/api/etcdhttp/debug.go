@@ -136,9 +136,9 @@ func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 	})
 }
 
-// isLocal reports whether r comes from this machine and was not made by a web page. Checking Origin
-// is not enough, because a browser omits that header when a page loads an image. The browser does
-// still send Sec-Fetch-Site, which is "none" only if the user entered the address.
+// isLocal reports whether r comes from this machine and was not made by a web page. A page's requests
+// usually have an Origin header, but a browser omits it when the page loads an image. isLocal
+// therefore also checks Sec-Fetch-Site, which is "none" only if the user entered the address.
 func isLocal(r *http.Request) bool {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil || !net.ParseIP(host).IsLoopback() {

@@ -17,7 +17,7 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// Server is what the handlers need from a member.
+// Server is the part of a cluster member that the handlers in this package use.
 type Server interface {
 	EmulatedVersion() version.Version
 	ClusterVersion() *version.Version // nil until the cluster version has been set

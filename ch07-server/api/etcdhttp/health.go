@@ -45,9 +45,8 @@ func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 }
 
 // unhealthy returns the reason why this member is unhealthy, worded as in etcd 3.5, or "" if it is
-// healthy. The cheap checks come first, and the last check is a linearizable read, as in etcd 3.5.
-// (etcd 3.4 sends a no-op through the log instead, but a ReadIndex round proves just as much
-// without writing anything.)
+// healthy. It runs the cheap checks first, and ends with a linearizable read. (etcd 3.4 sends a no-op
+// through the log instead, but a read proves just as much without writing anything.)
 func unhealthy(ctx context.Context, s Server, query url.Values) string {
 	for _, a := range s.Alarms() {
 		if !slices.Contains(query["exclude"], a.Alarm.String()) {

@@ -23,8 +23,8 @@ const (
 	maxWrite = 64 << 10
 )
 
-// A Conn is a connection that counts toward the connection limit of a [Limiter]. It makes progress
-// whenever it has transferred minProgress bytes or a request on it has been served.
+// A Conn is a connection that counts toward the connection limit of a [Limiter]. It keeps track of
+// when it last made progress, which means transferring minProgress bytes or having a request served.
 type Conn struct {
 	net.Conn
 	limiter    *Limiter
@@ -118,7 +118,8 @@ func (c *Conn) Close() error {
 	return c.closeErr
 }
 
-// Refuse closes the connection, and logs and counts the reason. It does nothing if c is nil.
+// Refuse closes the connection, logs the reason, and counts it in a metric. It does nothing if c is
+// nil.
 func (c *Conn) Refuse(reason Refusal) {
 	if c == nil {
 		return

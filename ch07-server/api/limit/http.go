@@ -81,8 +81,8 @@ var forwarded sync.Map
 const forwardedIDKey = "insideetcd-request"
 
 // Forward takes the context of an HTTP request, and returns the context for a gRPC call made on
-// behalf of that request. From then on, the gRPC call instead of the HTTP request is responsible
-// for keeping the client's connection from being closed as inactive (see [Request]).
+// behalf of that request. From then on, it is up to the gRPC call to keep the client's connection from
+// being closed as inactive (see [Request]).
 func Forward(ctx context.Context) context.Context {
 	Unprotect(ctx)
 	id := rand.Text()
@@ -91,8 +91,8 @@ func Forward(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, forwardedIDKey, id)
 }
 
-// forwardedConn returns the client connection for which the JSON gateway made the gRPC call with the
-// given context, or nil if there is none.
+// forwardedConn returns the connection of the HTTP client behind a gRPC call that the JSON gateway
+// made. It returns nil if ctx does not belong to such a call.
 func forwardedConn(ctx context.Context) *Conn {
 	ids := metadata.ValueFromIncomingContext(ctx, forwardedIDKey)
 	if len(ids) == 0 {

@@ -2,9 +2,9 @@ package limit
 
 import "context"
 
-// RunBcrypt waits until a CPU can be spared, and then calls the hash function, which computes a
-// bcrypt hash for the request with the given context. If ctx is done first, RunBcrypt returns
-// ctx.Err() without calling the function.
+// RunBcrypt waits until a CPU can be spared, and then calls hash, which should compute one bcrypt
+// hash. ctx is the context of the client's request. If ctx is done first, RunBcrypt returns ctx.Err()
+// without calling hash.
 //
 // A hash deliberately takes about 50 ms, and any client can trigger one by sending a wrong
 // password. Hundreds of concurrent hashes would delay Raft's heartbeats enough to cause an

@@ -2,5 +2,5 @@ package limit
 
 import "net"
 
-// hasPending is not implemented on Windows.
+// hasPending reports whether a connection has unread data. On Windows it always returns false.
 func hasPending(net.Conn) bool { return false }

@@ -27,7 +27,7 @@ func NewRequest(ctx context.Context) *Request {
 	return &Request{conn: ConnOf(ctx)}
 }
 
-// Serve records that the request has arrived completely and that the server is working on it. It does
+// Serve marks the request as fully received and in progress, which keeps its connection open. It does
 // nothing if the request is already being served or has ended.
 func (r *Request) Serve() {
 	if r.conn != nil && r.state.CompareAndSwap(waitingForClient, serving) {
@@ -46,7 +46,7 @@ func (r *Request) suspend() bool {
 	return true
 }
 
-// End records that the request is finished, so that it no longer keeps its connection open.
+// End marks the request as finished, so that it no longer keeps its connection open.
 func (r *Request) End() {
 	if r.state.Swap(ended) == serving {
 		r.release()

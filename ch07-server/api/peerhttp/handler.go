@@ -32,7 +32,8 @@ const (
 	OriginHeader = "X-Inside-Origin"
 )
 
-// A Cluster provides the data for the responses. It is implemented by [membership.RaftCluster].
+// A Cluster provides the cluster ID, member list and version that a member reports to its peers. It
+// is implemented by [membership.RaftCluster].
 type Cluster interface {
 	ID() ids.ID
 	Members() []*membership.Member // sorted by ID

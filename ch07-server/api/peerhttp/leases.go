@@ -66,8 +66,8 @@ func (h *handler) timeToLive(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// serveLease decodes the request body into the given message, calls the respond function, and
-// writes the message or error that it returns. The status codes are the same as in etcd 3.4.
+// serveLease decodes the request body, calls respond, and writes the resulting message or error to w.
+// The status codes are the same as in etcd 3.4.
 func (h *handler) serveLease(w http.ResponseWriter, r *http.Request, into Message, respond func() (Message, error)) {
 	if r.Method != http.MethodPost {
 		http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)

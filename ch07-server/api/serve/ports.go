@@ -34,9 +34,9 @@ func NewPeers(lg *slog.Logger) *Peers {
 // Answer makes h handle all requests from now on.
 func (p *Peers) Answer(h http.Handler) { p.handler.Store(&h) }
 
-// ServeHTTP passes the request to the current handler. Unlike a client's request, a peer's request
-// keeps its connection from being closed as inactive (see [limit.Request]) even before the body has
-// arrived, because the body may be a snapshot of several gigabytes.
+// ServeHTTP passes the request to the current handler. It protects the connection from being closed
+// as inactive (see [limit.Request]) without waiting for the request body, because a peer may be
+// sending a snapshot of several gigabytes.
 func (p *Peers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	request := limit.NewRequest(r.Context())
 	request.Serve()

@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// A protocol is a function that reports whether a connection speaks a particular protocol, judging
-// by its first bytes, head. If it needs more bytes to tell, the decided result is false.
+// A protocol examines head, the first bytes received on c, and reports whether c speaks a particular
+// protocol. If it needs more bytes to tell, decided is false.
 type protocol func(c net.Conn, head []byte) (speaks, decided bool)
 
 // handshakeRecord is the first byte of every TLS connection (RFC 8446 §5.1). No HTTP request starts

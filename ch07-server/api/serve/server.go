@@ -70,9 +70,9 @@ func (s *Server) SetMaxStreams(n uint32) {
 
 type connKey struct{}
 
-// route returns a handler that passes gRPC calls to g, if they arrived on a listener that serves
-// both protocols, and all other requests to h. It also sets r.TLS, which net/http does only for an
-// unwrapped *tls.Conn.
+// route returns a handler that passes gRPC calls to g and all other requests to h. On a listener
+// that serves only HTTP, everything goes to h. The handler also sets r.TLS, which net/http leaves nil
+// if the *tls.Conn is wrapped in another type.
 func route(g *grpc.Server, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := r.Context().Value(connKey{}).(net.Conn)
@@ -221,8 +221,8 @@ func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error)
 	}
 }
 
-// ended is called when a goroutine that was serving l returns. It sends err to the channel that Err
-// returns, unless the server is being stopped.
+// ended is called when a goroutine that was serving l returns. Unless the server is being stopped, it
+// sends any error on the Err channel.
 func (s *loops) ended(l net.Listener, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -250,7 +250,7 @@ func (s *loops) beginStop() {
 	}
 }
 
-// wait closes the listeners and waits for the goroutines.
+// wait closes the listeners, and waits for the goroutines that serve them to exit.
 func (s *loops) wait() {
 	s.mu.Lock()
 	listeners := s.listeners

@@ -18,7 +18,7 @@ const (
 )
 
 // A splitter divides the connections from one listener between two queues. Connections that speak a
-// given protocol go to the queue named matching, and all others go to the queue named rest.
+// given protocol go to the matching queue, and all others go to the rest queue.
 //
 // Invariants:
 //  1. No data is lost. The bytes that were read to make the decision are returned again by the

@@ -167,8 +167,8 @@ func (h handler) user(r *http.Request, name string) (int, any, error) {
 }
 
 // putUser creates or updates a user. A request that lists roles creates the user, and one that
-// grants or revokes roles updates it. Any other request changes the password if the user exists,
-// and creates the user if not. Only when a user is created in this last way is the status 201.
+// grants or revokes roles updates it. Any other request changes the password if the user exists, and
+// otherwise creates the user. The status is 201 in that last case, and 200 in all others.
 func (h handler) putUser(r *http.Request, name string) (status int, body any, err error) {
 	var wanted, stored User
 	if err := readBody(r, &wanted); err != nil {

@@ -272,10 +272,9 @@ func refuseRoot() error {
 	return refuse(http.StatusForbidden, "Cannot modify role %s: is root role.", Root)
 }
 
-// replace updates a key with a compare-and-swap (invariant 2 of [Store]). The next function reads
-// the key, and returns the new value along with the index at which the key was last modified. If a
-// concurrent change makes the swap fail, this member has already applied that change, so replace
-// simply starts over.
+// replace updates a key with a compare-and-swap (invariant 2 of [Store]). It calls next to get the
+// new value and the index at which the key was last modified. If a concurrent change makes the swap
+// fail, replace starts over.
 func (s *Store) replace(ctx context.Context, nodePath string, next func() (value any, index uint64, err error)) error {
 	for {
 		value, index, err := next()

@@ -19,8 +19,8 @@ const (
 	enabledPath = prefix + "/enabled"
 )
 
-// userPath and rolePath deliberately avoid path.Join, which would turn the user name "../../1/x"
-// into /1/x, a key that clients can write.
+// userPath and rolePath return the key of a user or role in the v2 tree. They deliberately avoid
+// path.Join, which would turn the name "../../1/x" into /1/x, a key that clients can write.
 func userPath(name string) string { return usersPath + "/" + name }
 func rolePath(name string) string { return rolesPath + "/" + name }
 
@@ -96,8 +96,8 @@ func (s *Store) remove(ctx context.Context, nodePath string) error {
 	return s.change(ctx, &pb.Request{Method: "DELETE", Path: nodePath})
 }
 
-// change sends r through the Raft log. Before the very first change to users or roles, it creates
-// the directories and the key that etcd 3.4 expects to find.
+// change sends r through the Raft log. If this is the very first change to users or roles, it first
+// creates their directories and the "enabled" key, which etcd 3.4 expects to find.
 func (s *Store) change(ctx context.Context, r *pb.Request) error {
 	if err := checkPath(r.Path); err != nil {
 		return err

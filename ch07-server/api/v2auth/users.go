@@ -62,8 +62,8 @@ func everything(name string) Role {
 	return Role{Role: name, Permissions: Permissions{KV: Patterns{Read: []string{"/*"}, Write: []string{"/*"}}}}
 }
 
-// withRoot returns roles, with the root role added if user is root. That user always has the role,
-// even if it is not stored.
+// withRoot returns the user's roles, adding the root role if the user is root. The root user always
+// has that role, even if the stored list omits it.
 func withRoot(user string, roles []string) []string {
 	if user == Root && !slices.Contains(roles, Root) {
 		return append(slices.Clone(roles), Root)
@@ -118,8 +118,8 @@ func (r Role) merge(change Role) (Role, error) {
 	return Role{Role: r.Role, Permissions: Permissions{KV: merged}}, nil
 }
 
-// granted returns the sorted union of the two lists, which is never nil. If the second list would
-// add an element that is already present, granted instead returns that duplicate, and ok is false.
+// granted returns the sorted union of two lists as a non-nil slice. If an element of the second list
+// is already present, granted instead returns that duplicate, and ok is false.
 func granted(now, more []string) (all []string, duplicate string, ok bool) {
 	all = append([]string{}, now...)
 	for _, s := range more {

@@ -16,7 +16,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Server is what the v2 API needs from a member. All methods are safe for concurrent use.
+// Server is the part of a cluster member that the v2 API uses. Its methods must be safe for
+// concurrent use.
 type Server interface {
 	// DoV2 sends a request through the Raft log. If the store rejects it, the error is a
 	// *v2store.Error.
@@ -74,8 +75,8 @@ const (
 )
 
 // NewHandler returns the handler for all paths under /v2/. If guard is nil, everything is allowed.
-// The paths under /v2/auth/ go to auth, and do not exist if auth is nil. All watches end when the
-// serving context is canceled. If lg is nil, slog.Default() is used.
+// Requests under /v2/auth/ are passed to auth, or get status 404 if auth is nil. All watches end when
+// the serving context is canceled. If lg is nil, slog.Default() is used.
 func NewHandler(lg *slog.Logger, s Server, guard Guard, auth http.Handler, serving context.Context) http.Handler {
 	if lg == nil {
 		lg = slog.Default()
@@ -103,10 +104,10 @@ func NewHandler(lg *slog.Logger, s Server, guard Guard, auth http.Handler, servi
 	return etcdhttp.CleanPaths(waitForPermissions(s, guard, mux))
 }
 
-// waitForPermissions makes a request wait until this member has applied all earlier permission
-// changes. That is necessary because v2 entries are not checked again when they are applied. A
-// plain read need not wait, because the data it returns is just as old as the permissions that
-// allowed it.
+// waitForPermissions wraps next so that a request waits until this member has applied all earlier
+// permission changes. That is necessary because v2 entries are not checked again when they are
+// applied. A plain read need not wait, because the data it returns is just as old as the permissions
+// that allowed it.
 func waitForPermissions(s Server, guard Guard, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
@@ -150,8 +151,8 @@ func WriteMessage(w http.ResponseWriter, status int, text string) {
 	writeBody(w, status, encode(map[string]string{"message": text}))
 }
 
-// WriteJSON responds with the given status and the JSON encoding of the given value. It panics if
-// the value cannot be encoded.
+// WriteJSON writes a response with the given status and a JSON-encoded body. It panics if the value
+// cannot be encoded.
 func WriteJSON(w http.ResponseWriter, status int, what any) {
 	writeBody(w, status, append(encode(what), '\n'))
 }
@@ -174,9 +175,9 @@ func writeBody(w http.ResponseWriter, status int, body []byte) {
 // also uses.
 const maxBody = 10 << 20
 
-// ReadBody calls the read function to consume the body of r, and then discards the rest of the body.
-// That is necessary because net/http does not notice that a client has disconnected until the whole
-// body has been read.
+// ReadBody calls read to consume the body of r, and then discards whatever is left. That is
+// necessary because net/http does not notice that a client has disconnected until the whole body has
+// been read.
 func ReadBody(w http.ResponseWriter, r *http.Request, read func() error) error {
 	if err := read(); err != nil || r.ContentLength == 0 {
 		return err

@@ -25,9 +25,9 @@ func (q *keyRequest) key() string {
 	return "/" + strings.TrimPrefix(q.Path[len(membership.StoreKeysPrefix):], "/")
 }
 
-// parseKeyRequest builds a request from the path and the form of r, on which ParseForm must have
-// been called. It converts a TTL into an expiration time relative to now. If several parameters are
-// invalid, it reports the one that etcd 3.4 checks first.
+// parseKeyRequest converts the path and form values of r into a keyRequest. The caller must have
+// called r.ParseForm. A TTL is converted into an expiration time relative to now. If several
+// parameters are invalid, the error is for the one that etcd 3.4 checks first.
 func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Error) {
 	f := form{values: r.Form}
 	q := &keyRequest{}

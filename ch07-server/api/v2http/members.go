@@ -262,7 +262,7 @@ func machines(s Server) http.HandlerFunc {
 	}
 }
 
-// showStats returns a handler that responds with the JSON produced by the stats function.
+// showStats returns a handler that responds with the JSON that stats returns.
 func showStats(stats func() []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

@@ -107,8 +107,8 @@ func (k *Compactor) loop(s schedule) {
 	}
 }
 
-// compactIfDue compacts if the schedule calls for it. Finding that the revision has already been
-// compacted counts as success. After any other error, it tries again in the next interval.
+// compactIfDue compacts the history if the schedule calls for it. If the revision has already been
+// compacted, that counts as success. After any other error, the next call tries again.
 func (k *Compactor) compactIfDue(s schedule) {
 	start := time.Now()
 	rev, ok := s.due(start, k.rg.Rev())

@@ -38,7 +38,7 @@ const (
 	lagRetry    = 100 * time.Millisecond
 	lagAttempts = 20
 
-	// maxRepeats limits how often a comparison is repeated while the hashes differ and keep changing.
+	// maxRepeats limits how many times a comparison is repeated while the hashes keep changing.
 	maxRepeats = 10
 )
 
@@ -70,7 +70,7 @@ type Checker struct {
 	compared    int64 // the latest compaction that CheckCompaction has compared on all members
 }
 
-// Server is what a Checker needs from its member.
+// Server is the part of a cluster member that a [Checker] uses.
 type Server interface {
 	LinearizableReadNotify(ctx context.Context) error
 	Alarms() []*pb.AlarmMember
@@ -96,7 +96,8 @@ func (c *Checker) compareWith(ctx context.Context, hash peerhttp.Hash) []finding
 }
 
 // confirm repeats a comparison that has found a difference, until the difference disappears or the
-// hashes stop changing (invariants 3 and 4 of [Checker]). The timeout applies to each round.
+// hashes stop changing (invariants 3 and 4 of [Checker]). It returns the final findings. The timeout
+// applies to each comparison separately.
 func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.Duration,
 	findings []finding) []finding {
 	for repeats := 0; repeats < maxRepeats && len(of(findings, different)) > 0; repeats++ {

@@ -52,8 +52,8 @@ func (c *compactionHashes) at(revision int64) (peerhttp.Hash, bool) {
 	return c.last[i], true
 }
 
-// KeepHash calls the given function to compute the hash for a compaction, and remembers the hash if
-// the function succeeds.
+// KeepHash calls finish to compute the hash for a compaction and, if that succeeds, stores the hash
+// for later comparisons.
 func (c *Checker) KeepHash(finish func() (statemachine.CompactionHash, bool)) {
 	if h, ok := finish(); ok {
 		c.compactions.add(peerhttp.Hash(h))

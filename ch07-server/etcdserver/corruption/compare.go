@@ -25,7 +25,7 @@ type memberHash struct {
 	err             error // the reason why there is no usable hash, or nil
 }
 
-// A finding is one member's hash together with the verdict on it.
+// A finding is one member's hash, together with a verdict on whether it matches the other members'.
 type finding struct {
 	memberHash
 	verdict

@@ -54,7 +54,7 @@ type operation interface {
 // unavailable wraps an error that keeps a member from continuing a call, such as having no leader.
 type unavailable struct{ error }
 
-// step runs the operation's steps, starting with the given one, until the call has to wait or is done.
+// step runs the steps of operation w, starting with next, until the call has to wait or is done.
 func (c *call) step(w operation, next admission.Step) error {
 	for {
 		switch next.Do {
@@ -90,8 +90,8 @@ func (c *call) step(w operation, next admission.Step) error {
 	}
 }
 
-// waits takes the error from starting an asynchronous step, and reports whether the step did start.
-// If so, it records that the member has begun working on the call.
+// waits reports whether the call is now waiting for an asynchronous step, given the error from
+// starting that step. If so, it marks the call as taken up by the member.
 func (c *call) waits(err error) bool {
 	c.taken = c.taken || err == nil
 	return err == nil
@@ -138,8 +138,8 @@ func (c *call) end(response any, refusal error, shown span) error {
 	return c.respond(refusal, shown.to)
 }
 
-// respond delivers a response that reflects the state after entry asOf, unless the user has stopped
-// waiting.
+// respond sends the user the outcome of the call, unless the user has stopped waiting. The asOf
+// argument is the index of the last log entry that the outcome reflects.
 func (c *call) respond(refusal error, asOf uint64) error {
 	if c.m.server.Waiting(c.number) == nil {
 		return nil
@@ -314,9 +314,8 @@ type question struct {
 // corresponds to readRetryInterval in package etcdserver.
 const askAgainTicks = 5
 
-// catchUp arranges for the done function to be called once the member has applied every write
-// acknowledged so far. There is no guarantee that it will be called, and if catchUp returns an
-// error, it never is.
+// catchUp arranges for done to be called once the member has applied every write acknowledged so
+// far. If the member never catches up, or if catchUp returns an error, done is never called.
 func (m *member) catchUp(done func() error) error {
 	q := &question{done: done}
 	if err := m.ask(q); err != nil {

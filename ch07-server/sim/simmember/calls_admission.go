@@ -12,7 +12,7 @@ import (
 // This file adapts the writes and reads of package admission to the operation interface.
 
 // A span holds the log indexes of the states before (from) and after (to) a request was executed. For
-// a write, they are the index of the preceding entry and that of the write's own entry. For a read,
+// a write, these are the indexes of the preceding entry and of the write's own entry. For a read,
 // both are the index of the last entry that the response reflects.
 type span struct{ from, to uint64 }
 
@@ -58,9 +58,10 @@ func (c *call) begin() error {
 	return nil
 }
 
-// mustKnowAccounts reports whether the gRPC layer would make the member catch up before accepting
-// this request (see v3rpc/permission.go). The gRPC layer does so for requests whose entries would be
-// executed even if the user had lost permission in the meantime.
+// mustKnowAccounts reports whether the member must catch up with the leader, and so learn the latest
+// users and roles, before it accepts this request. A real server requires that for requests whose
+// entries would be executed even if the user had lost permission in the meantime (see
+// v3rpc/permission.go).
 func (c *call) mustKnowAccounts() bool {
 	switch c.request.(type) {
 	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest:

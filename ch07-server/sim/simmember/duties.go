@@ -217,9 +217,9 @@ func ignore(apply.Result) error { return nil }
 // promoted, as in etcdserver/reconfigure.go.
 const learnerReadyPercent = 90
 
-// Change implements sim.MembershipChanger. It simulates an operator who requests a membership
-// change at this member. The random number draw selects one of the changes that a real server would
-// accept. A removed server never comes back.
+// Change implements sim.MembershipChanger. It simulates an operator who requests a membership change
+// at this member. The draw argument is a random number that selects one of the changes that a real
+// server would accept. A removed server never comes back.
 func (m *member) Change(draw uint64) error {
 	changes := m.possibleChanges()
 	if len(changes) == 0 {

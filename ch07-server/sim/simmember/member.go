@@ -151,8 +151,8 @@ func (m *member) Hold(index uint64) (err error) {
 	return err
 }
 
-// Finish implements simlog.Owner. It continues receiving or installing a database, so that a crash
-// can land in the middle of either.
+// Finish implements simlog.Owner. It continues receiving or installing a database, so that a
+// simulated crash can happen in the middle of either.
 func (m *member) Finish() error {
 	if a := m.arriving; a != nil {
 		m.arriving = nil
@@ -341,9 +341,8 @@ func (m *member) now() time.Time {
 	return time.Unix(2_000_000_000, 0).Add(timeScale * time.Duration(m.server.Now()) * time.Microsecond)
 }
 
-// propose proposes an entry, and arranges for the done function to be called when this member applies
-// the entry. There is no guarantee that it will be called, and if propose returns an error, it never
-// is.
+// propose proposes an entry, and arranges for done to be called when this member applies it. If the
+// proposal is lost, or if propose returns an error, done is never called.
 func (m *member) propose(request uint64, data []byte, done func(apply.Result) error) error {
 	m.proposals[request] = done
 	err := m.server.Node().Propose(data)

@@ -229,7 +229,7 @@ type promised struct {
 	until   time.Time
 }
 
-// promise records that a lease must last until the given time, as a member has told its client. The
+// promise records that a member has told a client that a lease will last until the given time. The
 // known argument is the index of the last entry that the member had applied. If the current lease
 // was granted after that entry, the member meant an earlier lease with the same ID, and promise does
 // nothing.
@@ -284,7 +284,7 @@ func inTree(t *v2.Tree, r *pb.Request) outcome {
 	return outcomeOf(event, err)
 }
 
-// judgeTree compares the result of a v2 read from a member's own tree with that of the reference model.
+// judgeTree checks got, the result of a v2 read from a member's own tree, against the reference model.
 func (o *oracle) judgeTree(c *call, r *pb.Request, got outcome, at uint64) error {
 	if want := inTree(o.moments[at].tree, r); !same(want, got) {
 		return c.violation("as of entry %d the answer is\n  %v\nand the model's\n  %v", at, got, want)

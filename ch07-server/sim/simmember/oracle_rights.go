@@ -36,7 +36,8 @@ type ending struct {
 	user  string
 }
 
-// endTokens records the effect of a successful request on passwords and tokens.
+// endTokens updates the oracle after a successful request. It stores any new password, and notes
+// which tokens the request has invalidated.
 func (o *oracle) endTokens(before *model.Store, request any) {
 	switch r := request.(type) {
 	case *pb.AuthUserAddRequest:
@@ -60,8 +61,8 @@ func (o *oracle) isTokenValid(t token, at uint64) bool {
 	})
 }
 
-// may returns an error unless the token's user has permission for request after the entry at the
-// given index.
+// may returns an error unless the token's user has permission for request, as of the log entry with
+// the given index.
 func (o *oracle) may(t token, request any, at uint64) error {
 	if _, signsIn := request.(*pb.AuthenticateRequest); signsIn {
 		return nil
@@ -96,9 +97,9 @@ func (c *call) oldestAuthState() uint64 {
 }
 
 // isPermitted reports whether the user had permission for the request at any point during the call,
-// up to the entry with the given index. If not, the reason result says why. The search runs backward
-// through the entries, and stops early at a state that justifies the error that the user received
-// (refusal). In that case, reason matches that error.
+// up to the log entry with the given index. If not, reason says why. The refusal argument is the error
+// that the user received, if any. isPermitted searches backward through the entries, and stops early
+// if it finds a state that justifies that error, in which case reason matches it.
 func (o *oracle) isPermitted(c *call, refusal error, to uint64) (ever bool, reason error) {
 	if c.isProbe {
 		return true, nil

@@ -208,10 +208,10 @@ func requestIn(entry *pb.InternalRaftRequest) any {
 	return nil
 }
 
-// drawRights occasionally returns a request by root that changes the permissions of the user named
-// "u", and returns nil otherwise. With purely random requests, a user would rarely gain a permission
-// and then lose it again. Root therefore gives this user access to some keys, one step at a time, and
-// then sometimes takes part of that access away.
+// drawRights occasionally returns a request by root that changes the permissions of user "u", and
+// returns nil otherwise. With purely random requests, a user would rarely gain a permission and then
+// lose it again. Root therefore gives this user access to some keys, one step at a time, and then
+// sometimes takes part of that access away.
 func drawRights(random *rand.Rand, now *model.Store) any {
 	next := missing(now)
 	switch {
@@ -235,7 +235,7 @@ func permission() *authpb.Permission {
 	return &authpb.Permission{PermType: authpb.Permission_READWRITE, Key: []byte("a"), RangeEnd: []byte{0}}
 }
 
-// missing returns the next request needed to give the user named "u" a permission and to enable
+// missing returns the next request in the sequence that gives user "u" a permission and enables
 // authentication. It returns nil once both have been done.
 func missing(now *model.Store) any {
 	rootRoles, noRoot := now.UserRoles(model.Root)

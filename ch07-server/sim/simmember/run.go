@@ -142,9 +142,8 @@ func (r *run) Close() {
 	r.counts.add(r.happened)
 }
 
-// compare checks the hash of a member's state after the entry at index. It returns an error if the
-// hash differs from that of the first member that applied the entry. The first argument is the ID of
-// the member being checked.
+// compare returns an error if hash, a member's state after the entry at index, differs from the hash
+// of the first member that applied that entry. The by argument is the ID of the member being checked.
 func (r *run) compare(by, index uint64, hash statemachine.Hash) error {
 	for uint64(len(r.states)) <= index {
 		r.states = append(r.states, recordedState{})
@@ -249,9 +248,8 @@ func attributesOf(id ids.ID) membership.Attributes {
 	}
 }
 
-// Counts records how often each kind of event has happened in finished runs. That matters because a
-// simulation proves nothing about events that never occurred in it. Counts is safe for concurrent
-// use.
+// Counts records how often each kind of event has happened in finished runs, which shows what the
+// simulations have actually exercised. It is safe for concurrent use.
 type Counts struct {
 	mu  sync.Mutex
 	sum map[string]int

@@ -55,8 +55,8 @@ func (m *member) Pack(msg *sim.Message) error {
 
 var errRepeated = errors.New("dropped a duplicate proposal: the simulated network can repeat messages, but TCP cannot")
 
-// forward records a proposal that a follower has forwarded to the leader, and rejects it if it has
-// arrived before.
+// forward records a proposal that a follower has forwarded to the leader. It returns an error if the
+// same proposal has arrived before.
 func (r *run) forward(proposal []byte) error {
 	if r.forwarded[string(proposal)] {
 		return errRepeated
@@ -139,7 +139,7 @@ func (f *files) move(number uint64, path string) error {
 	return err
 }
 
-// add creates a new database file, fills it by calling the write function, and returns its number.
+// add creates a new database file, calls write to fill it, and returns the file's number.
 func (f *files) add(write func(io.Writer) error) (number uint64, err error) {
 	f.last++
 	file, err := os.OpenFile(f.path(f.last), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -163,7 +163,7 @@ func (f *files) copy(number uint64) (uint64, error) {
 	})
 }
 
-// writeNumber creates a file on a simulated disk that holds the number of a database, and syncs it.
+// writeNumber writes the number of a database file to a new file on a simulated disk, and syncs it.
 func writeNumber(disk fileutil.FS, path string, number uint64) error {
 	f, err := disk.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileutil.PrivateFileMode)
 	if err != nil {
