@@ -54,9 +54,9 @@ func (p *periodic) record(rev int64) {
 	}
 }
 
-// due returns the oldest sampled revision if it is time to compact. If nothing has been written
-// between two samples, that revision may have been compacted already, and due returns false. (etcd
-// 3.4 proposes the compaction again, which makes the log of an idle cluster grow.)
+// due returns the oldest sampled revision if it is time to compact. It returns false if that revision
+// has already been compacted, which happens when the cluster is idle. (etcd 3.4 proposes the
+// compaction again, which makes the log of an idle cluster grow.)
 func (p *periodic) due(now time.Time, _ int64) (rev int64, ok bool) {
 	if now.Sub(p.since) < p.wait || len(p.samples) == 0 {
 		return 0, false
