@@ -43,7 +43,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Auth switches authentication on and off, hands out tokens and edits users and roles.
+// Auth turns authentication on and off, issues tokens, and manages users and roles.
 type AuthClient interface {
 	AuthEnable(ctx context.Context, in *etcdserverpb.AuthEnableRequest, opts ...grpc.CallOption) (*etcdserverpb.AuthEnableResponse, error)
 	AuthDisable(ctx context.Context, in *etcdserverpb.AuthDisableRequest, opts ...grpc.CallOption) (*etcdserverpb.AuthDisableResponse, error)
@@ -246,7 +246,7 @@ func (c *authClient) RoleRevokePermission(ctx context.Context, in *etcdserverpb.
 // All implementations must embed UnimplementedAuthServer
 // for forward compatibility.
 //
-// Auth switches authentication on and off, hands out tokens and edits users and roles.
+// Auth turns authentication on and off, issues tokens, and manages users and roles.
 type AuthServer interface {
 	AuthEnable(context.Context, *etcdserverpb.AuthEnableRequest) (*etcdserverpb.AuthEnableResponse, error)
 	AuthDisable(context.Context, *etcdserverpb.AuthDisableRequest) (*etcdserverpb.AuthDisableResponse, error)

@@ -32,9 +32,9 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// KV reads and writes keys. Writes and compactions are entries of the log. A Range is
-// not: it reads the local store, once that has applied everything the leader knew to be
-// committed when the Range came (ReadIndex), or at once if it asks to be serializable.
+// KV reads and writes keys. Writes and compactions go through the Raft log, but a Range
+// reads the local store. Unless it is serializable, it first waits until the store has
+// applied everything that was committed when the Range arrived (ReadIndex).
 type KVClient interface {
 	Range(ctx context.Context, in *etcdserverpb.RangeRequest, opts ...grpc.CallOption) (*etcdserverpb.RangeResponse, error)
 	RangeStream(ctx context.Context, in *etcdserverpb.RangeRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[etcdserverpb.RangeStreamResponse], error)
@@ -125,9 +125,9 @@ func (c *kVClient) Compact(ctx context.Context, in *etcdserverpb.CompactionReque
 // All implementations must embed UnimplementedKVServer
 // for forward compatibility.
 //
-// KV reads and writes keys. Writes and compactions are entries of the log. A Range is
-// not: it reads the local store, once that has applied everything the leader knew to be
-// committed when the Range came (ReadIndex), or at once if it asks to be serializable.
+// KV reads and writes keys. Writes and compactions go through the Raft log, but a Range
+// reads the local store. Unless it is serializable, it first waits until the store has
+// applied everything that was committed when the Range arrived (ReadIndex).
 type KVServer interface {
 	Range(context.Context, *etcdserverpb.RangeRequest) (*etcdserverpb.RangeResponse, error)
 	RangeStream(*etcdserverpb.RangeRequest, grpc.ServerStreamingServer[etcdserverpb.RangeStreamResponse]) error

@@ -31,7 +31,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Lease limits the life of keys: when a lease ends, its keys are deleted.
+// Lease limits the lifetime of keys. When a lease ends, its keys are deleted.
 type LeaseClient interface {
 	LeaseGrant(ctx context.Context, in *etcdserverpb.LeaseGrantRequest, opts ...grpc.CallOption) (*etcdserverpb.LeaseGrantResponse, error)
 	LeaseRevoke(ctx context.Context, in *etcdserverpb.LeaseRevokeRequest, opts ...grpc.CallOption) (*etcdserverpb.LeaseRevokeResponse, error)
@@ -105,7 +105,7 @@ func (c *leaseClient) LeaseLeases(ctx context.Context, in *etcdserverpb.LeaseLea
 // All implementations must embed UnimplementedLeaseServer
 // for forward compatibility.
 //
-// Lease limits the life of keys: when a lease ends, its keys are deleted.
+// Lease limits the lifetime of keys. When a lease ends, its keys are deleted.
 type LeaseServer interface {
 	LeaseGrant(context.Context, *etcdserverpb.LeaseGrantRequest) (*etcdserverpb.LeaseGrantResponse, error)
 	LeaseRevoke(context.Context, *etcdserverpb.LeaseRevokeRequest) (*etcdserverpb.LeaseRevokeResponse, error)

@@ -28,8 +28,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Lock offers the mutex recipe as a service: a key under name with the caller's lease,
-// held while it is the oldest one there.
+// Lock offers the mutex recipe as a service. Each caller creates a key under the lock's
+// name, attached to its lease, and the caller with the oldest key holds the lock.
 type LockClient interface {
 	Lock(ctx context.Context, in *v3lockpb.LockRequest, opts ...grpc.CallOption) (*v3lockpb.LockResponse, error)
 	Unlock(ctx context.Context, in *v3lockpb.UnlockRequest, opts ...grpc.CallOption) (*v3lockpb.UnlockResponse, error)
@@ -67,8 +67,8 @@ func (c *lockClient) Unlock(ctx context.Context, in *v3lockpb.UnlockRequest, opt
 // All implementations must embed UnimplementedLockServer
 // for forward compatibility.
 //
-// Lock offers the mutex recipe as a service: a key under name with the caller's lease,
-// held while it is the oldest one there.
+// Lock offers the mutex recipe as a service. Each caller creates a key under the lock's
+// name, attached to its lease, and the caller with the oldest key holds the lock.
 type LockServer interface {
 	Lock(context.Context, *v3lockpb.LockRequest) (*v3lockpb.LockResponse, error)
 	Unlock(context.Context, *v3lockpb.UnlockRequest) (*v3lockpb.UnlockResponse, error)

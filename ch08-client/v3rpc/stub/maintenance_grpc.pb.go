@@ -34,7 +34,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Maintenance looks after one member: its alarms, hashes, size, backups and leadership.
+// Maintenance manages one member's alarms, hashes, size, backups and leadership.
 type MaintenanceClient interface {
 	Alarm(ctx context.Context, in *etcdserverpb.AlarmRequest, opts ...grpc.CallOption) (*etcdserverpb.AlarmResponse, error)
 	Status(ctx context.Context, in *etcdserverpb.StatusRequest, opts ...grpc.CallOption) (*etcdserverpb.StatusResponse, error)
@@ -147,7 +147,7 @@ func (c *maintenanceClient) Downgrade(ctx context.Context, in *etcdserverpb.Down
 // All implementations must embed UnimplementedMaintenanceServer
 // for forward compatibility.
 //
-// Maintenance looks after one member: its alarms, hashes, size, backups and leadership.
+// Maintenance manages one member's alarms, hashes, size, backups and leadership.
 type MaintenanceServer interface {
 	Alarm(context.Context, *etcdserverpb.AlarmRequest) (*etcdserverpb.AlarmResponse, error)
 	Status(context.Context, *etcdserverpb.StatusRequest) (*etcdserverpb.StatusResponse, error)

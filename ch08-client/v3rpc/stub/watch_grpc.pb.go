@@ -27,8 +27,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Watch is one stream that carries many watchers: requests create, cancel or ask
-// for progress, responses name the watcher by its ID.
+// Watch carries many watchers on one stream. A request creates a watcher, cancels one, or
+// asks for progress. A response identifies its watcher by ID.
 type WatchClient interface {
 	Watch(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[etcdserverpb.WatchRequest, etcdserverpb.WatchResponse], error)
 }
@@ -58,8 +58,8 @@ type Watch_WatchClient = grpc.BidiStreamingClient[etcdserverpb.WatchRequest, etc
 // All implementations must embed UnimplementedWatchServer
 // for forward compatibility.
 //
-// Watch is one stream that carries many watchers: requests create, cancel or ask
-// for progress, responses name the watcher by its ID.
+// Watch carries many watchers on one stream. A request creates a watcher, cancels one, or
+// asks for progress. A response identifies its watcher by ID.
 type WatchServer interface {
 	Watch(grpc.BidiStreamingServer[etcdserverpb.WatchRequest, etcdserverpb.WatchResponse]) error
 	mustEmbedUnimplementedWatchServer()
