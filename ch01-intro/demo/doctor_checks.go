@@ -30,8 +30,9 @@ func checkModules() finding {
 	return finding{verdict: verdictOK, observed: modulesPresent}
 }
 
-// measureFsync repeatedly writes to a file in dir and fsyncs it, as etcd's log does for every write.
-// It runs for up to three seconds, and returns the 99th percentile of the latencies.
+// measureFsync repeatedly writes to a file in dir and fsyncs the file, as etcd's log does for every
+// write. The measurement runs for up to three seconds, and the result is the 99th percentile of the
+// latencies.
 func measureFsync(dir string) (p99 time.Duration, err error) {
 	file, err := os.CreateTemp(dir, "etcd-doctor-")
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 
 // dataModel demonstrates etcd's data model, using package model. A store is a list of changes, and
 // every other feature is a way of reading that list. Near the end, the demonstration applies one log to
-// both a v3 and a v2 database and shows their counters side by side, since they are easy to confuse.
+// both a v3 and a v2 database. The counters of the two databases are easy to confuse, so they are
+// shown side by side.
 func dataModel(story lang.Story) error {
 	store := model.New()
 	picture := changeSheet(story, store)
@@ -295,7 +296,7 @@ func do(store *model.Store, requests ...any) {
 	}
 }
 
-// These are the scene's explanations, in the order in which they are printed.
+// These are the explanations that dataModel prints, in the order in which they appear.
 var (
 	aboutModel   = lang.Text{EN: "revisions, transactions, watches and leases", ZH: "revision、交易、watch與租約"}
 	changesScene = lang.Text{

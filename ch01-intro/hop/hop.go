@@ -15,9 +15,10 @@ import "context"
 // must be called before the request is handed on, so that the steps are recorded in order.
 type Hook func(Step, IDs)
 
-// IDs holds the numbers that identify a request. No single layer knows all of them. The caller knows
-// the ID of its proposal, the log knows only the term and the index, and the store knows only the
-// revision. Two IDs that appear in the same step are known to belong to the same request.
+// IDs holds the numbers that identify a request. No single layer knows all of them. The goroutine that
+// proposes a request knows the ID of its proposal, the log knows only the term and the index, and the
+// store knows only the revision. Two IDs that appear in the same step are known to belong to the same
+// request.
 type IDs struct {
 	Call     uint64 `json:",omitempty"` // number of a traced call; see With
 	Request  uint64 `json:",omitempty"` // ID of the proposal, or of a read's ReadIndex request
@@ -78,7 +79,7 @@ const (
 	Checked      Step = "checked"      // the gRPC server validates it
 	Accepted     Step = "accepted"     // the member accepts it
 	Proposed     Step = "proposed"     // the member gives it an ID and proposes it to the Raft node
-	Appended     Step = "appended"     // the leader appends it to the log in memory
+	Appended     Step = "appended"     // the leader appends it, as an entry, to the log in memory
 	Replicated   Step = "replicated"   // the leader sends the entry to a follower
 	Received     Step = "received"     // a follower receives the entry
 	Saving       Step = "saving"       // a member starts writing the entry to disk
@@ -96,14 +97,14 @@ const (
 // These are the steps of a linearizable read.
 const (
 	Admitted   Step = "admitted"   // the member accepts the read
-	Waiting    Step = "waiting"    // the reader waits for the next ReadIndex round
+	Waiting    Step = "waiting"    // the read waits for the next ReadIndex round
 	Asked      Step = "asked"      // the member asks Raft for the commit index
 	Confirming Step = "confirming" // the leader sends heartbeats to confirm its leadership
 	Questioned Step = "questioned" // a follower receives such a heartbeat
 	Confirmed  Step = "confirmed"  // a majority has confirmed the leader
 	CaughtUp   Step = "caught-up"  // the member has applied everything up to the commit index
-	Woken      Step = "woken"      // the reader wakes up
-	Read       Step = "read"       // the reader reads from the store
+	Woken      Step = "woken"      // the goroutine that serves the read wakes up
+	Read       Step = "read"       // that goroutine reads from the store
 )
 
 // These are the steps of a watch and its events.

@@ -11,7 +11,7 @@ const (
 	Leader       Step = "leader"
 )
 
-// Counted is the step in which the leader receives a follower's acknowledgment. This step is not
-// shown in a request's path, because the number of acknowledgments that arrive before the entry is
-// committed varies with the speed of the disks.
+// Counted is the step in which the leader receives a follower's acknowledgment of a log entry. This
+// step is not shown in a request's path, because the number of acknowledgments that arrive before
+// the entry is committed varies with the speed of the disks.
 const Counted Step = "counted"

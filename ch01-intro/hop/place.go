@@ -24,9 +24,9 @@ const (
 	maxFrames = 64 // maximum depth of the stack to examine
 )
 
-// Capture returns a Hop for step, with the current time and source location. It must be called from
-// within a Hook, because it reads the location from the stack. Hop.Goroutine is set to the outermost
-// function on the stack that is not a function literal.
+// Capture returns a Hop for step, with the current time and source location. Capture must be called
+// from within a Hook, because it reads the location from the stack. Hop.Goroutine is set to the
+// outermost function on the stack that is not a function literal.
 func Capture(member string, step Step, of IDs) Hop {
 	h := Hop{At: time.Now(), Member: member, Step: step, IDs: of}
 	pcs := make([]uintptr, maxFrames)

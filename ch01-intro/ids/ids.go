@@ -42,8 +42,8 @@ func Parse(s string) (ID, error) {
 //  1. The prefix never changes, because the suffix wraps around within its six bytes.
 //  2. Generators with different prefixes never return the same ID.
 //  3. After a restart, a member's new generator does not repeat the IDs of the old generator,
-//     provided that it starts at least a millisecond later and the old generator averaged fewer than
-//     256 IDs per millisecond. The time wraps around after 2^40 ms, or about 34 years.
+//     provided that the new one starts at least a millisecond later and the old one averaged fewer
+//     than 256 IDs per millisecond. The time wraps around after 2^40 ms, or about 34 years.
 type Generator struct {
 	prefix uint64
 	suffix atomic.Uint64 // may grow beyond six bytes, so Next masks it

@@ -97,7 +97,7 @@ type Incident struct {
 	first, last time.Time
 }
 
-// Occurred records a failure, and reports whether it starts a new incident.
+// Occurred records a failure, and reports whether that failure starts a new incident.
 func (s *Incident) Occurred() (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -70,8 +70,8 @@ func checkPermission(p *authpb.Permission) error {
 	return nil
 }
 
-// checkTxn validates a transaction, including any nested ones. It first checks each operation in both
-// branches, and then checks that no key can be written twice.
+// checkTxn validates a transaction, including any nested transactions. It first checks each operation
+// in both branches, and then checks that no key can be written twice.
 func checkTxn(r *pb.TxnRequest) error {
 	if err := checkTxnOps(r, MaxTxnOps); err != nil {
 		return err

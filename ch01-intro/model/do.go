@@ -21,7 +21,7 @@ func (c Call) String() string { return fmt.Sprintf("as %q: %T{%v}", c.User, c.Re
 // panics if it is given anything else.
 //
 // If a request could fail for several reasons, Do reports the first one that applies, in this order:
-// the request is invalid, the user lacks a permission, or the contents of the store prevent it.
+// the request is invalid, the user lacks a permission, or the store's contents do not allow the request.
 func (s *Store) Do(request any) (response any, err error) {
 	call, isCall := request.(Call)
 	if !isCall {

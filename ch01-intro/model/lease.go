@@ -125,8 +125,8 @@ func (s *Store) Now() time.Duration { return s.now }
 
 // Advance moves the clock forward to now, and revokes the leases that have expired. They are
 // revoked in order of expiry, each at its own revision. A real server never revokes a lease earlier
-// than the model does. It may do so later, because its leader first has to notice the expiry and
-// propose an entry.
+// than the model does. The server may be later than the model, because its leader first has to notice
+// the expiry and propose an entry.
 func (s *Store) Advance(now time.Duration) {
 	s.now = max(s.now, now)
 	for _, id := range s.inOrderOfExpiry() {

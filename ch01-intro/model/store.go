@@ -18,8 +18,8 @@ import (
 // safe for concurrent use.
 //
 // Invariants:
-//  1. history is append-only, except when Forget is called. Its events and their key-values are never
-//     modified, so clones of the store can share them.
+//  1. history is append-only, except when Forget is called. The events in history and their key-values
+//     are never modified, so clones of the store can share them.
 //  2. The first change has revision 2. All changes made by one request have the same revision, which
 //     is one higher than the previous revision.
 //  3. If an existing key is attached to a lease, that lease exists.

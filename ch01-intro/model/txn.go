@@ -103,8 +103,8 @@ func (s *Store) willRun(r *pb.TxnRequest) (ops []*pb.RequestOp) {
 // checkOps returns an error if any of the operations cannot be executed on s. Puts are checked before
 // ranges, so if both would fail, the put's error is returned.
 //
-// A negative revision means "now" in a standalone Range. In a transaction it is checked like any
-// other revision, so the range fails if its revision is less than the compacted revision.
+// A negative revision means "now" in a standalone Range. In a transaction, a negative revision is
+// checked like any other, so the range fails if its revision is less than the compacted revision.
 func (s *Store) checkOps(ops []*pb.RequestOp) error {
 	for _, op := range ops {
 		if put := op.GetRequestPut(); put != nil {

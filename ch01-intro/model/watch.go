@@ -70,8 +70,8 @@ func (w Watcher) wants(e *mvccpb.Event) bool {
 	return contains(w.Request.Key, w.Request.RangeEnd, e.Kv.Key) && !slices.Contains(w.Request.Filters, filter)
 }
 
-// before returns the key-value as it was one revision before e. It returns nil if the key did not
-// exist then, or if that revision has been compacted.
+// before returns the key-value of e's key as it was one revision before e. It returns nil if the key
+// did not exist then, or if that revision has been compacted.
 func (s *Store) before(e *mvccpb.Event) *mvccpb.KeyValue {
 	rev := e.Kv.ModRevision - 1
 	if rev < s.compacted {

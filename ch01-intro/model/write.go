@@ -6,7 +6,7 @@ import (
 )
 
 // Put writes one key at a new revision. With IgnoreValue or IgnoreLease, the key must already
-// exist, and the new version keeps its current value or lease.
+// exist, and the new version keeps the key's current value or lease.
 func (s *Store) Put(r *pb.PutRequest) (*pb.PutResponse, error) {
 	if err := checkPut(r); err != nil {
 		return nil, err

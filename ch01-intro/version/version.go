@@ -1,13 +1,13 @@
 // Package version holds the version numbers that a member reports, and compares versions.
 //
 // Three versions matter in a cluster. Each server reports its server version, which tells clients
-// what features it has. The cluster version is the lowest minor version among the members, and all
-// of them must support it. Each member also reports the minimum cluster version that it can work
-// with.
+// what features the server has. The cluster version is the lowest minor version among the members,
+// and every member must support that version. Each member also reports the minimum cluster version
+// that it can work with.
 //
 // This server is compatible with etcd 3.4, so it presents itself to peers and clients as the last
 // 3.4 release, and reports its own version separately. With --emulated-etcd-version, an operator
-// can make it report a different version to clients.
+// can make the server report a different version to clients.
 package version
 
 import (

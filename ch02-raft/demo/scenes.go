@@ -67,7 +67,7 @@ func playScript(name, section string, about lang.Text) scene.Scene {
 	}}
 }
 
-// run plays a script, and compares the result with the output recorded in it.
+// run plays a script, and compares the result with the output recorded in the script.
 func run(name string, in lang.Language) (string, error) {
 	text, err := scenario.Text(name)
 	if err != nil {

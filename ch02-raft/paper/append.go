@@ -17,8 +17,8 @@ func (s *Server) followLeader(leader uint64) {
 }
 
 // onAppendEntries handles an AppendEntries request (Raft paper, Figure 2, rules 2 to 5 for the
-// receiver). The entries must be on disk before the reply is sent, because the leader counts the reply
-// toward the majority that commits them.
+// receiver). The request's entries must be on disk before the reply is sent, because the leader counts
+// the reply toward the majority that commits those entries.
 func (s *Server) onAppendEntries(m Message) {
 	a := m.Body.(*AppendEntries)
 	s.followLeader(m.From)
@@ -37,9 +37,9 @@ func (s *Server) onAppendEntries(m Message) {
 	s.reply(m, &AppendEntriesReply{Success: true, MatchIndex: match, Stamp: a.Stamp})
 }
 
-// conflict builds the reply to a request that does not match this server's log. If the log is too
-// short, the reply tells the leader to retry from the end of the log. Otherwise it tells the leader
-// to retry from the first uncommitted entry of the conflicting term.
+// conflict builds the reply to an AppendEntries request that does not match this server's log. If the
+// log is too short, the reply tells the leader to retry from the end of the log. Otherwise the reply
+// tells the leader to retry from the first uncommitted entry of the conflicting term.
 func (s *Server) conflict(a *AppendEntries) *AppendEntriesReply {
 	r := &AppendEntriesReply{PrevLogIndex: a.PrevLogIndex, ConflictIndex: s.log.last() + 1, Stamp: a.Stamp}
 	if term, ok := s.log.term(a.PrevLogIndex); ok && a.PrevLogIndex > s.log.snapshot.Index {
@@ -54,8 +54,8 @@ func (s *Server) conflict(a *AppendEntries) *AppendEntriesReply {
 //
 // The log is truncated only if there is a real conflict. Otherwise a delayed message could remove
 // entries that a newer message had already delivered. Entries covered by the snapshot are skipped,
-// since they are committed and must therefore match (Raft §5.4.3). If asked to replace a committed
-// entry, which no correct leader would do, store returns false (invariant P4 of [Server]).
+// since they are committed and must therefore match the leader's (Raft §5.4.3). If asked to replace a
+// committed entry, which no correct leader would do, store returns false (invariant P4 of [Server]).
 func (s *Server) store(entries []Entry) (ok bool) {
 	for i, e := range entries {
 		if e.Index < s.log.snapshot.Index || s.log.holds(e.Index, e.Term) {

@@ -7,9 +7,9 @@ package paper
 // campaign at the same time.
 type timer struct{ elapsed, timeout int }
 
-// resetElectionTimer restarts the timer with a new random timeout. This happens when a server starts,
-// hears from the leader of its current term, grants a vote, begins an election or a pre-vote, or
-// steps down as leader.
+// resetElectionTimer restarts the election timer with a new random timeout. This happens when a server
+// starts, hears from the leader of its current term, grants a vote, begins an election or a pre-vote,
+// or steps down as leader.
 //
 // Rejecting a vote, receiving a stale message and merely learning of a later term do not restart the
 // timer. Otherwise a server that cannot win could keep the others from ever campaigning.
@@ -81,8 +81,8 @@ func (s *Server) startElection(transfer bool) {
 
 // onRequestVote handles a request for this server's vote (Raft paper, Figure 2, rule 2 for the
 // receiver of RequestVote). A server casts one vote per term, for the first candidate whose log is at
-// least as up to date as its own. The vote must be on disk before the reply is sent, because a server
-// that forgot its vote in a crash could vote a second time.
+// least as up to date as the server's own. The vote must be on disk before the reply is sent, because a
+// server that forgot its vote in a crash could vote a second time.
 func (s *Server) onRequestVote(m Message) {
 	request := m.Body.(*RequestVote)
 	free := s.votedFor == m.From || s.votedFor == 0 && !s.disrupts(request)
@@ -137,8 +137,8 @@ func (s *Server) votes() (n int) {
 }
 
 // becomeLeader makes the server the leader. The new leader assumes that every follower's log matches
-// its own, so each nextIndex starts just past the end of the log. No follower has confirmed this yet,
-// so each matchIndex starts at 0.
+// its own, so each nextIndex starts just past the end of the log. No follower has confirmed that
+// assumption yet, so each matchIndex starts at 0.
 //
 // The new leader also appends an empty entry. Committing that entry commits all the entries from
 // earlier terms that precede it, without having to wait for a client's command (Raft §5.4.2, §8).

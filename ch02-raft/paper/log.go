@@ -25,7 +25,7 @@ type Snapshot struct {
 //
 // Outgoing messages and pending disk writes share the underlying array of the entries field. This is
 // safe because of invariant 1: no element of the array is ever overwritten. An append writes past the
-// shared part, and the first append after a truncation moves to a new array.
+// shared part, and the first append after a truncation moves the entries to a new array.
 type raftLog struct {
 	snapshot Snapshot
 	entries  []Entry

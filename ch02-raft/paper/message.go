@@ -18,7 +18,7 @@ type Body interface {
 	wellFormed(m Message) bool
 }
 
-// Kind identifies the type of a [Body]. It also serves as the second index into the handlers table.
+// Kind identifies the type of a [Body]. A Kind also serves as the second index into the handlers table.
 type Kind uint8
 
 // These are the kinds of messages. Those from the Raft paper come first, followed by those from
@@ -110,8 +110,8 @@ type PreVoteReply struct {
 	VoteGranted bool
 }
 
-// ReadIndex is sent by a follower that has received a read from a client. It asks the leader which
-// index the follower must apply before it can serve that read (dissertation §6.4).
+// ReadIndex is sent by a follower that has received a read from a client. The message asks the leader
+// which index the follower must apply before serving that read (dissertation §6.4).
 type ReadIndex struct {
 	ID uint64
 }
@@ -188,7 +188,7 @@ func (b *AppendEntries) String() string {
 	return s + fmt.Sprintf(" commit %d", b.LeaderCommit)
 }
 
-// String shows how far the logs agree, or where the leader should try next.
+// String shows how far the follower's log matches the leader's, or where the leader should try next.
 func (b *AppendEntriesReply) String() string {
 	if b.Success {
 		return fmt.Sprintf("success match %d", b.MatchIndex)

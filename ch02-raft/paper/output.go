@@ -32,8 +32,8 @@ type Save struct {
 	// State is nil if the term and the vote are unchanged.
 	State *HardState
 
-	// Snapshot, if not nil, replaces the stored log up to Snapshot.Index. It replaces the whole log if
-	// the log does not contain the snapshot's last entry.
+	// Snapshot, if not nil, replaces the stored log up to Snapshot.Index. If the log does not contain
+	// the snapshot's last entry, the snapshot replaces the whole log.
 	Snapshot *Snapshot
 
 	// Entries replace everything in the stored log from Entries[0].Index onward.
@@ -112,7 +112,7 @@ func (s *Save) isEmpty() bool { return s.State == nil && s.Snapshot == nil && le
 
 // Saved tells the server that the Save in progress has become durable. Only now may a leader count
 // itself toward the majority for the saved entries (invariant P8 of [Server]). The leader does so only
-// if the last saved entry is from its current term, because older entries may have been replaced while
+// if the last saved entry is from the current term, because older entries may have been replaced while
 // the disk was busy.
 func (s *Server) Saved() {
 	saved := s.taken.last

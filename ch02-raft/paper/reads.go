@@ -26,8 +26,8 @@ package paper
 // maxReads is the maximum number of reads that can be pending on one server.
 const maxReads = 1024
 
-// The reads type holds the state of a server's pending linearizable reads. It is reset whenever the
-// server's term or role changes.
+// The reads type holds the state of a server's pending linearizable reads. That state is reset whenever
+// the server's term or role changes.
 type reads struct {
 	round   uint64   // number of the latest round of heartbeats
 	waiting []read   // on the leader, reads awaiting confirmation, oldest first
@@ -85,9 +85,9 @@ func (s *Server) onReadIndexReply(m Message) {
 	}
 }
 
-// addRead answers a read immediately if the leader holds a lease. Otherwise it queues the read for
+// addRead answers a read immediately if the leader holds a lease. Otherwise addRead queues the read for
 // the next round of heartbeats, and starts that round unless an earlier round is still in progress.
-// It returns false if the queue is full.
+// The result is false if the queue is full.
 func (s *Server) addRead(id, from uint64) bool {
 	r := read{id: id, from: from, index: max(s.commitIndex, s.termStart), round: s.reading.round + 1}
 	if s.LeaseRead && s.commitIndex >= s.termStart && s.holdsLease() {
@@ -126,7 +126,7 @@ func (s *Server) confirmedRound() uint64 {
 }
 
 // confirmReads answers the waiting reads whose round of heartbeats a majority has replied to. If other
-// reads are still waiting and no round is in progress, it starts a new round for them.
+// reads are still waiting and no round is in progress, confirmReads starts a new round for them.
 func (s *Server) confirmReads() {
 	if len(s.reading.waiting) == 0 || s.commitIndex < s.termStart {
 		return
@@ -162,9 +162,9 @@ func (s *Server) holdsLease() bool {
 	return !s.reading.noLease && s.clock-sent < s.leaseTicks()
 }
 
-// leaseTicks returns the length of the leader's lease. It starts from the election timeout and
-// subtracts one tick, because the first tick may be almost over when counting begins. It then scales
-// the result down, in case the leader's clock runs slow and a voter's clock runs fast.
+// leaseTicks returns the length of the leader's lease. The calculation starts from the election timeout
+// and subtracts one tick, because the first tick may be almost over when counting begins. The result is
+// then scaled down, in case the leader's clock runs slow and a voter's clock runs fast.
 func (s *Server) leaseTicks() int64 {
 	return int64(s.ElectionTicks-1) * int64(100-s.DriftPercent) / int64(100+s.DriftPercent)
 }

@@ -57,8 +57,8 @@ func (s *Server) appendToLog(command []byte) {
 	s.log.append(Entry{Index: s.log.last() + 1, Term: s.currentTerm, Command: command})
 }
 
-// tickLeader sends heartbeats once every HeartbeatTicks. If CheckQuorum is set, it also makes the
-// leader step down after losing contact with a majority.
+// tickLeader sends heartbeats once every HeartbeatTicks. If CheckQuorum is set, tickLeader also makes
+// the leader step down after losing contact with a majority.
 func (s *Server) tickLeader() {
 	s.tickTransfer()
 	if s.CheckQuorum && s.lostMajority() {
@@ -94,13 +94,13 @@ func (s *Server) heartbeat() {
 }
 
 // mayStream reports whether the leader has more entries for p, and may send them without waiting for
-// earlier ones to be acknowledged.
+// earlier entries to be acknowledged.
 func (s *Server) mayStream(p *peer) bool {
 	return !p.probing && p.nextIndex <= s.log.last() && p.nextIndex-p.matchIndex <= maxWindow
 }
 
 // sendAppend sends p the entries starting at p.nextIndex (Raft paper, Figure 2, rule 3 for leaders).
-// If some of those entries have been compacted, it sends the snapshot instead (Raft §7).
+// If some of those entries have been compacted, sendAppend sends the snapshot instead (Raft §7).
 func (s *Server) sendAppend(p *peer) {
 	prev := p.nextIndex - 1
 	prevTerm, ok := s.log.term(prev)
@@ -127,8 +127,8 @@ func (s *Server) sendAppend(p *peer) {
 	})
 }
 
-// onAppendEntriesReply updates the follower's nextIndex and matchIndex according to its reply (Raft
-// paper, Figure 2, rule 3 for leaders).
+// onAppendEntriesReply updates a follower's nextIndex and matchIndex according to that follower's reply
+// (Raft paper, Figure 2, rule 3 for leaders).
 func (s *Server) onAppendEntriesReply(m Message) {
 	r := m.Body.(*AppendEntriesReply)
 	p := s.peer(m.From)
@@ -141,7 +141,7 @@ func (s *Server) onAppendEntriesReply(m Message) {
 }
 
 // replicated records that follower p has saved all entries up to index. Replies can arrive out of
-// order, so it never moves matchIndex backward.
+// order, so matchIndex is never moved backward.
 func (s *Server) replicated(p *peer, index uint64) {
 	if index > s.log.last() || index < p.matchIndex {
 		return

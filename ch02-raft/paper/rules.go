@@ -115,8 +115,9 @@ func (s *Server) fire(r Rule) {
 	}
 }
 
-// values describes the state that the rules depend on, for display next to the source code. Each key
-// is a fragment of code, and its value is the note to show next to a line that contains the fragment.
+// values describes the state that the Raft rules depend on, for display next to the source code. Each
+// key of the result is a fragment of code, and the key's value is the note to show next to a line that
+// contains the fragment.
 func (s *Server) values() map[string]string {
 	notes := map[string]string{}
 	note := func(code, format string, values ...any) { notes[code] = fmt.Sprintf(format, values...) }

@@ -129,7 +129,7 @@ type Rand interface {
 // them may have a term greater than CurrentTerm. Such entries were never acknowledged.
 //
 // Applied is the index of the last entry that the state machine has applied. Because only committed
-// entries are ever applied, it also serves as the initial value of commitIndex, which is not stored.
+// entries are ever applied, Applied also serves as the initial value of commitIndex, which is not stored.
 type Stored struct {
 	CurrentTerm, VotedFor uint64
 	Snapshot              Snapshot
@@ -207,7 +207,7 @@ func reachedByMajority[V int64 | uint64](s *Server, value func(*peer) V) V {
 }
 
 // Tick advances the server's clock by one tick. A server does not start an election while a save is
-// in progress, because it could not send its vote requests until the disk had finished anyway.
+// in progress, because the server could not send its vote requests until the disk had finished anyway.
 func (s *Server) Tick() {
 	s.clock++
 	s.sinceLeader++

@@ -59,7 +59,7 @@ func (s *Server) install(snapshot Snapshot) {
 	s.out.Snapshot = &snapshot
 }
 
-// onInstallSnapshotReply treats the reply like a successful AppendEntriesReply.
+// onInstallSnapshotReply treats an InstallSnapshotReply like a successful AppendEntriesReply.
 func (s *Server) onInstallSnapshotReply(m Message) {
 	r := m.Body.(*InstallSnapshotReply)
 	p := s.peer(m.From)

@@ -49,9 +49,9 @@ func (s *Server) Step(m Message) {
 }
 
 // newTerm handles a message from a later term, and reports whether the message needs further
-// processing. Whatever its role, the server normally adopts the later term and becomes a follower
-// (Raft §5.1; Figure 2, rule 2 for all servers). The exceptions are pre-votes, and vote requests that
-// would disrupt a working leader.
+// processing. A server in any role normally adopts the later term and becomes a follower (Raft §5.1;
+// Figure 2, rule 2 for all servers). The exceptions are pre-votes, and vote requests that would disrupt
+// a working leader.
 func (s *Server) newTerm(m Message) bool {
 	switch body := m.Body.(type) {
 	case *PreVote:
@@ -89,7 +89,7 @@ func (s *Server) answerOldTerm(m Message) {
 	}
 }
 
-// reply queues a reply to m. The reply is sent only after the state that it acknowledges is on disk.
+// reply queues a reply to m. The reply is not sent until the state that the reply acknowledges is on disk.
 func (s *Server) reply(m Message, body Body) { s.sendAfterSave(m.From, body) }
 
 // sendAfterSave queues a message to be sent once all changes made so far are on disk.

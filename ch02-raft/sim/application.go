@@ -10,8 +10,8 @@ type Application interface {
 	// crash.
 	NewMachine(s Server) (Machine, error)
 
-	// CompleteRequest fills in the details of a request before it is sent. It may use the responses
-	// in history, as a real client would.
+	// CompleteRequest fills in the details of a request before the request is sent. The details may
+	// depend on the responses in history, as they would for a real client.
 	CompleteRequest(op *Op, history []Op)
 
 	// CheckHistory checks the run as a whole. It is called at the end, once every running member has
@@ -63,8 +63,8 @@ type Machine interface {
 	// after that index.
 	Start(found Stored) (applied uint64, err error)
 
-	// Crash stops the state machine, which loses any state that was not durable. It is called before
-	// the crash of the disk that holds the Raft log is simulated.
+	// Crash stops the state machine, which loses any state that was not durable. The simulator calls
+	// Crash before it simulates the crash of the disk that holds the Raft log.
 	Crash() error
 
 	// Request starts executing a request. The response, if any, is sent later through Server. An
@@ -102,9 +102,9 @@ type Machine interface {
 // A Carrier is a [Machine] that attaches data of its own to Raft messages. A machine needs to do so if
 // the Raft snapshot does not contain its whole state.
 type Carrier interface {
-	// Pack attaches data to a message before it is sent, and Unpack removes it before the node
-	// receives the message. A message may be unpacked twice. If either method fails, the message is
-	// dropped.
+	// Pack attaches data to a message before the message is sent, and Unpack removes that data before
+	// the node receives the message. A message may be unpacked twice. If either method fails, the
+	// message is dropped.
 	Pack(m *Message) error
 	Unpack(m *Message) error
 }

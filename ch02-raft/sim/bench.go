@@ -74,8 +74,8 @@ func (b *Bench) Tick(id uint64) { b.tick(b.members[id-1]) }
 // any server's clock.
 func (b *Bench) Advance(micros int64) { b.now += micros }
 
-// Deliver delivers the message in flight with the given Seq. If its link is cut or its receiver is
-// down, the message is dropped instead.
+// Deliver delivers the message in flight with the given Seq. If the message's link is cut or its
+// receiver is down, the message is dropped instead.
 func (b *Bench) Deliver(seq uint64) {
 	f, ok := b.remove(seq)
 	switch {

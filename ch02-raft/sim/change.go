@@ -14,16 +14,16 @@ type MembershipChanger interface {
 }
 
 // A MembershipEngine is an engine whose nodes implement [MembershipChanger]. If ChangesMembers
-// returns true, [DrawFor] includes membership changes in the cases that it generates.
+// returns true, the cases that [DrawFor] generates include membership changes.
 type MembershipEngine interface {
 	Engine
 	ChangesMembers() bool
 }
 
 // DrawFor generates a random [Case] from a seed, like [Draw], and adapts the case to the engine. For a
-// [MembershipEngine], it adds spare servers and membership changes. These come from a separate random
-// source, so the rest of the case is unaffected. For an [ApplicationEngine], it replaces the client
-// requests with the engine's own.
+// [MembershipEngine], DrawFor adds spare servers and membership changes. These additions come from a
+// separate random source, so the rest of the case is unaffected. For an [ApplicationEngine], DrawFor
+// replaces the client requests with the engine's own.
 func DrawFor(engine Engine, nodes int, seed uint64) Case {
 	c := Draw(engine.Name(), nodes, seed)
 	if r, ok := engine.(MembershipEngine); ok && r.ChangesMembers() {
@@ -82,8 +82,8 @@ func (s *Sim) isMember(m *member) bool {
 }
 
 // stopRemoved stops the servers that have been removed from the cluster, as an operator would.
-// Otherwise a server that never learned of its removal would keep asking for votes forever. It also
-// restarts any server that has been added back.
+// Otherwise a server that never learned of its removal would keep asking for votes forever. stopRemoved
+// also restarts any server that has been added back.
 func (s *Sim) stopRemoved() {
 	leader := s.highestLeader()
 	if !s.changing || leader != nil && !s.isMember(leader) {

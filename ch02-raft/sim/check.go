@@ -98,9 +98,9 @@ func (v *Violation) Error() string {
 
 // A checker remembers the history of all servers, so it can find bugs that no single server could see.
 //
-// It represents each entry by a chain, which is a hash of that entry and all the entries before it.
-// Two logs are identical up to an index if their chains at that index are equal, so the checks only
-// ever need to examine new entries.
+// The checker represents each log entry by a chain, which is a hash of that entry and all the entries
+// before it. Two logs are identical up to an index if their chains at that index are equal, so the
+// checks only ever need to examine new entries.
 type checker struct {
 	leaders   []uint64     // for each term, the leader that was elected, or 0
 	versions  [][]chain    // for each index, every entry that any log has ever had there
@@ -115,8 +115,8 @@ type stateAfter struct {
 	sum uint64 // hash of its state machine
 }
 
-// A chain identifies a log entry together with all the entries before it. It holds the entry's term
-// and a hash of all those entries.
+// A chain identifies a log entry together with all the entries before it. The chain holds the entry's
+// term and a hash of all those entries.
 type chain struct {
 	term uint64
 	sum  uint64
@@ -155,7 +155,7 @@ func (s *shadow) at(index uint64) (chain, bool) {
 	return s.chains[index-s.base], true
 }
 
-// observe checks a server against its previous state and against the other servers. It is called
+// observe checks a server against its previous state and against the other servers. The check runs
 // after every event, so it is designed to cost only a few comparisons when nothing has changed.
 func (c *Cluster) observe(m *member) {
 	if !m.up || c.failed != nil {
@@ -183,8 +183,8 @@ func (c *Cluster) observe(m *member) {
 	m.shadow.prev = st
 }
 
-// checkMonotonic checks that a server's term and commit index have not decreased, and that it has not
-// changed its vote within a term (invariant 6, [Monotonic]).
+// checkMonotonic checks that a server's term and commit index have not decreased, and that the server
+// has not changed its vote within a term (invariant 6, [Monotonic]).
 func (c *Cluster) checkMonotonic(m *member, st *Status) {
 	p := &m.shadow.prev
 	switch {
@@ -237,8 +237,8 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 }
 
 // rebase makes m.shadow, the checker's copy of the server's log, start at the same index as the real
-// log, whose start moves when the server compacts it or installs a snapshot. It returns false if an
-// invariant is violated.
+// log. The start of the real log moves when the server compacts the log or installs a snapshot. rebase
+// returns false if an invariant is violated.
 func (c *Cluster) rebase(m *member, st *Status) bool {
 	s, base := &m.shadow, st.First-1
 	if base == s.base {
@@ -422,7 +422,7 @@ func (c *Cluster) checkCommit(m *member, st *Status) {
 
 // checkApplied checks that the entry that m is about to apply is the next committed entry. This is the
 // second part of [StateMachineSafety] (invariant 5). If no server has applied the entry before,
-// checkApplied also checks that a majority has it on disk, which is the first half of
+// checkApplied also checks that a majority has the entry on disk, which is the first half of
 // [NothingAcknowledgedLost] (invariant 7).
 func (c *Cluster) checkApplied(m *member, e *Entry) bool {
 	k := &c.check
@@ -468,7 +468,7 @@ func (c *Cluster) checkState(m *member) bool {
 	return c.failed == nil
 }
 
-// checkDurable checks that a majority of the servers have an entry on disk before it is applied.
+// checkDurable checks that a majority of the servers have an entry on disk before the entry is applied.
 func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 	if c.changing {
 		return c.failed == nil

@@ -8,8 +8,9 @@ import (
 )
 
 // A Cluster is the set of servers in a run. Each server has a Raft node, a disk, a state machine and
-// clients that are waiting for it. Methods such as tick, deliver and crash take effect immediately
-// and then check the invariants. The cluster's [world], a Sim or a Bench, decides when to call them.
+// clients that are waiting for responses. Methods such as tick, deliver and crash take effect
+// immediately and then check the invariants. The cluster's [world], a Sim or a Bench, decides when to
+// call these methods.
 type Cluster struct {
 	engine  Engine
 	config  Config // shared by all servers, except for ID and Rand
@@ -40,8 +41,8 @@ type world interface {
 	// post sends a message.
 	post(m Message)
 
-	// write starts a server's oldest pending write. The world completes it by calling finishWrite,
-	// either immediately or later.
+	// write starts a server's oldest pending write. The world completes the write by calling
+	// finishWrite, either immediately or later.
 	write(m *member)
 
 	// apply starts applying a server's oldest saved Ready. The world completes this work by calling
@@ -89,7 +90,7 @@ type Stats struct {
 	Snapshots   int64
 	LostRecords int64
 	// HealTicks is the time that the cluster took to recover after the faults stopped (see Liveness).
-	// When the Stats of several runs are added up, it is the longest of their times.
+	// When the Stats of several runs are added up, HealTicks is the longest of their recovery times.
 	HealTicks int64
 }
 
@@ -366,7 +367,7 @@ func (c *Cluster) send(m *member, msg Message) {
 }
 
 // finishWrite makes a server's oldest pending write durable, and starts the work that was waiting
-// for it.
+// for that write.
 func (c *Cluster) finishWrite(m *member) {
 	rd := m.disk.writing[0]
 	if err := m.disk.save(rd.Save); err != nil {
@@ -458,8 +459,8 @@ func (c *Cluster) applyEntry(m *member, e *Entry) bool {
 	return c.checkState(m)
 }
 
-// compact takes a snapshot of a server's state machine and gives it to the node, which can then
-// discard the entries that the snapshot covers. The caller must call settle afterward.
+// compact takes a snapshot of a server's state machine and gives the snapshot to the server's node,
+// which can then discard the entries that the snapshot covers. The caller must call settle afterward.
 func (c *Cluster) compact(m *member) {
 	if m.up && m.applied > m.compacted && c.failed == nil {
 		state, err := m.machine.Snapshot()

@@ -45,7 +45,7 @@ func (d *disk) holds(index, term uint64) bool {
 }
 
 // save makes s durable. It updates the simulator's copy of the disk and, if the engine provides its own
-// disk, writes to that as well.
+// disk, writes to the engine's disk as well.
 func (d *disk) save(s Save) error {
 	if d.own != nil && !s.IsEmpty() {
 		if err := d.own.Save(s); err != nil {
@@ -231,7 +231,7 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 
 // matches reports whether found holds the same log as want. It allows for found having been compacted by
 // one of the snapshots in d.late, which went missing in an earlier crash. A disk starts using such a
-// snapshot once its log shows that the snapshot's last entry is committed.
+// snapshot once the log on that disk shows that the snapshot's last entry is committed.
 func (d *disk) matches(found, want Stored) bool {
 	return sameLog(found, want) || slices.ContainsFunc(d.late, func(s Snapshot) bool {
 		rest, ok := entriesAfter(want, s)
@@ -240,7 +240,7 @@ func (d *disk) matches(found, want Stored) bool {
 }
 
 // entriesAfter returns the entries of log that follow s, or false if log does not contain the last
-// entry of s. It does not compare the contents of snapshots, because after a crash a server may take a
+// entry of s. The contents of snapshots are not compared, because after a crash a server may take a
 // second snapshot at the same index, and the two snapshots need not be identical byte for byte.
 func entriesAfter(log Stored, s Snapshot) ([]Entry, bool) {
 	if s.Index == log.Snapshot.Index {

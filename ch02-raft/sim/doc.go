@@ -10,8 +10,8 @@
 //
 // Each call to [Sim.Step] executes one event. For example, a clock ticks, a message arrives or a
 // disk write completes. The node responds with a [Ready] that describes the work to be done, and
-// the simulator does it. It may delay, duplicate or lose messages, but always honors the contract
-// of Ready.
+// the simulator does that work. The simulator may delay, duplicate or lose messages, but always honors
+// the contract of Ready.
 //
 // After every event, the simulator checks [Invariant]s 1 to 8. Faults occur only in the first phase of
 // a run. In the second phase, the cluster must elect a leader, commit a write and bring every server up
@@ -28,8 +28,8 @@
 //
 // # The application
 //
-// The state machines and their clients form an [Application]. By default it is a set of registers
-// that clients write, swap and read (registers.go). An [ApplicationEngine] supplies its own
+// The state machines and their clients form an [Application]. The default application is a set of
+// registers that clients write, swap and read (registers.go). An [ApplicationEngine] supplies its own
 // application, which is how chapter 7 simulates complete etcd members.
 //
 // # Clusters without randomness

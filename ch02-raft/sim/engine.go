@@ -72,14 +72,14 @@ type Config struct {
 
 // A Node is one member of the cluster. Its methods are never called concurrently.
 //
-// The simulator takes each Ready as soon as it is available, saves them in order, and reports its
-// progress by calling Saved and Applied. The node keeps running while a save is in progress. Its
-// clock ticks, it receives messages, and it may return further Readies.
+// The simulator takes each Ready as soon as one is available, saves the Readies in order, and reports
+// its progress by calling Saved and Applied. The node keeps running while a save is in progress. The
+// node's clock ticks, and the node receives messages and may return further Readies.
 type Node interface {
 	Tick()
 
 	// Step handles a message from the network. The message may be stale, duplicated or out of order,
-	// but is never forged. The node must not modify it, because it may be delivered again.
+	// but is never forged. The node must not modify the message, which may be delivered again.
 	Step(Message)
 
 	// Propose asks for data to be appended to the log. An error means that the data was definitely not
@@ -149,8 +149,8 @@ type Rule struct {
 // and finally the state. A crash may interrupt the write at any point, so a restarted node may find
 // entries or a snapshot from a later term than its HardState. The node never acknowledged such data.
 type Save struct {
-	// Snapshot, if not nil, replaces the stored log up to Snapshot.Index. It replaces the whole log if
-	// the log does not contain the snapshot's last entry.
+	// Snapshot, if not nil, replaces the stored log up to Snapshot.Index. If the log does not contain
+	// the snapshot's last entry, the snapshot replaces the whole log.
 	Snapshot *Snapshot
 
 	// Entries replace everything in the stored log from Entries[0].Index onward.
@@ -195,7 +195,7 @@ type Snapshot struct {
 //
 // Applied is the index of the last entry that the state machine has applied, and is at least
 // Snapshot.Index. The state machine may be durable in its own right, as it is in etcd, or may have been
-// rebuilt from the snapshot. Either way, it expects the entries from Applied+1 onward.
+// rebuilt from the snapshot. Either way, the state machine expects the entries from Applied+1 onward.
 type Stored struct {
 	State    HardState
 	Snapshot Snapshot
@@ -209,7 +209,7 @@ type ReadState struct {
 	ID, Index uint64
 }
 
-// A Message is sent from one node to another. Only the engine interprets its Body.
+// A Message is sent from one node to another. Only the engine interprets the message's Body.
 type Message struct {
 	From, To uint64
 	Term     uint64

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A Frame captures the state of a run at one moment, for display in a web page or a terminal. It
-// remains valid as the run continues.
+// A Frame captures the state of a run at one moment, for display in a web page or a terminal. The
+// Frame remains valid as the run continues.
 type Frame struct {
 	At      int64         `json:"at"`
 	Events  uint64        `json:"events"` // number of events so far
@@ -19,8 +19,8 @@ type Frame struct {
 	Failure *Violation    `json:"failure,omitempty"`
 }
 
-// A ServerFrame describes one server at one moment. For a server that is down, it describes only the
-// contents of the disk.
+// A ServerFrame describes one server at one moment. If the server is down, the frame describes only the
+// contents of the server's disk.
 type ServerFrame struct {
 	ID       uint64            `json:"id"`
 	Up       bool              `json:"up"`
@@ -43,7 +43,7 @@ type ServerFrame struct {
 // Down is the role shown for a server that is not running.
 const Down = "down"
 
-// An EntryFrame describes one log entry. Synced reports whether it is on disk.
+// An EntryFrame describes one log entry. Synced reports whether the entry is on disk.
 type EntryFrame struct {
 	Index  uint64 `json:"index"`
 	Term   uint64 `json:"term"`

@@ -195,13 +195,14 @@ var register = porcupine.Model{
 }
 
 // Linearizable checks that a history is linearizable, one key at a time. The response to a write
-// includes the value that it replaced, which makes the check stricter. The error lists the requests for
-// the first key that fails the check, ending with the response that no sequential order can explain.
+// includes the value that the write replaced, which makes the check stricter. If a key fails the check,
+// the error lists the requests for that key, ending with the response that no sequential order can
+// explain.
 //
-// A write without a response would make the search very slow, because it could have taken effect at
-// any later time. However, every value is written by only one request. If some response contains the
-// value, the write must have taken effect before that response. If no response does, the write can be
-// left out, because the next answered request for that key would have revealed it.
+// A write without a response would make the search very slow, because the write could have taken effect
+// at any later time. However, every value is written by only one request. If some response contains the
+// write's value, the write must have taken effect before that response. If no response does, the write
+// can be left out, because the next answered request for that key would have revealed its effect.
 func Linearizable(history []Op) error {
 	byKey := map[string][]porcupine.Operation{}
 	var keys []string

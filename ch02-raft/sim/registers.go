@@ -93,8 +93,8 @@ func (r *registers) CheckHistory(history []Op) error {
 func (r *registers) Close() {}
 
 // take applies an entry to the expected state, r.truth. It is called the first time that any server
-// applies the entry. It returns a *Violation if the same request has already been committed at another
-// index.
+// applies the entry. If the entry's request has already been committed at another index, take returns a
+// *Violation.
 func (r *registers) take(e *Entry) error {
 	r.applied = e.Index
 	if e.Config != 0 {
@@ -274,8 +274,8 @@ func (s *Store) put(key, value string) {
 }
 
 // Apply executes the command in an entry's data, and returns the command along with the previous value
-// of its key. If there is no command, as in a new leader's empty entry, Apply does nothing and returns
-// false.
+// of the command's key. If there is no command, as in a new leader's empty entry, Apply does nothing and
+// returns false.
 func (s *Store) Apply(data []byte) (c Command, before string, ok bool) {
 	if c, ok = ParseCommand(data); !ok {
 		return c, "", false

@@ -37,7 +37,7 @@ type shrinker struct {
 	runs int
 }
 
-// try runs c, and adopts it as the best case if it still violates the same invariant.
+// try runs c, and adopts c as the best case if c still violates the same invariant as the best case so far.
 func (s *shrinker) try(c Case) bool {
 	if s.best.Runs >= s.runs {
 		return false
@@ -76,7 +76,7 @@ func (s *shrinker) dropActions() {
 }
 
 // dropServers tries smaller clusters, starting with the smallest. Whether a failure recurs in a
-// different cluster is a matter of chance, so it tries several seeds for each size.
+// different cluster is a matter of chance, so dropServers tries several seeds for each size.
 func (s *shrinker) dropServers() {
 	for nodes := 1; nodes < s.best.Case.Nodes; nodes++ {
 		for attempt := range uint64(8) {

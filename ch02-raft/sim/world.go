@@ -105,8 +105,8 @@ func (s *Sim) apply(m *member) {
 	s.queue.push(event{at: s.now + took, kind: applyEnds, node: m.id, arg: m.life})
 }
 
-// applied is called after a server has applied entries. If enough entries have accumulated, it makes
-// the state machine durable (Rates.KeepEvery) and compacts the log (Rates.CompactEvery).
+// applied is called after a server has applied entries. If enough entries have accumulated, the state
+// machine is made durable (Rates.KeepEvery) and the log is compacted (Rates.CompactEvery).
 func (s *Sim) applied(m *member) {
 	r := &s.plan.Rates
 	if r.KeepEvery > 0 && m.applied >= m.kept+r.KeepEvery {
@@ -321,7 +321,7 @@ func (s *Sim) beginElectionFault(e event) {
 	s.cut(a, m)
 }
 
-// request offers a client's request to each server in turn, until one of them accepts it.
+// request offers a client's request to each server in turn, until a server accepts the request.
 func (s *Sim) request(a Action) {
 	op := Op{Kind: a.Kind, Key: a.Key, Draw: a.Arg}
 	s.app.CompleteRequest(&op, s.history)
@@ -342,7 +342,8 @@ func (s *Sim) request(a Action) {
 }
 
 // claimedLeader returns the ID of a server that believes it is the leader, or 1 if there is none. If
-// there are several, it picks the one with the highest term, or with the lowest term if lowest is set.
+// there are several such servers, claimedLeader picks the one with the highest term, or the one with the
+// lowest term if lowest is set.
 func (s *Sim) claimedLeader(lowest bool) uint64 {
 	found, term := uint64(1), uint64(0)
 	for _, m := range s.members {

@@ -10,14 +10,14 @@ import (
 // InternalRaftRequest (for v3 requests) or a bare Request (for member attributes, the cluster
 // version, SYNC and v2 keys), and nothing in the entry says which.
 //
-// Strict decoding tells them apart. A Request always includes field 5 (Dir) as a varint, whereas
-// field 5 of an InternalRaftRequest (delete_range) is a message, so the decoder rejects the
+// Strict decoding tells the two messages apart. A Request always includes field 5 (Dir) as a varint,
+// whereas field 5 of an InternalRaftRequest (delete_range) is a message, so the decoder rejects the
 // mismatched wire type. In addition, field 2 of a Request is a method such as "PUT", which is not a
 // valid encoding of the v2 request that an InternalRaftRequest would have there.
 //
 // For an InternalRaftRequest, raftReq is set. If raftReq embeds a v2 request, v2 is set too, and the
-// caller should execute v2. For a bare Request, only v2 is set. If the data is neither, err includes
-// the errors from both decoders, and the server must not guess what the entry means.
+// caller should execute v2. For a bare Request, only v2 is set. If data is neither message, err
+// includes the errors from both decoders, and the server must not guess what the entry means.
 //
 // The empty entry that a new leader appends has no request, so callers must check for empty data
 // first. The value of a large put aliases data rather than being copied.

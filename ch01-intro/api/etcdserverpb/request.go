@@ -4,8 +4,8 @@ import "insideetcd/ch01-intro/api/wire"
 
 // A Request is a v2 API request in the form that it takes in the Raft log. An etcd 3.4 server also
 // uses Requests internally, to set member attributes and the cluster version and to expire v2 keys
-// (the SYNC method), so every 3.4 log contains some. [DecodeRaftEntry] explains how they are told
-// apart from InternalRaftRequests.
+// (the SYNC method), so every 3.4 log contains some Requests. [DecodeRaftEntry] explains how they
+// are told apart from InternalRaftRequests.
 //
 // All fields except the two pointers are always encoded, even if they are zero. Decoding ignores
 // unknown fields, but rejects a known field with the wrong wire type.
@@ -115,7 +115,7 @@ func (r *Request) decode(d wire.Decoder) error {
 func (r Request) Marshal() ([]byte, error) { return wire.Marshal(r) }
 
 // MarshalTo writes the encoding of r to the beginning of b, and returns the number of bytes written.
-// If b is too short, it returns an error that wraps io.ErrShortBuffer.
+// If b is too short, MarshalTo returns an error that wraps io.ErrShortBuffer.
 func (r Request) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(r, b) }
 
 // Unmarshal replaces r with the message encoded in b. After an error, the contents of r are

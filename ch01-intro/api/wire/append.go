@@ -22,7 +22,7 @@ func Marshal[M Message](m M) ([]byte, error) {
 }
 
 // MarshalTo writes the encoding of m to the beginning of b, and returns the number of bytes written.
-// If b is too short, it leaves b unchanged and returns an error that wraps io.ErrShortBuffer.
+// If b is too short, MarshalTo leaves b unchanged and returns an error that wraps io.ErrShortBuffer.
 func MarshalTo[M Message](m M, b []byte) (int, error) {
 	n := m.Size()
 	if n > len(b) {

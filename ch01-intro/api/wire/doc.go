@@ -1,7 +1,7 @@
 // Package wire provides helpers for encoding protobuf messages by hand. They are used for the
 // messages of Raft and the write-ahead log, and for etcdserverpb's Request and Metadata. Generated
-// code would also work, but hand-written code shows the reader how the encoding works, and these
-// messages are encoded so often that they must not allocate.
+// code would also work, but hand-written code shows how the encoding works, and these messages are
+// encoded so often that encoding them must not allocate.
 //
 // An encoded message is a sequence of fields. Each field consists of a tag, which is a varint that
 // combines the field number and the wire type, followed by a value. These messages use only two
@@ -26,5 +26,5 @@
 //	return d.Err()
 //
 // Fields that the loop does not read are skipped, so fields added by later versions do no harm. A
-// field that it does read must have the wire type that the method expects.
+// field that the loop does read must have the wire type that the Decoder's method expects.
 package wire

@@ -170,8 +170,8 @@ func (t *Tree) CompareAndDelete(p, prevValue string, prevIndex uint64) (*Event, 
 	return t.delete("compareAndDelete", p), nil
 }
 
-// Delete deletes a file. If dir is set, it can also delete an empty directory. If recursive is set,
-// it can delete any directory along with its contents.
+// Delete deletes a file. If dir is set, Delete also accepts an empty directory. If recursive is set,
+// Delete accepts any directory, and removes the directory's contents too.
 func (t *Tree) Delete(p string, dir, recursive bool) (*Event, error) {
 	p = clean(p)
 	n, err := t.find(p)

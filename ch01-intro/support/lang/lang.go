@@ -1,9 +1,9 @@
-// Package lang lets programs print explanations in the reader's language, English or Chinese.
+// Package lang lets programs print explanations in the user's language, English or Chinese.
 //
 // Each explanation is a [Text], which holds the same sentence in English and in Traditional
 // Chinese. The Simplified Chinese version is derived from the Traditional one (simplified.go)
 // before any values are formatted into it. Names, data, log lines and errors are never translated,
-// so that readers can search for them and compare them.
+// so that users can search for them and compare them.
 package lang
 
 import (
@@ -71,7 +71,7 @@ func (l *Language) Set(name string) error {
 	return nil
 }
 
-// Flag defines a -lang flag in f. Its default is the result of [Preferred].
+// Flag defines a -lang flag in f. The flag's default is the result of [Preferred].
 func Flag(f *flag.FlagSet) *Language {
 	l := Preferred()
 	f.Var(&l, "lang", "language of the explanations: en, zh-CN or zh-TW")

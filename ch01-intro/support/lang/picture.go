@@ -6,9 +6,9 @@ import (
 )
 
 // A Picture is the animated version of a scene (a demonstration). The web pages in final/companion
-// display it with a slider that steps through the frames. A scene adds frames while it prints its
-// text, so both describe the same run. To see the frames instead of the text, run a command such as
-// `go run ./ch06-storage mvcc -frames`.
+// display a Picture with a slider that steps through its frames. A scene adds frames while it prints
+// its text, so the frames and the text describe the same run. To see the frames instead of the text,
+// run a command such as `go run ./ch06-storage mvcc -frames`.
 type Picture struct {
 	// Drawing names the JavaScript module in final/companion/static/drawings that renders the frames.
 	Drawing string `json:"drawing"`
@@ -27,8 +27,8 @@ type Frame struct {
 	Name     string `json:"name"`     // lets a walk (a guided reading) refer to the frame
 	Sentence Text   `json:"sentence"` // caption
 
-	// State is the data to draw. Any Text in it is replaced by the version in the reader's language
-	// before the JavaScript code that draws the frame receives it.
+	// State is the data to draw. Any Text in it is replaced by the version in the user's language
+	// before the data reaches the JavaScript code that draws the frame.
 	State json.RawMessage `json:"state"`
 }
 

@@ -19,8 +19,8 @@ var (
 	characters string
 )
 
-// twoMeanings marks an ambiguous word in words.txt. It appears instead of a translation when the right
-// one depends on the context.
+// twoMeanings marks an ambiguous word in words.txt. The mark appears instead of a translation when the
+// right translation depends on the context.
 const twoMeanings = "?"
 
 // Simplify converts text from the characters and vocabulary of Taiwan to those of mainland China.
@@ -53,8 +53,8 @@ func convert(text string) (simplified string, unsettled []string) {
 type entry struct{ from, to string }
 
 // longestEntry returns the longest entry in the conversion tables that matches the start of text. If
-// none matches, it makes up an entry for the first character. A Chinese character is mapped to
-// twoMeanings, so that [Unsettled] reports it, and any other character is mapped to itself.
+// none matches, longestEntry makes up an entry for the first character. A Chinese character is mapped
+// to twoMeanings, so that [Unsettled] reports it, and any other character is mapped to itself.
 func longestEntry(text string) entry {
 	first, size := utf8.DecodeRuneInString(text)
 	for _, e := range entries()[first] {

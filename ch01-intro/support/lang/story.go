@@ -7,7 +7,7 @@ import (
 )
 
 // A Story prints the output of a demonstration. It interleaves explanations, which are in the
-// reader's language, with events, which are not translated.
+// user's language, with events, which are not translated.
 type Story struct {
 	Out     io.Writer
 	In      Language
@@ -21,7 +21,7 @@ func (s Story) Scene(headline Text, args ...any) {
 	fmt.Fprintf(s.Out, "\n"+headline.In(s.In)+"\n", args...)
 }
 
-// Explain prints text as an indented paragraph in the reader's language.
+// Explain prints text as an indented paragraph in the user's language.
 func (s Story) Explain(text Text, args ...any) {
 	for line := range strings.Lines(fmt.Sprintf(text.In(s.In), args...)) {
 		s.lines(Fold(strings.TrimSuffix(line, "\n"), pageWidth), "")

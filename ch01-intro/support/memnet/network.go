@@ -17,7 +17,8 @@ const (
 	backlog = 128
 )
 
-// ErrRefused is returned by a dial if there is no listener at the address, or if its backlog is full.
+// ErrRefused is returned by a dial if there is no listener at the address, or if the listener's
+// backlog is full.
 var ErrRefused = errors.New("memnet: connection refused")
 
 // A Network connects hosts. Its methods are safe for concurrent use.
@@ -111,8 +112,8 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 	}
 }
 
-// connect makes one attempt to connect to addr. If the link is cut, it returns a channel instead of a
-// connection. The channel is closed the next time any link is healed.
+// connect makes one attempt to connect to addr. If the link is cut, connect returns a channel instead
+// of a connection. The channel is closed the next time any link is healed.
 func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err error) {
 	n := h.n
 	n.mu.Lock()

@@ -71,7 +71,7 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 }
 
 // draw runs the scene and prints its animation (a lang.Picture) as JSON. If the scene fails, the
-// failure becomes part of the animation, so that readers can see the effect of a deliberate bug.
+// failure becomes part of the animation, so that students can see the effect of a deliberate bug.
 func (s Scene) draw(out io.Writer) (status int) {
 	var picture lang.Picture
 	var failure strings.Builder
@@ -83,7 +83,7 @@ func (s Scene) draw(out io.Writer) (status int) {
 	return 0
 }
 
-// inVirtualTime calls program in a testing/synctest bubble, and exits the process with its result.
+// inVirtualTime calls program in a testing/synctest bubble, and exits with the status that program returns.
 // The clock in a bubble advances only when all goroutines are blocked, so a 30-second timeout takes
 // no real time, and printed times are the same on every machine. Real sockets do not work in a
 // bubble, but package memnet does.

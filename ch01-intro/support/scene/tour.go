@@ -24,14 +24,14 @@ type Tour struct {
 
 // A Part is one section of a [Tour]. It plays a scene, or selected paragraphs of a scene.
 type Part struct {
-	// Intro connects the scene to the previous part, and points out what to look for in its output.
+	// Intro connects the scene to the previous part, and points out what to look for in the scene's output.
 	Intro lang.Text
 	// Scene selects what to play, as on the command line. For example, "read 2 3" selects the
 	// second and third paragraphs of the scene named read.
 	Scene string
 }
 
-// A Command is a command line that the reader may want to try, together with its purpose.
+// A Command is a command line that the user may want to try, together with the command's purpose.
 type Command struct {
 	Line    string
 	Purpose lang.Text
@@ -66,11 +66,11 @@ func (t Tour) play(story lang.Story) error {
 	return nil
 }
 
-// play prints the output of the part's scene with a vertical bar in the left margin, which sets it
-// apart from the narration.
+// play prints the output of the part's scene. A vertical bar in the left margin sets the output apart
+// from the narration.
 //
-// It runs the scene by starting this program again, because a scene in virtual time exits its process
-// when it is done (see inVirtualTime).
+// To run the scene, play starts this program again, because a scene in virtual time exits its process
+// when the scene is done (see inVirtualTime).
 func (p Part) play(story lang.Story) error {
 	self, err := os.Executable()
 	if err != nil {

@@ -140,8 +140,8 @@ func (p *Process) Stop() (string, error) {
 	}
 }
 
-// Kill kills the process, if it is running, and waits for it to exit. Its files are left as they
-// would be after a crash.
+// Kill kills the process, if it is running, and waits for it to exit. The process's files are left as
+// they would be after a crash.
 func (p *Process) Kill() {
 	if p.cmd == nil {
 		return

@@ -48,7 +48,7 @@ type T interface {
 
 // Reference returns the path of the reference server, Debian's etcd 3.4. It skips the test if that
 // server or any of the other named programs is not installed. If the full test suite was requested (see
-// [All]), it fails the test instead.
+// [All]), Reference fails the test instead.
 func Reference(t T, others ...string) (etcd string) {
 	t.Helper()
 	for _, program := range append(others, "etcd") {

@@ -76,7 +76,7 @@ func freeAddrs() (client, peer string, err error) {
 func (s *Server) Start() error { return s.StartUntil(s.checkReady) }
 
 // StartUntil starts the process and waits until ready returns nil. If another process has taken one
-// of the server's ports in the meantime, it retries with different ports.
+// of the server's ports in the meantime, StartUntil retries with different ports.
 func (s *Server) StartUntil(ready func(context.Context) error) error {
 	for attempt := 1; ; attempt++ {
 		err := s.Launch()

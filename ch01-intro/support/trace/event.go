@@ -187,8 +187,8 @@ func Read(r io.Reader) ([]Event, error) {
 }
 
 // A Hash is a running hash of a sequence of events. The zero value is the hash of the empty
-// sequence. Events of kind rule do not affect it, and neither do the fields V, Seq, Text, Place and
-// Values.
+// sequence. Events of kind rule do not affect the hash, and neither do the fields V, Seq, Text, Place
+// and Values.
 type Hash uint64
 
 // Event adds e to the hash.

@@ -13,8 +13,8 @@ import (
 )
 
 // A Cue links a paragraph of a walk to a moment in an animation. The web pages in final/companion show
-// that moment while the reader is on the paragraph. A cue is written after its paragraph, as an HTML
-// comment in one of two forms:
+// that moment while the user is reading the paragraph. A cue is written after its paragraph, as an
+// HTML comment in one of two forms:
 //
 //	<!-- cue: Two of three have entry 2. | replication 2 | S1 commits up to 2 | 2/t1 | first text … last text -->
 //	<!-- cue: The oldest record stays. | mvcc | compact 5 | 2.0 | first text … last text -->

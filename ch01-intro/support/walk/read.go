@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Read returns the walks of all chapters in one language. They are in the order of the book, with
+// Read returns the walks of all chapters in one language. The walks are in the order of the book, with
 // each "Why so?" walk (which explains a design decision) after the other walks for its section. A
 // walk that has mistakes is omitted, and the error lists each mistake with its file name and line
 // number.

@@ -48,8 +48,8 @@ func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 }
 
 // EmptiedByLabs finds the functions that students have to write in the labs. Each key of the result is
-// a package folder and a function name, separated by a space. Its value lists the IDs of the labs that
-// ask for that function.
+// a package folder and a function name, separated by a space. The value for a key lists the IDs of the
+// labs that ask for that function.
 func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 	labs := map[string][]string{}
 	files, _ := fs.Glob(top, "labs/*/lab.json") // the pattern is well-formed
@@ -197,8 +197,8 @@ func withoutComments(source string) []string {
 }
 
 // Declarations returns the declarations in a file, or in all the files of a folder. For Go files,
-// the keys have the form Name, Type.Method or Type.Field. For .proto files, they are the names of
-// messages, services and enums. Other files are ignored.
+// the keys of the result have the form Name, Type.Method or Type.Field. For .proto files, the keys are
+// the names of messages, services and enums. Other files are ignored.
 func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 	files := []string{name}
 	info, err := fs.Stat(fsys, name)

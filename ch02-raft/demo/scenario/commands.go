@@ -9,7 +9,8 @@ import (
 
 // This file implements the commands that change the cluster.
 
-// maxRounds limits how many ticks or rounds of delivery a command may wait for something to happen.
+// maxRounds limits how many ticks or rounds of delivery a script command may wait for something to
+// happen.
 const maxRounds = 1000
 
 func (p *Player) cluster(args Words) {
@@ -178,7 +179,8 @@ func (p *Player) timeout(args Words) {
 	p.bench.GiveUp(p.request(args.At(0)))
 }
 
-// server parses word as the ID of a server. It aborts the command if there is no such server.
+// server parses word as the ID of a server. It aborts the current script command if there is no such
+// server.
 func (p *Player) server(word string) uint64 {
 	id := parseNumber(word)
 	if !slices.Contains(p.bench.Servers(), id) {
@@ -187,7 +189,8 @@ func (p *Player) server(word string) uint64 {
 	return id
 }
 
-// runningServer is like p.server, but also aborts the command if the server is not running.
+// runningServer is like p.server, but also aborts the current script command if the server is not
+// running.
 func (p *Player) runningServer(word string) uint64 {
 	id := p.server(word)
 	if !p.bench.Up(id) {
@@ -196,8 +199,8 @@ func (p *Player) runningServer(word string) uint64 {
 	return id
 }
 
-// request parses word as the number of a client request. It aborts the command if there is no such
-// request.
+// request parses word as the number of a client request. It aborts the current script command if there
+// is no such request.
 func (p *Player) request(word string) uint64 {
 	n := parseNumber(word)
 	if n == 0 || n > uint64(len(p.bench.History())) {

@@ -17,7 +17,7 @@ import (
 
 // Execute resets out, and then calls do with the words of each line in commands. It returns the text
 // that the calls wrote to out, or "ok" if they wrote nothing. If a call panics or calls [Failf], Execute
-// skips the remaining lines, adds the problem to the output, and also returns it as an error.
+// skips the remaining lines, adds the problem to the output, and also returns the problem as an error.
 func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output string, err error) {
 	out.Reset()
 	for line := range strings.Lines(commands) {
@@ -39,8 +39,9 @@ func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output
 // A Failure wraps the error that [Failf] panics with.
 type Failure struct{ err error }
 
-// Failf aborts the current command with an error, much as t.Fatalf aborts a test, so that commands need
-// no error handling for bad arguments. Failf may only be called while a command is being executed.
+// Failf aborts the current script command with an error, much as t.Fatalf aborts a test, so that
+// commands need no error handling for bad arguments. Failf may only be called while a command is being
+// executed.
 func Failf(format string, args ...any) {
 	panic(Failure{fmt.Errorf(format, args...)})
 }
@@ -63,8 +64,8 @@ func catch(f func()) (err error) {
 	return nil
 }
 
-// Words holds the words of a script command, or just its arguments. Its methods call [Failf] if a word
-// is missing or malformed.
+// Words holds the words of a script command, or just the command's arguments. The methods of Words call
+// [Failf] if a word is missing or malformed.
 type Words []string
 
 // At returns word i, counting from 0.
@@ -102,17 +103,17 @@ func (w Words) Options(known ...string) Options {
 	return options
 }
 
-// Options maps the name of each option of a command to its value, which may be empty.
+// Options maps the name of each option of a script command to the option's value, which may be empty.
 type Options map[string]string
 
-// Has reports whether the option was given.
+// Has reports whether the named option was given.
 func (o Options) Has(name string) bool {
 	_, given := o[name]
 	return given
 }
 
-// Number returns the value of the option, or fallback if the option was not given. It calls [Failf]
-// if the value is not a number.
+// Number returns the value of the named option, or fallback if the option was not given. It calls
+// [Failf] if the value is not a number.
 func (o Options) Number(name string, fallback uint64) uint64 {
 	if !o.Has(name) {
 		return fallback

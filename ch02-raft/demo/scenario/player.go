@@ -48,7 +48,8 @@ func (p *Player) Play(lines string) (output string, err error) {
 	return output, cmp.Or(err, p.fatal)
 }
 
-// execute runs one command. If there is no cluster yet, it first starts one with the default settings.
+// execute runs one script command. If there is no cluster yet, execute first starts a cluster with the
+// default settings.
 func (p *Player) execute(command Words) {
 	c, known := commands[command[0]]
 	if !known {
@@ -163,8 +164,8 @@ func (p *Player) Event(e trace.Event) {
 	fmt.Fprintln(&p.out, record.Line(e))
 }
 
-// moved tells the recorder, if there is one, that a command has just ticked a clock or handled a
-// message. The recorder may then abort the command.
+// moved tells the recorder, if there is one, that a script command has just ticked a clock or handled a
+// message. The recorder may then abort that command.
 func (p *Player) moved() {
 	if p.recorder != nil {
 		p.recorder.moved()

@@ -10,16 +10,16 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// An Act is a command that the reader of an animation inserts into a scene, for example to crash a
-// server. It is executed when the number of moves so far (ticks, deliveries and other small changes)
+// An Act is a command that the user inserts into an animated scene, for example to crash a server. The
+// command is executed when the number of moves so far (ticks, deliveries and other small changes)
 // reaches After. The rest of the scene's own commands are then skipped.
 type Act struct {
 	After   int
 	Command string
 }
 
-// These constants limit the size of a recording. The limits are needed because readers can add their
-// own commands (see [Act]), which are untrusted input.
+// These constants limit the size of a recording. The limits are needed because users can add their own
+// commands to a scene (see [Act]), and those commands are untrusted input.
 const (
 	maxActs     = 100
 	maxCommand  = 60 // in bytes
@@ -27,8 +27,8 @@ const (
 	maxInFlight = 300 // messages
 )
 
-// errEnough aborts a command partway through, either because it is time to execute the reader's next
-// command (see [Act]) or because the recording has ended.
+// errEnough aborts a script command partway through, either because it is time to execute a command
+// that the user has inserted (see [Act]) or because the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
 // Record plays the scene and returns a recording of every step. Each of the acts interrupts the scene
@@ -48,11 +48,11 @@ func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) 
 }
 
 // A recorder plays and records a scene's commands, and interrupts them to execute the commands that
-// the reader has added (see [Act]).
+// the user has added (see [Act]).
 type recorder struct {
 	*record.Recorder
 	player  *Player
-	acts    []Act  // the reader's commands that have not been executed yet
+	acts    []Act  // the user's commands that have not been executed yet
 	command string // the command being played
 }
 
@@ -100,7 +100,7 @@ func (r *recorder) act() error {
 }
 
 // play executes and records the given commands, one per line. It stops early if it is time to execute
-// the reader's next command (see [Act]), or if the recording has ended.
+// a command that the user has inserted (see [Act]), or if the recording has ended.
 func (r *recorder) play(lines ...string) error {
 	for _, line := range lines {
 		words := strings.Fields(line)
@@ -128,9 +128,9 @@ func (r *recorder) enough() bool {
 	return bench != nil && (r.Full || bench.Err() != nil || len(r.acts) > 0 && r.Next.Moves >= r.acts[0].After)
 }
 
-// moved records the tick, delivery or other change that has just happened. It aborts the current
-// command if it is time to execute the reader's next command (see [Act]), or if the recording has
-// ended.
+// moved records the tick, delivery or other change that has just happened. It aborts the current script
+// command if the recording has ended, or if it is time to execute a command that the user has inserted
+// (see [Act]).
 func (r *recorder) moved() {
 	frame := r.player.bench.Frame()
 	r.Moved(r.command, frame)

@@ -49,8 +49,8 @@
 //
 // If an invariant is violated, the violation is printed at that point and the script ends.
 //
-// Chapter 3 has scripts in the same format but with different commands. Its player is also built on
-// [Replay] and [Execute].
+// Chapter 3 has scripts in the same format but with different commands. The player for those scripts is
+// also built on [Replay] and [Execute].
 //
 // [Scene.Record] captures every step of a script for an animation. The animation gives each paragraph
 // a short title, which comes from an unprinted comment of the form "#= English | 中文".
@@ -117,7 +117,7 @@ func Run(engine sim.Engine, script string) (output string, err error) {
 	return Replay(script, NewPlayer(engine).Play)
 }
 
-// Replay is like [Run], but calls play to execute each block of commands and obtain its output.
+// Replay is like [Run], but calls play to execute each block of commands and obtain the block's output.
 func Replay(script string, play func(commands string) (string, error)) (output string, err error) {
 	var out strings.Builder
 	var problems []error

@@ -74,7 +74,8 @@ func comment(lines string) (title, text lang.Text) {
 }
 
 // keepRunning holds the script commands that run a cluster for longer than any election timeout. They
-// are played after each [Act], so that its consequences become visible.
+// are played after each command that the user inserts (an [Act]), so that the consequences of the
+// user's command become visible.
 var keepRunning = []string{"deliver", "run 30"}
 
 // NewScene returns a scene in which a new cluster runs undisturbed. The settings are the arguments of

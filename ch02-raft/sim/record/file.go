@@ -22,8 +22,8 @@ const (
 // WriteCase runs a simulator case and writes a recording of its final events to file. It returns the
 // shell command that opens the recording at its last step.
 //
-// The viewer plays back the recording without running the case again. It therefore shows what happened
-// in this program, even if the program contains a deliberate bug or a student's code.
+// The animation plays back the recording without running the case again. The user therefore sees what
+// happened in this program, even if the program contains a deliberate bug or a student's code.
 func WriteCase(file string, engine sim.Engine, c sim.Case) (command string, err error) {
 	// The first run only counts the events, so that the second run knows when to start recording.
 	var all trace.Log

@@ -1,5 +1,5 @@
 // Package record captures a run of a cluster as plain data, so that the companion (the web pages in
-// final/companion) can animate it and jump to any step.
+// final/companion) can animate the run and jump to any step.
 //
 // A run is a sequence of moves. In one move, for example, a clock ticks, a message arrives or is
 // lost, or a server crashes. A [Recorder] turns each move into a [Step], which holds the resulting
@@ -28,7 +28,7 @@ type Recording struct {
 	Messages []Message   `json:"messages"`
 	Logs     [][]Entry   `json:"logs"`
 	Texts    []lang.Text `json:"texts"` // Texts[0] is empty
-	Start    int         `json:"start"` // step to show first, which is the reader's last command or the failure
+	Start    int         `json:"start"` // step to show first, which is the user's last command or the failure
 	Full     bool        `json:"full"`  // whether the run was cut short by a size limit
 }
 
@@ -37,7 +37,7 @@ type Recording struct {
 type Step struct {
 	Moves     int      `json:"moves"`               // number of moves so far
 	Paragraph int      `json:"paragraph,omitempty"` // number of the script's current paragraph
-	Title     Text     `json:"title,omitempty"`     // heading, if a paragraph or a reader's command starts here
+	Title     Text     `json:"title,omitempty"`     // heading, if a paragraph or a user's command starts here
 	Story     Text     `json:"story,omitempty"`     // the paragraph's comment, or the details of a violation
 	Sentence  Text     `json:"sentence"`
 	Subject   uint64   `json:"subject,omitempty"` // node that the sentence is about
@@ -81,8 +81,8 @@ type Entry struct {
 	Synced bool   `json:"synced"`
 }
 
-// A Message travels between two nodes. Sent is the index of the step in which it is sent, and Ended is
-// the index of the step in which it arrives or is lost.
+// A Message travels between two nodes. Sent is the index of the step in which the message is sent, and
+// Ended is the index of the step in which the message arrives or is lost.
 type Message struct {
 	sim.Contents
 	Seq   uint64 `json:"seq"`
@@ -95,8 +95,8 @@ type Message struct {
 	Lost  bool   `json:"lost,omitempty"`
 }
 
-// Find returns the index of the first step in the given paragraph of the script whose Lines mention
-// event. If event is empty, Find returns the index of the paragraph's last step.
+// Find returns the index of the first step whose Lines mention event, searching only the given paragraph
+// of the script. If event is empty, Find returns the index of the paragraph's last step.
 func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	at = -1
 	for i, step := range r.Steps {
@@ -145,7 +145,7 @@ func NewRecorder() *Recorder {
 // Event implements trace.Sink. It keeps e for the step that the next call to Moved records.
 func (r *Recorder) Event(e trace.Event) { r.events = append(r.events, e) }
 
-// Add returns the index of text in r.Texts, adding it if necessary.
+// Add returns the index of text in r.Texts, adding text to r.Texts if necessary.
 func (r *Recorder) Add(text lang.Text) Text {
 	if _, known := r.texts[text]; !known {
 		r.texts[text] = Text(len(r.Texts))
@@ -206,7 +206,7 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 }
 
 // log returns the index in r.Logs of a node's current log. If the log has changed since the previous
-// step, it is added to r.Logs first.
+// step, the log is added to r.Logs first.
 func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 	entries = entries[max(0, len(entries)-shownEntries):]
 	if len(r.Steps) > 0 && slices.Equal(r.entries[node], entries) {

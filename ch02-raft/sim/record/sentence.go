@@ -64,8 +64,8 @@ func Line(e trace.Event) string {
 	}
 }
 
-// commonRules lists the Raft rules that usually accompany a more interesting rule. A step shows one of
-// them only if no other rule was followed.
+// commonRules lists the Raft rules that usually accompany a more interesting rule. A step of the
+// animation shows one of these common rules only if no other rule was followed.
 var commonRules = []string{"All servers 1", "All servers 2", "Leaders 3", "Leaders 3 success"}
 
 // outranks reports whether the named rule should be shown instead of current, which may be nil.

@@ -15,8 +15,8 @@ const (
 )
 
 // fromTrace builds a recording with one step per event. The servers must be numbered from 1. The
-// recording ends at the first violation of an invariant, if there is one, and playback starts at its
-// last step.
+// recording ends at the first violation of an invariant, if there is one, and playback starts at the
+// recording's last step.
 func fromTrace(events []trace.Event) (Recording, error) {
 	var nodes uint64
 	for _, e := range events {
@@ -111,7 +111,7 @@ func write(s *sim.ServerFrame, first, last uint64) {
 // travel updates wire, the list of messages in flight, to reflect e. It returns the updated list and a
 // replacement for e.Value, which is the message's Seq if e is an arrival or a loss. A real server does
 // not know the Seq of a message that it receives, so travel identifies such a message by the index
-// of its first entry.
+// of the first entry in the message.
 func travel(wire []sim.FlightFrame, e trace.Event) (after []sim.FlightFrame, value uint64) {
 	if e.Kind == trace.Send && e.Peer != 0 {
 		isReply := strings.HasSuffix(e.Msg, "Resp") || strings.HasSuffix(e.Msg, "Reply")

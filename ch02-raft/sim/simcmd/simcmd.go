@@ -63,7 +63,7 @@ type settings struct {
 	out          string
 }
 
-// Main runs the command and returns its exit status. If ctx is canceled, it stops early and prints
+// Main runs the command and returns its exit status. If ctx is canceled, Main stops early and prints
 // the results so far.
 func (c *Command) Main(ctx context.Context, args []string) int {
 	s, err := c.parse(args)

@@ -295,7 +295,7 @@ func (w *openWatch) mayHaveEnded(got Watched, compacted int64) bool {
 		got.CompactRevision > w.watcher.Request.StartRevision && got.CompactRevision <= compacted
 }
 
-// expire grants a short lease and waits for it to expire on the target. It then advances the
+// expire grants a short lease and waits for the lease to expire on the target. It then advances the
 // model's clock to match, and compares all keys.
 func (r *run) expire(e expiry) error {
 	if err := r.request(&pb.LeaseGrantRequest{ID: e.id, TTL: r.model.MinTTL}); err != nil {

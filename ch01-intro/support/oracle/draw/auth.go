@@ -29,7 +29,7 @@ func (d draw) caller() string {
 	return user
 }
 
-// authRequest generates a request about users or roles, which is usually made by root.
+// authRequest generates a request about users or roles. The user who makes the request is usually root.
 func (d draw) authRequest() model.Call {
 	call := model.Call{User: model.Root, Request: d.change(d.user(), d.role())}
 	if d.oneIn(8) {

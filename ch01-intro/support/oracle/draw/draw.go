@@ -91,9 +91,9 @@ func (d draw) someLease() int64 {
 	return leases[d.IntN(len(leases))].ID
 }
 
-// interval generates a key and a range end, which is often omitted. If Options.Accounts is set, the
-// interval is never empty, because the permissions that etcd 3.4 requires for an empty interval depend
-// on the shape of its internal tree.
+// interval generates a key and a range end. The range end is often omitted. If Options.Accounts is set,
+// the interval is never empty, because the permissions that etcd 3.4 requires for an empty interval
+// depend on the shape of etcd's internal interval tree.
 func (d draw) interval() (key, end []byte) {
 	key = d.key()
 	switch d.IntN(6) {
@@ -204,8 +204,8 @@ func (d draw) ops(depth int) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// compare generates a condition for a transaction. The operand is often taken from an existing key,
-// so that the condition has a good chance of being true.
+// compare generates a condition for a transaction. The condition's operand is often taken from an
+// existing key, so that the condition has a good chance of being true.
 func (d draw) compare() *pb.Compare {
 	c := &pb.Compare{
 		Key:    d.key(),

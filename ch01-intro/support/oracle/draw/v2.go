@@ -71,7 +71,7 @@ func preferExisting(random *rand.Rand, tree *v2.Tree, r *pb.Request) {
 
 func valueV2(random *rand.Rand) string { return pick(random, "", "x", "y") }
 
-// compareV2 adds a condition to r that has a good chance of being true.
+// compareV2 gives r a condition that has a good chance of being true.
 func compareV2(random *rand.Rand, tree *v2.Tree, r *pb.Request) {
 	r.PrevValue = valueV2(random)
 	if random.IntN(2) == 0 {

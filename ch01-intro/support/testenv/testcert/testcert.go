@@ -81,7 +81,7 @@ func newCA(t testing.TB, cn string, issuer *CA, edits []Edit) *CA {
 }
 
 // Issue creates a certificate that is valid for both servers and clients, and returns the paths of
-// its files.
+// the certificate file and the key file.
 func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -125,7 +125,7 @@ func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	return certFile, keyFile
 }
 
-// withSerial replaces the serial number in a certificate, and signs it again.
+// withSerial replaces the serial number in a certificate, and signs the certificate again.
 func (ca *CA) withSerial(t testing.TB, der []byte, serial *big.Int) []byte {
 	cert, err := x509.ParseCertificate(der)
 	require.NoError(t, err)

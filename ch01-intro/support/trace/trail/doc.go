@@ -2,7 +2,8 @@
 // package hop).
 //
 // A [Recorder] is the hook of one member. [Record] collects the hops of several recorders while a
-// function runs, and [Follow] picks the hops that belong to one call. There are three ways to show them:
+// function runs, and [Follow] picks the hops that belong to one call. There are three ways to show
+// those hops:
 //
 //   - [Print] writes them to a terminal, with one paragraph per goroutine.
 //   - [Way] is the diagram in a guided reading, with one row per goroutine of a single member.

@@ -36,8 +36,8 @@ func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	return relevantHops(hops)
 }
 
-// Made examines the hops of one request, and returns the index and term of the log entry and the
-// revision that the request created. Fields that do not apply to the request are 0.
+// Made examines the hops of one request. It returns the index and term of the request's log entry, and
+// the revision that the request created. Fields that do not apply to the request are 0.
 func Made(hops []hop.Hop) (ids hop.IDs) {
 	for _, h := range hops {
 		ids.Revision = cmp.Or(ids.Revision, h.Revision)
@@ -48,9 +48,9 @@ func Made(hops []hop.Hop) (ids hop.IDs) {
 	return ids
 }
 
-// relevantHops removes the hops that the response does not depend on. For example, every member
-// applies the entry, but this matters only on the member that returns the result to the client. It also
-// merges the hops that send an entry to several followers into one.
+// relevantHops removes the hops that a request's response does not depend on. For example, every member
+// applies the request's log entry, but this matters only on the member that returns the result to the
+// client. In addition, the hops that send an entry to several followers are merged into one hop.
 func relevantHops(hops []hop.Hop) []hop.Hop {
 	asked, follows := map[string]bool{}, map[string]bool{}
 	for _, h := range hops {

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Timeline shows the path of a request through a cluster. For each member, it has one row per layer
-// that the request passed through. It is drawn by final/companion/static/live-way.js.
+// A Timeline shows the path of a request through a cluster. For each member, the Timeline has one row
+// per layer that the request passed through. Timelines are drawn by final/companion/static/live-way.js.
 type Timeline struct {
 	Index    uint64   `json:"index"` // index of the request's log entry, or 0 if it has none
 	Term     uint64   `json:"term"`
@@ -134,8 +134,8 @@ func rowsOf(hops []hop.Hop) (rows []row) {
 }
 
 // linksOf links each pair of hops whose steps are listed in the kinds table, unless either step occurs
-// again between the two hops. An acknowledgment that a follower sends after the entry was committed
-// gets no link, which shows that the leader did not wait for that follower.
+// again between the two hops. If a follower acknowledges an entry that is already committed, the
+// acknowledgment gets no link, which shows that the leader did not wait for that follower.
 func linksOf(hops []hop.Hop) []link {
 	links := []link{}
 	for i, from := range hops {

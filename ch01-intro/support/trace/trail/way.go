@@ -97,8 +97,8 @@ func (w Way) has(step hop.Step) bool {
 	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
 }
 
-// DrawHops adds one animation frame per hop to the story. Each frame is named after its step, prefixed
-// with name unless name is empty.
+// DrawHops adds one animation frame per hop to the story. Each frame is named after its hop's step. If
+// the name argument is not empty, it is used as a prefix for the frames' names.
 func (w Way) DrawHops(story lang.Story, name string) {
 	for i, h := range w.Hops {
 		w.At, w.Code = i, h.code
