@@ -31,7 +31,7 @@ type Control struct {
 	MaxRequestBytes int            // maximum size of an encoded request
 }
 
-// A Member gives a [Control] the current status of the cluster member that it belongs to.
+// A Member reports the current status of the cluster member that a [Control] belongs to.
 type Member interface {
 	ID() ids.ID
 	Leader() ids.ID // returns 0 if no leader is known

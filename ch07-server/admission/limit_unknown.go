@@ -53,8 +53,8 @@ func dropUnknownInTxn(r *pb.TxnRequest) {
 	}
 }
 
-// dropUnknown removes the unknown fields from m, which may be nil. It does not write to a message
-// that has none, because other goroutines in this process may be sharing the message.
+// dropUnknown removes the unknown fields from m, which may be nil. It leaves m untouched if there
+// are no such fields, because other goroutines in this process may be sharing the message.
 func dropUnknown[M interface {
 	comparable
 	proto.Message

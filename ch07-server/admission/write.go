@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// A Write is a request that goes through the log. The package comment shows how to drive its steps,
-// which follow this diagram. One pass through it is called a round.
+// A Write is a request that goes through the log. The package comment shows how to drive a Write's
+// steps, which follow the diagram below. One pass through the diagram is called a round.
 //
 //	   catch up ◄── no, and not yet ┐
 //	      │         caught up       │
@@ -155,7 +155,7 @@ func (w *Write) checkSpace(r *pb.InternalRaftRequest) (*pb.InternalRaftRequest, 
 }
 
 // Applied tells the write how its Propose step ended, and returns the next step. A non-nil err means
-// that no result arrived, so the entry may or may not have been applied.
+// that no result arrived, so the proposed entry may or may not have been applied.
 func (w *Write) Applied(res apply.Result, err error) Step {
 	switch {
 	case w.full:
@@ -182,8 +182,8 @@ func (w *Write) authStoreChanged(refusal error) bool {
 }
 
 // tookOtherBranch reports whether an [apply.PreparedTxn] took the branch that was left empty in its
-// proposal, and therefore did nothing. If it took the expected branch, tookOtherBranch completes the
-// response with the reads that were done in advance.
+// proposal, and therefore did nothing. If the transaction took the expected branch, tookOtherBranch
+// completes the response with the reads that were done in advance.
 func (w *Write) tookOtherBranch(res apply.Result) bool {
 	resp, ok := res.Resp.(*apply.TxnResponse)
 	return ok && w.prepared != nil && !w.prepared.Complete(resp)

@@ -82,7 +82,7 @@ func (a *AlarmStore) Restore() error {
 
 // Check returns an error if r is invalid. It must be called before r is proposed, because an
 // etcd 3.4 member panics when it applies an invalid request. If the request names neither a member
-// nor an alarm type, that member panics again after every restart.
+// nor an alarm type, etcd 3.4 panics again after every restart.
 func Check(r *pb.AlarmRequest) error {
 	switch r.Action {
 	case pb.AlarmRequest_GET, pb.AlarmRequest_DEACTIVATE:
@@ -96,9 +96,9 @@ func Check(r *pb.AlarmRequest) error {
 	return fmt.Errorf("%w %d", ErrUnknownAction, r.Action)
 }
 
-// Apply executes r, the request in the Raft entry with the given index. The response has no header
-// yet. It lists the alarms that r asked for, or the alarm that was activated or deactivated. If the
-// set of alarms changes, Apply also advances the consistent index. Otherwise the caller must do so.
+// Apply executes r, the request in the Raft entry with the given index. The response lists the
+// alarms that r asked for, or the alarm that was activated or deactivated, and has no header yet. If
+// the set of alarms changes, Apply also advances the consistent index. Otherwise the caller must do so.
 //
 // Another server may have proposed a request that [Check] rejects. Such a request changes nothing.
 func (a *AlarmStore) Apply(index uint64, r *pb.AlarmRequest) *pb.AlarmResponse {
@@ -122,8 +122,9 @@ func list(m *pb.AlarmMember) []*pb.AlarmMember {
 }
 
 // Activate raises an alarm of the given type for the given member, and returns the alarm even if it
-// was already active. index is the Raft index of the entry, or 0 to leave the consistent index
-// alone. Alarm NONE for member 0 cannot be stored, so Activate ignores it and returns nil.
+// was already active. index is the Raft index of the entry being applied, or 0 to leave the
+// consistent index alone. Alarm NONE for member 0 cannot be stored, so Activate ignores it and
+// returns nil.
 func (a *AlarmStore) Activate(index uint64, id ids.ID, at pb.AlarmType) *pb.AlarmMember {
 	m := &pb.AlarmMember{MemberID: uint64(id), Alarm: at}
 	if id == 0 && at == pb.AlarmType_NONE {
@@ -223,8 +224,8 @@ func (a *AlarmStore) forget(m *pb.AlarmMember) {
 	observe(m, false)
 }
 
-// bucketKey returns the key for an alarm in the "alarm" bucket, which is the encoded AlarmMember.
-// The values in that bucket are empty.
+// bucketKey returns the key under which an alarm is stored in the "alarm" bucket. The key is the
+// encoded AlarmMember, and the value stored under it is empty.
 func bucketKey(m *pb.AlarmMember) []byte {
 	key, err := m.MarshalVTStrict()
 	if err != nil {

@@ -1,11 +1,11 @@
 // Package apply turns committed entries into changes to the stores (book §7.4).
 //
 // Every member applies the same entries in the same order, and must arrive at the same result. What
-// it does with an entry may therefore depend only on its own state and on the entry. It must not
-// depend on a clock, on randomness, on a client's context, or on whether the client is waiting at
-// this member or at another. If two members ever disagree about one entry, their data differs
-// permanently. That is why this package is small and sequential, and starts no goroutines. Whenever
-// possible, a request is rejected before it is proposed rather than here.
+// a member does with an entry may therefore depend only on the member's state and on the entry. The
+// result must not depend on a clock, on randomness, on a client's context, or on whether the client
+// is waiting at this member or at another. If two members ever disagree about one entry, their data
+// differs permanently. That is why this package is small and sequential, and starts no goroutines.
+// Whenever possible, a request is rejected before it is proposed rather than here.
 //
 // There are two kinds of entries. [ApplierV3] executes an InternalRaftRequest on the MVCC store.
 // [ApplierV2] executes a Request on the v2 tree, which holds the keys of v2 clients and, as in etcd

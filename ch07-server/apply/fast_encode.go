@@ -238,7 +238,7 @@ func (r *RangeResponse) Pieces() (before, list, after []byte) {
 	return ends[:n:n], list, ends[n:]
 }
 
-// Recycle lets later range requests reuse the memory that holds r's key-value pairs. It may be
+// Recycle lets later range requests reuse the memory that holds r's key-value pairs. Recycle may be
 // called only once, after the response has been sent, and r must not be used afterward.
 func (r *RangeResponse) Recycle() {
 	mvcc.Recycle(r.framed)

@@ -24,8 +24,8 @@ var (
 )
 
 // boundedReads wraps a transaction and enforces maxReadBytes, by returning empty results once the
-// limit has been exceeded. The limit applies only to reads whose results go into the response, which
-// are the ones with a FrameTag in their options. Reads that a write depends on are never limited.
+// limit has been exceeded. The limit applies only to reads whose results go into the response. Those
+// reads have a FrameTag in their options. Reads that a write depends on are never limited.
 type boundedReads struct {
 	mvcc.TxnWrite
 	bytes      int

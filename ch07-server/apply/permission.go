@@ -36,9 +36,9 @@ func (a *authApplierV3) Apply(index uint64, r *pb.InternalRaftRequest) Result {
 	return a.ApplierV3.Apply(index, r)
 }
 
-// Permitted returns an error unless the user has permission for r. It is stricter than the check made
-// when an entry is applied. It also looks inside nested transactions, and for a put in a transaction
-// it checks access to the previous value and to the lease.
+// Permitted returns an error unless the user has permission for r. Permitted is stricter than the
+// check made when an entry is applied. Unlike that check, it looks inside nested transactions, and
+// for a put in a transaction it checks access to the previous value and to the lease.
 func Permitted(authStore *auth.Store, lessor lease.Lessor, who *auth.Info, r *pb.InternalRaftRequest) error {
 	return permission{authStore: authStore, lessor: lessor, strict: true}.request(who, r)
 }
@@ -210,8 +210,8 @@ func firstChange(r *pb.TxnRequest) (change *pb.RequestOp) {
 }
 
 // The rest of this file executes the entries that concern users and roles. etcd 3.4 sends even
-// queries through the log. They change nothing, and the member that proposed them sends the response,
-// so there is nothing to do for them here.
+// queries through the log. A query changes nothing, and the member that proposed it sends the
+// response, so there is nothing to do for a query here.
 
 // isAuthRequest reports whether r concerns users, roles, or enabling or disabling authentication.
 func isAuthRequest(r *pb.InternalRaftRequest) bool {

@@ -11,12 +11,12 @@ import (
 // This works around a bug in etcd 3.4. Every member other than the one that the client is waiting on
 // skips the top-level reads of a transaction, and so executes the writes even if a read would have
 // failed. An entry that reads a compacted revision thus makes the members' data diverge
-// (regression S10). Fortunately, the value of a key at a given revision never changes, so it can be
-// read in advance. The proposal then contains:
+// (regression S10). Fortunately, the value of a key at a given revision never changes, so the value
+// can be read in advance. The proposal then contains:
 //
-//   - the expected branch, which is the one that would be taken now, without those reads;
-//   - the other branch, or an empty one in its place if it also reads old revisions. If the empty
-//     branch is taken after all, nothing changes and the request starts over.
+//   - the expected branch (the one that would be taken now), minus its reads of old revisions;
+//   - the other branch. If that branch also reads old revisions, an empty branch takes its place. If
+//     the empty branch is taken after all, nothing changes and the request starts over.
 type PreparedTxn struct {
 	// Proposal is the transaction to propose instead of the original.
 	Proposal *pb.TxnRequest
@@ -82,9 +82,9 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	return s, nil
 }
 
-// atCurrentRevision replaces a negative revision in a read with 0, without modifying op. Both mean
-// the current revision, but a negative one is valid only as long as nothing has been compacted, and a
-// compaction could be applied between PrepareTxn and the transaction's entry.
+// atCurrentRevision replaces a negative revision in a read with 0, without modifying op. Both values
+// mean the current revision, but a negative value is valid only as long as nothing has been
+// compacted, and a compaction could be applied between PrepareTxn and the transaction's entry.
 func atCurrentRevision(op *pb.RequestOp) *pb.RequestOp {
 	if op.GetRequestRange().GetRevision() < 0 {
 		op = op.CloneVT()

@@ -75,8 +75,8 @@ func filter(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) []mvccpb.RawKeyValue {
 	})
 }
 
-// sortKvs sorts kvs in the order that r asks for. They must initially be in ascending key order. As
-// in etcd, a sort target without a sort order means ascending.
+// sortKvs sorts kvs in the order that r asks for. The pairs must initially be in ascending key order.
+// As in etcd, a sort target without a sort order means ascending.
 func sortKvs(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) {
 	if r.SortTarget == pb.RangeRequest_KEY {
 		if r.SortOrder == pb.RangeRequest_DESCEND {

@@ -28,9 +28,9 @@ type branch struct {
 }
 
 // txn executes a transaction that may write. It panics if the transaction fails after passing its
-// checks, because a member that continued would have different data from the others. That happens
-// only if the store is damaged, or for an entry that crashes etcd 3.4 too (one that deletes a key
-// and then puts it with ignore_value).
+// checks, because a member that continued would have different data from the others. Such a failure
+// happens only if the store is damaged, or for an entry that crashes etcd 3.4 too (one that deletes
+// a key and then puts it with ignore_value).
 func (a *applierV3backend) txn(index uint64, r *pb.TxnRequest) (*TxnResponse, error) {
 	if IsTxnReadonly(r) {
 		return ReadTxn(a.kv, r)

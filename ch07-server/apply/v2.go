@@ -52,8 +52,8 @@ type ApplierV2 interface {
 	Sync(r *pb.Request) Result
 }
 
-// ApplyV2Request calls the applier's method that corresponds to r.Method. If it returns an error,
-// this member must stop. A request that merely fails reports its error in the Result instead.
+// ApplyV2Request calls the applier's method that corresponds to r.Method. If ApplyV2Request returns
+// an error, this member must stop. A request that merely fails reports its error in the Result instead.
 func ApplyV2Request(a ApplierV2, r *pb.Request) (Result, error) {
 	switch r.Method {
 	case "PUT":
@@ -78,8 +78,8 @@ type applierV2store struct {
 	onVersion func(version.Version) // called whenever the cluster version is set
 }
 
-// NewApplierV2 returns an applier for store and for the cluster whose membership is kept in it. If
-// onVersion is not nil, it is called whenever the cluster version is set. If lg is nil,
+// NewApplierV2 returns an applier for store and for the cluster whose membership is kept in store.
+// If onVersion is not nil, it is called whenever the cluster version is set. If lg is nil,
 // slog.Default() is used.
 func NewApplierV2(lg *slog.Logger, store v2store.Store, cluster *membership.RaftCluster,
 	onVersion func(version.Version)) ApplierV2 {

@@ -29,7 +29,7 @@ type Result struct {
 type ApplierV3 interface {
 	// Apply executes r, the request in the entry with the given Raft index. [Supported] must be true
 	// for r. If r changes anything, Apply advances the consistent index (the stored index of the last
-	// applied entry) in the same transaction. Otherwise the caller has to advance it afterward.
+	// applied entry) in the same transaction. Otherwise the caller has to advance that index afterward.
 	Apply(index uint64, r *pb.InternalRaftRequest) Result
 }
 
@@ -47,9 +47,10 @@ type applierV3backend struct {
 	reads     boundedReads // wraps the transaction being applied; kept here to avoid an allocation
 }
 
-// NewApplierV3 returns an applier that executes requests on the given stores. Whenever it changes kv,
-// alarms or authStore, it advances the consistent index in the same transaction. The lessor has to be
-// set up to do that itself, through [lease.Config.OnWrite] and its RangeDeleter.
+// NewApplierV3 returns an applier that executes requests on the given stores. Whenever the applier
+// changes kv, alarms or authStore, it advances the consistent index in the same transaction. The
+// lessor has to be set up to advance the index itself, through [lease.Config.OnWrite] and its
+// RangeDeleter.
 func NewApplierV3(kv mvcc.KV, lessor lease.Lessor, alarms *alarm.AlarmStore, authStore *auth.Store) ApplierV3 {
 	return &applierV3backend{kv: kv, lessor: lessor, alarms: alarms, authStore: authStore}
 }
@@ -259,6 +260,6 @@ func (a *applierV3backend) checkLease(r *pb.PutRequest) error {
 var ErrKeyNotFound = errors.New("etcdserver: key not found")
 
 // ErrUnsupported means that an entry contains a request that this build cannot execute. Clients
-// never see it. The server stops instead, because skipping the entry would make its data differ
-// from that of the other members.
+// never see this error. The server stops instead, because skipping the entry would make the server's
+// data differ from that of the other members.
 var ErrUnsupported = errors.New("apply: the entry holds a request that this build cannot execute")

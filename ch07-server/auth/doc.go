@@ -8,9 +8,9 @@
 //
 // A change goes through the Raft log, and each member's apply loop calls the corresponding method
 // of the [Store]. That method computes the new state in memory, writes it to the database together
-// with the entry's index, and then publishes it. The users, roles, revision and index on disk are
-// therefore always consistent (regression S16). Permissions are recomputed after each change, and
-// also after a snapshot has replaced the database (regression S17).
+// with the entry's index, and then publishes the state. The users, roles, revision and index on disk
+// are therefore always consistent (regression S16). Permissions are recomputed after each change,
+// and also after a snapshot has replaced the database (regression S17).
 //
 // To check a request, the gRPC layer puts the caller's [Credentials] into its context. The
 // [TokenProvider] turns them into an [Info], which holds the user's name and the current auth

@@ -65,9 +65,9 @@ func bcryptHash(password string, cost int, salt [16]byte) []byte {
 	return bcryptText.AppendEncode(out, text[:23])
 }
 
-// HashPassword returns the bcrypt hash of password with a random salt. Use it only if the hash is
-// computed before the entry is proposed, as in the v2 API. The cost must be between MinBcryptCost
-// and MaxBcryptCost.
+// HashPassword returns the bcrypt hash of password with a random salt. Use HashPassword only if the
+// hash is computed before the password change is proposed, as in the v2 API. The cost must be between
+// MinBcryptCost and MaxBcryptCost.
 func HashPassword(password string, cost int) string {
 	var salt [16]byte
 	_, _ = rand.Read(salt[:]) // never fails

@@ -53,8 +53,8 @@ func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 }
 
 // RoleGrantPermission adds a permission to a role. If the role already has a permission for the same
-// interval, only its type (read, write or both) is changed. As in etcd 3.4, if several permissions
-// start at the same key, only the first of them is compared.
+// interval, only that permission's type (read, write or both) is changed. As in etcd 3.4, if several
+// permissions start at the same key, only the first of them is compared.
 func (s *Store) RoleGrantPermission(at At, r *pb.AuthRoleGrantPermissionRequest) error {
 	return s.change(at, func(d *draft) error {
 		if r.Perm == nil { // etcd 3.4.23 panics in this case

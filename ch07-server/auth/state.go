@@ -159,8 +159,8 @@ func permitted(p *authpb.Permission) interval.Interval {
 }
 
 // Keys returns the interval for which a request with the given key and range end needs permission.
-// That is normally the interval that the request operates on, but if that is empty, it is key alone.
-// etcd 3.4 has the same rule, and all members must agree on which transactions to reject.
+// That is normally the interval that the request operates on. If that interval is empty, Keys returns
+// key alone. etcd 3.4 has the same rule, and all members must agree on which transactions to reject.
 func Keys(key, rangeEnd []byte) interval.Interval {
 	if keys := interval.New(key, rangeEnd); !keys.IsEmpty() {
 		return keys

@@ -65,8 +65,8 @@ func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int)
 }
 
 // Restore reloads the users and roles after a snapshot has replaced the database. If it fails, the
-// state in memory is unchanged. It invalidates all simple (in-memory) tokens, because the log entries
-// that the snapshot replaces may have invalidated some of them.
+// state in memory is unchanged. Otherwise Restore invalidates all simple (in-memory) tokens, because
+// the log entries that the snapshot replaces may have invalidated some of those tokens.
 func (s *Store) Restore() error {
 	a, err := read(s.bg.Backend())
 	if err != nil {
@@ -77,8 +77,8 @@ func (s *Store) Restore() error {
 	return nil
 }
 
-// publish replaces the current state with a new one. Its steps are ordered so that tokens always
-// work while readers see authentication as enabled.
+// publish replaces the current state with a new one. The steps are ordered so that tokens always
+// work while other goroutines see authentication as enabled.
 func (s *Store) publish(a *state) {
 	if a.enabled {
 		s.tokens.Enable()
@@ -93,8 +93,8 @@ func (s *Store) publish(a *state) {
 }
 
 // change calls alter with a draft of the current state, then writes the modified draft to the
-// database and makes it the current state. If alter fails, change returns its error and modifies
-// nothing.
+// database and makes the draft the current state. If alter fails, change returns that error and
+// modifies nothing.
 func (s *Store) change(at At, alter func(*draft) error) error {
 	d := s.state.Load().draft()
 	if err := alter(d); err != nil {
@@ -290,8 +290,8 @@ func (s *Store) MustBeUser(who *Info) error {
 	return nil
 }
 
-// Identify returns the user whose credentials are in ctx. It returns nil if there are none or if
-// authentication is disabled. The common name in a client certificate counts only if
+// Identify returns the user whose credentials are in ctx. It returns nil if ctx has no credentials or
+// if authentication is disabled. The common name in a client certificate counts only if
 // trustCertificates is true.
 func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, error) {
 	a := s.state.Load()
@@ -368,7 +368,7 @@ var (
 )
 
 // maxNameBytes is the maximum length of a user or role name. Names are used as database keys, and
-// the database accepts no longer ones.
+// the database rejects keys that are longer than this.
 const maxNameBytes = 32768
 
 // CheckName returns ErrNameTooLong if the name of a new user or role is too long to be stored. It

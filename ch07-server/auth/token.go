@@ -29,7 +29,7 @@ func WithCredentials(ctx context.Context, c Credentials) context.Context {
 }
 
 // WithCredentialsOf is like WithCredentials, but takes a function that is called whenever the
-// credentials are needed. That saves work for requests that never look at them.
+// credentials are needed. That saves work for requests whose credentials are never used.
 func WithCredentialsOf(ctx context.Context, of func(context.Context) Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, of)
 }
@@ -77,8 +77,8 @@ type TokenProvider interface {
 	// NewSecret returns the secret to put in an Authenticate entry, or "" if the provider needs none.
 	NewSecret() string
 
-	// Assign creates the token for an Authenticate entry. Every member calls it when it applies the
-	// entry.
+	// Assign creates the token for an Authenticate entry. Every member calls Assign when applying
+	// that entry.
 	Assign(e Entry, username string, revision uint64) (token string, err error)
 
 	// Info returns the user that a token belongs to, or false if the token is unknown or has

@@ -59,8 +59,8 @@ func (s *signedTokens) try() error {
 	return err
 }
 
-// Assign implements TokenProvider. Each member that applies the entry signs its own token; all of
-// them are valid.
+// Assign implements TokenProvider. Each member that applies the Authenticate entry signs its own
+// token, and all of those tokens are valid.
 func (s *signedTokens) Assign(_ Entry, username string, revision uint64) (string, error) {
 	if s.keys.sign == nil {
 		return "", ErrVerifyOnly

@@ -22,16 +22,16 @@ const simplePrefixLetters = 16
 // entry, so every member that applies it knows the token. Tokens are kept only in memory. A member
 // loses them when it restarts or installs a snapshot, and its clients then sign in again.
 //
-// A token carries no permissions, which are checked on every call instead. It therefore stays valid
-// until the user is deleted, the password changes, authentication is disabled, or the token goes
-// unused for its TTL. Each member measures the TTL by its own clock, which is safe because expiry
-// has no effect on how entries are applied.
+// Permissions are not part of a token, and are checked on every call instead. A token therefore stays
+// valid until the user is deleted, the password changes, authentication is disabled, or the token
+// goes unused for its TTL. Each member measures the TTL by its own clock, which is safe because
+// expiry has no effect on how entries are applied.
 //
 // Invariants:
 //  1. While the provider is disabled, it holds no tokens.
 //  2. Each use of a token extends its validity to ttl from that moment.
 //  3. As long as new tokens are being issued, an expired token is removed within one ttl of its
-//     expiry. Assign removes it, so no background goroutine is needed (regression A6).
+//     expiry. Assign does the removal, so no background goroutine is needed (regression A6).
 type simpleTokens struct {
 	ttl time.Duration
 

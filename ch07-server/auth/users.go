@@ -72,8 +72,8 @@ func (s *Store) UserChangePassword(at At, r *pb.AuthUserChangePasswordRequest) e
 	return err
 }
 
-// UserGrantRole grants a role to a user. If the user already has the role, it does nothing and
-// returns nil.
+// UserGrantRole grants a role to a user. If the user already has the role, UserGrantRole does nothing
+// and returns nil.
 func (s *Store) UserGrantRole(at At, r *pb.AuthUserGrantRoleRequest) error {
 	return s.change(at, func(d *draft) error {
 		u := d.user(r.User).CloneVT()

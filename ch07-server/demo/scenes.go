@@ -3,7 +3,7 @@
 //
 // The scenes are listed in scenes.go, and each has a file of its own. They get a single member or a
 // bare state machine from setup.go, or a whole cluster from group.go. The file entries_picture.go
-// draws them for the browser.
+// draws the scenes for the browser.
 package demo
 
 import (

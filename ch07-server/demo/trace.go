@@ -63,7 +63,7 @@ func receive(watches mvcc.WatchStream, received chan<- struct{}) {
 	close(received)
 }
 
-// trace makes one request of the given kind, and prints each step that it takes through the member.
+// trace makes one request of the given kind, and prints each step of the request inside the member.
 func trace(story lang.Story, m *member, kind string) error {
 	recorder := &trail.Recorder{Member: "m1"}
 	m.cfg.Hop = recorder.Hook

@@ -133,9 +133,9 @@ func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 // maxSpareEntries limits the capacity of a slice of entries that the applyQueue keeps for reuse.
 const maxSpareEntries = 4096
 
-// An applyQueue carries committed entries from the Raft loop to the apply loop. Adding to it never
-// blocks. The apply loop takes everything that is waiting as one batch, and the next batch builds
-// up while it works. The backpressure in limit_backlog.go keeps the queue from growing forever.
+// An applyQueue carries committed entries from the Raft loop to the apply loop. Adding to the queue
+// never blocks. The apply loop takes everything that is waiting as one batch, and the next batch
+// builds up in the meantime. The backpressure in limit_backlog.go keeps the queue from growing forever.
 //
 // Invariant: if a snapshot is waiting, all waiting entries come after it in the log.
 type applyQueue struct {
@@ -226,9 +226,9 @@ func (q *applyQueue) take() toApply {
 	return batch
 }
 
-// appliedIndex tracks the index of the last applied entry, and lets goroutines wait for it to reach
-// a given value. It is used by linearizable reads, by the Raft loop after a membership change, and
-// by a few administrative calls.
+// appliedIndex tracks the index of the last applied entry, and lets goroutines wait for that index
+// to reach a given value. It is used by linearizable reads, by the Raft loop after a membership
+// change, and by a few administrative calls.
 //
 // Invariants:
 //  1. The index never decreases.

@@ -193,8 +193,8 @@ func (s *EtcdServer) RoleRevokePermission(ctx context.Context,
 }
 
 // readAuthStore serves a query about users or roles as a linearizable read. If the caller has
-// permission, it sets the revision in h, which must be resp's header, and calls read to fill in the
-// rest of resp.
+// permission, readAuthStore sets the revision in h, which must be resp's header, and calls read to
+// fill in the rest of resp.
 func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*auth.Info) error,
 	resp *T, h *pb.ResponseHeader, read func() error) (*T, error) {
 	err := s.stepRead(ctx, admission.Linearizable, permitted, func() error {
@@ -215,7 +215,7 @@ func (s *EtcdServer) allowed(ctx context.Context, check func(*auth.Info) error) 
 
 // stepRead runs a read through the steps that package admission asks for. It catches up with the
 // leader if f requires it, identifies the user, and calls check to verify the user's permission. If
-// the check passes, it calls read.
+// the check passes, stepRead calls read.
 func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness,
 	check func(*auth.Info) error, read func() error) error {
 	r, step := s.admission.Read(f)

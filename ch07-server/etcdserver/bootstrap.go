@@ -47,8 +47,8 @@ type bootstrapped struct {
 	// contradicts this member's log.
 	contradicted chan *raft.Contradiction
 
-	// remotes lists the existing members when this member joins a cluster. It has to be able to talk
-	// to them before it has received the log entries that describe them.
+	// remotes lists the existing members when this member joins a cluster. This member has to be able
+	// to talk to them before it has received the log entries that describe them.
 	remotes []*membership.Member
 }
 
@@ -90,8 +90,8 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	return s, err
 }
 
-// peerClient returns a client for requests to other members. It does not follow redirects, because
-// a peer could use them to make this member present its certificate to an arbitrary server.
+// peerClient returns a client for requests to other members. The client does not follow redirects,
+// because a peer could use one to make this member present its certificate to an arbitrary server.
 func peerClient(rt http.RoundTripper) *http.Client {
 	return &http.Client{
 		Transport:     rt,
@@ -261,7 +261,7 @@ func (b *bootstrapped) startNewCluster(cfg *ServerConfig, planned *membership.Ra
 }
 
 // restart starts a member from its existing data. It loads the newest snapshot that is recorded in
-// the log, and the entries that follow it. Everything is read and checked before Raft starts.
+// the log, and the entries after that snapshot. Everything is read and checked before Raft starts.
 func (b *bootstrapped) restart(cfg *ServerConfig) error {
 	if err := fileutil.RemoveMatching(cfg.logger(), cfg.SnapDir(), isLeftover); err != nil {
 		return err
@@ -286,8 +286,8 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 }
 
 // loadLog reads the newest snapshot and the log entries after it. If a crash interrupted the
-// installation of that snapshot's database, loadLog finishes it. It returns an error if the log is
-// missing entries that have already been applied to the database.
+// installation of that snapshot's database, loadLog finishes the installation. It returns an error if
+// the log is missing entries that have already been applied to the database.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {

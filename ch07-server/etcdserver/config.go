@@ -105,7 +105,7 @@ type ServerConfig struct {
 	// zero, DefaultWarningApplyDuration is used.
 	WarningApplyDuration time.Duration
 
-	// EmulatedVersion is the version that the member reports to clients. Peers never see it. If
+	// EmulatedVersion is the version that the member reports to clients, but never to peers. If
 	// zero, version.Compatible is used.
 	EmulatedVersion version.Version
 
@@ -176,7 +176,7 @@ func (c *ServerConfig) BackendPath() string { return filepath.Join(c.SnapDir(), 
 const backendName = "db"
 
 // diskReserve is the disk space that a defragmentation must leave free, because a member exits when
-// a write fails. It is enough for the next segment of the log and for the next few commits.
+// a write fails. The reserve is enough for the next segment of the log and for the next few commits.
 const diskReserve = wal.DefaultSegmentBytes + 16<<20
 
 // machine returns the configuration of the state machine.

@@ -22,8 +22,8 @@ import (
 // unfinished is the name of a marker file that exists while a tool is filling a data directory.
 const unfinished = "unfinished"
 
-// WriteDataDir creates dir and calls write to fill it from a backup. If that fails or the process is
-// killed, a marker file is left behind that keeps any member from starting there.
+// WriteDataDir creates dir and calls write to fill it from a backup. If write fails or the process is
+// killed, a marker file is left behind that keeps any member from starting in dir.
 //
 // The usual technique of filling a temporary directory and renaming it would not be enough. After a
 // failure the member would find no directory at all, and would start as a new member with no keys.
@@ -162,9 +162,9 @@ func checkSupported(log durable.Found, be backend.Backend) error {
 	return nil
 }
 
-// unsupportedEntry returns a description of e if this build cannot execute it, and "" otherwise. It
-// accepts any v3 entry up to consistentIndex, because those entries have already been applied to the
-// database.
+// unsupportedEntry returns a description of e if this build cannot execute e, and "" otherwise. Any
+// v3 entry up to consistentIndex counts as supported, because those entries have already been applied
+// to the database.
 func unsupportedEntry(e *raftpb.Entry, consistentIndex uint64) (string, error) {
 	switch {
 	case e.Type == raftpb.EntryConfChange:

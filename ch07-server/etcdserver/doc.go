@@ -2,7 +2,7 @@
 // (book §7).
 //
 // A write starts in package admission, which decides whether the client's request may proceed and
-// encodes it with a unique ID. The server proposes it to Raft, and the calling goroutine waits
+// encodes it with a unique ID. The server proposes the request to Raft, and the caller waits
 // under that ID. When Raft produces a Ready, the Raft loop appends its entries to the write-ahead
 // log with a single fsync (see package durable). An entry that is both committed and saved goes to
 // the apply loop, which has the state machine execute it and then wakes the caller with the result.

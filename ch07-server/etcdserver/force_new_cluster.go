@@ -89,9 +89,9 @@ const (
 	removedRole
 )
 
-// keptEntries returns how many of the entries to keep, and the membership that results from them.
-// It keeps them all unless it finds an uncommitted removal of this member (self), which would leave
-// the cluster with no members. That entry and everything after it are dropped.
+// keptEntries returns how many of the entries to keep, and the membership that results from those
+// entries. All are kept unless there is an uncommitted removal of this member (self), which would
+// leave the cluster with no members. That removal and everything after it are dropped.
 func keptEntries(self ids.ID, sn raftpb.Snapshot, entries []raftpb.Entry,
 	commit uint64) (kept int, members roster, err error) {
 	members = roster{}
@@ -136,7 +136,7 @@ func (r roster) apply(e raftpb.Entry) error {
 }
 
 // removeOthers returns the configuration changes that leave this member (self) as the only member.
-// They make it a voter first, so that the cluster always has at least one voter.
+// The changes make self a voter first, so that the cluster always has at least one voter.
 //
 // If self is not in the roster at all, it is first added with a placeholder URL, because another
 // member may still be using its real URLs. The move argument, which is the change that sets the real

@@ -43,8 +43,8 @@ const (
 // The pool for other requests is small, and requests wait for a free connection. Otherwise a burst of
 // client calls would open thousands of connections to the leader.
 //
-// Renewals must not wait behind those requests, because their leases could expire meanwhile. The
-// pool for renewals has no limit, but a semaphore in renewAtLeader keeps it small.
+// Renewals must not wait behind those requests, because the leases could expire meanwhile. The
+// pool for renewals has no limit, but a semaphore in renewAtLeader keeps that pool small.
 func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err error) {
 	client := transport.Client{TLS: cfg.PeerTLSInfo, DialTimeout: cfg.peerDialTimeout(), Dial: cfg.PeerDial}
 
@@ -63,8 +63,8 @@ func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err erro
 	return others, renewals, nil
 }
 
-// onLeader runs a request on whichever member is the leader. Its first argument handles the request
-// locally, and its second forwards the request to the leader. The leader can change at any time, so
+// onLeader runs a request on whichever member is the leader. The here function handles the request
+// locally, and atLeader forwards the request to the leader. The leader can change at any time, so
 // onLeader calls the two in turn for as long as they fail with "not leader".
 func onLeader[A any](here, atLeader func() (A, error)) (response A, err error) {
 	for {

@@ -40,8 +40,8 @@ type peerCluster struct {
 }
 
 // askPeers asks the peers at urls to describe the cluster, one after another, and calls good with
-// each description until it returns nil. An error from good does not end the search, because the peer
-// may simply be lagging behind the others.
+// each description until good returns nil. An error from good does not end the search, because the
+// peer may simply be lagging behind the others.
 func askPeers(cfg *ServerConfig, timeout time.Duration, urls []string, good func(*peerCluster) error) error {
 	errs := []error{errors.New("could not retrieve cluster information from the given URLs")}
 	for _, u := range slices.Sorted(slices.Values(urls)) {
@@ -134,8 +134,8 @@ func otherURLs(cluster map[string][]string, name string) (urls []string) {
 }
 
 // checkNotBootstrapped is called when this member has no data. It returns an error if a peer knows
-// that the member has run before. If no peer responds, the member may start, and [lostLogCheck] asks
-// the peers again later.
+// that this member has run before. If no peer responds, this member may start, and [lostLogCheck]
+// asks the peers again later.
 func checkNotBootstrapped(cfg *ServerConfig, self *membership.Member) error {
 	if cfg.UnsafeRejoinEmpty {
 		return nil
@@ -152,7 +152,7 @@ func checkNotBootstrapped(cfg *ServerConfig, self *membership.Member) error {
 }
 
 // findCluster asks the configured peers to describe the running cluster, and finds this member in
-// it. It fails if this member has run before or cannot work with the cluster's version.
+// the description. It fails if this member has run before or cannot work with the cluster's version.
 func findCluster(cfg *ServerConfig) (running *peerCluster, self *membership.Member, err error) {
 	urls := otherURLs(cfg.InitialPeerURLsMap, cfg.Name)
 	err = askPeers(cfg, cfg.scaled(joinTimeout), urls, func(c *peerCluster) error {

@@ -127,9 +127,9 @@ func (d *duties) setLeading(leading bool) {
 	}
 }
 
-// signalTerm wakes the background task that runs at the start of each term. It is called when the
-// first entry of a term has been applied, at which point the leader has applied everything that its
-// predecessors committed.
+// signalTerm wakes the background task that runs at the start of each term. signalTerm is called when
+// the first entry of a term has been applied, at which point the leader has applied everything that
+// its predecessors committed.
 func (d *duties) signalTerm() {
 	select {
 	case d.termBegun <- struct{}{}:
@@ -233,8 +233,8 @@ func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 
 // revokeInTerm revokes a lease, provided that this member is still the leader of the given term.
 // After this member has confirmed that the lease has expired, another member could become the leader
-// and renew the lease. The revocation must then be dropped. It must be neither forwarded to the new
-// leader nor appended later, when this member is the leader again.
+// and renew the lease. The revocation must then be dropped, rather than forwarded to the new leader
+// or appended later, when this member is the leader again.
 func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) error {
 	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
 	_, err := responseOf[*pb.LeaseRevokeResponse](d.server.proposeInTerm(auth.WithRoot(ctx), term, revoke))
@@ -253,8 +253,8 @@ func (d *duties) ConfirmLeadership(ctx context.Context) error {
 	return nil
 }
 
-// checkpointLeases replicates the remaining TTLs of leases, and waits until this member has applied
-// the entry.
+// checkpointLeases proposes an entry that holds the remaining TTLs of leases, and waits until this
+// member has applied that entry.
 func (d *duties) checkpointLeases(ctx context.Context, r *pb.LeaseCheckpointRequest) error {
 	request := &pb.InternalRaftRequest{LeaseCheckpoint: r}
 	_, err := responseOf[*pb.LeaseCheckpointResponse](d.server.raftRequest(ctx, request))
@@ -383,9 +383,9 @@ func (d *duties) transferTo(ctx context.Context, to ids.ID) error {
 	return nil
 }
 
-// transferLeadership transfers leadership to the voter that has been connected the longest, if this
-// member is the leader. Doing that before a clean shutdown saves the cluster from having to wait for
-// an election timeout.
+// transferLeadership transfers leadership to the voter that has been connected the longest. It does
+// nothing unless this member is the leader. A transfer before a clean shutdown saves the cluster from
+// having to wait for an election timeout.
 func (d *duties) transferLeadership(ctx context.Context) {
 	if !d.leads() || ctx.Err() != nil {
 		return
@@ -416,7 +416,7 @@ func (d *duties) transferLeadership(ctx context.Context) {
 // campaignAsOnlyVoter starts an election immediately if this member is the only voter. There can be
 // no other leader, so waiting for an election timeout would be pointless. Raft refuses to campaign
 // while committed configuration changes are unapplied, so this function waits for them first. It
-// also retries, because there is a short delay before Raft learns that they have been applied.
+// also retries the campaign, because Raft learns only after a short delay that they have been applied.
 func (r *raftNode) campaignAsOnlyVoter(ctx context.Context, h raftReadyHandler) {
 	if err := h.waitApplied(r.startCommit); err != nil {
 		return

@@ -28,7 +28,8 @@ func (s *EtcdServer) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) 
 
 // LeaseRenew resets a lease to its full TTL, and returns that TTL in seconds. A renewal does not go
 // through the log. Only the leader tracks when leases expire, so other members forward the request
-// to the leader, whose lessor calls duties.ConfirmLeadership to make sure it has not been deposed.
+// to the leader. The leader's lessor calls duties.ConfirmLeadership to make sure that the leader has
+// not been deposed.
 //
 // Permissions are checked before forwarding, because the forwarded request does not name the user.
 func (s *EtcdServer) LeaseRenew(ctx context.Context, id lease.ID) (ttl int64, err error) {

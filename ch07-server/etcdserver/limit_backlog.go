@@ -7,11 +7,11 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// If entries are committed faster than a member can apply them, its applyQueue would grow until it
-// ran out of memory. To prevent that, new entries are held back before they reach Raft, which leaves
-// heartbeats and votes unaffected. While the queue is full, proposals wait in awaitSpace, and a
-// follower drops the leader's entries in Process. The leader sends them again later, and meanwhile
-// continues without this follower if it can.
+// If entries are committed faster than a member can apply them, its applyQueue would grow until the
+// member ran out of memory. To prevent that, new entries are held back before they reach Raft, which
+// leaves heartbeats and votes unaffected. While the queue is full, proposals wait in awaitSpace, and
+// a follower drops the leader's entries in Process. The leader sends those entries again later, and
+// meanwhile continues without this follower if it can.
 
 const (
 	// maxWaitingBytes is the size at which the apply queue counts as full. The queue must have room
@@ -24,7 +24,7 @@ const (
 	entryOverhead = 128
 )
 
-// awaitSpace blocks while the queue is full. If the apply loop has stalled, it returns
+// awaitSpace blocks while the queue is full. If the apply loop has stalled, awaitSpace returns
 // ErrTooManyRequests instead, because blocked proposals would otherwise pile up in memory.
 func (q *applyQueue) awaitSpace(ctx context.Context) error {
 	if full := q.full.Load(); full != nil {

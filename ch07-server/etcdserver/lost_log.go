@@ -44,9 +44,9 @@ const (
 	hasRun                  // the member has lost its log
 )
 
-// pastOf works out whether this member (self) has run before, in order to decide whether it may
-// accept a message from sender. The heard map holds the response from each peer URL, or nil if there
-// was no response.
+// pastOf works out whether this member (self) has run before, in order to decide whether the member
+// may accept a message from sender. The heard map holds the response from each peer URL, or nil if
+// there was no response.
 //
 // If any peer knows client URLs for this member, the result is hasRun. The result is neverRan only
 // if the sender itself has responded, because this member is about to vote for or follow the sender.
@@ -251,10 +251,11 @@ func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[str
 	all.Wait()
 }
 
-// A PeerView is the membership as this member reports it to its peers, which use a member's client
-// URLs as proof that it has run before. The view includes client URLs from log entries that have not
-// been applied yet, because a member that proposed such an entry has run even if the entry is never
-// committed. Besides, right after a restart this member does not know how much of its log is committed.
+// A PeerView is the membership as this member reports it to its peers. The peers take a member's
+// client URLs as proof that the member has run before. The view includes client URLs from log entries
+// that have not been applied yet, because a member that proposed such an entry has run even if the
+// entry is never committed. Besides, right after a restart this member does not know how much of its
+// log is committed.
 type PeerView struct {
 	*membership.RaftCluster
 	server *EtcdServer
@@ -284,7 +285,8 @@ func (v PeerView) Members() []*membership.Member {
 }
 
 // unapplied returns the log entries that have not been applied yet. If a snapshot has replaced some
-// of them, it waits for the snapshot to be applied, because their contents are unknown until then.
+// of them, unapplied waits for the snapshot to be applied, because the contents of the replaced
+// entries are unknown until then.
 func (s *EtcdServer) unapplied() ([]raftpb.Entry, error) {
 	for {
 		entries, err := s.r.raftStorage.EntriesAfter(s.AppliedIndex())
@@ -375,7 +377,7 @@ func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster
 	return nil
 }
 
-// A member stops if the leader contradicts its log, because one of the two must have lost
+// A member stops if the leader contradicts the member's log, because one of the two must have lost
 // acknowledged entries (see raft.Contradiction). It is therefore important that a contradicting
 // message really comes from the leader. A message on a stream can be trusted, because this member
 // opened the stream to the peer's own URL. A message sent by HTTP POST, however, can come from any
@@ -383,7 +385,7 @@ func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster
 // is safe, because Raft sends everything important again over the stream.
 
 // checkPosted returns an error if m arrived by HTTP POST and contradicts this member's log. Such a
-// message would make the member stop, and it may be forged.
+// message may be forged, and would make the member stop.
 func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	// Raft does not act on a message from an older term, except to reply with the current term.
 	if !rafthttp.IsPosted(ctx) || m.Term < r.term.Load() {
@@ -409,8 +411,8 @@ func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	return nil
 }
 
-// checkCommitted returns an error if this member has committed the entry at index with a different
-// term. It ignores entries that have been compacted, because their terms are no longer known.
+// checkCommitted returns an error if the entry that this member has committed at index is not from
+// the given term. It ignores entries that have been compacted, because their terms are no longer known.
 func (r *raftNode) checkCommitted(m raftpb.Message, index, term uint64) error {
 	if index > r.committedIndex.Load() {
 		return nil

@@ -21,7 +21,7 @@ import (
 var ErrRemoved = errors.New("etcdserver: the member has been permanently removed from the cluster")
 
 // connect starts the transport and adds the known members to it. If this member is joining a
-// cluster, remotes lists the existing members, which are not in its own member list yet.
+// cluster, remotes lists the existing members, which are not in this member's own list yet.
 func (s *EtcdServer) connect(remotes []*membership.Member) error {
 	s.selfStats = stats.NewServerStats(s.Cfg.Name, s.id.String())
 	s.peerStats = stats.NewLeaderStats(s.id.String())
@@ -97,7 +97,7 @@ func (s *EtcdServer) connectMembers() {
 }
 
 // followConfChange updates the transport after a membership change has been applied. If the change
-// removes this member, it arranges for the server to stop shortly instead.
+// removes this member, followConfChange instead arranges for the server to stop shortly.
 func (s *EtcdServer) followConfChange(cc raftpb.ConfChange) {
 	id := ids.ID(cc.NodeID)
 	if cc.Type == raftpb.ConfChangeRemoveNode {
@@ -121,7 +121,7 @@ func (s *EtcdServer) followConfChange(cc raftpb.ConfChange) {
 }
 
 // removedDelay is how long a member keeps running after it has been removed. The others may still
-// need its acknowledgment in order to commit the entry that removed it.
+// need that member's acknowledgment in order to commit the removal.
 const removedDelay = time.Second
 
 func (s *EtcdServer) stopRemoved() {
@@ -201,8 +201,9 @@ type ack struct{ to, term, index uint64 }
 
 // repeatsAck reports whether m is identical to the previous acknowledgment, and so need not be sent.
 // Such duplicates are common, because after a single put the leader sends another append that carries
-// only the new commit index. If the leader does need the response, because the first one was lost or
-// because it is probing, it asks again after the next heartbeat, and then the response is sent.
+// only the new commit index. If the leader does need the acknowledgment, because the first one was
+// lost or because the leader is probing, the leader asks again after the next heartbeat, and then
+// the acknowledgment is sent.
 func (s *messageSender) repeatsAck(m raftpb.Message) bool {
 	before := s.acked
 	switch {
@@ -215,8 +216,8 @@ func (s *messageSender) repeatsAck(m raftpb.Message) bool {
 	return false
 }
 
-// queueSnapshot passes a snapshot message to the apply loop. If too many are already waiting, it
-// reports a failure to Raft, which will try again later.
+// queueSnapshot passes a snapshot message to the apply loop. If too many such messages are already
+// waiting, queueSnapshot reports a failure to Raft, which will try again later.
 func (s *messageSender) queueSnapshot(m raftpb.Message) {
 	select {
 	case s.snapshots <- m:

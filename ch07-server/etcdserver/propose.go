@@ -70,8 +70,8 @@ func (s *EtcdServer) proposeAndWait(ctx context.Context, id uint64, data []byte)
 	return s.callers.await(ctx, id, func(deadline context.Context) error { return s.propose(ctx, deadline, data) })
 }
 
-// callers delivers the result of each request to the goroutine that is waiting for it. The two are
-// matched by the request's unique ID.
+// callers delivers the result of each request to the goroutine that is waiting for it. The result
+// and the goroutine are matched by the request's unique ID.
 //
 // Invariants:
 //  1. An ID is never reused, even after a restart, so a result cannot reach the wrong caller.
@@ -173,8 +173,8 @@ func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 	return s.r.Propose(deadline, data)
 }
 
-// responseOf extracts a response of type T from res. If err or res.Err is not nil, it returns that
-// error instead.
+// responseOf extracts a response of type T from res. If err or res.Err is not nil, responseOf returns
+// that error instead.
 func responseOf[T any](res apply.Result, err error) (T, error) {
 	var none T
 	if err != nil {
@@ -209,9 +209,9 @@ func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.T
 	return ErrTimeout
 }
 
-// proposeInTerm is like raftRequest, but appends the entry only if this member is the leader of the
-// given term. The entry stays in the log for as long as that term lasts, so instead of timing out,
-// proposeInTerm waits until the leader changes.
+// proposeInTerm is like raftRequest, but appends r to the log only if this member is the leader of
+// the given term. The entry stays in the log for as long as that term lasts, so instead of timing
+// out, proposeInTerm waits until the leader changes.
 func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.InternalRaftRequest) (apply.Result, error) {
 	return s.stepWrite(ctx, r, func(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
 		result := s.callers.register(id)

@@ -66,8 +66,8 @@ type raftNode struct {
 	electedAt     time.Time     // when this member learned of the current leader
 
 	// contradicted receives the details if the Raft node stops because the leader contradicts this
-	// member's log. It is read by stopOnPeerError rather than by the Raft loop, because that loop
-	// may be blocked on the apply loop, which in turn may be blocked on the Raft node.
+	// member's log. The channel is read by stopOnPeerError rather than by the Raft loop, because that
+	// loop may be blocked on the apply loop, which in turn may be blocked on the Raft node.
 	contradicted <-chan *raft.Contradiction
 
 	// readStateC carries ReadIndex responses to the read loop. It holds only the newest response,
@@ -231,9 +231,9 @@ func (r *raftNode) committedMeanwhile(saved []raftpb.Entry) []raftpb.Entry {
 	return saved[:n]
 }
 
-// holdDatabase keeps the database of a received snapshot from being purged. It returns nil if the
-// snapshot is empty. It must be called before the snapshot is recorded in the log, because the
-// member could not restart from a snapshot whose database is gone.
+// holdDatabase keeps the database of a received snapshot from being purged, and returns nil if the
+// snapshot is empty. holdDatabase must be called before the snapshot is recorded in the log, because
+// the member could not restart from a snapshot whose database is gone.
 func (r *raftNode) holdDatabase(snapshot raftpb.Snapshot) (*snap.HeldDB, error) {
 	if raft.IsEmptySnap(snapshot) {
 		return nil, nil
@@ -277,7 +277,8 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 	}
 }
 
-// send sends messages to the other members, and keeps track of the highest commit index among them.
+// send sends messages to the other members, and keeps track of the highest commit index that it has
+// sent.
 func (r *raftNode) send(messages []raftpb.Message) {
 	for i := range messages {
 		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
@@ -289,8 +290,8 @@ func (r *raftNode) send(messages []raftpb.Message) {
 
 // commitIndexSentAsLeader returns the highest commit index that this member has sent to a follower.
 // The follower may have applied the entries up to that index before this member has. If this member
-// is not the leader, the result is 0, because it then forwards requests instead of serving them, and
-// might wait in vain for those entries.
+// is not the leader, the result is 0, because such a member forwards requests instead of serving
+// them, and might wait in vain for those entries.
 func (r *raftNode) commitIndexSentAsLeader() uint64 {
 	if r.lead.Load() != uint64(r.id) {
 		return 0
@@ -298,7 +299,7 @@ func (r *raftNode) commitIndexSentAsLeader() uint64 {
 	return r.sentCommitIndex.Load()
 }
 
-// updateCommittedIndex raises the committed index to index, unless it is already higher.
+// updateCommittedIndex sets the committed index to index, but never lowers it.
 func (r *raftNode) updateCommittedIndex(index uint64) {
 	if index > r.committedIndex.Load() {
 		r.committedIndex.Store(index)

@@ -16,7 +16,8 @@ const readRetryInterval = 500 * time.Millisecond
 
 // readers makes a linearizable read wait until this member has applied everything that was
 // acknowledged before the read began (book §2.5.1). It works in rounds. Each round gets the leader's
-// commit index with a ReadIndex request, and serves all reads that were waiting when it started.
+// commit index with a ReadIndex request, and serves all reads that were waiting when the round
+// started.
 //
 // Invariants:
 //  1. A read that begins during a round waits for the next round, because the current round's index
@@ -104,9 +105,9 @@ func (r *readers) linearizableReadLoop() {
 }
 
 // confirmedIndex asks for the leader's commit index, which the leader returns only after a quorum has
-// confirmed its leadership. It retries if the response is slow. Every attempt has a new ID, so that a
-// late response from an earlier round cannot be mistaken for a current one (invariant 2 of
-// [readers]). A response to any attempt of the current round is accepted.
+// confirmed its leadership. If the response is slow, confirmedIndex asks again. Every attempt has a
+// new ID, so that a late response from an earlier round cannot be mistaken for a current one
+// (invariant 2 of [readers]). A response to any attempt of the current round is accepted.
 func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) {
 	start := time.Now()
 	deadline, cancel := context.WithDeadline(r.callers.running, start.Add(r.callers.timeout))
@@ -142,7 +143,7 @@ func questionOf(context []byte) uint64 {
 }
 
 // awaitAnswer waits for a response to any of the ReadIndex requests whose IDs are in attempts. If the
-// retry timer fires first, it returns with answered set to false and no error.
+// retry timer fires first, awaitAnswer returns with answered set to false and no error.
 func (r *readers) awaitAnswer(attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{},
 	deadline context.Context) (index uint64, answered bool, err error) {
 	for {

@@ -13,8 +13,8 @@ import (
 )
 
 // Membership is changed one member at a time, through a special kind of entry (Raft §6). The change
-// is proposed and then committed by the current members. Each of them applies it and updates its
-// transport to match.
+// is proposed and then committed by the current members. Each member applies the change and updates
+// its transport to match.
 
 // AddMember adds m to the cluster, as a learner if m.IsLearner is set, and returns the new member
 // list. The new member should be started only after AddMember has returned.
@@ -147,7 +147,7 @@ func (r *raftNode) ProposeConfChange(ctx context.Context, cc raftpb.ConfChangeI)
 
 // awaitChange waits until Raft knows that the previous configuration change has been applied. Until
 // then, the leader silently drops any further change. A client can easily hit that window, because
-// this member or a faster one may already have told the client that its first change succeeded.
+// this member or a faster one may already have told the client that the previous change succeeded.
 func (r *raftNode) awaitChange(ctx context.Context) error {
 	select {
 	case <-r.applied.reached(r.commitIndexSentAsLeader()):
@@ -166,9 +166,9 @@ func (r *raftNode) awaitChange(ctx context.Context) error {
 
 func isConfChange(e raftpb.Entry) bool { return e.Type != raftpb.EntryNormal }
 
-// A learner may become a voter only when its log has nearly caught up with the leader's, because from
-// then on it counts toward the quorum. Only the leader knows how far the learner has come, so the
-// other members forward the request to it.
+// A learner may become a voter only when its log has nearly caught up with the leader's, because a
+// voter counts toward the quorum. Only the leader knows how far the learner has come, so the other
+// members forward a request for promotion to the leader.
 
 // learnerReadyPercent is the percentage of the leader's log that a learner must have to be promoted.
 const learnerReadyPercent = 90

@@ -305,7 +305,8 @@ func (s *EtcdServer) RaftStatus() raft.Status { return s.r.Status() }
 // RaftStorage returns the in-memory copy of the saved log entries. The caller must not modify it.
 func (s *EtcdServer) RaftStorage() *raft.MemoryStorage { return s.r.raftStorage }
 
-// Backend returns the current database. Installing a snapshot from the leader replaces it.
+// Backend returns the current database, which is replaced when a snapshot from the leader is
+// installed.
 func (s *EtcdServer) Backend() backend.Backend { return s.machine.Backend() }
 
 // Snapshot returns a copy of the database as it is now.

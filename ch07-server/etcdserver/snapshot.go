@@ -18,7 +18,7 @@ import (
 )
 
 // triggerSnapshot starts saving a snapshot in the background if enough entries have been applied
-// since the last one.
+// since the last snapshot.
 func (s *EtcdServer) triggerSnapshot() {
 	if !s.snapshots.begin(s.AppliedIndex()) {
 		return
@@ -34,7 +34,7 @@ func (s *EtcdServer) triggerSnapshot() {
 }
 
 // snapshots keeps the Raft log short. Once the state machine has been saved in a snapshot, the
-// entries before it are needed only by followers that are slightly behind.
+// entries before that snapshot are needed only by followers that are slightly behind.
 //
 // Invariants:
 //  1. At most one snapshot is being saved at a time.
@@ -63,7 +63,7 @@ const (
 // begin reports whether a snapshot should be taken now. If so, the caller must call [snapshots.save].
 //
 // The first snapshot is taken early. Until there is one, a new member receives the whole log, and
-// executing that takes several times as long as installing a snapshot.
+// executing the log takes several times as long as installing a snapshot.
 func (s *snapshots) begin(applied uint64) bool {
 	due := s.cfg.SnapshotCount
 	if s.last == 0 {
@@ -187,7 +187,7 @@ func (s *EtcdServer) sendSnapshot(m raftpb.Message) error {
 }
 
 // await keeps the in-memory log from being truncated while the snapshot m is being sent. If the
-// transfer succeeds, it continues to do so for keepLogAfterSnapshot.
+// transfer succeeds, await keeps the log intact for another keepLogAfterSnapshot.
 func (s *snapshots) await(ctx context.Context, m *rafthttp.SnapshotMessage) {
 	defer s.sending.Add(-1)
 	<-m.Done() // also closed when the transport stops
@@ -201,15 +201,15 @@ func (s *snapshots) await(ctx context.Context, m *rafthttp.SnapshotMessage) {
 }
 
 // reportLost tells Raft that a snapshot could not be sent. It does so in the background, because the
-// Raft loop calls it and must not block.
+// Raft loop calls reportLost and must not block.
 func (s *EtcdServer) reportLost(to uint64, status raft.SnapshotStatus) {
 	s.goAttach(func() { s.r.ReportSnapshot(to, status) })
 }
 
 // applySnapshot replaces the entire state with a snapshot from the leader. The Raft loop has already
-// made the snapshot durable: its database is stored next to this member's database as INDEX.snap.db,
-// and the .snap file and the log record have been written. If the member crashes in this function,
-// it therefore restarts from the snapshot.
+// made the snapshot durable: the snapshot's database is stored next to this member's database as
+// INDEX.snap.db, and the .snap file and the log record have been written. If the member crashes in
+// this function, it therefore restarts from the snapshot.
 func (s *EtcdServer) applySnapshot(sn receivedSnapshot) error {
 	defer sn.database.Close()
 	applyingSnapshot.Set(1)

@@ -20,8 +20,8 @@ const (
 	announceRetry = 500 * time.Millisecond
 
 	// maxV2Bytes is the maximum size of an encoded v2 request. An etcd 3.4 member will write a log
-	// record of 10 MiB or more, but then cannot read it back when it restarts. The 64 bytes leave
-	// room for the rest of the record.
+	// record of 10 MiB or more, but then cannot read the record back after a restart. The 64 bytes
+	// leave room for the rest of the record.
 	maxV2Bytes = 10<<20 - 64
 )
 
@@ -142,7 +142,7 @@ func (s *EtcdServer) proposeUntilApplied(r pb.Request) bool {
 // repeatAnnouncement makes [EtcdServer.publish] propose this member's attributes again immediately,
 // instead of waiting for a timeout. It is called after two events that are common while a new member
 // is starting. When the transport replaces its connections, it drops the queued messages, including
-// the proposal. When a snapshot is installed, it may already include the proposed entry, whose result
+// the proposal. And a snapshot that is installed may already include the proposed entry, whose result
 // then never arrives.
 func (s *EtcdServer) repeatAnnouncement() {
 	// Without a leader, the proposal has not been sent yet and so cannot have been lost.

@@ -103,8 +103,8 @@ func (s *EtcdServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmRe
 // Alarms lists the active alarms.
 func (s *EtcdServer) Alarms() []*pb.AlarmMember { return s.machine.Alarms().Get(pb.AlarmType_NONE) }
 
-// raiseNoSpace proposes the NOSPACE alarm in the background. The apply loop cannot propose it
-// directly, because it would be waiting for an entry that only it can apply.
+// raiseNoSpace proposes the NOSPACE alarm in the background. The apply loop cannot propose the alarm
+// directly, because the loop would then be waiting for an entry that it has to apply itself.
 func (s *EtcdServer) raiseNoSpace() {
 	s.goAttach(func() {
 		if _, err := s.raftRequest(s.ctx, s.admission.NoSpaceAlarm()); err != nil && !s.isStopping() {

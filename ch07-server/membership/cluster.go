@@ -15,16 +15,16 @@ import (
 )
 
 // A RaftCluster is the membership of a cluster, as of the last entry that this member has applied
-// (book §7.2). It is safe for concurrent use, but once the apply loop is running, nothing else may
-// change it.
+// (book §7.2). It is safe for concurrent use, but once the apply loop is running, only that loop may
+// change the RaftCluster.
 //
 // Invariants, which hold whenever mu is unlocked:
 //  1. No ID belongs to both a current member and a removed one.
 //  2. No peer URL belongs to two members.
 //  3. Once the store and the backend are set, the copies in memory, in the v2 tree and in the
 //     buckets agree on the members, their RaftAttributes, the removed IDs and the version. A
-//     member's Attributes reach the tree only when it publishes them. Until then, the other two
-//     copies may hold its name from the initial configuration.
+//     member's Attributes reach the tree only when the member publishes them. Until then, the other
+//     two copies may hold the member's name from the initial configuration.
 type RaftCluster struct {
 	lg    *slog.Logger
 	token string
@@ -92,7 +92,8 @@ func (c *RaftCluster) SetStore(st v2store.Store) {
 	c.store = st
 }
 
-// SetBackend sets the database in which the membership is stored, and creates its buckets there.
+// SetBackend sets the database in which the membership is stored, and creates the membership's
+// buckets there.
 func (c *RaftCluster) SetBackend(be backend.Backend) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

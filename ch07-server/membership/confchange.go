@@ -14,8 +14,8 @@ import (
 const maxLearners = 1
 
 // A ConfigChangeContext is the JSON payload in the Context field of a [raftpb.ConfChange]. To add or
-// update a member, it contains just the Member. To promote one, it contains the ID and IsPromote. A
-// removal has no context.
+// update a member, the payload contains just the Member. To promote a learner, it contains the ID and
+// IsPromote. A removal has no context.
 type ConfigChangeContext struct {
 	Member
 
@@ -59,8 +59,8 @@ func (c *RaftCluster) UpdateConfChange(id ids.ID, peerURLs []string) raftpb.Conf
 	return raftpb.ConfChange{Type: raftpb.ConfChangeUpdateNode, NodeID: uint64(id), Context: []byte(encode(m))}
 }
 
-// ValidateConfigurationChange returns an error if a committed change must not be applied. It
-// depends only on the v2 tree and the entry, so the result is the same on all members.
+// ValidateConfigurationChange returns an error if a committed change must not be applied. The result
+// depends only on the v2 tree and on cc, so it is the same on all members.
 func (c *RaftCluster) ValidateConfigurationChange(cc raftpb.ConfChange) error {
 	members, removed, err := c.stores().tree.membersFromStore()
 	if err != nil {
@@ -144,8 +144,8 @@ func validatePeerURLs(m *Member, members map[ids.ID]*Member) error {
 	return nil
 }
 
-// decodeContext decodes the context of cc, and checks that it describes the node that cc names. For a
-// removal, which has no context, it fills in just the ID.
+// decodeContext decodes the context of cc, and checks that the context describes the node that cc
+// names. For a removal, which has no context, decodeContext fills in just the ID.
 func decodeContext(cc raftpb.ConfChange) (ConfigChangeContext, error) {
 	var context ConfigChangeContext
 	if cc.Type == raftpb.ConfChangeRemoveNode {

@@ -2,14 +2,15 @@
 //
 // A [Member] has an ID and two sets of attributes. Its [RaftAttributes] are its peer URLs and
 // whether it is a learner. They change only through configuration changes, because Raft has to know
-// them too. Its [Attributes] are its name and client URLs, which it publishes each time it starts.
-// A member that has never published them is called unstarted. A [RaftCluster] holds the members,
-// the IDs of removed members, and the cluster version.
+// them too. A member's [Attributes] are its name and client URLs, which it publishes each time it
+// starts. A member that has never published them is called unstarted. A [RaftCluster] holds the
+// members, the IDs of removed members, and the cluster version.
 //
 // To change the configuration, the server proposes a raftpb.ConfChange with a JSON context. Once
-// Raft has committed it, the apply loop calls ValidateConfigurationChange, which checks it against
-// the replicated v2 tree and so gives the same result on every member. If the change is valid,
-// Apply carries it out. A rejected change must still be passed to Raft, with its NodeID set to 0.
+// Raft has committed the change, the apply loop calls ValidateConfigurationChange, which checks the
+// change against the replicated v2 tree and so gives the same result on every member. If the change
+// is valid, Apply carries it out. A rejected change must still be passed to Raft, with its NodeID set
+// to 0.
 //
 // The membership is kept in three places:
 //

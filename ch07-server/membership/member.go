@@ -62,7 +62,7 @@ func NewLearner(name string, peerURLs []string, token string, added *time.Time) 
 }
 
 // computeMemberID returns the first 8 bytes of the SHA-1 hash of the sorted URLs, the token and, if
-// it is given, the time at which the member was added, in decimal Unix seconds.
+// added is not nil, the time at which the member was added, in decimal Unix seconds.
 func computeMemberID(sortedURLs []string, token string, added *time.Time) ids.ID {
 	text := strings.Join(sortedURLs, "") + token
 	if added != nil {

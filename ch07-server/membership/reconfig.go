@@ -29,7 +29,7 @@ func (c *RaftCluster) CheckAddVotingMember() error {
 
 // CheckPromoteMember returns an error if the member with the given ID cannot safely be promoted. The
 // member must be a learner that has started, because otherwise it could not acknowledge any entries.
-// (etcd 3.4.23 simply assumes that it has started.)
+// (etcd 3.4.23 simply assumes that the learner has started.)
 func (c *RaftCluster) CheckPromoteMember(id ids.ID) error {
 	m := c.Member(id)
 	switch {

@@ -34,8 +34,8 @@ type Effects struct {
 	NoSpace bool
 
 	// Hash, if not nil, must be called exactly once, in another goroutine. It computes the hash of
-	// the history that a compaction is about to shorten, while further entries are being applied.
-	// Its second result is false if the compaction or the hash failed.
+	// the history that a compaction is about to shorten, and further entries can be applied meanwhile.
+	// The ok result is false if the compaction or the hash failed.
 	Hash func() (h CompactionHash, ok bool)
 }
 

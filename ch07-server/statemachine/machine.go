@@ -28,8 +28,8 @@ import (
 //     committed in the same transaction as that entry's changes. After a crash, the database
 //     therefore reflects exactly the entries up to that index.
 //  2. Entries are applied in order, once each and without gaps. While the log is being replayed after
-//     a restart, the database can be ahead of the v2 tree. Entries up to its consistent index then
-//     change only the tree and the membership.
+//     a restart, the database can be ahead of the v2 tree. Entries up to the database's consistent
+//     index then change only the tree and the membership.
 //  3. The changes that Apply makes depend only on the current state and the entry.
 //  4. A snapshot contains the ConfState that was in effect at its index.
 //  5. The database on disk is never older than the latest snapshot of the tree.

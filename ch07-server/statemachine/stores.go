@@ -15,8 +15,8 @@ import (
 )
 
 // stores lists the parts of the state. All of them are kept in the database, except for the v2
-// tree, which is saved in Raft snapshots. They are opened and replaced in this order, and closed in
-// reverse. A store can therefore depend on those listed before it, and the keys of a newly
+// tree, which is saved in Raft snapshots. The stores are opened and replaced in this order, and closed
+// in reverse. A store can therefore depend on those listed before it, and the keys of a newly
 // installed snapshot are never read with the old permissions.
 var stores = [...]store{
 	{"v2 tree", openTree, replaceTree, hashTree, nil},

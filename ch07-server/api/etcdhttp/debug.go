@@ -29,8 +29,8 @@ func debugVars(s Server) http.HandlerFunc {
 }
 
 // A server that has reached its limit on open files can neither accept connections nor write a
-// snapshot, so these two numbers are worth watching. The Prometheus library already exports them,
-// but not under the names that etcd's dashboards expect.
+// snapshot, so the number of open files and the limit are worth watching. The Prometheus library
+// already exports both numbers, but not under the names that etcd's dashboards expect.
 var (
 	_ = promauto.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "os_fd_used", Help: "Files and sockets that this process has open.",
@@ -42,8 +42,8 @@ var (
 
 func fileLimit() float64 { return processMetric("process_max_fds") }
 
-// processMetric returns the value of a gauge from Prometheus's process collector, or 0 if it is not
-// available on this system.
+// processMetric returns the value of a gauge from Prometheus's process collector, or 0 if the gauge
+// is not available on this system.
 func processMetric(name string) (value float64) {
 	metrics := make(chan prometheus.Metric)
 	go func() {
@@ -78,8 +78,8 @@ var logLevels = map[string]slog.Level{
 }
 
 // LogLevelHandler returns a handler that sets the log level from a request such as
-// {"Level":"DEBUG"}. The change lasts until the process exits. Unlike in etcd 3.4, only root may do
-// this, because raising the level would hide the warnings about denied requests.
+// {"Level":"DEBUG"}. The change lasts until the process exits. Unlike in etcd 3.4, only root may
+// change the level, because raising it would hide the warnings about denied requests.
 func LogLevelHandler(lg *slog.Logger, level *slog.LevelVar, isRoot func(*http.Request) bool) http.Handler {
 	return only(http.MethodPut, func(w http.ResponseWriter, r *http.Request) {
 		if !isRoot(r) {

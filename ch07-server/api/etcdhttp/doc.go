@@ -1,9 +1,9 @@
 // Package etcdhttp serves the paths on the client URLs that are not part of the v2 or v3 API:
 // health checks, the version, metrics and debugging (book §7.3.2).
 //
-// It is separate from package v2http, which is an API for applications and can be disabled. The
+// This package is separate from v2http, which is an API for applications and can be disabled. The
 // paths here are for operators, load balancers, the kubelet and monitoring, and are always
-// available. Probes match on the response text, so it is the same as etcd's, byte for byte.
+// available. The response text is the same as etcd's, byte for byte, because probes match on it.
 //
 //	/version           GET  {"etcdserver":"3.4.45","etcdcluster":"3.4.0"}
 //	/health            GET  200 {"health":"true"} or 503 {"health":"false"}

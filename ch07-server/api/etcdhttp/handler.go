@@ -122,7 +122,7 @@ func addCORS(w http.ResponseWriter, origin string) {
 	w.Header().Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
 }
 
-// notDecided is reported as the cluster version until one has been set.
+// notDecided is reported in place of the cluster version until that version has been set.
 const notDecided = "not_decided"
 
 // versions is the JSON body of a response to GET /version.
@@ -132,7 +132,7 @@ type versions struct {
 }
 
 // VersionHandler returns the handler for /version, which reports the versions of this server and of
-// its cluster. It is served to both clients and peers.
+// its cluster. The path is served to both clients and peers.
 func VersionHandler(server string, cluster func() *version.Version) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, _ *http.Request) {
 		v := versions{Server: server, Cluster: notDecided}

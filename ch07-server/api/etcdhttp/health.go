@@ -28,9 +28,9 @@ var (
 )
 
 // healthHandler returns the handler for /health, which succeeds if no alarm is active and a
-// majority of the members responds. With serializable=true it checks only this member, which is the
-// right choice if a failed probe restarts the member. As in etcd 3.4, the reason for a failure
-// appears only in the log.
+// majority of the members responds. With serializable=true the handler checks only this member,
+// which is the right choice if a failed probe restarts the member. As in etcd 3.4, the reason for a
+// failure appears only in the log.
 func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
 		if reason := unhealthy(r.Context(), s, r.URL.Query()); reason != "" {

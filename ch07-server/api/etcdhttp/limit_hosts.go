@@ -62,7 +62,7 @@ var denied = promauto.NewCounterVec(prometheus.CounterOpts{
 	Help: "HTTP requests that were denied because of their host, origin or user, by HTTP status.",
 }, []string{"code"})
 
-// deny rejects a request with the given status and reason, and logs and counts it.
+// deny rejects a request with the given status and reason, and logs and counts the rejection.
 func deny(lg *slog.Logger, w http.ResponseWriter, r *http.Request, status int, reason string) {
 	lg.Warn("refused an HTTP request", "client", r.RemoteAddr, "reason", reason)
 	denied.WithLabelValues(strconv.Itoa(status)).Inc()

@@ -19,7 +19,7 @@ const (
 	minProgress = 1 << 10
 
 	// maxWrite is the maximum number of bytes passed to the operating system in one call. Progress is
-	// recorded only when a write returns, so one large write would make a slow reader look idle.
+	// recorded only when a write returns, so one large write would make a slow client look idle.
 	maxWrite = 64 << 10
 )
 
@@ -118,8 +118,8 @@ func (c *Conn) Close() error {
 	return c.closeErr
 }
 
-// Refuse closes the connection, logs the reason, and counts it in a metric. It does nothing if c is
-// nil.
+// Refuse closes the connection, logs the reason, and counts the refusal in a metric. It does nothing
+// if c is nil.
 func (c *Conn) Refuse(reason Refusal) {
 	if c == nil {
 		return

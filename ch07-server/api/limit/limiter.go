@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// A connection may be closed to make room for a new one after it has been inactive for this long.
-	// silentTimeout applies until its first request is served, and idleTimeout from then on.
+	// A connection that has been inactive for this long may be closed to make room for a new one.
+	// silentTimeout applies until the connection's first request is served, and idleTimeout afterward.
 	silentTimeout = 250 * time.Millisecond
 	idleTimeout   = 2 * time.Second
 

@@ -6,10 +6,10 @@ import (
 )
 
 // A Request is an HTTP request, a gRPC call or a gRPC stream. Between the calls to Serve and End,
-// it protects its connection: the [Limiter] does not close the connection to make room for a new
-// one, however quiet it is. That is how a watch survives hours without an event.
+// it protects its connection: however quiet the connection is, the [Limiter] does not close it to
+// make room for a new one. That is how a watch survives hours without an event.
 //
-// Its methods are safe for concurrent use.
+// A Request is safe for concurrent use.
 type Request struct {
 	conn  *Conn // nil if the connection does not belong to a Limiter
 	state atomic.Int32

@@ -27,8 +27,8 @@ const (
 	clusterIDHeader = "X-Etcd-Cluster-ID"
 
 	// OriginHeader is the response header that says whether a member started out empty or from a
-	// restored snapshot. etcd does not have this header, so it is sent only if the request
-	// identifies its sender, as requests from this implementation do.
+	// restored snapshot. etcd does not have this header, so a member sends the header only if the
+	// request identifies its sender, as requests from this implementation do.
 	OriginHeader = "X-Inside-Origin"
 )
 

@@ -60,7 +60,7 @@ func (h *handler) promote(w http.ResponseWriter, r *http.Request) {
 }
 
 // AskPromotion asks the member at peerURL to promote a learner, and returns the new member list. If
-// that member refuses, the error is membership.ErrIDNotFound, ErrMemberNotLearner or
+// the promotion is refused, the error is membership.ErrIDNotFound, ErrMemberNotLearner or
 // ErrLearnerNotReady. After any other error, it is worth trying again, possibly with another
 // member.
 func AskPromotion(ctx context.Context, client *http.Client, peerURL string, id ids.ID) ([]*membership.Member, error) {

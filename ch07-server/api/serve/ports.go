@@ -14,9 +14,9 @@ import (
 // Peers is the HTTP server for requests from other members. Listeners may be added while it is
 // running.
 //
-// It can be started before the member exists, and responds with status 503 until Answer is called.
-// That matters when the members of a new cluster start together and query each other. A 503 lets
-// them continue immediately, whereas without any response they would all wait for a timeout.
+// The server can be started before its member exists, and responds with status 503 until Answer is
+// called. That matters when the members of a new cluster start together and query each other. A 503
+// lets them continue immediately, whereas without any response they would all wait for a timeout.
 type Peers struct {
 	loops
 	lg      *slog.Logger

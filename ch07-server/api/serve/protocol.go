@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// A protocol examines head, the first bytes received on c, and reports whether c speaks a particular
-// protocol. If it needs more bytes to tell, decided is false.
+// A protocol is a function that examines head, the first bytes received on c, and reports whether c
+// speaks a particular protocol. If the function needs more bytes to tell, decided is false.
 type protocol func(c net.Conn, head []byte) (speaks, decided bool)
 
 // handshakeRecord is the first byte of every TLS connection (RFC 8446 §5.1). No HTTP request starts
@@ -28,7 +28,7 @@ func overTLS(_ net.Conn, head []byte) (speaks, decided bool) {
 }
 
 // onlyGRPC recognizes connections that will carry nothing but gRPC. Without TLS it assumes, as etcd
-// does, that this is true of every connection that begins with the HTTP/2 preface (RFC 9113 §3.4).
+// does, that every connection that begins with the HTTP/2 preface (RFC 9113 §3.4) carries only gRPC.
 //
 // With TLS, browsers and proxies use HTTP/2 too, and a proxy may mix gRPC and other requests on one
 // connection. Looking at the first request would not reveal that, and a gRPC client sends no
@@ -79,7 +79,7 @@ func Credentials() credentials.TransportCredentials { return establishedTLS{} }
 
 type establishedTLS struct{}
 
-// ServerHandshake returns c unchanged, with a credentials.TLSInfo if it uses TLS.
+// ServerHandshake returns c unchanged, with a credentials.TLSInfo if c uses TLS.
 func (establishedTLS) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if state := tlsOf(c); state != nil {
 		return c, credentials.TLSInfo{

@@ -41,8 +41,8 @@ type Server struct {
 	client *http.Server
 }
 
-// New returns a Server that passes gRPC calls to g and all other requests to clientHTTP. It has no
-// listeners yet. If lg is nil, slog.Default() is used.
+// New returns a Server that passes gRPC calls to g and all other requests to clientHTTP. The Server
+// has no listeners yet. If lg is nil, slog.Default() is used.
 func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 	if lg == nil {
 		lg = slog.Default()
@@ -133,8 +133,8 @@ func (s *Server) ServeGRPC(l net.Listener) {
 
 // StopClients shuts down gracefully. It stops accepting connections, waits for the calls in
 // progress until ctx is done, and then closes whatever is left. Watches and other streams have to
-// be ended by the services that own them. HTTP requests get less time than gRPC calls, because they
-// are short, and one that the client never completes would otherwise hold up the shutdown.
+// be ended by the services that own them. HTTP requests get less time than gRPC calls, because HTTP
+// requests are short, and one that the client never completes would otherwise hold up the shutdown.
 func (s *Server) StopClients(ctx context.Context) {
 	s.beginStop()
 
@@ -221,8 +221,8 @@ func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error)
 	}
 }
 
-// ended is called when a goroutine that was serving l returns. Unless the server is being stopped, it
-// sends any error on the Err channel.
+// ended is called when a goroutine that was serving l returns. It sends any error on the Err
+// channel, unless the server is being stopped.
 func (s *loops) ended(l net.Listener, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

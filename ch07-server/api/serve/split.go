@@ -174,7 +174,7 @@ func newQueue(addr net.Addr) *queue {
 	return &queue{addr: addr, conns: make(chan net.Conn), done: make(chan struct{})}
 }
 
-// put hands c to a caller of Accept. If the queue is closed first, it closes c instead.
+// put hands c to a caller of Accept. If the queue is closed first, put closes c instead.
 func (q *queue) put(c net.Conn) {
 	select {
 	case q.conns <- c:

@@ -3,7 +3,8 @@
 //
 // A user has a password and a list of roles. A role has two lists of key patterns, one for reading
 // and one for writing. The root role permits everything, including managing users, roles and
-// members, and the user named root always has it. A client without credentials has the guest role.
+// members. The user named root always has that role, and a client without credentials has the guest
+// role.
 //
 // For each request, the server calls [Store.MayUseKey] or [Store.MayManage]. They identify the user
 // by HTTP basic authentication or, if there is no Authorization header, by the client certificate.

@@ -10,8 +10,8 @@ import (
 )
 
 // MayUseKey reports whether the caller may read key or, if write is set, write it. If recursive is
-// set, the caller must have the same permission for every key below it. key must be a clean path as
-// the client sees it, starting with "/", and ParseForm must have been called on r.
+// set, the caller must have the same permission for everything below key. The key must be a clean
+// path as the client sees it, starting with "/", and ParseForm must have been called on r.
 func (s *Store) MayUseKey(r *http.Request, key string, write, recursive bool) bool {
 	if !s.Enabled() {
 		return true
@@ -59,7 +59,7 @@ func (s *Store) IsUser(r *http.Request) bool {
 	return err == nil && who.User != ""
 }
 
-// permitted reports whether err is nil, and logs the denial if it is not.
+// permitted reports whether err is nil. If there is an error, permitted logs the denial.
 func (s *Store) permitted(r *http.Request, who User, err error) bool {
 	if err != nil {
 		s.lg.Warn("refused a v2 request", "method", r.Method, "path", r.URL.Path, "user", who.User, "reason", err)

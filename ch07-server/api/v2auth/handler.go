@@ -84,7 +84,7 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name
 }
 
 // wholeBody reads the entire request body up front, before anything is proposed, and returns a
-// reader for it. If the body is too long or cannot be read, the reader returns only part of it.
+// reader for it. If the body is too long or cannot be read, the reader returns only part of the body.
 func wholeBody(w http.ResponseWriter, r *http.Request) io.ReadCloser {
 	var body []byte
 	_ = v2http.ReadBody(w, r, func() (err error) {
@@ -166,9 +166,9 @@ func (h handler) user(r *http.Request, name string) (int, any, error) {
 	return http.StatusOK, shown, nil
 }
 
-// putUser creates or updates a user. A request that lists roles creates the user, and one that
-// grants or revokes roles updates it. Any other request changes the password if the user exists, and
-// otherwise creates the user. The status is 201 in that last case, and 200 in all others.
+// putUser creates or updates a user. A request that lists roles creates the user, and a request that
+// grants or revokes roles updates the user. Any other request changes the password if the user
+// exists, and otherwise creates the user. The status is 201 in that last case, and 200 in all others.
 func (h handler) putUser(r *http.Request, name string) (status int, body any, err error) {
 	var wanted, stored User
 	if err := readBody(r, &wanted); err != nil {

@@ -70,8 +70,8 @@ func (s *Store) Enabled() bool {
 }
 
 // Enable enables authentication. The root user must exist, because otherwise nobody could disable
-// it again. If there is no guest role, Enable creates one with access to all keys, so that
-// anonymous clients keep working.
+// authentication again. If there is no guest role, Enable creates one with access to all keys, so
+// that anonymous clients keep working.
 func (s *Store) Enable(ctx context.Context) error {
 	if s.Enabled() {
 		return refuse(http.StatusConflict, "already enabled")

@@ -11,7 +11,7 @@ import (
 )
 
 // These are the paths in the v2 tree. The directory /2 does not exist until the first change
-// creates it. Clients cannot reach it, because all of their keys are under /1.
+// creates it. Clients cannot reach that directory, because all of their keys are under /1.
 const (
 	prefix      = "/2"
 	usersPath   = prefix + "/users"
@@ -34,8 +34,8 @@ func checkPath(nodePath string) error {
 	return nil
 }
 
-// read decodes the JSON value at nodePath in this member's tree, and returns the index of its last
-// modification.
+// read decodes the JSON value at nodePath in this member's tree, and returns the index at which the
+// value was last modified.
 func (s *Store) read(nodePath string, into any) (index uint64, err error) {
 	if err := checkPath(nodePath); err != nil {
 		return 0, err
@@ -84,8 +84,8 @@ func (s *Store) create(ctx context.Context, nodePath string, value any) error {
 	return s.change(ctx, &pb.Request{Method: "PUT", Path: nodePath, Val: encode(value), PrevExist: &no})
 }
 
-// update replaces the value of an existing key, provided that it was last modified at index. An
-// index of 0 matches any version.
+// update replaces the value of an existing key, provided that the key was last modified at index.
+// An index of 0 matches any version.
 func (s *Store) update(ctx context.Context, nodePath string, value any, index uint64) error {
 	yes := true
 	r := &pb.Request{Method: "PUT", Path: nodePath, Val: encode(value), PrevExist: &yes, PrevIndex: index}

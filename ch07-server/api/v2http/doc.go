@@ -16,8 +16,8 @@
 // server's own keys under /0. The prefix /1 is therefore added to every key in a request, and
 // removed from every key in a response.
 //
-// Clients match on status codes, texts and headers, so all of them are the same as in etcd 3.4,
-// byte for byte.
+// Status codes, texts and headers are all the same as in etcd 3.4, byte for byte, because clients
+// match on them.
 //
 // Read the files in this order:
 //

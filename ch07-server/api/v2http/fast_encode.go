@@ -11,8 +11,8 @@ import (
 )
 
 // Events are encoded by hand, because nearly every response is an event, and encoding/json would
-// need a copy of it with the /1 prefix removed from every key. The output is the same as that of
-// etcd 3.4, and follows the struct tags of v2store.Event.
+// need a copy of the event with the /1 prefix removed from every key. The output is the same as that
+// of etcd 3.4, and follows the struct tags of v2store.Event.
 
 // eventSize estimates the length of e's encoding. The actual length can be greater if characters
 // need escaping.

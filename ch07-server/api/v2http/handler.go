@@ -19,7 +19,7 @@ import (
 // Server is the part of a cluster member that the v2 API uses. Its methods must be safe for
 // concurrent use.
 type Server interface {
-	// DoV2 sends a request through the Raft log. If the store rejects it, the error is a
+	// DoV2 sends a request through the Raft log. If the store rejects the request, the error is a
 	// *v2store.Error.
 	DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error)
 
@@ -55,8 +55,8 @@ type Guard interface {
 	Enabled() bool
 
 	// MayUseKey reports whether the client may read key or, if write is set, write it. If recursive
-	// is set, the client must have the same permission for every key below it. key is a clean path
-	// as the client sees it, such as "/a/b".
+	// is set, the client must have the same permission for everything below key. The key is a clean
+	// path as the client sees it, such as "/a/b".
 	MayUseKey(r *http.Request, key string, write, recursive bool) bool
 
 	// MayManage reports whether the client may change members, users and roles.
@@ -131,8 +131,8 @@ func (allowAll) Enabled() bool                                    { return false
 
 // The following helpers are shared by all v2 handlers, including those in package v2auth.
 
-// AllowMethod reports whether r uses one of the given methods. If not, it responds with status 405
-// and lists them in the Allow header.
+// AllowMethod reports whether r uses one of the given methods. If not, AllowMethod responds with
+// status 405 and lists those methods in the Allow header.
 func AllowMethod(w http.ResponseWriter, r *http.Request, methods ...string) bool {
 	if slices.Contains(methods, r.Method) {
 		return true
@@ -175,9 +175,9 @@ func writeBody(w http.ResponseWriter, status int, body []byte) {
 // also uses.
 const maxBody = 10 << 20
 
-// ReadBody calls read to consume the body of r, and then discards whatever is left. That is
-// necessary because net/http does not notice that a client has disconnected until the whole body has
-// been read.
+// ReadBody calls read to consume the body of r, and then discards whatever is left. Discarding the
+// rest is necessary because net/http does not notice that a client has disconnected until the whole
+// body has been read.
 func ReadBody(w http.ResponseWriter, r *http.Request, read func() error) error {
 	if err := read(); err != nil || r.ContentLength == 0 {
 		return err

@@ -78,9 +78,9 @@ func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Erro
 }
 
 // expiration returns the time ttlSeconds after now, in Unix nanoseconds. An int64 cannot represent
-// times after the year 2262, so for those it returns 0, which means that the key never expires. (In
-// etcd 3.4 the number overflows instead, so that a key with a TTL of about 584 years can expire
-// within seconds.)
+// times after the year 2262, so for such a time the result is 0, which means that the key never
+// expires. (In etcd 3.4 the number overflows instead, so that a key with a TTL of about 584 years can
+// expire within seconds.)
 func expiration(now time.Time, ttlSeconds uint64) int64 {
 	if ttlSeconds > uint64(math.MaxInt64-now.UnixNano())/uint64(time.Second) {
 		return 0

@@ -184,7 +184,7 @@ type encodedEvent struct {
 	json []byte
 }
 
-// of returns the JSON encoding of e. The caller must not modify it.
+// of returns the JSON encoding of e. The caller must not modify the result.
 func (c *encodedEvents) of(e *v2store.Event) []byte {
 	place := &c[e.Index()%uint64(len(c))]
 	if known := place.Load(); known != nil && known.node == e.Node {

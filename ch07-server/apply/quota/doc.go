@@ -8,7 +8,7 @@
 //
 // A request is checked twice, by different rules.
 //
-// Before it is proposed, [Quota.Available] checks its [Cost], which is an upper bound on what its
+// Before a request is proposed, [Quota.Available] checks its [Cost], an upper bound on what its
 // puts or its lease will write. This is stricter than etcd 3.4, which overlooks both the puts in
 // nested transactions (regression Q1) and the old value that a put with ignore_value writes again.
 // Being stricter is safe at this point, because a rejected request never reaches the log.
@@ -22,6 +22,6 @@
 // puts are nested is executed, because the etcd 3.4 members of a mixed cluster execute it too.
 //
 // Reads, compactions, lease revocations and deletions cost nothing, even though a deletion writes a
-// tombstone for each key. They are allowed even above the limit, because otherwise no client could
-// free any space (regression Q2).
+// tombstone for each key. These requests are allowed even above the limit, because otherwise no
+// client could free any space (regression Q2).
 package quota

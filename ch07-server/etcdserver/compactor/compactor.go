@@ -15,7 +15,8 @@ import (
 // A RevGetter returns the current revision. It is implemented by [mvcc.KV].
 type RevGetter interface{ Rev() int64 }
 
-// A Compactable compacts the history on all members by proposing an entry. The server implements it.
+// A Compactable compacts the history on all members by proposing an entry. It is implemented by
+// etcdserver.EtcdServer.
 type Compactable interface {
 	Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error)
 }

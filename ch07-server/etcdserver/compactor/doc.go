@@ -13,8 +13,8 @@
 //	recorded        1    20   35      170   200   210     400
 //	retention 1h                            ↑ compact 1   ↑ compact 170
 //
-// The sample it uses is always at least as old as the retention, so the history never gets shorter
-// than requested.
+// The sample that is used is always at least as old as the retention, so the history never gets
+// shorter than requested.
 //
 // All members run the schedule and take samples, but only the leader compacts. The server calls
 // Pause and Resume when leadership changes, so a new leader already has the samples it needs and

@@ -10,8 +10,8 @@ const (
 	// samplesPerInterval is how many times the revision is sampled between two compactions.
 	samplesPerInterval = 10
 
-	// minSampleInterval is the shortest time between two samples. Without it, a very short retention
-	// period would cause a busy loop, as it does in etcd 3.4.
+	// minSampleInterval is the shortest time between two samples. Without this minimum, a very short
+	// retention period would cause a busy loop, as happens in etcd 3.4.
 	minSampleInterval = 10 * time.Millisecond
 )
 

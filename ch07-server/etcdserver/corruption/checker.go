@@ -62,8 +62,8 @@ type Checker struct {
 	KV      mvcc.KV
 	Client  *http.Client // sends requests to the other members
 
-	// RetryDelay is how long to wait before asking again after the hashes have differed. It should be
-	// long enough for a slow disk to commit twice.
+	// RetryDelay is how long to wait before asking the members again after their hashes have
+	// differed. It should be long enough for a slow disk to commit twice.
 	RetryDelay time.Duration
 
 	compactions compactionHashes

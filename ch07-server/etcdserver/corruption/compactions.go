@@ -9,16 +9,16 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// A compaction is a log entry, so every member executes it in the same state. That makes it a good
-// moment to hash the data, and a member can report that hash later without reading anything again.
-// The check was introduced in etcd 3.5. Members that run 3.4 have no such hashes, so their verdict is
-// unknown.
+// A compaction is a log entry, so every member executes it in the same state. That makes a compaction
+// a good moment to hash the data, and a member can report that hash later without reading anything
+// again. Comparing these hashes was introduced in etcd 3.5. Members that run 3.4 have no such hashes,
+// so their verdict is unknown.
 
 // compactionsKept is the number of compaction hashes that a member remembers.
 const compactionsKept = 10
 
-// compactionHashes holds the hashes of the most recent compactions, oldest first. In each of them,
-// Revision is the revision of that compaction, and CompactRevision is that of the previous one.
+// compactionHashes holds the hashes of the most recent compactions, oldest first. In each hash,
+// Revision is the revision of its compaction, and CompactRevision is that of the compaction before.
 type compactionHashes struct {
 	mu   sync.Mutex
 	last []peerhttp.Hash

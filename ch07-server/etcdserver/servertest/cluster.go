@@ -1,7 +1,7 @@
 // Package servertest runs a cluster inside one process, for tests and demos. It uses the real
-// EtcdServer with real files, and the real transport over an in-memory network. That lets it run in
-// the virtual time of testing/synctest, where a minute of slow disks and slow links passes in a
-// moment.
+// EtcdServer with real files, and the real transport over an in-memory network. That lets the cluster
+// run in the virtual time of testing/synctest, where a minute of slow disks and slow links passes in
+// a moment.
 //
 //	c := servertest.New()
 //	defer c.Close()

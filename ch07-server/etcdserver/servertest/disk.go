@@ -17,7 +17,8 @@ type Disk struct {
 // NewDisk returns a disk whose syncs do nothing.
 func NewDisk() *Disk { return &Disk{FS: fileutil.OS} }
 
-// OnSync arranges for f to be called on every later sync. It may sleep, block or return an error.
+// OnSync arranges for f to be called on every later sync. The function f may sleep, block or return
+// an error.
 func (d *Disk) OnSync(f func() error) { d.onSync.Store(&f) }
 
 func (d *Disk) sync() error {

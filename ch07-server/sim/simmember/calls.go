@@ -155,7 +155,7 @@ func (c *call) respond(refusal error, asOf uint64) error {
 }
 
 // isUnidentified reports whether a call failed because the member could not identify the user, for
-// example because it has lost its tokens in a restart.
+// example because the member has lost its tokens in a restart.
 func isUnidentified(refusal error) bool {
 	return refusal == auth.ErrInvalidAuthToken || refusal == auth.ErrUserEmpty
 }
@@ -196,7 +196,7 @@ func (c *call) afterSignIn(response any, refusal error, index uint64) error {
 
 // allClients represents all the clients in a run, and the responses that they have received.
 type allClients interface {
-	// at returns the clients of one member. They survive its crashes.
+	// at returns the clients of one member. The clients survive that member's crashes.
 	at(m *member) memberClients
 
 	// The choose and judge methods implement CompleteRequest and CheckHistory of sim.Application.

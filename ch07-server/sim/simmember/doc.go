@@ -9,14 +9,14 @@
 //
 // A crash loses whatever has not been committed or synced. It can happen at any point, even in the
 // middle of an entry, while a database is being received, or between recording a snapshot in the
-// log and installing it. The simulator checks that:
+// log and installing the snapshot. The simulator checks that:
 //
 //  1. after each entry, every member has the same data as the first member that applied it;
 //  2. a watcher on each member sees every revision, with the same events.
 //
-// Here is a bug that it found. A leader that had just restarted sent a snapshot whose database was
-// two entries ahead of its v2 tree. If the receiver lost power before those two entries arrived, it
-// refused to restart, because its log appeared to have lost them.
+// Here is a bug that the simulator found. A leader that had just restarted sent a snapshot whose
+// database was two entries ahead of its v2 tree. If the receiver lost power before those two entries
+// arrived, it refused to restart, because its log appeared to have lost them.
 //
 // The clients use only a few keys and permissions, and short TTLs, so that their requests often
 // conflict. Requests go through package admission as in a real server, with one event per step. An

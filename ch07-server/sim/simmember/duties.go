@@ -99,8 +99,8 @@ func (m *member) defragment() error {
 	return nil
 }
 
-// hashRecords returns a checksum of the raw key and lease records in the database. It includes
-// records that the member would not otherwise read until its next restart.
+// hashRecords returns a checksum of the raw key and lease records in the database. The checksum
+// covers records that the member would not otherwise read until its next restart.
 func (m *member) hashRecords() (sum uint32) {
 	tx := m.state.Backend().ConcurrentReadTx()
 	defer tx.Unlock()

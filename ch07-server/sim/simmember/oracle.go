@@ -242,7 +242,7 @@ func (o *oracle) promise(id int64, known uint64, until time.Time) {
 // followLease tracks grants and revocations, and returns an error if the leader revoked a lease
 // before its TTL had run out. knownToLeader is the last entry that the leader had applied when it
 // proposed the revocation. A lease granted after that entry is exempt, because the revocation cannot
-// distinguish it from an expired lease with the same ID.
+// distinguish the new lease from an expired one with the same ID.
 func (o *oracle) followLease(request any, knownToLeader uint64, now time.Time) error {
 	switch r := request.(type) {
 	case *pb.LeaseGrantRequest:

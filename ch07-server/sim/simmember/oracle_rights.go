@@ -13,7 +13,7 @@ import (
 // proposing it, and reject its entry if the auth store has changed in the meantime.
 
 // isRefused reports whether an entry was rightly rejected, either because its user lacked
-// permission or because the auth store had changed since the check.
+// permission or because the auth store had changed since the permission was checked.
 func (o *oracle) isRefused(before moment, r *pb.InternalRaftRequest, request any, refusal error) bool {
 	switch refusal {
 	case auth.ErrAuthOldRevision, auth.ErrUserEmpty:
@@ -74,8 +74,8 @@ func (o *oracle) may(t token, request any, at uint64) error {
 	return keys.Authorize(t.user, request)
 }
 
-// judgeRight checks that the user who made call c had permission for it. The call must be the one
-// that the newest entry executed. The check is made even if the user has stopped waiting for the
+// judgeRight checks that the user who made call c had permission for it. The newest log entry must
+// be the one that executed c. The check is made even if the user has stopped waiting for the
 // response.
 func (o *oracle) judgeRight(c *call) error {
 	if isPermitted, reason := o.isPermitted(c, nil, o.now()-1); !isPermitted {
@@ -98,8 +98,8 @@ func (c *call) oldestAuthState() uint64 {
 
 // isPermitted reports whether the user had permission for the request at any point during the call,
 // up to the log entry with the given index. If not, reason says why. The refusal argument is the error
-// that the user received, if any. isPermitted searches backward through the entries, and stops early
-// if it finds a state that justifies that error, in which case reason matches it.
+// that the user received, if any. isPermitted searches backward through the log, and stops early if
+// it finds a state that justifies that error. In that case, reason matches refusal.
 func (o *oracle) isPermitted(c *call, refusal error, to uint64) (ever bool, reason error) {
 	if c.isProbe {
 		return true, nil

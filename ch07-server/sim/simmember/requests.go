@@ -19,8 +19,8 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// users implements [allClients]. It chooses the requests of the simulated users, and holds their
-// tokens and the oracle that checks their responses.
+// users implements [allClients]. It chooses the requests of the simulated users, and holds the users'
+// tokens and the oracle that checks the responses.
 type users struct {
 	oracle *oracle
 	tokens map[string]token // each user's newest token
@@ -35,8 +35,8 @@ type task struct {
 	user    string // empty for an anonymous client
 	request any
 
-	// isProbe marks a write with which the simulator tests whether the cluster is available. It
-	// runs as root.
+	// isProbe marks a write with which the simulator tests whether the cluster is available. Such a
+	// write runs as root.
 	isProbe bool
 }
 

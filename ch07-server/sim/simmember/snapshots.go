@@ -102,10 +102,10 @@ func (m *member) receive(a arrival) error {
 }
 
 // files manages the databases of a run. They have to be real files, because bbolt maps them into
-// memory. Each one has a stand-in on the simulated disk, which contains just the number of the real
-// file. A received database is thus moved, synced, held and purged on the simulated disk like any
-// other file, and survives a power failure only if it was synced. The real file always keeps what
-// was committed to it, because bbolt's own durability is tested elsewhere.
+// memory. Each database has a stand-in file on the simulated disk, and the stand-in contains just the
+// number of the real file. A received database is thus moved, synced, held and purged on the
+// simulated disk like any other file, and survives a power failure only if it was synced. The real
+// file always keeps what was committed to it, because bbolt's own durability is tested elsewhere.
 type files struct {
 	dir   string
 	last  uint64
@@ -163,7 +163,8 @@ func (f *files) copy(number uint64) (uint64, error) {
 	})
 }
 
-// writeNumber writes the number of a database file to a new file on a simulated disk, and syncs it.
+// writeNumber writes the number of a database file to a new file on a simulated disk, and syncs the
+// new file.
 func writeNumber(disk fileutil.FS, path string, number uint64) error {
 	f, err := disk.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileutil.PrivateFileMode)
 	if err != nil {
