@@ -50,8 +50,8 @@ func raftAttributesStorePath(id ids.ID) string {
 }
 
 // v2Tree reads and writes the membership in the v2 tree. It uses exactly the same store operations
-// as etcd 3.4, because the tree's index and event history are replicated state too. The methods that
-// write panic on failure, since every change has been validated first.
+// as etcd 3.4, because the tree's index and event history are replicated state too. A failed write
+// causes a panic, since every change has been validated first.
 type v2Tree struct{ store v2store.Store }
 
 func (t v2Tree) mustSaveMemberToStore(m *Member) {
