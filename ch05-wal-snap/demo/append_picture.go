@@ -17,7 +17,7 @@ type saveMoment struct {
 
 // drawSaves draws a frame for each moment, showing which records are buffered, written and synced.
 // The log's write buffer cannot be inspected, so the buffered records are read from the finished log
-// file instead. The last argument holds that file's contents.
+// file instead. The argument named whole holds that file's contents.
 func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	story.Drawing("log", saveWords)
 	all, _ := recordsOf(whole)

@@ -99,8 +99,8 @@ func (d directory) gives(asked, text string, wrong bool) directory {
 	return d
 }
 
-// draw draws a frame for each disk call. Frame i shows the files after calls[i], along with found[i],
-// the possible results of a restart if the power fails at that point.
+// draw draws a frame for each disk call. Frame i shows the files as they are after calls[i]. It also
+// shows found[i], the possible results of a restart if the power fails at that point.
 func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string) {
 	story.Drawing("directory", withWords(directoryWords, map[string]lang.Text{"hint": powerCutHint}))
 

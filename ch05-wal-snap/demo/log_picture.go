@@ -142,8 +142,8 @@ func endOf(records []logRecord) int {
 	return last.At + last.Size
 }
 
-// restartOn restarts a member on a copy of segment, pretending that its database has applied the
-// entries up to index applied. It returns the outcome and the HardState that the member found.
+// restartOn restarts a member on a copy of segment, pretending that the member's database has applied
+// the entries up to index applied. It returns the outcome and the HardState that the member found.
 func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 	m := memberOn(segment)
 	found, err := m.log.Load(raftpb.Snapshot{}, applied)

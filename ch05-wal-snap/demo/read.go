@@ -83,8 +83,8 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	}
 }
 
-// showLost shows a log that looks intact to ReadAll but is missing an entry that the database has
-// already applied.
+// showLost shows a log that ReadAll accepts as intact, although the log is missing an entry that the
+// database has already applied.
 func showLost(story lang.Story, d damage) {
 	story.Scene(readLost)
 	m := memberWith(d)

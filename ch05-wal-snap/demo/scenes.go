@@ -26,8 +26,8 @@ var Scenes = []scene.Scene{
 	{Name: "cut", Section: "5.1.5", About: cutAbout, Play: playCut},
 	{Name: "snapshot", Section: "5.2", About: snapshotAbout, Play: playSnapshot},
 	{Name: "files", Section: "5.2", About: filesAbout, Play: playFiles},
-	// Chapter 2's Raft cannot run on this log. It does not save its commit index, and the log uses a
-	// snapshot only once a saved commit index has reached it.
+	// Chapter 2's Raft cannot run on this log, because that Raft does not save its commit index. The
+	// log uses a snapshot only once a saved commit index has reached the snapshot's index.
 	simcmd.Scene("ch05-wal-snap",
 		lang.Text{EN: "whole clusters on this log, with power failures", ZH: "模擬整個叢集使用這份日誌，包括斷電"},
 		map[string]sim.Engine{"raft": simlog.On(raftengine.Engine{Tune: raftengine.DrawLimits}, new(simlog.Counts))}),

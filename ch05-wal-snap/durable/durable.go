@@ -42,7 +42,7 @@ type Config struct {
 // A Log holds the write-ahead log and the snapshots of one member. A snapshot is called valid once
 // the log contains both a record of it and a HardState that commits its index.
 //
-// Once Create or Load has returned, its methods are safe for concurrent use, with two exceptions.
+// Once Create or Load has returned, a Log's methods are safe for concurrent use, with two exceptions.
 // Calls to Save must not overlap, because the order of their entries would be undefined. Nor may two
 // goroutines write the file for the same snapshot.
 //

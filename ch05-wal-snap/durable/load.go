@@ -80,8 +80,9 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	return *snapshot, nil
 }
 
-// Load reads the log that follows the snapshot returned by LoadSnapshot, and opens it for saving. It
-// repairs a torn (partly written) last record if necessary. If it fails, it leaves no files open.
+// Load reads the entries that follow the snapshot returned by LoadSnapshot, and opens the log for
+// saving. It repairs a torn (partly written) last record if necessary. If Load fails, it leaves no
+// files open.
 //
 // The consistentIndex argument is the index of the last entry applied to the database, or 0 if there
 // is no database. If the log ends before that entry or before HardState.Commit, then synced entries
@@ -111,8 +112,8 @@ func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, err
 
 type opener func(string, walpb.Snapshot) (*wal.WAL, error)
 
-// read opens the log at the snapshot and reads it. It returns the open log only if no entries are
-// missing, and closes it otherwise.
+// read opens the log at the snapshot and reads the log to its end. It returns the open log only if no
+// entries are missing, and closes the log otherwise.
 func (l *Log) read(snapshot raftpb.Snapshot, open opener, consistentIndex uint64) (Found, *wal.WAL, error) {
 	w, err := open(l.WALDir(), recordOf(snapshot))
 	if err != nil {

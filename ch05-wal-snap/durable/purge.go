@@ -11,8 +11,8 @@ import (
 const PurgeInterval = 30 * time.Second
 
 // Purge removes old log segments and snapshots. It keeps at least as many as the Config specifies,
-// and never removes a file that a restart needs (invariant D4 of [Log]). It also removes databases
-// received from the leader that are older than the newest valid snapshot.
+// and never removes a file that a restart needs (invariant D4 of [Log]). It also removes any database
+// received from the leader if that database is older than the newest valid snapshot.
 //
 // Freeing gigabytes can be slow, so Purge does not block Save. It logs errors instead of returning
 // them, because a member can keep serving even if old files remain.

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Save appends entries and a HardState to the log, and syncs it as described for [wal.WAL.Save]. If
-// the HardState commits the index of a recorded snapshot, Save also allows the segments that the
+// Save appends entries and a HardState to the log, and syncs the log as described for [wal.WAL.Save].
+// If the HardState commits the index of a recorded snapshot, Save also allows the segments that the
 // snapshot replaces to be purged.
 func (l *Log) Save(st raftpb.HardState, entries []raftpb.Entry) error {
 	if !l.saving.CompareAndSwap(false, true) {

@@ -15,7 +15,7 @@ const (
 )
 
 // isDirWriteable returns nil if files can be created in dir. The permission bits alone are not
-// enough to tell, so it creates a file and then removes it.
+// enough to tell, so isDirWriteable creates a file and then removes that file.
 func isDirWriteable(fsys FS, dir string) error {
 	name := filepath.Join(dir, ".touch")
 	f, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE, PrivateFileMode)

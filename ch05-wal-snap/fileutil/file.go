@@ -7,12 +7,12 @@ import (
 	"runtime"
 )
 
-// ErrLocked means that another process, or another handle of this process, holds the lock. Errors
-// that wrap it name the file.
+// ErrLocked means that another process, or another handle of this process, holds a file's lock.
+// Errors that wrap ErrLocked name the file.
 var ErrLocked = errors.New("file is locked by another process")
 
-// TryLockFile opens a file and locks it exclusively until it is closed. It never waits. If the file
-// is already locked, it returns an error that wraps [ErrLocked] and names the file.
+// TryLockFile opens a file and locks it exclusively until the file is closed. TryLockFile never waits.
+// If the file is already locked, the error wraps [ErrLocked] and names the file.
 func TryLockFile(path string, flag int, perm os.FileMode) (*os.File, error) {
 	// An exclusive lock needs a writable handle (fcntl(2)), even if the caller only reads.
 	if flag&(os.O_WRONLY|os.O_RDWR) == 0 {
@@ -52,8 +52,8 @@ func extendTo(f *os.File, have, want int64) error {
 	return f.Truncate(want)
 }
 
-// SyncDir makes the names in a directory durable. Until it has been called, a power failure may undo
-// the creation, renaming or removal of a file.
+// SyncDir makes the names in a directory durable. Until SyncDir has been called, a power failure may
+// undo the creation, renaming or removal of a file.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

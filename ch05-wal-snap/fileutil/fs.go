@@ -15,8 +15,8 @@ type FS interface {
 	// OpenFile is like os.OpenFile.
 	OpenFile(path string, flag int, perm os.FileMode) (File, error)
 
-	// TryLockFile is like OpenFile, but also locks the file until it is closed. It never waits. If
-	// another handle holds the lock, the error wraps ErrLocked.
+	// TryLockFile is like OpenFile, but also locks the file until the file is closed. TryLockFile
+	// never waits. If another handle holds the lock, the error wraps ErrLocked.
 	TryLockFile(path string, flag int, perm os.FileMode) (File, error)
 
 	// ReadDir returns the entries of a directory, sorted by name.

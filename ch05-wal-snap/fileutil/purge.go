@@ -13,8 +13,8 @@ import (
 // keep argument says how many such files to leave. The names must sort from oldest to newest, as the
 // names of log segments and snapshots do.
 //
-// It stops at the first locked file. That file is still in use, and removing later ones would leave a
-// gap in the log.
+// PurgeOnce stops at the first locked file. That file is still in use, and removing later ones would
+// leave a gap in the log.
 func PurgeOnce(fsys FS, dir, suffix string, keep uint) (removed []string, err error) {
 	names, err := namesEndingIn(fsys, dir, suffix)
 	if err != nil {
@@ -55,8 +55,8 @@ const changeWhileOpen = runtime.GOOS != "windows"
 
 // RemoveUnlocked removes a file, unless it is locked, in which case the error wraps [ErrLocked].
 //
-// It holds the file's lock during the removal. Windows cannot remove an open file, so on Windows it
-// releases the lock first, and the removal fails if another process opens the file in between.
+// RemoveUnlocked holds the file's lock during the removal. Windows cannot remove an open file, so
+// there the lock is released first, and the removal fails if another process opens the file in between.
 func RemoveUnlocked(fsys FS, path string) error {
 	f, err := fsys.TryLockFile(path, os.O_WRONLY, PrivateFileMode)
 	if err != nil {

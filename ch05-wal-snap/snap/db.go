@@ -107,7 +107,7 @@ func (s *Snapshotter) writeFrom(r io.Reader, path string) (n int64, err error) {
 	return n, errors.Join(err, f.Close())
 }
 
-// publish gives the finished file tmp its final name. If that name already exists, it discards tmp.
+// publish gives the finished file tmp its final name. If that name already exists, tmp is discarded.
 func (s *Snapshotter) publish(tmp, name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,10 +154,10 @@ type HeldDB struct {
 	file fileutil.File // holds the lock; nil after Install or Close
 }
 
-// HoldDB locks the database that was received for the snapshot at index. It must be called before
+// HoldDB locks the database that was received for the snapshot at index. HoldDB must be called before
 // the log records that snapshot, or a purge could remove a file that a restart needs (invariant D2).
-// For that reason, the server calls it from the loop that saves snapshots rather than from the loop
-// that applies entries, which may be far behind.
+// For that reason, the server calls HoldDB from the loop that saves snapshots rather than from the
+// loop that applies entries, which may be far behind.
 func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,8 +207,8 @@ func (d *HeldDB) Install(name string) error {
 	return nil
 }
 
-// Close unlocks the file, so that it can be removed. It does nothing if d is nil or has been
-// installed.
+// Close unlocks the database file, so that the file can be removed. Close does nothing if d is nil or
+// has been installed.
 func (d *HeldDB) Close() error {
 	if d == nil || d.file == nil {
 		return nil
@@ -222,8 +222,8 @@ func (d *HeldDB) Close() error {
 }
 
 // ReleaseSnapDBs removes the databases received for snapshots older than index, which must be the
-// index of the snapshot that a restart would use. No restart will need those databases. It skips any
-// database that is locked by [Snapshotter.HoldDB] (invariant D3).
+// index of the snapshot that a restart would use. No restart will need those databases.
+// ReleaseSnapDBs skips any database that is locked by [Snapshotter.HoldDB] (invariant D3).
 func (s *Snapshotter) ReleaseSnapDBs(index uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -262,8 +262,8 @@ func parseDBName(name string) (index uint64, ok bool) {
 }
 
 // RecoverDB makes sure that the database with the given name is at least as new as the snapshot that
-// the member is starting from, and reports whether it had to replace the database. It must be called
-// while the database is closed.
+// the member is starting from, and reports whether the database had to be replaced. RecoverDB must be
+// called while the database is closed.
 //
 // The consistentIndex argument is the last log index applied to the database. If it is below the
 // snapshot's index, the member crashed after recording a snapshot from the leader but before
@@ -300,8 +300,8 @@ func (s *Snapshotter) RemoveLeftovers() error {
 var ErrStreamLength = errors.New("snap: the length of the database differs from the announced length")
 
 // A Database is a consistent view of a database that can write itself out, such as a snapshot of the
-// backend in chapter 6. It should be closed promptly after the last byte, because as long as it is
-// open the database file cannot reuse its pages, and keeps growing.
+// backend in chapter 6. The view should be closed promptly after its last byte has been written. As
+// long as the view is open, the database file keeps growing, because its pages cannot be reused.
 type Database interface {
 	io.WriterTo
 	Size() int64 // number of bytes that WriteTo will write
@@ -309,7 +309,8 @@ type Database interface {
 }
 
 // A DBStream turns a [Database] into an io.Reader, so that it can be sent to a peer as the body of an
-// HTTP request. Its length is known in advance, so the receiver can tell whether it got everything.
+// HTTP request. The stream's length is known in advance, so the receiver can tell whether it got
+// everything.
 //
 // Invariants:
 //

@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Create creates a log in dir and opens it for appending (book §5.1.1). The metadata identifies the
-// log's owner, and is returned by [WAL.ReadAll]. If dir already contains a log, the error wraps
+// Create creates a log in dir and opens the log for appending (book §5.1.1). The metadata identifies
+// the log's owner, and is returned by [WAL.ReadAll]. If dir already contains a log, the error wraps
 // [os.ErrExist]. If lg is nil, the default logger is used.
 //
 // Creation is atomic: the log is built under a temporary name, and renamed only after it has been

@@ -16,7 +16,7 @@ import (
 //  1. Truncate the old segment after its last record, and sync it.
 //  2. Write the head of the new segment while the file still has its temporary name. The head
 //     repeats the checksum, the metadata and the HardState, so that older segments can be purged.
-//     It is synced before the rename, so every segment that exists has a complete head.
+//     The head is synced before the rename, so every segment that exists has a complete head.
 //  3. Rename the new segment, and sync the directory.
 //
 // If a crash happens before step 3, the old segment is still the last one. The next Save then calls
@@ -86,9 +86,9 @@ func (w *WAL) nameSegment(tmp string, name segmentName) (fileutil.File, error) {
 }
 
 // A filePipeline prepares the next segment before it is needed, because reserving 64 MB can take
-// longer than a client is willing to wait for a put. It has no goroutine of its own, so that a
-// simulation can decide when the work happens. Its files alternate between the names 0.tmp and
-// 1.tmp, because the previous file may not have been renamed yet.
+// longer than a client is willing to wait for a put. The pipeline has no goroutine of its own, so that
+// a simulation can decide when the work happens. The prepared files alternate between the names 0.tmp
+// and 1.tmp, because the previous file may not have been renamed yet.
 type filePipeline struct {
 	lg    *slog.Logger
 	disk  fileutil.FS
@@ -170,13 +170,13 @@ func (fp *filePipeline) Close() {
 	}
 }
 
-// Prepare reserves disk space for the next segment, unless that has already been done. Calling it is
-// optional, since Save otherwise reserves the space when it needs it. Prepare delays a concurrent
+// Prepare reserves disk space for the next segment, unless that has already been done. Calling Prepare
+// is optional, since Save otherwise reserves the space when necessary. Prepare delays a concurrent
 // Save only if that Save fills the current segment. The log must be open for appending.
 func (w *WAL) Prepare() error { return w.fp.prepare() }
 
 // KeepPrepared calls [WAL.Prepare] immediately and again whenever a new segment is started, until
-// ctx is done. The owner of the log typically runs it in its own goroutine.
+// ctx is done. The owner of the log typically runs KeepPrepared in a separate goroutine.
 func (w *WAL) KeepPrepared(ctx context.Context) {
 	for ctx.Err() == nil {
 		_ = w.Prepare() // a failure has already been logged, and Save will retry when the segment is full

@@ -24,8 +24,8 @@ var (
 	// ErrCRCMismatch means that a record, or one before it, has changed since it was written.
 	ErrCRCMismatch = errors.New("wal: crc mismatch")
 
-	// ErrWrongType means that a record's data does not match its type. The checksum cannot detect
-	// this, because it does not cover the type.
+	// ErrWrongType means that a record's data does not match the record's type. The checksum cannot
+	// detect the mismatch, because the checksum does not cover the type.
 	ErrWrongType = errors.New("wal: the type of a record does not fit its data")
 
 	// ErrTorn means that a crash left the last record incomplete. [Repair] removes such a record.
@@ -46,7 +46,7 @@ var (
 )
 
 // A DamageError describes the place at which a log stops being readable. Use errors.Is(err, ErrTorn)
-// to find out whether [Repair] can fix it.
+// to find out whether [Repair] can fix the damage.
 type DamageError struct {
 	File   string // path of the segment
 	Offset int64  // byte offset of the unreadable frame
@@ -71,7 +71,7 @@ func (e *DamageError) Is(target error) bool { return target == ErrTorn && e.Torn
 // Unwrap returns e.Reason, the underlying error.
 func (e *DamageError) Unwrap() error { return e.Reason }
 
-// recordError adds the file and offset to an error about a record that passed its checksum. If no
+// recordError adds the file and offset to err, which concerns a record that passed its checksum. If no
 // correct writer could have produced the record, the result is a *DamageError.
 func recordError(err error, file string, offset int64) error {
 	for _, impossible := range []error{ErrMetadataConflict, ErrSliceOutOfRange, ErrWrongType} {

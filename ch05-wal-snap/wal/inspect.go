@@ -35,8 +35,8 @@ func (c Config) Scan(dir string, visit func(Location, walpb.Record) error) error
 	})
 }
 
-// Verify checks the log in dir from snap to its end, and returns the error that [WAL.ReadAll] would
-// return. Unlike ReadAll, it does not keep the entries in memory.
+// Verify checks the log in dir from snap to the end, and returns the error that [WAL.ReadAll] would
+// return. Unlike ReadAll, Verify does not keep the log's entries in memory.
 func Verify(lg *slog.Logger, dir string, snap walpb.Snapshot) error {
 	return Config{Logger: lg}.Verify(dir, snap)
 }

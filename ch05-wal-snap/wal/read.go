@@ -14,7 +14,7 @@ import (
 )
 
 // ReadAll reads the log to its end (book §5.1.3). It returns the metadata, the last HardState, and
-// the entries that follow the snapshot passed to [Open]. Once it has succeeded, a log opened with
+// the entries that follow the snapshot passed to [Open]. Once ReadAll has succeeded, a log opened with
 // Open can be appended to.
 //
 // If the log is damaged, ReadAll returns a [*DamageError], which matches [ErrTorn] if [Repair] can
@@ -73,8 +73,8 @@ func (w *WAL) becomeWritable(d *decoder, log *replay) error {
 
 // syncWhatWasRead syncs the last segment, the log's directory, and that directory's parent. If the
 // previous process was killed before it could sync them, ReadAll may have read data that exists only
-// in the operating system's cache. The member is about to rely on that data, so it must be made to
-// survive a power failure (invariant 5 of [WAL]).
+// in the operating system's cache. The member is about to rely on that data, so the data must be made
+// to survive a power failure (invariant 5 of [WAL]).
 func (w *WAL) syncWhatWasRead() error {
 	if err := w.tail().Sync(); err != nil {
 		return err
@@ -250,7 +250,7 @@ func (r *replay) drop() {
 	r.replaced = false
 }
 
-// dropReplaced discards the entries if they are marked as replaced by the snapshot.
+// dropReplaced discards the entries collected so far if they are marked as replaced by the snapshot.
 func (r *replay) dropReplaced() {
 	if r.replaced {
 		r.drop()

@@ -5,7 +5,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Save appends the entries of a Ready to the log, followed by its HardState (book §5.1.4). An empty
+// Save appends a Ready's entries and then the Ready's HardState to the log (book §5.1.4). An empty
 // st means that the state has not changed. The caller must wait for Save to return before it sends
 // the Ready's messages or treats the entries as stable. The only exception is that a leader may send
 // MsgApp earlier (Raft thesis §10.2.1).

@@ -13,7 +13,7 @@ const sectorBytes = 512
 // the file, and offset is the position of that length field.
 //
 // An interrupted write leaves some parts of the file written and the rest as they were before, which
-// means zeroed or missing. Nothing can follow it, because it was the last write. A record is
+// means zeroed or missing. Nothing can follow such a write, because it was the last one. A record is
 // therefore torn if all of the following are true:
 //
 //	T1  It is cut short by the end of the file, or it ends in zeros that continue to the end of the

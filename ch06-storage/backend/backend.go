@@ -44,12 +44,12 @@ type Backend interface {
 	SizeInUse() int64
 
 	// ConsistentIndex returns the index of the last Raft entry that has been applied to the batch.
-	// Open reads it from the file, and BatchTx.UnsafeSetConsistentIndex advances it.
+	// Open reads the index from the file, and BatchTx.UnsafeSetConsistentIndex advances the index.
 	ConsistentIndex() uint64
 
 	// Defrag shrinks the file by rewriting it without its free pages, while reads and writes
-	// continue. Calls that arrive during a defragmentation wait for it to finish. One more
-	// defragmentation then runs on behalf of all of them, and they all get its result.
+	// continue. Calls to Defrag that arrive during a defragmentation wait until that one has finished.
+	// One more defragmentation then runs on behalf of all the waiting calls, which share its result.
 	//
 	// An open snapshot keeps reading the old file, whose disk space is freed when the snapshot is
 	// closed. Windows cannot replace an open file, so on Windows, Defrag and all requests instead
@@ -61,8 +61,8 @@ type Backend interface {
 	DefragStep() (done bool, err error)
 
 	// StopDefrag makes any running defragmentation, and all later ones, fail with ErrDefragStopped.
-	// It must be called before another file is moved to the backend's path, or a defragmentation
-	// could overwrite that file. Close and Abandon call it.
+	// StopDefrag must be called before another file is moved to the backend's path, or a
+	// defragmentation could overwrite that file. Close and Abandon call StopDefrag.
 	StopDefrag()
 
 	// ForceCommit writes all pending changes to disk.
@@ -230,8 +230,8 @@ func (b *backend) ConcurrentReadTx() ReadTx {
 }
 
 // beginView opens the bbolt read transaction that new readers will share, called the view, and
-// empties their buffers of uncommitted changes. The caller must have released the previous view, and
-// must hold b.mu unless b is not yet in use.
+// empties the published buffers, in which those readers find uncommitted changes. The caller must have
+// released the previous view, and must hold b.mu unless b is not yet in use.
 //
 // The caller should begin the next write transaction first. That is when bbolt reclaims the pages that
 // no reader needs, and an open view could keep some of them from being reclaimed.
@@ -277,8 +277,8 @@ func (b *backend) scheduleCommit() {
 	}
 }
 
-// run commits each batch one BatchInterval after its first change. No timer runs while the backend
-// is idle.
+// run commits each batch one BatchInterval after the batch's first change. No timer runs while the
+// backend is idle.
 func (b *backend) run() {
 	defer close(b.stopped)
 	for {
@@ -329,8 +329,9 @@ func (b *backend) Size() int64             { return b.size.Load() }
 func (b *backend) SizeInUse() int64        { return b.sizeInUse.Load() }
 func (b *backend) ConsistentIndex() uint64 { return b.consistentIndex.Load() }
 
-// recordSizes updates the database's cached sizes and their metrics. It reads them from tx, a write
-// transaction that has just begun. It does nothing if tx is nil, as it is after the final commit.
+// recordSizes updates the database's cached sizes and their metrics. It reads the sizes from tx, a
+// write transaction that has just begun. If tx is nil, as it is after the final commit, recordSizes
+// does nothing.
 func (b *backend) recordSizes(tx *bolt.Tx) {
 	if tx == nil {
 		return

@@ -11,7 +11,7 @@ import (
 )
 
 // BatchTx is the backend's only write transaction. Callers must hold its lock while they call any of
-// the Unsafe methods. Reads see the transaction's own writes, and their results are valid until the
+// the Unsafe methods. Reads see the transaction's own writes. The result of a read is valid until the
 // next write or Unlock. A key or value must not be modified after it has been written, because
 // readers share its memory.
 type BatchTx interface {
@@ -184,9 +184,9 @@ func (t *batchTx) write() {
 }
 
 // fatal crashes the process without releasing the batch lock. It panics in a new goroutine, because
-// a panic in the caller's goroutine would run deferred calls first, and one of those would unlock the
-// batch. The next writer would then panic on the closed transaction, and the operator would see that
-// second panic instead of the message about the disk.
+// a panic in the caller's goroutine would run deferred calls first, and one of those calls would unlock
+// the batch. The next writer would then panic on the closed transaction, and the operator would see
+// that second panic instead of the message about the disk.
 func fatal(format string, args ...any) {
 	go panic(fmt.Sprintf(format, args...))
 	select {}

@@ -75,8 +75,8 @@ const (
 	// pages to the file. A list of this length takes 64 KiB.
 	maxFreelist = 8 << 10
 
-	// keyFillPercent is how full bbolt leaves a page of the key bucket when it splits the page. It
-	// can be high because revisions only increase, so nothing is ever inserted into an older page.
+	// keyFillPercent is how full bbolt leaves a page of the key bucket when it splits the page. The
+	// value can be high because revisions only increase, so nothing is ever inserted into an older page.
 	keyFillPercent = 0.9
 )
 
@@ -89,8 +89,8 @@ func MmapSizeFor(quota int64) int64 {
 	return max(DefaultMmapSize, 3*quota)
 }
 
-// boltOptions returns the bbolt options for cfg. Both Open and Defrag use it, so that
-// defragmenting a file does not change its options.
+// boltOptions returns the bbolt options for cfg. Both Open and Defrag call boltOptions, so that a file
+// keeps the same options when it is defragmented.
 func boltOptions(cfg Config) (*bolt.Options, error) {
 	opts := &bolt.Options{
 		Timeout:         cfg.LockTimeout,

@@ -48,7 +48,7 @@ func (w *writeBuffer) set(b Bucket, change kv) {
 	w.dirty[b] = true
 }
 
-// append is like the put method, but faster. It requires the keys to arrive in ascending order.
+// append is a faster version of the put method that requires the keys to arrive in ascending order.
 func (w *writeBuffer) append(b Bucket, key, val []byte) {
 	buf := &w.buckets[b]
 	if n := len(buf.seq); n > 0 && bytes.Compare(buf.seq[n-1].key, key) >= 0 {

@@ -21,8 +21,8 @@ var (
 )
 
 // maxBacklogChunks limits the backlog of writes that a defragmentation has yet to apply to its copy
-// of the database. It is measured in chunks of Config.DefragChunk bytes. When the backlog exceeds the
-// limit, writers have to wait until the copy has caught up.
+// of the database. The limit is measured in chunks of Config.DefragChunk bytes. When the backlog
+// exceeds the limit, writers have to wait until the copy has caught up.
 const maxBacklogChunks = 32
 
 // maxPairBytes caps how much a single key-value pair counts toward the size of a chunk, the amount
@@ -97,9 +97,9 @@ type keyRange struct{ bucket, from, last []byte }
 // put. If value is nil, it deletes the key, and if key is nil too, it only creates the bucket.
 type change struct{ bucket, key, value []byte }
 
-// enqueue appends a change to the queue. It does nothing if d is nil, so that the batch can call it
-// without checking whether a defragmentation is running. It copies key and value, because they may
-// point into pages that are reused after the next commit. The caller must hold the batch lock.
+// enqueue appends a change to the queue. It does nothing if d is nil, so that the batch can call
+// enqueue without checking whether a defragmentation is running. The key and value are copied, because
+// they may point into pages that are reused after the next commit. The caller must hold the batch lock.
 func (d *defrag) enqueue(bucket, key, value []byte) {
 	if d != nil {
 		d.queue.all = append(d.queue.all, change{bucket, d.queue.keep(key), d.queue.keep(value)})
@@ -203,9 +203,9 @@ func (b *backend) beginDefrag() error {
 // copyChunk copies the next chunk of key-value pairs to the new file, along with the changes that
 // writers have queued since the last step.
 //
-// Normally writers are blocked only while the chunk is read, not while it is written. But if they
-// produce changes faster than the copy absorbs them, the queue would grow without bound. When the
-// backlog is too large, copyChunk therefore keeps the batch lock until it has finished writing.
+// Normally writers are blocked only while the chunk is read, not while it is written. But if writers
+// produce changes faster than the new file absorbs them, the queue would grow without bound. When the
+// backlog is too large, copyChunk therefore keeps the batch lock until the chunk has been written.
 func (b *backend) copyChunk(d *defrag) error {
 	b.readAhead(d)
 
@@ -284,9 +284,9 @@ func (b *backend) writeCopy(d *defrag, queued changes, mustSync bool) error {
 	})
 }
 
-// switchFiles brings the defragmented copy fully up to date, and replaces the original file with it.
-// It holds the batch lock throughout, since a write in between would be missing from the copy
-// (invariant 3 of [defrag]).
+// switchFiles brings the defragmented copy fully up to date, and replaces the original file with the
+// copy. The batch lock is held throughout, since a write between those two steps would be missing from
+// the copy (invariant 3 of [defrag]).
 func (b *backend) switchFiles(d *defrag) error {
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()

@@ -13,8 +13,9 @@ import (
 )
 
 // createCopy creates the empty database that a defragmentation will fill, in the same directory and
-// with the same options as the original. It picks a new name every time. With a fixed name, it could
-// reopen a copy left by a crash, and so bring back keys that have since been deleted (regression S5).
+// with the same options as the original. The file gets a new name every time. With a fixed name,
+// createCopy could reopen a copy left by a crash, and so bring back keys that have since been deleted
+// (regression S5).
 func createCopy(cfg Config) (*bolt.DB, error) {
 	opts, err := boltOptions(cfg)
 	if err != nil {
@@ -35,10 +36,10 @@ func createCopy(cfg Config) (*bolt.DB, error) {
 	return db, nil
 }
 
-// replaceFile renames dst over the original file and switches the backend to it. The caller must
-// hold the batch lock, and is responsible for closing the old database, which readers that have
-// already started continue to use. Except on Windows, dst stays open throughout, so no other process
-// gets a chance to lock the new file.
+// replaceFile renames dst over the original file and switches the backend to dst. The caller must
+// hold the batch lock. The caller is also responsible for closing the old database, which readers that
+// have already started continue to use. Except on Windows, dst stays open throughout, so no other
+// process gets a chance to lock the new file.
 //
 // Any failure crashes the process. The next start then finds either the original or the copy at the
 // path, and both are complete.
@@ -85,10 +86,10 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 // well below the 5 seconds for which etcdctl waits by default.
 const oldFileTimeout = 2 * time.Second
 
-// closeOldFile closes the file that a defragmentation has replaced, once its last reader has finished,
-// and then calls free to release its disk space. That normally takes only a moment, so the space is
-// available when Defrag returns. But the last reader may be a backup that takes minutes, in which case
-// closeOldFile returns early and the work finishes in the background.
+// closeOldFile closes the file that a defragmentation has replaced, once the file's last reader has
+// finished, and then calls free to release the disk space. That normally takes only a moment, so the
+// space is available when Defrag returns. But the last reader may be a backup that takes minutes, in
+// which case closeOldFile returns early and the work finishes in the background.
 func (b *backend) closeOldFile(old *bolt.DB, free func()) {
 	closed := make(chan struct{})
 	go func() {
@@ -107,7 +108,7 @@ func (b *backend) closeOldFile(old *bolt.DB, free func()) {
 }
 
 // syncDir makes a rename in the directory durable. It does nothing on Windows, which cannot sync a
-// directory and whose file systems journal renames. It duplicates a function in package fileutil,
+// directory and whose file systems journal renames. syncDir duplicates a function in package fileutil,
 // so that this chapter does not depend on chapter 5.
 func syncDir(path string) error {
 	if runtime.GOOS == "windows" {

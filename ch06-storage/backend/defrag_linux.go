@@ -8,12 +8,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepBlocks opens a file that is about to be replaced, to keep its disk blocks allocated after
-// bbolt closes it. Otherwise the kernel would free all the blocks at once. For a 1 GB file on ext4,
-// that stalls syncs of the write-ahead log for 300 ms.
+// keepBlocks opens a file that is about to be replaced, to keep the file's disk blocks allocated after
+// bbolt closes the file. Otherwise the kernel would free all the blocks at once. For a 1 GB file on
+// ext4, that stalls syncs of the write-ahead log for 300 ms.
 //
-// The returned function shrinks the file gradually and then closes it. It leaves the contents alone
-// if the file still has a name or is open elsewhere.
+// The returned function shrinks the file gradually and then closes it. If the file still has a name or
+// is open elsewhere, the function leaves the contents alone.
 func keepBlocks(path string) (free func()) {
 	const piece = 1 << 20
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)

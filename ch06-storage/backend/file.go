@@ -79,8 +79,8 @@ func (f *File) View(fn func(tx *bolt.Tx) error) error { return f.db.View(fn) }
 // Close closes the file.
 func (f *File) Close() error { return f.db.Close() }
 
-// prepare checks the file before it is opened for writing, and repairs an interrupted creation or a
-// damaged freelist. It never modifies a file that it rejects.
+// prepare checks the database file before the file is opened for writing, and repairs an interrupted
+// creation or a damaged freelist. A file that prepare rejects is never modified.
 func prepare(cfg Config) error {
 	stat, err := os.Stat(cfg.Path)
 	if err != nil || stat.Size() == 0 {
@@ -156,8 +156,8 @@ func finishCreation(path string, size int64, lg *slog.Logger) error {
 	return overwrite(path, image, 0)
 }
 
-// isPartOf reports whether found could be a partly written copy of image, meaning that each of its
-// sectors either matches image or is all zeros.
+// isPartOf reports whether found could be a partly written copy of image, meaning that each sector of
+// found either matches image or is all zeros.
 func isPartOf(image, found []byte) bool {
 	zeros := make([]byte, sector)
 	for at := 0; at < len(found); at += sector {

@@ -11,8 +11,8 @@ import (
 var ErrDamaged = errors.New("the database file is damaged")
 
 // checkPages verifies the whole tree of the newest committed state, without mapping or writing the
-// file. This is necessary because bbolt trusts the pages that it maps. Given a damaged file, it
-// could read out of bounds, loop forever or panic.
+// file. The check is necessary because bbolt trusts the pages that it maps. Given a damaged file,
+// bbolt could read out of bounds, loop forever or panic.
 //
 // A file that passes has these properties:
 //  1. The file is at least as long as its meta page claims.
@@ -220,7 +220,7 @@ func (c *checker) tree(id uint64, bounds keyBounds, visit leafVisitor) error {
 type leafVisitor func(p *pageBytes, key []byte, e element) error
 
 // elements checks that the elements of page p lie within the page and that their keys are in order.
-// It then checks the values or subtrees that they point to.
+// It then checks the values or subtrees that the elements point to.
 func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, visit leafVisitor) error {
 	fail := func(format string, args ...any) error { return damaged(p.offset, fmt.Errorf(format, args...)) }
 	if p.kind != branchPage && p.kind != leafPage {
@@ -274,7 +274,7 @@ func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bound
 	return nil
 }
 
-// bucketOfRoot checks one element of the root bucket, which must itself be a bucket. A bucket either
+// bucketOfRoot checks one element of the root bucket. The element must itself be a bucket, which either
 // has pages of its own or, if it is small, is stored inline in the element's value. The method is
 // used as a [leafVisitor].
 func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
@@ -317,7 +317,7 @@ func pairOfBucket(p *pageBytes, key []byte, e element) error {
 }
 
 // freelist checks the list of free pages that starts on page id, and returns the number of pages
-// that the list itself takes up. It must be called after the tree's pages have been marked as used.
+// that the list itself takes up. The tree's pages must already have been marked as used.
 func (c *checker) freelist(id uint64) (listPages uint64, err error) {
 	if id >= c.meta.pages {
 		return 0, fmt.Errorf("there are %d pages", c.meta.pages)

@@ -26,8 +26,8 @@ var laterVersionKeys = []struct {
 }
 
 // termAndConfState lists two keys in which etcd 3.5 stores the Raft term and the membership as of the
-// last applied entry. The 3.5 tools also write them when restoring a snapshot, and 3.4 can use the
-// restored file, so Open accepts these keys. They become stale as soon as another entry is applied,
+// last applied entry. The 3.5 tools also write these keys when restoring a snapshot, and 3.4 can use
+// the restored file, so Open accepts the keys. They become stale as soon as another entry is applied,
 // however, so the backend deletes them whenever it writes the consistent index.
 var termAndConfState = [][]byte{[]byte("term"), []byte("confState")}
 

@@ -8,8 +8,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// A ReadTx reads a fixed state of the database. When it is locked, it sees all the changes that
-// writers have finished by unlocking the [BatchTx], committed or not. It never sees later changes.
+// A ReadTx reads a fixed state of the database. It sees all the changes, committed or not, that writers
+// had finished by unlocking the [BatchTx] before the ReadTx was locked. It never sees later changes.
 // The slices that it returns point into the memory map or the write buffer, so they are valid only
 // until Unlock and must not be modified.
 //
@@ -37,8 +37,8 @@ type ReadTx interface {
 }
 
 // A boltView is a bbolt read transaction that is shared by all readers that start between two
-// commits. Each reader holds a reference to it, and so does the backend until it replaces the view.
-// The transaction ends when the last reference is released.
+// commits. Each reader holds a reference to the view, and so does the backend until it opens the next
+// view. The transaction ends when the last reference is released.
 type boltView struct {
 	tx      *bolt.Tx
 	buckets [numBuckets]*bolt.Bucket // nil for a bucket that does not exist in tx
@@ -170,9 +170,9 @@ func (t *concurrentReadTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit 
 	return collect(limit, func(fn func(k, v []byte) bool) { t.visit(bucket, key, endKey, fn) })
 }
 
-// UnsafeForEach implements ReadTx. A call may read the whole file, as happens at every startup, so it
-// periodically unmaps the pages that it has read to limit memory use. Slices that the visitor has
-// kept remain valid, because their pages are mapped again on demand.
+// UnsafeForEach implements ReadTx. A call may read the whole file, as happens at every startup. To
+// limit memory use, the method therefore periodically unmaps the pages that it has read. Slices that
+// the visitor has kept remain valid, because their pages are mapped again on demand.
 func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) error {
 	visited := 0 // bytes since the last call of unmapPages
 	return forEach(visitor, func(fn func(k, v []byte) bool) {

@@ -9,9 +9,9 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// A Snapshot is one committed state of the file, which can be streamed while writes continue. Its
-// pages are not reused until it is closed. It remains valid even if Defrag replaces the file, because
-// bbolt reads through its open file descriptor rather than by path.
+// A Snapshot is one committed state of the database file, and can be streamed while writes continue.
+// The snapshot's pages are not reused until the snapshot is closed. The snapshot remains valid even if
+// Defrag replaces the file, because bbolt reads through an open file descriptor rather than by path.
 type Snapshot interface {
 	// Size returns the number of bytes that WriteTo will write.
 	Size() int64

@@ -25,8 +25,8 @@ var (
 // backendLeftover is the name of a copy that an interrupted defragmentation might have left behind.
 const backendLeftover = "db.tmp.123"
 
-// playBackend shows that readers see writes before they are committed to the file. It then shows that
-// a defragmentation ignores a copy of the file left over from an interrupted one.
+// playBackend shows that readers see a write before the write is committed to the file. It then shows
+// that a defragmentation ignores a copy of the file left over from an interrupted defragmentation.
 func playBackend(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()

@@ -72,8 +72,8 @@ func (c *cluster) draw(step string) {
 	f.Asked, f.Refused = false, false
 }
 
-// updateHolder updates h with what m's lessor now knows about the lease. When it is called, h must
-// still hold the values from the previous frame.
+// updateHolder updates h with what m's lessor now knows about the lease. On entry, h must still hold
+// the values from the previous frame.
 func (c *cluster) updateHolder(h *leaseHolder, m *member) {
 	l := m.lessor.Lookup(leaseID)
 	h.Knows = l != nil

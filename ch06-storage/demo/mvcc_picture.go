@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A history is one frame of the "keyindex" picture. It shows the key index and the records that it
-// points to.
+// A history is one frame of the "keyindex" picture. It shows the key index and the records that the
+// index points to.
 type history struct {
 	Rev       int64  `json:"rev"`
 	Saved     commit `json:"saved"`
@@ -84,7 +84,8 @@ func historyOf(s *storage, saved commit, read int64) history {
 
 // compacted returns the frame and the caption for a store that has just been compacted. The before
 // argument must be a frame, made before any compaction, that shows a read at the compact revision.
-// Comparing it with the store reveals which records were removed, and whether any were still needed.
+// Comparing that frame with the store reveals which records were removed, and whether any of them
+// were still needed.
 func compacted(s *storage, before history) (history, lang.Text) {
 	h := historyOf(s, s.reached(), 0)
 	kept := h.Records

@@ -98,8 +98,8 @@ func expire(s v2store.Store) string {
 }
 
 // competeForLock creates a store whose clock is set to the given time, and applies three log entries
-// to it. Client A takes a lock, the leader announces its own time with a SYNC entry, and client B
-// tries to take the lock.
+// to the store. Client A takes a lock, the leader announces its own time with a SYNC entry, and
+// client B tries to take the lock.
 func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 	s := v2store.NewWithClock(now.now, "/0", "/1")
 	p.members = append(p.members, v2Member{name: member, clock: &now, store: s})

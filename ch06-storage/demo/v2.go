@@ -52,8 +52,8 @@ func writeOften(s v2store.Store, times int) error {
 	return nil
 }
 
-// drain returns the events that are waiting for w, and whether w's channel has been closed. It never
-// has to block, because a write to the store sends its event before the write returns.
+// drain returns the events that are waiting for w, and whether w's channel has been closed. There is
+// no need to block, because a write to the store sends its event before the write returns.
 func drain(w v2store.Watcher) (events []*v2store.Event, closed bool) {
 	for {
 		select {

@@ -10,7 +10,7 @@ import (
 )
 
 // A watchFrame is one frame of the "watchers" picture. It shows the store's history, how far each
-// watcher has gotten in it, and the responses that are on their way to the client.
+// watcher has gotten in that history, and the responses that are on their way to the client.
 type watchFrame struct {
 	Follower  bool  `json:"follower,omitempty"` // whether the store is the follower in the last part of the demo
 	Rev       int64 `json:"rev"`

@@ -16,7 +16,7 @@ import (
 )
 
 // An Interval is a contiguous set of keys. The zero value is the empty set. An Interval retains the
-// slices that it was made from, so the caller must not modify them while it is in use.
+// slices that it was made from, so the caller must not modify them while the Interval is in use.
 //
 // Invariants:
 //  1. Intervals that contain the same keys have the same shape. For example, New turns [k, k+0x00)

@@ -45,9 +45,9 @@ func (s Set) Covers(iv Interval) bool {
 // equal to its argument, and reports whether there is such a key.
 type Seeker func(from []byte) (key []byte, found bool)
 
-// CoversAll reports whether s contains every key in a collection, which it searches by calling seek.
-// Once it has found a key in one of s's intervals, it skips to the end of that interval. Its cost
-// therefore depends on the number of intervals that hold keys, and not on the number of keys.
+// CoversAll reports whether s contains every key in the collection that seek searches. After finding a
+// key in one of s's intervals, CoversAll skips to the end of that interval. The cost therefore depends
+// on the number of intervals that hold keys, and not on the number of keys.
 func (s Set) CoversAll(seek Seeker) bool {
 	var from []byte
 	for {

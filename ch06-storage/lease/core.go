@@ -34,7 +34,7 @@ type lease struct {
 }
 
 // spareNodes is the free list of B-tree nodes that all leases share for their sets of keys. Otherwise
-// each lease would allocate a free list of its own, which is larger than a typical lease.
+// each lease would allocate a free list of its own, and a free list is larger than a typical lease.
 var spareNodes = btree.NewFreeListG[LeaseItem](btree.DefaultFreeListSize)
 
 func (l *lease) expired(now time.Time) bool {
@@ -60,7 +60,7 @@ func (l *lease) expired(now time.Time) bool {
 //     renewed, because the server may be about to delete its keys.
 //  5. An expired lease is offered again and again until it is revoked, in case a proposal is lost.
 //  6. A checkpoint, which records a lease's remaining time in the Raft log, never understates that
-//     time. If a delayed checkpoint from an earlier primary does, the primary sends a correction.
+//     time. If a delayed checkpoint from an earlier primary does, the current one sends a correction.
 type core struct {
 	minTTL             int64         // in seconds
 	checkpointInterval time.Duration // 0 disables checkpoints

@@ -23,10 +23,10 @@ const (
 
 // This file contains the primary's time-dependent logic, which maintains invariant 3 of core.
 
-// start sets the expiry time of a lease, and schedules its revocation and its next checkpoint. It
-// never moves the expiry time backward. Otherwise a renewal right after a change of leader would
-// cancel the extra time that [core.promote] added, even though the old leader may still be renewing
-// the lease.
+// start sets the expiry time of a lease, and schedules the lease's revocation and next checkpoint. The
+// expiry time never moves backward. Otherwise a renewal right after a change of leader would cancel
+// the extra time that [core.promote] added, even though the old leader may still be renewing the
+// lease.
 func (c *core) start(l *lease, expiry, now time.Time) {
 	if expiry.After(l.expiry) {
 		l.expiry = expiry
@@ -37,7 +37,8 @@ func (c *core) start(l *lease, expiry, now time.Time) {
 
 // life returns how long a lease should live after this member becomes the leader. That is the time
 // left at the lease's last checkpoint, or its full TTL if it has none. If checkpoints are disabled,
-// a checkpoint from an earlier leader is ignored, because later renewals would not have cleared it.
+// a checkpoint from an earlier leader is ignored, because later renewals would not have cleared that
+// checkpoint.
 func (c *core) life(l *lease) time.Duration {
 	if c.checkpointInterval > 0 && l.remaining > 0 {
 		return seconds(l.remaining)
@@ -69,9 +70,9 @@ func (c *core) promote(now time.Time, extend time.Duration) {
 	}
 }
 
-// A leaseLife is a lease together with the values by which [core.sortedByLife] sorts it. They are
-// computed in advance to keep the sort fast, because clients are blocked while a new leader sorts its
-// leases.
+// A leaseLife is a lease together with the values by which [core.sortedByLife] sorts it. The values
+// are computed in advance to keep the sort fast, because clients are blocked while a new leader sorts
+// its leases.
 type leaseLife struct {
 	life time.Duration
 	id   ID
@@ -106,9 +107,9 @@ func (c *core) demote() {
 	}
 }
 
-// renew extends a lease and returns its TTL in seconds. If it returns errExpired or errCheckpointed,
-// the caller should try again later. After errCheckpointed, the caller must first clear the lease's
-// checkpoint through the Raft log, and then call renew with cleared set to true.
+// renew extends a lease and returns the lease's TTL in seconds. If the error is errExpired or
+// errCheckpointed, the caller should try again later. After errCheckpointed, the caller must first
+// clear the lease's checkpoint through the Raft log, and then call renew with cleared set to true.
 func (c *core) renew(id ID, now time.Time, cleared bool) (ttl int64, err error) {
 	l := c.leases[id]
 	switch {

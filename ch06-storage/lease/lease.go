@@ -43,7 +43,7 @@ type LeaseItem struct {
 	Key string
 }
 
-// Lease is a copy of a lease's state at the time it was read. The lessor never modifies it.
+// Lease is a copy of a lease's state at the time it was read. The lessor never modifies the copy.
 type Lease struct {
 	ID           ID
 	TTL          int64 // in seconds, as granted
@@ -54,8 +54,8 @@ type Lease struct {
 	Remaining time.Duration
 }
 
-// MinTTL returns the shortest TTL that a server should grant, in seconds. It leaves enough time to
-// elect a new leader before a lease expires. For 10 election ticks of 100 ms each, it returns 2.
+// MinTTL returns the shortest TTL that a server should grant, in seconds. That TTL leaves enough time
+// to elect a new leader before a lease expires. For 10 election ticks of 100 ms each, the result is 2.
 func MinTTL(electionTicks int, heartbeat time.Duration) int64 {
 	return ceilSeconds(time.Duration(3*electionTicks/2) * heartbeat)
 }
@@ -121,7 +121,7 @@ func (c *core) readRecord(k, v []byte) error {
 }
 
 // initAndRecover loads all leases from a backend into a new core, which is not yet the primary and so
-// expires nothing. The leases have no keys yet. The store attaches each key as it loads it.
+// expires nothing. The leases have no keys yet. The store attaches each key while loading that key.
 func initAndRecover(b backend.Backend, minTTL int64) (*core, error) {
 	c := newCore(minTTL)
 	tx := b.BatchTx()

@@ -30,21 +30,21 @@ type TxnDelete interface {
 // that transaction also records the index of the Raft entry being applied.
 type RangeDeleter func() TxnDelete
 
-// A Checkpointer proposes checkpoints, which record how long leases have left, to the Raft log. It
-// returns once this member has applied them or ctx is done. Every member calls [Lessor.Checkpoint]
-// when it applies the proposal.
+// A Checkpointer proposes checkpoints, which record how long leases have left, to the Raft log. The
+// function returns once this member has applied the checkpoints or ctx is done. Every member calls
+// [Lessor.Checkpoint] when it applies the proposal.
 type Checkpointer func(ctx context.Context, r *pb.LeaseCheckpointRequest) error
 
 // A Lessor manages the leases of one member (book §6.2.3). It is safe for concurrent use.
 //
 // The lessor of the Raft leader is called the primary, and only the primary renews and expires leases.
-// It offers each expired lease to the server, which then proposes to revoke the lease.
+// The primary offers each expired lease to the server, which then proposes to revoke the lease.
 //
 // The methods from Grant to Assign change replicated state, so they may be called only while applying
 // an entry or loading the store. They return ErrLeaseNotFound if the given lease does not exist.
 type Lessor interface {
 	// Grant creates a lease that lasts for at least ttlSeconds. A TTL below the minimum is raised
-	// to the minimum. It returns ErrLeaseNotFound if id is NoLease, ErrLeaseTTLTooLarge if the TTL
+	// to the minimum. Grant returns ErrLeaseNotFound if id is NoLease, ErrLeaseTTLTooLarge if the TTL
 	// exceeds MaxTTL, and ErrLeaseExists if the ID is taken.
 	Grant(id ID, ttlSeconds int64) (*Lease, error)
 	// Revoke deletes a lease and its keys in one transaction, in ascending order of key.
@@ -55,7 +55,7 @@ type Lessor interface {
 	Attach(id ID, items []LeaseItem) error
 	// Detach removes keys from a lease. It ignores keys that belong to another lease.
 	Detach(id ID, items []LeaseItem) error
-	// Assign sets the lease of a key. The store calls it for every record that it writes or loads.
+	// Assign sets the lease of a key. The store calls Assign for every record that it writes or loads.
 	// If id is NoLease (as it is for a tombstone), or if the lease does not exist, the key ends up
 	// without a lease.
 	Assign(key []byte, id ID) error
@@ -80,8 +80,9 @@ type Lessor interface {
 	// Demote undoes Promote. Afterward, no lease expires on this member.
 	Demote()
 	// Renew restarts a lease's TTL, and returns the TTL in seconds. If the lease has already
-	// expired, Renew waits until it is revoked or the leader changes. It returns ErrLeaseNotFound,
-	// ErrNotPrimary (also after Stop), or an error from ctx, the Checkpointer or the Leadership.
+	// expired, Renew waits until the lease is revoked or the leader changes. The error is
+	// ErrLeaseNotFound, ErrNotPrimary (also after Stop), or one from ctx, the Checkpointer or the
+	// Leadership.
 	//
 	// A member may not know yet that it has lost the leadership. If SetLeadership has been called,
 	// Renew confirms the leadership, and one confirmation covers all renewals for the duration that
@@ -93,10 +94,10 @@ type Lessor interface {
 	ExpiredLeasesC() <-chan []*Lease
 	// IsExpired reports whether the lease has expired but has not been revoked yet.
 	IsExpired(id ID) bool
-	// ConfirmExpired is like IsExpired, but confirms the leadership first. The server calls it
-	// just before proposing a revocation. If the process was paused after the offer, the lease may
-	// have been renewed since, either by another leader or by this member after being reelected
-	// (regression L1). It returns an error if the leadership cannot be confirmed.
+	// ConfirmExpired is like IsExpired, but confirms the leadership first, and returns an error if
+	// that fails. The server calls ConfirmExpired just before proposing a revocation. If the process
+	// was paused after the lease was offered for revocation, the lease may have been renewed since,
+	// either by another leader or by this member after being reelected (regression L1).
 	ConfirmExpired(ctx context.Context, id ID) (bool, error)
 
 	// Expired returns up to 500 expired leases that the caller should now propose to revoke. It
@@ -106,9 +107,9 @@ type Lessor interface {
 	// are due.
 	DueCheckpoints() *pb.LeaseCheckpointRequest
 
-	// SetLeadership tells the lessor how to confirm that its member is still the leader. Until it is
-	// called, the lessor skips that check. A confirmation must take less time than the extension
-	// passed to Promote.
+	// SetLeadership tells the lessor how to confirm that its member is still the leader. Until
+	// SetLeadership is called, the lessor skips that check. A confirmation must take less time than the
+	// extension passed to Promote.
 	SetLeadership(ls Leadership)
 
 	// SetRangeDeleter tells Revoke how to delete keys. It must be called before any keys are attached.
@@ -132,7 +133,7 @@ type Config struct {
 	CheckpointPersist bool
 
 	// OnWrite, if set, is called with tx still locked, after Grant or Checkpoint has written a lease's
-	// record. The server uses it to commit the index of the applied Raft entry together with the
+	// record. The server uses OnWrite to commit the index of the applied Raft entry together with the
 	// record. (Even without that, applying such an entry twice would be harmless. See regression L6.)
 	OnWrite func(tx backend.BatchTx)
 
@@ -192,7 +193,7 @@ type lessor struct {
 }
 
 // NewLessor loads the leases in b, and returns a lessor that is not the primary. The lessor uses b
-// until Stop or Recover is called, but does not close it. If lg is nil, slog.Default() is used.
+// until Stop or Recover is called, but does not close b. If lg is nil, slog.Default() is used.
 func NewLessor(lg *slog.Logger, b backend.Backend, cfg Config) (Lessor, error) {
 	if lg == nil {
 		lg = slog.Default()
@@ -338,7 +339,7 @@ func (s *lessor) beginDelete() TxnDelete {
 }
 
 // recordTxn is the [TxnDelete] for a lessor that has no key-value store. There are no keys to delete,
-// so it only holds the backend's lock while the lease's own record is deleted.
+// so the transaction only holds the backend's lock while the lease's own record is deleted.
 type recordTxn struct {
 	tx   backend.BatchTx
 	done bool
@@ -363,7 +364,7 @@ func (s *lessor) keysOf(id ID) ([]string, error) {
 	return s.core.keys(id)
 }
 
-// forget removes the lease from memory, and wakes any Renew calls that are waiting for it to be revoked.
+// forget removes a lease from memory, and wakes any Renew calls that are waiting for the revocation.
 func (s *lessor) forget(id ID) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

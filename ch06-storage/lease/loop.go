@@ -14,23 +14,24 @@ const (
 	// offersPerTick is how many expired leases are handed to the server per tick, so that the total
 	// per second is revokeRate.
 	offersPerTick = int(revokeRate * tickInterval / time.Second)
-	// checkpointsPerRequest is the most checkpoints that go into one Raft entry, to limit its size.
+	// checkpointsPerRequest is the most checkpoints that go into one Raft entry, which limits the
+	// entry's size.
 	checkpointsPerRequest = 1000
 )
 
 func (s *lessor) ExpiredLeasesC() <-chan []*Lease { return s.expiredC }
 
-// An offer is a list of expired leases for the server to revoke. It is valid only while this member
-// remains the leader. The context in its term field is canceled when the leadership ends.
+// An offer is a list of expired leases for the server to revoke. The offer is valid only while this
+// member remains the leader. The context in the term field is canceled when the leadership ends.
 type offer struct {
 	leases []*Lease
 	term   context.Context
 }
 
 // runLoop is the lessor's background goroutine. It periodically sends checkpoints, and offers expired
-// leases to the server for revocation. It makes a new offer only after the server has received the
-// previous one, and withdraws a pending offer if this member stops being the leader. The server may
-// receive an offer just before that happens, which is why the server must call ConfirmExpired.
+// leases to the server for revocation. The loop makes a new offer only after the server has received
+// the previous one, and withdraws a pending offer if this member stops being the leader. The server may
+// receive an offer just before the leadership ends, which is why the server must call ConfirmExpired.
 func (s *lessor) runLoop() {
 	defer close(s.done)
 	ticker := time.NewTicker(tickInterval)

@@ -67,8 +67,8 @@ func (s *lessor) waitFor(id ID) <-chan struct{} {
 }
 
 // clearCheckpointAndRenew clears the lease's checkpoint on all members, and then renews the lease. A
-// checkpoint records the time left before the renewal. If it were not cleared, the next leader would
-// trust it and expire the lease sooner than promised.
+// checkpoint records the time left before the renewal. If the checkpoint were not cleared, the next
+// leader would trust it and expire the lease sooner than promised.
 func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-chan struct{}, error) {
 	s.checkpointing.RLock()
 	defer s.checkpointing.RUnlock()
@@ -104,9 +104,9 @@ func (s *lessor) Demote() {
 	s.core.demote()
 }
 
-// changeTerm is called when the lessor's role changes. It cancels any work that the lessor started
-// as the leader, and wakes up waiting calls to Renew. Those calls then fail if this member has lost
-// the leadership, and may succeed if it has just gained it. The caller must hold mu.
+// changeTerm is called when the lessor's role changes. The method cancels any work that the lessor
+// started as the leader, and wakes up waiting calls to Renew. Those calls then fail if this member has
+// lost the leadership, and may succeed if it has just become the leader. The caller must hold mu.
 func (s *lessor) changeTerm() {
 	s.endTerm()
 	// Make the next renewal confirm the leadership, which also waits for other leaders' entries to be applied.
@@ -131,9 +131,9 @@ type Leadership interface {
 var errUnconfirmed = errors.New("leadership must be confirmed first")
 
 // A renewal promises that the lease will live for another TTL, even if the leader changes. Suppose
-// that another leader is elected just after we begin to confirm our leadership. It never hears of the
-// renewals that we accept afterward, but it gives every lease its full TTL plus an extension (the
-// extend argument of Promote). A renewal is therefore safe if the time since the start of the last
+// that another leader is elected just after we begin to confirm our leadership. That leader never hears
+// of the renewals that we accept afterward, but it gives every lease the full TTL plus an extension
+// (the extend argument of Promote). A renewal is therefore safe if the time since the start of the last
 // confirmation is less than that extension. So one confirmation per election timeout covers all
 // renewals (regressions L1 and L2).
 //
@@ -154,7 +154,7 @@ func (s *lessor) SetLeadership(ls Leadership) {
 }
 
 // mayRenew reports whether a renewal can proceed without confirming the leadership again. The caller
-// must hold mu, and must renew before releasing it, because the process could be paused at any moment.
+// must hold mu, and must renew before releasing mu, because the process could be paused at any moment.
 func (s *lessor) mayRenew(now time.Time) bool {
 	return s.leadership == nil || !s.core.primary || now.Before(s.confirmedUntil)
 }

@@ -216,8 +216,8 @@ func (s *Store) remove(found []unneeded, compactRev int64, last bool) {
 	}
 }
 
-// yieldLock briefly releases the batch lock so that a waiting writer can take it. It returns how long
-// it took to get the lock back.
+// yieldLock briefly releases the batch lock so that a waiting writer can take the lock. The result is
+// the time that was spent getting the lock back.
 func yieldLock(tx backend.BatchTx) time.Duration {
 	start := time.Now()
 	tx.Unlock()

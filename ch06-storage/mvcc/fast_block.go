@@ -11,12 +11,12 @@ const (
 	// maxBlockKeys is the maximum number of keys in a block.
 	maxBlockKeys = 128
 
-	// maxBlockBytes limits the total size of a block's keys, although a single key may exceed it.
+	// maxBlockBytes limits the total size of a block's keys, although a single key may be larger.
 	maxBlockBytes = 16 << 10
 )
 
-// A block is a part of the in-memory key index. It holds a run of adjacent keys with their histories,
-// and a summary that allows the keys to be counted without looking at each one.
+// A block is a part of the in-memory key index. Each block holds a run of adjacent keys with their
+// histories, and a summary that allows the keys to be counted without looking at each one.
 //
 // For example, here is a block of three keys, the second of which has been deleted:
 //

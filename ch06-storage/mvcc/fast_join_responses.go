@@ -12,8 +12,8 @@ const (
 )
 
 // An outboxSlot is the position of a watcher's latest response in its stream's outbox. If that
-// response is still waiting at the next commit, the new events are appended to it. A thousand watchers
-// that fall ten commits behind thus need a thousand responses instead of ten thousand.
+// response is still waiting at the next commit, the commit's events are appended to the response. A
+// thousand watchers that fall ten commits behind thus need a thousand responses instead of ten thousand.
 type outboxSlot struct {
 	round uint64 // the slot is valid only while this equals outbox.round
 	at    int    // index into outbox.waiting

@@ -68,13 +68,14 @@ func newArena(size int) []byte {
 }
 
 // Recycle makes the Framed buffer of a [RangeResult] available for reuse by later calls to Range, which
-// will overwrite it. No part of the result may be used afterward. Calling Recycle is optional.
+// will overwrite the buffer. No part of the RangeResult may be used afterward. Calling Recycle is
+// optional.
 func Recycle(framed []byte) {
 	arenas.Put(&framed)
 }
 
-// lookUp calls record to fetch the record for each of revs, and returns the results in the order of
-// revs. It makes the calls in revision order, because that is how the backend stores the records.
+// lookUp calls the record function once for each of revs, and returns the results in the order of
+// revs. The calls are made in revision order, because that is how the backend stores the records.
 func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue {
 	kvs := make([]mvccpb.RawKeyValue, len(revs))
 	if slices.IsSortedFunc(revs, Revision.Compare) {

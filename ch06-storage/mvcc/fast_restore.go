@@ -76,7 +76,7 @@ type restoredChange struct {
 }
 
 // restore adds changes to the index, copying their keys. The changes must be sorted by key and then
-// by revision. All changes that belong to the same block are merged into it in a single pass.
+// by revision. All changes that belong to the same block are merged into that block in a single pass.
 func (x *treeIndex) restore(changes []restoredChange) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

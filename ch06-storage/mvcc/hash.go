@@ -35,7 +35,7 @@ func (s *Store) HashByRev(rev int64) (sum uint32, currentRev, compactRev int64, 
 
 // BeginHash splits HashByRev into two steps. It captures the store's state now, and returns a
 // function that does the slow work of hashing that state. The caller must call the function exactly
-// once. Until it does, compactions that start after BeginHash cannot remove any records.
+// once. Until that call, compactions that start after BeginHash cannot remove any records.
 func (s *Store) BeginHash(rev int64) (finish func() (sum uint32, currentRev, compactRev int64, err error)) {
 	txn := s.newReadTxn()
 	txn.begin()

@@ -6,9 +6,9 @@ import (
 	"sort"
 )
 
-// A generation is one lifetime of a key, from its creation to its deletion. It is called open while
-// the key still exists. The index keeps this struct only for the open generation, whose create
-// revision and version are needed to write the key's next record.
+// A generation is one lifetime of a key, from the key's creation to its deletion. A generation is
+// called open while the key still exists. The index keeps this struct only for the open generation,
+// whose create revision and version are needed to write the key's next record.
 type generation struct {
 	created int64 // main revision of the put that created the key
 	ver     int64 // number of puts since then, including that one
@@ -211,8 +211,8 @@ func (ki *keyIndex) forget(rev Revision) {
 }
 
 // dropOlder removes p.older[i]. That is almost always the first element, in which case dropOlder just
-// reslices, to avoid moving what may be millions of revisions. To release the unused memory, it
-// reallocates the slice whenever its length falls to a power of two.
+// reslices, to avoid moving what may be millions of revisions. To release the unused memory, the slice
+// is reallocated whenever its length falls to a power of two.
 func (p *keyPast) dropOlder(i int) {
 	if i > 0 {
 		p.older = slices.Delete(p.older, i, i+1)

@@ -25,7 +25,8 @@ type RangeOptions struct {
 	KeysOnly bool  // omit the values
 
 	// FrameTag, if nonzero, asks for the result to include the records as ready-made protobuf, in
-	// RangeResult.Framed. It is the tag of the repeated field in which the caller will send them.
+	// RangeResult.Framed. The value is the tag of the repeated field in which the caller will send the
+	// records.
 	FrameTag byte
 }
 
@@ -75,8 +76,8 @@ type TxnRead interface {
 }
 
 // A TxnWrite is a write transaction. Only one can be open at a time, and it holds the backend's batch
-// lock until it ends. It reads its own writes, but they are neither visible to other readers nor
-// committed to disk before End.
+// lock until it ends. The transaction reads its own writes, but those writes are neither visible to
+// other readers nor committed to disk before End.
 type TxnWrite interface {
 	TxnRead
 
@@ -95,7 +96,7 @@ type TxnWrite interface {
 	// the index atomically with the changes, and does so even if there are no changes.
 	SetConsistentIndex(index uint64)
 
-	// Abort undoes all changes and ends the transaction. It does nothing after End. Defer it right
+	// Abort undoes all changes and ends the transaction. It does nothing after End. Defer Abort right
 	// after calling Write, so that a panic cannot leave a transaction half done.
 	Abort()
 }

@@ -75,7 +75,7 @@ func (o *outbox) count() {
 	o.counted = o.events
 }
 
-// add adds a response to the outbox, or returns false if it does not fit. The caller must have locked
+// add adds r to the outbox, or returns false if r does not fit. The caller must have locked
 // the outbox with [outbox.hold]. If r has events, *last must be the position of the watcher's previous
 // response. In that case r is merged into that response if possible, and *last is kept up to date.
 func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {

@@ -7,7 +7,7 @@ import (
 )
 
 // A readers value counts the open read transactions that began between two calls to Compact, so that
-// the second compaction can wait for them to end. It is guarded by Store.mu.
+// the second compaction can wait for those transactions to end. The value is guarded by Store.mu.
 type readers struct {
 	open   int
 	sealed bool          // whether the second call has happened, so that no more transactions are added

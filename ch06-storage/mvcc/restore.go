@@ -33,9 +33,9 @@ func (s *Store) requireBuckets() error {
 // restore rebuilds the key index and the store's revisions from the backend.
 //
 // The records alone are not enough to determine the current revision, because a compaction may have
-// removed the newest record if it was a tombstone. The current revision is therefore taken to be at
-// least the compact revision. That applies even to a compaction that was scheduled but never finished,
-// since it may have removed the record before it was interrupted.
+// removed the newest record if that record was a tombstone. The current revision is therefore taken to
+// be at least the compact revision. That applies even to a compaction that was scheduled but never
+// finished, since the compaction may have removed the record before being interrupted.
 func (s *Store) restore() error {
 	if err := s.requireBuckets(); err != nil {
 		return err
@@ -73,14 +73,15 @@ const (
 	// restoreBatch is the maximum number of records that are added to the key index together.
 	restoreBatch = 128 << 10
 
-	// restoreBytes limits the total size of those records' keys, although a single key may exceed it.
+	// restoreBytes limits the total size of the keys in the records that are added to the key index
+	// together, although a single key may be larger.
 	restoreBytes = 16 << 20
 )
 
 // A restorer loads the history from disk into the key index. The records arrive in revision order,
 // but the index is in key order. Adding the records one at a time would touch a different block of the
-// index for each, and miss the processor's cache every time. Instead they are collected in batches and
-// sorted by key, so that each block is updated once per batch (see fast_restore.go).
+// index for each, and miss the processor's cache every time. Instead the records are collected in
+// batches and sorted by key, so that each block is updated once per batch (see fast_restore.go).
 type restorer struct {
 	s      *Store
 	limit  int    // maximum length of batch

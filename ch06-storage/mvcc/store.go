@@ -39,9 +39,9 @@ type Config struct {
 	// compacted records, and SyncWatchers to let watchers that are behind catch up.
 	Manual bool
 
-	// OnCommit, if not nil, is called at the end of every transaction that changed something. It
-	// runs after the changes have become visible to readers, and before the next write transaction
-	// can begin. It may read from the store, but must not write to it.
+	// OnCommit, if not nil, is called at the end of every transaction that changed something. The
+	// function runs after the changes have become visible to readers, and before the next write
+	// transaction can begin. The function may read from the store, but must not write to the store.
 	OnCommit func(rev int64, changes []Change)
 
 	// OnCompact, if not nil, is called with the backend's write transaction still locked, just after a
@@ -139,8 +139,8 @@ func (s *Store) Rev() int64 {
 }
 
 // Generations returns the revisions of key that compaction has not yet removed, oldest first. They are
-// grouped by generation, meaning one lifetime of the key from creation to deletion. It is meant for
-// demos and tools.
+// grouped by generation, meaning one lifetime of the key from creation to deletion. The method is
+// meant for demos and tools.
 func (s *Store) Generations(key []byte) [][]Revision { return s.kvindex.generations(key) }
 
 // SetConsistentIndex implements [KV]. The index reaches the disk with the next commit.

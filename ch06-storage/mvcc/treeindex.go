@@ -83,8 +83,8 @@ func (x *treeIndex) findOrAdd(key []byte) (*block, int) {
 }
 
 // addToFull splits the full block b to make room for key at position i, and returns where the key
-// ended up. It normally splits the block in half. But if the key goes at the very end, it gets a new
-// block to itself. Keys are often added in order, and halving would then leave every block half empty.
+// ended up. The block is normally split in half. But a key that goes at the very end gets a new block
+// to itself, because keys are often added in order, and halving would then leave every block half empty.
 func (x *treeIndex) addToFull(b *block, i int, key []byte) (*block, int) {
 	at := len(b.keys) / 2
 	if i == len(b.keys) {
@@ -112,8 +112,8 @@ func (x *treeIndex) historyOf(key []byte) *keyIndex {
 }
 
 // put records a put of key at rev. It returns the key's current [generation] both after and before the
-// put. The earlier one is needed to undo the put. The leased argument must be true if the record has a
-// lease, in which case the record cannot be reconstructed from the index alone.
+// put. The earlier generation is needed to undo the put. The leased argument must be true if the put's
+// record has a lease, in which case the record cannot be reconstructed from the index alone.
 func (x *treeIndex) put(key []byte, rev Revision, leased bool) (open, before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -137,7 +137,7 @@ func (x *treeIndex) tombstone(key []byte, rev Revision) (before generation) {
 	return before
 }
 
-// undo removes the newest change to key, when the transaction that made it is aborted.
+// undo removes the newest change to key, when the transaction that made the change is aborted.
 func (x *treeIndex) undo(key []byte, before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -169,8 +169,8 @@ func (x *treeIndex) forget(key []byte, rev Revision) {
 	x.removeIfEmpty(b, i)
 }
 
-// removeIfEmpty removes the i'th key from block p if its history is empty. If that leaves p empty or
-// small, the block is removed or merged with a neighbor.
+// removeIfEmpty removes the i'th key from block p if that key's history is empty. If p is then empty
+// or small, the block is removed or merged with a neighbor.
 func (x *treeIndex) removeIfEmpty(p treeItem, i int) {
 	if p.keys[i].newest.Main != 0 {
 		return

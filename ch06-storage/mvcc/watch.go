@@ -46,12 +46,12 @@ type WatchOptions struct {
 type WatchResponse struct {
 	WatchID WatchID
 
-	// Events lists the events in order. It may be shared with other watchers, so the receiver may
-	// keep it but must not modify it.
+	// Events lists the events in order. The slice may be shared with other watchers, so the receiver
+	// may keep the slice but must not modify it.
 	Events []Event
 
-	// Revision is the store's revision at the time of the response. In a progress response, it is a
-	// promise that all events up to that revision have appeared earlier in the stream (regression W1).
+	// Revision is the store's revision at the time of the response. A progress response promises that
+	// all events up to this revision have appeared earlier in the stream (regression W1).
 	Revision int64
 
 	// CompactRevision is nonzero if the watcher has been canceled because the next revision that it
@@ -68,7 +68,7 @@ type WatchStream interface {
 	// Watch adds a watcher for the keys in iv, and returns its ID. Responses for the watcher may
 	// appear on the stream even before Watch returns. Watch does not retain iv.
 	//
-	// It can fail with ErrEmptyWatcherRange, ErrWatcherDuplicateID or ErrWatchStreamClosed, or with
+	// Watch can fail with ErrEmptyWatcherRange, ErrWatcherDuplicateID or ErrWatchStreamClosed, or with
 	// ErrCompacted if StartRev is negative. A StartRev that really has been compacted is not an
 	// error, and is reported in a response instead.
 	Watch(iv interval.Interval, o WatchOptions) (WatchID, error)
@@ -96,8 +96,8 @@ type WatchStream interface {
 	RequestProgress(id WatchID)
 
 	// RequestProgressAll asks for a single progress response, with InvalidWatchID, that covers all
-	// watchers on the stream. The response is delayed until they have all caught up. It is not sent
-	// at all if a watcher starts at a future revision, because the client would then resume that
+	// watchers on the stream. The response is delayed until they have all caught up. No response is
+	// sent if a watcher starts at a future revision, because the client would then resume that
 	// watcher from the reported revision, which is too early.
 	RequestProgressAll()
 

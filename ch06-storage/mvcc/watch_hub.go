@@ -11,8 +11,9 @@ import (
 	"github.com/google/btree"
 )
 
-// A watchHub keeps track of a store's watchers, decides which responses they get, and puts those into
-// the streams' outboxes. It has no lock, goroutine or clock of its own. WatchableStore supplies them.
+// A watchHub keeps track of a store's watchers, decides which responses they get, and puts those
+// responses into the streams' outboxes. The hub has no lock, goroutine or clock of its own, and relies
+// on WatchableStore for them.
 // See [watchState] for what it means for a watcher to be synced, unsynced or a victim.
 //
 // Invariants:
@@ -90,7 +91,7 @@ func (h *watchHub) classify(w *watcher) {
 	h.addSlow(w, 1)
 }
 
-// addVictim sets w aside as a [victim] because its stream is full. It will later resume at minRev.
+// addVictim sets w aside as a [victim] because its stream is full. The watcher later resumes at minRev.
 func (h *watchHub) addVictim(w *watcher, minRev int64) {
 	h.detach(w)
 	w.moveTo(minRev)
@@ -134,8 +135,8 @@ func (h *watchHub) addSlow(w *watcher, n int) {
 	slowWatcherTotal.Add(int64(n))
 }
 
-// offer tries to add a response without events to a stream's outbox, and reports whether it fit. The
-// stream's receiver does not see the response until [watchHub.flush] is called.
+// offer tries to add a response without events to a stream's outbox, and reports whether the response
+// fit. The stream's receiver does not see the response until [watchHub.flush] is called.
 func (h *watchHub) offer(st *watchStream, r WatchResponse) bool { return h.offerEvents(st, r, nil) }
 
 // offerEvents is like [watchHub.offer], but r may have events. In that case, *last must be the
@@ -165,7 +166,7 @@ type pastReader interface {
 	previousRecord(Change) mvccpb.RawKeyValue
 }
 
-// commit sends the changes of a transaction to the watchers that are up to date. If any of them has
+// commit sends the changes of a transaction to the watchers that are up to date. If any watcher has
 // asked for previous values, commit looks those up with past.previousRecord, at most once per change.
 func (h *watchHub) commit(rev int64, changes []Change, past pastReader) {
 	if rev != h.rev+1 {
@@ -256,9 +257,10 @@ func (h *watchHub) progress(w *watcher) {
 	}
 }
 
-// progressAll answers the stream's pending RequestProgressAll, if there is one. It does nothing until
-// all of the stream's watchers have caught up. Otherwise the response could overtake events up to its
-// revision, and a client that resumed from that revision would miss them (regression W1).
+// progressAll answers the stream's pending RequestProgressAll, if there is one. The answer waits until
+// all of the stream's watchers have caught up. Otherwise the response could overtake events up to the
+// revision that it reports, and a client that resumed from that revision would miss those events
+// (regression W1).
 func (h *watchHub) progressAll(st *watchStream) {
 	if !st.progressRequested || st.slow > 0 || st.closed {
 		return
@@ -305,8 +307,8 @@ func (h *watchHub) storeReplaced(rev int64) {
 	}
 }
 
-// A syncPass is one sweep through the history, on behalf of watchers that are catching up. It runs
-// from the oldest revision that any watcher needs to the revision that the store had when the pass
+// A syncPass is one sweep through the history, on behalf of watchers that are catching up. The pass
+// runs from the oldest revision that any watcher needs to the revision that the store had when the pass
 // began. A pass never moves backward, so a steady supply of new watchers with old start revisions
 // cannot starve the other watchers.
 type syncPass struct {

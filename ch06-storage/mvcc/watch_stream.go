@@ -58,8 +58,8 @@ func (st *watchStream) Watch(iv interval.Interval, o WatchOptions) (WatchID, err
 }
 
 // withdrawProgress is called after a watcher has been added. If a response to RequestProgressAll is
-// still in the outbox, the client would wrongly assume that it covers the new watcher too. The
-// response is therefore removed, and sent again once all watchers have caught up.
+// still in the outbox, the client would wrongly assume that the response covers the new watcher too.
+// The response is therefore removed, and sent again once all watchers have caught up.
 func (st *watchStream) withdrawProgress() {
 	if !st.progressPending {
 		return

@@ -10,7 +10,7 @@ import (
 // syncLimits bounds the work in one round of the sync loop, the goroutine that reads past events for
 // watchers that are behind.
 //
-// Each round reads one chunk of history on behalf of several such watchers. It normally does so
+// Each round reads one chunk of history on behalf of several such watchers. The loop normally reads
 // without holding WatchableStore.mu, so that the writer and other watchers can continue. But a busy
 // writer could then stay ahead of the loop forever. So once the watchers have nearly caught up, the
 // loop reads a smaller chunk with the lock held.
@@ -74,8 +74,8 @@ func (s *WatchableStore) syncWatchersLoop() {
 }
 
 // SyncWatchers sends a chunk of past events to some of the watchers that are behind. It returns false
-// if no watchers are waiting to catch up. It is normally called by a background goroutine. If the
-// store was opened with Config.Manual, the store's owner must call it instead.
+// if no watchers are waiting to catch up. SyncWatchers is normally called by a background goroutine. If
+// the store was opened with Config.Manual, the store's owner must make the calls instead.
 func (s *WatchableStore) SyncWatchers() bool {
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -137,7 +137,7 @@ func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) h
 }
 
 // A matcher turns past records into events, and adds each event to the next response of every watcher
-// that wants it. It encodes each event only once, however many watchers get it.
+// that wants the event. Each event is encoded only once, however many watchers get it.
 type matcher struct {
 	group *watcherGroup
 	t     *storeTxnRead
@@ -196,9 +196,10 @@ func (t *storeTxnRead) history(from, to int64) iter.Seq2[Revision, mvccpb.RawKey
 	}
 }
 
-// previousRecord returns the record that the key had before the transaction containing rev. The
-// result is valid until t ends. As in etcd 3.4, the result is nil if the previous revision has been
-// compacted, or if the change created the key, even when the same transaction had just deleted that key.
+// previousRecord takes the change at rev and its record, and returns the record that the same key had
+// before that change's transaction. The result is valid until t ends. As in etcd 3.4, the result is nil
+// if the previous revision has been compacted, or if the change created the key, even when the same
+// transaction had just deleted that key.
 func (t *storeTxnRead) previousRecord(rev Revision, record mvccpb.RawKeyValue) mvccpb.RawKeyValue {
 	before := rev.Main - 1
 	created := !rev.Tombstone && record.CreateRevision() == rev.Main

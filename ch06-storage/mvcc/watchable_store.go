@@ -11,8 +11,8 @@ import (
 )
 
 // A WatchableStore is like a [Store], but can also be watched. It is safe for concurrent use. It
-// wraps a [watchHub], which decides what each watcher is sent. It adds a lock, and a goroutine (the
-// sync loop) that reads past events for watchers that are behind.
+// wraps a [watchHub], which decides what each watcher is sent. The WatchableStore adds a lock, and a
+// goroutine (the sync loop) that reads past events for watchers that are behind.
 //
 // Locks are acquired in this order: the Store's locks, s.reading, s.mu, and an outbox's lock. A read
 // transaction may begin while mu is held, but mu must not be acquired while a read transaction is
@@ -65,7 +65,7 @@ func NewWatchableStore(lg *slog.Logger, b backend.Backend, cfg Config) (*Watchab
 	return s, nil
 }
 
-// open opens a Store that notifies the watchers of each commit. It calls the owner's OnCommit first,
+// open opens a Store that notifies the watchers of each commit. The Store calls s.cfg.OnCommit first,
 // so that by the time a watcher sees an event, all consequences of the change have taken effect.
 func (s *WatchableStore) open(b backend.Backend) (*Store, error) {
 	cfg := s.cfg
@@ -147,7 +147,8 @@ func (s *WatchableStore) FirstRev() int64 { return s.store.Load().FirstRev() }
 // Rev returns the current revision.
 func (s *WatchableStore) Rev() int64 { return s.store.Load().Rev() }
 
-// Write begins a write transaction. Ending it sends its events to the watchers that are up to date.
+// Write begins a write transaction. When the transaction ends, its events are sent to the watchers
+// that are up to date.
 func (s *WatchableStore) Write() TxnWrite { return s.store.Load().Write() }
 
 // Commit writes all pending changes to disk.

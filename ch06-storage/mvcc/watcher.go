@@ -84,7 +84,8 @@ func (w *watcher) moveTo(minRev int64) {
 }
 
 // An eventBatch collects the events for one response. As long as the events are adjacent in the
-// transaction's list of events, it stores only their index range, so that watchers can share that list.
+// transaction's list of events, the batch stores only their index range, so that watchers can share
+// that list.
 type eventBatch struct {
 	from, to int
 	copied   []Event // used instead of the range if the events are not adjacent

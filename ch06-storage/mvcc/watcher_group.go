@@ -2,8 +2,8 @@ package mvcc
 
 import "insideetcd/ch06-storage/interval"
 
-// A watcherSet holds the watchers of one interval. It uses a slice rather than a map, because it is
-// iterated over for every event, and the order must be deterministic.
+// A watcherSet holds the watchers of one interval. It uses a slice rather than a map, because the
+// watchers are iterated over for every event, and the order must be deterministic.
 type watcherSet struct{ list []*watcher }
 
 func (s *watcherSet) add(w *watcher) {
@@ -11,7 +11,7 @@ func (s *watcherSet) add(w *watcher) {
 	s.list = append(s.list, w)
 }
 
-// remove removes w in constant time, by moving the last watcher into its slot.
+// remove removes w in constant time, by moving the last watcher into w's slot.
 func (s *watcherSet) remove(w *watcher) {
 	last := len(s.list) - 1
 	s.list[w.slot] = s.list[last]

@@ -37,7 +37,7 @@ type pendingChange struct {
 }
 
 // Write waits for any other write transaction to end, and then begins a new one. The caller must End
-// or Abort it.
+// or Abort the new transaction.
 func (s *Store) Write() TxnWrite {
 	s.writeMu.Lock()
 	batch := s.b.BatchTx()

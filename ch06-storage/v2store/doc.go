@@ -9,7 +9,7 @@
 //
 // The server calls a write method, such as Set or Delete, once Raft has committed the operation. The
 // method locks the whole store, finds or creates the node, advances the index, and publishes an event
-// to the history and the watchers. If it fails, neither the tree nor the index changes.
+// to the history and the watchers. If the write fails, neither the tree nor the index changes.
 //
 // Nodes can expire, but the store never decides that by its own clock, because members would then
 // disagree. Instead each node's expiry time comes from a log entry, and twice a second the leader

@@ -23,8 +23,8 @@ type Event struct {
 	Action string      `json:"action"`
 	Node   *NodeExtern `json:"node,omitempty"`
 
-	// PrevNode is the node as it was before the operation, or nil if it did not exist. It never
-	// includes a directory's children.
+	// PrevNode is the node as it was before the operation, or nil if the node did not exist. PrevNode
+	// never includes a directory's children.
 	PrevNode *NodeExtern `json:"prevNode,omitempty"`
 
 	// EtcdIndex is the store's index after the operation.

@@ -57,7 +57,7 @@ func (q *eventQueue) insert(e *Event) {
 }
 
 // scan returns the first event at or after index that concerns nodePath. If the all argument is true,
-// it returns every such event. It skips events that only refresh a TTL.
+// scan returns every such event. Events that only refresh a TTL are skipped.
 //
 // Searching the history finds slightly more events than a watcher would have received as they
 // happened. The result includes events for hidden nodes, and the removal of a directory above

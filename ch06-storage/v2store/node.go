@@ -57,8 +57,8 @@ func (n *node) isDir() bool { return n.Children != nil }
 
 func (n *node) name() string { return path.Base(n.Path) }
 
-// isHidden reports whether the node is omitted from directory listings. It can still be read by its
-// path.
+// isHidden reports whether the node is omitted from directory listings. A hidden node can still be
+// read by its path.
 func (n *node) isHidden() bool { return strings.HasPrefix(n.name(), "_") }
 
 func (n *node) isPermanent() bool { return n.ExpireTime.Equal(Permanent) }

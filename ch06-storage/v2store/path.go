@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// descend follows a clean path from the root as far as it exists. It returns the last node that it
+// descend follows a clean path from the root as far as the path exists. It returns the last node
 // reached and the rest of the path, which is empty if the whole path exists.
 func (s *store) descend(nodePath string) (n *node, rest string) {
 	n = s.Root
@@ -72,8 +72,8 @@ func isBelow(nodePath, dir string) bool {
 		(dir == "/" || nodePath[len(dir)] == '/')
 }
 
-// isHidden reports whether nodePath is omitted from a listing of dir, which is the case if one of its
-// elements after dir begins with an underscore. nodePath must be dir itself or a descendant of dir.
+// isHidden reports whether nodePath is omitted from a listing of dir, which is the case if any element
+// of nodePath after dir begins with an underscore. nodePath must be dir itself or a descendant of dir.
 func isHidden(nodePath, dir string) bool {
 	return strings.Contains(path.Join("/", nodePath[len(dir):]), "/_")
 }

@@ -20,8 +20,8 @@ func expireTime(opts TTLOptionSet) time.Time {
 // DeleteExpiredKeys find the expired nodes without searching the tree.
 //
 // Nodes that expire at the same moment are ordered by path, which puts a directory before its
-// children. Without that tiebreaker, a member that had recovered from a snapshot could remove them
-// in a different order than the others, and assign them different indexes.
+// children. Without that tiebreaker, a member that had recovered from a snapshot could remove such
+// nodes in a different order than the other members, and assign different indexes to the removals.
 //
 // Invariants:
 //  1. array[i].heapIndex == i.

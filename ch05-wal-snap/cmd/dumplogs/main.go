@@ -30,7 +30,7 @@ func main() {
 }
 
 // dump prints the name of each segment, followed by its records and their offsets in bytes. If the log
-// is damaged, dump prints the records up to the damage and returns an error that says where it is.
+// is damaged, dump prints the records up to the damage and returns an error that locates the damage.
 func dump(out io.Writer, dir string) error {
 	walDir := dir
 	if !wal.Exist(walDir) {

@@ -84,9 +84,9 @@ func (d *Disk) SetCapacity(bytes int64) {
 	d.capacity = bytes
 }
 
-// SetBefore installs a function that runs before each [Call], or removes it if hook is nil. No
-// locks are held while it runs, so it may block. If it returns an error, the call fails with that
-// error.
+// SetBefore installs a hook that runs before each [Call], or removes the current hook if the argument
+// is nil. No locks are held while the hook runs, so the hook may block. If the hook returns an error,
+// the call fails with that error.
 func (d *Disk) SetBefore(hook func(Call) error) {
 	if hook == nil {
 		d.before.Store(nil)
@@ -95,7 +95,7 @@ func (d *Disk) SetBefore(hook func(Call) error) {
 	d.before.Store(&hook)
 }
 
-// newID returns an ID for a new file or directory. It depends only on the seed, the path, and the
+// newID returns an ID for a new file or directory. The ID depends only on the seed, the path, and the
 // number of times that the path has been created before.
 func (d *Disk) newID(path string) uint64 {
 	d.made[path]++

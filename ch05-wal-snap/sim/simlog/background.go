@@ -21,8 +21,9 @@ type held struct {
 	entries []sim.Entry
 }
 
-// covers reports whether the log contains the last entry of s. If it does, s must be the server's own
-// snapshot, because Raft installs a snapshot from the leader only if the log lacks that entry.
+// covers reports whether the log contains the last entry of the snapshot s. If so, s must be the
+// server's own snapshot, because Raft installs a snapshot from the leader only if the log lacks that
+// entry.
 func (h *held) covers(s sim.Snapshot) bool {
 	at := s.Index - h.base - 1 // wraps around to a huge number if s is not after base
 	return at < uint64(len(h.entries)) && h.entries[at].Term == s.Term

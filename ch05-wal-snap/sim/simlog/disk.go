@@ -12,7 +12,7 @@
 // The seed also decides when a member's background work happens between saves. That work consists of
 // saving its own snapshots, preparing the next segment, and purging old files (see background.go).
 //
-// After a crash, the server loads its log just as a real member does, and repairs it if it is torn.
+// After a crash, the server loads its log just as a real member does, and repairs a torn last record.
 // The simulator compares the result with what was saved, and then continues to check Raft's
 // invariants. At the end, it checks that the responses that the clients received are linearizable.
 package simlog
@@ -131,7 +131,7 @@ func newDisk(id, seed uint64, counts *Counts) (*Disk, error) {
 }
 
 // before runs ahead of each call to the simulated disk. It counts down to the scheduled fault, and
-// then triggers it.
+// then triggers the fault.
 func (d *Disk) before(c simdisk.Call) error {
 	d.numbers.Calls = crc64.Update(d.numbers.Calls, calls, []byte(c.String()))
 	moment := slices.Index(moments[:], c.Op)
@@ -219,7 +219,7 @@ func (d *Disk) Crash(writing []sim.Save, whole bool) (sim.Stored, error) {
 	return d.restart(kill)
 }
 
-// restart stops the server and starts it again. Sometimes it crashes the server again during startup.
+// restart stops the server and starts it again. Sometimes another crash is injected during startup.
 func (d *Disk) restart(kill bool) (sim.Stored, error) {
 	d.end(kill)
 	if d.random.IntN(6) == 0 {

@@ -31,7 +31,7 @@ type Watch struct {
 	RangeEnd []byte // empty for just Key, or a zero byte for all keys from Key on
 
 	// StartRev is the first revision whose events the watch should get. If the client gave no start
-	// revision, it is one more than the revision in the response that confirmed the watch.
+	// revision, StartRev is one more than the revision in the response that confirmed the watch.
 	StartRev int64
 
 	PrevKV   bool
@@ -44,8 +44,8 @@ type Watch struct {
 	Through int64
 }
 
-// A Response is one message on a stream, after any fragments have been joined. If it has neither
-// events nor a compact revision, it is a progress response.
+// A Response is one message on a stream, after any fragments have been joined. A Response that has
+// neither events nor a compact revision is a progress response.
 type Response struct {
 	WatchID         int64
 	Revision        int64
@@ -186,7 +186,7 @@ func (c *checker) event(e *mvccpb.Event) {
 	}
 }
 
-// find returns the position of e in the history, and whether it is being sent for the first time.
+// find returns the position of e in the history, and whether e is being sent for the first time.
 // If a transaction changed the same key in the same way several times, those events are matched in
 // order.
 func (c *checker) find(e *mvccpb.Event) (position int, isNew, found bool) {

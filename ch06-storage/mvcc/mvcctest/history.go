@@ -23,8 +23,8 @@ type History struct {
 func NewHistory() *History { return &History{live: map[string]*mvccpb.KeyValue{}} }
 
 // Add appends the events of one transaction. They must all have the same mod revision, which must be
-// greater than that of all earlier events. Add ignores their PrevKv fields, and works out the previous
-// values itself.
+// greater than that of all earlier events. Add ignores the PrevKv fields of its arguments, and works
+// out the previous values itself.
 func (h *History) Add(events ...*mvccpb.Event) error {
 	if len(events) == 0 {
 		return nil
