@@ -301,7 +301,7 @@ var ErrStreamLength = errors.New("snap: the length of the database differs from 
 
 // A Database is a consistent view of a database that can write itself out, such as a snapshot of the
 // backend in chapter 6. The view should be closed promptly after its last byte has been written. As
-// long as the view is open, the database file keeps growing, because its pages cannot be reused.
+// long as the view is open, the database file cannot reuse the view's pages, and keeps growing.
 type Database interface {
 	io.WriterTo
 	Size() int64 // number of bytes that WriteTo will write
