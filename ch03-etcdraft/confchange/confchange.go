@@ -136,8 +136,8 @@ func (c Changer) draft() *draft {
 }
 
 // apply makes the given changes to the draft, without touching the outgoing voters of a joint
-// configuration. It skips changes whose NodeID is 0, which is how the application marks a change that
-// it has rejected.
+// configuration. A change whose NodeID is 0 is skipped, because that is how the application marks a
+// change that it has rejected.
 func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 	had := len(d.config.Voters[0])
 	for _, cc := range ccs {
@@ -227,8 +227,8 @@ func (d *draft) finish() (tracker.Config, tracker.ProgressMap, error) {
 	return d.config, d.progress, nil
 }
 
-// Restore builds the configuration described by cs, which usually comes from a snapshot. It ignores the
-// members in c.Tracker, and uses only the tracker's limits on in-flight messages.
+// Restore builds the configuration described by cs, which usually comes from a snapshot. Restore ignores
+// the members in c.Tracker, and uses only the tracker's limits on in-flight messages.
 func Restore(c Changer, cs pb.ConfState) (tracker.Config, tracker.ProgressMap, error) {
 	c.Tracker = tracker.MakeProgressTracker(c.Tracker.MaxInflight, c.Tracker.MaxInflightBytes)
 	if len(cs.VotersOutgoing) > 0 && len(cs.Voters) == 0 {

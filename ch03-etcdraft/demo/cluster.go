@@ -61,8 +61,8 @@ func (c *cluster) elect() *raftexample.Server {
 	return first
 }
 
-// catchUp waits until the first member has applied as many entries as the second. A correct read does not
-// need this wait, but it keeps the scene's output repeatable when a bug has been planted in the read path.
+// catchUp waits until member id has applied as many entries as the other member. A correct read does not
+// need this wait, but waiting keeps a scene's output repeatable when a bug has been planted in the read path.
 func (c *cluster) catchUp(id, other uint64) {
 	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)

@@ -68,7 +68,8 @@ func playHTTP(s lang.Story) error {
 }
 
 // serve passes r to the HTTP handler of member id, and returns the response. Requests never time out on their
-// own, because the members' clocks never tick. Instead, serve cancels r if the network loses its raft message.
+// own, because the members' clocks never tick. Instead, serve cancels r if the network loses the raft message
+// that was sent on behalf of r.
 func (c *cluster) serve(id uint64, r *http.Request) *httptest.ResponseRecorder {
 	ctx, giveUp := context.WithCancel(background)
 	var watcher sync.WaitGroup

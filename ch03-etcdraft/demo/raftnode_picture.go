@@ -111,8 +111,8 @@ func (r *requests) begin(s lang.Story) {
 	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))
 }
 
-// rows returns a diagram row with the applied indexes of member 1 and of the member that responded last. It
-// leaves out the other members, because their progress depends on the scheduler and would differ between runs.
+// rows returns a diagram row with the applied indexes of member 1 and of the member that responded last. The
+// other members are left out, because their progress depends on the scheduler and would differ between runs.
 func (r *requests) rows() []sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
@@ -202,8 +202,8 @@ func drawClaim(d *sequence.Diagram, client string, refused bool) {
 	d.Draw(client, c, sentence)
 }
 
-// drawRecovery draws a member loading its log after a restart. If the member has lost the learner's address,
-// the call is marked as wrong.
+// drawRecovery draws a member loading its log after a restart. The call is marked as wrong if hasAddress is
+// false, which means that the member has lost the address of the learner that the scene added earlier.
 func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
 	found := fmt.Sprintf("snapshot %d, entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
 	c := sequence.Call{From: raftNode, To: theDisk, Ask: "restart: Load", Reply: found, Wrong: !hasAddress}

@@ -51,8 +51,8 @@ func leaderSends(s lang.Story) {
 }
 
 // askForVote starts a node from disk, and passes it a vote request from candidate. If powerFails is set, the node
-// stops before it saves the resulting Ready. If the node sends its vote, askForVote appends candidate to votes.
-// It returns the updated slice.
+// stops before it saves the resulting Ready. askForVote returns votes, with candidate appended if the node has
+// sent its vote.
 func askForVote(s lang.Story, disk *raft.MemoryStorage, candidate uint64, powerFails bool, votes []uint64) []uint64 {
 	send := func(when string, messages []pb.Message) {
 		showMessages(s, when, messages)

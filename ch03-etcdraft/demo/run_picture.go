@@ -107,8 +107,8 @@ func (g goroutines) finish(name string, rd raft.Ready, sentence lang.Text) {
 	g.Thick = nil
 }
 
-// votesTaken draws the application receiving a candidate's Ready. If the Ready contains no vote requests, it is
-// marked as wrong.
+// votesTaken draws the application receiving a candidate's Ready. If the Ready contains no vote requests, the
+// arrow in the diagram is marked as wrong.
 func (g goroutines) votesTaken(rd raft.Ready) {
 	c := sequence.Call{
 		From:  loop,

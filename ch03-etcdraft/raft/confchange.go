@@ -117,8 +117,8 @@ func (r *raft) adjustToMembers() {
 	r.answerConfirmedReads()
 }
 
-// leaveJointIfDue makes the leader append the entry that ends a joint configuration. It does so only
-// if the configuration has AutoLeave set and the leader has applied the change that created it.
+// leaveJointIfDue makes the leader append the entry that ends a joint configuration. The entry is
+// appended only if AutoLeave is set and the leader has applied the change that created the configuration.
 func (r *raft) leaveJointIfDue() {
 	if r.state != StateLeader || !r.prs.AutoLeave || r.pendingConfIndex > r.raftLog.applied {
 		return

@@ -75,8 +75,8 @@ type Config struct {
 	MaxInflightBytes uint64
 
 	// MaxBatchDelay limits how long a busy leader collects new proposals while its followers are
-	// still storing the previous batch. If zero, the leader never waits. It applies to Node but not
-	// to RawNode, and does not exist in etcd.
+	// still storing the previous batch. If zero, the leader never waits. This setting applies to Node
+	// but not to RawNode, and does not exist in etcd.
 	MaxBatchDelay time.Duration
 
 	// CheckQuorum makes a leader step down if it has not heard from a quorum for ElectionTick ticks.
@@ -99,12 +99,12 @@ type Config struct {
 	// leader.
 	DisableProposalForwarding bool
 
-	// DisableConfChangeValidation turns off raft's checks of proposed configuration changes. It is
-	// meant for applications that do their own checks.
+	// DisableConfChangeValidation turns off raft's checks of proposed configuration changes. This
+	// setting is meant for applications that do their own checks.
 	DisableConfChangeValidation bool
 
 	// StepDownOnRemoval makes a leader step down as soon as it has applied its own removal or its
-	// demotion to learner. Without this setting, it remains the leader until another node is elected.
+	// demotion to learner. Without this setting, the node keeps leading until another node is elected.
 	StepDownOnRemoval bool
 
 	// OnContradiction is called when a Node stops because its log conflicts with its leader's (see

@@ -37,8 +37,8 @@ func (r *raft) maySendEarly(m pb.Message) bool {
 }
 
 // diskLags reports whether the leader's own disk still lacks entries that were already committed at
-// the previous quorum check. It also records the current commit index for the next comparison, so it
-// must be called exactly once per quorum check.
+// the previous quorum check. The method also records the current commit index for the next comparison,
+// so it must be called exactly once per quorum check.
 func (r *raft) diskLags() bool {
 	lacks := r.raftLog.stableIndex() < r.written && !r.isOnlyVoter()
 	r.written = r.raftLog.committed

@@ -116,9 +116,9 @@ func (r *raft) campaign(t CampaignType) {
 // handleVote responds to a vote or pre-vote request. A node votes for at most one candidate per term,
 // and only if the candidate's log is at least as up to date as its own (Raft §5.2, §5.4.1).
 //
-// Learners vote too, because a learner may have been promoted to voter without knowing it yet. If its
-// vote were needed for a majority and it refused, no leader could be elected, and so it would never
-// find out about its promotion.
+// Learners vote too, because a learner may have been promoted to voter without knowing it yet. If that
+// learner refused to vote when its vote was needed for a majority, no leader could be elected, and so
+// the learner would never find out about its promotion.
 func (r *raft) handleVote(m pb.Message) error {
 	// The node is free to vote if it is repeating its earlier vote, if it has neither voted nor seen
 	// a leader in this term, or if this is a pre-vote for a future term.
@@ -153,8 +153,8 @@ func (r *raft) handleVote(m pb.Message) error {
 	return nil
 }
 
-// handleVoteResp counts a vote or a pre-vote. It ignores a granted pre-vote unless it is for the next
-// term, because any other is left over from an earlier campaign.
+// handleVoteResp counts a vote or a pre-vote. A granted pre-vote counts only if it is for the next
+// term, because one for any other term is left over from an earlier campaign.
 func (r *raft) handleVoteResp(m pb.Message) error {
 	if m.Type == pb.MsgPreVoteResp && !m.Reject && m.Term != r.Term+1 {
 		return nil

@@ -84,8 +84,8 @@ func (b *batch) proposeEach(m pb.Message) (err error) {
 }
 
 // proposeIfDue passes the batch to raft and returns nil, unless the batch should be held back (see
-// mustWait). In that case it returns a timer channel, and the caller must call b.propose when the
-// timer fires.
+// mustWait). In that case proposeIfDue returns a timer channel, and the caller must call b.propose when
+// the timer fires.
 func (b *batch) proposeIfDue() <-chan time.Time {
 	if len(b.proposals) == 0 || !b.mustWait() {
 		b.propose()

@@ -18,7 +18,7 @@ func (r *raft) heardFromLeader(m pb.Message) {
 }
 
 // handleAppendEntries appends the entries in m to the log, provided that the log already contains the
-// preceding entry, identified by m.Index and m.LogTerm. Otherwise it rejects the message.
+// preceding entry, identified by m.Index and m.LogTerm. Otherwise the node rejects the message.
 func (r *raft) handleAppendEntries(m pb.Message) error {
 	r.heardFromLeader(m)
 	l := r.raftLog
@@ -130,7 +130,7 @@ func (r *raft) handleSnapshot(m pb.Message) error {
 }
 
 // handleWaitingSnapshot handles the snapshot that handleSnapshot has set aside, if there is one and
-// the application has finished applying entries. It discards the snapshot if the node's term or role
+// the application has finished applying entries. The snapshot is discarded if the node's term or role
 // has changed in the meantime.
 func (r *raft) handleWaitingSnapshot() {
 	if m := r.waitingSnap; m != nil && r.raftLog.applying <= r.raftLog.applied {

@@ -64,7 +64,7 @@ func becomeFollowerThen(h stepFunc) stepFunc {
 }
 
 // Step handles one message, which may be local or come from a peer, and then checks the invariants.
-// The only error that it returns is ErrProposalDropped.
+// The only error that Step returns is ErrProposalDropped.
 func (r *raft) Step(m pb.Message) error {
 	if m.Type == pb.MsgProp && m.Term != 0 && m.From == None {
 		return r.stepInTerm(m)
@@ -175,9 +175,9 @@ func (r *raft) inLease() bool {
 // current term (Raft paper, Figure 2, rule 1 for the receiver of AppendEntries).
 //
 // A node that was cut off may come back with a higher term than the leader's, and will then ignore the
-// leader's messages. It may also be unable to force an election, because of leases or pre-votes, or
-// because it is a learner. Telling the leader the higher term makes the leader step down, so that a new
-// election can bring the node back in. (etcd responds only if CheckQuorum or PreVote is set. Without
+// leader's messages. That node may also be unable to force an election, because of leases or pre-votes,
+// or because it is a learner. Telling the leader the higher term makes the leader step down, so that a
+// new election can bring the node back in. (etcd responds only if CheckQuorum or PreVote is set. Without
 // those settings, a learner whose term was raised by a removed member never follows its leader again.)
 func (r *raft) answerLowerTerm(m pb.Message) {
 	switch m.Type {

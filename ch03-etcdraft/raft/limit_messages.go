@@ -48,8 +48,8 @@ func sentWithoutTerm(t pb.MessageType) bool {
 }
 
 // malformedEntries returns the reason why the entries of the append message m are invalid, or "" if
-// they are well formed. Their indexes must continue from m.Index, and their terms must be at least 1
-// and must never decrease (invariant I5 of the raft type).
+// they are well formed. The entries' indexes must continue from m.Index, and their terms must be at
+// least 1 and must never decrease (invariant I5 of the raft type).
 func malformedEntries(m pb.Message) string {
 	if (m.Index == 0) != (m.LogTerm == 0) {
 		return "only index 0 has term 0"

@@ -55,8 +55,8 @@ type Node interface {
 	Advance()
 
 	// ApplyConfChange makes a committed configuration change take effect. It returns the new
-	// membership, which the application should record in its next snapshot. It must be called for
-	// every change in CommittedEntries. To reject a change, set its NodeID to 0 first.
+	// membership, which the application should record in its next snapshot. ApplyConfChange must be
+	// called for every change in CommittedEntries. To reject a change, set its NodeID to 0 first.
 	ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState
 
 	// TransferLeadership asks the current leader, whose ID is lead, to transfer leadership to
@@ -74,9 +74,9 @@ type Node interface {
 	// ReportUnreachable tells the node that the last message to member id was not delivered.
 	ReportUnreachable(id uint64)
 
-	// ReportSnapshot tells the node whether a snapshot was successfully sent to member id. It must
-	// be called for every MsgSnap. Otherwise, if the snapshot is lost, the leader never sends that
-	// member entries again.
+	// ReportSnapshot tells the node whether a snapshot was successfully sent to member id. The
+	// application must call ReportSnapshot for every MsgSnap. Otherwise, if the snapshot is lost, the
+	// leader never sends that member entries again.
 	ReportSnapshot(id uint64, status SnapshotStatus)
 
 	// Stop stops the node, and waits for its goroutine to exit.
@@ -200,9 +200,9 @@ func (n *node) end() {
 // run is the node's main loop, and the only code that touches n.rn.
 //
 // Operations on a nil channel block forever, so the loop disables a case of its select statement by
-// leaving the channel nil. It offers a Ready only after the application has called Advance for the
-// previous one, and until then it offers only early Readies. It accepts proposals only while this node
-// is a member and knows who the leader is, which is why Propose blocks at other times.
+// leaving the channel nil. The loop offers a Ready only after the application has called Advance for
+// the previous one, and until then offers only early Readies. Proposals are accepted only while this
+// node is a member and knows who the leader is, which is why Propose blocks at other times.
 func (n *node) run() {
 	defer n.end()
 	var (
@@ -337,8 +337,8 @@ func (n *node) ProposeInTerm(ctx context.Context, term uint64, data []byte) erro
 	}
 }
 
-// release returns p to the pool. It may be called only if p's result has been read, or if p was never
-// sent to the node's goroutine.
+// release returns p to the pool. Call release only if p's result has been read, or if p was never sent
+// to the node's goroutine.
 func (n *node) release(p *proposal) {
 	p.entry[0], p.m = pb.Entry{}, pb.Message{}
 	n.proposals.Put(p)

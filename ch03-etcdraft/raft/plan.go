@@ -44,9 +44,9 @@ type Plan struct {
 	SendAfterSave  []pb.Message
 
 	// ConfChange is the index of the last configuration change in CommittedEntries, or 0 if there is
-	// none. The application must call ApplyConfChange for that change before calling Advance, but it
-	// may send the messages first. That is safe because the node cannot campaign until Advance, and so
-	// never counts votes among the wrong members (invariant I7 of the raft type).
+	// none. The application must call ApplyConfChange for that change before calling Advance, but may
+	// send the Ready's messages first. That is safe because the node cannot campaign until Advance, and
+	// so never counts votes among the wrong members (invariant I7 of the raft type).
 	ConfChange uint64
 }
 

@@ -19,8 +19,8 @@ const scanBytes = 1 << 20
 //	  ├──────── Storage ────────┬─ unstable ┤
 //	                            offset
 //
-// An entry can be both committed and unstable. For example, a single voter commits an entry as soon
-// as it appends it, and relies on the application to save a Ready before applying it.
+// An entry can be both committed and unstable. For example, a single voter commits each entry right
+// after appending it, and relies on the application to save the entry before applying it.
 //
 // Invariants:
 //
@@ -192,8 +192,8 @@ func (l *raftLog) lastTerm() uint64 {
 	return t
 }
 
-// term returns the term of entry i, or 0 if i is outside the log. It also works for the last compacted
-// entry, at index firstIndex-1. The only possible errors are ErrCompacted and ErrUnavailable.
+// term returns the term of entry i, or 0 if i is outside the log. The term of the last compacted entry,
+// at index firstIndex-1, is also available. The only possible errors are ErrCompacted and ErrUnavailable.
 func (l *raftLog) term(i uint64) (uint64, error) {
 	if i+1 < l.firstIndex() || i > l.lastIndex() {
 		return 0, nil

@@ -148,7 +148,7 @@ func (rn *RawNode) proposeEntry(e pb.Entry) error {
 }
 
 // confChangeEntry encodes cc as a log entry. A ConfChange is not converted to a ConfChangeV2, so that
-// etcd 3.3 can still read it.
+// etcd 3.3 can still read the entry.
 func confChangeEntry(cc pb.ConfChangeI) (e pb.Entry, err error) {
 	e.Type, e.Data, err = pb.MarshalConfChange(cc)
 	if err != nil {

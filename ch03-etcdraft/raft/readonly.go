@@ -102,7 +102,7 @@ func (ro *readOnly) addRequest(m pb.Message, index uint64) bool {
 }
 
 // nextRound begins a new round of heartbeats, and returns the context to put in those heartbeats. It
-// returns nil if no round is needed, because no reads are waiting and leases are not in use. The new
+// returns nil if no reads are waiting and leases are not in use, because then no round is needed. A new
 // round also covers the reads that are waiting for earlier rounds, whose heartbeats may have been lost.
 func (ro *readOnly) nextRound() []byte {
 	if len(ro.readIndexQueue) == 0 && ro.leaseTicks == 0 {
@@ -123,7 +123,7 @@ func (ro *readOnly) waiting() bool {
 }
 
 // advance records that a quorum has acknowledged the given round of heartbeats, and extends the lease
-// if leases are in use. It removes the reads that are now confirmed from the queue, and returns them.
+// if leases are in use. The reads that are now confirmed are removed from the queue and returned.
 func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 	if newRounds := int(confirmed) - int(ro.confirmed); newRounds > 0 {
 		if ro.leaseTicks > 0 {
@@ -173,8 +173,8 @@ func (r *raft) releasePendingReadIndexMessages() {
 	}
 }
 
-// startRead answers a read immediately if this node is the only voter or holds a lease. Otherwise it
-// queues the read for the next round of heartbeats.
+// startRead answers a read immediately if this node is the only voter or holds a lease. Otherwise the
+// read is queued for the next round of heartbeats.
 func (r *raft) startRead(m pb.Message) {
 	if r.isOnlyVoter() || r.readOnly.holdsLease() {
 		r.answerRead(m, r.raftLog.committed)
@@ -215,7 +215,7 @@ func (r *raft) confirmReads(from uint64, context []byte) {
 }
 
 // answerConfirmedReads answers the reads whose round of heartbeats has been acknowledged by a quorum. If
-// other reads are waiting and no round is in progress, it begins the next round.
+// other reads are waiting and no round is in progress, the leader begins the next round.
 func (r *raft) answerConfirmedReads() {
 	ro := &r.readOnly
 	ro.acks[r.id] = ro.round

@@ -26,8 +26,8 @@ type Ready struct {
 	*SoftState
 
 	// HardState is the node's new term, vote and commit index, or empty if none of them has changed.
-	// It must be saved before Messages are sent. It must not reach the disk ahead of any Entries or
-	// Snapshot that its Commit covers.
+	// The HardState must be saved before Messages are sent, and must not reach the disk ahead of any
+	// Entries or Snapshot that its Commit covers.
 	pb.HardState
 
 	// ReadStates are the responses to ReadIndex calls. Each read must wait until its Index has been

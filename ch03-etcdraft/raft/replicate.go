@@ -62,8 +62,8 @@ func (r *raft) acknowledgeOwnEntries() {
 // this entry belongs to the current term. An entry from an earlier term can still be overwritten
 // even if a quorum has it, so it is only ever committed along with a newer entry (Raft §5.4.2).
 //
-// A leader that is the only voter commits an entry before it is on disk, so that a single Ready can
-// both write and apply the entry. That is safe because the application saves Entries before it applies
+// A leader that is the only voter commits an entry before the entry is on disk, so that a single Ready
+// can both write and apply it. That is safe because the application saves Entries before it applies
 // CommittedEntries, and because other members are not told of the commit yet (see durableCommit).
 func (r *raft) maybeCommit() {
 	i := r.prs.Committed()
@@ -108,8 +108,8 @@ func (r *raft) bcastAppend() {
 	})
 }
 
-// needsAppend reports whether the leader should send a member an append message. It should if the
-// member is in StateProbe, lacks entries, or has not been sent the current commit index.
+// needsAppend reports whether the leader should send a member an append message. A message is needed if
+// the member is in StateProbe, lacks entries, or has not been sent the current commit index.
 func (r *raft) needsAppend(pr *tracker.Progress) bool {
 	return pr.State == tracker.StateProbe ||
 		pr.Next <= r.raftLog.lastIndex() ||
@@ -159,8 +159,8 @@ func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 }
 
 // maybeSendSnapshot sends a snapshot in place of entries that have been compacted (Raft §7), and
-// reports whether it did so. Snapshots are large, so it does not send one to a member that has not
-// been heard from recently. The leader tries again when the member next responds to a heartbeat.
+// reports whether it did so. Snapshots are large, so none is sent to a member that has not been heard
+// from recently. The leader tries again when the member next responds to a heartbeat.
 func (r *raft) maybeSendSnapshot(to uint64, pr *tracker.Progress) bool {
 	if !pr.RecentActive {
 		return false
@@ -225,8 +225,8 @@ func (r *raft) handleRefusal(m pb.Message, pr *tracker.Progress) {
 	}
 }
 
-// handleAgreement records that a follower's log matches the leader's up to m.Index. It commits any
-// entries that have thereby reached a quorum, and sends the follower more entries.
+// handleAgreement records that a follower's log matches the leader's up to m.Index. The leader then
+// commits any entries that have thereby reached a quorum, and sends the follower more entries.
 func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 	advanced := pr.MaybeUpdate(m.Index)
 	if advanced {
@@ -266,8 +266,8 @@ func (r *raft) canReplicateAfterSnapshot(pr *tracker.Progress) bool {
 	return pr.Match >= pr.PendingSnapshot || pr.Match+1 >= r.raftLog.firstIndex()
 }
 
-// fillWindow sends append messages to a member until it is up to date or too many messages are in
-// flight. This is also how a member learns of a commit that happened while sending to it was paused.
+// fillWindow sends append messages to a member until the member is up to date or too many messages are
+// in flight. These messages also tell the member of any commit that happened while sending was paused.
 func (r *raft) fillWindow(to uint64, pr *tracker.Progress) {
 	for !pr.IsPaused() && r.needsAppend(pr) && r.sendAppend(to, pr) {
 	}
@@ -290,8 +290,8 @@ func (r *raft) bcastHeartbeat(context []byte) {
 	})
 }
 
-// handleHeartbeatResp records that the member is alive, and counts its response toward pending reads.
-// If the member is behind, it is sent another append message, in case an earlier one was lost.
+// handleHeartbeatResp records that the sender of m is alive, and counts m toward pending reads. If the
+// sender is behind, the leader sends it another append message, in case an earlier one was lost.
 func (r *raft) handleHeartbeatResp(m pb.Message) error {
 	pr := r.prs.Progress[m.From]
 	if pr == nil || m.From == r.id {
@@ -307,8 +307,8 @@ func (r *raft) handleHeartbeatResp(m pb.Message) error {
 	return nil
 }
 
-// handleUnreachable handles the transport's report that a member is unreachable. It puts the member
-// back in StateProbe, because the messages in flight to it have probably been lost.
+// handleUnreachable handles the transport's report that a member is unreachable. The leader puts the
+// member back in StateProbe, because the messages in flight to that member have probably been lost.
 func (r *raft) handleUnreachable(m pb.Message) error {
 	if pr := r.prs.Progress[m.From]; pr != nil && pr.State == tracker.StateReplicate && m.From != r.id {
 		pr.BecomeProbe()
@@ -317,8 +317,8 @@ func (r *raft) handleUnreachable(m pb.Message) error {
 }
 
 // handleSnapStatus handles the transport's report that a snapshot was sent or could not be sent.
-// Only the member itself can confirm that it has the snapshot, so the leader sends it no entries until
-// it responds to the snapshot or to a heartbeat.
+// Only the receiving member can confirm that it has the snapshot, so the leader sends no entries to
+// that member until the member responds to the snapshot or to a heartbeat.
 func (r *raft) handleSnapStatus(m pb.Message) error {
 	pr := r.prs.Progress[m.From]
 	if pr == nil || pr.State != tracker.StateSnapshot {

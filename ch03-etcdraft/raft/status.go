@@ -50,8 +50,8 @@ func (r *raft) getStatus() Status {
 	return s
 }
 
-// LogStatus describes the extent of a node's log, including the entries that are not saved yet. It is
-// used by the demos' drawings and by invariant checkers, and does not exist in etcd.
+// LogStatus describes the extent of a node's log, including the entries that are not saved yet. This
+// type is used by the demos' drawings and by invariant checkers, and does not exist in etcd.
 type LogStatus struct {
 	First, Last uint64 // the indexes of the first and last entries
 	LastTerm    uint64 // the term of entry Last

@@ -21,7 +21,7 @@ import (
 //	   Term still known          FirstIndex   LastIndex
 type Storage interface {
 	// InitialState returns the saved HardState and the membership recorded in the latest snapshot.
-	// It is called once, when the node is created.
+	// Raft calls InitialState once, when the node is created.
 	InitialState() (pb.HardState, pb.ConfState, error)
 
 	// Entries returns the entries in [lo, hi). It limits their total encoded size to maxSize bytes,
@@ -82,8 +82,8 @@ func limitSize(ents []pb.Entry, maxSize uint64) []pb.Entry {
 // That way raft never treats an entry as stable while it could still be lost.
 //
 // The first element of ents is a dummy entry, which has no data and only records the index and term
-// of the last compacted entry. After appending entries 1 to 5 and calling Compact(3), it looks like
-// this:
+// of the last compacted entry. After entries 1 to 5 have been appended and Compact(3) has been called,
+// ents looks like this:
 //
 //	ents      [ 3 ] [ 4 ] [ 5 ]
 //	           dummy  ▲     ▲
@@ -148,8 +148,8 @@ func (ms *MemoryStorage) Entries(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 }
 
 // EntriesAfter returns all entries after index i, or ErrCompacted if entry i+1 has been compacted.
-// It is meant for goroutines other than the one that writes the log. They cannot safely call
-// LastIndex and then Entries, because the log may be truncated between the two calls.
+// The method is meant for goroutines other than the one that writes the log. Those goroutines cannot
+// safely call LastIndex and then Entries, because the log may be truncated between the two calls.
 func (ms *MemoryStorage) EntriesAfter(i uint64) ([]pb.Entry, error) {
 	ms.Lock()
 	defer ms.Unlock()
@@ -289,7 +289,7 @@ func (ms *MemoryStorage) Compact(i uint64) error {
 }
 
 // Append adds entries, which must have consecutive indexes. It replaces any stored entries from the
-// first of those indexes on, because a new leader may overwrite uncommitted entries (Raft §5.3). It
+// first of those indexes on, because a new leader may overwrite uncommitted entries (Raft §5.3). Append
 // skips entries that have already been compacted, and panics if the log would have a gap.
 func (ms *MemoryStorage) Append(entries []pb.Entry) error {
 	ms.Lock()

@@ -36,7 +36,7 @@ func (r *raft) handleTransferLeader(m pb.Message) error {
 }
 
 // maybeSendTimeoutNow tells the target of a leadership transfer to campaign, provided that the target
-// has the leader's entire log. It reports whether it sent the message.
+// has the leader's entire log. The result reports whether the MsgTimeoutNow was sent.
 func (r *raft) maybeSendTimeoutNow(target uint64, pr *tracker.Progress) bool {
 	if pr.Match != r.raftLog.lastIndex() {
 		return false

@@ -38,8 +38,8 @@ type unstable struct {
 	logger   Logger
 
 	// offsetInProgress is the index of the first entry that has not been handed out for writing.
-	// It keeps the entries before it from being handed out twice, even if they stay in unstable
-	// because a later entry was replaced during the write.
+	// Tracking this index keeps earlier entries from being handed out twice, even if they stay in
+	// unstable because a later entry was replaced during the write.
 	offsetInProgress uint64
 }
 
@@ -49,8 +49,8 @@ func newUnstable(offset uint64, logger Logger) unstable {
 	return unstable{offset: offset, offsetInProgress: offset, logger: logger}
 }
 
-// maybeFirstIndex returns the first index of the log, which is the index just after u's snapshot. If u
-// holds no snapshot, it returns false, because only Storage knows where the log starts.
+// maybeFirstIndex returns the first index of the log, which is the index just after u's snapshot. It
+// returns false if u holds no snapshot, because then only Storage knows where the log starts.
 func (u *unstable) maybeFirstIndex() (uint64, bool) {
 	if u.snapshot == nil {
 		return 0, false

@@ -15,9 +15,9 @@
 //	                    │   └ reads           waiting GETs                           │    (network)
 //	                    └────────────────────────────────────────────────────────────┘
 //
-// Only that goroutine touches anything inside the box, so none of it needs a lock. Other goroutines send
-// it functions to run, and each caller waits for its result on a channel of its own. A raftNode has no
-// goroutine and no clock, so tests can drive it directly.
+// Only the goroutine in Server.run touches anything inside the box, so nothing there needs a lock. Other
+// goroutines send functions for that goroutine to run, and each caller waits for its result on a channel
+// of its own. A raftNode has no goroutine and no clock, so tests can drive it directly.
 //
 // # The life of a PUT
 //
@@ -27,7 +27,7 @@
 //  3. Raft turns the proposal into an entry, and a Ready asks for it to be saved and sent to the other
 //     members.
 //  4. The entry appears in CommittedEntries on every member, and each one stores the pair. The member
-//     that finds a caller registered under the request ID responds to it.
+//     that finds a caller registered under the request ID responds to that caller.
 //
 // # The life of a GET
 //

@@ -129,8 +129,8 @@ func (h *httpKVAPI) done(w http.ResponseWriter, err error) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// memberID parses the member ID in the request's path. If it returns false, it has already written an error
-// response.
+// memberID parses the member ID in the request's path. If the ID is invalid, memberID writes an error
+// response and returns false.
 func memberID(w http.ResponseWriter, r *http.Request) (uint64, bool) {
 	id, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
 	if err != nil || id == 0 || id > maxID {

@@ -9,8 +9,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// kvstore is the replicated state machine, which holds the key-value pairs and the membership. It changes
-// only when entries are applied, so all members that have applied the same entries have the same state.
+// kvstore is the replicated state machine, which holds the key-value pairs and the membership. A kvstore
+// changes only when entries are applied, so all members that have applied the same entries have the same
+// state.
 type kvstore struct {
 	kvStore map[string]string
 	members map[uint64]string // the address of each member
@@ -70,12 +71,12 @@ type Result struct {
 }
 
 // A snapshot is a copy of the whole kvstore as of one entry, which makes the log up to that entry
-// unnecessary. A member loads its snapshot when it starts, and raft sends it to any member that needs
-// entries that have been compacted.
+// unnecessary. A member loads its snapshot when it starts, and raft sends the leader's snapshot to any
+// member that needs entries that have been compacted.
 
-// snapshotIsDue reports whether it is time for a new snapshot. That is the case once snapCount entries have
-// been applied since the last snapshot. It is also the case if the membership has changed since then, because
-// a new member that has to catch up from a snapshot needs one that lists it as a member.
+// snapshotIsDue reports whether it is time for a new snapshot. A snapshot is due once snapCount entries have
+// been applied since the last one. A snapshot is also due if the membership has changed since the last one,
+// because a new member that has to catch up from a snapshot needs to be listed in that snapshot.
 func (n *raftNode) snapshotIsDue() bool {
 	membersChanged := n.snapshotIndex > 0 && n.confIndex > n.snapshotIndex
 	return membersChanged || n.appliedIndex-n.snapshotIndex >= n.snapCount

@@ -11,7 +11,7 @@ import (
 
 // A Log stores the state that must survive a restart of the member.
 type Log interface {
-	// Load returns what was saved before the restart. It is called once, before the other methods.
+	// Load returns what was saved before the restart. Load is called once, before the other methods.
 	Load() (Saved, error)
 	raft.Log
 }
@@ -61,9 +61,9 @@ func (s Saved) storage() (*raft.MemoryStorage, error) {
 // the snapshot, and term is the snapshot's term.
 //
 // A snapshot from the leader replaces a member's whole log, but an append-only log still contains the old
-// entries, including any beyond the snapshot's index. They can be recognized by having a lower term than
-// the snapshot, since terms never decrease along a log (Raft §5.3). Keeping them would make the log's last
-// term too low, and the member might then vote for a candidate that lacks committed entries.
+// entries, including any beyond the snapshot's index. The old entries can be recognized by having a lower
+// term than the snapshot, since terms never decrease along a log (Raft §5.3). Keeping them would make the
+// log's last term too low, and the member might then vote for a candidate that lacks committed entries.
 func withoutReplaced(term uint64, entries []pb.Entry) []pb.Entry {
 	for i, e := range entries {
 		if e.Term < term {

@@ -39,9 +39,9 @@ func (n *raftNode) applyConfChange(e pb.Entry) (request uint64, err error) {
 	return cc.ID, err
 }
 
-// checkConfChange returns an error if cc is not valid for the current membership. It is called before
-// proposing a change, to fail early, and again when applying it. Only the second check is authoritative,
-// because that is when all members have the same state and so reach the same verdict.
+// checkConfChange returns an error if cc is not valid for the current membership. A member runs this check
+// before proposing a change, to fail early, and again when applying the change. Only the second check is
+// authoritative, because that is when all members have the same state and so reach the same verdict.
 func (s *kvstore) checkConfChange(cc pb.ConfChange) error {
 	_, member := s.members[cc.NodeID]
 	switch {
@@ -83,7 +83,7 @@ func (n *raftNode) addresses() map[uint64]string {
 // proposeConfChange proposes a membership change, and calls answer once the change has taken effect or has
 // failed.
 //
-// If an earlier change is still pending, the leader replaces this one with an empty entry. That entry has no
+// If an earlier change is still pending, the leader replaces cc with an empty entry. That entry has no
 // request ID, so the caller gets ErrTimeout.
 func (n *raftNode) proposeConfChange(cc pb.ConfChange, answer func(Result, error)) {
 	if err := n.kvstore.checkConfChange(cc); err != nil {

@@ -15,10 +15,10 @@ import (
 // the next request, because the response to the first one might not include a write that was acknowledged
 // in between.
 //
-// A request or its response can be lost, and a new leader knows nothing about requests to the old one. The
-// request is then retried, and the retry also covers the reads that have arrived since. It must therefore
-// have a new ID. Otherwise a late response to the first attempt would be accepted for those newer reads,
-// and they could return stale values (see regression test R1).
+// A request or its response can be lost, and a new leader knows nothing about requests to the old leader.
+// The request is then retried, and the retry also covers the reads that have arrived since. The retry must
+// therefore have a new ID. Otherwise a late response to the first attempt would be accepted for those newer
+// reads, and they could return stale values (see regression test R1).
 //
 // Invariants:
 //

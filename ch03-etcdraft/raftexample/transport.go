@@ -16,10 +16,10 @@ import (
 )
 
 // A Transport sends messages to the other members. It is allowed to lose, delay and reorder messages, because
-// raft resends whatever is needed. It must not deliver a message twice, because a forwarded proposal would
-// then become two entries.
+// raft resends whatever is needed. A Transport must not deliver a message twice, because a forwarded proposal
+// would then become two entries.
 type Transport interface {
-	// Start makes the Transport deliver incoming messages to r. It is called once, before Send, but
+	// Start makes the Transport deliver incoming messages to r. Start is called once, before Send, but
 	// possibly after SetPeers.
 	Start(r Raft)
 
@@ -170,8 +170,8 @@ func (t *HTTPTransport) deliver(p *httpPeer) {
 	}
 }
 
-// report tells raft the outcome of sending m. If err is not nil, it tells raft that the recipient is
-// unreachable. If m is a snapshot, it also tells raft whether the snapshot was sent.
+// report tells raft the outcome of sending m. If err is not nil, raft is told that the recipient is
+// unreachable. If m is a snapshot, raft is also told whether the snapshot was sent.
 func (t *HTTPTransport) report(m pb.Message, err error) {
 	if err != nil {
 		t.lg.Debug("a message was not delivered", "to", m.To, "type", m.Type, "error", err)

@@ -174,8 +174,8 @@ func ConfChangesToString(changes []ConfChangeSingle) string {
 }
 
 // MarshalConfChange returns the Type and Data of the log entry that carries c. A ConfChange is not
-// converted to a ConfChangeV2, so that older members can read it. A nil c yields an EntryConfChangeV2
-// with no data, which is a request to leave a joint configuration.
+// converted to a ConfChangeV2, so that older members can read the entry. A nil c yields an
+// EntryConfChangeV2 with no data, which is a request to leave a joint configuration.
 func MarshalConfChange(c ConfChangeI) (EntryType, []byte, error) {
 	if c == nil {
 		return EntryConfChangeV2, nil, nil

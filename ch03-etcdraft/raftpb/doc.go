@@ -8,8 +8,8 @@
 //
 // The types are plain structs with the same fields as in etcd 3.4. A log is therefore a single
 // []Entry, and raft allocates very little. The protobuf encoding is written by hand, using package
-// wire, so that a reader can see where each byte comes from. It also has to reproduce three details
-// of etcd's encoding exactly:
+// wire, so that you can see where each byte comes from. The hand-written code also has to reproduce
+// three details of etcd's encoding exactly:
 //
 //   - Scalars and non-repeated nested messages are always written, even if they are zero. An empty
 //     ConfState is encoded as 28 00, and every Message contains a snapshot field, if only the empty

@@ -61,8 +61,8 @@ func (e *Entry) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// HardState is the state that a member must save before it sends any message that depends on it (Raft
-// paper, Figure 2, "Persistent state"). Otherwise the member could vote twice in one term after a
+// HardState is the state that a member must save before sending any message that depends on that state
+// (Raft paper, Figure 2, "Persistent state"). Otherwise the member could vote twice in one term after a
 // crash. The saved Commit is allowed to lag behind the real commit index.
 type HardState struct {
 	Term   uint64 `json:"term"`

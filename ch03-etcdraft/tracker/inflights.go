@@ -47,8 +47,8 @@ func (in *Inflights) Full() bool {
 // Count returns the number of messages in flight.
 func (in *Inflights) Count() int { return in.count }
 
-// Indexes returns the index of the last entry in each message in flight, oldest first. It is used by
-// the demos' drawings.
+// Indexes returns the index of the last entry in each message in flight, oldest first. The demos'
+// drawings use this method.
 func (in *Inflights) Indexes() (all []uint64) {
 	for i := range in.count {
 		all = append(all, in.buffer[(in.start+i)%len(in.buffer)].index)
@@ -84,8 +84,8 @@ func (in *Inflights) grow() {
 	in.start, in.buffer = 0, grown
 }
 
-// FreeLE removes from the window every message whose last entry is at or before index. It is called
-// when the follower acknowledges that index.
+// FreeLE removes from the window every message whose last entry is at or before index. The leader calls
+// FreeLE when the follower acknowledges that index.
 func (in *Inflights) FreeLE(index uint64) {
 	for in.count > 0 && in.buffer[in.start].index <= index {
 		in.bytes -= in.buffer[in.start].bytes

@@ -69,12 +69,12 @@ type Progress struct {
 	IsLearner bool
 
 	// sentCommit is the commit index that the member will have once all the messages sent to it have
-	// arrived. It lets the leader skip messages that would tell the member nothing new.
+	// arrived. Knowing this index lets the leader skip messages that would tell the member nothing new.
 	sentCommit uint64
 }
 
-// ResetState switches to the given state and forgets the messages in flight. Those messages may have
-// been lost, so it also clears sentCommit, the commit index that they would have given the member.
+// ResetState switches to the given state and forgets the messages in flight. Because those messages may
+// have been lost, ResetState also clears sentCommit, the commit index that they would have given the member.
 func (pr *Progress) ResetState(state StateType) {
 	pr.State = state
 	pr.ProbeSent = false
@@ -97,7 +97,7 @@ func (pr *Progress) BecomeProbe() {
 
 // BecomeReplicate switches to StateReplicate, starting with the first entry that the member lacks.
 // Unlike ResetState, it remembers the commit index sent with the last probe or snapshot (up to
-// pr.Match), because the member's response shows that this message arrived.
+// pr.Match), because the member's response shows that the probe or snapshot arrived.
 func (pr *Progress) BecomeReplicate() {
 	commit := min(max(pr.sentCommit, pr.PendingSnapshot), pr.Match)
 	pr.ResetState(StateReplicate)

@@ -63,7 +63,7 @@ func playSnapshot(w *world) {
 }
 
 // sendSnapshot starts sending a snapshot. It declares the database to be size bytes long, regardless of how many
-// bytes the reader really holds.
+// bytes can really be read from database.
 func (m *stubMember) sendSnapshot(to ids.ID, index uint64, database io.Reader, size int64) *rafthttp.SnapshotMessage {
 	s := rafthttp.NewSnapshotMessage(addressed(m.ID, to, snapshotAt(index)), io.NopCloser(database), size)
 	f := m.w.departs(s.Message)

@@ -21,8 +21,8 @@ const (
 	removedID ids.ID = 9 // a former member of the cluster
 )
 
-// A stubMember is a member that has a real Transport and HTTP server, but no raft node or disk. It records the
-// calls that the Transport would have made to them.
+// A stubMember is a member that has a real Transport and HTTP server, but no raft node or disk. The stubMember
+// records the calls that the Transport would have made to the raft node and the disk.
 type stubMember struct {
 	*rafthttp.Transport
 	w        *world

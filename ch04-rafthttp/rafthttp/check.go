@@ -134,8 +134,8 @@ func (t *Transport) newRequest(
 	return req, nil
 }
 
-// checkRequest checks a request's method, version headers and cluster ID. The pipeline, stream and snapshot
-// handlers all call it. If it returns false, it has already written an error response.
+// checkRequest checks a request's method, version headers and cluster ID for the pipeline, stream and snapshot
+// handlers. If a check fails, checkRequest writes an error response and returns false.
 func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method string) bool {
 	if r.Method != method {
 		w.Header().Set("Allow", method)
@@ -198,8 +198,8 @@ func sender(h http.Header) (ids.ID, bool) {
 	return id, err == nil && id != 0
 }
 
-// allowMessage reports whether m may be passed to raft, as determined by checkMessage. If it returns false,
-// it has already written an error response.
+// allowMessage reports whether m may be passed to raft, as determined by checkMessage. Before returning false,
+// allowMessage writes an error response.
 func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.Message) bool {
 	err := t.checkMessage(m)
 	switch {
@@ -220,9 +220,10 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 	return false
 }
 
-// processPosted checks a message from a POST request and passes it to raft. If the check fails, it writes an
-// error response and returns false. If raft rejects the message, it responds with status 500 and the text in
-// failed, and then aborts the handler by panicking with http.ErrAbortHandler.
+// processPosted checks a message from a POST request and passes the message to raft. If the check fails,
+// processPosted writes an error response and returns false. If raft rejects the message, processPosted
+// responds with status 500 and the text in failed, and then aborts the handler by panicking with
+// http.ErrAbortHandler.
 func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.Message, failed string) bool {
 	if !t.allowMessage(w, r, &m) {
 		return false
@@ -242,8 +243,8 @@ func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.M
 type postedKey struct{}
 
 // IsPosted reports whether a message arrived in a POST to /raft, given the context that Raft.Process received
-// with it. Such a message is less trustworthy, because without TLS any program that can reach the port can
-// post one. Messages on a stream, by contrast, come from a peer URL that this member dialed itself.
+// with the message. A posted message is less trustworthy, because without TLS any program that can reach the
+// port can post one. Messages on a stream, by contrast, come from a peer URL that this member dialed itself.
 func IsPosted(ctx context.Context) bool { return ctx.Value(postedKey{}) != nil }
 
 // addRemoteFromRequest remembers the address of r's sender if that member is not known yet, because raft may

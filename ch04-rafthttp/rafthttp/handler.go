@@ -50,7 +50,7 @@ func Listener(l net.Listener) net.Listener {
 }
 
 // pipelineHandler handles POST /raft, whose body is a single message. Status 204 means only that raft
-// has received the message, not that it has acted on it.
+// has received the message, not that raft has acted on it.
 type pipelineHandler struct {
 	tr       *Transport
 	held     *atomic.Int64 // the total size so far of all the bodies that are being read

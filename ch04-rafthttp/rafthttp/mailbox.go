@@ -130,8 +130,8 @@ func (d *dropLog) dropped(m *pb.Message) {
 	}
 }
 
-// delivered is called after a message has been queued successfully. If messages were being dropped and that
-// has now stopped, it logs how many were lost. It is cheap unless messages have been dropped recently.
+// delivered is called after a message has been queued successfully. If a period of dropping messages has now
+// ended, delivered logs how many were lost. The call is cheap unless messages have been dropped recently.
 func (d *dropLog) delivered() {
 	if count, lasted, over := d.incident.Ended(); over {
 		d.lg.Info("no longer dropping messages: "+d.receiver+" has caught up",

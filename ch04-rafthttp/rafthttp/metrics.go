@@ -56,7 +56,7 @@ func histogram(name, help string, first float64, buckets int, labels ...string) 
 }
 
 // fromLabel returns the metric label for the sender of r. All senders that are not peers share one label,
-// because otherwise they could create any number of time series by making up IDs.
+// because otherwise such senders could create any number of time series by making up IDs.
 func (t *Transport) fromLabel(r *http.Request) string {
 	from, ok := sender(r.Header)
 	if ok && t.peer(from) != nil {

@@ -147,8 +147,8 @@ func (p *peer) deliver(queue *mailbox) {
 	}
 }
 
-// logResult logs a line when raft starts rejecting this peer's messages, and another when it accepts them
-// again. The err argument is the error that raft returned for a message of type typ.
+// logResult logs a line when raft starts rejecting this peer's messages, and another when raft accepts
+// them again. The err argument is the error that raft returned for a message of type typ.
 func (p *peer) logResult(typ pb.MessageType, err error) {
 	if err == nil {
 		if count, lasted, over := p.refused.Ended(); over {
@@ -253,9 +253,9 @@ func (p *peer) stop() {
 	p.status.forget()
 }
 
-// A remote is a member that raft has to respond to, even though it is not in the local configuration yet.
-// For example, a node that is catching up may hear from a leader that joined the cluster recently, before
-// it has received the entry that added that leader. A remote has only a pipeline, and no streams.
+// A remote is a member that raft has to respond to, even though that member is not in the local
+// configuration yet. For example, a node that is catching up may hear from a recently added leader before
+// receiving the entry that added that leader. A remote has only a pipeline, and no streams.
 type remote struct {
 	id       ids.ID
 	tr       *Transport

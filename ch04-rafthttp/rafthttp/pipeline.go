@@ -21,7 +21,7 @@ const (
 	connPerPipeline        = 4  // the maximum number of concurrent requests
 	pipelineBufferMessages = 64 // the maximum number of messages waiting to be sent
 
-	// postTimeout limits the duration of a request. If it expires, the peer counts as unreachable.
+	// postTimeout limits the duration of a request. If a request times out, the peer counts as unreachable.
 	postTimeout = ConnWriteTimeout + ConnReadTimeout
 )
 

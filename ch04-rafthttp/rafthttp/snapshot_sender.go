@@ -43,8 +43,8 @@ func NewSnapshotMessage(m pb.Message, db io.ReadCloser, size int64) *SnapshotMes
 // Done returns a channel that is closed when the snapshot has been sent or has failed.
 func (m *SnapshotMessage) Done() <-chan struct{} { return m.done }
 
-// Err returns the reason why sending failed, or nil if it succeeded. It must not be called until the Done
-// channel is closed.
+// Err returns the reason why sending failed, or nil if the snapshot was sent. Err must not be called until
+// the Done channel is closed.
 func (m *SnapshotMessage) Err() error { return m.err }
 
 // errNotSent means that no attempt was made to send a snapshot.
@@ -88,14 +88,15 @@ func (e *sizedReader) Read(b []byte) (int, error) {
 }
 
 const (
-	// snapshotStall is how long the receiver may go without reading before the sender gives up.
+	// snapshotStall is how long a snapshot's receiver may go without reading before the sender gives up.
 	snapshotStall = 30 * time.Second
 
-	// snapshotResponseTimeout is how long the sender waits after the last byte. It is long because the
-	// receiver has to sync the database and pass the message to raft before it responds.
+	// snapshotResponseTimeout is how long the sender of a snapshot waits for a response after the last
+	// byte. The timeout is long because the receiver has to sync the database and pass the message to
+	// raft before responding.
 	snapshotResponseTimeout = 5 * time.Minute
 
-	// snapshotBodyTimeout limits the time spent reading the body of the response.
+	// snapshotBodyTimeout limits the time spent reading the body of the response to a snapshot request.
 	snapshotBodyTimeout = 5 * time.Second
 )
 

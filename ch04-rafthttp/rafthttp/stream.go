@@ -36,11 +36,11 @@ const (
 	// ConnReadTimeout limits how long a single read may take on a connection between members.
 	ConnReadTimeout = 5 * time.Second
 
-	// ConnWriteTimeout limits how long a single write may take on such a connection.
+	// ConnWriteTimeout limits how long a single write may take on a connection between members.
 	ConnWriteTimeout = 5 * time.Second
 
 	// heartbeatInterval is the time between the keepalive messages on a stream (see linkHeartbeat). It
-	// is short enough that the receiver's read does not time out even if one of them is late.
+	// is short enough that the receiver's read does not time out even if one keepalive is late.
 	heartbeatInterval = ConnReadTimeout / 3
 
 	// These are the capacities of each peer's queues, in messages.
@@ -59,8 +59,8 @@ type outgoingConn struct {
 	interrupt func() // makes a blocked Write fail; may be nil
 }
 
-// A flusher sends buffered data. Unlike http.Flusher, it returns an error, so that the writer notices a
-// broken stream immediately.
+// A flusher sends buffered data. Unlike http.Flusher, it returns an error, so that a streamWriter notices
+// a broken stream immediately.
 type flusher interface{ Flush() error }
 
 func isMsgApp(m *pb.Message) bool { return m.Type == pb.MsgApp }

@@ -17,8 +17,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A streamReader opens one of the two streams from a peer, and reads messages from it. Whenever the
-// stream breaks, it opens a new one.
+// A streamReader opens one of the two streams from a peer, and reads messages from that stream. Whenever
+// the stream breaks, the streamReader opens a new one.
 //
 // Invariants:
 //
@@ -123,7 +123,8 @@ func (cr *streamReader) waitUntil(at time.Time) {
 	}
 }
 
-// once opens a single stream and reads from it until it breaks. It reports whether the stream was opened.
+// once opens a single stream and reads from it until the stream breaks. The result reports whether the
+// stream was opened.
 func (cr *streamReader) once() bool {
 	ctx, cancel := context.WithCancel(cr.ctx)
 	defer cancel()
@@ -172,7 +173,7 @@ func (cr *streamReader) dial(ctx context.Context) (io.ReadCloser, error) {
 	return resp.Body, nil
 }
 
-// check returns an error unless resp, the response from u, is the start of a stream. If it is not, the next
+// check returns an error unless resp, the response from u, is the start of a stream. After an error, the next
 // attempt to open the stream will use the peer's next URL.
 func (cr *streamReader) check(resp *http.Response, u url.URL) error {
 	switch resp.StatusCode {

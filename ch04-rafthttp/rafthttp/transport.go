@@ -30,8 +30,8 @@ type Raft interface {
 	IsIDRemoved(id uint64) bool
 
 	// ReportUnreachable tells raft that a message to member id was not delivered, and ReportSnapshot
-	// tells it whether a snapshot was. Both may be called from within Send or SendSnapshot, so they
-	// must not wait for the goroutine that is sending.
+	// tells raft whether a snapshot was delivered. Both methods may be called from within Send or
+	// SendSnapshot, so they must not wait for the goroutine that is sending.
 	ReportUnreachable(id uint64)
 	ReportSnapshot(id uint64, status raft.SnapshotStatus)
 }
@@ -112,7 +112,7 @@ type Transport struct {
 	ErrorC chan error
 
 	// Trace, if set, is called for each outgoing message with the name of the channel that carries
-	// it, such as ChannelPipeline. It must not block.
+	// the message, such as ChannelPipeline. The function must not block.
 	Trace func(to ids.ID, m *pb.Message, channel string)
 
 	lg         *slog.Logger
@@ -224,8 +224,8 @@ func (t *Transport) Send(messages []pb.Message) {
 	}
 }
 
-// SendSnapshot implements Transporter. If the recipient is not a peer, it closes m with an error and tells
-// raft that the snapshot has failed.
+// SendSnapshot implements Transporter. If the recipient is not a peer, SendSnapshot closes m with an error
+// and tells raft that the snapshot has failed.
 func (t *Transport) SendSnapshot(m *SnapshotMessage) {
 	if p := t.peer(ids.ID(m.To)); p != nil {
 		p.sendSnap(m)
@@ -235,7 +235,8 @@ func (t *Transport) SendSnapshot(m *SnapshotMessage) {
 	t.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 }
 
-// AddPeer implements Transporter. If the member was known only as a [remote], the new peer replaces it.
+// AddPeer implements Transporter. If the member was known only as a [remote], the new peer replaces that
+// remote.
 func (t *Transport) AddPeer(id ids.ID, urls []string) {
 	where := t.parseURLs(id, urls)
 	t.mu.Lock()

@@ -45,8 +45,8 @@ func (l *limit) begin(set func(time.Time) error) error {
 	return set(at)
 }
 
-// setUserDeadline stores the caller's deadline. It also calls set to install the deadline right away, so that
-// it applies to any read or write that is already in progress.
+// setUserDeadline stores the caller's deadline. It also calls set right away, so that the deadline applies to
+// any read or write that is already in progress.
 func (l *limit) setUserDeadline(end time.Time, set func(time.Time) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

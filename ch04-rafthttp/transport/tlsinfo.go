@@ -159,8 +159,8 @@ func load(certFile, keyFile string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// readCAs returns the certificates in a PEM file, both as a pool and as a list. If path is empty, it returns
-// a nil pool, which makes crypto/tls use the operating system's CAs.
+// readCAs returns the certificates in a PEM file, both as a pool and as a list. If path is empty, readCAs
+// returns a nil pool, which makes crypto/tls use the operating system's CAs.
 func readCAs(path string) (pool *x509.CertPool, cas []*x509.Certificate, err error) {
 	if path == "" {
 		return nil, nil, nil

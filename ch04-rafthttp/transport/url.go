@@ -50,7 +50,7 @@ func Listen(scheme, addr string) (net.Listener, error) {
 }
 
 // listenUnix listens on a Unix socket. If a killed process has left a socket file behind, listenUnix
-// replaces it. It fails if the socket is still in use, or if the path names any other kind of file.
+// replaces that file. listenUnix fails if the socket is still in use, or if path names any other kind of file.
 func listenUnix(path string) (net.Listener, error) {
 	info, err := os.Lstat(path)
 	if err == nil && info.Mode()&fs.ModeSocket != 0 {

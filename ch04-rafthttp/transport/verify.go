@@ -137,7 +137,7 @@ func covers(hosts []string, name string) bool {
 type revocationList = pkix.TBSCertificateList
 
 // checkRevoked returns an error if every chain to a trusted CA contains a revoked certificate, which may belong
-// to the peer itself or to an intermediate CA. It reads the revocation file on every call, so that changes take
+// to the peer itself or to an intermediate CA. The revocation file is read on every call, so that changes take
 // effect immediately. If the file cannot be read, every certificate is rejected.
 func checkRevoked(file string, chains [][]*x509.Certificate, trusted []*x509.Certificate) error {
 	lists, err := readCRL(file)

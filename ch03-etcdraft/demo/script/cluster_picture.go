@@ -164,7 +164,8 @@ func (p *painter) paintCluster(c *cluster, err error) {
 }
 
 // followReads updates each member's list of unanswered reads. If a read has just been answered, followReads
-// returns a caption that says so. If the answer was stale, it also returns the ID of the member that gave it.
+// returns a caption that says so. If the answer was stale, followReads also returns the ID of the member that
+// answered.
 func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text, stale uint64) {
 	if p.command[0] == "read" {
 		request := read{name: p.command[2]}
@@ -265,7 +266,8 @@ func messageCaption(events happened) lang.Text {
 	return sentence.With(name(m.From), name(m.To), m.Index, m.LogTerm, m.Type)
 }
 
-// networkCaption returns a caption for the newest message in the network. It is used when no other caption applies.
+// networkCaption returns a caption for the newest message in the network. This caption is used only when no other
+// caption applies.
 func networkCaption(network []pb.Message) lang.Text {
 	if len(network) == 0 {
 		return isQuiet

@@ -188,7 +188,7 @@ func (m *member) apply(rd raft.Ready) {
 	}
 }
 
-// compact takes a snapshot at index and, unless keepLog is set, discards the entries that it covers.
+// compact takes a snapshot at index and, unless keepLog is set, discards the entries that the snapshot covers.
 func (m *member) compact(index uint64, keepLog bool) error {
 	members := m.node.Status().Config.ConfState()
 	snap, err := m.disk.CreateSnapshot(index, &members, []byte("state"))

@@ -12,7 +12,7 @@ import (
 )
 
 // A Ruler is one frame of the drawing named "ruler", which lays out a node's log by index, like the marks on a
-// ruler. It also shows the Ready that the node's application is handling.
+// ruler. The frame also shows the Ready that the node's application is handling.
 type Ruler struct {
 	Storage  []Box             `json:"storage"` // the stored entries, starting with the dummy entry
 	Snapshot uint64            `json:"snapshot,omitempty"`
@@ -200,7 +200,7 @@ func (p *painter) paintMember(c *cluster) {
 }
 
 // paintReady draws one stage in the handling of rd, unless that stage had no work to do. The what argument names
-// the stage. It is "ready" when the application receives rd, and after that the name of the Part just completed.
+// the stage: "ready" when the application receives rd, and after that the name of the Part just completed.
 func (p *painter) paintReady(c *cluster, what string, rd raft.Ready) {
 	r, fault := p.rulerOf(c)
 	// Skip the "elect" command, and any Ready that an earlier "ready" command has already drawn.

@@ -1,5 +1,6 @@
 // Package sequence produces the frames of a sequence diagram, which the companion draws in a browser. The diagram
-// shows who calls whom, in which order, and the state after each call. The scenes of chapters 3 and 8 use it.
+// shows who calls whom, in which order, and the state after each call. The scenes of chapters 3 and 8 use this
+// package.
 package sequence
 
 import (
@@ -54,8 +55,8 @@ type Box struct {
 	Wrong bool   `json:"wrong,omitempty"`
 }
 
-// A Frame adds one call to a diagram. It holds only that call, because the browser gets the earlier calls from
-// the earlier frames.
+// A Frame adds one call to a diagram. The Frame holds only that call, because the browser gets the earlier calls
+// from the earlier frames.
 type Frame struct {
 	Call
 	Parties []Party `json:"parties,omitempty"` // set only in the first frame of a diagram

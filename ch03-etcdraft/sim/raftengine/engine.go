@@ -163,8 +163,8 @@ func (n *node) Compact(index uint64, state []byte) {
 	}
 }
 
-// A readyRecord links a sim.Ready to the raft.Ready that it was made from. It is stored in the Engine field of
-// the sim.Ready, so that it is available when the simulator calls Saved and Applied.
+// A readyRecord links a sim.Ready to the raft.Ready that it was made from. The record is stored in the Engine
+// field of the sim.Ready, so that it is available when the simulator calls Saved and Applied.
 type readyRecord struct {
 	rd           raft.Ready
 	needsAdvance bool         // whether rd is a regular Ready from raft, which needs an Advance
@@ -313,7 +313,7 @@ func (n *node) EntryAt(index uint64) (sim.Entry, bool) {
 }
 
 // DrawLimits chooses random values for the limits in c, ranging from tiny to unlimited. It also decides at
-// random whether a removed leader steps down. It is meant to be used as Engine.Tune.
+// random whether a removed leader steps down. DrawLimits is meant to be used as Engine.Tune.
 func DrawLimits(c *raft.Config, cfg sim.Config) {
 	draw := func(choices ...uint64) uint64 { return choices[cfg.Rand.IntN(len(choices))] }
 	c.MaxSizePerMsg = draw(0, 40, 200, 1<<20)

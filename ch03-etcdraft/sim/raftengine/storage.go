@@ -73,8 +73,8 @@ func (s *storage) mustHold(entries []pb.Entry) {
 	}
 }
 
-// compact stores a snapshot of the local state machine, and discards the entries that it covers. It does
-// nothing if the stored snapshot is at least as new.
+// compact stores a snapshot of the local state machine, and discards the entries that the snapshot covers.
+// Nothing happens if the storage already has a snapshot that is at least as new.
 func (s *storage) compact(snap pb.Snapshot) {
 	at := snap.Metadata
 	if stored, _ := s.Snapshot(); stored.Metadata.Index >= at.Index {
