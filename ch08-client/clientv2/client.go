@@ -13,7 +13,7 @@ import (
 )
 
 // Client is a client for one cluster. Pass it to [NewKeysAPI], [NewMembersAPI] and similar functions to
-// make requests. It is safe for concurrent use. It has no goroutines and does not need to be closed.
+// make requests. A Client is safe for concurrent use, has no goroutines, and does not need to be closed.
 type Client interface {
 	// Sync replaces the endpoints with the client URLs of all members. Do not call it if the addresses
 	// that the members advertise are unreachable from this client.
@@ -42,7 +42,7 @@ type Versions struct {
 	Cluster string `json:"etcdcluster"`
 }
 
-// New returns a client for the cluster that cfg describes. It makes no requests, unless the selection
+// New returns a client for the cluster that cfg describes. New makes no requests, unless the selection
 // mode requires it to find the leader.
 func New(cfg Config) (Client, error) {
 	cfg = cfg.withDefaults()
@@ -79,8 +79,8 @@ func newHTTPClientFactory(cfg Config) httpClientFactory {
 }
 
 // httpClusterClient chooses an endpoint for each request, and moves on to the next one if the request
-// fails and retrying is safe. A write that may have reached a member is never sent to another (see
-// mayTryNext).
+// fails and retrying is safe. A write that may have reached a member is never sent to another member
+// (see mayTryNext).
 type httpClusterClient struct {
 	clientFactory httpClientFactory
 	credentials   *credentials // nil if there is no user name
@@ -294,7 +294,8 @@ type Config struct {
 	MaxResponseBytes int64
 }
 
-// EndpointSelectionMode determines which endpoint a client prefers. The others are used if it fails.
+// EndpointSelectionMode determines which endpoint a client prefers. The other endpoints are used if the
+// preferred one fails.
 type EndpointSelectionMode int
 
 const (

@@ -18,8 +18,8 @@
 //	response with status 5xx        next endpoint   error: may have taken effect
 //	any other response              returned        returned
 //
-// A write is therefore executed at most once. If a member fails in the middle of one, the caller gets a
-// *[ClusterError] for which [MayHaveTakenEffect] is true. The caller must then read the key to find out
+// A write is therefore executed at most once. If a member fails in the middle of a write, the caller gets
+// a *[ClusterError] for which [MayHaveTakenEffect] is true. The caller must then read the key to find out
 // what happened, or use a conditional write that is safe to repeat. The client sends the next request to
 // another member.
 //

@@ -103,8 +103,8 @@ func (c *simpleHTTPClient) read(resp *http.Response) ([]byte, error) {
 	return body, err
 }
 
-// notConnected adds the endpoint's address to a connection error. A dial error already includes the
-// address, so it is returned unchanged.
+// notConnected adds the endpoint's address to a connection error. A dial error is returned unchanged,
+// because it already includes the address.
 func notConnected(req *http.Request, err error) error {
 	var dial *net.OpError
 	if errors.As(err, &dial) && dial.Op == "dial" {
@@ -127,8 +127,8 @@ func (t *connectionTrace) hooks() *httptrace.ClientTrace {
 	}
 }
 
-// newRequest builds a request, or returns nil if that fails. The path argument is appended to the
-// endpoint's own path. It must start with a slash and must not be URL-escaped.
+// newRequest builds a request, or returns nil if that fails. The path argument, which must start with a
+// slash and must not be URL-escaped, is appended to the endpoint's own path.
 func newRequest(
 	method string, endpoint url.URL, path string, query url.Values, contentType, body string,
 ) *http.Request {

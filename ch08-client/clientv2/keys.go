@@ -269,7 +269,7 @@ type Response struct {
 	// PrevNode is the key before the action. It is nil if the key did not exist, and for reads.
 	PrevNode *Node `json:"prevNode"`
 
-	// Index is the store's index, a counter of the changes to all keys. It is the value at the time of
+	// Index is the store's index, a counter of the changes to all keys. The counter is read at the time of
 	// the response or, for a watch, at the time the request arrived. To watch for the changes that follow
 	// a Get, use the Index from that Get as WatcherOptions.AfterIndex.
 	Index uint64 `json:"-"`

@@ -105,8 +105,8 @@ func (a *jsonAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return newRequest(a.method, endpoint, a.path, nil, "application/json", string(text))
 }
 
-// callJSON sends a request and, unless response is nil, decodes the JSON body of the reply into it. It
-// returns an error if the reply's HTTP status is not one of statuses.
+// callJSON sends a request and decodes the JSON body of the reply into response, unless response is nil.
+// callJSON returns an error if the reply's HTTP status is not one of statuses.
 func callJSON(ctx context.Context, client httpClient, act httpAction, response any, statuses ...int) error {
 	resp, body, err := client.Do(ctx, act)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 // mayTryNext reports whether a failed request may be sent to the next endpoint. That is safe for reads,
 // and for any request that was never sent. A write that was sent may have been executed, or may be
-// executed later, even if the member responded with a timeout. Sending it again could undo another
+// executed later, even if the member responded with a timeout. Sending the write again could undo another
 // client's write, put a job into a queue twice, or fail a comparison that succeeded the first time.
 func mayTryNext(failure error) bool {
 	var lost *UnansweredError

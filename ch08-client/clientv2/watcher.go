@@ -11,8 +11,8 @@ import (
 
 // Watcher reports the changes to a key, one at a time and in order.
 //
-// It survives failures of connections and members, because each call to Next resumes after the previous
-// event, on whichever member responds. Next may be called again after a context error or a
+// A Watcher survives failures of connections and members, because each call to Next resumes after the
+// previous event, on whichever member responds. Next may be called again after a context error or a
 // *[ClusterError], and no change is lost or repeated. This guarantee starts at
 // [WatcherOptions.AfterIndex] or, if that is not set, when the watcher first reaches a member.
 //
@@ -28,8 +28,8 @@ type Watcher interface {
 
 // WatcherOptions holds the options for [KeysAPI.Watcher].
 type WatcherOptions struct {
-	// AfterIndex makes the watcher start with the first change after this index. If it is 0, the watcher
-	// starts at the first call to Next. Use the Response.Index of a Get, rather than the node's
+	// AfterIndex makes the watcher start with the first change after this index. If AfterIndex is 0, the
+	// watcher starts at the first call to Next. Use the Response.Index of a Get, rather than the node's
 	// ModifiedIndex, which may be older than the history that the server keeps.
 	AfterIndex uint64
 

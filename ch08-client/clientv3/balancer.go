@@ -41,9 +41,9 @@ func parseEndpoint(s string) endpoint {
 	return endpoint{network: "tcp", address: s}
 }
 
-// authority returns the HTTP/2 :authority header for calls to the endpoint. It includes the port,
-// because proxies use the port for routing. With TLS, the server's certificate must be valid for the
-// host named in the authority.
+// authority returns the HTTP/2 :authority header for calls to the endpoint. The header includes the
+// port, because proxies use the port for routing. With TLS, the server's certificate must be valid for
+// the host named in the authority.
 func (e endpoint) authority() string {
 	if e.network == "unix" {
 		return "localhost" // a socket path is not a valid authority
@@ -58,7 +58,8 @@ func (e endpoint) forResolver() resolver.Address {
 }
 
 // endpointList holds a client's endpoints, and acts as the gRPC resolver that supplies them to the
-// client's connection. It is passed as a dial option instead of being registered globally with gRPC.
+// client's connection. The resolver is passed as a dial option instead of being registered globally
+// with gRPC.
 type endpointList struct {
 	// serverName is the name that every member's certificate must be valid for. If it is empty, each
 	// certificate is checked against the host of its own endpoint.
@@ -77,8 +78,8 @@ type endpointList struct {
 
 const endpointScheme = "etcd-endpoints"
 
-// target returns the name by which gRPC knows the cluster. It includes the first endpoint, to make
-// error messages more useful.
+// target returns the name by which gRPC knows the cluster. The name includes the first endpoint, to
+// make error messages more useful.
 func (l *endpointList) target() string {
 	return endpointScheme + ":///" + url.PathEscape(parseEndpoint(l.get()[0]).address)
 }
@@ -205,11 +206,11 @@ func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 	return balancer.PickResult{SubConn: chosen.conn}, nil
 }
 
-// silence detects a member that accepts requests but never responds. That happens when its process is
-// suspended, its host loses power, or it is cut off from the other members. Its connection stays open,
-// so gRPC would keep sending it a share of the calls. gRPC's keep-alive pings do not help by themselves.
-// They are sent only when a call has been waiting for 10 seconds, and a client with short timeouts
-// never waits that long.
+// silence detects a member that accepts requests but never responds. That happens when the member's
+// process is suspended, its host loses power, or it is cut off from the other members. The connection
+// stays open, so gRPC would keep sending the member a share of the calls. gRPC's keep-alive pings do not
+// help by themselves. They are sent only when a call has been waiting for 10 seconds, and a client with
+// short timeouts never waits that long.
 //
 // For example, suppose that m2 is suspended, and the client makes one call per second with a timeout
 // of 5 seconds:
@@ -230,8 +231,9 @@ type silence struct {
 	probes  chan<- *silence
 }
 
-// silentAfter is how long a member may leave a request unanswered before it is skipped. It is meant to
-// be longer than a healthy member takes to respond, but shorter than a user is willing to wait.
+// silentAfter is how long a member may leave a request unanswered before the client skips that member.
+// The time is meant to be longer than a healthy member takes to respond, but shorter than a user is
+// willing to wait.
 const silentAfter = time.Second
 
 // processStart is the instant from which silence.since is measured. It is set one second in the past so
@@ -246,7 +248,7 @@ func (s *silence) requestSent(now time.Duration) {
 	}
 }
 
-// answered records that data has arrived from the member, which shows that it is responding.
+// answered records that data has arrived from the member, which shows that the member is responding.
 func (s *silence) answered() {
 	if s != nil && s.since.Load() != 0 {
 		s.since.Store(0)

@@ -23,12 +23,13 @@ import (
 )
 
 // Client is a client for one etcd cluster. It is safe for concurrent use, and a program normally creates
-// one with [New] and keeps it until it exits. Most of its methods come from the embedded interfaces.
+// one with [New] and keeps it until the program exits. Most of the Client's methods come from the
+// embedded interfaces.
 //
 // A Client makes two guarantees:
 //
-//	C1  After Close returns, none of its goroutines is running, and every watch and keep-alive
-//	    channel is closed.
+//	C1  After Close returns, none of the Client's goroutines is running, and every watch and
+//	    keep-alive channel is closed.
 //	C2  A write takes effect at most once. It is resent only if it is known to have been rejected,
 //	    either because its auth token was out of date or because the member was a learner.
 type Client struct {
@@ -50,7 +51,7 @@ type Client struct {
 	background sync.WaitGroup
 }
 
-// New returns a client for the cluster that cfg describes. The caller must close it when done.
+// New returns a client for the cluster that cfg describes. The caller must close the client when done.
 //
 // New does not wait for a connection, so it succeeds even if the cluster is unreachable. The exception
 // is when cfg.Username is set, in which case New authenticates before it returns.
@@ -115,8 +116,8 @@ func NewFromURL(url string) (*Client, error) { return NewFromURLs([]string{url})
 func NewFromURLs(urls []string) (*Client, error) { return New(Config{Endpoints: urls}) }
 
 // connectParams returns the reconnection settings, which limit each attempt to dialTimeout. If
-// dialTimeout is zero, it uses gRPC's usual 20 seconds, because gRPC would otherwise limit the first
-// attempt to the backoff delay of a tenth of a second.
+// dialTimeout is zero, the limit is gRPC's usual 20 seconds, because gRPC would otherwise limit the
+// first attempt to the backoff delay of a tenth of a second.
 func connectParams(dialTimeout time.Duration) grpc.ConnectParams {
 	if dialTimeout == 0 {
 		dialTimeout = 20 * time.Second
@@ -183,7 +184,7 @@ func (c *Client) transportCredentials() credentials.TransportCredentials {
 }
 
 // Close cancels all calls, watches and keep-alives, waits for the client's goroutines to exit, and
-// closes the connections. If the client's context was already done, Close returns its error.
+// closes the connections. If the client's context was already done, Close returns that context's error.
 func (c *Client) Close() error {
 	before := c.ctx.Err()
 	c.cancel()

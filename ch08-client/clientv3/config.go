@@ -34,9 +34,9 @@ type Config struct {
 	// an attempt to connect may take 20 seconds, and the authentication is limited only by Context.
 	DialTimeout time.Duration `json:"dial-timeout"`
 
-	// The client pings a member after its connection has been idle for DialKeepAliveTime, and closes
-	// the connection if there is no reply within DialKeepAliveTimeout. A DialKeepAliveTime of zero
-	// disables the pings.
+	// The client pings a member after the connection to that member has been idle for DialKeepAliveTime,
+	// and closes the connection if there is no reply within DialKeepAliveTimeout. A DialKeepAliveTime of
+	// zero disables the pings.
 	DialKeepAliveTime    time.Duration `json:"dial-keep-alive-time"`
 	DialKeepAliveTimeout time.Duration `json:"dial-keep-alive-timeout"`
 
@@ -49,7 +49,7 @@ type Config struct {
 	MaxCallRecvMsgSize int
 
 	// TLS configures secure connections. If it is nil and an endpoint has the scheme https or unixs,
-	// the system's root certificates are used. It is ignored if every endpoint has the scheme http.
+	// the system's root certificates are used. TLS is ignored if every endpoint has the scheme http.
 	// Each member's certificate must be valid for TLS.ServerName if that is set, and otherwise for the
 	// host in the member's endpoint.
 	TLS *tls.Config

@@ -11,8 +11,8 @@ import (
 )
 
 // connections keeps a gRPC stream open on behalf of its owner, which is either a watchStream (for
-// watches) or a keeper (for lease renewals). When the stream breaks, it opens a new one, possibly to
-// another member. It reports these events through callbacks, and the owner decides which requests to
+// watches) or a keeper (for lease renewals). When the stream breaks, a new stream is opened, possibly to
+// another member. The owner learns of these events through callbacks, and decides which requests to
 // send again.
 //
 //	C1  At most one stream is open at a time. For each stream, the callbacks run in this order: first
@@ -38,7 +38,7 @@ type stream[Request, Response any] interface {
 	Recv() (*Response, error)
 }
 
-// errStreamEnded replaces io.EOF when a member closes a stream cleanly. It has the status code
+// errStreamEnded replaces io.EOF when a member closes a stream cleanly. The error has the status code
 // Unavailable, so that callers treat it as temporary and open a new stream.
 var errStreamEnded = status.Error(codes.Unavailable, "etcdclient: the member ended the stream")
 
@@ -101,7 +101,7 @@ func (c *connections[Request, Response]) runStream(ctx context.Context) (heard b
 }
 
 // queue is an unbounded queue that passes values to a single consumer, without ever blocking the
-// producers. When it holds watch responses, a [backlog] keeps it from growing too long.
+// producers. When the queue holds watch responses, a [backlog] keeps it from growing too long.
 type queue[T any] struct {
 	mu    sync.Mutex
 	items []T

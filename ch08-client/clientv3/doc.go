@@ -34,8 +34,8 @@
 // client does retry it if the auth token was out of date, or if the member was a learner.
 // [Config.DisableRetry] turns all of this off, for programs that need to see every failure.
 //
-// Watches and lease renewals run on long-lived gRPC streams, and many of them can share one stream. If a
-// stream breaks, the client opens another and continues where it left off.
+// Watches and lease renewals run on long-lived gRPC streams, and many watches or renewals can share one
+// stream. If a stream breaks, the client opens another and continues where it left off.
 //
 // # Reading the code
 //

@@ -25,13 +25,14 @@ func (e ErrKeepAliveHalted) Error() string {
 // Unwrap returns the reason, which is typically context.Canceled.
 func (e ErrKeepAliveHalted) Unwrap() error { return e.Reason }
 
-// maxQueuedResponses is the capacity of a KeepAlive channel. When it is full, responses are dropped.
+// maxQueuedResponses is the capacity of a KeepAlive channel. When the channel is full, responses are
+// dropped.
 const maxQueuedResponses = 16
 
 // keeper renews all of a client's leases over a single stream, using two goroutines. The run goroutine
-// owns the renewal schedule, and reacts to deadlines and to the messages in the inbox. The other one
-// keeps the stream open and puts the server's responses into the inbox (see [connections]). Both start
-// with the first call to KeepAlive, and exit when the keeper is closed.
+// owns the renewal schedule, and reacts to deadlines and to the messages in the inbox. The second
+// goroutine keeps the stream open and puts the server's responses into the inbox (see [connections]).
+// Both goroutines start with the first call to KeepAlive, and exit when the keeper is closed.
 type keeper struct {
 	client *Client
 	remote stub.LeaseClient

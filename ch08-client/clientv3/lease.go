@@ -91,8 +91,8 @@ type Lease interface {
 	// The channel is closed when ctx is done, when the lease is gone, or when no member has responded
 	// for a whole TTL.
 	//
-	// A response does not prove that the lease still exists by the time you read it. To protect a
-	// resource, use the create revision of a key attached to the lease as a fencing token.
+	// A response does not prove that the lease still exists by the time you read the response. To
+	// protect a resource, use the create revision of a key attached to the lease as a fencing token.
 	KeepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAliveResponse, error)
 
 	// KeepAliveOnce renews a lease once. It returns rpctypes.ErrLeaseNotFound if there is no such lease.

@@ -27,8 +27,8 @@ type (
 	MoveLeaderResponse pb.MoveLeaderResponse
 )
 
-// Maintenance provides the calls that operators need. A method that takes an endpoint connects to that
-// member directly. The others use any of the client's endpoints.
+// Maintenance provides the calls that operators need. A method that takes an endpoint connects directly
+// to the member at that endpoint. The other methods use any of the client's endpoints.
 type Maintenance interface {
 	// AlarmList returns the active alarms.
 	AlarmList(ctx context.Context) (*AlarmResponse, error)
@@ -135,7 +135,7 @@ func (m *maintenance) MoveLeader(ctx context.Context, transfereeID uint64) (*Mov
 }
 
 // Dial returns a separate connection to a single endpoint, using the client's settings and credentials.
-// The caller must close it.
+// The caller must close the connection.
 func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	if len(endpoint) == 0 {
 		return nil, ErrNoAvailableEndpoints

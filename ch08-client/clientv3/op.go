@@ -440,5 +440,5 @@ func WithFilterPut() OpOption { return func(op *Op) { op.filterPut = true } }
 func WithFilterDelete() OpOption { return func(op *Op) { op.filterDelete = true } }
 
 // WithFragment lets the server split a large watch response into several messages, to stay below the
-// limit on message size. The client reassembles them, so the caller still sees a single response.
+// limit on message size. The client reassembles the messages, so the caller still sees a single response.
 func WithFragment() OpOption { return func(op *Op) { op.fragment = true } }

@@ -27,7 +27,7 @@ func newToken(username, password string) *token {
 }
 
 // GetRequestMetadata implements credentials.PerRPCCredentials. It omits the token from Authenticate
-// calls, because an expired token would make the server reject the request for a new one.
+// calls, because an expired token would make the server reject the request for a new token.
 func (t *token) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	if info, ok := credentials.RequestInfoFromContext(ctx); ok && info.Method == stub.Auth_Authenticate_FullMethodName {
 		return nil, nil
@@ -63,9 +63,9 @@ func (t *token) refused(err error) bool {
 		errors.Is(mapped, rpctypes.ErrAuthOldRevision)
 }
 
-// renewToken gets a new auth token if err means that the server refused the old token. It reports
-// whether it succeeded. If so, the call that failed with err can safely be retried, because the refused
-// attempt had no effect.
+// renewToken gets a new auth token if err means that the server refused the old token. renewToken
+// reports whether it got one. If so, the call that failed with err can safely be retried, because the
+// refused attempt had no effect.
 func (c *Client) renewToken(ctx context.Context, err error) bool {
 	return c.token.refused(err) && c.getToken(ctx) == nil
 }
@@ -91,8 +91,8 @@ func (c *Client) signIn() error {
 	return c.getToken(ctx)
 }
 
-// getToken requests a new token. If authentication turns out to be off, it drops the old token, because
-// etcd before 3.4.28 would keep rejecting calls that carry one.
+// getToken requests a new token. If authentication turns out to be off, getToken drops the old token,
+// because etcd before 3.4.28 would keep rejecting calls that carry a token.
 func (c *Client) getToken(ctx context.Context) error {
 	response, err := c.Authenticate(ctx, c.token.username, c.token.password)
 	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
@@ -110,7 +110,7 @@ func (c *Client) getToken(ctx context.Context) error {
 type AuthenticateResponse pb.AuthenticateResponse
 
 // Authenticate exchanges a user name and password for a token. A client that is configured with a
-// Username calls it automatically.
+// Username calls Authenticate automatically.
 //
 // Authenticate is retried like a read, since an unused token does no harm. Without these retries,
 // restarting a member would break its clients' watches, because a restarted member has forgotten its

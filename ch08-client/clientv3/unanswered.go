@@ -71,7 +71,7 @@ type UnansweredError struct {
 	Err error
 
 	// MayHaveTakenEffect is true if the call was a write that may have reached a member. The caller
-	// should then find out whether it was applied before sending it again.
+	// should then find out whether the write was applied before sending it again.
 	MayHaveTakenEffect bool
 
 	// Endpoints describes each endpoint that was tried, in the order of the client's list.
@@ -113,7 +113,7 @@ func (c *Client) callUnary(
 }
 
 // openStream is the interceptor for all streams. If a stream cannot be opened because no member
-// responds, it returns an [UnansweredError] that describes each endpoint.
+// responds, openStream returns an [UnansweredError] that describes each endpoint.
 func (c *Client) openStream(
 	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
 	method string, open grpc.Streamer, options ...grpc.CallOption,
@@ -182,9 +182,9 @@ type attempts struct {
 type attempt struct {
 	EndpointError
 
-	// during is the step that was in progress when Err was detected. It can be later than Step, the step
-	// that is to blame. In TLS 1.3, for example, a client learns only after the handshake that its
-	// certificate was rejected.
+	// during is the step that was in progress when Err was detected. That step can be later than Step,
+	// the step that is to blame. In TLS 1.3, for example, a client learns only after the handshake that
+	// its certificate was rejected.
 	during Step
 }
 
@@ -322,7 +322,8 @@ func (o observingCredentials) ClientHandshake(
 }
 
 // explainHandshake translates a TLS handshake error into the step to blame and a reason that a user can
-// act on. If the server's certificate is not trusted, the reason includes its subject and issuer.
+// act on. If the server's certificate is not trusted, the reason includes the certificate's subject and
+// issuer.
 func explainHandshake(err error) (Step, error) {
 	var unverified *tls.CertificateVerificationError
 	var noTLS tls.RecordHeaderError

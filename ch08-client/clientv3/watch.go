@@ -88,11 +88,12 @@ type WatchChan <-chan WatchResponse
 type Watcher interface {
 	// Watch delivers the changes to a key or a range of keys, starting at the revision given to
 	// [WithRev], or from now on by default. It blocks until the server has created the watch or ctx is
-	// done, so no change that is made after it returns can be missed.
+	// done, so no change that is made after Watch returns can be missed.
 	//
 	// The watch runs until ctx is done or an error occurs, which the final response reports through
 	// [WatchResponse.Err]. If the connection breaks, the watch resumes on another member without losing
-	// or repeating events. If the caller falls about 16 MiB behind, the watch pauses until it catches up.
+	// or repeating events. If the caller falls about 16 MiB behind, the watch pauses until the caller
+	// catches up.
 	//
 	// Watches whose contexts carry the same gRPC metadata share a stream.
 	Watch(ctx context.Context, key string, opts ...OpOption) WatchChan
@@ -106,8 +107,8 @@ type Watcher interface {
 }
 
 // WithRequireLeader returns a context whose calls and watches fail with rpctypes.ErrNoLeader, instead of
-// waiting, if their member has no leader. Without it, a watch on a member that is cut off from the
-// cluster just stays silent.
+// waiting, if the member that serves them has no leader. Without WithRequireLeader, a watch on a member
+// that is cut off from the cluster just stays silent.
 func WithRequireLeader(ctx context.Context) context.Context {
 	md, ok := metadata.FromOutgoingContext(ctx)
 	if !ok {

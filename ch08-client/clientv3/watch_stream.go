@@ -208,7 +208,7 @@ func (s *watchStream) endAll(err error) {
 
 // endsWatches reports whether a stream error should be passed on to the callers, instead of resuming
 // their watches on a new stream. Such errors include ErrNoLeader, which the server sends only to callers
-// that asked for it with WithRequireLeader.
+// that asked for that error by using WithRequireLeader.
 func endsWatches(err error) bool { return isHaltErr(context.Background(), err) || isNoLeader(err) }
 
 // createError returns the error with which the server rejected a watch, or nil if r is not a rejection

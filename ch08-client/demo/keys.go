@@ -73,9 +73,9 @@ func showRequest(story lang.Story, r *http.Request) string {
 	return line
 }
 
-// writeDuringWatch intercepts watch requests, and writes the key /b each time the member accepts one. The
-// values written are 1, 2, 3 and so on. It also cuts off the response to the first watch, just after the
-// headers.
+// writeDuringWatch intercepts watch requests, and writes the key /b each time the member accepts such a
+// request. The values written are 1, 2, 3 and so on. writeDuringWatch also cuts off the response to the
+// first watch, just after the headers.
 type writeDuringWatch struct {
 	story   lang.Story
 	keys    clientv2.KeysAPI

@@ -104,7 +104,8 @@ func playLock(c *cluster) {
 	l.drawUnfenced(d)
 }
 
-// playSTM shows a transaction being retried because another client changed a key that it had read.
+// playSTM shows a transaction being retried because another client changed a key that the transaction
+// had read.
 func playSTM(c *cluster, client *clientv3.Client) {
 	c.Scene(stmScene)
 	c.put(client, "v", "a")

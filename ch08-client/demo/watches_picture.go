@@ -34,8 +34,8 @@ func change(kv *mvccpb.KeyValue) sequence.Box {
 // The following declarations draw the "client" scene.
 
 // resuming draws the messages of a watch that resumes after its stream breaks. The client's goroutines only
-// queue the messages. They are drawn later, once the watch's caller has received the result, so that the
-// steps of the diagram are in the same order on every run.
+// queue the messages. The messages are drawn later, once the watch's caller has received the result, so
+// that the steps of the diagram are in the same order on every run.
 type resuming struct {
 	*sequence.Diagram
 	messages     chan sequence.Call
@@ -146,7 +146,7 @@ func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 }
 
 // reportOf draws the result that a watch delivered. Then, like cluster.expect, it prints the result and
-// fails the demonstration unless it contains want.
+// fails the demonstration unless the result contains want.
 func (c *cluster) reportOf(
 	d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text,
 ) {

@@ -62,8 +62,8 @@ func checkTxnRequest(r *pb.TxnRequest, maxOps int) error {
 // checkTxnShape checks the size of a transaction and validates each of its operations. The size is
 // the length of the longest of its three lists (Compare, Success and Failure), and must not exceed
 // maxOps. A nested transaction may use whatever is left of maxOps. Every level uses up at least one
-// operation, so maxOps also bounds the recursion. (A transaction that is nested more deeply than that
-// is not even decoded; see limit_txn.go.)
+// operation, so maxOps also bounds the recursion. (A transaction that is nested too deeply for
+// maxOps is not even decoded; see limit_txn.go.)
 func checkTxnShape(r *pb.TxnRequest, maxOps int) error {
 	n := max(len(r.Compare), len(r.Success), len(r.Failure))
 	if n > maxOps {

@@ -23,7 +23,7 @@ var errNameTooLong = status.Error(codes.InvalidArgument, "etcdserver: the name o
 
 // grpcErrors maps the errors of the lower layers to gRPC statuses. Any other error is sent with its
 // own text and the code Unknown. ErrTooManyRequests and auth.ErrNoPasswordUser are left out on
-// purpose, because every etcd since 3.3 sends them with the code Unknown.
+// purpose, because every etcd since 3.3 uses the code Unknown for these two errors.
 var grpcErrors = map[error]error{
 	membership.ErrIDRemoved:        rpctypes.ErrGRPCMemberNotFound,
 	membership.ErrIDNotFound:       rpctypes.ErrGRPCMemberNotFound,

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// grpcOverheadBytes is how far a gRPC message may exceed the member's request size limit. It
-	// leaves room for field tags, and lets a request that is slightly too large reach the member,
-	// which rejects it with the error that clients expect.
+	// grpcOverheadBytes is how far a gRPC message may exceed the member's request size limit. This
+	// margin leaves room for field tags, and lets a request that is slightly too large reach the
+	// member, which rejects the request with the error that clients expect.
 	grpcOverheadBytes = 512 * 1024
 
 	maxSendBytes = math.MaxInt32
@@ -29,7 +29,8 @@ const (
 	maxHeaderBytes = 64 << 10
 
 	// maxStreams is the default limit on concurrent calls per connection, including watch streams.
-	// HTTP/2 announces the limit to clients, which hold back further calls until one finishes.
+	// HTTP/2 announces the limit to clients. A client at the limit holds back new calls until a
+	// running call finishes.
 	maxStreams = 16 << 10
 
 	// The HTTP/2 flow control windows have fixed sizes. Otherwise gRPC would size them by probing the

@@ -16,8 +16,8 @@ import (
 // elections are implemented in the client library, and this client lets the server run that same code
 // for the Lock and Election services. It supports only the methods that locks and elections need.
 //
-// Its calls are validated by kvServer like any other call, and are authorized with the credentials in
-// their context. Its background work stops when the stopping channel is closed.
+// The client's calls are validated by kvServer like any other call, and are authorized with the
+// credentials in their context. The client's background work stops when the stopping channel is closed.
 func newInProcessClient(
 	kv *kvServer, lessor Lessor, watchable mvcc.Watchable, authorizer Authorizer, stopping <-chan struct{},
 ) *clientv3.Client {
@@ -91,9 +91,9 @@ type inProcessWatcher struct {
 }
 
 // Watch delivers events until ctx is done, the events are compacted, or the caller loses permission
-// to read the keys. It ignores the filter options. It does not check permissions when the watch starts,
-// because locks and elections only watch keys that they have just read. Like any other watch, one that
-// was started while authentication was off keeps running when authentication is enabled.
+// to read the keys. Watch ignores the filter options. It does not check permissions at the start,
+// because locks and elections only watch keys that they have just read. As with the Watch service, a
+// watch that was started while authentication was off keeps running when authentication is enabled.
 func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)

@@ -126,9 +126,9 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 // serveUnary checks that a unary call is allowed, and runs its handler.
 //
 // When the server has too many connections, it closes some to make room for others, but it spares those
-// that are serving a request (see package limit). gRPC starts a call as soon as its headers arrive, and
-// dec then waits for the request body. The call counts as being served only once the body has arrived,
-// so that a client cannot protect its connection by sending headers alone.
+// that are serving a request (see package limit). gRPC starts a call as soon as the call's headers
+// arrive, and dec then waits for the request body. The call counts as being served only once the body
+// has arrived, so that a client cannot protect its connection by sending headers alone.
 func (g *interceptor) serveUnary(
 	srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error,
 ) (any, error) {
@@ -262,7 +262,7 @@ func (s *countedStream) SendMsg(m any) error {
 	return err
 }
 
-// RecvMsg receives a message. After the first message from a valid user, it protects the stream's
+// RecvMsg receives a message. After the first message from a valid user, RecvMsg protects the stream's
 // connection from being closed to make room for other connections (see package limit). Merely opening a
 // stream does not earn that protection, because anyone can open a stream and keep it open forever.
 func (s *countedStream) RecvMsg(m any) error {

@@ -27,7 +27,7 @@ var kvDesc = grpc.ServiceDesc{
 	},
 }
 
-// unary adapts call to a gRPC handler, which decodes the request before invoking it. The handler ignores
+// unary returns a gRPC handler that decodes the request and passes it to call. The handler ignores
 // gRPC's interceptor argument, because this server wraps its methods itself (see [interceptor]).
 func unary[Server, Req, Resp any](call func(Server, context.Context, *Req) (*Resp, error)) grpc.MethodHandler {
 	return func(srv any, ctx context.Context, dec func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {

@@ -87,7 +87,7 @@ func (s *leaseServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest)
 // keepAliveStream is the server's side of a LeaseKeepAlive call.
 type keepAliveStream = grpc.BidiStreamingServer[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]
 
-// LeaseKeepAlive renews one lease for each request on the stream, in the order they arrive.
+// LeaseKeepAlive renews one lease for each request on the stream, in the order the requests arrive.
 func (s *leaseServer) LeaseKeepAlive(stream keepAliveStream) error {
 	ctx := stream.Context()
 	requests := receive[pb.LeaseKeepAliveRequest](stream, nil)

@@ -10,9 +10,9 @@ import (
 )
 
 // A two-megabyte request can contain a million comparisons, or a quarter of a million nested
-// transactions. Decoding it would take a hundred megabytes of heap, or even more stack, before
-// checkTxnShape had a chance to reject it. The code in this file therefore measures a transaction
-// while it is still encoded, using a loop instead of recursion.
+// transactions. Decoding such a request would take a hundred megabytes of heap, or even more stack,
+// before checkTxnShape had a chance to reject it. The code in this file therefore measures a
+// transaction while it is still encoded, using a loop instead of recursion.
 
 // txnDepthLimit caps the nesting of transactions, however high --max-txn-ops is set. No client could
 // read the response to a more deeply nested transaction, because protobuf decoders give up at 10,000
@@ -30,7 +30,7 @@ func decodeTxn(dec func(any) error, txn *pb.TxnRequest, maxOps int) error {
 }
 
 // txnInspector is the codec.Inspector that decodeTxn uses. It stores its error instead of failing the
-// decoding, because gRPC reports every error from a codec with the code Internal.
+// decoding, because gRPC gives the code Internal to every error that a codec returns.
 type txnInspector struct {
 	txn    *pb.TxnRequest
 	maxOps int
@@ -60,9 +60,9 @@ type txnPart struct {
 }
 
 // measureTxn returns an error if the encoded TxnRequest b has too many operations or is nested too
-// deeply. Except for txnDepthLimit, its limits are no stricter than those of checkTxnShape. It also
-// rejects malformed requests, because the protobuf decoder is more lenient and might otherwise decode a
-// part that has not been measured.
+// deeply. Except for txnDepthLimit, the limits here are no stricter than those of checkTxnShape.
+// measureTxn also rejects malformed requests, because the protobuf decoder is more lenient and might
+// otherwise decode a part that has not been measured.
 func measureTxn(b []byte, maxOps int) error {
 	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost transaction may be empty
 

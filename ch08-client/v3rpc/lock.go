@@ -33,14 +33,14 @@ func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Sessio
 }
 
 // wait returns the context for a call that may block for a long time. Like the context of a stream,
-// it is canceled when the server stops, and it keeps the client's identity after the client's auth
-// token expires. The handler must pass the context to s.ends.leave when the call is over.
+// this context is canceled when the server stops, and it keeps the client's identity after the client's
+// auth token expires. The handler must pass the context to s.ends.leave when the call is over.
 func (s *recipes) wait(ctx context.Context) *guardedContext {
 	return s.ends.join(s.authorizer.KeepIdentity(ctx), wantsLeader(ctx))
 }
 
-// reason returns the error to report for a call that failed with err. If the server canceled ctx, it
-// returns the server's reason for doing so. Otherwise it returns err.
+// reason returns the error to report for a call that failed with err. If the server canceled ctx, the
+// result is the server's reason for doing so. Otherwise the result is err.
 func reason(ctx *guardedContext, err error) error {
 	if cause := context.Cause(ctx); cause != nil && cause != context.Canceled && cause != context.DeadlineExceeded {
 		return cause

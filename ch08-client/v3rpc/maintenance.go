@@ -160,7 +160,7 @@ func (s *maintenanceServer) Snapshot(
 	return togRPCError(stream.Send(&pb.SnapshotResponse{Blob: sum.Sum(nil)}))
 }
 
-// chunkWriter sends the data written to it as a series of Snapshot responses. It can reuse its buffer
+// chunkWriter sends the data written to it as a series of Snapshot responses. Reusing buf is safe,
 // because gRPC has finished encoding a response by the time Send returns.
 type chunkWriter struct {
 	stream    grpc.ServerStreamingServer[pb.SnapshotResponse]

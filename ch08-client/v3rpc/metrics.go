@@ -64,8 +64,8 @@ var (
 type failureCounters struct{ receive, send prometheus.Counter }
 
 // countFailure increments failures for a stream that broke with err, unless the client has gone away or
-// the server is stopping. It checks the error's code as well as ctx, because ctx may not be canceled
-// until a moment after gRPC has returned the error.
+// the server is stopping. countFailure checks the error's code as well as ctx, because ctx may not be
+// canceled until a moment after gRPC has returned the error.
 func countFailure(ctx context.Context, failures prometheus.Counter, err error) {
 	if code := codeOf(err); ctx.Err() == nil && code != codes.Canceled && code != codes.DeadlineExceeded {
 		failures.Inc()

@@ -20,10 +20,10 @@ import (
 // transaction is a single operation that might write any of the keys in either branch. For example,
 // [put a, txn{then: [put b], else: [del b]}] is valid, but [txn{then: [put b]}, del b..c] is not.
 //
-// etcd 3.4 misses two cases that are rejected here. It treats a range that ends in "\x00", which means
-// "all keys from here on", as empty. It also lets a nested transaction put a key that a later nested
-// transaction deletes. This check represents ranges with interval.Interval, as does the code that
-// executes the request, so the two cannot disagree about what a range covers.
+// etcd 3.4 misses two cases that are rejected here. First, it treats a range as empty if the range ends
+// in "\x00", which means "all keys from here on". Second, it lets a nested transaction put a key that a
+// later nested transaction deletes. The check in this file represents ranges with interval.Interval, as
+// does the code that executes the request, so the two cannot disagree about what a range covers.
 
 // write is a put of one key or a delete of a range of keys.
 type write struct {

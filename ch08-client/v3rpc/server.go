@@ -13,7 +13,7 @@ import (
 )
 
 // The interfaces in this file describe what the services need from a member. etcdserver.EtcdServer
-// implements all of them, and each service depends only on the ones that it uses.
+// implements all of these interfaces, and each service depends only on the ones that it uses.
 
 // RaftKV executes key-value requests that have already been validated. Writes go through the Raft
 // log. Reads wait for a ReadIndex round first, unless they are serializable.
@@ -58,8 +58,8 @@ type Storage interface {
 	KV() mvcc.KV
 	Backend() backend.Backend
 
-	// Snapshot and Defrag call the backend's methods of the same names. Unlike calling the backend
-	// directly, they are safe even while a snapshot from the leader is replacing the backend.
+	// Snapshot and Defrag call the backend's methods of the same names. Unlike direct calls to the
+	// backend, these two are safe even while a snapshot from the leader is replacing the backend.
 	Snapshot() backend.Snapshot
 	Defrag() error
 }

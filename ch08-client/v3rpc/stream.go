@@ -18,7 +18,7 @@ type received[Req any] struct {
 
 // receive reads requests from stream in a new goroutine and delivers them on a channel, so that the
 // handler can wait for other events at the same time. The goroutine exits after the first error, or
-// when the handler returns. If prepare is not nil, the goroutine calls it on each request before
+// when the handler returns. If prepare is not nil, the goroutine passes each request to prepare before
 // delivering the request.
 func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan received[Req] {
 	requests := make(chan received[Req])
@@ -47,10 +47,10 @@ func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan recei
 // the streams of clients that require a leader.
 const leaderlessTicks = 3
 
-// streamEnds terminates streams that would otherwise stay open. When the server stops, it terminates
-// all streams. When the member has lost its leader, it terminates the streams whose clients require a
-// leader. To terminate a stream, it cancels the stream's context. The cause of the cancellation (see
-// context.Cause) is the gRPC error to send to the client.
+// streamEnds terminates streams that would otherwise stay open. All streams are terminated when the
+// server stops. Streams whose clients require a leader are also terminated when the member has lost its
+// leader. To terminate a stream, streamEnds cancels the stream's context. The cause of the cancellation
+// (see context.Cause) is the gRPC error to send to the client.
 //
 // A single goroutine monitors all the streams. It runs only while at least one stream is open.
 type streamEnds struct {
@@ -113,7 +113,7 @@ func (e *streamEnds) leave(g *guardedContext) {
 }
 
 // monitorLeader terminates streams when the leader is lost or the server stops. It returns once the
-// server stops or allGone is closed. The join method starts it again when the next stream opens.
+// server stops or allGone is closed. The join method restarts monitorLeader when the next stream opens.
 func (e *streamEnds) monitorLeader(allGone chan struct{}) {
 	ticker := time.NewTicker(e.electionTimeout)
 	defer ticker.Stop()

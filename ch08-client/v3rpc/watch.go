@@ -63,8 +63,9 @@ type watchServer struct {
 	hop              hop.Hook
 }
 
-// newWatchServer returns a Watch service for the store w. For watchers that accept fragments, it splits
-// large responses into pieces, each smaller than the largest request that the server can receive.
+// newWatchServer returns a Watch service for the store w. For watchers that accept fragments, the
+// service splits large responses into pieces, each smaller than the largest request that the server can
+// receive.
 func newWatchServer(
 	hdr header, w mvcc.Watchable, authorizer Authorizer, maxRequestBytes int, progressInterval time.Duration,
 ) *watchServer {
@@ -104,8 +105,8 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 //
 // One goroutine does nothing but receive requests, and the handler's goroutine does everything else.
 // That keeps the responses in order without a lock. The confirmation that a watcher was created comes
-// before its first event, no event follows the confirmation that it was canceled, and a progress
-// notification never overtakes an event (see W1 in final/REGRESSIONS.md).
+// before the watcher's first event, no event follows the confirmation that the watcher was canceled,
+// and a progress notification never overtakes an event (see W1 in final/REGRESSIONS.md).
 //
 // A slow client blocks only the handler's goroutine, in a send. In the meantime the client's requests
 // wait in the HTTP/2 buffers, and its events wait in a bounded queue in the mvcc stream. Events that do
@@ -263,9 +264,9 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	return sws.send()
 }
 
-// watch adds a watcher to the mvcc stream if the client may read its keys. The permission check and
-// the watcher use the same interval, so they cannot disagree about which keys are watched (see A1 in
-// final/REGRESSIONS.md).
+// watch adds a watcher to the mvcc stream if the client may read the given keys. The permission check
+// and the watcher use the same interval, so they cannot disagree about which keys are watched (see A1
+// in final/REGRESSIONS.md).
 func (sws *serverWatchStream) watch(keys interval.Interval, o mvcc.WatchOptions) (mvcc.WatchID, error) {
 	if err := sws.authorizer.MayRead(sws.stream.Context(), keys); err != nil {
 		return mvcc.InvalidWatchID, togRPCError(err)

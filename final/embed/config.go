@@ -184,7 +184,7 @@ type Config struct {
 
 	// Hop and Inside let this project's cluster command (final/cmd/cluster) show what a member is doing.
 	// Either may be nil. Hop is a tracing hook that is called at each step of a request. Inside returns the
-	// handler for /debug/inside/, which only root may use, and only from the same machine.
+	// handler for /debug/inside/. Only root may use that handler, and only from the member's own machine.
 	Hop    hop.Hook
 	Inside func(*etcdserver.EtcdServer) http.Handler
 

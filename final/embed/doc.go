@@ -1,4 +1,5 @@
-// Package embed runs an etcd server inside a Go program. The etcd command is a thin wrapper around it.
+// Package embed runs an etcd server inside a Go program. The etcd command is a thin wrapper around this
+// package.
 //
 // Start from the defaults in [NewConfig], call [StartEtcd], and wait until the server is ready:
 //

@@ -41,7 +41,8 @@ import (
 const drainTimeout = 3 * time.Second
 
 // gatewayBufferBytes is the buffer size, in each direction, of the in-memory connection from the JSON
-// gateway to the gRPC server. It does not limit the size of a message, since a writer waits for space.
+// gateway to the gRPC server. The buffer does not limit the size of a message, since a writer waits for
+// space.
 const gatewayBufferBytes = 64 << 10
 
 // Etcd is a running server. Create one with [StartEtcd], and stop it with [Etcd.Close].
@@ -73,7 +74,8 @@ type Etcd struct {
 }
 
 // StartEtcd starts a server with a copy of cfg. It returns before the member has joined its cluster, so
-// wait for [Etcd.ReadyNotify] before using it. If StartEtcd returns an error, it leaves nothing open.
+// wait for [Etcd.ReadyNotify] before using the server. If StartEtcd returns an error, it leaves nothing
+// open.
 func StartEtcd(cfg *Config) (e *Etcd, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -228,9 +230,9 @@ func (e *Etcd) start() {
 	e.wg.Go(e.run)
 }
 
-// run starts serving clients once the member is ready. It then waits for a fatal error, and reports it
-// through [Etcd.Err]. The metrics URLs are served from the beginning, because their health probes must be
-// able to report that the member is not ready yet.
+// run starts serving clients once the member is ready. It then waits for a fatal error, and reports that
+// error through [Etcd.Err]. The metrics URLs are served from the beginning, because their health probes
+// must be able to report that the member is not ready yet.
 func (e *Etcd) run() {
 	if err := e.serveAll(e.metrics, e.cfg.ListenMetricsUrls, e.monitor.Serve, "ready to serve metrics"); err != nil {
 		e.fail(err)
@@ -280,8 +282,8 @@ func (e *Etcd) serveClients() error {
 	return e.serveAll(e.Clients, e.clientURLs, serveClient, "ready to serve client requests")
 }
 
-// serveAll calls serve with each listener, adding TLS if the corresponding URL requires it. It logs the
-// message ready once for each listener.
+// serveAll calls serve with each listener, adding TLS if the corresponding URL requires it. The ready
+// argument is a message that is logged once for each listener.
 func (e *Etcd) serveAll(listeners []net.Listener, urls []url.URL, serve func(net.Listener), ready string) error {
 	lg := e.cfg.logger()
 	for i, l := range listeners {
@@ -319,8 +321,8 @@ func (e *Etcd) fail(err error) {
 	}
 }
 
-// protect wraps h so that it rejects requests from other sites' web pages. If Config.NoWebPages is not
-// set, it returns h unchanged.
+// protect wraps h in a handler that rejects requests from other sites' web pages. If Config.NoWebPages is
+// not set, protect returns h unchanged.
 func (e *Etcd) protect(h http.Handler) http.Handler {
 	if e.cfg.NoWebPages {
 		return etcdhttp.NoWebPages(e.cfg.logger(), h)

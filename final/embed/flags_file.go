@@ -43,9 +43,9 @@ func ConfigFromFile(path string) (*Config, error) {
 	return c, c.Validate()
 }
 
-// SetFromFile sets the flags in fs from a YAML file whose keys are flag names. It accepts everything that
-// etcd 3.4 does, and also accepts strings in place of numbers and lists. Like etcd, it ignores unknown
-// keys, but it calls warn with a message that lists them.
+// SetFromFile sets the flags in fs from a YAML file whose keys are flag names. SetFromFile accepts
+// everything that etcd 3.4 does, and also accepts strings in place of numbers and lists. Like etcd, it
+// ignores unknown keys, but it calls warn with a message that lists them.
 func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -12,9 +12,9 @@ const (
 	reservedFiles = 150
 
 	// Peer connections may use a sixteenth of the file descriptors, within these bounds. The minimum is
-	// part of reservedFiles, and is enough for a member of a busy seven-member cluster, which has about
-	// forty connections. A higher limit is useful because a follower opens a connection for each pending
-	// lease renewal.
+	// part of reservedFiles, and is enough for the forty or so connections that a member has in a busy
+	// seven-member cluster. A higher limit is useful because a follower opens a connection for each
+	// pending lease renewal.
 	minPeerConnections = 64
 	maxPeerConnections = 1024
 

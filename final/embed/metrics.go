@@ -6,7 +6,7 @@ import (
 )
 
 // The etcd binary includes a gRPC proxy, so even an ordinary etcd server exports the proxy's metrics, with
-// the value 0. This server does the same, because dashboards may depend on them.
+// the value 0. This server does the same, because dashboards may depend on those metrics.
 func init() {
 	opts := func(name, help string) prometheus.Opts {
 		return prometheus.Opts{

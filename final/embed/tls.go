@@ -67,8 +67,8 @@ func (c *Config) urlsForClients() []url.URL {
 
 // checkEffect returns an error if info asks for certificates to be checked, but the rest of the
 // configuration makes that impossible. In that situation etcd 3.4 starts anyway and lets everyone in.
-// The side and prefix arguments build the flag names in the error. They are "client" and "--" for
-// clients, and "peer" and "--peer-" for peers.
+// The side and prefix arguments build the flag names in the error. Pass "client" and "--" for clients,
+// and "peer" and "--peer-" for peers.
 func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) error {
 	var flag string
 	switch {
@@ -139,9 +139,9 @@ func (c *Config) prepareTLS() (err error) {
 }
 
 // prepared returns a copy of info with the configured cipher suites and TLS versions filled in, after
-// checking that its files can be loaded. If auto is set and info has no certificate, it generates a
-// self-signed certificate in dir, which is relative to the data directory. If none of the listen URLs uses
-// TLS, it returns info unchanged.
+// checking that the files named in info can be loaded. If auto is set and info has no certificate, a
+// self-signed certificate is generated in dir, which is relative to the data directory. If none of the
+// listen URLs uses TLS, info is returned unchanged.
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
 	if !slices.ContainsFunc(listen, secure) {
 		if info.CertFile != "" {

@@ -1,6 +1,6 @@
 // Package concurrency builds distributed locks, leader elections and automatically retried transactions
 // out of keys, leases and watches (book §8.2.3). It uses the same keys as etcd's own package, so
-// programs that use either one, and etcdctl, can compete for the same lock.
+// etcdctl and programs that use either package can compete for the same lock.
 //
 // Start with a [Session], which is a lease that is kept alive in the background. Then use it to create a
 // [Mutex] or an [Election]:

@@ -20,7 +20,7 @@ var (
 // Election chooses one leader at a time from the sessions that campaign in it. A leader that has been
 // paused may not know that it was replaced, so use [Election.Rev] as a fencing token for its writes.
 //
-// Except for Leader and Observe, its methods must not be called concurrently.
+// Except for Leader and Observe, the methods of an Election must not be called concurrently.
 type Election struct{ position }
 
 // NewElection returns a handle for the named election, whose keys have the prefix name + "/".

@@ -22,7 +22,8 @@ var (
 // Mutex is a distributed lock, which at most one session holds at a time. By itself it cannot protect
 // data outside etcd; see the package comment and [Mutex.FencingToken].
 //
-// A Mutex must not be used by several goroutines concurrently. Use [NewLocker] for that.
+// A Mutex must not be used by several goroutines concurrently. To share a lock between goroutines, use
+// [NewLocker].
 type Mutex struct{ position }
 
 // NewMutex returns a handle for the named lock, whose keys have the prefix name + "/".
@@ -32,7 +33,7 @@ func NewMutex(s *Session, name string) *Mutex { return &Mutex{newPosition(s, nam
 // waiting. Repeated calls are not counted, so a single Unlock releases the lock.
 //
 // If ctx is done first, Lock leaves the queue of waiters, which may take up to half a second, and returns
-// ctx.Err(). It returns [ErrSessionExpired] if the session expires while it is waiting, and
+// ctx.Err(). Lock returns [ErrSessionExpired] if the session expires during the wait, and
 // rpctypes.ErrLeaseNotFound if the lease was already gone and the session had not noticed yet.
 func (m *Mutex) Lock(ctx context.Context) error { return m.acquire(ctx, "") }
 
@@ -53,8 +54,9 @@ func (m *Mutex) Unlock(ctx context.Context) error {
 }
 
 // FencingToken returns a number that increases from one holder of the lock to the next, namely the create
-// revision of the holder's key. It is 0 before Lock and after Unlock. Send it with every write that the
-// lock protects, and have the storage system reject any token older than the newest one it has seen.
+// revision of the holder's key. The token is 0 before Lock and after Unlock. Send the token with every
+// write that the lock protects, and have the storage system reject any token older than the newest one
+// it has seen.
 func (m *Mutex) FencingToken() int64 { return m.rev }
 
 // IsOwner returns a transaction condition that is true only while the session holds the lock.
@@ -67,9 +69,9 @@ func (m *Mutex) Key() string { return m.key }
 // acquired yet.
 func (m *Mutex) Header() *pb.ResponseHeader { return m.header }
 
-// NewLocker returns the named lock as a [sync.Locker]. It excludes not only other sessions, but also
-// other goroutines that use the same Locker. Its methods cannot return errors, so they panic instead,
-// for example if the session expires.
+// NewLocker returns the named lock as a [sync.Locker]. The Locker excludes not only other sessions, but
+// also other goroutines that use the same Locker. Its methods cannot return errors, so they panic
+// instead, for example if the session expires.
 func NewLocker(s *Session, name string) sync.Locker { return &locker{mutex: NewMutex(s, name)} }
 
 type locker struct {

@@ -12,13 +12,13 @@ import (
 // position is a session's place in the queue of a lock or an election. The session at the head of the
 // queue is called the owner.
 //
-//	P1  A session becomes the owner only by reading the queue. A single transaction must find that its
-//	    key still has the expected create revision, and that there is no older key.
+//	P1  A session becomes the owner only by reading the queue. A single transaction must find that the
+//	    session's key still has the expected create revision, and that there is no older key.
 //	P2  If a session's key is deleted, the session loses its place. It then rejoins at the back of the
 //	    queue, unless it has expired.
 //	P3  A call that fails to make the session the owner leaves no key in the queue. (The exception is a
-//	    request that times out and then reaches the cluster after the cleanup. Its key stays until the
-//	    session is closed, or until the session acquires and releases this lock again.)
+//	    request that times out and then reaches the cluster after the cleanup. The key that it creates
+//	    stays until the session is closed, or until the session acquires and releases this lock again.)
 //	P4  A waiter watches only the key just ahead of its own, and reads the queue once when that key is
 //	    deleted.
 //	P5  The ownership condition (see createdAt) is never true for a session that is not the owner.
@@ -96,8 +96,8 @@ func (p *position) withdraw(ctx context.Context, joined int64) {
 	_, _ = p.session.remove(ctx, there)
 }
 
-// waitForTurn joins the queue and waits until the session's key is at its head. If it fails, the
-// returned view still has the create revision of the session's key, if that revision is known.
+// waitForTurn joins the queue and waits until the session's key is at the head of the queue. On failure,
+// the returned view still has the create revision of the session's key, if that revision is known.
 func (p *position) waitForTurn(ctx context.Context, value string) (v view, err error) {
 	if err := p.session.waitRemoved(ctx, p.key); err != nil {
 		return v, err
@@ -160,8 +160,8 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 	}
 }
 
-// look finds the key just ahead of the session's key, which was created at revision rev. If the
-// session's key has since been deleted or recreated, look returns an empty view.
+// look finds the key just ahead of the session's key. The rev argument is the create revision of the
+// session's key. If the session's key has since been deleted or recreated, look returns an empty view.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(p.newestKey(clientv3.WithMaxCreateRev(rev - 1))).Commit()
@@ -177,8 +177,8 @@ func (p *position) look(ctx context.Context, rev int64) (view, error) {
 // errKeyDeleted is returned by position.write if the session's key no longer exists.
 var errKeyDeleted = errors.New("the key in the queue was deleted")
 
-// write replaces the value of the session's key. It is never retried, because a delayed duplicate could
-// overwrite a newer value.
+// write replaces the value of the session's key. The request is never retried, because a delayed
+// duplicate could overwrite a newer value.
 func (p *position) write(ctx context.Context, rev int64, value string) error {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(clientv3.OpPut(p.key, value, clientv3.WithLease(p.session.lease))).Commit()

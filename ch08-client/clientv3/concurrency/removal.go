@@ -43,8 +43,8 @@ type removal struct {
 
 // remove deletes a key if the given condition on that key holds, and reports whether the key was deleted.
 // It waits for the outcome for up to gracePeriod after ctx is done. If a removal with the same condition
-// is already in progress, remove just waits for its outcome. If a removal of the same key with another
-// condition is in progress, the new removal starts after it has finished.
+// is already in progress, remove just waits for that removal's outcome. If a removal of the same key with
+// another condition is in progress, the new removal starts after the earlier one has finished.
 func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, err error) {
 	key := string(there.KeyBytes())
 	lasting, cancel := withGracePeriod(ctx)

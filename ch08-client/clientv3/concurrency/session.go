@@ -13,8 +13,8 @@ import (
 // defaultSessionTTL is how long a session outlives a client that has died, in seconds.
 const defaultSessionTTL = 60
 
-// Session is a lease that is renewed in the background. The keys of its locks and elections are attached
-// to that lease, so they are released automatically if the program dies.
+// Session is a lease that is renewed in the background. The keys of the session's locks and elections are
+// attached to that lease, so they are deleted automatically if the program dies.
 //
 // A lock is held by a session, not by a [Mutex] value. Two mutexes with the same session and name are the
 // same lock, so they do not exclude each other. Unlocking either mutex releases both, and a failed Lock
@@ -58,7 +58,7 @@ func WithLease(id clientv3.LeaseID) SessionOption {
 }
 
 // WithContext ties the session to ctx instead of the client's context. When ctx is done, the session
-// stops renewing its lease and leaves it to expire.
+// stops renewing its lease and leaves the lease to expire.
 func WithContext(ctx context.Context) SessionOption {
 	return func(o *sessionOptions) { o.ctx = ctx }
 }
@@ -128,9 +128,9 @@ func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }
 // over the renewals.
 func (s *Session) Orphan() { s.stop() }
 
-// Close revokes the session's lease, which immediately releases all of its locks and ends its leadership
-// in any election. Close gives up after one TTL, by which time the lease has expired anyway. It is not
-// an error if the lease is already gone.
+// Close revokes the session's lease, which immediately releases all of the session's locks and ends its
+// leadership in any election. Close gives up after one TTL, by which time the lease has expired anyway.
+// It is not an error if the lease is already gone.
 func (s *Session) Close() error {
 	s.stop()
 	ctx, cancel := context.WithTimeout(s.client.Ctx(), s.ttl)

@@ -47,8 +47,9 @@ func WithPrefetch(keys ...string) STMOption {
 	return func(o *stmOptions) { o.prefetch = append(o.prefetch, keys...) }
 }
 
-// NewSTM runs apply, and then commits its writes atomically. If another client has made a conflicting
-// change in the meantime (see [Isolation]), NewSTM runs apply again, so apply must not have side effects.
+// NewSTM runs apply, and then atomically commits the writes that apply made. If another client has made a
+// conflicting change in the meantime (see [Isolation]), NewSTM runs apply again, so apply must not have
+// side effects.
 //
 // If apply returns an error, nothing is committed and NewSTM returns that error. If the commit times out
 // or fails with the code Unavailable, the transaction may or may not have been committed.

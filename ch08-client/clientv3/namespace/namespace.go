@@ -33,9 +33,9 @@ import (
 // prefix translates between the keys that the program sees and the keys that the cluster stores.
 //
 //	N1  A translated range covers the same keys that the original would cover if the program had the
-//	    cluster to itself. It never extends beyond the prefix.
-//	N2  An empty key stays empty, so the server rejects it as usual. Otherwise it would turn into the
-//	    prefix itself, which does not correspond to any of the program's keys.
+//	    cluster to itself. The translated range never extends beyond the prefix.
+//	N2  An empty key stays empty, so the server rejects it as usual. Otherwise the key would turn into
+//	    the prefix itself, which does not correspond to any of the program's keys.
 type prefix string
 
 // key returns k with the prefix added. An empty key stays empty (invariant N2 of [prefix]).
@@ -162,8 +162,8 @@ type watcher struct {
 	running sync.WaitGroup
 }
 
-// NewWatcher returns a Watcher for the keys under the prefix p. Closing it also closes inner, so pass
-// client.Watcher rather than the client itself.
+// NewWatcher returns a Watcher for the keys under the prefix p. Closing the returned Watcher also closes
+// inner, so pass client.Watcher rather than the client itself.
 func NewWatcher(inner clientv3.Watcher, p string) clientv3.Watcher {
 	w := &watcher{Watcher: inner, prefix: prefix(p)}
 	w.ctx, w.cancel = context.WithCancel(context.Background())

@@ -1,5 +1,5 @@
 // Package tinykv is a small key-value server that implements tinykv.proto. The demonstrations that
-// introduce gRPC use it, along with its helpers for starting a server and connecting to one.
+// introduce gRPC use this package, including its helpers for starting a server and connecting to one.
 package tinykv
 
 import (

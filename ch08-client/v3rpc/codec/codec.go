@@ -1,6 +1,6 @@
 // Package codec encodes and decodes the messages of the v3 API for gRPC. The client and the server
-// both use it, so it imports neither of them. Some of the server's responses (chapter 7) can encode
-// themselves, and the codec recognizes those responses by their methods.
+// both use this package, so it imports neither of them. Some of the server's responses (chapter 7) can
+// encode themselves, and the codec recognizes those responses by their methods.
 package codec
 
 import (
@@ -23,8 +23,8 @@ import (
 //	    buffer may be overwritten.
 //	C3  Unmarshal copies every string and byte slice out of the received buffer, because gRPC reuses
 //	    that buffer as soon as Unmarshal returns.
-//	C4  A message that is already encoded is the exception to C1. gRPC reads its bytes in place, so
-//	    they must not change until the message's Recycle method is called.
+//	C4  A message that is already encoded is the exception to C1. gRPC reads the message's bytes in
+//	    place, so they must not change until the message's Recycle method is called.
 //
 // The zero Codec is ready to use.
 type Codec struct {

@@ -160,8 +160,8 @@ type input struct {
 
 var errTooLarge = errors.New("the JSON value is too large")
 
-// maxValues limits the number of JSON values in a request. A 4 MiB body could contain a million of
-// them, and decoding each one takes about 256 bytes of memory. Only a transaction with far too many
+// maxValues limits the number of JSON values in a request. A 4 MiB body could contain a million values,
+// and decoding each one takes about 256 bytes of memory. Only a transaction with far too many
 // operations comes close to this limit.
 const maxValues = 1 << 17
 

@@ -1,8 +1,9 @@
 // Package rpctypes defines the errors of the v3 API.
 //
-// A server sends an error as a gRPC status. Its code determines whether the client may retry, and its
-// message identifies the error. The variables named ErrGRPC… are these statuses. On the client side,
-// [Error] converts them to the variables named Err…, which are comparable values of type [EtcdError].
+// A server sends an error as a gRPC status. The status code determines whether the client may retry,
+// and the status message identifies the error. The variables named ErrGRPC… are these statuses. On the
+// client side, [Error] converts them to the variables named Err…, which are comparable values of type
+// [EtcdError].
 //
 //	server                      sent as                      client
 //	ErrGRPCEmptyKey   →   code 3, "etcdserver: key …"   →   Error(err) == ErrEmptyKey
@@ -18,7 +19,7 @@ import (
 
 // These constants describe the metadata (HTTP/2 headers) that a client can send with a call.
 const (
-	// MetadataRequireLeaderKey asks the member to reject the call if it currently has no leader.
+	// MetadataRequireLeaderKey asks the member to reject the call if the member currently has no leader.
 	MetadataRequireLeaderKey = "hasleader"
 	// MetadataHasLeader is the value that enables MetadataRequireLeaderKey.
 	MetadataHasLeader = "true"
@@ -69,8 +70,8 @@ func ErrorDesc(err error) string {
 	return err.Error()
 }
 
-// byMessage indexes the known errors by message. Go initializes it before the Err… variables below,
-// because their initializers call Error, which uses it.
+// byMessage indexes the known errors by message. Go initializes this map before the Err… variables
+// below, because their initializers call Error, which uses the map.
 var byMessage = func() map[string]EtcdError {
 	m := make(map[string]EtcdError, len(serverErrors))
 	for _, err := range serverErrors {

@@ -5,8 +5,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// These are the gRPC statuses that a server sends. Clients recognize them by their exact message, so a
-// message must never change. A test compares them with a recorded list.
+// These are the gRPC statuses that a server sends. Clients recognize a status by its exact message, so
+// a message must never change. A test compares the statuses with a recorded list.
 //
 // The errors "not enough started members" and "too many requests" are actually sent with the code
 // Unknown, as they are by every etcd from 3.3 to 3.7. The client restores the code that is listed here.

@@ -81,8 +81,8 @@ func story(ctx context.Context) error {
 	return until("10.0.0.2", "10.0.0.3", "10.0.0.4")
 }
 
-// waitFor waits until the registry lists exactly the wanted instances. It prints them, and says whether the
-// registry learned of them from a single change or by reading the whole list again.
+// waitFor waits until the registry lists exactly the wanted instances. It then prints the instances, and
+// says whether the registry learned of them from a single change or by reading the whole list again.
 func waitFor(ctx context.Context, web *registry, want []string) error {
 	for {
 		all, err := web.next(ctx)

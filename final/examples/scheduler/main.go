@@ -4,9 +4,10 @@
 //	go run ./final/examples/scheduler --endpoints=127.0.0.1:2379 --name=host1  run one scheduler; start several
 //
 // Every scheduler campaigns in the election. Before the leader runs a job, it claims the job in etcd, with
-// a transaction that succeeds only if it is still the leader. A leader that was paused and replaced
-// therefore cannot claim any more jobs. Each job is started at most once, and is skipped if its scheduler
-// dies between claiming and running it. A job that must never be skipped has to tolerate running twice.
+// a transaction that succeeds only if this scheduler is still the leader. A leader that was paused and
+// replaced therefore cannot claim any more jobs. Each job is started at most once, and is skipped if its
+// scheduler dies between claiming and running it. A job that must never be skipped has to tolerate running
+// twice.
 package main
 
 import (

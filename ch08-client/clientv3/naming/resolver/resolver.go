@@ -40,7 +40,7 @@ func NewBuilder(client *clientv3.Client) (resolver.Builder, error) {
 
 func (builder) Scheme() string { return "etcd" }
 
-// Build starts watching the service named by target. gRPC calls it when it first needs to connect.
+// Build starts watching the service named by target. gRPC calls Build when it first needs to connect.
 func (b builder) Build(
 	target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
 ) (resolver.Resolver, error) {
