@@ -14,7 +14,7 @@ func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	}
 }
 
-// fillWindow sends append messages until the member is up to date or has too many of them in flight.
+// fillWindow sends append messages until the member is up to date or too many messages are in flight.
 // This version uses recursion instead of a loop.
 func (r *raft) fillWindow(to uint64, pr *tracker.Progress) {
 	if r.needsAppend(pr) && !pr.IsPaused() && r.sendAppend(to, pr) {

@@ -10,7 +10,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// continues reports whether m begins where the previous append ended, in the same term, so that it can
+// continues reports whether m begins where the previous append ended, in the same term, so that m can
 // be sent without a header. This version compares m with the header that the receiver would rebuild.
 func (s streamPosition) continues(m *pb.Message) bool {
 	rebuilt := [3]uint64{s.term, s.term, s.index}

@@ -12,8 +12,8 @@ func (h *watchHub) progress(w *watcher) {
 	h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev})
 }
 
-// deliver sends a transaction's events to the watchers that they match. This version goes through the
-// watchers in reverse order.
+// deliver sends a transaction's events to the watchers whose keys the events affect. This version goes
+// through the watchers in reverse order.
 func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	defer h.flush()
 	for _, w := range slices.Backward(h.matched) {

@@ -13,7 +13,7 @@ func (m *Mutex) IsOwner() clientv3.Cmp {
 	return clientv3.Compare(clientv3.CreateRevision(m.key), "=", m.rev)
 }
 
-// Unlock releases the lock. It returns ErrLockReleased if m has not acquired the lock, or if its key has
+// Unlock releases the lock. It returns ErrLockReleased if m has not acquired the lock, or if m's key has
 // been deleted. This version handles both cases with a single return statement.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev > 0 {

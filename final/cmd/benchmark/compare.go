@@ -188,8 +188,8 @@ const httpURLsFlag = "--listen-client-http-urls"
 // the returned members, even if the error is not nil.
 //
 // The members talk to each other directly. Package localcluster is not used, because it puts proxies
-// between the members, which would compete with them for CPU time and change how their messages are
-// batched.
+// between the members, and those proxies would compete with the members for CPU time and
+// change how messages are batched.
 func prepareMembers(s server, r row, dir string) (members []*testenv.Server, endpoints []string, err error) {
 	var peers []string
 	for i := range r.shape.members {

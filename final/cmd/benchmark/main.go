@@ -1,5 +1,5 @@
-// Command benchmark measures how much CPU time our server needs per request, and compares it with
-// etcd or with an earlier commit. It can read CPU times only on Linux.
+// Command benchmark measures how much CPU time our server needs per request, and compares the result
+// with that of etcd or of an earlier commit. The command can read CPU times only on Linux.
 //
 //	benchmark compare --reference etcd --reference etcd-3.7 --picture final/cost.svg
 //	benchmark compare put-1 get-3m --before etcd-of-the-last-commit

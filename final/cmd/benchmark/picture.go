@@ -83,8 +83,8 @@ func (c *chart) row(y int, label string, ratios []float64) {
 		c.x(slices.Min(ratios)), y-8, c.x(slices.Max(ratios)))
 }
 
-// picture returns the results as an SVG bar chart, with the notes printed below it. There is one bar
-// per row of the table. It shows our server's CPU time divided by the CPU time of the most efficient
+// picture returns the results as an SVG bar chart, with the notes printed below it. Each row of the
+// table has one bar, which shows our server's CPU time divided by the CPU time of the most efficient
 // etcd release that was measured.
 func picture(table []comparison, notes ...string) string {
 	// Choose a scale that fits the largest ratio, and always leaves some room to the right of 1.0.

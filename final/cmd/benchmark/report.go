@@ -83,8 +83,8 @@ func printTable(w io.Writer, table []comparison) {
 }
 
 // printRatios prints two ratios for each row of the table. The first compares our server's CPU time
-// with that of the most efficient etcd release. The second compares it with that of the earlier build
-// of our server given by --before.
+// with that of the most efficient etcd release. The second compares our server with its own earlier
+// build, given by --before.
 func printRatios(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\t")

@@ -11,7 +11,7 @@ import (
 )
 
 // A watcherSet holds all the watchers of a benchmark run, with one stream per connection. It counts how
-// many watchers have received each revision, so that a client can wait until its put has reached them all.
+// many watchers have received each revision, so that a client can wait until its put has reached every watcher.
 type watcherSet struct {
 	end func() // closes the streams and waits for the goroutines that read them
 	all int    // how many deliveries each revision should have

@@ -49,7 +49,7 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 	}
 }
 
-// execute executes one command. If the command starts a watch, its goroutine is added to watches.
+// execute executes one command. If the command starts a watch, the watch's goroutine is added to watches.
 func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line string, watches *sync.WaitGroup) {
 	command, argument, _ := strings.Cut(line, " ")
 	switch {

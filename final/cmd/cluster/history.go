@@ -14,7 +14,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// A moment is the state of the cluster at one point in time. It never changes once it is in the history.
+// A moment is the state of the cluster at one point in time. A moment never changes once it
+// has been added to the [history].
 type moment struct {
 	At      int64    `json:"at"`     // in milliseconds since 1970
 	Leader  string   `json:"leader"` // the leader that a connected majority follows, or ""
@@ -28,13 +29,13 @@ type moment struct {
 type member struct {
 	Name    string             `json:"name"`
 	State   localcluster.State `json:"state"`
-	Cut     bool               `json:"cut"`  // whether it is partitioned from the others
+	Cut     bool               `json:"cut"`  // whether the member is partitioned from the others
 	Role    string             `json:"role"` // a Raft role, or one of the constants down, silent and leaderless
 	Term    uint64             `json:"term"`
-	Follows string             `json:"follows"` // the member that it believes is the leader
+	Follows string             `json:"follows"` // the leader, as far as this member knows
 	Commit  uint64             `json:"commit"`
-	Match   uint64             `json:"match"`  // its match index, according to the leader
-	Inside  *state             `json:"inside"` // its internal state, or nil if it has not reported any
+	Match   uint64             `json:"match"`  // the member's match index, according to the leader
+	Inside  *state             `json:"inside"` // the member's internal state, or nil if it has not reported any
 
 	id ids.ID
 }
@@ -170,7 +171,7 @@ type history struct {
 	lastRead time.Time
 }
 
-// addTrace records a trace. If there are too many, it drops the oldest.
+// addTrace records a trace. If the history then holds too many traces, addTrace drops the oldest.
 func (h *history) addTrace(t requestTrace) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -192,7 +193,7 @@ func (h *history) traceAt(at int64) requestTrace {
 }
 
 // add records the state of the cluster at one moment, and drops the moments that are too old. For a member that
-// did not respond, it carries over the term and the log that the member last reported.
+// did not respond, add carries over the term and the log that the member last reported.
 func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

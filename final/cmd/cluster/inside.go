@@ -57,7 +57,7 @@ func trailHandler(r *trail.Recorder) http.Handler {
 		}
 		defer end()
 
-		// Send the header now, because the client waits for it before it sends the request to be traced.
+		// Send the header now, because the client waits for the header before sending the request to be traced.
 		flush := http.NewResponseController(w).Flush
 		if flush() != nil {
 			return
@@ -106,8 +106,8 @@ var roles = map[raft.StateType]string{
 	raft.StateLeader:       "leader",
 }
 
-// An insideReader collects a member's internal state. Log entries and values can be megabytes long, so it reuses
-// whatever has not changed since it last read the state.
+// An insideReader collects a member's internal state. Log entries and values can be megabytes long, so
+// the insideReader reuses whatever has not changed since its last read.
 type insideReader struct {
 	server *etcdserver.EtcdServer
 	mu     sync.Mutex
@@ -122,7 +122,7 @@ func (r *insideReader) read(ctx context.Context) state {
 	storage := r.server.RaftStorage()
 	first, _ := storage.FirstIndex() // a MemoryStorage never fails
 
-	// Read the revision before the log, so that the entries include the entry that created the revision.
+	// Read the revision before the log, so that s.Entries includes the entry that created the revision.
 	store := r.server.KV()
 	revision := store.Rev()
 	s := state{
@@ -171,7 +171,8 @@ func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 }
 
 // explain describes what a log entry does, and returns the keys that the entry may change. For most kinds of
-// request, the description is just the name of the kind, so that it can never reveal a password or a token.
+// request, the description is just the name of the kind, so that the description can never
+// reveal a password or a token.
 func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	if e.Type != raftpb.EntryNormal {
 		return "conf change", nil

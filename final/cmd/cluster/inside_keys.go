@@ -34,7 +34,7 @@ type key struct {
 	Name   string  `json:"name"`
 	Values []value `json:"values"` // newest first
 	Leased bool    `json:"leased,omitempty"`
-	TTL    *int64  `json:"ttl,omitempty"` // the seconds until its lease expires, or nil if unknown
+	TTL    *int64  `json:"ttl,omitempty"` // the seconds until the key's lease expires, or nil if unknown
 
 	lease int64
 }

@@ -11,7 +11,7 @@
 // Each member runs in a separate process, so that it can be stopped, killed or disconnected from the
 // others. That process is this same program, started as "cluster member". After each action the command
 // reports what happens, such as which member becomes the leader and whether writes are still possible.
-// When it exits, it stops all members, and removes their data unless -dir was given.
+// When the command exits, it stops all members, and removes their data unless -dir was given.
 //
 // The command also serves the book's companion web site (final/companion), whose live page shows the members
 // in a browser.
@@ -223,7 +223,8 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	}
 }
 
-// startCluster starts a cluster. Calling clean removes the cluster's data directory, if it is temporary.
+// startCluster starts a cluster. Calling clean removes the cluster's data directory, if that
+// directory is temporary.
 func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), err error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -269,8 +270,8 @@ func memberCommand(o options, self string, number int) []string {
 }
 
 // runMember is the main function of a member's process, and returns its exit status. withInside enables the
-// endpoints that expose the member's internals for display in a browser. It is false only in the benchmark
-// that measures the cost of those endpoints.
+// endpoints that expose the member's internals for display in a browser. withInside is false only in
+// the benchmark that measures the cost of those endpoints.
 func runMember(args []string, out io.Writer, withInside bool) int {
 	cfg := embed.NewConfig()
 	if err := cfg.FlagSet().Parse(args); err != nil {

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A screen prints the command's output, and remembers the members' recent log lines. In an interactive
+// A screen prints this program's output, and remembers the members' recent log lines. In an interactive
 // terminal, it reserves the last line for a prompt that lists a few commands, and prints everything else
 // above that line. A screen is safe for concurrent use.
 type screen struct {
@@ -93,7 +93,8 @@ func (s *screen) allLogs() (text []byte) {
 }
 
 // sayEnded tells the user that a member has exited on its own. The reason is usually at the end of the
-// member's log, so sayEnded also prints its last few lines, unless the -v flag has already shown them.
+// member's log, so sayEnded also prints the last few lines of that log, unless the -v flag
+// has already shown them.
 func (s *screen) sayEnded(name string) {
 	s.say(endedItself, name)
 	if !s.logs {

@@ -89,8 +89,8 @@ func repeatCommand(args []string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
-// notForNodes lists the faults and clients that a storm cannot use with a student's node, because the node
-// lacks the features they need.
+// notForNodes lists the faults and clients that a storm cannot use with a student's node, because they
+// need features that the node lacks.
 var notForNodes = []string{"v2", "defrag", "transfer", "replace", "empty-disk"}
 
 // parseStorm parses the flags of the storm command.

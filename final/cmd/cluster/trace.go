@@ -58,8 +58,8 @@ func (t requestTrace) at() int64 { return t.hops[0].At.UnixMilli() }
 var following sync.Mutex
 
 // follow sends a request, and traces it through all members that support tracing. It sends the request to the
-// leader if the leader supports tracing, and otherwise to another member that does. Its errors are messages for
-// the user, in the given language.
+// leader if the leader supports tracing, and otherwise to another member that does. Any error that is
+// returned is a message for the user, in the given language.
 func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (t requestTrace, err error) {
 	req, err := parseRequest(typed, in)
 	if err != nil {
@@ -124,7 +124,7 @@ func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Clust
 	return target, untraced
 }
 
-// listen collects a member's trace in the background until ctx is canceled. If it returns nil, the member
+// listen collects a member's trace in the background until ctx is canceled. If listen returns nil, the member
 // has already started tracing.
 func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading *sync.WaitGroup) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
@@ -163,7 +163,7 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, req reques
 	}
 	defer client.Close()
 
-	// Establish the connection first, so that it is not part of the trace.
+	// Connect first, so that setting up the connection is not part of the trace.
 	if _, err := client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly()); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ type memberStatus struct {
 	id    ids.ID
 	state localcluster.State
 	pid   int
-	cut   bool // whether it is partitioned from the others
+	cut   bool // whether the member is partitioned from the others
 	localcluster.Status
 	err error
 }
@@ -150,8 +150,8 @@ func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	c.ended[a.name] = a.state == localcluster.Ended
 }
 
-// leaderOf returns the leader that a majority of all members follows, and its term. It returns "" if there is
-// no such leader.
+// leaderOf returns the leader that a majority of all members follows, and the leader's term. It returns
+// "" if there is no such leader.
 func leaderOf(responses []memberStatus) (leader string, term uint64) {
 	for _, a := range responses {
 		followers := 0

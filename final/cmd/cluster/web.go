@@ -16,9 +16,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// servePages starts serving the companion web site, and returns its URL. It mounts the members handler
-// within the site, where it is protected against requests from other web sites. If the default port is
-// taken, servePages uses any free port.
+// servePages starts serving the companion web site, and returns its URL. The members parameter is the
+// handler for the cluster's API. The site mounts that handler and protects it against requests from
+// other web sites. If the default port is taken, servePages uses any free port.
 func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {
@@ -105,8 +105,8 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 
 const maxRequestBytes = 1000
 
-// follow sends and traces the etcd request in the HTTP body, such as "put a 1". It responds with the time at which
-// that request was sent, which identifies the trace.
+// follow sends and traces the etcd request in the HTTP body, such as "put a 1". It responds with the
+// time at which that request was sent. That time identifies the trace.
 func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequestBytes))
@@ -131,8 +131,8 @@ type waterfall struct {
 	Typed string `json:"typed"`
 }
 
-// waterfall responds with the diagram of a request that was traced earlier. It is separate from [web.follow], so
-// that reloading the page does not send the request again.
+// waterfall responds with the diagram of a request that was traced earlier. This handler is separate
+// from [web.follow], so that reloading the web page does not send the request again.
 func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	t := h.past.traceAt(timeOf(r, "way"))

@@ -2,7 +2,7 @@ package main
 
 import "insideetcd/ch01-intro/support/lang"
 
-// These are the messages that the command prints. Names, addresses and commands are the same in every
+// These are the messages that the cluster program prints. Names, addresses and commands are the same in every
 // language. Texts that are printed without wrapping must fit in 80 columns.
 var (
 	starting = lang.Text{EN: "Starting %d members. Their data is in %s", ZH: "正在啟動%d個成員。資料存放在%s"}

@@ -55,7 +55,7 @@ var errUsage = errors.New("wrong flag")
 // parse reads the settings from the command line and the environment. If either names a configuration
 // file, the settings come from that file alone.
 func parse(args, environ []string) (*options, error) {
-	// Check for these subcommands first, or the error would be about their unknown flags.
+	// Check for these subcommands first, because otherwise the error would complain about unknown flags.
 	if len(args) > 0 && (args[0] == "gateway" || args[0] == "grpc-proxy") {
 		return nil, fmt.Errorf("'etcd %s' is left out on purpose: run etcd's own in front of this server, "+
 			"or point clients directly at the members", args[0])
@@ -153,8 +153,8 @@ func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 
 const envPrefix = "ETCD_"
 
-// archVariable is the environment variable that lets etcd run on unsupported platforms. This server does
-// not need it, and ignores it.
+// archVariable is the environment variable that lets etcd run on unsupported platforms. This server
+// does not need the variable, and ignores it.
 const archVariable = "ETCD_UNSUPPORTED_ARCH"
 
 // envName returns the environment variable for a flag, such as ETCD_DATA_DIR for data-dir.
@@ -227,7 +227,7 @@ func printVersion(w io.Writer) {
 }
 
 // archivedCommit identifies the commit when the program is built from a source archive, which has no .git
-// directory. "git archive" replaces its value with the commit hash (see .gitattributes).
+// directory. "git archive" replaces the constant's value with the commit hash (see .gitattributes).
 const archivedCommit = "$Format:%H$"
 
 // gitSHA returns the commit that this program was built from. "go build" records it, but "go run" does not.

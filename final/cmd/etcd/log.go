@@ -77,8 +77,8 @@ func (o logOptions) check() error {
 	return nil
 }
 
-// json reports whether to log in JSON. If --log-format is set, it decides. Otherwise the log is in JSON
-// only if --logger is zap.
+// json reports whether to log in JSON. The flag --log-format decides, if it is set. Otherwise the log
+// is in JSON only if --logger is zap.
 func (o logOptions) json() bool { return o.format == "json" || o.format == "" && o.logger == "zap" }
 
 // reportEnd writes a fatal error both to the log and, as plain text, to standard error. If the log itself

@@ -7,8 +7,9 @@
 //
 // A configuration error is reported in one line on standard error, before anything on disk has changed.
 // The exit status is 2 for an unknown or malformed flag, and 1 otherwise. After SIGINT or SIGTERM, the
-// server shuts down cleanly and then dies from the same signal, so that its parent can see why it exited.
-// A member that has been removed from its cluster exits with status 0, and does so again if restarted.
+// server shuts down cleanly and then dies from the same signal, so that the parent process
+// can see why the server exited. A member that has been removed from its cluster exits with
+// status 0, and does so again if restarted.
 package main
 
 import (

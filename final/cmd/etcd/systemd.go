@@ -8,7 +8,7 @@ import (
 )
 
 // These are the states that the server reports to the service manager, as defined in sd_notify(3). A
-// systemd unit with Type=notify, such as Debian's, does not count as started until it sends readyState.
+// systemd unit with Type=notify, such as Debian's, does not count as started until the server sends readyState.
 const (
 	readyState    = "READY=1"
 	stoppingState = "STOPPING=1"

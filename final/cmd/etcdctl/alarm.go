@@ -49,7 +49,7 @@ func (c *ctl) alarmCommand() *cobra.Command {
 }
 
 // An alarmedError indicates that a member is reachable but unhealthy, because an active alarm may cause
-// it to reject requests. The error's message is the same as in etcdctl 3.5.
+// the member to reject requests. The error's message is the same as in etcdctl 3.5.
 type alarmedError struct {
 	alarms   []*pb.AlarmMember
 	revision int64 // the member's current revision, which the hints suggest compacting to
@@ -86,7 +86,7 @@ func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) err
 }
 
 // alarmsOf returns an [alarmedError] if the status contains alarms, and nil otherwise. A status
-// response has no field for alarms. Instead, they appear in s.Errors, in protobuf's text format.
+// response has no field for alarms. Instead, the alarms appear in s.Errors, in protobuf's text format.
 func alarmsOf(s *clientv3.StatusResponse) error {
 	var alarms []*pb.AlarmMember
 	for _, text := range s.Errors {

@@ -67,7 +67,7 @@ func (c *ctl) authCommand() *cobra.Command {
 }
 
 // enableAuth turns authentication on. The server refuses unless the user "root" has the role "root".
-// If only the role is missing, enableAuth creates it, grants it to the user and tries again. As in
+// If only the role is missing, enableAuth creates the role, grants it to the user and tries again. As in
 // etcdctl 3.4, enableAuth fails if the role already exists but has not been granted.
 func enableAuth(ctx context.Context, client *clientv3.Client) error {
 	_, err := client.AuthEnable(ctx)

@@ -262,7 +262,7 @@ func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool)
 	return errors.Join(errs...)
 }
 
-// A progressBar shows the progress of a check command. It is drawn on standard error, so that it
+// A progressBar shows the progress of a check command. The bar is drawn on standard error, so that it
 // does not get mixed up with the results on standard output.
 type progressBar struct{ total, percent int }
 

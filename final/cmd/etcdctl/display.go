@@ -9,7 +9,7 @@ import (
 )
 
 // A display prints responses in one of the formats of --write-out. If the format does not support a
-// kind of response, the method returns an error with the code exitBadFeature.
+// kind of response, the method for that kind returns an error with the code exitBadFeature.
 type display interface {
 	Del(*clientv3.DeleteResponse) error
 	Get(*clientv3.GetResponse) error

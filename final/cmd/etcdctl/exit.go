@@ -30,7 +30,7 @@ const (
 	exitBadArgs       = 128 // the arguments are missing or malformed
 )
 
-// A failure is an error that carries an exit code. If err is nil, the message has already been
+// A failure is an error that carries an exit code. If its err field is nil, the message has already been
 // printed.
 type failure struct {
 	code int

@@ -56,7 +56,7 @@ func usage(cmd *cobra.Command) error {
 }
 
 // name returns the words that select cmd on the command line, such as "lease grant". For the root
-// command, it returns "etcdctl".
+// command, the result is "etcdctl".
 func name(cmd *cobra.Command) string {
 	if !cmd.HasParent() {
 		return cmd.Name()

@@ -72,7 +72,7 @@ func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) 
 	return concurrency.NewSession(client, concurrency.WithTTL(ttl), concurrency.WithLease(lease.ID))
 }
 
-// lock acquires the named lock and holds it while the given command runs. If there is no command, it
+// lock acquires the named lock and holds it while the given command runs. If there is no command, lock
 // prints the lock's key and holds the lock until ctx is canceled.
 func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, command []string) error {
 	m := concurrency.NewMutex(s, name)

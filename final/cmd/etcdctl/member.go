@@ -128,7 +128,7 @@ func majority(added *clientv3.MemberAddResponse) (started, needed int) {
 			continue
 		}
 		voters++
-		if len(m.ClientURLs) > 0 { // a member publishes these when it first starts
+		if len(m.ClientURLs) > 0 { // a member publishes its client URLs when it first starts
 			started++
 		}
 	}

@@ -151,7 +151,7 @@ func (m *mirrorMaker) report(ctx context.Context) {
 
 // run mirrors the source until an error occurs or ctx is canceled. If the source compacts changes
 // that have not been copied yet, run starts over by copying all keys again. If firstRev is greater
-// than 1, it returns the error instead, because the user asked only for changes, not for all keys.
+// than 1, run returns the compaction error instead, because the user asked only for changes, not for all keys.
 func (m *mirrorMaker) run(ctx context.Context) error {
 	if m.firstRev > 1 {
 		return m.copyChanges(ctx, mirror.NewSyncer(m.from, m.prefix, m.firstRev-1))

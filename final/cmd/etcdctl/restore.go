@@ -201,8 +201,8 @@ func (f *restoreFlags) restore(path string) error {
 }
 
 // remover returns a function that removes everything written to dir from now on. When remover is
-// called, dir must be empty or not exist. If dir exists, the returned function empties it instead of
-// deleting it, because it may be a mount point.
+// called, dir must be empty or not exist. If dir exists, the returned function empties dir instead of
+// deleting it, because dir may be a mount point.
 func remover(dir string) func() error {
 	if _, err := os.Stat(dir); err != nil {
 		return func() error { return os.RemoveAll(dir) }
@@ -310,7 +310,7 @@ func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) 
 
 // forgetOldCluster removes the old cluster's members from the database. It also sets the consistent
 // index (the index of the last applied entry) to the end of the new Raft log, which has one entry per
-// member. It uses bbolt directly, because package backend never lets that index go backward.
+// member. forgetOldCluster uses bbolt directly, because package backend never lets that index go backward.
 //
 // Unlike this program, etcd 3.4's restore leaves the old members in the database, where a later version
 // of etcd would find them and treat them as members that never respond.
@@ -428,8 +428,8 @@ func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, 
 
 // raiseRevision increases the database's revision by the given amount, in the same way as etcd 3.4.27.
 // A starting member takes its revision from the newest record in the database, so raiseRevision writes
-// an empty record at the new revision. It also schedules a compaction at that revision, which the
-// member runs when it starts.
+// an empty record at the new revision. It also schedules a compaction at that revision. The member runs
+// the compaction when it starts.
 func raiseRevision(tx *bolt.Tx, by uint64) error {
 	records, err := tx.CreateBucketIfNotExists(backend.BucketKey.Name())
 	if err != nil {

@@ -91,7 +91,7 @@ func (c *ctl) snapshotSave(path string) error {
 }
 
 // writeSnapshot writes a snapshot to path, verifies its hash and syncs the file. If any of these steps
-// fails, it removes the file.
+// fails, writeSnapshot removes the file.
 func writeSnapshot(snapshot io.Reader, path string) error {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

@@ -125,7 +125,7 @@ func parseCompare(line string) (clientv3.Cmp, error) {
 	return clientv3.Compare(newCmp(key), op, operand), nil
 }
 
-// compareOperand parses the right-hand side of a transaction's condition. How it does so depends on
+// compareOperand parses the right-hand side of a transaction's condition. The syntax depends on
 // the target of the comparison. A key's value is taken literally, a lease ID is parsed as hexadecimal
 // (as it is everywhere in etcdctl), and a revision or version is parsed as decimal.
 func compareOperand(target, value string) (any, error) {

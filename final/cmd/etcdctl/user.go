@@ -66,7 +66,7 @@ func (c *ctl) userAdd() *cobra.Command {
 
 // newUser returns the name and password for "user add". Normally, arg has the form USER[:PASSWORD],
 // and newUser asks for the password if it is missing. The given parameter holds the password from
-// --new-user-password. If it is not empty or noPassword is set, all of arg is taken as the name.
+// --new-user-password. If that password is not empty or noPassword is set, all of arg is taken as the name.
 func newUser(arg, given string, noPassword, interactive bool) (name, password string, err error) {
 	if noPassword || given != "" {
 		return arg, given, nil

@@ -62,9 +62,9 @@ func (f *watchFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVar(&f.progress, "progress-notify", false, "print the current revision after ten minutes without events")
 }
 
-// watchContext returns the context to use for every watch. It makes the watch fail if the member
-// serving it has no leader. Otherwise, a watch on a member that is cut off from the rest of the
-// cluster would silently stall.
+// watchContext returns the context to use for every watch. The context makes a watch fail if the member
+// that serves the watch has no leader. Otherwise, a watch on a member that is cut off from the rest of
+// the cluster would silently stall.
 func watchContext() context.Context { return clientv3.WithRequireLeader(context.Background()) }
 
 // startWatch opens a watch and waits until the server has created it.
@@ -180,7 +180,7 @@ func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- erro
 }
 
 // printWatch prints responses until the channel is closed. If command is not empty, it also runs the
-// command for each event, and waits for it to finish before moving on to the next event.
+// command for each event, and waits for the command to finish before moving on to the next event.
 func (c *ctl) printWatch(responses clientv3.WatchChan, command []string) error {
 	for r := range responses {
 		if r.Canceled {

@@ -41,7 +41,7 @@ func (o Office) Seat(ctx context.Context, order Order) (int, error) {
 // Sell returns that seat. If the cluster returns an error, the seat may or may not have been sold.
 func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	for {
-		// Every sale changes lastKey, so read that key first. If the transaction below finds it
+		// Every sale changes lastKey, so read that key first. If the transaction below finds lastKey
 		// unchanged, then everything else that was read in between is still valid too.
 		last, err := o.KV.Get(ctx, lastKey)
 		if err != nil {

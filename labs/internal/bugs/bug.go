@@ -32,8 +32,8 @@ type Bug struct {
 	Find    string `json:"find"`    // the text to replace, which must occur exactly once
 	Replace string `json:"replace"`
 
-	// CaughtBy names the test or subtest that must fail. If the test is not in Package, its name is
-	// preceded by its directory, as in "ch02-raft/sim/paperengine.TestSeeds".
+	// CaughtBy names the test or subtest that must fail. If the test is not in Package, the test's name
+	// is preceded by the test's directory, as in "ch02-raft/sim/paperengine.TestSeeds".
 	CaughtBy string `json:"caught_by"`
 
 	// Flags holds extra flags for the test, such as "-seeds=200".

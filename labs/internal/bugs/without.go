@@ -24,8 +24,8 @@ type Effect struct {
 }
 
 // Without returns the effect of removing the rule that b breaks. It runs the program b.Show twice, first
-// without the bug and then with it, and compares the two outputs. Both runs print in the reader's
-// language. The second run times out after twice the duration of the first, plus the grace period.
+// without the bug and then with it, and compares the two outputs. Both runs print in the language given
+// by reader. The second run times out after twice the duration of the first, plus the grace period.
 func Without(ctx context.Context, root string, b Bug, reader lang.Language, grace time.Duration) (Effect, error) {
 	planted := overlay.New(root)
 	if err := b.Plant(planted); err != nil {
@@ -66,8 +66,8 @@ func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.
 	return cmd.Run()
 }
 
-// stack matches the stack traces that follow a panic message. They are left out of the comparison
-// because they contain addresses and paths that vary from run to run and from machine to machine.
+// stack matches the stack traces that follow a panic message. The traces are left out when two runs' outputs
+// are compared, because they contain addresses and paths that vary from run to run and from machine to machine.
 var stack = regexp.MustCompile(`(?m)^(\[signal .*\n|goroutine \d+ .*\n(.+\n)*\n?)`)
 
 // changes finds the first paragraph in which two outputs differ, and returns a diff of that paragraph

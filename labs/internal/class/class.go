@@ -152,7 +152,7 @@ func (c Class) collect(dir string) (Table, error) {
 }
 
 // owner returns the ID of the student who made the submission at the given path. If the file name is a
-// student's ID, it takes precedence over the ID recorded in the submission, so the teacher can fix a
+// student's ID, that name takes precedence over the ID recorded in the submission, so the teacher can fix a
 // wrong ID by renaming the file.
 func (c Class) owner(name string) (string, error) {
 	files, closer, err := lab.Open(name)

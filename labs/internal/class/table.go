@@ -65,7 +65,7 @@ func (r *Row) notes(in lang.Language) []string {
 		notes = append(notes, fmt.Sprintf(texts.HandedInTwice.In(in), r.submissions))
 	}
 
-	// These statuses suggest more than an ordinary mistake. Mention the first item that has each.
+	// These statuses suggest more than an ordinary mistake. Mention the first item with each status.
 	for _, status := range []string{"tampered", "unsafe", "refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
@@ -85,7 +85,7 @@ func (r *Row) notes(in lang.Language) []string {
 }
 
 // Write writes the table in one of the [report.Formats]. Only the text and CSV formats include the
-// similarity scores. The other formats are for teaching platforms, where students would see them.
+// similarity scores. The other formats are for teaching platforms, where students would see the scores.
 func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	switch format {
 	case "text":

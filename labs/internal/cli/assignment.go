@@ -24,7 +24,7 @@ func (p *program) addAssignment(file string) error {
 	state.Student = a.Student
 	state.Values = a.Labs[l.ID]
 
-	// These two steps depend on the values in the assignment, so they have to be checked again.
+	// The variant task and the checkpoint depend on the assignment's values, so they must be checked again.
 	state.Done = slices.DeleteFunc(state.Done, func(id string) bool {
 		return id == l.Variant.ID || id == l.Checkpoint().ID
 	})

@@ -101,7 +101,7 @@ func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.
 	return o, l.Assign(o, state.Values)
 }
 
-// build compiles the lab's tests. If the student's code does not compile, it prints the errors and
+// build compiles the lab's tests. If the student's code does not compile, build prints the errors and
 // returns a nil binary and a nil error.
 func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test string) (*runner.Binary, error) {
 	o, err := p.overlayFor(l, state, test)
@@ -153,8 +153,8 @@ type outcome struct {
 	test string
 }
 
-// runTest runs a test up to its first failure. It sets the test's own timeout slightly below the time
-// at which the runner would kill it, so that a test that hangs prints the stacks of its goroutines.
+// runTest runs a test up to its first failure. It sets the test's own timeout slightly below the time at which
+// the runner would kill the test, so that a test that hangs prints the stacks of its goroutines.
 func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string) (outcome, error) {
 	limit := binary.TimeLimit()
 	if test == l.Hidden.Test {
@@ -169,8 +169,8 @@ func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string)
 	return outcome{result, failing(test, result.Output)}, err
 }
 
-// check runs the test with the given name. If the name is empty, it runs all tests up to the first one
-// that does not pass. It records a failure in the workspace's state for the trace and hint commands.
+// check runs the test with the given name. If the name is empty, check runs all tests up to the first one that
+// does not pass. It records a failure in the workspace's state for the trace and hint commands.
 func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {

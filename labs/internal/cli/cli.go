@@ -262,8 +262,8 @@ func (p *program) labs() (clone string, labs []lab.Lab, err error) {
 	return clone, labs, err
 }
 
-// clone returns the root of the project's clone, which supplies the tests and the reference solution. In
-// a student's workspace, it returns the clone from which the workspace was created.
+// clone returns the root of the project's clone, which supplies the tests and the reference solution.
+// In a student's workspace, the method returns the clone from which the workspace was created.
 func (p *program) clone() (string, error) {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if errors.Is(err, lab.ErrNoWorkspace) {

@@ -91,7 +91,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	}
 
 	// A single report in a format other than text is meant for a teaching platform. The platform's
-	// locale says nothing about the reader's language, so such a report stays in English.
+	// locale says nothing about the student's language, so such a report stays in English.
 	if g.format == "text" || g.all != "" {
 		g.in = p.in
 	}

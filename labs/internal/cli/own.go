@@ -80,8 +80,8 @@ func (p *program) startTrack(ctx context.Context, clone, dir, language string) e
 	return nil
 }
 
-// stage returns the number of the stage with the given ID, which may be written as "own.3" or "3". If id
-// is empty, it returns the first stage that has not passed, or the last stage if all have.
+// stage returns the number of the stage with the given ID, which may be written as "own.3" or "3". If
+// id is empty, the result is the first stage that has not passed, or the last stage if all have passed.
 func (o *own) stage(id string) (int, error) {
 	if id != "" {
 		return track.Stage(o.track, track.ID+"."+strings.TrimPrefix(id, track.ID+"."))
@@ -288,8 +288,8 @@ func (o *own) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
-// goRun builds one of the project's programs and runs it in the current directory. It passes the root of
-// the project's clone to the program in the -root flag.
+// goRun builds one of the project's programs and runs it in the current directory. The program's -root
+// flag is set to the root of the project's clone.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	o.say(texts.Compiling)
 	built := o.cache(filepath.Base(program) + ".exe")

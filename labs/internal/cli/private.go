@@ -12,7 +12,7 @@ import (
 )
 
 // addPrivate adds the teacher's own tests and planted bugs, which are in the directory named by private.
-// It makes a copy of the project, and then copies that directory on top of it. The rest of the command
+// It makes a copy of the project, and then copies that directory on top of the copy. The rest of the command
 // runs in the copy. If private is empty, addPrivate does nothing.
 //
 // A build overlay would not be enough, because it affects only the compiler, and not the code that reads

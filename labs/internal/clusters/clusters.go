@@ -1,4 +1,4 @@
-// Package clusters provides the final test of each Raft lab. It runs whole clusters in the simulator of
+// Package clusters provides the final test of each Raft lab. The test runs whole clusters in the simulator of
 // chapter 2, which checks Raft's invariants after every event.
 package clusters
 
@@ -42,8 +42,8 @@ commits：提交；applies、applied：套用；snapshot：快照；is asked：�
 	})
 }
 
-// Plain returns a copy of the simulation c without leadership transfers or snapshots. It is for the labs
-// that do not cover those features.
+// Plain returns a copy of the simulation c without leadership transfers or snapshots. The copy is for
+// the labs that do not cover those features.
 func Plain(c sim.Case) sim.Case {
 	c.Rates.CompactEvery = 0
 	var actions []sim.Action

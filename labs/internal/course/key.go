@@ -22,7 +22,7 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Key is the teacher's secret. Everything that differs between students is derived from it and the
+// Key is the teacher's secret. Everything that differs between students is derived from the key and the
 // student's ID, so nothing else has to be stored.
 type Key []byte
 

@@ -102,7 +102,7 @@ func readClass(file string) (students, names []string, err error) {
 	return students, names, nil
 }
 
-// Assignment is the file that a student receives from the teacher. For each lab, it holds the student's
+// Assignment is the file that a student receives from the teacher. For each lab, the file holds the student's
 // personal parameter values (see [lab.Variant]). It reveals neither the teacher's key nor the secret
 // seeds that are used in grading.
 type Assignment struct {

@@ -81,8 +81,8 @@ const givenHead = "\t// These calls feed traces and metrics. They are optional a
 var Given = regexp.MustCompile(givenHead + `(\t//\t.*\n)*`)
 
 // Graft returns src with the named functions, including their doc comments, replaced by the versions
-// in donor. The donor's other top-level declarations are appended to the file. Its imports are not
-// copied, so the donor may use only packages that src already imports.
+// in donor. The donor's other top-level declarations are appended to the file. The donor's imports are
+// not copied, so the donor may use only packages that src already imports.
 func Graft(src, donor []byte, functions []string) ([]byte, error) {
 	f, err := parse(src)
 	if err != nil {

@@ -40,8 +40,8 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 			parts = append(parts, name)
 
 			// Outer parts are visited first. An inner part that shares an offset with an outer one
-			// must open after it and close before it, so closing edits go to the front of the list
-			// and opening edits to the back.
+			// must open after the outer part and close before it, so closing edits go to the front of
+			// the list and opening edits to the back.
 			opening := edit{begin, begin, fmt.Sprintf(before, Omitted, name)}
 			closing := edit{end, end, after}
 			edits = slices.Concat([]edit{closing}, edits, []edit{opening})

@@ -23,8 +23,8 @@ type Case struct {
 	Rule string
 }
 
-// language is the user's language, taken from the environment. It affects only what is displayed and
-// never a value that a test compares, so a student's points do not depend on it.
+// language is the user's language, taken from the environment. The language affects only what is
+// displayed and never a value that a test compares, so a student's points do not depend on it.
 var language = lang.Preferred()
 
 // Rule returns the text of a rule in the user's language.

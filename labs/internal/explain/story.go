@@ -20,7 +20,7 @@ type Story struct {
 func Begin(t testing.TB) *Story { return &Story{T: t} }
 
 // Tell adds a line to the story in the user's language, and also logs the line. A test may have many
-// stories, so Tell separates them by logging an empty line at the start of each.
+// stories, so Tell logs an empty line at the start of each story to separate them.
 func (s *Story) Tell(format Words, args ...any) {
 	s.T.Helper()
 	if len(s.lines) == 0 {
@@ -56,7 +56,7 @@ func (s *Story) Given() string {
 // Run performs one step of a test by calling input. The what argument describes the step.
 //
 // If the code under test panics because it violated one of its numbered invariants, Run fails the test
-// with an explanation. It calls rule with the panic message to find out which rule to cite. Any other
+// with an explanation. Run calls rule with the panic message to find out which rule to cite. Any other
 // panic, such as one from a function that is not written yet, is propagated.
 func (s *Story) Run(what Words, rule func(panicked string) string, input func()) {
 	s.T.Helper()

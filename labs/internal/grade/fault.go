@@ -24,7 +24,7 @@ import (
 
 // This file implements the "find the fault" exercise. The teacher's key selects a planted bug for each
 // student, who sees only a failing run that the bug causes. The student has to name the rule that was
-// broken and the function that contains the bug, and write a test that detects it.
+// broken and the function that contains the bug, and write a test that detects the bug.
 
 // These are the points for the three parts of the "find the fault" exercise.
 const (
@@ -40,7 +40,7 @@ type Fault struct {
 	Rule  string // the variable in the lab's rules.go that describes the broken rule
 	Place string // the function that contains the bug
 
-	// Near lists all functions that belong to the same task as Place. Naming another one of them earns
+	// Near lists all functions that belong to the same task as Place. Naming one of them other than Place earns
 	// half the points, because a failing run does not always show which function is at fault.
 	Near []string
 
@@ -52,8 +52,8 @@ type Fault struct {
 var ruleDeclaration = regexp.MustCompile(`(\w+) += explain\.Rule\(lang\.Text\{\s*EN: "([^:"]*).*\s*ZH: "([^："]*)`)
 
 // Faults returns the lab's planted bugs that are suitable for the "find the fault" exercise. It leaves
-// out the bugs in [lab.Mutants], because the lab's README describes them. It returns an error if no bug is
-// suitable.
+// out the bugs in [lab.Mutants], because the lab's README describes those bugs. It returns an
+// error if no bug is suitable.
 func (g Grader) Faults() (faults []Fault, err error) {
 	all, err := bugs.All(g.Root)
 	if err != nil {

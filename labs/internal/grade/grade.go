@@ -1,10 +1,10 @@
 // Package grade grades a submission and produces a report.
 //
 // A submission is a student's workspace, or a directory or zip file that has the student's files at the
-// same paths. Only the files with the lab's functions, the student's own test and the answers are read
-// from it. Everything else, including the tests, comes from the grader's clone of the project. The
-// student's code may import only certain packages, and it runs in a separate process (see packages
-// runner and sandbox).
+// same paths. The grader reads only three things from a submission: the files with the lab's functions,
+// the student's own test, and the answers. Everything else, including the tests, comes from the
+// grader's clone of the project. The student's code may import only certain packages, and it runs in a
+// separate process (see packages runner and sandbox).
 //
 // The solutions are public, so some of the points have to depend on something that is not in the
 // repository. Package course uses the teacher's secret key and the student's ID to derive the parameters
@@ -77,9 +77,9 @@ type Submission struct {
 	Key course.Key
 }
 
-// Submission prepares a student's files for grading. If student is empty, it uses the ID recorded in the
-// files. If key is not nil, the student's parameter values are derived from the key, and any values
-// recorded in the files are ignored.
+// Submission prepares a student's files for grading. If student is empty, the method uses the ID
+// recorded in the files. If key is not nil, the student's parameter values are derived from the key,
+// and any values recorded in the files are ignored.
 func (g Grader) Submission(files fs.FS, student string, key course.Key) Submission {
 	state, _ := lab.ReadState(files) // the state file is optional
 	s := Submission{Files: files, Student: cmp.Or(student, state.Student), Values: state.Values, Key: key}
@@ -115,7 +115,7 @@ func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) 
 }
 
 // addFiles returns an overlay that replaces the project's files with the student's versions. If the
-// student's code must not be run, it also returns the reason.
+// student's code must not be run, addFiles also returns the reason.
 func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	o = overlay.New(g.Root)
 	if err := g.Lab.AddFiles(o, submitted); err != nil {
@@ -212,7 +212,7 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 
 // build compiles the lab's tests with the overlay o. It returns either the binary or a reason why the
 // submitted code cannot be run, such as a compiler error. If the caller already has such a reason and
-// passes it as refusal, build returns it without compiling anything.
+// passes it as refusal, build returns that reason without compiling anything.
 func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (*runner.Binary, string, error) {
 	if refusal != "" {
 		return nil, refusal, nil
@@ -249,9 +249,9 @@ func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error 
 // maxReason is the maximum number of characters of compiler or test output that a report includes.
 const maxReason = 4000
 
-// failure explains why a test did not pass and what to do next. If the test ran with a secret seed, its
-// output is withheld entirely. Merely removing the seed from the output would not be enough, because the
-// code under test could print the seed in any form.
+// failure explains why a test did not pass and what to do next. If the test ran with a secret seed, the
+// test's output is withheld entirely. Merely removing the seed from the output would not be enough,
+// because the code under test could print the seed in any form.
 func (g Grader) failure(test string, result runner.Result, hidden bool) string {
 	if hidden && !g.ShowHidden {
 		return g.say(texts.HiddenFailed, test, g.Lab.Folder)

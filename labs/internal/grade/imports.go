@@ -65,7 +65,7 @@ func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 
 // allowedImports returns the packages that a submitted file may import: those listed in [harmless], and
 // those that the reference solution imports in the same file. A test may also import the project's
-// packages that the lab's test helpers use, because it needs their types to call the helpers.
+// packages that the lab's test helpers use, because the test needs those packages' types to call the helpers.
 func (g Grader) allowedImports(file string) ([]string, error) {
 	allowed, err := g.importsOfReference(file)
 	if err != nil {

@@ -60,9 +60,9 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	return questions, nil
 }
 
-// aboutCode returns up to four oral exam questions about the student's code. To find them, it runs the
-// tests with one statement or condition left out at a time, in random order, until it has found three
-// omissions that break different rules.
+// aboutCode returns up to four oral exam questions about the student's code. To find the questions, it
+// runs the tests with one statement or condition left out at a time, in random order, until it has
+// found three omissions that break different rules.
 func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) (questions []Question, err error) {
 	o, refusal := g.addFiles(s.Files)
 	written := o.Clone()

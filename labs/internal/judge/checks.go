@@ -23,8 +23,8 @@ type check struct {
 }
 
 // maxEntriesFor returns the maximum number of entries in a message for the run with the given seed.
-// Unless the check sets its own limit, the result alternates between a high and a low limit. It changes
-// every four seeds, so that each limit is combined with each cluster size.
+// Unless the check sets its own limit, the result alternates between a high and a low limit. The result
+// changes every four seeds, so that each limit is combined with each cluster size.
 func (c check) maxEntriesFor(seed uint64) int {
 	switch {
 	case c.maxEntries != 0:

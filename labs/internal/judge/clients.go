@@ -145,8 +145,8 @@ func (r *run) resumeRetries() {
 	}
 }
 
-// attempt sends an operation's request. If an earlier attempt is still unanswered, it is canceled, and
-// the request goes to the next node instead.
+// attempt sends an operation's request. If an earlier attempt is still unanswered, that attempt is
+// canceled, and the request goes to the next node instead.
 func (r *run) attempt(op *operation) {
 	if op.call != nil {
 		r.cancel(op)
@@ -164,8 +164,8 @@ func (r *run) attempt(op *operation) {
 	}
 }
 
-// deliver hands the request in r.sending to node m. The simulator calls it from within [run.attempt]. The
-// id argument is the ID that the simulator has assigned to the request.
+// deliver hands the request in r.sending to node m. The simulator calls deliver from within
+// [run.attempt]. The id argument is the ID that the simulator has assigned to the request.
 func (r *run) deliver(m *member, id int) {
 	op := r.sending
 	c := &call{id: id, at: m}
@@ -267,14 +267,14 @@ func (r *run) receiveWatch(c *call, response node.Response) {
 	r.history.watched(c, response)
 
 	// If a compaction ended the judge's own watch of all keys, start a new one. The history misses no
-	// events that it needs, because clients compact only revisions that it has already accounted for.
+	// events that it needs, because clients compact only revisions that the history has already accounted for.
 	if c.answered && c.op == r.history.observer {
 		r.observe()
 	}
 }
 
-// answer records the response to an operation, and passes it to r.history for checking. If the request
-// was deliberately sent twice, the second response must equal the first.
+// answer records the response to an operation, and passes the response to r.history for checking. If
+// the request was deliberately sent twice, the second response must equal the first.
 func (r *run) answer(op *operation, m *member, response node.Response) {
 	if op.isAnswered() {
 		r.end(op)

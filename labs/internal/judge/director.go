@@ -12,9 +12,9 @@ import (
 const maxInFlight = 2000
 
 // A director lets a schedule, which is a scripted test scenario, control a run. The judge cannot decode
-// the nodes' messages, so a schedule relies only on the statuses that the nodes report. It decides whose
-// clock runs, which network links are open, and which nodes crash. Messages take no time, and arrive one
-// by one in the order in which they were sent.
+// the nodes' messages, so a schedule relies only on the statuses that the nodes report. The schedule
+// decides whose clock runs, which network links are open, and which nodes crash. Messages take no time,
+// and arrive one by one in the order in which they were sent.
 //
 // If a student's node has an unusual design, a schedule may not produce the situation that it aims for.
 // That is not a failure, and the run simply continues.
@@ -63,7 +63,7 @@ func allLinks(_, _ *member) bool { return true }
 func noLinks(_, _ *member) bool  { return false }
 
 // next advances the run by one step. It delivers the oldest message that can be delivered, and drops any
-// older messages whose link is cut. If no message can be delivered, it advances the time by one tick.
+// older messages whose link is cut. If no message can be delivered, next advances the time by one tick.
 func (d *director) next() {
 	wire := d.bench.Wire()
 	if len(wire) > maxInFlight {
@@ -183,7 +183,7 @@ func (d *director) shuffled() []*member {
 	return all
 }
 
-// settle waits until there is a leader. From stage 3 on, when nodes replicate a log, it also waits until
+// settle waits until there is a leader. From stage 3 on, when nodes replicate a log, settle also waits until
 // all nodes have committed a write. It returns the leader, followed by the other members in random order.
 func (d *director) settle() []*member {
 	d.await(20, noLeader, func() bool { return d.agreed() != nil })

@@ -182,7 +182,7 @@ func (r *run) observe() {
 }
 
 // changeWatches either moves an open watch to the given member, or begins a new watch there. If many
-// watches are already open, it may close one of them to make room for the new watch.
+// watches are already open, changeWatches may close one of them to make room for the new watch.
 func (g generator) changeWatches(to *member) {
 	open := slices.DeleteFunc(slices.Clone(g.open), func(op *operation) bool { return !op.isWatch() })
 	op := pick(g, open...)

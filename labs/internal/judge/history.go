@@ -49,8 +49,8 @@ func show(arg any) any {
 	return arg
 }
 
-// read executes a range request on the checker's model of the store, at the newest revision that the
-// checker has been able to reconstruct.
+// read executes a range request on the consistency checker's model of the store, at the newest revision
+// that the checker has been able to reconstruct.
 func (h *history) read(r node.Request) []node.KV { return node.Execute(h.Store(), r).KVs }
 
 // see tells the consistency checker that a client has just seen the given revision.
@@ -263,7 +263,8 @@ func (h *history) addEvents(c *call, events []node.KV) {
 	op.request.Revision = max(op.request.Revision, batch.Through+1)
 }
 
-// isBehind reports whether a watch has yet to receive any of the events that the checker knows about.
+// isBehind reports whether a watch has yet to receive any of the events that the consistency
+// checker knows about.
 func (h *history) isBehind(watch *operation) bool {
 	return len(h.Events(watch.request.Watch(), max(watch.request.Revision, 1), h.Head())) > 0
 }

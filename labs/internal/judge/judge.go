@@ -2,10 +2,10 @@
 // final/node. One process of that program is called a node.
 //
 // The judge runs a cluster of nodes in chapter 2's simulator, which provides their clocks, network
-// and disks. It understands neither their messages nor their files. Instead it relies on two things
-// that every node must report: its Raft status and its responses to clients. The simulator checks each
-// status against Raft's invariants, and package final/consistency checks each response against chapter
-// 1's model. A node that lies about its status is therefore still caught if it gives a wrong response.
+// and disks. The judge understands neither the nodes' messages nor their files. Instead it relies on two things
+// that every node must report: its Raft status and its responses to clients. The simulator checks each status
+// against Raft's invariants, and package final/consistency checks each response against chapter 1's model. A
+// node that lies about its status is therefore still caught if it gives a wrong response.
 //
 // Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.
 // One repetition is called a run (run.go), and has two phases. In the first, faults are injected,

@@ -13,7 +13,7 @@ type lease struct {
 	revokes []*operation
 }
 
-// leaseOf returns the ID of the lease that a request uses, or 0. In a transaction it looks only at the
+// leaseOf returns the ID of the lease that a request uses, or 0. In a transaction, leaseOf looks only at the
 // success branch, because the judge's transactions that use a lease have no conditions.
 func leaseOf(r node.Request) int64 {
 	for _, op := range r.Success {
@@ -51,8 +51,8 @@ func (h *history) beginLease(op *operation) {
 	}
 }
 
-// leaseState reports whether the lease that an operation uses may have ended by now, and whether it
-// had certainly ended when the operation began.
+// leaseState reports whether the lease that an operation uses may have ended by now, and whether the
+// lease had certainly ended when the operation began.
 func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 	id := leaseOf(op.request)
 	if id == 0 || op.request.Op == "grant" {

@@ -53,7 +53,7 @@ type member struct {
 	// status is the last status that the node reported. It is not cleared when the node crashes.
 	status node.Status
 
-	// shown is the status that the simulator sees. Unlike the status field, it still includes the
+	// shown is the status that the simulator sees. Unlike the status field, shown still includes the
 	// entries that a snapshot has replaced since the last tick; see [member.show].
 	shown node.Status
 
@@ -318,7 +318,7 @@ func hasValidRevisions(response node.Response) bool {
 }
 
 // useDisk queues a disk operation that the node requested. If the operation is a sync, the simulator
-// decides how long it takes, and calls [member.Saved] when that time has passed.
+// decides how long the sync takes, and calls [member.Saved] when that time has passed.
 func (m *member) useDisk(op node.FileOp) {
 	m.usage.operations++
 	m.usage.bytes += len(op.Data)
@@ -354,7 +354,7 @@ func (m *member) updateStatus(s node.Status, cause node.Event) {
 	}
 
 	// The judge cannot tell which messages are votes. However, a leader must at least have heard from
-	// enough peers in its term to form a majority with them.
+	// enough peers in its term that it and those peers form a majority.
 	if s.Term != m.status.Term {
 		clear(m.heard)
 		if cause.Message != nil {
@@ -393,7 +393,7 @@ func (m *member) show(s node.Status) {
 }
 
 // checkReplication checks that a majority of the nodes holds the last committed entry, either in the
-// log or in a snapshot. For a node that is down, it uses the last status that the node reported.
+// log or in a snapshot. For a node that is down, the check uses the last status that the node reported.
 func (m *member) checkReplication() {
 	r := m.run
 	var holders []*member

@@ -21,8 +21,8 @@ type failure struct {
 	detail sentence
 }
 
-// A sentence is a format string together with its arguments. It is not formatted until the reader's
-// language is known. An argument may itself be a lang.Text.
+// A sentence is a format string together with its arguments. The sentence is not formatted until the
+// user's language is known. An argument may itself be a lang.Text.
 type sentence struct {
 	text lang.Text
 	args []any
@@ -183,7 +183,8 @@ var invariants = map[sim.Invariant]*rule{
 	},
 }
 
-// These texts explain how a rule was broken. The report prefixes each with the name of the node at fault.
+// These texts explain how a rule was broken. A failure report prefixes each text with the
+// name of the node at fault.
 var (
 	verbatim = lang.Text{EN: "%s.", ZH: "%s。"}
 

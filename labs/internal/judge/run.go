@@ -32,8 +32,8 @@ const (
 // or broken a rule.
 //
 // A run advances in moves, each of which is one iteration of the main loop, [run.until]. A move is the
-// only thing that advances the simulated time, and many moves take no time at all. It causes any number
-// of turns. In a turn, one node is sent one event and responds to it (see [member.turn]).
+// only thing that advances the simulated time, and many moves take no time at all. A move causes any
+// number of turns. In a turn, one node is sent one event and responds to it (see [member.turn]).
 //
 // A run keeps only its first failure. After that, the methods that wait for the cluster return
 // immediately, so a script of several steps does not have to check for a failure after each one.
@@ -115,7 +115,8 @@ func (r *run) simulate() {
 		}
 	}
 
-	// The run is the simulator's engine, so the simulator calls back into it to create and start the nodes.
+	// The run is the simulator's engine, so the simulator calls the run's methods to create
+	// and start the nodes.
 	s, err := sim.New(r, faults, sim.To(r))
 	if err != nil {
 		r.err = err
@@ -248,10 +249,10 @@ func (r *run) checkRecovery() {
 	r.await(recoveryTimeouts, eventsMissing, r.watchesAreComplete)
 }
 
-// replaceLeader stops the leader's clock and drops the messages to it, until another node has taken over.
-// Otherwise a student's program could pass by having one node remain the leader forever and never
-// replicate its data. If a node is down, replaceLeader does nothing, because the remaining nodes might
-// not be a majority.
+// replaceLeader stops the leader's clock and drops the messages addressed to the leader, until another
+// node has taken over. Otherwise a student's program could pass by having one node remain the leader
+// forever and never replicate its data. If a node is down, replaceLeader does nothing, because the
+// remaining nodes might not be a majority.
 func (r *run) replaceLeader() {
 	if len(r.running()) < len(r.members) {
 		return
@@ -277,7 +278,7 @@ func (r *run) awaitStableLeader() {
 }
 
 // readState reads a node's whole store with a serializable range request, whose response is checked like
-// any other. It retries until the store has reached the highest revision that clients have seen.
+// any other. readState retries until the store has reached the highest revision that clients have seen.
 func (r *run) readState(m *member) {
 	const maxRetries = 10
 	request := everything

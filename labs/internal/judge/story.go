@@ -21,9 +21,9 @@ const (
 	maxStoryTurns = 20_000 // a failure report shows at most this many events and notes
 )
 
-// A turn is one item in a run's story, the record of everything that has happened. It is either an event
-// at a node together with everything that the node wrote in response, or a note from the judge. Turns
-// are formatted as text only when needed.
+// A turn is one item in a run's story, the record of everything that has happened. A turn is either an
+// event at a node together with everything that the node wrote in response, or a note from the judge.
+// Turns are formatted as text only when needed.
 type turn struct {
 	at      int64
 	node    int // 0 for a note that is not about a single node

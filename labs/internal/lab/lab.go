@@ -30,7 +30,7 @@ import (
 )
 
 // Lab describes one lab, which lives in a directory such as labs/2a-election. The Go package in that
-// directory holds the lab's tests. It must not have a TestMain, because grading adds one.
+// directory holds the lab's tests. That package must not have a TestMain, because grading adds one.
 type Lab struct {
 	ID        string    `json:"id"`    // for example "2A"
 	Book      []string  `json:"book"`  // the sections of the book that the lab covers, such as "2.1"
@@ -58,7 +58,7 @@ type Task struct {
 	Functions []Function `json:"functions"`
 
 	// Data is set instead of Functions if the student writes a text file, which the tests embed.
-	// It is the path of that file relative to the module root.
+	// Data is the path of that file relative to the module root.
 	Data string `json:"data"`
 
 	Tests []Test `json:"tests"`
@@ -170,7 +170,7 @@ func Find(root, id string) (Lab, error) {
 	return Lab{}, texts.Errorf(texts.NoLab, id)
 }
 
-// Checkpoint returns the last step of a lab. It runs the same randomized test as [Hidden], but with
+// Checkpoint returns the last step of a lab. That step runs the same randomized test as [Hidden], but with
 // the public seeds that all students share.
 func (l Lab) Checkpoint() Task {
 	return Task{

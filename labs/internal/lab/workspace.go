@@ -53,7 +53,8 @@ func ReadState(files fs.FS) (State, error) {
 }
 
 // commitID matches a Git commit hash. State.Commit comes from an untrusted submission and ends up in
-// a command that the teacher is told to run (see texts.Renamed), so it is used only if it matches.
+// a command that the teacher is told to run (see texts.Renamed), so State.Commit is used only
+// if it matches this pattern.
 var commitID = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
 
 // FromOtherCommit reports whether the given clone's current commit differs from the commit at which the
@@ -79,8 +80,8 @@ func (s State) Write(root string) error {
 }
 
 // Start creates a workspace in dir, which must be empty or not exist yet. The workspace is a copy of
-// the clone at s.Clone with this lab's starter code in place of the solution. Its initial state is s,
-// with the Lab and Commit fields filled in.
+// the clone at s.Clone with this lab's starter code in place of the solution. The workspace's initial
+// state is s, with the Lab and Commit fields filled in.
 func (l Lab) Start(dir string, s State) error {
 	root := s.Clone
 	dir, err := filepath.Abs(dir)
@@ -126,7 +127,8 @@ func CheckNewDir(root, dir string) error {
 }
 
 // cutExcerpts edits the chapters' Markdown guides in o to remove the code excerpts that would give away
-// this lab's solution. It finds them by the lab's ID, which go generate has added to each such excerpt.
+// this lab's solution. It finds those excerpts by the lab's ID, which go generate has added
+// to each such excerpt.
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	id := regexp.QuoteMeta(l.ID)
 	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + id + ` .*?<!-- end -->\n`)

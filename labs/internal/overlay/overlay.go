@@ -1,8 +1,8 @@
 // Package overlay replaces source files for a single build, without modifying or copying the tree.
 //
 // It is based on `go build -overlay FILE`, which reads a JSON list of replacement files and compiles
-// them instead of the originals. The labs use overlays to build starter code, students' solutions and
-// planted bugs.
+// those files instead of the originals. The labs use overlays to build starter code, students'
+// solutions and planted bugs.
 package overlay
 
 import (

@@ -208,8 +208,8 @@ func CSV(w io.Writer, r Report) error {
 // even start in the middle of a cell, because in some locales the program splits cells at semicolons.
 var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])`)
 
-// Spreadsheet writes lines as CSV. Some cells contain text from students, so it first escapes anything
-// that would be run as a formula when the teacher opens the file. It modifies lines in place.
+// Spreadsheet writes lines as CSV. Some cells contain text from students, so Spreadsheet first escapes
+// anything that would be run as a formula when the teacher opens the file. It modifies lines in place.
 func Spreadsheet(w io.Writer, lines [][]string) error {
 	for _, cells := range lines {
 		for i := range cells {

@@ -21,7 +21,7 @@ type Report struct {
 	Student string // the student's ID, or "" if it is unknown
 	Took    time.Duration
 	Items   []Item
-	Notes   []string // remarks for the reader, for example about what was not graded
+	Notes   []string // remarks for the student or teacher, for example about what was not graded
 }
 
 // Item is one graded line of a report, such as a test or a question.

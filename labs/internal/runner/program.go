@@ -20,9 +20,9 @@ const memoryLimit = 1 << 30
 // outOfMemoryExit is the exit status of a program that exceeded memoryLimit.
 const outOfMemoryExit = 97
 
-// memorySource is the source of a Go file that is compiled into each program to make it exit before it
-// exhausts the machine's memory. An operating system limit would need separate code for Linux, macOS and
-// Windows, and would be imprecise, because Go reserves more memory than it uses.
+// memorySource is the source of a Go file that is compiled into each program to make the program exit
+// before it exhausts the machine's memory. An operating system limit would need separate code for
+// Linux, macOS and Windows, and would be imprecise, because Go reserves more memory than it uses.
 const memorySource = `package main
 
 import (
@@ -72,8 +72,8 @@ func RunProgram(
 	cmd := exec.CommandContext(inner, program, command[1:]...)
 	cmd.Dir = o.Root
 	cmd.Stdout, cmd.Stderr = output, output
-	// A program that panics or is killed leaves its temporary files behind, so have it create them in
-	// scratch. Windows uses TMP instead of TMPDIR.
+	// A program that panics or is killed leaves its temporary files behind, so have the program create
+	// them in scratch. Windows uses TMP instead of TMPDIR.
 	cmd.Env = slices.Concat(os.Environ(), variables, []string{"TMPDIR=" + scratch, "TMP=" + scratch})
 	cmd.WaitDelay = time.Second
 

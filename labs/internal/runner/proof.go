@@ -16,9 +16,9 @@ import (
 // proofSource is the source of a Go file that is added to a test package to prove that the tests really ran.
 //
 // The code under test could print the output of a passing test and then exit. To detect this, TestMain
-// prints an extra line, the proof, after m.Run returns. The code cannot forge that line, because it is a
-// hash of a secret that only this binary contains. The hash also covers the command-line arguments,
-// which the code could otherwise change so that no test runs.
+// prints an extra line, the proof, after m.Run returns. The code cannot forge that line, because the
+// line is a hash of a secret that only this binary contains. The hash also covers the command-line
+// arguments, which the code could otherwise change so that no test runs.
 //
 // After printing the proof, the process runs the canary, a test that always fails. If the code has
 // found a way to make every test pass, the canary passes too, which exposes the cheating.

@@ -203,8 +203,8 @@ func (b *Binary) Close() { os.RemoveAll(b.scratch) }
 // files about failures, and to spend little time on shrinking a failure.
 var rapidVariables = []string{"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=2s"}
 
-// noSkips is the environment setting that enables long tests (see testenv.Long). It is needed because a
-// skipped test does not count as passed.
+// noSkips is the environment setting that enables long tests (see testenv.Long). The setting is needed
+// because a skipped test does not count as passed.
 const noSkips = "INSIDEETCD_ALL=1"
 
 // Run runs one test or subtest, passing any extra flags to the binary. A test that does not pass is
@@ -298,7 +298,7 @@ func pattern(test string) string {
 }
 
 // limitedBuffer is a writer that keeps the first limit bytes and discards the rest. It calls full the
-// first time that the limit is exceeded. It must not embed bytes.Buffer, because io.Copy would then use
+// first time that the limit is exceeded. The type must not embed bytes.Buffer, because io.Copy would then use
 // the buffer's ReadFrom method and bypass the limit.
 type limitedBuffer struct {
 	kept     bytes.Buffer

@@ -15,8 +15,8 @@ import (
 )
 
 // toolsFile is the name of an optional file that lists the programs that a package's tests start. Each
-// must be declared as a tool in go.mod. The programs are built in advance, without the student's changes,
-// because a test cannot run the go command during grading.
+// program must be declared as a tool in go.mod. The programs are built in advance, without the
+// student's changes, because a test cannot run the go command during grading.
 const toolsFile = "tools.txt"
 
 // RealTime reports whether the tests start other programs, and therefore cannot use virtual time.

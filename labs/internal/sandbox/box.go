@@ -14,9 +14,9 @@ import (
 type Box struct {
 	Dir      string   // the working directory; a sandboxed node starts in / instead
 	ReadOnly []string // the directories that the program can read
-	Writable []string // the directories that it can also write to; a node has none
+	Writable []string // the directories that the program can also write to; a node has none
 	Env      []string // additional environment variables
-	Compiler bool     // whether it is a compiler, which may start processes and gets more memory
+	Compiler bool     // whether the program is a compiler, which may start processes and gets more memory
 }
 
 // nobody is the user and group ID under which sandboxed programs run when the grader runs as root.
@@ -32,7 +32,7 @@ func (l Level) Lend(dir string) error {
 }
 
 // Command returns a command that runs inside the sandbox b at level l. The caller must close the command's
-// ExtraFiles after starting it.
+// ExtraFiles after starting the command.
 func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd, error) {
 	if !l.restricts() {
 		cmd := exec.CommandContext(ctx, command[0], command[1:]...)

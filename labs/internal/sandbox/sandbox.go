@@ -39,9 +39,9 @@ const (
 	// dropRoot switches to the user "nobody", because Linux does not enforce the limit on threads for root.
 	dropRoot = "setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs"
 
-	// limitAddresses limits memory by limiting the address space, about half of which Go reserves
-	// without using it. A limit on the data segment would not stop a single huge allocation, because
-	// Go maps such an allocation into address space that it has already reserved.
+	// limitAddresses limits memory by limiting the address space. Go reserves about half of that space
+	// without using it. A limit on the data segment would not stop a single huge allocation, because Go
+	// maps such an allocation into address space that it has already reserved.
 	limitAddresses = "--as=2684354560"
 
 	limitThreads  = "--nproc=128"
@@ -65,14 +65,14 @@ const (
 )
 
 // environment is what a sandboxed program gets instead of the grader's environment, which may contain
-// secrets. It also sets the number of threads and malloc arenas, because otherwise the resources that a
+// secrets. The list also sets the number of threads and malloc arenas, because otherwise the resources that a
 // program uses would depend on the number of cores.
 var environment = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}
 
 func (l Level) restricts() bool { return l != Trusted && l != None }
 
-// Check verifies that this machine can run programs at level l. If it cannot, the error explains what
-// the user can do about it.
+// Check verifies that this machine can run programs at level l. If the machine cannot, the error
+// explains what the user can do.
 func (l Level) Check(ctx context.Context) error {
 	if !l.restricts() {
 		return nil
@@ -151,9 +151,9 @@ func (l Level) commandLine() (string, error) {
 	return "", fmt.Errorf("the levels are %s, %s and %s", Full, User, None)
 }
 
-// Go returns a command that runs the go tool with the given arguments. The compiler does not execute
-// submitted code, so it is not isolated. It does get resource limits, because a few lines of source
-// code can declare gigabytes of data.
+// Go returns a command that runs the go tool with the given arguments. The compiler runs without
+// isolation, because it does not execute the submitted code. The compiler does get resource limits,
+// because a few lines of source code can declare gigabytes of data.
 func (l Level) Go(ctx context.Context, arguments ...string) *exec.Cmd {
 	command := append([]string{"go"}, arguments...)
 	if l.restricts() {

@@ -22,7 +22,7 @@ const (
 	// runTokens is the length of the shortest sequence of tokens that counts as shared, about two lines.
 	runTokens = 16
 
-	// fewTokens is the smallest denominator for a percentage. Without it, a tiny solution would be
+	// fewTokens is the smallest denominator for a percentage. Without this minimum, a tiny solution would be
 	// reported as a complete copy because of a line or two.
 	fewTokens = 64
 )
@@ -39,7 +39,8 @@ var hashSeed = maphash.MakeSeed()
 type Baseline struct{ runs runs }
 
 // NewBaseline returns a baseline that consists of the starter code, which all students receive, plus any
-// code that appears in both one and other. These should be two independently written solutions.
+// code that appears in both one and other. The arguments one and other should be
+// independently written solutions.
 func NewBaseline(starter, one, other Files) Baseline {
 	var none Baseline
 	common := none.Read(one).runs

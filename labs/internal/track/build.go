@@ -30,8 +30,8 @@ type Language struct {
 	// Files is the suffix of the language's source files, such as ".py".
 	Files string `json:"files"`
 
-	// Runtime is a command that prints where the language is installed. It may print either the folder
-	// itself, or the path of a program in that folder's bin directory.
+	// Runtime is a command that prints where the language is installed. The command may print either
+	// the folder itself, or the path of a program in that folder's bin directory.
 	Runtime []string `json:"runtime"`
 
 	// Build is the command that builds the node. It runs in {dir}.
@@ -48,8 +48,8 @@ type Language struct {
 // Languages maps the name of each supported language to its description.
 type Languages map[string]Language
 
-// ReadLanguages reads the supported languages from a JSON file. If file is empty, it reads the default
-// list in the given clone of this project.
+// ReadLanguages reads the supported languages from a JSON file. If file is "", ReadLanguages reads the
+// default list in the given clone of this project.
 func ReadLanguages(clone, file string) (all Languages, err error) {
 	file = cmp.Or(file, filepath.Join(clone, Folder, "languages.json"))
 	text, err := os.ReadFile(file)
@@ -97,9 +97,9 @@ type Program struct {
 	level   sandbox.Level
 }
 
-// Launch returns a command that starts the node. It is suitable for [Trial.Launch]. The node runs in the
-// given empty directory. However, if the student specified a custom command in [NodeFile], the node runs
-// in the student's workspace instead.
+// Launch returns a command that starts the node. The method is suitable for [Trial.Launch]. The node
+// runs in the given empty directory. However, if the student specified a custom command in [NodeFile],
+// the node runs in the student's workspace instead.
 func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	box := p.box
 	if box.Dir == "" {

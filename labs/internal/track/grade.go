@@ -45,8 +45,8 @@ type Grader struct {
 	In        lang.Language
 
 	mu sync.Mutex
-	// scratch is a temporary folder for the builds. The sandbox's user can enter it but cannot list it,
-	// so one submission cannot find another.
+	// scratch is a temporary folder for the builds. The user account under which sandboxed programs run
+	// can enter the folder but cannot list it, so one submission cannot find another.
 	scratch string
 	proven  map[string]bool // the languages whose starter code is known to build
 }
@@ -178,7 +178,8 @@ var (
 	// importable matches the packages that a node may import, besides the standard library.
 	importable = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
 
-	// solutions holds a pattern for each stage. It matches the project's packages that already solve that stage.
+	// solutions holds a pattern for each stage. Each pattern matches the project's packages that
+	// already solve that stage.
 	solutions = map[int]*regexp.Regexp{
 		1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`),
 		2: raftPackages,
@@ -189,8 +190,8 @@ var (
 )
 
 // mayImport reports whether a node that imports the given package can get points for a stage. A student
-// who works in Go may skip a stage by importing a package that solves it, and can still get the points
-// for the other stages.
+// who works in Go may skip a stage by importing a package that solves that stage, and can still get the
+// points for the other stages.
 func mayImport(path string, stage int) bool {
 	if solution := solutions[stage]; solution != nil && solution.MatchString(path) {
 		return false

@@ -21,7 +21,7 @@ type Judge interface {
 	Try(ctx context.Context, t Trial) (Verdict, error)
 }
 
-// A Check is one of the tests of a stage. The judge runs it several times, with different seeds.
+// A Check is one of the tests of a stage. The judge runs each check several times, with different seeds.
 type Check struct {
 	Name   string
 	Points int // the points of a stage's checks add up to 100
@@ -57,7 +57,7 @@ type Verdict struct {
 type Failure struct {
 	Rule      string // the name of the rule
 	Meaning   string // what the rule requires
-	Safety    bool   // whether it is a safety rule; breaking one costs all the points of the stage
+	Safety    bool   // whether Rule is a safety rule; breaking one costs all the points of the stage
 	Detail    string // how the rule was broken
 	Seed      uint64
 	Nodes     int             // the size of the cluster

@@ -73,7 +73,7 @@ func starter(clone, language string) (similar.Files, error) {
 		return files, nil
 	}
 
-	// The Go starter code imports this project's package node. Give the student a copy of it instead.
+	// The Go starter code imports this project's package node. Give the student a copy of that package instead.
 	protocol, err := os.ReadFile(filepath.Join(clone, "final", "node", "protocol.go"))
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func writeGoModule(dir, clone string) error {
 
 // Start creates a workspace in dir, and builds the labs executable there. If dir is already a workspace,
 // Start keeps the student's files and progress. Git ignores the executable, so this is how students get
-// it back after cloning their workspace on another machine.
+// the executable back after cloning their workspace on another machine.
 func Start(ctx context.Context, dir, language string, s lab.State) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -126,7 +126,7 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 	return s.Write(dir)
 }
 
-// create writes the starter code to a new workspace, and makes it a git repository if possible.
+// create writes the starter code to a new workspace, and makes the workspace a git repository if possible.
 func create(ctx context.Context, dir, language, clone string) error {
 	if err := lab.CheckNewDir(clone, dir); err != nil {
 		return err

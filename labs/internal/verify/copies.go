@@ -80,8 +80,8 @@ func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned 
 
 // copies proves that a student cannot get a good grade by copying. It submits the reference solution and
 // the correct answers on behalf of a student who has been assigned personal parameter values. Students also
-// have to write a test, so it submits twice: first with the test from the reference solution, and then with
-// a test that merely calls the lab's tests.
+// have to write a test, so there are two submissions: one with the test from the reference solution,
+// and one with a test that merely calls the lab's tests.
 func (v Verifier) copies(ctx context.Context) (string, error) {
 	o, err := v.answered(ctx)
 	if err != nil {

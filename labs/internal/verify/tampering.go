@@ -175,7 +175,8 @@ func replaceBodies(imports, statements string) func(Verifier, string) error {
 }
 
 // rewrite calls change to rewrite each of the student's files in the workspace dir. If change modifies a
-// file, rewrite also adds imports to it. The imports argument is a list of quoted paths separated by "; ".
+// file, rewrite also adds imports to that file. The imports argument is a list of quoted
+// paths separated by "; ".
 func (v Verifier) rewrite(dir, imports string, change func(src string, first bool) string) error {
 	files, err := v.Lab.Files(v.Root)
 	if err != nil {

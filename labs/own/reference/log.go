@@ -76,7 +76,8 @@ func update(log *paper.Stored, s paper.Save) {
 	}
 
 	if s.Snapshot != nil {
-		// The entries after a snapshot stay valid only if the log contains its last entry (Raft paper §7).
+		// The entries after a snapshot stay valid only if the log contains the snapshot's
+		// last entry (Raft paper §7).
 		covered := int(s.Snapshot.Index - log.Snapshot.Index)
 		if covered <= len(log.Entries) && log.Entries[covered-1].Term == s.Snapshot.Term {
 			log.Entries = log.Entries[covered:]

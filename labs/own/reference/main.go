@@ -1,6 +1,6 @@
 // Command reference is a node that passes all stages of "Build your own etcd". It shows that the stages
-// can be solved, and tests plant bugs in it to show that the judge finds them. It is short because it
-// uses chapter 2's package paper for Raft, and chapter 1's model for its store.
+// can be solved, and tests plant bugs in this node to show that the judge finds those bugs. The node is
+// short because it uses chapter 2's package paper for Raft, and chapter 1's model for its store.
 //
 // main.go passes events to Raft, and turns Raft's output into effects. log.go keeps Raft's state on disk.
 // state.go has the replicated state machine, which consists of the store, the sessions and the leases.
@@ -269,7 +269,7 @@ func (s *server) apply(e paper.Entry) {
 	decode(e.Command, &r)
 	response := s.state.apply(r, e.Index, s.clock, s.TicksPerSecond)
 
-	// The ID alone is not enough, because another process may have used it for a different request.
+	// The ID alone is not enough, because another process may have used the same ID for a different request.
 	if w, ok := s.writes[r.ID]; ok && w.Client == r.Client && w.Serial == r.Serial {
 		s.respond(r.ID, response)
 	}

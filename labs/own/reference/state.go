@@ -9,8 +9,8 @@ import (
 	"insideetcd/final/node"
 )
 
-// state is the replicated state machine. Apart from the deadlines of leases, it is the same on all nodes
-// that have applied the same entries.
+// state is the replicated state machine. Apart from the deadlines of leases, the state is the same on
+// all nodes that have applied the same entries.
 type state struct {
 	Sessions map[int64]session // the last write of each client
 	Leases   map[int64]*lease
@@ -53,7 +53,7 @@ func (s *state) encode() []byte {
 }
 
 // decodeState restores a state from a snapshot. The snapshot does not say how much time each lease has
-// left, so they all get their full TTL again.
+// left, so every lease gets its full TTL again.
 func decodeState(text []byte, now int64, ticksPerSecond int) *state {
 	saved := snapshot{state: *newState()}
 	decode(text, &saved)

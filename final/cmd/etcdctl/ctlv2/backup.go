@@ -29,7 +29,8 @@ import (
 
 // A backup holds the state of the backup command. The command copies a data directory, keeping the keys
 // but not the membership, so that "etcd --force-new-cluster" can start a new cluster from the copy. With
-// --with-v3, the v3 database is copied too, and the member must be stopped. Otherwise it may keep running.
+// --with-v3, the v3 database is copied too, and the member must be stopped. Without that
+// flag, the member may keep running.
 //
 // Invariants:
 //  1. Nothing is written until the whole log has been read, and an existing backup is never
@@ -218,7 +219,7 @@ func (b *backup) write() error {
 
 // writeDatabase creates the backup's v3 database. With --with-v3, that is a copy of the member's
 // database without the membership. Otherwise it is an empty database in which all committed entries
-// are marked as applied. Even an empty one is needed, because without it etcd would assume that a
+// are marked as applied. Even an empty database is needed, because etcd would otherwise assume that a
 // leader had sent a database along with the Raft snapshot, and would look for that file.
 func (b *backup) writeDatabase() error {
 	path := filepath.Join(snapDir(b.backupDir), "db")

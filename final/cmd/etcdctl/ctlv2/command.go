@@ -18,7 +18,7 @@ type command struct {
 	run      func(args []string) error
 	commands []*command
 
-	// before is an optional function that is called once a group's flags have been parsed. It returns
+	// before is an optional function that is called once a group's flags have been parsed. The function returns
 	// true if it has handled the whole command line, for example by printing the version for --version.
 	before func() (done bool)
 }

@@ -193,8 +193,8 @@ func (c *ctl) transport() (*http.Transport, error) {
 	return t, nil
 }
 
-// splitPassword splits user, which has the form NAME[:PASSWORD]. If the password is missing, it
-// prompts with the given question and reads the password from the terminal.
+// splitPassword splits user, which has the form NAME[:PASSWORD]. If the password is missing,
+// splitPassword prompts with the given question and reads the password from the terminal.
 func splitPassword(user, question string) (name, password string, err error) {
 	name, password, ok := strings.Cut(user, ":")
 	if !ok {

@@ -96,7 +96,7 @@ func (c *ctl) lsCommand() *command {
 			return nil
 		})
 
-	// Append the root directory to the arguments, where it serves as the key if none was given.
+	// Append the root directory to the arguments, so that it serves as the key if the user gave no key.
 	run := cmd.run
 	cmd.run = func(args []string) error { return run(append(args, "/")) }
 
@@ -179,8 +179,8 @@ func (c *ctl) mkCommand() *command {
 	return cmd
 }
 
-// printResult prints the response to a command that works on a key. If err is not nil, it instead
-// returns err with the exit code exitServerError attached.
+// printResult prints the response to a command that works on a key. If err is not nil, printResult
+// instead returns err with the exit code exitServerError attached.
 func (c *ctl) printResult(r *clientv2.Response, err error) error {
 	if err != nil {
 		return keysError(err)

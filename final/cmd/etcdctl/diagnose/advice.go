@@ -38,7 +38,7 @@ func Advice(err error) string {
 			"Otherwise a majority may be down, or the leader's disk is slow: etcdctl diagnose"
 	case silent:
 		// A starting member opens its port early, but serves requests only after it has contacted a
-		// majority. Until then, a client cannot distinguish it from a paused process.
+		// majority. Until then, a client cannot distinguish the member from a paused process.
 		return "if the other members are down, it is waiting for a majority: start them. " +
 			"Otherwise it is still starting, overloaded or paused: read its log, or kill -CONT PID"
 	}

@@ -99,7 +99,7 @@ func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 	member := "member " + id
 	findMember := ""
 	if alarm.MemberID == 0 {
-		// etcd 3.4 often raises an alarm without saying which member it is about.
+		// etcd 3.4 often raises an alarm without saying which member the alarm is about.
 		id = "ID"
 		member = "a member"
 		findMember = "find the member whose hash differs: etcdctl endpoint hashkv --cluster; "
@@ -119,7 +119,7 @@ func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 }
 
 // alarms returns a finding for each active alarm, or a single OK finding if there are none. Alarms are
-// replicated, so it uses only the first endpoint that returned a list of alarms.
+// replicated, so this function uses only the first endpoint that returned a list of alarms.
 func alarms(visits []*visit) (all Report) {
 	for _, v := range visits {
 		if v.alarms == nil {

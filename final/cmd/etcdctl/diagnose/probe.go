@@ -18,7 +18,7 @@ import (
 )
 
 // identify describes why gRPC could not use an endpoint, and how to fix the problem. If the error
-// suggests a wrong port or scheme, it probes the endpoint to find out what is really listening there.
+// suggests a wrong port or scheme, identify probes the endpoint to find out what is really listening there.
 func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (seen, advice string) {
 	seen, advice = failure.Err.Error(), Advice(failure)
 	switch {
@@ -50,8 +50,8 @@ func (v *visit) scheme() string {
 }
 
 // peerPort checks whether the endpoint is a member's peer port, by requesting the list of members
-// that etcd serves on that port. If it is, peerPort returns the member's name and client URLs.
-// Otherwise it returns an empty name.
+// that etcd serves on that port. If the endpoint is a peer port, peerPort returns the member's name and
+// client URLs. Otherwise it returns an empty name.
 func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string) {
 	_, body, err := v.get(ctx, v.scheme(), "/members")
 	if err != nil {
@@ -111,9 +111,9 @@ func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, [
 }
 
 const (
-	// maxSkew is the largest acceptable difference between the server's clock and the local one. It is
-	// generous because the server's time comes from the HTTP Date header, which is rounded to seconds
-	// and takes time to arrive.
+	// maxSkew is the largest acceptable difference between the server's clock and the local one. The
+	// limit is generous because the server's time comes from the HTTP Date header, which is rounded to
+	// seconds and takes time to arrive.
 	maxSkew = 5 * time.Second
 
 	// expiresSoon is how long before a certificate expires the diagnosis starts to warn about it.

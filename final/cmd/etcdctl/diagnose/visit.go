@@ -104,7 +104,7 @@ func (v *visit) secure() bool {
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
-// withTimeout returns a context that expires after the visit's timeout, unless that is 0.
+// withTimeout returns a context that expires after the visit's timeout, or never if the timeout is 0.
 func (v *visit) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if v.timeout == 0 {
 		return context.WithCancel(ctx)
