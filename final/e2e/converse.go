@@ -25,7 +25,7 @@ import (
 // it makes further changes, it must therefore ask for that output first.
 type conversation struct {
 	name      string
-	items     <-chan item             // delivers the output, and is closed when it ends
+	items     <-chan item             // delivers the output, and is closed when the output ends
 	send      func(text string) error // sends a line of input or a request
 	close     func() error            // closes the input
 	kill      func()                  // ends the conversation immediately; safe to call again
@@ -130,7 +130,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	}, nil
 }
 
-// readLines reads lines from r and sends them on the channel, until r is exhausted or stopped is closed.
+// readLines sends each line of r on the channel named to, until r is exhausted or stopped is closed.
 func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	reader := bufio.NewReader(r)
 	for {
@@ -148,8 +148,8 @@ func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	}
 }
 
-// wholeLines makes sure that output ends with a newline. If it has to add one, it also adds a visible
-// mark, so that a missing newline still shows up as a difference between transcripts.
+// wholeLines makes sure that output ends with a newline. If the newline is missing, wholeLines adds a
+// visible mark along with it, so that the omission still shows up as a difference between transcripts.
 func wholeLines(output string) string {
 	if output != "" && !strings.HasSuffix(output, "\n") {
 		output += "⏎\n"
@@ -167,7 +167,7 @@ func exitLines(cmd *exec.Cmd, stderr string) string {
 }
 
 // conversationStep executes a step of a test script, such as "send" or "recv", that operates on a named
-// program or gRPC stream. The text argument is the part of the script's line that follows the name.
+// program or gRPC stream. The text argument is the rest of the script's line, after the verb and step.Name.
 func (r *run) conversationStep(ctx context.Context, step Step, text string) (string, error) {
 	if step.Verb == "open" {
 		return "", r.open(step.Name, step, text)

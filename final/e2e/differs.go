@@ -13,7 +13,7 @@ import (
 type Difference struct {
 	ID   string // the name by which scenarios refer to the row
 	Why  string
-	Test string // the test that covers it, as "dir.TestName", or "" if a scenario covers it
+	Test string // the test that covers the difference, as "dir.TestName", or "" if a scenario does
 }
 
 // ParseDiffers returns the rows of all tables in DIFFERS.md. A row has the form | ID | why | `test` |,
@@ -73,7 +73,8 @@ func WithoutTest(rows []Difference, marked map[string]bool, top string) (lines [
 	return lines
 }
 
-// testExists reports whether test, which has the form "dir.TestName", is declared in that directory.
+// testExists reports whether a test exists. The test argument has the form "dir.TestName", where dir is
+// the test's directory relative to top.
 func testExists(top, test string) bool {
 	folder, name, _ := strings.Cut(test, ".")
 	declaration := regexp.MustCompile(`(?m)^func ` + regexp.QuoteMeta(name) + `\(`)

@@ -23,8 +23,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// stepTimeout is the time limit for one command. It is far longer than etcdctl's own default of five
-// seconds, so it only catches commands that hang.
+// stepTimeout is the time limit for one command. The limit is far longer than etcdctl's own default of
+// five seconds, so it only catches commands that hang.
 const stepTimeout = 30 * time.Second
 
 // A Transcript is the output of one run of a scenario, with one entry per step.
@@ -241,7 +241,7 @@ func (r *run) metrics(ctx context.Context, names []string) (string, error) {
 	return pickMetrics(exposition, names), nil
 }
 
-// await polls /metrics until one of its lines equals sample. Scripts use it to wait for something that
+// await polls /metrics until one of its lines equals sample. Scripts use await to wait for something that
 // has no other visible effect. For example, "etcdctl watch" prints nothing when its watch is ready.
 func (r *run) await(ctx context.Context, sample string) (string, error) {
 	tick := time.NewTicker(pollInterval)
@@ -318,8 +318,8 @@ var (
 )
 
 // learnLeases looks for new lease IDs in the output of a step. Each server chooses different IDs, so
-// from then on the transcript shows a placeholder for each one. The script can refer to the IDs as
-// $LEASE1, $LEASE2 and so on.
+// once an ID has been seen, the transcript shows a placeholder instead of it. The script can refer to
+// the IDs as $LEASE1, $LEASE2 and so on.
 func (r *run) learnLeases(step Step, text string) {
 	if !grantsLease.MatchString(step.Rest) {
 		return

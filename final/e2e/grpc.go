@@ -50,8 +50,8 @@ func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (
 	return "[OK]\n" + renderMessage(response.ProtoReflect()), nil
 }
 
-// findMethod looks up a method by a name such as "v3lockpb.Lock/Lock". If the service has no package,
-// as in "KV/Range", it is taken to be in etcdserverpb.
+// findMethod looks up a method by a name such as "v3lockpb.Lock/Lock". If the name includes no package,
+// as in "KV/Range", the service is taken to be in etcdserverpb.
 func findMethod(name string) (protoreflect.MethodDescriptor, error) {
 	service, method, _ := strings.Cut(name, "/")
 	if !strings.Contains(service, ".") {

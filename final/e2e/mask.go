@@ -67,7 +67,7 @@ func (m *Mask) Apply(text string) string {
 }
 
 // line masks one line. Regular expressions are slow on lines that contain large values, so each
-// expression runs only after a plain substring search has shown that it might match.
+// expression runs only after a plain substring search has shown that the line might match.
 func (m *Mask) line(line string) string {
 	for _, l := range m.literals {
 		// A match includes the character after the value. If only that character separates two
@@ -144,7 +144,8 @@ var fieldMasks = []fieldMask{
 		"expected sha256 <hash>, got <hash>",
 		"expected sha256 "),
 
-	// These mask expiration times in the v2 API. A TTL is negative if the key expired a second late.
+	// These mask expiration times in the v2 API. A TTL is negative if the key was still present a second
+	// or more after its deadline.
 	replace("expiration", `"expiration":"[-0-9T:.]+Z"`, `"expiration":"<time>"`, `"expiration"`),
 	replace("v2-ttl", `"ttl":\d{3,}`, `"ttl":<ttl>`, `"expiration"`),
 	replace("v2-ttl-past", `"ttl":-\d+,`, "", `"expiration"`),

@@ -146,7 +146,7 @@ func LoadScenarios(dir string) ([]Scenario, error) {
 	return all, nil
 }
 
-// ParseScenario parses the text of one script. An error about a particular line includes its number.
+// ParseScenario parses the text of one script. An error about a particular line includes the line number.
 func ParseScenario(name, text string) (Scenario, error) {
 	p := parser{scenario: Scenario{Name: name}}
 	lines := bufio.NewScanner(strings.NewReader(text))

@@ -32,7 +32,7 @@ type Options struct {
 	FixedIdentity bool
 }
 
-// A Server is one member running as a separate process, together with a gRPC connection to it.
+// A Server is one member running as a separate process, together with a gRPC connection to that member.
 type Server struct {
 	*testenv.Server
 	TLSAddr string           // a client address with TLS, if the test has configured one
@@ -43,7 +43,8 @@ type Server struct {
 	Version             string
 }
 
-// NewServer prepares to run binary as a server, with its files under tmp. Call [Server.Start] to start it.
+// NewServer prepares to run binary as a server that keeps its files under tmp. Call [Server.Start] to
+// start the server.
 func NewServer(binary, tmp string, o Options) (*Server, error) {
 	if o.Dir == "" {
 		o.Dir = filepath.Join(tmp, "data")
@@ -72,8 +73,8 @@ func (s *Server) connect() (err error) {
 	return err
 }
 
-// dial returns a connection to a member. Calls on it wait until the member is reachable, so the member
-// need not be running yet and may be restarted.
+// dial returns a connection to a member. Calls on the connection wait until the member is reachable, so
+// the member need not be running yet and may be restarted.
 func dial(addr string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
 	reconnect := grpc.ConnectParams{
 		MinConnectTimeout: time.Second,
@@ -100,8 +101,8 @@ func FreeAddr() string {
 	return addr
 }
 
-// Start starts the process, and waits until it has decided on its cluster version and can serve a
-// linearizable read.
+// Start starts the server's process, and waits until the server has decided on its cluster version and
+// can serve a linearizable read.
 func (s *Server) Start() error { return s.StartUntil(s.ready) }
 
 // ready returns nil if the server is ready for the test. It also stores the server's version and IDs in s.

@@ -18,7 +18,7 @@ import (
 )
 
 // A stalledClient sends the beginning of a request and then does nothing more, but keeps its connection
-// open. Tests use such clients to check that they cannot exhaust the server's resources.
+// open. Tests check that such clients cannot exhaust the server's resources.
 type stalledClient struct {
 	name string
 	addr func(*Server) string // selects the port to connect to
@@ -117,7 +117,7 @@ func stalledCall(method string, request []byte, missing int) []byte {
 	f := http2.NewFramer(b, nil)
 	f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: headers(method), EndHeaders: true})
 
-	// A gRPC message begins with a compression flag and its length.
+	// A gRPC message begins with a compression flag and the length of the payload.
 	message := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request)+missing))
 	f.WriteData(1, missing == 0, append(message, request...))
 	return b.Bytes()

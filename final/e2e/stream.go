@@ -70,8 +70,8 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 	}, nil
 }
 
-// receiveAll reads messages of the given kind from stream and forwards them to the channel. It returns
-// the error that ended the stream, or io.EOF if the stream ended normally.
+// receiveAll reads messages of the given kind from stream and sends them on the channel named to. It
+// returns the error that ended the stream, or io.EOF if the stream ended normally.
 func receiveAll(
 	ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item,
 ) error {

@@ -59,7 +59,7 @@ func goBuild(t *testing.T, dir string, args ...string) string {
 }
 
 // writeCopies writes copies of the packages' files into dir, with their imports rewritten. It returns an
-// overlay for the go command, which maps the path where each file is expected to the path of its copy.
+// overlay, which is a map from the path where the go command expects each file to the path of its copy.
 func writeCopies(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
 	files := map[string]string{}
 	for _, p := range list(t, packages) {

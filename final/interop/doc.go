@@ -8,6 +8,6 @@
 // Other tests check that both clients export the same names (names.go).
 //
 // This is a separate module, so that the project does not depend on the official clients. Those clients
-// register the same protobuf names as this project's packages, so the two cannot be linked into one
-// program. The server therefore always runs in a process of its own.
+// register the same protobuf names as this project's packages, so an official client cannot be linked
+// into the same program as this project's server. The server therefore always runs in a process of its own.
 package interop

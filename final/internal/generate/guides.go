@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	// namedPart matches a generated block in a guide, including its markers, and captures its name.
+	// namedPart matches a generated block in a guide, including its markers, and captures the block's name.
 	namedPart = regexp.MustCompile(`(?s)<!-- generated (\w+) -->\n.*?<!-- end -->`)
 
 	// glossaryRow matches a row of the glossary's table. Group 2 captures the second cell. Groups 1, 3
@@ -117,7 +117,7 @@ func simplifiedColumn(text string) string {
 
 func (g guide) link(w walk.Walk) string { return linkTo(g.file, w.Title, w.File()) }
 
-// chapter returns a link to a chapter's README, labeled with its title.
+// chapter returns a link to a chapter's README, labeled with the README's title.
 func (g guide) chapter(folder string) string {
 	text, _ := readGuide(g.top, folder+"/README", g.in) // the guides function reports a missing file
 	return linkTo(g.file, walk.TitleOf(text), g.in.Document(folder+"/README"))

@@ -1,4 +1,4 @@
-// Command generate writes every file that is derived from other files. `go generate ./...` runs it.
+// Command generate writes every file that is derived from other files. Run it with `go generate ./...`.
 //
 // It works in three phases, beginning with the quickest, and stops after any phase that finds mistakes:
 //
@@ -61,8 +61,9 @@ func run(root string) error {
 	return updateRecordings()
 }
 
-// pages returns all generated Markdown pages. If any page has mistakes, it returns an error that lists
-// them all, and no pages, because the valid pages would otherwise lose their links to the broken ones.
+// pages returns all generated Markdown pages. If any page has mistakes, the result is only an error that
+// lists every mistake. The valid pages are withheld too, because they would lose their links to the
+// broken ones.
 func pages(top fs.FS) (output, error) {
 	all := output{}
 	var errs []error

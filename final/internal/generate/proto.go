@@ -107,7 +107,7 @@ func compile(top fs.FS) (linker.Files, error) {
 	return files, nil
 }
 
-// request builds the request that asks p to generate code for the files that it handles. As the plugin
+// request builds the request that asks p to generate code for the files that p handles. As the plugin
 // protocol requires, each file in the request is listed after its imports.
 func request(p plugin, files linker.Files) *pluginpb.CodeGeneratorRequest {
 	req := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + modulePath + p.options)}

@@ -23,7 +23,7 @@ import (
 
 // stampFolder is the directory that holds a checksum, or stamp, for each [recording] made in this clone of
 // the repository. A stamp covers the recording and all its inputs, so a recording is up to date as long
-// as its stamp matches. Git ignores the directory. Delete it to record everything again.
+// as its stamp matches. Git ignores the directory. To record everything again, delete the directory.
 const stampFolder = ".cache/recordings"
 
 // A recording is the saved output of a scene, which is a small demo program. The project's web application
@@ -212,8 +212,8 @@ func (r recording) stamp(text []byte) []byte {
 	return sum[:]
 }
 
-// goCommand runs the go command and returns its standard output. If the command fails, the error
-// includes its standard error.
+// goCommand runs the go command and returns its standard output. If the command fails, the returned
+// error includes what the command wrote to standard error.
 func goCommand(args ...string) ([]byte, error) {
 	var stderr strings.Builder
 	cmd := exec.Command("go", args...)

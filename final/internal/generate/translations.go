@@ -23,8 +23,8 @@ const sumsFile = "final/internal/generate/translations.sum"
 const awaitingTranslation = "<!-- awaiting translation -->"
 
 var (
-	// notTranslated matches the markup that exists only on English pages: "code:" comments, the part of
-	// a "cue:" comment that follows its sentence, and the awaitingTranslation mark.
+	// notTranslated matches the markup that exists only on English pages: "code:" comments, everything
+	// from the first "|" onward in a "cue:" comment, and the awaitingTranslation mark.
 	notTranslated = regexp.MustCompile(`<!-- code: .* -->| \| .* -->|` + awaitingTranslation)
 
 	// englishName converts the name of a Traditional Chinese page to that of the English one.

@@ -135,7 +135,7 @@ func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) str
 		}
 		parts = append(parts, heading, excerpt(c, w.In), s.Text.Markdown, generated("", counterparts(c.rows, w.In)))
 
-		// The table at the end of the page does not repeat this stop's rows, unless they have a note.
+		// The table at the end of the page repeats a row of this stop only if the row has a note.
 		rows = slices.DeleteFunc(rows, func(r walk.Row) bool {
 			shown := slices.ContainsFunc(c.rows, func(at walk.Row) bool { return reflect.DeepEqual(at, r) })
 			return shown && r.Note.EN == ""
@@ -216,8 +216,8 @@ func examplePart(e walk.Example) string {
 	return intro + "\n\n" + fence(mark, e.Commands) + "\n\n" + outputAndText(e)
 }
 
-// outputAndText formats an example's output and the text that follows it. If a line of output refers to a
-// numbered section of the page (a [walk.Stop]), it ends with an arrow and that section's number. The
+// outputAndText formats an example's output and the text that follows it. A line of output that refers to
+// a numbered section of the page (a [walk.Stop]) ends with an arrow and that section's number. The
 // arrows are aligned.
 func outputAndText(e walk.Example) string {
 	width := 0

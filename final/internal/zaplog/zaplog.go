@@ -1,6 +1,6 @@
 // Package zaplog provides a slog handler that imitates zap, the logger that etcd uses, because many tools
 // parse etcd's log. Each line is a JSON object that starts with level, ts, caller and msg, in that order.
-// Both the etcd and etcdctl commands use it.
+// Both the etcd and etcdctl commands use this package.
 //
 //	{"level":"info","ts":"2026-12-19T22:10:54.555Z","caller":"embed/etcd.go:117","msg":"starting etcd","name":"m1"}
 package zaplog

@@ -1,10 +1,11 @@
-// Command etcd37 builds the server of etcd 3.7, the newest release, which Debian does not package. It
-// serves as a reference for the benchmark:
+// Command etcd37 is the server of etcd 3.7, the newest release, which Debian does not package. This
+// project's benchmark can use the command as a reference to compare against:
 //
 //	cd final/interop/etcd37 && go build -o /tmp/etcd37 .
 //	go run ./final/cmd/benchmark compare put get --reference /tmp/etcd37
 //
-// It is a separate module, so that this project does not depend on etcd. Its go.mod selects the release.
+// The command is a separate module, so that this project does not depend on etcd. The module's go.mod
+// selects the release.
 package main
 
 import (

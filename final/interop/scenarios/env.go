@@ -72,7 +72,7 @@ func (s *env) config() clientv3.Config {
 	return clientv3.Config{Endpoints: []string{s.server.Endpoint}, DialTimeout: scenarioTimeout / 2, Context: s.ctx}
 }
 
-// newClient returns a client with its own connection. It is closed when the scenario ends.
+// newClient returns a client with its own connection. The client is closed when the scenario ends.
 func (s *env) newClient() *clientv3.Client {
 	c, err := clientv3.New(s.config())
 	s.must(err)
@@ -88,8 +88,8 @@ func (s *env) must(err error) {
 	}
 }
 
-// next receives a value from c, and reports whether c was still open. It aborts the scenario if the
-// time limit passes first.
+// next receives a value from c, and reports whether c was still open. If the scenario's time limit
+// passes first, next aborts the scenario.
 func next[T any](s *env, c <-chan T) (v T, ok bool) {
 	select {
 	case v, ok = <-c:
@@ -99,7 +99,7 @@ func next[T any](s *env, c <-chan T) (v T, ok bool) {
 	}
 }
 
-// record adds a line to the transcript, removing the scenario's prefix from any keys in it.
+// record adds a line to the transcript, removing the scenario's prefix from any keys in the line.
 func (s *env) record(format string, args ...any) {
 	s.lines = append(s.lines, strings.ReplaceAll(fmt.Sprintf(format, args...), s.prefix, ""))
 }
@@ -190,7 +190,8 @@ func (s *env) delete(label, name string, opts ...clientv3.OpOption) {
 	}
 }
 
-// watch opens a watch on a key, waits until the server has created it, and notes this in the transcript.
+// watch opens a watch on a key, waits until the server has created the watch, and notes the creation in
+// the transcript.
 func (s *env) watch(ctx context.Context, label, name string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	w := s.client.Watch(ctx, s.key(name), append(opts, clientv3.WithCreatedNotify())...)
 	s.created(label, w)

@@ -11,7 +11,8 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// naming registers the etcd server itself as a service, and then connects to it by the service's name.
+// naming registers the etcd server itself as a service, and then uses the service's name to connect to
+// the server.
 func naming(s *env) {
 	service := s.key("service")
 	manager, err := endpoints.NewManager(s.client, service)

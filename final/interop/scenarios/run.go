@@ -48,7 +48,7 @@ func All() []Scenario {
 	}
 }
 
-// Play runs the scenario against a server and returns its transcript. If it also returns an error, the
+// Play runs the scenario against a server and returns the transcript. If Play also returns an error, the
 // transcript covers only the steps before the error.
 func (sc Scenario) Play(ctx context.Context, server Server) (transcript string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)

@@ -17,7 +17,7 @@ func members(s *env) {
 
 	_, err := api.Add(s.ctx, me.PeerURLs[0])
 	printResult("add an existing peer URL", nil, err)
-	// The official client's error has no message in this case, so only check that there is one.
+	// The official client's error has no message in this case, so only check that the call fails.
 	fmt.Println("removing an unknown member fails:", api.Remove(s.ctx, "1234") != nil)
 	printResult("update an unknown member", nil, api.Update(s.ctx, "1234", []string{"http://127.0.0.1:1"}))
 	printResult("update without a change", nil, api.Update(s.ctx, me.ID, me.PeerURLs))
@@ -95,7 +95,8 @@ func accounts(s *env) {
 	printResult("remove guest", nil, roles.RemoveRole(s.ctx, "guest"))
 }
 
-// whileAuthEnabled prints what each user may do while authentication is on, and then turns it off.
+// whileAuthEnabled prints what each user may do while authentication is on, and then turns
+// authentication off.
 func (s *env) whileAuthEnabled() {
 	as := func(username, password string) client.Client {
 		return must(client.New(client.Config{Endpoints: []string{s.endpoint}, Username: username, Password: password}))
@@ -124,7 +125,7 @@ func (s *env) whileAuthEnabled() {
 
 // code returns the etcd error code of err, or 0 if it has none. Callers print the code instead of the
 // whole error, because the error includes the store's index. That index is unpredictable here, since
-// users and roles are stored as keys, and changing them advances it.
+// users and roles are stored as keys, and every change to them advances the index.
 func code(err error) int {
 	refusal, _ := err.(client.Error)
 	return refusal.Code

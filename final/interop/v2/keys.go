@@ -55,8 +55,8 @@ func directories(s *env) {
 	s.print("delete an empty one")(s.keys.Delete(s.ctx, "/directories/made", &client.DeleteOptions{Dir: true}))
 }
 
-// inOrder prints the result of CreateInOrder. The server names the new key after the index at which it
-// was created, which varies between runs, so inOrder replaces that index in the name with "INDEX".
+// inOrder prints the result of CreateInOrder. The server names the new key after the key's creation
+// index, which varies between runs, so inOrder replaces that index in the name with "INDEX".
 func (s *env) inOrder(what string, r *client.Response, err error) {
 	if err == nil {
 		want := fmt.Sprintf("/directories/queue/%020d", r.Node.CreatedIndex)

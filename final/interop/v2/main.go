@@ -3,8 +3,9 @@
 //
 //	go run . -endpoint http://127.0.0.1:2379 keys watch
 //
-// A test in the parent directory builds it with both the official client and this project's, runs it
-// against both servers, and compares the output with transcript.txt.
+// A test in the parent directory builds this command with both the official client and this project's,
+// runs each build against Debian's etcd and this project's server, and compares the output with
+// transcript.txt.
 package main
 
 import (

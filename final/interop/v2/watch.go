@@ -53,14 +53,14 @@ func (s *env) watchFromNow() {
 func (s *env) next(what string, w client.Watcher) {
 	r, err := w.Next(s.ctx)
 	if err == nil {
-		r.Index = s.base // the server reports its index as of the request, which depends on timing
+		r.Index = s.base // the server's index at the time of the request depends on timing
 	}
 	s.show(what, r, err)
 }
 
 // outdated makes more changes than the server's event history can hold, so that a watcher falls behind
-// and gets an error. It then recovers as a real program would, by reading the key again and watching
-// from the index of that response.
+// and gets an error. The scenario then recovers as a real program would, by reading the key again and
+// watching from the index that the read returned.
 func outdated(s *env) {
 	must(s.keys.Set(s.ctx, "/outdated/k", "old", nil))
 	w := s.keys.Watcher("/outdated/k", &client.WatcherOptions{AfterIndex: s.base})
