@@ -126,10 +126,10 @@ func New(o Options) http.Handler {
 
 const contentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-// guard protects a handler from other web sites that are open in the same browser, which could otherwise
-// kill members or write keys. It rejects cross-origin requests from their forms and scripts. It also
-// checks the Host header, because a site can get past the origin check by making its own name resolve to
-// 127.0.0.1 (DNS rebinding).
+// guard protects a handler from other web sites that are open in the same browser. Those sites could
+// otherwise kill members or write keys, so guard rejects cross-origin requests from their forms and
+// scripts. It also checks the Host header, because a site can get past the origin check by making its own
+// name resolve to 127.0.0.1 (DNS rebinding).
 func guard(next http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -154,7 +154,7 @@ func parseTemplates(l lang.Language) *template.Template {
 	}).ParseFS(embedded, "pages/*.html"))
 }
 
-// A page holds the state of one HTTP request while it is being served. It is also the data for the templates. Its
+// A page holds the state of one HTTP request that is being served, and is also the data for the templates. Its
 // exported fields and methods are used by pages/frame.html, the layout that surrounds the content of every page.
 type page struct {
 	w        http.ResponseWriter

@@ -16,7 +16,7 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// A moment identifies one step of a scene, which is a scripted run of the real code that a page shows as an animation.
+// A moment identifies one step of a scene. A scene is a scripted run of the real code, shown as an animation.
 type moment struct {
 	Scene string `json:"scene"`
 	Step  int    `json:"step"`
@@ -54,7 +54,7 @@ func (r *pane) JSON() (string, error) {
 }
 
 // A cue is the data for the template "cue", which renders a link that moves a walk's animation to a
-// particular step. It is built from a [walk.Cue] by looking up that step and the lines of code to highlight.
+// particular step. A cue is built from a [walk.Cue] by looking up that step and the lines of code to highlight.
 type cue struct {
 	moment
 	Sentence, Mark string
@@ -67,9 +67,9 @@ type cue struct {
 // playsScript matches a command that plays one of chapter 2's scripts, and optionally a paragraph within it.
 var playsScript = regexp.MustCompile(`^go run \./ch02-raft (\w+)(?: (\d+))?`)
 
-// addPane adds the animation to a walk's page, if the walk has any cues that link to one. The animation
-// starts at the script that the walk asks the reader to run, or at the first cue if there is no such
-// script. The english argument is the English version of the walk.
+// addPane adds the animation to a walk's page, if the walk has any cues (links to steps of the animation).
+// The animation starts at the script that the walk asks the reader to run, or at the first cue if there is
+// no such script. The english argument is the English version of the walk.
 func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	if len(english.Cues) == 0 {
 		return
@@ -148,7 +148,7 @@ func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 
 // findMoment returns the scene and the step to which a cue in a walk refers.
 func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
-	// Only chapter 2's scripts are divided into paragraphs. A cue without one names a frame of a recording.
+	// Only chapter 2's scripts are divided into paragraphs. A cue without a paragraph names a frame of a recording.
 	if written.Paragraph == 0 {
 		scene := w.Chapter + "/" + cmp.Or(written.Bug, written.Script)
 		step, err := c.findFrame(scene, written.Event)

@@ -130,7 +130,7 @@ func (c *companion) file(p *page) {
 	}
 }
 
-// folder redirects to a folder's README, or lists its files if it has none.
+// folder redirects to a folder's README, or lists the folder's files if there is no README.
 func (c *companion) folder(p *page, name string) {
 	for _, guide := range []string{p.In.Document(name + "/README"), name + "/README.md"} {
 		if _, err := fs.Stat(c.Project, guide); err == nil {

@@ -17,7 +17,7 @@ import (
 // records them in advance.
 
 // isFrames reports whether the named scene is a fixed series of recorded frames, as opposed to a run of chapter 2's
-// Raft simulator. The name of such a scene begins with its chapter, as in ch06-storage/mvcc.
+// Raft simulator. A scene made of frames has a name that begins with its chapter, as in ch06-storage/mvcc.
 func isFrames(scene string) bool { return strings.Contains(scene, "/") }
 
 // readFrames returns the recording of a scene, as JSON.

@@ -10,7 +10,7 @@ import (
 )
 
 // A station is one chapter on the home page's map. The map shows the path of a put, and each chapter appears
-// where the put passes through its code.
+// where the put passes through that chapter's code.
 type station struct {
 	Number   int
 	X, Y     int

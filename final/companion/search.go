@@ -82,7 +82,7 @@ func (c *companion) glossary(p *page) (entries []entry) {
 	}
 
 	file := p.In.Document("ch01-intro/GLOSSARY")
-	text, _ := fs.ReadFile(c.Project, file) // the index works without it
+	text, _ := fs.ReadFile(c.Project, file) // the search index works without the glossary
 	for _, m := range glossaryRow.FindAllStringSubmatch(string(text), -1) {
 		terms, meaning := m[1], m[2]
 		if strings.Contains(terms, "English") { // the header of a table

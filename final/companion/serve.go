@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// DefaultPort is the port on which the companion web site is normally served. It is fixed because the browser
-// remembers the reader's progress separately for each port.
+// DefaultPort is the port on which the companion web site is normally served. The port is fixed because the
+// browser remembers the user's progress separately for each port.
 const DefaultPort = 2378
 
 // Serve serves HTTP on a loopback port in the background, until stop is called. Port 0 selects any free port. Serve
@@ -25,7 +25,7 @@ func Serve(port int, handler http.Handler) (url string, stop func(), err error) 
 	return "http://" + listener.Addr().String() + "/", func() { server.Close() }, nil
 }
 
-// OpenBrowser opens a URL in the user's default browser, without waiting for it.
+// OpenBrowser opens a URL in the user's default browser, without waiting for the browser.
 func OpenBrowser(url string) error {
 	cmd := exec.Command("xdg-open", url)
 	switch runtime.GOOS {

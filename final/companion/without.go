@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// A bugRun is a run of a scene with a deliberate bug in the code, which shows what goes wrong when a rule
+// A bugRun is a run of a scene with a deliberate bug in the code. The run shows what goes wrong when a rule
 // is left out. Planting the bug requires a compiler, so go generate records these runs in advance.
 type bugRun struct {
 	moment        // the step at which this run diverges from the correct run

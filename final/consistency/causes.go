@@ -29,8 +29,9 @@ type unanswered struct {
 // AddUnanswered records a request that will never get a response. If it is a write, it may take effect
 // once, at any time after it was sent. Such requests must be passed in the order in which they were sent.
 //
-// The checker can recognize their effects only if every put has a unique value, every delete is for a
-// single key, and every transaction writes only in its success branch, which must begin with a put.
+// The checker can recognize the effect of an unanswered write only if every put has a unique value, every
+// delete is for a single key, and every transaction writes only in its success branch, which must begin
+// with a put.
 func (c *Checker) AddUnanswered(request any, sent time.Duration) {
 	if signature := signatureOf(request); signature != "" {
 		c.unanswered = append(c.unanswered, unanswered{request, sent, signature})
@@ -93,10 +94,10 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	return after
 }
 
-// findCause looks for the cause of revision c.head+1 when no write claims to have created it. The arguments
-// are the revision's events and the time at which it was first seen. The cause may be the end of a lease,
-// a write by the server itself, or a write that never got a response. findCause returns the model store at
-// that revision, or nil if none of these explains the events.
+// findCause looks for the cause of revision c.head+1 when no write claims to have created that revision.
+// The arguments are the revision's events and the time at which the revision was first seen. The cause may
+// be the end of a lease, a write by the server itself, or a write that never got a response. findCause
+// returns the model store at that revision, or nil if none of these causes explains the events.
 func (c *Checker) findCause(events []*mvccpb.Event, seen time.Duration) *model.Store {
 	first := events[0]
 	isServerKey := c.ServerPrefix != "" && strings.HasPrefix(string(first.Kv.Key), c.ServerPrefix)
@@ -104,8 +105,8 @@ func (c *Checker) findCause(events []*mvccpb.Event, seen time.Duration) *model.S
 	// An unclaimed deletion of a leased key is taken to be the end of its lease, so clients must not delete
 	// such keys themselves. If the events are wrong in any other way, the check of the watch reports it.
 	if id := c.leaseEndedBy(first); id != 0 {
-		// The server may delete its own key while the lease is still alive, so that is never too early.
-		// The model then revokes the lease only to remove the key, which must be the lease's only one.
+		// The server may delete its own key while the lease is still alive, so such a deletion is never too
+		// early. The model then revokes the lease only to remove the key, so the lease must have no other keys.
 		if !isServerKey {
 			c.lease(id).end = sighting{revision: c.head + 1, at: seen}
 			c.verifyPromise(id)

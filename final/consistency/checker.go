@@ -73,8 +73,8 @@ type Operation struct {
 
 	Revision int64 // the revision in the response
 
-	// Changed is true if the response says that the request created that revision. It is never true for
-	// a lease revocation, whose response does not say whether any keys were deleted.
+	// Changed is true if the response says that the request created a new revision. Changed is never true
+	// for a lease revocation, whose response does not say whether any keys were deleted.
 	Changed bool
 }
 
@@ -95,8 +95,8 @@ func New(config Config) *Checker {
 // client's write.
 func (c *Checker) Head() int64 { return c.head }
 
-// Store returns the model at Head. It holds the current keys but not their older versions. The
-// caller must not change it.
+// Store returns the model at Head. The model holds the current keys but not their older versions. The
+// caller must not change the model.
 func (c *Checker) Store() *model.Store { return c.stores[c.head] }
 
 // Add records an operation that succeeded. It checks that the operation did not execute at a stale
@@ -171,8 +171,8 @@ func (c *Checker) extend(next *model.Store) {
 }
 
 // verify checks that an operation got the response that the model gives at the revision at which the
-// operation executed (rule 2 in the package comment). For a write, it returns the model store after the
-// write, or nil if the response is wrong.
+// operation executed (rule 2 in the package comment). For a write, verify returns the model store after
+// the write, or nil if the response is wrong.
 func (c *Checker) verify(op Operation, at int64) *model.Store {
 	// A stored model has no older versions, so a read of a past revision runs on that revision's model.
 	readAt := at
@@ -206,7 +206,7 @@ func (c *Checker) keysAt(revision int64) *pb.RangeResponse {
 }
 
 // execute runs a request on a copy of the model at the given revision, and returns the copy along with
-// the response or error. To keep the copy small, execute first discards the old versions of its keys.
+// the response or error. To keep the copy small, execute first discards the old versions of the keys.
 // The events that the request causes, including their previous values, can still be read from the copy.
 func (c *Checker) execute(request any, at int64) (*model.Store, any, error) {
 	store := c.stores[at].Clone()

@@ -21,10 +21,10 @@
 //
 //  1. A request does not execute at an older revision than one that some client had seen before
 //     the request was sent. Serializable reads are exempt.
-//  2. Each response is the one that the model gives at that revision.
+//  2. Each response is the one that the model gives at the revision where the request executed.
 //  3. Each revision has exactly one cause. Usually that is the write whose response claims it.
 //     Otherwise the checker needs the events that a watch of all keys reported for the revision.
-//     They must show the end of a lease, or the effect of a write that never got a response.
+//     Those events must show the end of a lease, or the effect of a write that never got a response.
 //  4. A lease does not end before the time that was promised when it was granted or renewed, unless
 //     a client revokes it. Its keys are deleted when it ends.
 //  5. A watch receives exactly the events that the model produces for its keys.

@@ -46,8 +46,8 @@ func (c *Checker) HasLeasedKeys() bool {
 	return slices.ContainsFunc(c.keysAt(c.head).Kvs, func(kv *mvccpb.KeyValue) bool { return kv.Lease != 0 })
 }
 
-// verifyPromise checks that a lease did not end before the time that was promised to its client. It is
-// called both when the lease ends and after each grant or renewal, because a faulty cluster may
+// verifyPromise checks that a lease did not end before the time that was promised to its client. The
+// check runs both when the lease ends and after each grant or renewal, because a faulty cluster may
 // acknowledge a renewal after the lease has ended.
 func (c *Checker) verifyPromise(id int64) {
 	// The lease ended too early if its end was seen before both the promised time and any revocation.
@@ -79,9 +79,9 @@ func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	return response.Kvs[0].Lease
 }
 
-// grantLeases creates the leases that the puts in request refer to, unless they have already ended by
-// store's revision. Leases are created on demand because granting one does not create a revision, so the
-// checker cannot tell exactly where the grant belongs in the order of requests.
+// grantLeases creates the leases that the puts in request refer to, except for any lease that has ended by
+// store's revision. Leases are created on demand because granting a lease does not create a revision, so
+// the checker cannot tell exactly where the grant belongs in the order of requests.
 func (c *Checker) grantLeases(store *model.Store, request any) {
 	switch r := request.(type) {
 	case *pb.TxnRequest:

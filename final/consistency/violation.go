@@ -32,13 +32,14 @@ func (c *Checker) report(v Violation, text lang.Text, args ...any) {
 }
 
 // blame returns a Violation stating that op broke the given rule. The witness is the Source of another
-// operation that proves it, or nil.
+// operation that proves the violation, or nil.
 func (op Operation) blame(rule string, witness any) Violation {
 	return Violation{Rule: rule, Revision: op.Revision, Source: op.Source, Witness: witness}
 }
 
-// WrongResponse is the text for a response that differs from the model's. Its arguments are the
-// request, the expected response, the actual response, the keys in the store, and their revision.
+// WrongResponse is the format string for reporting a response that differs from the model's. The format's
+// arguments are the request, the expected response, the actual response, the keys in the store, and the
+// store's revision.
 var WrongResponse = lang.Text{
 	EN: "A response is wrong.\n request   %v\n expected  %v\n got       %v\n keys      %v (at revision %d)",
 	ZH: "回覆不正確。\n 請求  %v\n 預期  %v\n 實際  %v\n 鍵    %v（revision %d）",

@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// A Batch is one response to a watch. To be correct, it must contain all events for the watched keys
-// whose revisions are between From and Through, inclusive.
+// A Batch is one response to a watch. To be correct, the batch must contain every event that happened to
+// the watched keys from revision From to revision Through, inclusive.
 type Batch struct {
 	Source        any // the caller's own record of the watch, which violations print
 	Watch         *pb.WatchCreateRequest
@@ -23,7 +23,7 @@ type Batch struct {
 
 var allKeys = &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 
-// AddBatch records a response to a watch, which Advance will check.
+// AddBatch records a response to a watch. Advance will check that response.
 func (c *Checker) AddBatch(b Batch) { c.batches = append(c.batches, b) }
 
 // verifyBatch checks that a watch received exactly the events that the model produces for its keys

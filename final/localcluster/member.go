@@ -138,8 +138,8 @@ func (m *Member) signal(how func(*testenv.Process) error) error {
 	return how(m.process)
 }
 
-// end sets the member's state and calls how to terminate the process. If the member is no longer running,
-// end just waits for the process to exit.
+// end sets the member's state, and terminates the process by calling the function how. If the member is no
+// longer running, end just waits for the process to exit.
 func (m *Member) end(state State, how func(*testenv.Process)) {
 	m.mu.Lock()
 	process := m.process

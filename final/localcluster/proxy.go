@@ -208,7 +208,7 @@ func (p *proxy) close() {
 	p.wg.Wait()
 }
 
-// links records which links between members are cut or slow. All proxies of a cluster share it.
+// links records which links between members are cut or slow. All proxies of a cluster share this record.
 type links struct {
 	roundTrip time.Duration // the delay on every link; must be set before the first connection
 

@@ -42,9 +42,9 @@ type Effect struct {
 
 // Limits restricts what a node may do in response to one event.
 type Limits struct {
-	Time    time.Duration // how long it may take
-	Bytes   int           // how much output it may write
-	Effects int           // how many effects it may write
+	Time    time.Duration // how long the node may take
+	Bytes   int           // how much output the node may write
+	Effects int           // how many effects the node may write
 }
 
 // A Mistake is an error that explains to a student how their node violated the protocol.
@@ -66,7 +66,7 @@ type Process struct {
 
 	cmd    *exec.Cmd
 	limits Limits
-	peers  []int // the nodes to which it may send messages
+	peers  []int // the other nodes, to which this node may send messages
 	in     io.WriteCloser
 	out    io.ReadCloser
 	lines  *bufio.Reader // reads from out
@@ -105,7 +105,8 @@ func Launch(cmd *exec.Cmd, limits Limits) (*Process, error) {
 	return p, nil
 }
 
-// Kill kills the node and, on Unix, any processes that it has started. It unblocks a call to Turn.
+// Kill kills the node and, on Unix, any processes that the node has started. Kill also unblocks a call
+// to Turn.
 func (p *Process) Kill() {
 	killGroup(p.cmd.Process)
 	p.in.Close()

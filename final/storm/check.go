@@ -158,8 +158,8 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 			through = response.Events[n-1].Kv.GetModRevision()
 		}
 
-		// A compaction may cancel a watch only if the storm really requested that compaction, and only
-		// if it removed a revision that the watch still needs. A compaction keeps its own revision.
+		// A compaction may cancel a watch only if the storm really requested that compaction, and only if the
+		// compaction removed a revision that the watch still needs. A compaction at N keeps revision N itself.
 		compactRev := response.CompactRevision
 		isWronglyCanceled := compactRev != 0 && (compactRev > compacted || compactRev <= next)
 

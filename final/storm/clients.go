@@ -307,8 +307,9 @@ type nodeV2 struct {
 }
 
 // v2 either sets a key through the v2 API, or reads that key with a quorum read. The checker's model does
-// not cover v2, so the client checks the response itself. A write must return a newer version of the key
-// than the last one seen before the request was sent. A read must return that version or a newer one.
+// not cover v2, so the client checks the response itself. It compares the returned version of the key with
+// the last version that was seen before the request was sent. A write must return a newer version, and a
+// read must return the same version or a newer one.
 func (c *client) v2(ctx context.Context) {
 	sleep(ctx, c.upTo(20*time.Millisecond))
 	method := http.MethodPut

@@ -23,7 +23,7 @@ type Fault struct {
 	// Name identifies the fault. It must not contain spaces.
 	Name string
 
-	// Alone is true if the fault must be the only one in its round, because it changes the membership.
+	// Alone is true if the fault changes the membership, and must therefore be the only fault in its round.
 	Alone bool
 
 	// Do injects the fault, and returns once it is over. The result describes in a few words which
@@ -48,7 +48,8 @@ var Faults = []Fault{
 	{Name: "empty-disk", Do: emptyDisk, Alone: true},
 }
 
-// An Injection is a single occurrence of a [Fault]. It holds the random choices that were made for it.
+// An Injection is a single occurrence of a [Fault]. It holds the random choices that were made for that
+// occurrence.
 type Injection struct {
 	*storm
 	*rand.Rand
@@ -216,7 +217,7 @@ func slowLink(ctx context.Context, in *Injection) (string, error) {
 	return in.hold(ctx, in.victim.Name)
 }
 
-// slowDisk attaches strace to a member, and has it delay every fsync and fdatasync.
+// slowDisk uses strace to delay every fsync and fdatasync that a member makes.
 func slowDisk(ctx context.Context, in *Injection) (string, error) {
 	delayMicros := 20_000 + in.IntN(800_000)
 	strace := testenv.Command(context.Background(), "strace", "-f", "-qq", "-o", os.DevNull,

@@ -116,9 +116,9 @@ func show(arg any) any {
 	return arg
 }
 
-// summarize describes a list of events by the keys and revisions of the first few and the last few. It
-// also includes a short list in full, because the expected and actual events may differ only in a value
-// or a version.
+// summarize describes a list of events by the keys and revisions of the first few and the last few. If the
+// list is short, summarize also includes the events in full, because the expected and actual events may
+// differ only in a value or a version.
 func summarize(events []*mvccpb.Event) string {
 	var words []string
 	for _, e := range events {

@@ -223,8 +223,8 @@ func (s *storm) runRound(ctx context.Context, number int) (faults []string, err 
 }
 
 // awaitRecovery waits until all members are working again and agree with each other. If a member fails to
-// recover, it records a violation and returns an error. If the members' hashes differ, it records a
-// violation but does not return an error.
+// recover, awaitRecovery records a violation and returns an error. If the members' hashes differ,
+// awaitRecovery records a violation but does not return an error.
 func (s *storm) awaitRecovery(ctx context.Context) error {
 	var revision int64 // the revision of the last put below
 

@@ -6,7 +6,7 @@
 //
 //	scene=figure8                                 starts from one of chapter 2's scenes
 //	engine=raft&nodes=5&prevote=1&checkquorum=1   starts a new cluster instead
-//	do=80 crash 1,95 restart 1                    the reader's actions; here, node 1 crashes after 80 moves
+//	do=80 crash 1,95 restart 1                    the user's actions; here, node 1 crashes after 80 moves
 //	                                              and restarts after 95 (see scenario.Act)
 package playground
 
@@ -31,7 +31,7 @@ import (
 type Run struct {
 	record.Recording
 	Texts []string `json:"texts"` // Recording.Texts in one language; filled in by the JSON method
-	Fixed bool     `json:"fixed"` // whether the run was read from a file, so that the reader cannot change it
+	Fixed bool     `json:"fixed"` // whether the run was read from a file, in which case the user cannot change it
 }
 
 // JSON encodes the run with its texts in the given language.

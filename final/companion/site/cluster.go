@@ -18,8 +18,9 @@ import (
 
 var pageURL = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`)
 
-// recordCluster runs final/cmd/cluster, takes it through a short scenario in which the leader fails, and saves its
-// responses. A static site has no cluster to show, so it replays those responses instead.
+// recordCluster runs the program final/cmd/cluster, takes the cluster through a short scenario in which the
+// leader fails, and saves the program's HTTP responses. A static site has no cluster to show, so it replays
+// those responses instead.
 func (s site) recordCluster() error {
 	cluster := s.goCommand("run", "./final/cmd/cluster", "-port", "0", "-lang", "en")
 	stdin, err := cluster.StdinPipe()
@@ -58,7 +59,7 @@ func (s site) recordCluster() error {
 // A recorder sends the same HTTP requests as the web page that shows a running cluster, and keeps the responses. After
 // the first error, it sends no more requests.
 type recorder struct {
-	page    string // the URL of the web site that the cluster command serves
+	page    string // the URL of the web site that final/cmd/cluster serves
 	traceID string // identifies the traced request that the page shows
 	views   map[lang.Language][]json.RawMessage
 	err     error
@@ -87,7 +88,8 @@ func (r *recorder) play() {
 		r.traceID = strings.TrimSpace(string(r.send("POST", "follow", lang.English, request)))
 	}
 
-	// The command collects the members' logs and keys only while a page is open, so discard the views without them.
+	// The cluster program collects logs and keys only while a browser is watching. Discard the earlier
+	// views, which have neither.
 	r.recordUntil(1, func(v view) bool { return v.Looked })
 	clear(r.views)
 

@@ -1,10 +1,10 @@
 // Package site writes the companion web site as static files, which any web server can serve under any path.
 //
-// It requests every URL from the companion's own handler, saves the response, and makes its links relative
-// (site.go). Requests that a page would normally send to the server later are handled in the browser, by
-// static/site.js. That script needs two more files. One is Raft compiled to WebAssembly, so that the reader can still
-// intervene in a run (wasm.go). The other is a recording of a real cluster, for the page that normally shows a running
-// cluster (cluster.go).
+// The package requests every URL from the companion's own handler, makes the links in the response relative, and
+// saves the result (site.go). Requests that a page would normally send to the server later are handled in the
+// browser, by static/site.js. That script needs two more files. One is Raft compiled to WebAssembly, so that the
+// user can still intervene in a run (wasm.go). The other is a recording of a real cluster, for the page that
+// normally shows a running cluster (cluster.go).
 package site
 
 import (

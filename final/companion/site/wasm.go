@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// buildRaft compiles playground/wasm, which runs Raft in the browser, and adds it to the site. It also adds the script
-// that Go provides for running WebAssembly.
+// buildRaft compiles playground/wasm, the program that runs Raft in the browser, and adds the compiled program
+// to the site. It also adds the script that Go provides for running WebAssembly.
 func (s site) buildRaft() error {
 	built, err := filepath.Abs(filepath.Join(s.dir, "raft.wasm"))
 	if err != nil {
@@ -31,7 +31,7 @@ func (s site) buildRaft() error {
 		return err
 	}
 
-	// The script has to come from the same release of Go as the program.
+	// The script wasm_exec.js has to come from the release of Go that compiled the program.
 	goroot, err := s.goCommand("env", "GOROOT").Output()
 	if err != nil {
 		return err

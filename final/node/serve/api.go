@@ -344,7 +344,7 @@ func (a *api) LeaseKeepAlive(stream stub.Lease_LeaseKeepAliveServer) error {
 }
 
 // Lock implements the Lock service in the same way as chapter 8, by running the client library's mutex
-// against this member. etcdctl does not call this method, because it runs the mutex on the client side.
+// against this member. etcdctl runs the mutex on the client side, so it does not call this method.
 func (a *api) Lock(ctx context.Context, m *v3lockpb.LockRequest) (*v3lockpb.LockResponse, error) {
 	session, err := concurrency.NewSession(a.self,
 		concurrency.WithLease(clientv3.LeaseID(m.Lease)),

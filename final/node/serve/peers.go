@@ -13,9 +13,9 @@ import (
 )
 
 // fromHeader is the HTTP header in which a member identifies itself to a peer, as in etcd. The proxies in
-// package localcluster read it to learn which member opened a connection. Requiring it also blocks
-// requests from web pages, because a browser cannot send a custom header to another site without that
-// site's consent.
+// package localcluster read the header to learn which member opened a connection. Requiring the header also
+// blocks requests from web pages, because a browser cannot send a custom header to another site without
+// that site's consent.
 const fromHeader = "X-Server-From"
 
 var peerClient = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}

@@ -164,8 +164,8 @@ func newServer(cfg Config) *Server {
 	}
 	s.status.Store(&node.Status{})
 
-	// Start at a random ID. A node may keep request IDs in its log, and could otherwise mistake an
-	// entry from before a restart for a new request.
+	// Start the request IDs at a random number. A node may keep request IDs in its log, and could
+	// otherwise mistake an entry from before a restart for a new request.
 	s.lastRequestID.Store(rand.Int64N(1 << 30))
 	return s
 }
@@ -173,7 +173,8 @@ func newServer(cfg Config) *Server {
 // member returns the member whose node has the given ID. Node IDs start at 1.
 func (s *Server) member(id int) Member { return s.Members[id-1] }
 
-// startEvent returns the event that starts the node. It carries the node's settings and the given files.
+// startEvent returns the event that starts the node. The event carries the node's settings and the given
+// files.
 func (s *Server) startEvent(files map[string][]byte) *node.Start {
 	start := &node.Start{
 		Protocol:        node.Version,
@@ -223,8 +224,9 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 	return err
 }
 
-// sync completes the oldest pending disk sync, and notifies the node. It first delivers the events that
-// are already queued, so that the node's next sync can cover the writes for all of those events at once.
+// sync completes the oldest pending disk sync, and notifies the node. Before that, sync delivers the events
+// that are already queued, so that the node's next disk sync can cover the writes for all of those events
+// at once.
 func (s *Server) sync() error {
 	for range len(s.inbox) {
 		if err := s.turn(<-s.inbox); err != nil {
@@ -277,7 +279,8 @@ func (s *Server) turn(in input) error {
 	return nil
 }
 
-// respond passes a response to the goroutine that is waiting for it, if there is one. It never blocks.
+// respond passes a response to the goroutine that is waiting for it, if there is such a goroutine. respond
+// never blocks.
 func (s *Server) respond(r node.Response) {
 	in := s.waiting[r.ID]
 	if in.responses == nil {
@@ -328,9 +331,9 @@ func (s *Server) Ask(ctx context.Context, r node.Request) (node.Response, error)
 	}
 }
 
-// do has the cluster execute a request. It sends the request to this member's node, and forwards it to the
-// leader if the node answers that it is not the leader. It retries until it gets a result or runs out of
-// time. Any error that it returns is a gRPC error, ready to be sent to the client.
+// do has the cluster execute a request. It sends the request to this member's node. If the node answers that
+// it is not the leader, do forwards the request to the leader. do retries until it gets a result or runs
+// out of time. Any error that do returns is a gRPC error, ready to be sent to the client.
 func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second+2*s.electionTimeout())
 	defer cancel()

@@ -47,7 +47,7 @@ func (a *api) Watch(stream stub.Watch_WatchServer) error {
 	return context.Cause(ctx)
 }
 
-// receive handles the client's requests until it stops sending.
+// receive handles the client's requests until the client stops sending.
 func (s *watchStream) receive(ctx context.Context, stream stub.Watch_WatchServer) {
 	var nextID int64
 	for {
