@@ -104,7 +104,7 @@ const (
 	Confirmed  Step = "confirmed"  // a majority has confirmed the leader
 	CaughtUp   Step = "caught-up"  // the member has applied everything up to the commit index
 	Woken      Step = "woken"      // the goroutine that serves the read wakes up
-	Read       Step = "read"       // that goroutine reads from the store
+	Read       Step = "read"       // the same goroutine reads from the store
 )
 
 // These are the steps of a watch and its events.

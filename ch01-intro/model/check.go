@@ -116,7 +116,7 @@ func checkOp(op *pb.RequestOp, budget int) error {
 	return ErrKeyNotFound // etcd's error for an empty operation
 }
 
-// A writes value describes what an operation may write: the keys that it puts and the intervals that
+// The writes type describes what an operation may write: the keys that it puts and the intervals that
 // it deletes.
 type writes struct {
 	puts    [][]byte

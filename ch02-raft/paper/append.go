@@ -76,7 +76,7 @@ func (s *Server) store(entries []Entry) (ok bool) {
 	return true
 }
 
-// cutFrom discards the entry at index and all later entries. None of them may be committed.
+// cutFrom discards the entry at index and all later entries. They must all be uncommitted.
 func (s *Server) cutFrom(index uint64) {
 	if index <= s.commitIndex {
 		s.panicInvariant("P4: entry %d to be cut off, committed up to %d", index, s.commitIndex)

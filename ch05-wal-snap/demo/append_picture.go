@@ -10,7 +10,7 @@ import (
 
 // A saveMoment captures the state of the log file at one point during a call to the log's Save method.
 type saveMoment struct {
-	save    int        // which call to Save this is, counting from 1
+	save    int        // the number of this call to Save, counting from 1
 	before  simdisk.Op // the disk call that is about to happen, or "return" at the end of the Save
 	segment simdisk.Listed
 }

@@ -63,7 +63,10 @@ type batchTx struct {
 	bytes      int64                    // total size of the keys and values put in tx
 	index      uint64                   // the consistent index, that is, the last Raft entry applied
 	indexDirty bool                     // whether index has changed since the last commit
-	defrag     *defrag                  // the running defragmentation, or nil; changing it requires defragMu too, so either lock allows reading it
+
+	// defrag is the running defragmentation, or nil. Changing the field requires both the batch lock
+	// and defragMu, so either lock is enough to read it.
+	defrag *defrag
 }
 
 // begin starts a new, empty batch.

@@ -6,7 +6,7 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// A readers value counts the open read transactions that began between two calls to Compact, so that
+// The readers type counts the open read transactions that began between two calls to Compact, so that
 // the second compaction can wait for those transactions to end. The value is guarded by Store.mu.
 type readers struct {
 	open   int

@@ -31,7 +31,7 @@ type column struct {
 	sentence lang.Text
 }
 
-// newTable adds the row of the results to some others.
+// newTable returns a table with the given columns and rows, plus a row for the results.
 func newTable(story lang.Story, columns []column, rows ...*intro.Row) *table {
 	t := &table{columns: columns}
 	at := 0

@@ -34,8 +34,8 @@ import (
 // writes on its own. An elected leader always has a higher term.
 const initialTerm = 1
 
-// A past value says whether a member has run before. That is in doubt only if the member's log has no
-// entry from a leader, in which case the member either is new or has lost its log.
+// The past type records whether a member has run before. The answer is in doubt only if the member's log
+// has no entry from a leader, in which case the member either is new or has lost its log.
 type past int
 
 const (

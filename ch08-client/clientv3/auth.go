@@ -103,7 +103,7 @@ type Auth interface {
 
 type auth struct{ remote stub.AuthClient }
 
-// NewAuth returns an [Auth] that uses the connection of c.
+// NewAuth returns an [Auth] that uses c's connection.
 func NewAuth(c *Client) Auth { return &auth{stub.NewAuthClient(c.conn)} }
 
 func (a *auth) AuthEnable(ctx context.Context) (*AuthEnableResponse, error) {

@@ -38,7 +38,7 @@ type Cluster interface {
 
 type cluster struct{ remote stub.ClusterClient }
 
-// NewCluster returns a [Cluster] that uses the connection of c.
+// NewCluster returns a [Cluster] that uses c's connection.
 func NewCluster(c *Client) Cluster { return &cluster{stub.NewClusterClient(c.conn)} }
 
 func (c *cluster) MemberList(ctx context.Context, opts ...OpOption) (*MemberListResponse, error) {

@@ -94,7 +94,7 @@ func WithCompactPhysical() CompactOption {
 
 type kv struct{ remote stub.KVClient }
 
-// NewKV returns a [KV] that uses the connection of c.
+// NewKV returns a [KV] that uses c's connection.
 func NewKV(c *Client) KV { return NewKVFromKVClient(stub.NewKVClient(c.conn)) }
 
 // NewKVFromKVClient returns a KV that sends its requests to remote.

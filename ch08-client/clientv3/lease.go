@@ -108,7 +108,7 @@ type lessor struct {
 	keeper *keeper
 }
 
-// NewLease returns a [Lease] that uses the connection of c.
+// NewLease returns a [Lease] that uses c's connection.
 func NewLease(c *Client) Lease {
 	remote := stub.NewLeaseClient(c.conn)
 	return &lessor{client: c, remote: remote, keeper: newKeeper(c, remote)}

@@ -66,7 +66,7 @@ type maintenance struct {
 	remote stub.MaintenanceClient
 }
 
-// NewMaintenance returns a [Maintenance] that uses the connection of c.
+// NewMaintenance returns a [Maintenance] that uses c's connection.
 func NewMaintenance(c *Client) Maintenance {
 	return &maintenance{c, stub.NewMaintenanceClient(c.conn)}
 }

@@ -142,7 +142,7 @@ type watcher struct {
 	backlogBytes int64 // normally watchBacklogBytes, but tests lower it
 }
 
-// NewWatcher returns a [Watcher] that uses the connection of c.
+// NewWatcher returns a [Watcher] that uses c's connection.
 func NewWatcher(c *Client) Watcher { return NewWatchFromWatchClient(stub.NewWatchClient(c.conn), c) }
 
 // NewWatchFromWatchClient returns a [Watcher] that belongs to c, but opens its streams through remote.

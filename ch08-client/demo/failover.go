@@ -88,7 +88,7 @@ const (
 	redirected  fault = "  × redirected"
 )
 
-// faults prints each request of the v2 client, and can make the next request fail.
+// faults prints each request that the v2 client makes, and can make the next request fail.
 type faults struct {
 	story     lang.Story
 	endpoints []string // in the client's shuffled order; printed as e1, e2 and e3

@@ -16,8 +16,8 @@ import (
 // because a member's ID depends on their order. Its error messages match etcd 3.4's.
 func ParseURLs(s string) ([]url.URL, error) { return parseURLs(s, membership.ParseURL) }
 
-// ParsePeerURLs is like [ParseURLs], but applies the rules of [transport.ParsePeerURL] for URLs that a
-// member advertises to its peers.
+// ParsePeerURLs is like [ParseURLs], but is meant for the URLs that a member advertises to its peers.
+// It applies the rules of [transport.ParsePeerURL].
 func ParsePeerURLs(s string) ([]url.URL, error) { return parseURLs(s, transport.ParsePeerURL) }
 
 func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error) {

@@ -85,7 +85,7 @@ func compare(w, english Walk) error {
 	return e.joined()
 }
 
-// A mistakes value collects the errors found in one file, and prefixes each with its position.
+// The mistakes type collects the errors found in one file, and prefixes each with its position.
 type mistakes struct {
 	file string
 	errs []error

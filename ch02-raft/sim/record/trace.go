@@ -85,8 +85,9 @@ func change(s *sim.ServerFrame, e trace.Event) {
 }
 
 // write replaces the end of a server's log with the entries from first to last. A trace does not reveal
-// an entry's term until the entry is applied, but a leader's new entries must be in the leader's own
-// term. A real server does not trace every entry, so any gap is filled with entries of unknown term.
+// an entry's term until the entry is applied, so the term is left unknown, except on a leader, whose new
+// entries always have its current term. A real server does not trace every entry, so any gap is filled
+// with entries of unknown term.
 func write(s *sim.ServerFrame, first, last uint64) {
 	if first == 0 || last < first || last >= 1<<53 { // JavaScript cannot represent larger integers exactly
 		return

@@ -33,12 +33,12 @@ type finding struct {
 
 // compareHashes returns a finding for this member's own hash, followed by one for each of the other
 // hashes. The members argument is the size of the cluster. The verdicts follow these rules:
-//  1. If a member has no hash, its verdict is unknown.
+//  1. If a member has no hash, its verdict is "unknown".
 //  2. A hash counts only if it has the same compact revision as this member's hash. Otherwise it
-//     covers different records, and the verdict is unknown.
-//  3. If at least two hashes count and they all match, the verdict for those members is equal.
-//  4. If they do not all match, the verdict is equal only for a hash that a majority of the cluster
-//     shares, and different for the rest. Without a majority, there is no telling who is right.
+//     covers different records, and the verdict is "unknown".
+//  3. If at least two hashes count and they all match, those members get the verdict "equal".
+//  4. If they do not all match, a hash that a majority of the cluster shares gets the verdict "equal",
+//     and the rest get "different". Without a majority, there is no telling who is right.
 func compareHashes(own memberHash, others []memberHash, members int) []finding {
 	votes := map[uint32]int{}
 	var findings []finding

@@ -81,7 +81,7 @@ type Divergence struct {
 	Request   any          // the request, or nil if the difference is in a watch's events
 	Want, Got Outcome
 	Watcher   model.Watcher // the watch whose events differ
-	Events    [2]Watched    // that watch's events from the model and from the target
+	Events    [2]Watched    // the watch's events from the model and from the target
 	Trace     []string      // all requests up to this point
 }
 
