@@ -32,7 +32,7 @@ type logFrame struct {
 	At         int    `json:"at,omitempty"`         // the offset at which the damage begins
 	Bytes      string `json:"bytes,omitempty"`      // the damaged record, in hex
 	Zeros      int    `json:"zeros,omitempty"`      // the offset from which the file contains only zeros
-	Conditions []bool `json:"conditions,omitempty"` // whether each condition for a torn record holds; see [conditionsOf]
+	Conditions []bool `json:"conditions,omitempty"` // the conditions for a torn record; see [conditionsOf]
 	Allocated  int    `json:"allocated,omitempty"`  // MiB allocated while reading the log, if that was excessive
 
 	// These fields are set only if the frame shows a call to Save. In that case, Read is the end of
