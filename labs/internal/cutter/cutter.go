@@ -147,7 +147,8 @@ func Functions(src []byte) ([]string, error) {
 	return names, nil
 }
 
-// BodyLines returns the number of lines between the braces of the named function's body.
+// BodyLines returns the number of lines in the named function's body, not counting blank lines and
+// comments.
 func BodyLines(src []byte, function string) (int, error) {
 	f, err := parse(src)
 	if err != nil {
@@ -157,7 +158,17 @@ func BodyLines(src []byte, function string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return f.set.Position(d.Body.Rbrace).Line - f.set.Position(d.Body.Lbrace).Line - 1, nil
+
+	begin := f.set.Position(d.Body.Lbrace).Offset + 1
+	end := f.set.Position(d.Body.Rbrace).Offset
+	count := 0
+	for line := range strings.Lines(string(src[begin:end])) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "//") {
+			count++
+		}
+	}
+	return count, nil
 }
 
 // Imports returns the import paths of a Go file.

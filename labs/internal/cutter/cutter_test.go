@@ -155,7 +155,7 @@ func atMost(n, limit int) (int, error) {
 }
 
 func TestBodyLines(t *testing.T) {
-	for name, want := range map[string]int{"Server.Count": 6, "Count": -1} {
+	for name, want := range map[string]int{"Server.Count": 5, "Count": 1} {
 		got, err := BodyLines([]byte(reference), name)
 		require.NoError(t, err)
 		require.Equal(t, want, got, name)

@@ -175,7 +175,7 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if lines > 10 {
+	if lines > maxFirstTaskLines {
 		return "", fmt.Errorf("the first task has %d lines; keep it to ten, so that students get an early success", lines)
 	}
 
@@ -204,6 +204,9 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 	}
 	return v.say(texts.Cut, len(tasks), len(v.Lab.Tasks)), nil
 }
+
+// maxFirstTaskLines limits the length of the solution to a lab's first task.
+const maxFirstTaskLines = 10
 
 // tracedReturn matches a return statement that is preceded by a tracing call (s.fire). Students do not
 // have to write that call, so it does not count toward the length of a task.
