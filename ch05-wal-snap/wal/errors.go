@@ -101,18 +101,13 @@ func (e sizeMismatch) Error() string {
 // consistentIndex, or 0 if there is no database. An entry is always synced before commit or
 // consistentIndex can reach it, so neither can exceed lastIndex unless synced entries were lost.
 func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
-	proofs := []struct {
-		name  string
-		index uint64
-	}{
-		{"HardState.Commit", commit},
-		{"the backend's consistent index", consistentIndex},
+	if commit > lastIndex {
+		return fmt.Errorf("%w: the log ends at index %d, HardState.Commit is %d",
+			ErrLostEntries, lastIndex, commit)
 	}
-	for _, proof := range proofs {
-		if proof.index > lastIndex {
-			return fmt.Errorf("%w: the log ends at index %d, %s is %d",
-				ErrLostEntries, lastIndex, proof.name, proof.index)
-		}
+	if consistentIndex > lastIndex {
+		return fmt.Errorf("%w: the log ends at index %d, the backend's consistent index is %d",
+			ErrLostEntries, lastIndex, consistentIndex)
 	}
 	return nil
 }
