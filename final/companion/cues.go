@@ -3,7 +3,6 @@ package companion
 import (
 	"cmp"
 	"encoding/json"
-	"html/template"
 	"net/url"
 	"regexp"
 	"slices"
@@ -71,11 +70,11 @@ var playsScript = regexp.MustCompile(`^go run \./ch02-raft (\w+)(?: (\d+))?`)
 // The animation starts at the script that the walk asks the reader to run, or at the first cue if there is
 // no such script. The english argument is the English version of the walk.
 func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
-	if len(english.Cues) == 0 {
+	if len(english.Cues) == 0 || len(english.Runs) == 0 {
 		return
 	}
 	beginning := english.Cues[0]
-	if m := playsScript.FindStringSubmatch(strings.Join(english.Try.Commands, "\n")); m != nil {
+	if m := playsScript.FindStringSubmatch(english.Runs[0].Command); m != nil {
 		paragraph, _ := strconv.Atoi(m[2]) // 0 if the command has no number
 		beginning = walk.Cue{Script: m[1], Paragraph: max(paragraph, 1)}
 	}
@@ -107,29 +106,12 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 // linkCues replaces each [cue] in a walk with a link to its step of the animation. It omits any cue that it
 // cannot resolve, as happens in a student's lab workspace, where some of the code is missing.
 func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
-	n := -1
-	nextLink := func() string {
-		n++
-		if n >= len(r.Cues) {
-			return ""
-		}
+	r.replaceComments(p, walk.CueComment, "cue", func(n int) (any, bool) {
 		found, err := c.findCue(english, english.Cues[n])
-		if err != nil {
-			return ""
-		}
-
 		found.Sentence = r.Cues[n].Sentence
 		found.Notes = strings.Join(r.Cues[n].Notes, "\n")
-		var link strings.Builder
-		_ = p.template.ExecuteTemplate(&link, "cue", found) // writing to a strings.Builder never fails
-		return link.String()
-	}
-
-	for i := range r.Sections {
-		s := &r.Sections[i]
-		s.Before = template.HTML(walk.ReplaceCues(string(s.Before), nextLink))
-		s.HTML = template.HTML(walk.ReplaceCues(string(s.HTML), nextLink))
-	}
+		return found, err == nil
+	})
 }
 
 // findCue looks up the step of the animation and the lines of code to which a cue in a walk refers.

@@ -93,8 +93,8 @@ func isSource(name string) bool {
 	return name == "final/deploy/Dockerfile"
 }
 
-// file serves the file or folder of the project that the URL names. A file is shown as a walk, a document,
-// an image or source code, depending on its type.
+// file serves the file or folder of the project that the URL names. A file is shown as a lesson, a walk, a
+// document, an image or source code, depending on its type.
 func (c *companion) file(p *page) {
 	if c.Project == nil {
 		p.fail(http.StatusNotFound, noSources.In(p.In))
@@ -186,16 +186,20 @@ var converter = goldmark.New(
 	goldmark.WithRendererOptions(html.WithUnsafe()),
 )
 
-// focusable adds a tabindex to code blocks and tables, so that readers can scroll wide ones with the
-// keyboard.
-var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+// decorate adds a tabindex to code blocks and tables, so that readers can scroll wide ones with the
+// keyboard. It also marks the code blocks that hold a command.
+var decorate = strings.NewReplacer(
+	"<pre><code>go run ", `<pre tabindex="0" class="command"><code>go run `,
+	"<pre>", `<pre tabindex="0">`,
+	"<table>", `<table tabindex="0">`,
+)
 
 // markdown converts Markdown to HTML.
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
 	context := parser.NewContext(parser.WithIDs(anchors{}))
 	_ = converter.Convert([]byte(text), &out, parser.WithContext(context)) // writing to a buffer never fails
-	return template.HTML(sectionLink.ReplaceAllString(focusable.Replace(out.String()), "$1§$2"))
+	return template.HTML(sectionLink.ReplaceAllString(decorate.Replace(out.String()), "$1§$2"))
 }
 
 // sectionLink matches a link whose text is a section number. The markdown function puts a § before the number, so
@@ -209,7 +213,17 @@ type anchors map[string]int
 func (a anchors) Put([]byte) {}
 
 func (a anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
-	id := strings.Map(func(r rune) rune {
+	id := anchor(string(heading))
+	a[id]++
+	if a[id] > 1 {
+		id = fmt.Sprint(id, "-", a[id]-1)
+	}
+	return []byte(id)
+}
+
+// anchor returns the ID that code hosting sites give to a heading.
+func anchor(heading string) string {
+	return strings.Map(func(r rune) rune {
 		switch {
 		case r == ' ':
 			return '-'
@@ -217,13 +231,7 @@ func (a anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
 			return unicode.ToLower(r)
 		}
 		return -1
-	}, linkTarget.ReplaceAllString(string(heading), ""))
-
-	a[id]++
-	if a[id] > 1 {
-		id = fmt.Sprint(id, "-", a[id]-1)
-	}
-	return []byte(id)
+	}, linkTarget.ReplaceAllString(heading, ""))
 }
 
 var linkTarget = regexp.MustCompile(`\]\([^)]*\)`)

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
+	"strconv"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/walk"
@@ -16,7 +17,7 @@ type station struct {
 	X, Y     int
 	Title    string
 	Question string // the question that the chapter answers
-	URL      string
+	Lesson   link
 	Walks    []mark
 	Labs     []mark
 }
@@ -37,47 +38,46 @@ const (
 // stations lists the chapters in order, with their positions on the home page's map.
 var stations = []struct {
 	folder          string
-	labs            string // a glob pattern for the folders of the chapter's labs
 	x, y            int
 	title, question lang.Text
 }{
 	{
-		folder: "ch01-intro", labs: "1*", x: 0, y: 564,
+		folder: "ch01-intro", x: 0, y: 564,
 		title:    lang.Text{EN: "Introduction", ZH: "緒論"},
 		question: lang.Text{EN: "What does a revision mean?", ZH: "revision代表什麼？"},
 	},
 	{
-		folder: "ch02-raft", labs: "2*", x: 718, y: 564,
+		folder: "ch02-raft", x: 718, y: 564,
 		title:    lang.Text{EN: "Raft", ZH: "Raft協議"},
 		question: lang.Text{EN: "When can a write no longer be lost?", ZH: "寫入從何時起不會再遺失？"},
 	},
 	{
-		folder: "ch03-etcdraft", labs: "3*", x: 718, y: 76,
+		folder: "ch03-etcdraft", x: 718, y: 76,
 		title:    lang.Text{EN: "The raft library", ZH: "etcd-raft模組"},
 		question: lang.Text{EN: "Save, send, apply: in which order?", ZH: "寫入、送出、套用，順序是什麼？"},
 	},
 	{
-		folder: "ch04-rafthttp", labs: "4*", x: 1090, y: 76,
+		folder: "ch04-rafthttp", x: 1090, y: 76,
 		title:    lang.Text{EN: "Network", ZH: "網路層"},
 		question: lang.Text{EN: "Which way does a message take?", ZH: "訊息走哪一條路？"},
 	},
 	{
-		folder: "ch05-wal-snap", labs: "5*", x: 356, y: 320,
+		folder: "ch05-wal-snap", x: 356, y: 320,
 		title:    lang.Text{EN: "WAL and snapshots", ZH: "WAL日誌與快照"},
 		question: lang.Text{EN: "What survives a power failure?", ZH: "斷電之後還剩下什麼？"},
 	},
 	{
-		folder: "ch06-storage", labs: "6*", x: 356, y: 564,
+		folder: "ch06-storage", x: 356, y: 564,
 		title:    lang.Text{EN: "Storage", ZH: "儲存層"},
 		question: lang.Text{EN: "How is the past kept, and forgotten?", ZH: "歷史如何保存，又如何清除？"},
 	},
 	{
-		folder: "ch07-server", labs: "7*", x: 356, y: 76,
+		folder: "ch07-server", x: 356, y: 76,
 		title:    lang.Text{EN: "Server", ZH: "etcd服務端"},
 		question: lang.Text{EN: "Who wakes the waiting call?", ZH: "誰喚醒等待中的呼叫？"},
 	},
 	{
-		folder: "ch08-client", labs: "[89]*", x: 0, y: 76, // lab 9 is the capstone
+		folder: "ch08-client", x: 0, y: 76,
 		title:    lang.Text{EN: "Clients", ZH: "etcd客戶端"},
 		question: lang.Text{EN: "What may be sent again?", ZH: "哪些請求可以重送？"},
 	},
@@ -98,23 +98,23 @@ func (c *companion) home(p *page) {
 			Y:        chapter.y,
 			Title:    chapter.title.In(p.In),
 			Question: chapter.question.In(p.In),
-			URL:      p.Link(p.In.Document(chapter.folder + "/README")),
+			Lesson:   link{Text: p.book.titles[chapter.folder], URL: p.Link(p.In.Document(chapter.folder + "/README"))},
 		}
 
 		x := 0
 		for _, w := range p.book.walks {
-			if w.Chapter == chapter.folder {
+			if w.Chapter == chapter.folder && !w.IsLesson() {
 				s.Walks = append(s.Walks, mark{ID: w.ID, Title: w.Title, URL: p.Link(w.File()), X: x})
 				x += markWidth
 			}
 		}
 
 		x += labsGap
-		guides, _ := fs.Glob(c.Project, p.In.Document("labs/"+chapter.labs+"/README"))
-		for _, guide := range guides {
+		for _, lab := range walk.Labs(c.Project, strconv.Itoa(s.Number)) {
+			guide := p.In.Document(lab + "/README")
 			text, _ := fs.ReadFile(c.Project, guide)
 			title := walk.TitleOf(string(text))
-			s.Labs = append(s.Labs, mark{ID: path.Base(path.Dir(guide)), Title: title, URL: p.Link(guide), X: x})
+			s.Labs = append(s.Labs, mark{ID: path.Base(lab), Title: title, URL: p.Link(guide), X: x})
 			x += markWidth
 		}
 		all = append(all, s)

@@ -84,11 +84,12 @@ func TestWithoutItsRuleEachWalkEndsInABrokenInvariant(t *testing.T) {
 	walks, err := walk.Read(thisProject(), lang.English)
 	require.NoError(t, err)
 	for _, w := range walks {
-		if bugs := w.Without.Planted(); w.Chapter == "ch02-raft" && len(bugs) > 0 {
+		at := slices.IndexFunc(w.Runs, func(r walk.Run) bool { return w.SectionAt(r.Line).Kind == walk.Without && r.Planted() != "" })
+		if w.Chapter == "ch02-raft" && at >= 0 {
 			page := visit(thesePages(), "/en/"+w.File()).Body.String()
 			require.Contains(t, page, `class="now cut"`, w.File())
 			with := regexp.MustCompile(`with&#34;:&#34;([a-z][\w-]+)`).FindStringSubmatch(page)[1]
-			broken, whole := fetch(t, "scene="+bugs[0]), fetch(t, "scene="+with)
+			broken, whole := fetch(t, "scene="+w.Runs[at].Planted()), fetch(t, "scene="+with)
 			require.True(t, broken.Fixed)
 			require.NotZero(t, broken.Steps[len(broken.Steps)-1].Broken, w.File())
 			require.Zero(t, whole.Steps[len(whole.Steps)-1].Broken, w.File())

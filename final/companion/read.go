@@ -16,7 +16,7 @@ import (
 
 // A book holds the data that all pages in one language share. It is loaded from the project's files only once.
 type book struct {
-	walks  []walk.Walk
+	walks  []walk.Walk       // the lessons and the walks
 	titles map[string]string // the title of each chapter, by folder
 
 	indexOnce sync.Once
@@ -31,30 +31,50 @@ func readBook(project fs.FS, l lang.Language) *book {
 
 	b.walks, _ = walk.Read(project, l) // a malformed walk is left out, and is shown as a plain document
 	for _, w := range b.walks {
-		guide, _ := fs.ReadFile(project, l.Document(w.Chapter+"/README"))
-		b.titles[w.Chapter] = walk.TitleOf(string(guide))
+		if w.IsLesson() {
+			b.titles[w.Chapter] = w.Title
+		}
 	}
 	return b
 }
 
-// A reading is a walk (a guided tour of the code) that has been prepared for the template pages/read.html.
+// A reading is a lesson or a walk that has been prepared for the template pages/read.html.
 type reading struct {
 	walk.Walk
-	Number, Subject       string // the two parts of the title, such as "2.2" and the words after it
-	Guide, Previous, Next link   // the chapter's README, and the neighboring walks
-	Sections              []section
-	Pane                  *pane // nil if the walk has no picture
+	Number, Subject        string // the two parts of the title, such as "2.2" and the words after it
+	Lesson, Previous, Next link   // the chapter's lesson, and the neighboring pages
+	Parts                  []part
+	Pane                   *pane // nil if the page has no picture
 }
 
-// A section is the part of a walk under one heading, or the introduction before the first heading. A section that
-// discusses one declaration in the code is called a stop.
-type section struct {
+// A part is a section of a [reading], rendered as HTML.
+type part struct {
 	ID, Heading string
-	Stop        int           // the number of the stop, or 0 if the section is not a stop
-	Code        *code         // the stop's code, or nil
-	Example     *walk.Example // the section's commands to run, or nil
-	Before      template.HTML // the text before the example
-	HTML        template.HTML // the remaining text
+	Number      int   // the number of a walk's stop or of a lesson's section, or 0
+	Code        *code // a stop's code, or nil
+	HTML        template.HTML
+}
+
+// sectionID returns the HTML ID of the section s of w.
+func sectionID(w walk.Walk, s walk.Section) string {
+	switch s.Kind {
+	case walk.AtStop:
+		return stopID(s.Stop)
+	case walk.Bug:
+		first := slices.IndexFunc(w.Sections, func(other walk.Section) bool { return other.Kind == walk.Bug })
+		return fmt.Sprint("bug", slices.Index(w.Sections, s)-first+1)
+	case walk.InLesson:
+		return anchor(s.Heading)
+	}
+	return fixedIDs[s.Kind]
+}
+
+var fixedIDs = map[walk.Kind]string{
+	walk.Intro:       "intro",
+	walk.TryIt:       "try",
+	walk.Without:     "without",
+	walk.Differences: "differences",
+	walk.Think:       "think",
 }
 
 // stopID returns the HTML ID of a walk's nth stop, counting from 1. A stop is a section about one declaration.
@@ -62,11 +82,11 @@ func stopID(n int) string { return fmt.Sprint("stop", n) }
 
 // answeredAt matches the note at the end of a walk's opening question that says where to find the answer.
 // The note names either stops, as in "(stops 5 and 6)", or a section heading, in English or Chinese.
-// Chinese headings are matched mostly by their length, so that the pattern works for both Traditional
-// and Simplified Chinese.
+// The Chinese for "Without this rule" is matched by its length, so that the pattern works for both
+// Traditional and Simplified Chinese.
 var answeredAt = regexp.MustCompile(
-	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$` +
-		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
+	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug in etcd 3\.3)\)$` +
+		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|etcd 3\.3的缺陷)）$`)
 
 // answerOf returns the URL fragment of the section that answers one of a walk's opening questions. It returns "" if
 // the question does not say where it is answered.
@@ -82,20 +102,20 @@ func answerOf(question string) string {
 	case stop != "":
 		return "#stop" + stop
 	case withoutRule != "":
-		return "#" + exampleID(1)
+		return "#without"
 	}
-	return "#" + exampleID(2)
+	return "#bug1"
 }
 
-// These patterns match two parts of a walk that go generate writes: the navigation links at the end, and the code
-// excerpts. The web page removes both, because it renders its own navigation and code.
+// These patterns match the parts of a page that go generate writes for readers of the Markdown file. The web
+// page has its own navigation, pictures and code instead.
 var (
 	navigation = regexp.MustCompile(`(?s)<!-- generated -->\n[^\n]*\n<!-- end -->\n\z`)
-	excerpt    = regexp.MustCompile(
-		`(?s)<!-- generated(?: solution of ([^>]*))? -->\n(?:<details>|` + "```" + `).*?<!-- end -->`)
+	figure     = regexp.MustCompile(`(?s)<!-- generated figure -->.*?<!-- end -->`)
+	excerpt    = regexp.MustCompile(`(?s)<!-- generated code.*?<!-- end -->`)
 )
 
-// read renders the walk p.book.walks[at]. text is the current content of the walk's Markdown file.
+// read renders the lesson or walk p.book.walks[at]. text is the current content of its Markdown file.
 func (c *companion) read(p *page, at int, text string) {
 	w, err := walk.Parse(p.book.walks[at], text)
 	english, errEnglish := c.english(w)
@@ -104,19 +124,20 @@ func (c *companion) read(p *page, at int, text string) {
 		return
 	}
 
-	guide := link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}
-	r := reading{Walk: w, Subject: w.Title, Guide: guide}
-	if !w.IsWhy() {
+	lesson := link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}
+	r := reading{Walk: w, Subject: w.Title, Lesson: lesson}
+	if !w.IsWhy() && !w.IsLesson() {
 		r.Number, r.Subject, _ = strings.Cut(w.Title, " ")
 	}
-	if at > 0 {
-		r.Previous = link{Text: p.book.walks[at-1].Title, URL: p.Link(p.book.walks[at-1].File())}
-	}
-	if at+1 < len(p.book.walks) {
-		r.Next = link{Text: p.book.walks[at+1].Title, URL: p.Link(p.book.walks[at+1].File())}
-	}
+	previous, next := walk.Neighbors(p.book.walks, at)
+	r.Previous = link{Text: previous.Title, URL: p.Link(previous.File())}
+	r.Next = link{Text: next.Title, URL: p.Link(next.File())}
+
 	for i, chunk := range walk.Chunks(navigation.ReplaceAllString(text, "")) {
-		r.Sections = append(r.Sections, c.section(p, w, english, i, chunk))
+		r.Parts = append(r.Parts, c.part(p, w, english, i, chunk))
+	}
+	if w.IsLesson() {
+		c.insertExcerpts(p, &r, english)
 	}
 
 	p.Title = w.Title
@@ -137,55 +158,60 @@ func (c *companion) english(w walk.Walk) (walk.Walk, error) {
 	return walk.Parse(w, string(text))
 }
 
-// section renders the ith section of a walk, whose Markdown is in chunk.
-func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Text) section {
-	if i == 0 {
-		linked := answeredAt.ReplaceAllStringFunc(w.Intro.Markdown, func(pointer string) string {
+// part renders the ith section of a page, whose Markdown is in chunk.
+func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) part {
+	heading, body, _ := strings.Cut(chunk.Markdown, "\n")
+	heading = strings.TrimPrefix(heading, "## ")
+	s := w.SectionAt(chunk.Line)
+	result := part{ID: sectionID(w, s), Heading: s.Heading, Number: s.Stop}
+
+	switch {
+	case i == 0:
+		_, body, _ = strings.Cut(chunk.Markdown, "# "+w.Title+"\n")
+		body = answeredAt.ReplaceAllStringFunc(body, func(pointer string) string {
 			return "[" + pointer + "](" + answerOf(pointer) + ")"
 		})
-		return section{ID: "intro", HTML: markdown(linked)}
-	}
-	heading, body, _ := strings.Cut(chunk.Markdown, "\n")
-	s := section{ID: fmt.Sprint("part", i), Heading: strings.TrimPrefix(heading, "## ")}
-
-	if n := slices.IndexFunc(w.Stops, func(stop walk.Stop) bool { return stop.Line == chunk.Line }); n >= 0 {
-		s.Stop = n + 1
-		s.ID = stopID(s.Stop)
-		s.Heading = w.Stops[n].Subject
-		s.Code = c.stopCode(p, english, english.Stops[n])
-
-		// The page shows the current code separately, so remove the excerpt from the text.
-		if m := excerpt.FindStringSubmatch(body); m != nil && s.Code != nil {
-			body = strings.Replace(body, m[0], "", 1)
-			s.Code.SolutionOf = m[1]
-		}
+		result = part{ID: fixedIDs[walk.Intro]}
+	case s.Line != chunk.Line: // the whole section is generated
+		result = part{ID: anchor(heading), Heading: heading}
+	case s.Kind == walk.InLesson:
+		result.Number = i
+	case s.Kind == walk.AtStop:
+		result.Code = c.stopCode(p, english, english.Stops[s.Stop-1])
 	}
 
-	for n, e := range w.Examples() {
-		if e.Line == chunk.Line {
-			s.ID = exampleID(n)
-			s.Example = &e
-			s.Before = markdown(e.Before.Markdown)
-			body = e.Text.Markdown
-		}
+	// If the code is missing from the source file, the excerpt in the Markdown file is better than nothing.
+	if result.Code != nil || w.IsLesson() {
+		body = excerpt.ReplaceAllString(body, "")
 	}
-
-	if s.Heading == walk.ThinkHeading.In(w.In) {
-		s.ID = "think"
-	}
-	s.HTML = markdown(body)
-	return s
+	result.HTML = markdown(figure.ReplaceAllString(body, ""))
+	return result
 }
 
-// exampleID returns the HTML ID of the example with index n in walk.Walk.Examples.
-func exampleID(n int) string {
-	switch n {
-	case 0:
-		return "try"
-	case 1:
-		return "without"
+// insertExcerpts replaces each excerpt comment in a lesson with the current code.
+func (c *companion) insertExcerpts(p *page, r *reading, english walk.Walk) {
+	r.replaceComments(p, walk.ExcerptComment, "code", func(n int) (any, bool) {
+		code := c.stopCode(p, english, english.Stops[n])
+		return code, code != nil
+	})
+}
+
+// replaceComments replaces each HTML comment that matches the pattern with the output of the named template.
+// The function data returns the template's data for the nth comment of the page, counting from 0, or false
+// if the comment should only be removed.
+func (r *reading) replaceComments(p *page, pattern *regexp.Regexp, name string, data func(n int) (any, bool)) {
+	n := 0
+	render := func(string) string {
+		var html strings.Builder
+		if value, ok := data(n); ok {
+			_ = p.template.ExecuteTemplate(&html, name, value) // writing to a strings.Builder never fails
+		}
+		n++
+		return html.String()
 	}
-	return fmt.Sprint("bug", n-1)
+	for i := range r.Parts {
+		r.Parts[i].HTML = template.HTML(pattern.ReplaceAllStringFunc(string(r.Parts[i].HTML), render))
+	}
 }
 
 // stopCode returns the current code of the declaration discussed at stop s of the walk w. It returns nil
@@ -211,31 +237,5 @@ func declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
 		line.Gap = err == nil && kinds[i] == walk.Gap
 		c.Folded = c.Folded || !line.Shown
 	}
-	markClosedBlocks(c.Lines, strings.Split(d.Source, "\n"))
 	return &c
 }
-
-// markClosedBlocks sets Closed on each visible line that opens a block whose body and closing brace are both folded
-// away. source holds the plain text of the same lines.
-func markClosedBlocks(lines []codeLine, source []string) {
-	opener := -1 // the previous visible line, if it opens a block
-	for i, text := range source {
-		if !lines[i].Shown {
-			continue
-		}
-
-		if opener >= 0 && i > opener+1 {
-			isInside := indent(text) > indent(source[opener])
-			isClosingBrace := strings.HasPrefix(strings.TrimSpace(text), "}")
-			lines[opener].Closed = !isInside && !isClosingBrace
-		}
-
-		opener = -1
-		if strings.HasSuffix(text, "{") {
-			opener = i
-		}
-	}
-}
-
-// indent returns the number of tabs at the start of a line.
-func indent(line string) int { return len(line) - len(strings.TrimLeft(line, "\t")) }

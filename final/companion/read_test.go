@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,8 +54,11 @@ func TestEveryWalkHasItsStopsAndTheirCode(t *testing.T) {
 		for n := 0; n < len(walks); n += testenv.Size(7, 1) {
 			w := walks[n]
 			page := visit(thesePages(), fmt.Sprintf("/%s/%s", l, w.File())).Body.String()
+			if w.IsLesson() {
+				continue
+			}
 			assert.NotEmpty(t, within(page, `section id="think"`), w.File())
-			assert.Contains(t, within(page, `section id="try"`), html.EscapeString(strings.Fields(w.Try.Commands[0])[0]), w.File())
+			assert.Contains(t, within(page, `section id="try"`), w.Runs[0].Command, w.File())
 			assert.Contains(t, within(page, `section id="intro"`), `href="#stop`, "the questions of %s lead to stops", w.File())
 			assert.NotContains(t, page, "language-go", "%s has code twice", w.File())
 			for i, stop := range w.Stops {
@@ -64,6 +68,21 @@ func TestEveryWalkHasItsStopsAndTheirCode(t *testing.T) {
 				assert.Contains(t, code, stop.Symbol[strings.LastIndex(stop.Symbol, ".")+1:], "%s, stop %d", w.File(), i+1)
 				assert.Contains(t, section, "<p>", "%s, stop %d", w.File(), i+1)
 			}
+		}
+	}
+}
+
+func TestEveryLessonHasItsCodeAndItsPicture(t *testing.T) {
+	for _, l := range lang.All {
+		walks, err := walk.Read(thisProject(), l)
+		require.NoError(t, err)
+		for _, w := range slices.DeleteFunc(walks, func(w walk.Walk) bool { return !w.IsLesson() }) {
+			page := visit(thesePages(), fmt.Sprintf("/%s/%s", l, w.File())).Body.String()
+			text := within(page, "article ")
+			assert.Equal(t, len(w.Stops), strings.Count(text, `class="source"`), w.File())
+			assert.Equal(t, len(w.Cues), strings.Count(text, `class="cue"`), w.File())
+			assert.NotContains(t, text, "<img", "%s has a still picture next to the moving one", w.File())
+			assert.Contains(t, text, `href="../labs/`, w.File())
 		}
 	}
 }

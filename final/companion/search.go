@@ -38,39 +38,35 @@ func (c *companion) index(p *page) {
 	_ = json.NewEncoder(p.w).Encode(p.book.index) // fails only if the browser has disconnected
 }
 
-// entries builds the search index. The index lists the walks first, followed by the glossary, the walks' opening
-// questions, the sections of the walks, and the names of declarations.
+// entries builds the search index. The index lists the lessons and walks first, followed by the glossary, the
+// walks' opening questions, the sections of all pages, and the names of declarations.
 func (c *companion) entries(p *page) []entry {
-	var walks, questions, stops []entry
+	var walks, questions, sections []entry
 	for _, w := range p.book.walks {
 		url := p.Link(w.File())
-		intro := listItem.ReplaceAllString(w.Intro.Markdown, "") // the questions get entries of their own
+		intro := w.Sections[0].Text.Prose()
 		walks = append(walks, entry{
 			Title: w.Title,
 			Where: p.book.titles[w.Chapter],
 			URL:   url,
-			Text:  plain(intro + w.Think.Markdown),
+			Text:  plain(listItem.ReplaceAllString(intro, "")), // the questions get entries of their own
 		})
 
 		for _, q := range w.Questions {
-			_, rest, _ := strings.Cut(w.Intro.Markdown, q)
+			_, rest, _ := strings.Cut(intro, q)
 			restOfLine, _, _ := strings.Cut(rest, "\n")
 			questions = append(questions, entry{Title: plain(q), Where: w.Title, URL: url + answerOf(q+restOfLine)})
 		}
 
-		addStop := func(title, id, text string) {
-			stops = append(stops, entry{Title: title, Where: w.Title, URL: url + "#" + id, Text: plain(text)})
-		}
-		for i, s := range w.Stops {
-			addStop(s.Subject+" · "+s.Symbol, stopID(i+1), s.Text.Prose())
-		}
-		for n, e := range w.Examples() {
-			if n > 0 && e.Heading != "" {
-				addStop(e.Heading, exampleID(n), e.Before.Markdown+" "+e.Text.Prose())
+		for _, s := range w.Sections[1:] {
+			e := entry{Title: plain(s.Heading), Where: w.Title, URL: url + "#" + sectionID(w, s), Text: plain(s.Text.Prose())}
+			if s.Kind == walk.AtStop {
+				e.Title += " · " + w.Stops[s.Stop-1].Symbol
 			}
+			sections = append(sections, e)
 		}
 	}
-	return slices.Concat(walks, c.glossary(p), questions, stops, c.names(p))
+	return slices.Concat(walks, c.glossary(p), questions, sections, c.names(p))
 }
 
 var glossaryRow = regexp.MustCompile(`(?m)^\| (.*) \| ([^|]*) \|\n`)

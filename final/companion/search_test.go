@@ -34,7 +34,7 @@ func TestAQuestionLeadsToItsAnswer(t *testing.T) {
 	for question, anchor := range map[string]string{
 		"Why? (stops 5 and 6)": "#stop5", "為什麼？（第3至5站）": "#stop3", "Why (Figure 8)?": "",
 		"Why? (Without this rule)": "#without", "为什么？（没有这条规则）": "#without",
-		"Why? (A bug of the book's etcd)": "#bug1", "為什麼？（書中etcd的錯誤）": "#bug1",
+		"Why? (A bug in etcd 3.3)": "#bug1", "為什麼？（etcd 3.3的缺陷）": "#bug1",
 	} {
 		require.Equal(t, anchor, answerOf(question), question)
 	}

@@ -19,8 +19,7 @@ type code struct {
 	Folder, File string
 	URL          string // the page that shows the whole file
 	Lines        []codeLine
-	Folded       bool   // whether some of the lines are hidden at first
-	SolutionOf   string // the labs that ask the student to write this code, if any
+	Folded       bool // whether some of the lines are hidden at first
 }
 
 // A codeLine is one line of code.
@@ -29,7 +28,6 @@ type codeLine struct {
 	HTML   template.HTML
 	Shown  bool   // whether the line is visible while the code is folded
 	Gap    bool   // whether the line is the first in a run of lines that are folded away; see walk.Gap
-	Closed bool   // whether the line opens a block that is entirely folded away
 	Change string // "cut" or "added" if a planted bug changes the line
 	Hop    string // if the line reports a step of a request to a trace, a description of that step
 	Walks  []link // the walks that discuss the declaration on this line
@@ -54,7 +52,7 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 	for _, w := range p.book.walks {
 		for i, s := range w.Stops {
 			isInFile := s.Path == file || w.Chapter+"/"+s.Path == file
-			if n := declared[s.Symbol].Line; isInFile && n > 0 && n <= len(whole.Lines) {
+			if n := declared[s.Symbol].Line; !w.IsLesson() && isInFile && n > 0 && n <= len(whole.Lines) {
 				line := &whole.Lines[n-1]
 				line.Walks = append(line.Walks, link{Text: w.ID, URL: p.Link(w.File() + "#" + stopID(i+1))})
 			}

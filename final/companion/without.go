@@ -42,7 +42,7 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 		all = append(all, bugRun{
 			moment: divergence,
 			With:   correct,
-			Main:   slices.Contains(w.Without.Planted(), cue.Bug),
+			Main:   w.SectionAt(cue.Line).Kind == walk.Without,
 			Code:   c.changedCode(p, cue.Bug),
 		})
 	}

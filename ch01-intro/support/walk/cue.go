@@ -3,7 +3,6 @@ package walk
 import (
 	"fmt"
 	"io/fs"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,9 +23,12 @@ import (
 // Paragraph, for a script), Event, Mark and Code. Trailing parts may be empty or omitted.
 //
 // Writing "mvcc without" instead of "mvcc" selects a run of the scene with a bug planted in the code,
-// namely the bug that the enclosing section of the walk demonstrates. All cues for one bug must refer
-// to the same scene. A Chinese walk has the same cues in the same order, but each of them gives only
-// the sentence and its notes.
+// namely the bug that a command in the same section plants. If there are several, it is the nearest one
+// above the cue. All cues for one bug must refer to the same scene. A Chinese page has the same cues in
+// the same order, but each of them gives only the sentence and its notes.
+//
+// Writing "figure:" instead of "cue:" also puts a still picture of the moment into the Markdown file,
+// with the sentence as its caption.
 type Cue struct {
 	Sentence  string   // caption for the moment
 	Notes     []string // up to two labels for nodes, written after the sentence as in " // S5: can still win"
@@ -44,32 +46,31 @@ type Cue struct {
 
 	Code Span // lines of code to highlight; see Walk.LinesOf
 	Line int  // line number of the comment
+
+	// Figure is the path of the still picture, or "" if the cue has none. The pictures are drawn by
+	// `bash .ci/run pictures`.
+	Figure string
 }
 
 var (
-	cueComment = regexp.MustCompile(`(?m)^<!-- cue: (.+) -->$`)
-	cueMoment  = regexp.MustCompile(`^([\w-]+)(?: ([1-9]\d?))?( without)?$`)
-	cueNote    = regexp.MustCompile(`^S\d: \S`)
-	cueMark    = regexp.MustCompile(`^(S\d|\d+/t\d+|)$`)
+	// CueComment matches the comment that defines a [Cue].
+	CueComment = regexp.MustCompile(`(?m)^<!-- (cue|figure): (.+) -->$`)
+
+	cueMoment = regexp.MustCompile(`^([\w-]+)(?: ([1-9]\d?))?( without)?$`)
+	cueNote   = regexp.MustCompile(`^S\d: \S`)
+	cueMark   = regexp.MustCompile(`^(S\d|\d+/t\d+|)$`)
 )
 
-// cues parses all the cues in the text of a walk.
-func (r *reader) cues(text string) {
-	for i, line := range strings.Split(text, "\n") {
-		if m := cueComment.FindStringSubmatch(line); m != nil {
-			r.walk.Cues = append(r.walk.Cues, r.cue(m[1], i+1))
-		}
-	}
-}
-
 // cue parses the contents of one cue comment.
-func (r *reader) cue(text string, line int) Cue {
+func (r *reader) cue(isFigure bool, text string, line int) {
 	var parts [5]string
 	for n, part := range strings.SplitN(text, "|", len(parts)) {
 		parts[n] = strings.TrimSpace(part)
 	}
-	c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Line: line}
-	c.Code.First, c.Code.Last, _ = strings.Cut(parts[4], " … ")
+	c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Code: parseSpan(parts[4]), Line: line}
+	if isFigure {
+		c.Figure = r.nextFigure()
+	}
 
 	if r.walk.In == lang.English {
 		r.moment(&c, parts[1])
@@ -85,7 +86,19 @@ func (r *reader) cue(text string, line int) Cue {
 	if len(c.Notes) > 2 || slices.ContainsFunc(c.Notes, func(note string) bool { return !cueNote.MatchString(note) }) {
 		r.add(line, `a cue has at most two notes, each for a node: " // S5: can still win"`)
 	}
-	return c
+	r.walk.Cues = append(r.walk.Cues, c)
+}
+
+// nextFigure returns the path for the page's next figure. The figures of walk 2.2 are 2.2_1.svg,
+// 2.2_2.svg and so on.
+func (r *reader) nextFigure() string {
+	n := 1
+	for _, c := range r.walk.Cues {
+		if c.Figure != "" {
+			n++
+		}
+	}
+	return fmt.Sprintf("%s/book/%s/figures/%s_%d.svg", r.walk.Chapter, r.walk.In, r.walk.ID, n)
 }
 
 // moment parses the second part of a cue, such as "replication 2" or "mvcc without", into c.
@@ -98,17 +111,16 @@ func (r *reader) moment(c *Cue, text string) {
 	script, paragraph, withBug := m[1], m[2], m[3] != ""
 
 	if withBug {
-		var planted []string // the bugs in the last example before the cue
-		for _, e := range r.walk.Examples() {
-			if e.Line > 0 && e.Line < c.Line {
-				planted = e.Planted()
+		section := r.walk.SectionAt(c.Line)
+		for _, run := range r.walk.Runs {
+			isCandidate := run.Planted() != "" && r.walk.SectionAt(run.Line) == section
+			if isCandidate && (run.Line < c.Line || c.Bug == "") {
+				c.Bug = run.Planted()
 			}
 		}
-		if len(planted) != 1 {
-			r.add(c.Line, `a cue "without" needs one planted bug in its part`)
-			return
+		if c.Bug == "" {
+			r.add(c.Line, `a cue "without" needs a command in its section that plants a bug`)
 		}
-		c.Bug = planted[0]
 	}
 	c.Script = script
 	c.Paragraph, _ = strconv.Atoi(paragraph)
@@ -123,11 +135,9 @@ type CueLines struct {
 // LinesOf finds the lines of code that cue c highlights. If the cue is in the text of a [Stop], only
 // that stop's declaration is searched. Otherwise LinesOf uses the first stop that contains the lines.
 func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
-	own := slices.IndexFunc(w.Stops, func(s Stop) bool {
-		return s.Text.Line <= c.Line && c.Line <= s.Text.Line+strings.Count(s.Text.Markdown, "\n")
-	})
+	own := w.SectionAt(c.Line).Stop
 	for i, s := range w.Stops {
-		if own >= 0 && i != own {
+		if own != 0 && own != i+1 {
 			continue
 		}
 		d, err := w.Declaration(top, s)
@@ -146,14 +156,4 @@ func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 // identifies the scene or the deliberately planted bug that the animation shows.
 func RecordingFile(chapter, name string) string {
 	return chapter + "/book/recordings/" + name + ".json"
-}
-
-// Figure returns the path of the image that shows the walk's first [Cue]. The image is generated by
-// `bash .ci/run pictures`.
-func (w Walk) Figure() string { return path.Dir(w.File()) + "/figures/" + w.ID + ".svg" }
-
-// ReplaceCues replaces each cue comment in markdown with a string from the given function, which is
-// called once per cue, in order.
-func ReplaceCues(markdown string, with func() string) string {
-	return cueComment.ReplaceAllStringFunc(markdown, func(string) string { return with() })
 }

@@ -16,9 +16,9 @@ func TestCues(t *testing.T) {
 	}
 	w, err := parse(lang.English, english, "S1 leads. // S2: follows | election 3 | IS LEADER | 2/t1 | a || b … c")
 	require.NoError(t, err)
-	require.Equal(t, []Cue{{"S1 leads.", []string{"S2: follows"}, "election", 3, "", "IS LEADER", "2/t1", Span{"a || b", "c"}, 27}}, w.Cues)
-	require.Contains(t, w.Stops[0].Text.Markdown, "<!-- cue:", "go generate writes the text back")
-	require.Equal(t, "The state.\n\n", w.Stops[0].Text.Prose())
+	require.Equal(t, []Cue{{"S1 leads.", []string{"S2: follows"}, "election", 3, "", "IS LEADER", "2/t1", Span{"a || b", "c"}, 27, ""}}, w.Cues)
+	require.Contains(t, w.Sections[2].Text.Markdown, "<!-- cue:", "go generate writes the text back")
+	require.Equal(t, "The state.\n\n", w.Sections[2].Text.Prose())
 
 	w, err = parse(lang.Traditional, chinese, "S1當選。")
 	require.NoError(t, err)
@@ -30,4 +30,24 @@ func TestCues(t *testing.T) {
 		_, err = parse(lang.English, english, wrong)
 		require.ErrorContains(t, err, "2.1.md:27: a cue is", wrong)
 	}
+}
+
+func TestFiguresAreNumberedAndShowTheNearestBug(t *testing.T) {
+	text := strings.Replace(english, "Two leaders.", `<!-- figure: One. | election 1 without -->
+
+<!-- cue: Two. | election 2 -->
+
+~~~
+go run ./labs without another
+~~~
+
+<!-- figure: Three. | election 3 without -->`, 1)
+	w, err := Parse(Walk{Chapter: "ch02", ID: "2.1"}, string(file(text).Data))
+	require.NoError(t, err)
+
+	var got [][2]string
+	for _, c := range w.Cues {
+		got = append(got, [2]string{c.Figure, c.Bug})
+	}
+	require.Equal(t, [][2]string{{"ch02/book/en/figures/2.1_1.svg", "a-bug"}, {"", ""}, {"ch02/book/en/figures/2.1_2.svg", "another"}}, got)
 }

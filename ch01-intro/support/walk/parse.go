@@ -2,36 +2,22 @@ package walk
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A part identifies a kind of section in a walk. The constants are in the order in which the sections
-// must appear.
-type part int
-
-const (
-	intro part = iota
-	tryIt
-	stops
-	without
-	bugs
-	think
-)
-
-// These are the fixed headings of a walk. WhyTitle and BugHeading are prefixes, which are followed
-// by a subject.
 var (
-	WhyTitle     = lang.Text{EN: "Why so? ", ZH: "為什麼："}
-	BugHeading   = lang.Text{EN: "A bug of the book's etcd: ", ZH: "書中etcd的錯誤："}
-	ThinkHeading = lang.Text{EN: "Think", ZH: "想一想"}
+	// BugHeading is the beginning of the heading of a section of kind [Bug]. The subject follows it.
+	BugHeading = lang.Text{EN: "A bug in etcd 3.3: ", ZH: "etcd 3.3的缺陷："}
 
-	headings = map[part]lang.Text{
-		tryIt:   {EN: "Try it", ZH: "試試看"},
-		without: {EN: "Without this rule", ZH: "沒有這條規則"},
-		think:   ThinkHeading,
+	headings = map[Kind]lang.Text{
+		TryIt:       {EN: "Try it", ZH: "試試看"},
+		Without:     {EN: "Without this rule", ZH: "沒有這條規則"},
+		Differences: {EN: "How this project differs from etcd", ZH: "本專案與etcd的不同"},
+		Think:       {EN: "Think", ZH: "想一想"},
 	}
 	answerBegin = lang.Text{
 		EN: "\n\n<details><summary>Answer</summary>\n\n",
@@ -40,62 +26,54 @@ var (
 )
 
 var (
-	walkID      = regexp.MustCompile(`^(\d(?:\.\d)+)(?:[a-z]|-[a-z0-9-]+)?$`)
+	pageID      = regexp.MustCompile(`^(\d(?:\.\d)*)(?:[a-z]|-[a-z0-9-]+)?$`)
 	stopHeading = regexp.MustCompile("^(\\d+)\\. (.+) · \\[?([^] ]+)\\S* `([^`]+)`$") // the path may be a link
-	spanComment = regexp.MustCompile(`^<!-- code: (.+?)(?: … (.+))? -->$`)
+	spanComment = regexp.MustCompile(`^<!-- code: (.+) -->$`)
 	question    = regexp.MustCompile(`(?m)^- (.*[?？])(?: ?[(（].*)?$`)
 	numbered    = regexp.MustCompile(`(?m)^\d+\. `)
 	generated   = regexp.MustCompile(`(?s)<!-- generated[^>]*-->\n.*?<!-- end -->`)
+
+	// codeBlock matches a code block, and captures the word after the opening backquotes and the contents.
+	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)\n```$")
+
+	// plainCommand matches a "go run" command that is simple enough to work unchanged in every shell.
+	plainCommand = regexp.MustCompile(`^go run \./[\w./-]+( [\w./=:,@%+-]+)*$`)
+
+	// ExcerptComment matches the comment with which a lesson shows code.
+	ExcerptComment = regexp.MustCompile(`(?m)^<!-- excerpt(?:: (.+))? -->$`)
 )
 
-// partOf returns the kind of section that a heading introduces. ok is false if the heading is not
-// recognized.
-func partOf(heading string, l lang.Language) (p part, ok bool) {
-	if stopHeading.MatchString(heading) {
-		return stops, true
-	}
-	for p, text := range headings {
-		if text.In(l) == heading {
-			return p, true
-		}
-	}
-	return bugs, strings.HasPrefix(heading, BugHeading.In(l))
-}
-
-// A reader holds the state for parsing one walk.
+// A reader holds the state for parsing one page.
 type reader struct {
 	walk Walk
 	mistakes
 }
 
-// Parse parses the Markdown text of a walk. Only the Chapter, ID and In fields of w need to be set. If
-// the text has mistakes, the error lists them one per line, with the file name and line number.
+// Parse parses the Markdown text of a walk or a lesson. Only the Chapter, ID and In fields of w need to be
+// set. If the text has mistakes, the error lists them one per line, with the file name and line number.
 func Parse(w Walk, text string) (Walk, error) {
 	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes: mistakes{file: w.File()}}
 	text = WithoutGenerated(text)
-	last := intro
 	for i, chunk := range Chunks(text) {
-		if i == 0 {
-			r.title(chunk.trim())
-			continue
+		heading, body := chunk.trim().cutLine()
+		s := Section{Heading: strings.TrimLeft(heading, "# "), Line: body.Line - 1, Text: body.trim()}
+		switch {
+		case i == 0:
+			r.title(&s)
+		case w.IsLesson():
+			s.Kind = InLesson
+		default:
+			r.partOfWalk(&s)
 		}
 
-		heading, body := chunk.cutLine()
-		heading = strings.TrimPrefix(heading, "## ")
-		kind, ok := partOf(heading, w.In)
-		switch {
-		case !ok:
-			r.add(chunk.Line, "a walk has no part %q: ch01-intro/support/walk/walk.go shows the form", heading)
-			continue
-		case kind < last || kind == last && kind != stops && kind != bugs:
-			r.add(chunk.Line, "%q comes too late", heading)
+		if s.Text.Markdown == "" {
+			r.add(s.Line, "no text")
 		}
-		last = kind
-		r.part(kind, heading, body, chunk.Line)
+		r.walk.Sections = append(r.walk.Sections, s)
+		r.codeBlocks(s)
 	}
 
-	r.marks()
-	r.cues(text)
+	r.comments(text)
 	return r.walk, r.joined()
 }
 
@@ -105,185 +83,179 @@ func WithoutGenerated(page string) string {
 	return generated.ReplaceAllStringFunc(page, blankLines)
 }
 
-// title parses the first heading of a walk and the introduction that follows it.
-func (r *reader) title(chunk Text) {
-	heading, body := chunk.cutLine()
-	begin := r.walk.ID + " "
-	if r.walk.IsWhy() {
-		begin = WhyTitle.In(r.walk.In)
-	}
-	if !strings.HasPrefix(heading, "# "+begin) {
-		r.add(chunk.Line, "the title does not begin with # %s", begin)
+// title parses the first heading of a page and the introduction that follows it.
+func (r *reader) title(s *Section) {
+	r.walk.Title, s.Heading = s.Heading, ""
+	if r.walk.IsLesson() {
+		return
 	}
 
-	r.walk.Title = strings.TrimPrefix(heading, "# ")
-	r.walk.Intro = r.prose(body)
-	for _, m := range question.FindAllStringSubmatch(body.Markdown, -1) {
+	if r.walk.IsWhy() && strings.TrimRight(r.walk.Title, "?？") == r.walk.Title {
+		r.add(s.Line, "the title is not a question")
+	}
+	if !r.walk.IsWhy() && !strings.HasPrefix(r.walk.Title, r.walk.ID+" ") {
+		r.add(s.Line, "the title does not begin with # %s", r.walk.ID)
+	}
+
+	for _, m := range question.FindAllStringSubmatch(s.Text.Markdown, -1) {
 		r.walk.Questions = append(r.walk.Questions, m[1])
 	}
 	if r.walk.Questions == nil {
-		r.add(chunk.Line, "list the questions that the walk answers, each in one line: - Why …?")
+		r.add(s.Line, "list the questions that the walk answers, each in one line: - Why …?")
 	}
 }
 
-func (r *reader) part(kind part, heading string, body Text, line int) {
-	switch kind {
-	case tryIt:
-		r.walk.Try = r.example(heading, body, line)
-	case stops:
-		r.stop(stopHeading.FindStringSubmatch(heading), body, line)
-	case without, bugs:
-		e := r.example(heading, body, line)
-		if len(e.Planted()) != len(e.Commands) {
-			r.add(line, "the commands are %sBUG", withoutCommand)
-		}
-		if kind == without {
-			r.walk.Without = e
-		} else {
-			r.walk.Bugs = append(r.walk.Bugs, e)
-		}
-	case think:
-		r.think(r.prose(body))
+// partOfWalk works out the kind of a walk's section from its heading, and parses what is special about
+// that kind.
+func (r *reader) partOfWalk(s *Section) {
+	s.Kind = kindOf(s.Heading, r.walk.In)
+	previous := r.walk.Sections[len(r.walk.Sections)-1].Kind
+	repeatable := s.Kind == AtStop || s.Kind == Bug
+
+	switch {
+	case s.Kind == Intro:
+		r.add(s.Line, "a walk has no part %q: ch01-intro/support/walk/walk.go shows the form", s.Heading)
+	case s.Kind < previous || s.Kind == previous && !repeatable:
+		r.add(s.Line, "%q comes too late", s.Heading)
+	case s.Kind == AtStop:
+		r.stop(s)
+	case s.Kind == Think:
+		r.think(s.Text)
 	}
 }
 
-func (r *reader) stop(heading []string, body Text, line int) {
-	if heading[1] != strconv.Itoa(len(r.walk.Stops)+1) {
-		r.add(line, "stop %s is number %d", heading[1], len(r.walk.Stops)+1)
+// kindOf returns the kind of section that a heading introduces, or Intro if the heading is not recognized.
+func kindOf(heading string, l lang.Language) Kind {
+	if stopHeading.MatchString(heading) {
+		return AtStop
+	}
+	if strings.HasPrefix(heading, BugHeading.In(l)) {
+		return Bug
+	}
+	for kind, text := range headings {
+		if text.In(l) == heading {
+			return kind
+		}
+	}
+	return Intro
+}
+
+// stop parses the heading of a stop, and removes the "code:" comments from the beginning of its text.
+func (r *reader) stop(s *Section) {
+	heading := stopHeading.FindStringSubmatch(s.Heading)
+	s.Stop, s.Heading = len(r.walk.Stops)+1, heading[2]
+	if heading[1] != strconv.Itoa(s.Stop) {
+		r.add(s.Line, "stop %s is number %d", heading[1], s.Stop)
 	}
 
-	s := Stop{Subject: heading[2], Path: heading[3], Symbol: heading[4], Line: line}
+	stop := Stop{Path: heading[3], Symbol: heading[4], Line: s.Line}
 	for {
-		first, rest := body.trim().cutLine()
+		first, rest := s.Text.cutLine()
 		m := spanComment.FindStringSubmatch(first)
 		if m == nil {
 			break
 		}
-		s.Spans = append(s.Spans, Span{First: m[1], Last: m[2]})
-		body = rest
+		stop.Spans = append(stop.Spans, parseSpan(m[1]))
+		s.Text = rest.trim()
 	}
-	s.Text = r.prose(body)
-	r.walk.Stops = append(r.walk.Stops, s)
+	r.walk.Stops = append(r.walk.Stops, stop)
 }
 
-// think parses the questions in a walk's closing "Think" section, and checks that each has an answer.
+// think checks that each question in a walk's closing section has an answer.
 func (r *reader) think(t Text) {
-	r.walk.Think = t
 	begins := append(numbered.FindAllStringIndex(t.Markdown, -1), []int{len(t.Markdown)})
 	answer := answerBegin.In(r.walk.In)
 	for i, at := range begins[:len(begins)-1] {
 		text := strings.TrimSpace(t.Markdown[at[0]:begins[i+1][0]])
 		if !strings.Contains(text, answer) || !strings.HasSuffix(text, "\n\n</details>") {
-			line := t.Line + strings.Count(t.Markdown[:at[0]], "\n")
-			r.add(line, "a question without an answer: add %q", answer+"…\n\n</details>")
+			r.add(t.LineAt(at[0]), "a question without an answer: add %q", answer+"…\n\n</details>")
 		}
 		r.walk.Answers++
 	}
 }
 
-// marks checks the "← N" marks in the output of the walk's "Try it" section. Each N must be the number
-// of an existing [Stop], and the numbers must be in ascending order.
-func (r *reader) marks() {
-	last := 0
-	for _, line := range r.walk.Try.Output {
-		if line.Stop > len(r.walk.Stops) {
-			r.add(r.walk.Try.Line, "the output names stop %d, there are %d", line.Stop, len(r.walk.Stops))
-		} else if line.Stop != 0 && line.Stop < last {
-			r.add(r.walk.Try.Line, "the output names stop %d after stop %d", line.Stop, last)
-		}
-		last = max(last, line.Stop)
+// codeBlocks parses the commands in a section, and the pieces of output.
+func (r *reader) codeBlocks(s Section) {
+	runsBefore := len(r.walk.Runs)
+	for _, at := range codeBlock.FindAllStringSubmatchIndex(s.Text.Markdown, -1) {
+		mark := s.Text.Markdown[at[2]:at[3]]
+		r.codeBlock(mark, Text{Markdown: s.Text.Markdown[at[4]:at[5]], Line: s.Text.LineAt(at[4])})
+	}
+	if at := strings.Index(s.Text.Prose(), "```"); at >= 0 {
+		r.add(Text{s.Text.Prose(), s.Text.Line}.LineAt(at), "the code block is indented, or has no end")
+	}
+
+	runs := r.walk.Runs[runsBefore:]
+	if s.Kind == TryIt && len(runs) == 0 {
+		r.add(s.Line, "no command")
+	}
+	plantsBug := slices.ContainsFunc(runs, func(run Run) bool { return run.Planted() != "" })
+	if (s.Kind == Without || s.Kind == Bug) && !plantsBug {
+		r.add(s.Line, "the command %sBUG is missing", withoutCommand)
 	}
 }
 
-var drawing = regexp.MustCompile("(?ms)^```text\n.*?^```$")
-
-// Prose returns the text with its diagrams and cues replaced by empty lines.
-func (t Text) Prose() string {
-	withoutCues := cueComment.ReplaceAllString(t.Markdown, "")
-	return drawing.ReplaceAllStringFunc(withoutCues, blankLines)
+// codeBlock parses the contents of one code block. The mark is the word after its opening backquotes.
+func (r *reader) codeBlock(mark string, contents Text) {
+	isCommand := strings.HasPrefix(contents.Markdown, "go run ")
+	switch {
+	case mark == "text":
+	case mark != "" && mark != "try":
+		r.add(contents.Line, `a code block marked %q: mark a sketch "text", and let go generate insert real code`, mark)
+	case isCommand && !plainCommand.MatchString(contents.Markdown):
+		r.add(contents.Line, "%q is not a single plain go run ./… with arguments", contents.Markdown)
+	case isCommand:
+		r.walk.Runs = append(r.walk.Runs, Run{Command: contents.Markdown, Line: contents.Line, ByHand: mark == "try"})
+	case len(r.walk.Runs) == 0:
+		r.add(contents.Line, "output without a command above it")
+	default:
+		run := &r.walk.Runs[len(r.walk.Runs)-1]
+		run.Outputs = append(run.Outputs, contents)
+	}
 }
+
+// comments parses the cues and the excerpt comments of a page.
+func (r *reader) comments(text string) {
+	for i, line := range strings.Split(text, "\n") {
+		if m := CueComment.FindStringSubmatch(line); m != nil {
+			r.cue(m[1] == "figure", m[2], i+1)
+		}
+		if m := ExcerptComment.FindStringSubmatch(line); m != nil {
+			r.excerpt(m[1], i+1)
+		}
+	}
+}
+
+// excerpt parses the contents of an excerpt comment.
+func (r *reader) excerpt(text string, line int) {
+	if !r.walk.IsLesson() {
+		r.add(line, "only a lesson has excerpt comments; a walk shows code at its stops")
+		return
+	}
+
+	parts := strings.Split(text, " | ")
+	stop := Stop{Line: line}
+	stop.Path, stop.Symbol, _ = strings.Cut(parts[0], " ")
+	for _, span := range parts[1:] {
+		stop.Spans = append(stop.Spans, parseSpan(span))
+	}
+	r.walk.Stops = append(r.walk.Stops, stop)
+}
+
+// Prose returns the text with its code blocks, cues and excerpt comments replaced by empty lines.
+func (t Text) Prose() string {
+	prose := t.Markdown
+	for _, other := range []*regexp.Regexp{codeBlock, CueComment, ExcerptComment} {
+		prose = other.ReplaceAllStringFunc(prose, blankLines)
+	}
+	return prose
+}
+
+// LineAt returns the line number of the byte at the given offset in t.Markdown.
+func (t Text) LineAt(offset int) int { return t.Line + strings.Count(t.Markdown[:offset], "\n") }
 
 // blankLines returns only the line breaks of text.
 func blankLines(text string) string { return strings.Repeat("\n", strings.Count(text, "\n")) }
-
-// prose checks that t is not empty and contains no code blocks other than diagrams. It returns t
-// without leading and trailing empty lines.
-func (r *reader) prose(t Text) Text {
-	if t.trim().Markdown == "" {
-		r.add(t.Line, "no text")
-	}
-	t = t.trim()
-	if before, _, found := strings.Cut("\n"+t.Prose(), "\n```"); found {
-		line := t.Line + strings.Count(before, "\n")
-		r.add(line, "a code block within the text: choose lines with <!-- code: first … last -->")
-	}
-	return t
-}
-
-// plainCommand matches a "go run" command that is simple enough to work unchanged in every shell.
-var plainCommand = regexp.MustCompile(`^go run \./[\w./-]+( [\w./=:,@%+-]+)*$`)
-
-// example parses a code block of commands, a code block of their output, and the text around them.
-func (r *reader) example(heading string, t Text, line int) Example {
-	e := Example{Heading: heading, Line: line}
-	before, _, _ := strings.Cut(t.Markdown, "```")
-	e.Before = Text{Markdown: before, Line: t.Line}.trim()
-
-	after := Text{Markdown: t.Markdown[len(before):], Line: t.Line + strings.Count(before, "\n")}
-	mark, commands, rest, ok := r.cutFence(after)
-	if !ok {
-		r.add(line, "no commands")
-		return e
-	}
-	e.Commands = strings.Split(commands.Markdown, "\n")
-	e.ByHand = mark == "try"
-	for i, c := range e.Commands {
-		if !e.ByHand && !plainCommand.MatchString(c) {
-			r.add(commands.Line+i, "%q is not a plain go run ./… with arguments", c)
-		}
-	}
-
-	_, output, rest, ok := r.cutFence(rest)
-	if !ok {
-		r.add(rest.Line, "the output of the commands is missing")
-	}
-	for line := range strings.SplitSeq(output.Markdown, "\n") {
-		e.Output = append(e.Output, readLine(line))
-	}
-	e.Text = r.prose(rest)
-	return e
-}
-
-var explained = regexp.MustCompile(`^(.*?)\s+← ([1-9]\d*)$`)
-
-func readLine(line string) Line {
-	if m := explained.FindStringSubmatch(line); m != nil {
-		stop, _ := strconv.Atoi(m[2])
-		return Line{Text: m[1], Stop: stop}
-	}
-	return Line{Text: strings.TrimRight(line, " ")}
-}
-
-// cutFence splits off the code block at the beginning of t. mark is the word after the opening
-// backquotes, if any. ok is false if t does not begin with a code block.
-func (r *reader) cutFence(t Text) (mark string, inside, rest Text, ok bool) {
-	t = t.trim()
-	first, after := t.cutLine()
-	mark, ok = strings.CutPrefix(first, "```")
-	if !ok {
-		return "", Text{}, t, false
-	}
-
-	code, remaining, closed := strings.Cut(after.Markdown, "\n```\n")
-	if !closed {
-		code, closed = strings.CutSuffix(after.Markdown, "\n```")
-	}
-	if !closed {
-		r.add(t.Line, "the code block has no end")
-	}
-	inside = Text{Markdown: code, Line: after.Line}
-	return mark, inside, Text{Markdown: remaining, Line: after.Line + strings.Count(code, "\n") + 2}, true
-}
 
 // Chunks splits a document before each second-level heading, ignoring any that are inside code
 // blocks.

@@ -12,21 +12,27 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Read returns the walks of all chapters in one language. The walks are in the order of the book, with
-// each "Why so?" walk (which explains a design decision) after the other walks for its section. A
-// walk that has mistakes is omitted, and the error lists each mistake with its file name and line
-// number.
+// Read returns the lessons and walks of all chapters in one language. They are in the order of the book.
+// Each lesson comes before the walks of its chapter, and a walk that explains a design decision comes
+// after the other walks for its section. A page that has mistakes is omitted, and the error lists each
+// mistake with its file name and line number.
 func Read(top fs.FS, l lang.Language) ([]Walk, error) {
-	files, _ := fs.Glob(top, "ch*/book/en/*.*") // the pattern is well-formed
+	files, _ := fs.Glob(top, "ch*/book/en/*.*") // the patterns are well-formed
 	if len(files) == 0 {
 		return nil, errors.New("no walks here: run this in the top folder of the project")
 	}
+	lessons, _ := fs.Glob(top, "ch0*/README.md")
 
 	var walks []Walk
 	var errs []error
-	for _, file := range files {
+	for _, file := range append(files, lessons...) {
 		chapter, _, _ := strings.Cut(file, "/")
-		w, err := read(top, Walk{Chapter: chapter, ID: strings.TrimSuffix(path.Base(file), ".md"), In: l})
+		id := strings.TrimSuffix(path.Base(file), ".md")
+		if id == "README" {
+			id, _, _ = strings.Cut(strings.TrimPrefix(chapter, "ch0"), "-")
+		}
+
+		w, err := read(top, Walk{Chapter: chapter, ID: id, In: l})
 		errs = append(errs, err)
 		if err == nil {
 			walks = append(walks, w)
@@ -38,10 +44,25 @@ func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 	return walks, errors.Join(errs...)
 }
 
-// read parses one walk. If the walk is a translation, it is also checked against the English version.
+// Neighbors returns the pages before and after all[i] that are of the same kind, lesson or walk. A
+// page that does not exist has an empty ID.
+func Neighbors(all []Walk, i int) (previous, next Walk) {
+	for j, w := range all {
+		switch {
+		case w.IsLesson() != all[i].IsLesson():
+		case j < i:
+			previous = w
+		case j > i:
+			return previous, w
+		}
+	}
+	return previous, Walk{}
+}
+
+// read parses one page. If the page is a translation, it is also checked against the English version.
 func read(top fs.FS, w Walk) (Walk, error) {
-	if !walkID.MatchString(w.ID) {
-		return w, fmt.Errorf("%s:1: a walk is named like 2.2.md, 3.1.5a.md or 6.2.1-btree.md", w.File())
+	if !pageID.MatchString(w.ID) {
+		return w, fmt.Errorf("%s/book/en/%s.md:1: a walk is named like 2.2.md, 3.1.5a.md or 6.2.1-btree.md", w.Chapter, w.ID)
 	}
 	text, err := fs.ReadFile(top, w.File())
 	if err != nil {
@@ -54,7 +75,7 @@ func read(top fs.FS, w Walk) (Walk, error) {
 
 	english, err := read(top, Walk{Chapter: w.Chapter, ID: w.ID})
 	if err != nil {
-		return w, fmt.Errorf("%s:1: fix the English walk first", w.File())
+		return w, fmt.Errorf("%s:1: fix the English page first", w.File())
 	}
 	return w, compare(w, english)
 }
@@ -64,21 +85,26 @@ func read(top fs.FS, w Walk) (Walk, error) {
 func compare(w, english Walk) error {
 	e := mistakes{file: w.File()}
 	counts := func(w Walk) string {
-		return fmt.Sprintf("%d questions at the top, %d stops, %d bugs, %d answers",
-			len(w.Questions), len(w.Stops), len(w.Bugs), w.Answers)
+		return fmt.Sprintf("%d questions at the top, %d sections, %d stops or excerpts, %d commands, %d cues, %d answers",
+			len(w.Questions), len(w.Sections), len(w.Stops), len(w.Runs), len(w.Cues), w.Answers)
 	}
 	if counts(w) != counts(english) {
 		e.add(1, "%s; in English %s", counts(w), counts(english))
 		return e.joined()
 	}
 
-	for i, example := range w.Examples() {
-		if !slices.Equal(example.Commands, english.Examples()[i].Commands) {
-			e.add(max(example.Line, 1), "the commands are not those of the English walk")
+	for i, run := range w.Runs {
+		if run.Command != english.Runs[i].Command || len(run.Outputs) != len(english.Runs[i].Outputs) {
+			e.add(run.Line, "the command, or the number of blocks of its output, differs from the English page")
+		}
+	}
+	for i, cue := range w.Cues {
+		if (cue.Figure == "") != (english.Cues[i].Figure == "") {
+			e.add(cue.Line, "this is a figure in one language, and only a cue in the other")
 		}
 	}
 	for i, stop := range w.Stops {
-		if stop.Path != english.Stops[i].Path || stop.Symbol != english.Stops[i].Symbol {
+		if !w.IsLesson() && (stop.Path != english.Stops[i].Path || stop.Symbol != english.Stops[i].Symbol) {
 			e.add(stop.Line, "stop %d is not the one of the English walk", i+1)
 		}
 	}

@@ -1,12 +1,10 @@
 package walk
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
-	"go/scanner"
 	"go/token"
 	"io/fs"
 	"path"
@@ -47,6 +45,16 @@ func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	return declared[s.Symbol], err
 }
 
+// Labs returns the folders of the labs that belong to the chapter with the given number. The capstone,
+// lab 9, counts as part of chapter 8.
+func Labs(top fs.FS, chapter string) []string {
+	if chapter == "8" {
+		chapter = "[89]"
+	}
+	folders, _ := fs.Glob(top, "labs/"+chapter+"*") // the pattern is well-formed
+	return folders
+}
+
 // EmptiedByLabs finds the functions that students have to write in the labs. Each key of the result is
 // a package folder and a function name, separated by a space. The value for a key lists the IDs of the
 // labs that ask for that function.
@@ -76,124 +84,6 @@ func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 		}
 	}
 	return labs, nil
-}
-
-// A Span selects a range of lines, from the first line that contains First to the next line that
-// contains Last. If Last is empty, the Span selects a single line. Unlike line numbers, a Span stays
-// valid when nearby code changes.
-type Span struct{ First, Last string }
-
-// Lines returns the line numbers, within the file, at which a span begins and ends. ok is false if
-// the span does not match.
-func (d Declaration) Lines(s Span) (first, last int, ok bool) {
-	code := withoutComments(d.Source)
-	first = indexFrom(code, 0, s.First)
-	last = indexFrom(code, first, cmp.Or(s.Last, s.First))
-	return d.FirstLine + first, d.FirstLine + last, last < len(code)
-}
-
-// longestExcerpt is the maximum number of lines of code in an excerpt.
-const longestExcerpt = 15
-
-// LineKind describes how a line of source code is treated in an excerpt.
-type LineKind uint8
-
-// These are the ways in which an excerpt can treat a line.
-const (
-	Omitted LineKind = iota // a comment, an empty line, or a later line of a gap
-	Shown
-	Gap // the first of a run of lines that are left out
-)
-
-// Select decides how each line of d.Source is treated in an excerpt. The first line of code is always
-// shown, as are the spans and any closing brackets that directly follow them. If there are no spans,
-// all of the code is shown.
-func (d Declaration) Select(spans []Span) ([]LineKind, error) {
-	code := withoutComments(d.Source)
-	kinds := make([]LineKind, len(code))
-	next := 0 // line at which the search for the next span starts
-	for _, s := range spans {
-		first := indexFrom(code, next, s.First)
-		last := indexFrom(code, first, cmp.Or(s.Last, s.First))
-		if last == len(code) {
-			return nil, fmt.Errorf("the code has no lines %q … %q, in this order and outside comments", s.First, s.Last)
-		}
-		indent := len(code[first]) - len(strings.TrimLeft(code[first], "\t "))
-		for next = first; next <= last || next < len(code) && closes(code[next], indent); next++ {
-			kinds[next] = Shown
-		}
-	}
-
-	before := -1 // the previous line of code
-	for i, line := range code {
-		afterShown := before >= 0 && kinds[before] == Shown
-		switch {
-		case line == "":
-			kinds[i] = Omitted
-			continue
-		case spans == nil || before < 0 || i == len(code)-1 && afterShown:
-			kinds[i] = Shown
-		case kinds[i] != Shown && afterShown:
-			kinds[i] = Gap
-		}
-		before = i
-	}
-	return kinds, nil
-}
-
-// Excerpt returns the lines that [Declaration.Select] marks as shown, without their comments. Each run
-// of omitted code is replaced by "…".
-func (d Declaration) Excerpt(spans []Span) (lines []string, err error) {
-	kinds, err := d.Select(spans)
-	code := withoutComments(d.Source)
-	count := 0
-	for i, kind := range kinds {
-		switch kind {
-		case Shown:
-			lines = append(lines, code[i])
-			count++
-		case Gap:
-			lines = append(lines, "\t…")
-		}
-	}
-	if count > longestExcerpt {
-		return nil, fmt.Errorf("%d lines of code: choose at most %d, with <!-- code: first text … last text -->",
-			count, longestExcerpt)
-	}
-	return lines, err
-}
-
-// indexFrom returns the index of the first line at or after begin that contains text, or len(lines)
-// if none does.
-func indexFrom(lines []string, begin int, text string) int {
-	for begin < len(lines) && !strings.Contains(lines[begin], text) {
-		begin++
-	}
-	return begin
-}
-
-// closes reports whether a line is empty, or consists only of brackets and commas after at least
-// indent characters of indentation.
-func closes(line string, indent int) bool {
-	onlyBrackets := strings.Trim(line, "\t })(,") == ""
-	return line == "" || onlyBrackets && len(line)-len(strings.TrimLeft(line, "\t ")) >= indent
-}
-
-// withoutComments splits source into lines and removes the comments, leaving the number of lines
-// unchanged. It also works for .proto files, whose comments have the same syntax as Go's.
-func withoutComments(source string) []string {
-	var s scanner.Scanner
-	file := token.NewFileSet().AddFile("", -1, len(source))
-	s.Init(file, []byte(source), nil, scanner.ScanComments)
-
-	code, end := "", 0
-	for pos, kind, text := s.Scan(); kind != token.EOF; pos, kind, text = s.Scan() {
-		if kind == token.COMMENT {
-			code += strings.TrimRight(source[end:file.Offset(pos)], "\t ") + blankLines(text)
-			end = file.Offset(pos) + len(text)
-		}
-	}
-	return strings.Split(code+source[end:], "\n")
 }
 
 // Declarations returns the declarations in a file, or in all the files of a folder. For Go files,

@@ -24,7 +24,7 @@ go run ./demo election
 ~~~
 
 ~~~
-S1 candidate    ← 2
+S1 candidate
 …
 ## 3 is not a heading
 ~~~
@@ -42,7 +42,7 @@ The state.
 
 It asks for votes.
 
-## A bug of the book's etcd: two leaders
+## A bug in etcd 3.3: two leaders
 
 ~~~
 go run ./labs without a-bug
@@ -65,7 +65,7 @@ So.
 </details>
 `
 
-var chinese = strings.NewReplacer("Try it", "試試看", "A bug of the book's etcd: ", "書中etcd的錯誤：", "Think", "想一想", "Answer", "答案").Replace(english)
+var chinese = strings.NewReplacer("Try it", "試試看", "A bug in etcd 3.3: ", "etcd 3.3的缺陷：", "Think", "想一想", "Answer", "答案").Replace(english)
 
 // file returns a file in which a tilde stands for a backtick.
 func file(text string) *fstest.MapFile {
@@ -79,37 +79,77 @@ func files(en, zh string) fstest.MapFS {
 func TestRead(t *testing.T) {
 	walks, err := Read(files(english, chinese), lang.English)
 	require.NoError(t, err)
-	require.Equal(t, []Walk{{
-		Chapter: "ch02", ID: "2.1", Title: "2.1 Leader election",
-		Intro: Text{Markdown: "- Who leads? (stop 2)", Line: 6}, Questions: []string{"Who leads?"},
-		Try: Example{
-			Heading: "Try it", Line: 8, Before: Text{Markdown: "Three nodes.", Line: 9},
-			Commands: []string{"go run ./demo election"},
-			Output:   []Line{{Text: "S1 candidate", Stop: 2}, {Text: "…"}, {Text: "## 3 is not a heading"}},
-			Text:     Text{Markdown: "Two lines\nof text.", Line: 20},
-		},
-		Stops: []Stop{
-			{Subject: "State", Path: "paper/server.go", Symbol: "Server", Line: 23, Text: Text{Markdown: "The state.", Line: 25}},
-			{Subject: "Votes", Path: "paper/election.go", Symbol: "Server.startElection", Line: 27, Spans: []Span{{"first", "last"}, {"only", ""}},
-				Text: Text{Markdown: "It asks for votes.", Line: 31}},
-		},
-		Bugs: []Example{{
-			Heading: "A bug of the book's etcd: two leaders", Line: 33, Before: Text{Line: 35},
-			Commands: []string{"go run ./labs without a-bug"},
-			Output:   []Line{{Text: "+ S2 leads"}},
-			Text:     Text{Markdown: "Two leaders.", Line: 43},
-		}},
-		Think: Text{Markdown: "1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>", Line: 47}, Answers: 1,
-	}}, walks)
-	require.Equal(t, []string{"a-bug"}, walks[0].Bugs[0].Planted())
+	require.Len(t, walks, 1)
+	w := walks[0]
+
+	require.Equal(t, "2.1 Leader election", w.Title)
+	require.Equal(t, []string{"Who leads?"}, w.Questions)
+	require.Equal(t, 1, w.Answers)
+	require.Equal(t, []Stop{
+		{Path: "paper/server.go", Symbol: "Server", Line: 23},
+		{Path: "paper/election.go", Symbol: "Server.startElection", Line: 27, Spans: []Span{{"first", "last"}, {"only", ""}}},
+	}, w.Stops)
+	require.Equal(t, []Run{
+		{Command: "go run ./demo election", Line: 11, Outputs: []Text{{"S1 candidate\n…\n## 3 is not a heading", 15}}},
+		{Command: "go run ./labs without a-bug", Line: 36, Outputs: []Text{{"+ S2 leads", 40}}},
+	}, w.Runs)
+	require.Equal(t, "a-bug", w.Runs[1].Planted())
+
+	var kinds []Kind
+	for _, s := range w.Sections {
+		kinds = append(kinds, s.Kind)
+	}
+	require.Equal(t, []Kind{Intro, TryIt, AtStop, AtStop, Bug, Think}, kinds)
+	require.Equal(t, Section{Kind: AtStop, Heading: "Votes", Line: 27, Stop: 2, Text: Text{"It asks for votes.", 31}}, w.SectionAt(29))
 }
 
-func TestWhySoFollowsTheWalksOfItsSection(t *testing.T) {
+const lesson = `# Chapter 2: Raft
+
+Orientation.
+
+## One copy
+
+~~~
+go run ./demo election
+~~~
+
+<!-- excerpt: paper/server.go Server | a || b … c | d -->
+
+## Two copies
+
+~~~
+S1 candidate
+~~~
+`
+
+func TestALessonComesBeforeTheWalksOfItsChapter(t *testing.T) {
+	top := files(english, chinese)
+	top["ch02/README.md"] = file(lesson)
+	pages, err := Read(top, lang.English)
+	require.NoError(t, err)
+	require.Len(t, pages, 2)
+
+	w := pages[0]
+	require.True(t, w.IsLesson())
+	require.Equal(t, "ch02/README.zh-CN.md", w.FileIn(lang.Simplified))
+	require.Equal(t, []Stop{{Path: "paper/server.go", Symbol: "Server", Line: 11, Spans: []Span{{"a || b", "c"}, {"d", ""}}}}, w.Stops)
+	require.Equal(t, []Text{{"S1 candidate", 16}}, w.Runs[0].Outputs, "output belongs to the nearest command, even in another section")
+}
+
+func TestNeighborsAreOfTheSameKind(t *testing.T) {
+	all := []Walk{{ID: "1"}, {ID: "1.1"}, {ID: "2"}, {ID: "2.1"}}
+	for i, want := range [][2]string{{"", "2"}, {"", "2.1"}, {"1", ""}, {"1.1", ""}} {
+		previous, next := Neighbors(all, i)
+		require.Equal(t, want, [2]string{previous.ID, next.ID}, all[i].ID)
+	}
+}
+
+func TestAWhyWalkFollowsTheWalksOfItsSection(t *testing.T) {
 	top, want := fstest.MapFS{}, []string{"2.1a", "2.1b", "2.1-odd", "2.2"}
 	for _, id := range want {
 		title := "# " + id
 		if id == "2.1-odd" {
-			title = "# Why so?"
+			title = "# Why odd?\n"
 		}
 		top["ch02/book/en/"+id+".md"] = file(strings.Replace(english, "# 2.1", title, 1))
 	}
@@ -117,7 +157,7 @@ func TestWhySoFollowsTheWalksOfItsSection(t *testing.T) {
 	require.NoError(t, err)
 	for i, w := range walks {
 		require.Equal(t, want[i], w.ID)
-		require.Equal(t, want[i][:3], w.Section())
+		require.Equal(t, want[i][:3], w.BookSection())
 	}
 }
 
@@ -127,15 +167,16 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 		{"# 2.1 ", "# 2.2 ", "en/2.1.md:4: the title does not begin with # 2.1"},
 		{"- Who leads?", "Text.", "en/2.1.md:4: list the questions"},
 		{"## Try it", "## Try this", `en/2.1.md:8: a walk has no part "Try this"`},
-		{"./demo", "./demo | head", `en/2.1.md:11: "go run ./demo | head election" is not a plain`},
-		{"~~~\nS1 candidate    ← 2\n…\n## 3 is not a heading\n~~~\n", "", "en/2.1.md:15: the output of the commands is missing"},
-		{"← 2", "← 3", "en/2.1.md:8: the output names stop 3, there are 2"},
-		{"\n…\n", "\nlater ← 1\n", "en/2.1.md:8: the output names stop 1 after stop 2"},
-		{"of text.", "~~~\ncode\n~~~", "en/2.1.md:21: a code block within the text"},
+		{"./demo", "./demo | head", `en/2.1.md:11: "go run ./demo | head election" is not a single plain`},
+		{"demo election", "demo election\ngo run ./demo", "en/2.1.md:11: \"go run ./demo election\\ngo run ./demo\" is not a single"},
+		{"go run ./demo election", "S1", "en/2.1.md:11: output without a command"},
+		{"go run ./demo election", "S1", "en/2.1.md:8: no command"},
+		{"of text.", "~~~go\ncode\n~~~", `en/2.1.md:22: a code block marked "go"`},
+		{"of text.", "<!-- excerpt: a.go A -->", "en/2.1.md:21: only a lesson has excerpt comments"},
 		{"## 2. ", "## 3. ", "en/2.1.md:27: stop 3 is number 2"},
-		{"It asks for votes.", "", "en/2.1.md:30: no text"},
-		{"labs without a-bug", "labs bugs a-bug", "en/2.1.md:33: the commands are go run ./labs without BUG"},
-		{"+ S2 leads\n~~~\n", "", "en/2.1.md:39: the code block has no end"},
+		{"It asks for votes.", "", "en/2.1.md:27: no text"},
+		{"labs without a-bug", "labs bugs a-bug", "en/2.1.md:33: the command go run ./labs without BUG is missing"},
+		{"+ S2 leads\n~~~\n", "", "en/2.1.md:39: the code block is indented, or has no end"},
 		{"## Think", "## Try it", `en/2.1.md:45: "Try it" comes too late`},
 		{"1. Why?", "1. How?\n2. Why?", "en/2.1.md:47: a question without an answer"},
 	} {
@@ -145,6 +186,8 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 	}
 	_, err := Read(files(strings.Replace(english, "of text.", "~~~text\na drawing\n~~~", 1), chinese), lang.English)
 	require.NoError(t, err)
+	_, err = Read(fstest.MapFS{"ch02/book/en/2.1-odd.md": file(english)}, lang.English)
+	require.ErrorContains(t, err, "2.1-odd.md:4: the title is not a question")
 	_, err = Read(fstest.MapFS{"ch02/book/en/election.md": {}}, lang.English)
 	require.ErrorContains(t, err, "election.md:1: a walk is named like")
 }
@@ -152,8 +195,9 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 // Each way in which the languages may differ happens once.
 func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
-		{"demo election", "demo", "zh-TW/2.1.md:8: the commands are not those"},
-		{"a-bug", "another", "zh-TW/2.1.md:33: the commands are not those"},
+		{"demo election", "demo", "zh-TW/2.1.md:11: the command, or the number"},
+		{"a-bug", "another", "zh-TW/2.1.md:36: the command, or the number"},
+		{"~~~\n+ S2 leads\n~~~", "", "zh-TW/2.1.md:36: the command, or the number of blocks"},
 		{"Server.startElection", "Server.countVotes", "zh-TW/2.1.md:27: stop 2 is not the one"},
 		{"- Who leads?", "- 誰？\n- 何時？", "zh-TW/2.1.md:1: 2 questions at the top"},
 	} {
@@ -166,25 +210,46 @@ func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 }
 
 func TestExcerpt(t *testing.T) {
-	d := Declaration{Source: "// f is long.\nfunc f() {\n\ta(\"//\") // why\n\n\t// why not\n\tif b() {\n\t\tc()\n\t}\n\td()\n}"}
+	d := Declaration{Source: `// f is long.
+//
+// It is very long.
+func f() {
+	a("//") // why
+
+	// Why not?
+	if b() &&
+		c() {
+		d()
+	}
+	switch {
+	case e:
+		g()
+	case h:
+		i()
+		j()
+	}
+}`}
+	const begin = "// f is long.|func f() {|"
 	for _, c := range []struct {
+		name  string
 		spans []Span
 		want  string
 	}{
-		{nil, `func f() {|a("//")|if b() {|c()|}|d()|}`},
-		{[]Span{{"b()", "c()"}}, "func f() {|…|if b() {|c()|}|…"},
-		{[]Span{{"c()", ""}, {"d()", ""}}, "func f() {|…|c()|…|d()|}"},
+		{"comments are kept", []Span{{"a(", ""}}, begin + `a("//") // why||// ...|}`},
+		{"blocks and conditions are completed", []Span{{"b()", ""}}, begin + "// ...||// Why not?|if b() &&|c() {|// ...|}|// ...|}"},
+		{"a statement comes with its case", []Span{{"j()", ""}}, begin + "// ...|switch {|// ...|case h:|// ...|j()|}|}"},
 	} {
 		lines, err := d.Excerpt(c.spans)
 		require.NoError(t, err)
-		require.Equal(t, c.want, strings.ReplaceAll(strings.Join(lines, "|"), "\t", ""))
+		require.Equal(t, c.want, strings.ReplaceAll(strings.Join(lines, "|"), "\t", ""), c.name)
 	}
+
 	for _, span := range []Span{{"why", ""}, {"d()", "b()"}} {
 		_, err := d.Excerpt([]Span{span})
 		require.ErrorContains(t, err, "the code has no lines")
 	}
-	_, err := Declaration{Source: strings.Repeat("a()\n", 16)}.Excerpt(nil)
-	require.ErrorContains(t, err, "16 lines of code")
+	_, err := Declaration{Source: strings.Repeat("a()\n", 31)}.Excerpt(nil)
+	require.ErrorContains(t, err, "31 lines of code")
 }
 
 func TestTheBridge(t *testing.T) {

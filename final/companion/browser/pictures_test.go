@@ -25,7 +25,7 @@ var pictures = flag.Bool("pictures", false, "write the figures and the screensho
 //go:embed testdata/still.js
 var still string
 
-// TestPicturesOfTheWalks draws the figure of each walk that has a pane, which is its first cue, and the map.
+// TestPicturesOfTheWalks draws the figures of the lessons and the walks, and the map.
 func TestPicturesOfTheWalks(t *testing.T) {
 	testenv.Long(t)
 	b, size := newTab(t, pages), 0
@@ -47,15 +47,21 @@ func TestPicturesOfTheWalks(t *testing.T) {
 		for _, w := range slices.DeleteFunc(walks, func(w walk.Walk) bool { return len(w.Cues) == 0 }) {
 			b.open(fmt.Sprintf("/%s/%s", l, w.File()))
 			b.waitSentence("")
-			eval[any](b, `($(".stage").style.cssText = "flex: none; width: 840px; height: 400px", $(".cue").click())`)
-			b.waitFor(`$(".cue").ariaCurrent && $(".stage > svg").getAttribute("width") === "840" && $(".stage > svg").getAttribute("height") === "400"`)
-			compare(w.Figure(), ".stage > svg")
+			eval[any](b, `$(".stage").style.cssText = "flex: none; width: 840px; height: 400px"`)
+			for i, cue := range w.Cues {
+				if cue.Figure == "" {
+					continue
+				}
+				eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, i))
+				b.waitFor(`$$(".cue")[%d].ariaCurrent && $(".stage > svg[width='840'][height='400']")`, i)
+				compare(cue.Figure, ".stage > svg")
+			}
 		}
 	}
 	saved, _ := fs.Glob(project, "*/book/*/figures/*")
 	assert.Subset(t, drawn, saved, "no walk shows these: remove them")
 	t.Log(len(drawn), "figures,", size, "bytes")
-	assert.Less(t, size, 1_700_000, "with the screenshots they should stay below 3 MB")
+	assert.Less(t, size, 4_500_000, "with the screenshots they should stay below 6 MB")
 }
 
 func write(t *testing.T, file string, data []byte) {

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// aWalk has no picture: its pane shows its output.
+// aWalk has no picture: it shows only code next to the text.
 const aWalk = "/en/ch07-server/book/en/7.3.2.md"
 
 // waitAt waits until a section is the one that is read: marked, in sight, and named by the address.
@@ -32,8 +32,8 @@ func TestEveryWalkOpens(t *testing.T) {
 			b := newTab(t, pages)
 			b.resize(390, 800)
 			for _, w := range walks {
-				b.open(fmt.Sprintf("/%s/%s#stop1", l, w.File()))
-				b.waitAt("stop1")
+				b.open(fmt.Sprintf("/%s/%s", l, w.File()))
+				b.waitFor(`$("section.here")`)
 				assert.Zero(t, b.overflow(), w.File())
 				assert.Empty(t, b.takeErrors(), w.File())
 			}
@@ -60,13 +60,15 @@ func TestKeysMoveThroughStopsAndWalks(t *testing.T) {
 	b.waitFor(`$(":target").textContent === "Contents"`)
 }
 
-func TestMarksOfTheOutputLeadToStops(t *testing.T) {
+func TestTheURLNamesASectionOfAChineseLesson(t *testing.T) {
 	b := newTab(t, pages)
-	b.open(aWalk)
-	b.click(`#pane a[href="#stop2"]`)
-	b.waitAt("stop2")
-	assert.Equal(t, "2", b.text("#pane .now .stop"))
-	assert.Equal(t, "2", b.text(".stops .here"))
+	b.open("/zh-CN/ch02-raft/README.zh-CN.md")
+	b.click(".stops a:nth-child(3)")
+	b.waitFor(`$(".stops .here").textContent === "3"`)
+	heading := b.text("section.here h2")
+
+	b.open(b.address())
+	b.waitFor(`$("section.here h2")?.textContent === %q`, heading)
 }
 
 func TestTheURLRestoresTheStop(t *testing.T) {
@@ -107,7 +109,7 @@ func TestAWalkCanBeReadWithoutJavaScript(t *testing.T) {
 	for _, address := range []string{aWalk, "/en/ch02-raft/book/en/2.2.md"} {
 		b.open(address)
 		require.False(t, eval[bool](b, `!!$(".moving")`), "a script has run")
-		for _, part := range []string{"#try .output", "#stop1 p", "#stop1 .source", "#think summary"} {
+		for _, part := range []string{"#try .command", "#stop1 p", "#stop1 .source", "#think summary"} {
 			assert.True(t, eval[bool](b, fmt.Sprintf(`$(%q).checkVisibility()`, part)), "%s of %s", part, address)
 		}
 	}

@@ -13,11 +13,11 @@ function showProgress() {
   }
 }
 
-// showWhereToContinue points to the walk that was read last, or to the one after it if the reader
-// reached its final section. A new reader is pointed to the first walk.
+// showWhereToContinue points to the lesson or walk that was read last. If the reader reached the
+// final section of a walk, it points to the next page. A new reader is pointed to the first lesson.
 function showWhereToContinue() {
   const [id, section] = recall("last")?.split("#") ?? [];
-  const walks = $$(".a-walk");
+  const walks = $$(".a-lesson, .a-walk");
   const last = walks.findIndex(walk => walk.dataset.id === id);
   const movesOn = section === "think" && last + 1 < walks.length;
   const next = walks[movesOn ? last + 1 : Math.max(last, 0)];
@@ -29,7 +29,7 @@ function showWhereToContinue() {
 
   const resume = $(".resume");
   resume.href = next.getAttribute("href") + (movesOn ? "" : "#" + section);
-  $(".resume span").textContent = resume.dataset.continue + next.textContent.trim();
+  $(".resume span").textContent = resume.dataset.continue + $("title", next).textContent;
 }
 
 showProgress();

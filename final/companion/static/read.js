@@ -1,6 +1,6 @@
-// This module runs on the page of a walk. It tracks which section is being read, highlights that
-// section's number in the text and in the output, shows its code alongside, and names it in the
-// URL. It reports progress to player.js through the events "section" and "cue" on <main>.
+// This module runs on the page of a lesson or a walk. It tracks which section is being read,
+// highlights that section's number, shows its code alongside, and names it in the URL. It reports
+// progress to player.js through the events "section" and "cue" on <main>.
 
 import { $, $$, onKey, recall, remember } from "./page.js";
 
@@ -16,7 +16,13 @@ let currentCue;
 let ignoreNextScroll = false;
 
 const topOf = element => element.getBoundingClientRect().top;
-const sectionAt = hash => sections.find(section => "#" + section.id === hash);
+
+// sectionAt returns the section that a URL fragment names. The IDs in a Chinese lesson are not
+// ASCII, so they may be percent-encoded.
+function sectionAt(hash) {
+  const isNamed = id => hash === "#" + id || hash?.toUpperCase() === "#" + encodeURI(id).toUpperCase();
+  return sections.find(section => isNamed(section.id));
+}
 
 // enter makes a section the current one.
 function enter(section) {
@@ -24,15 +30,12 @@ function enter(section) {
   currentSection = section;
 
   for (const other of sections) other.classList.toggle("here", other === section);
-  if (!("pane" in main.dataset)) {
-    // If the walk has a picture, player.js fills the pane instead.
-    showExample(section);
-    showCode(section);
-  }
+  // If the page has a picture, player.js chooses the code instead.
+  if (!("pane" in main.dataset)) showCode(section);
   for (const badge of $$(".stop")) {
-    const id = badge.hash?.slice(1) ?? badge.closest("section").id;
-    badge.classList.toggle("here", id === section.id);
-    if (id === section.id) badge.classList.add("read");
+    const isHere = section === (badge.closest("section") ?? sectionAt(badge.hash));
+    badge.classList.toggle("here", isHere);
+    if (isHere) badge.classList.add("read");
   }
 
   const hash = section === sections[0] ? "" : "#" + section.id;
@@ -42,18 +45,15 @@ function enter(section) {
   main.dispatchEvent(new CustomEvent("section", { detail: section }));
 }
 
-// showExample shows the section's own example, or else the walk's first one.
-function showExample(section) {
-  const example = $(".example", section) ?? $("#try .example");
-  $("#pane").replaceChildren(example.cloneNode(true));
-  for (const line of $$(`#pane [data-stop=${section.id}]`)) line.classList.add("now");
-  $("#pane .now")?.scrollIntoView({ block: "nearest" });
-}
-
-// showCode shows the section's code. It unfolds the omitted lines, unless that would move the lines
-// that the text discusses too far apart to be seen together.
+// showCode shows the code of a section, or else that of the nearest stop. It unfolds the omitted
+// lines, unless that would move the lines that the text discusses too far apart to be seen together.
 function showCode(section) {
-  $("#code").replaceChildren(...$$(".source", section).map(source => source.cloneNode(true)));
+  const sources = sections.map(other => $(".source", other));
+  const upToHere = sources.slice(0, sections.indexOf(section) + 1);
+  const source = upToHere.findLast(Boolean) ?? sources.find(Boolean);
+  if (!source) return;
+
+  $("#code").replaceChildren(source.cloneNode(true));
   const unfold = $("#code .unfold input");
   if (!unfold) return;
 

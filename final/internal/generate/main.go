@@ -4,14 +4,14 @@
 //
 //  1. It generates Go code from the .proto files (proto.go).
 //  2. It checks that the names and code anchors on all pages still match the code. If so, it fills in
-//     the generated parts of the walks (walks.go), the guides (guides.go) and RULES.md (rules.go), and
-//     converts the Chinese pages to Simplified Chinese. It also reports English sections that have
-//     changed while their translation has not (translations.go).
+//     the generated parts of the lessons and walks (walks.go), the guides (guides.go) and RULES.md
+//     (rules.go), and converts the Chinese pages to Simplified Chinese. It also reports English sections
+//     that have changed while their translation has not (translations.go).
 //  3. It records the scenes that the companion plays, unless they are up to date (recordings.go).
 //
-// A walk is a page that leads the reader through the code behind one section of the book, as a series
-// of stops that each show a declaration. A guide is any other translated page, such as a README. A
-// scene is a small demo program, and the companion is the web application that shows walks and scenes.
+// A lesson is a chapter's README. A walk is a page that leads the reader through the code behind one
+// section of the book, as a series of stops that each show a declaration. A guide is any other translated
+// page. A scene is a small demo program, and the companion is the web application that shows all of these.
 //
 // .ci/run generates everything from scratch, and fails if that changes a file.
 package main

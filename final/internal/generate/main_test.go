@@ -2,8 +2,12 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -29,22 +33,27 @@ func (l *Log) AppendAll() {}
 func (l *Log) Append()    {}
 `
 
-// repository has one walk, a guide, and a lab that empties Log.Append.
+// repository has a lesson, a walk, a guide, and a lab that empties Log.Append.
 func repository() fstest.MapFS {
 	en := strings.ReplaceAll("# 2.2 Log\n\nSee [2.1](2.1.md#think).\n\n- Why?\n\n"+
-		"## Try it\n\n~~~\ngo run ./x\n~~~\n\n~~~\ngrows ← 1\n~~~\n\nLook.\n\n"+
+		"## Try it\n\n~~~\ngo run ./x\n~~~\n\n~~~\ngrows\n~~~\n\nLook.\n\n"+
 		"## 1. A · log/log.go ~Log.Append~\n\nOne.\n\n## 2. B · log/log.go ~Log.term~\n<!-- code: term -->\n\nTwo.\n\n"+
-		"## Think\n\n1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>\n", "~", "`")
-	zh := strings.NewReplacer("Try it", "試試看", "Think", "想一想", "Answer", "答案", "One.", "一個訊息。", "Why?", "為什麼？").Replace(en)
-	const guide = "# Raft\n\n<!-- generated walks -->\n<!-- end -->\n"
+		"## How this project differs from etcd\n\nLittle.\n\n## Think\n\n1. Why?\n\n<details><summary>Answer</summary>\n\nSo.\n\n</details>\n", "~", "`")
+	zh := strings.NewReplacer("Try it", "試試看", "How this project differs from etcd", "本專案與etcd的不同", "Think", "想一想", "Answer", "答案", "One.", "一個訊息。", "Why?", "為什麼？").Replace(en)
+	const lesson = "# Raft\n\nBegin.\n\n## A log\n\n<!-- excerpt%s -->\n\n<!-- figure: It grows.%s -->\n"
+	const guide = "# Questions\n\n<!-- generated questions -->\n<!-- end -->\n"
 	return fstest.MapFS{
-		"ch02/book/en/2.2.md":    {Data: []byte(en)},
-		"ch02/book/zh-TW/2.2.md": {Data: []byte(zh)},
-		"ch02/README.md":         {Data: []byte(guide)},
-		"ch02/README.zh-TW.md":   {Data: []byte(guide)},
-		"ch02/log/log.go":        {Data: []byte(source)},
-		"labs/22/lab.json":       {Data: []byte(`{"id": "2.2", "tasks": [{"functions": [{"package": "ch02/log", "func": "Log.Append"}]}]}`)},
-		walk.BridgeFile:          {Data: []byte("head\n2.2\twal/wal.go:Save:7\t-\tlog.Log.Append\t\t\n2.2\t-\t-\tlog.Log.term\t\t\n")},
+		"ch02/book/en/2.2.md":     {Data: []byte(en)},
+		"ch02/book/zh-TW/2.2.md":  {Data: []byte(zh)},
+		"ch02/README.md":          {Data: fmt.Appendf(nil, lesson, ": log/log.go Log | last", " | log | grown")},
+		"ch02/README.zh-TW.md":    {Data: fmt.Appendf(nil, lesson, "", "")},
+		"QUESTIONS.md":            {Data: []byte(guide)},
+		"QUESTIONS.zh-TW.md":      {Data: []byte(guide)},
+		"labs/22/README.md":       {Data: []byte("# Lab")},
+		"labs/22/README.zh-TW.md": {Data: []byte("# 實驗")},
+		"ch02/log/log.go":         {Data: []byte(source)},
+		"labs/22/lab.json":        {Data: []byte(`{"id": "2.2", "tasks": [{"functions": [{"package": "ch02/log", "func": "Log.Append"}]}]}`)},
+		walk.BridgeFile:           {Data: []byte("head\n2.2\twal/wal.go:Save:7\t-\tlog.Log.Append\t\t\n2.2\t-\t-\tlog.Log.term\t\t\n")},
 	}
 }
 
@@ -65,20 +74,34 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	files := generateTwice(t, walks, repository())
 	for _, want := range []string{
 		"[第2章](../../README.zh-CN.md) ｜ 简体 · [繁體](../zh-TW/2.2.md) · [English](../en/2.2.md)",
-		"## 1. A · [log/log.go](../../log/log.go) `Log.Append`\n\n<!-- generated solution of 2.2 -->\n<details>",
-		"一条消息。",
+		"## 1. A · [log/log.go](../../log/log.go) `Log.Append`\n\n一条消息。",
+		"<!-- generated code, a solution of 2.2 -->\n本项目的代码",
+		"## 本项目与etcd的不同\n\n<!-- generated -->\n<details>",
 		"3.3 [wal/wal.go `Save`](https://github.com/etcd-io/etcd/blob/v3.3.8/wal/wal.go#L7) · 现在（3.7） –",
-		"<!-- generated -->\n```go\ntype Log struct {\n\tterm uint64\n\t…\n```",
+		"```go\ntype Log struct {\n\tterm uint64\n\t// ...\n}\n```",
 		"只有本项目有",
 	} {
 		require.Contains(t, string(files["ch02/book/zh-CN/2.2.md"]), want)
 	}
 }
 
-func TestAGuideListsItsWalks(t *testing.T) {
-	files := generateTwice(t, guides, repository())
-	require.Contains(t, string(files["ch02/README.zh-CN.md"]), "| [2.2 Log](book/zh-CN/2.2.md) | 为什么？ |")
-	require.Contains(t, string(files["ch02/README.md"]), "[简体](README.zh-CN.md) · [繁體](README.zh-TW.md) · English")
+func TestALessonGetsItsCodeItsFiguresAndAListOfWalks(t *testing.T) {
+	files := generateTwice(t, walks, repository())
+	for _, want := range []string{
+		"```go\ntype Log struct {\n\t// ...\n\tlast uint64\n}\n```",
+		"![Raft](book/zh-CN/figures/2_1.svg)\n\n*It grows.*",
+		"| [2.2 Log](book/zh-CN/2.2.md) | 为什么？ |",
+		"- [实验](../labs/22/README.zh-CN.md)",
+	} {
+		require.Contains(t, string(files["ch02/README.zh-CN.md"]), want)
+	}
+}
+
+func TestAGuideListsTheQuestions(t *testing.T) {
+	top := repository()
+	files := generateTwice(t, guides, top)
+	require.Contains(t, string(files["QUESTIONS.zh-CN.md"]), "[2.2 Log](ch02/book/zh-CN/2.2.md)\n- 为什么？")
+	require.Contains(t, string(files["QUESTIONS.md"]), "[简体](QUESTIONS.zh-CN.md) · [繁體](QUESTIONS.zh-TW.md) · English")
 	require.Equal(t, "| cluster | 叢集 | 集群 | members |", simplifiedColumn("| cluster | 叢集 | ? | members |"))
 }
 
@@ -96,12 +119,18 @@ func TestAnOutdatedStopIsReported(t *testing.T) {
 	}
 }
 
+var goExcerpt = regexp.MustCompile("(?s)<!-- generated code[^`]*```go\n(.*?)```")
+
 // The generated Go code is compared by .ci/run, because its plugins have to be built.
 func TestDerivedTextIsCurrent(t *testing.T) {
 	top := os.DirFS("../../..")
 	files, err := pages(top)
 	require.NoError(t, err)
 	for name, want := range files {
+		for _, m := range goExcerpt.FindAllSubmatch(want, -1) {
+			_, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+string(m[1]), 0)
+			assert.NoError(t, err, "an excerpt in %s is not valid Go:\n%s", name, m[1])
+		}
 		if got, _ := fs.ReadFile(top, name); !bytes.Equal(got, want) {
 			for !bytes.HasPrefix(want, got) {
 				got = got[:bytes.LastIndexByte(got[:len(got)-1], '\n')+1]

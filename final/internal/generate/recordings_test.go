@@ -37,7 +37,7 @@ func TestASceneIsRecordedOnlyWhenItIsOutOfDate(t *testing.T) {
 
 	// A scene that fails does not replace its recording.
 	require.NoError(t, write(output{"ch02/log/picture.go": picture(`{"failure": "no leader"}`)}))
-	require.ErrorContains(t, updateRecordings(), "en/2.2.md:28: go run ./ch02 log -frames: no leader")
+	require.ErrorContains(t, updateRecordings(), "ch02/README.md:9: go run ./ch02 log -frames: no leader")
 	text, err := os.ReadFile(recorded)
 	require.NoError(t, err)
 	require.Equal(t, `{"n": 2}`, string(text))

@@ -24,7 +24,7 @@ const awaitingTranslation = "<!-- awaiting translation -->"
 
 var (
 	// notTranslated matches the markup that exists only on English pages: "code:" comments, everything
-	// from the first "|" onward in a "cue:" comment, and the awaitingTranslation mark.
+	// from the first "|" onward in a cue or an excerpt comment, and the awaitingTranslation mark.
 	notTranslated = regexp.MustCompile(`<!-- code: .* -->| \| .* -->|` + awaitingTranslation)
 
 	// englishName converts the name of a Traditional Chinese page to that of the English one.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,13 +17,22 @@ import (
 
 var (
 	chapterWord = lang.Text{EN: "Chapter %c", ZH: "第%c章"}
-	solution    = lang.Text{EN: "The code: a solution of lab %s", ZH: "程式碼：這是實驗%s的解答"}
+	ourCode     = lang.Text{EN: "This project's code, in %s:", ZH: "本專案的程式碼，位於%s："}
+	unfold      = lang.Text{EN: "Show the differences", ZH: "展開"}
 	inEtcd      = lang.Text{EN: "In etcd's source: %s", ZH: "etcd的原始碼：%s"}
 	bothTimes   = lang.Text{EN: "3.3 %s · today (3.7) %s", ZH: "3.3 %s · 現在（3.7） %s"}
-	onlyHere    = lang.Text{EN: "no counterpart; this code is only here", ZH: "沒有對應的部分，這段程式碼只有本專案有"}
+	onlyHere    = lang.Text{EN: "no counterpart; only this project has this code", ZH: "沒有對應的部分，這段程式碼只有本專案有"}
 	functions   = lang.Text{
-		EN: "## The book's functions\n\n<details><summary>Where they are in etcd %s, in %s, and here</summary>\n\n| 3.3 | today | here | note |",
+		EN: "## The book's functions\n\n<details><summary>Where they are in etcd %s, in %s, and in this project</summary>\n\n| 3.3 | today | this project | note |",
 		ZH: "## 書中的函式\n\n<details><summary>它們在etcd %s、%s和本專案中的位置</summary>\n\n| 3.3 | 現在 | 本專案 | 說明 |",
+	}
+	walksAndLabs = lang.Text{
+		EN: "## Walks and labs\n\nThe walks follow the book section by section, and go into the details that this lesson leaves out.\n\n| walk | what it answers |",
+		ZH: "## 導讀與實驗\n\n導讀按照書的章節逐節展開，講解本課略過的細節。\n\n| 導讀 | 回答的問題 |",
+	}
+	labsIntro = lang.Text{
+		EN: "In the labs, you write parts of this chapter's code yourself.",
+		ZH: "在實驗中，你可以親手寫出本章的部分程式碼。",
 	}
 )
 
@@ -32,8 +42,8 @@ func generated(name, text string) string {
 	return "<!-- " + strings.TrimSpace("generated "+name) + " -->\n" + text + "\n<!-- end -->"
 }
 
-// walks returns the text of every walk (a guided tour of the code) in every language, with its generated
-// parts filled in.
+// walks returns the text of every lesson and every walk in every language, with its generated parts
+// filled in.
 func walks(top fs.FS) (output, error) {
 	english, walksErr := walk.Read(top, lang.English)
 	bridge, bridgeErr := walk.ReadBridge(top)
@@ -65,7 +75,16 @@ func walks(top fs.FS) (output, error) {
 			errs = append(errs, err)
 		}
 		for i, w := range all {
-			files[w.File()] = []byte(page(w, navigation(all, i), code[w.ID], bridge.Of(w)))
+			if len(code[w.ID]) != len(w.Stops) {
+				continue // the English page has a mistake, which was reported above
+			}
+			var parts []string
+			if w.IsLesson() {
+				parts = append(lessonParts(w, code[w.ID]), generated("", listOfWalksAndLabs(top, w, all)))
+			} else {
+				parts = walkParts(w, code[w.ID], bridge.Of(w))
+			}
+			files[w.File()] = page(w, navigation(all, i), parts)
 		}
 	}
 	return files, errors.Join(errs...)
@@ -89,8 +108,7 @@ func walksIn(top fs.FS, l lang.Language) ([]walk.Walk, error) {
 	return all, err
 }
 
-// stopCode holds the language-independent parts of a [walk.Stop], which is the section of a guided tour
-// that presents one declaration.
+// stopCode holds the language-independent parts of a [walk.Stop].
 type stopCode struct {
 	file    string      // the file that contains the stop's declaration
 	excerpt []string    // the lines of code to show
@@ -98,9 +116,9 @@ type stopCode struct {
 	labs    []string    // the labs in which students write this function themselves
 }
 
-// codeOf looks up the code to show for s, a section of the guided tour w that presents one declaration.
-// It returns an error if the declaration does not exist, lacks the lines that s selects, or has no row
-// in bridge, the table that maps our code to etcd's.
+// codeOf looks up the code to show for the stop s of w. It returns an error if the declaration does not
+// exist, or lacks the lines that s selects. A walk's stop must also have a row in bridge, the table that
+// maps our code to etcd's.
 func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, error) {
 	d, err := w.Declaration(top, s)
 	if err != nil {
@@ -112,46 +130,105 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 	if err != nil {
 		return c, fmt.Errorf("%s:%d: %w", w.File(), s.Line, err)
 	}
-	if len(c.rows) == 0 {
+	if len(c.rows) == 0 && !w.IsLesson() {
 		pkg := path.Base(path.Dir(d.File))
 		return c, fmt.Errorf("%s:%d: add a row with %s.%s to %s", w.File(), s.Line, pkg, s.Symbol, walk.BridgeFile)
 	}
 	return c, nil
 }
 
-// page returns the complete Markdown text of w. The text is rebuilt from the parsed page, so even the
-// hand-written parts come out in a standard layout, much as source code does with gofmt.
-func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) string {
-	parts := []string{navigation, "# " + w.Title, w.Intro.Markdown, examplePart(w.Try)}
-	if len(w.Cues) > 0 {
-		parts = append(parts, generated("", figure(w.File(), w)))
-	}
+var emptyLines = regexp.MustCompile(`\n{3,}`)
 
-	for i, s := range w.Stops {
-		c := code[i]
-		heading := fmt.Sprintf("## %d. %s · %s `%s`", i+1, s.Subject, linkTo(w.File(), s.Path, c.file), s.Symbol)
-		for _, span := range s.Spans {
-			heading += "\n<!-- code: " + strings.TrimSuffix(span.First+" … "+span.Last, " … ") + " -->"
+// page returns the complete Markdown text of w, given the parts that follow its title. The text is rebuilt
+// from the parsed page, so even the hand-written parts come out in a standard layout, much as source code
+// does with gofmt.
+func page(w walk.Walk, navigation string, parts []string) []byte {
+	text := strings.Join(slices.Concat([]string{navigation, "# " + w.Title}, parts, []string{navigation}), "\n\n")
+
+	cues := w.Cues
+	text = walk.CueComment.ReplaceAllStringFunc(text, func(comment string) string {
+		cue := cues[0]
+		cues = cues[1:]
+		if cue.Figure == "" {
+			return comment
 		}
-		parts = append(parts, heading, excerpt(c, w.In), s.Text.Markdown, generated("", counterparts(c.rows, w.In)))
+		image := "!" + linkTo(w.File(), w.Title, cue.Figure)
+		return comment + "\n" + generated("figure", image+"\n\n*"+cue.Sentence+"*")
+	})
+	return []byte(emptyLines.ReplaceAllString(text, "\n\n") + "\n")
+}
 
-		// The table at the end of the page repeats a row of this stop only if the row has a note.
-		rows = slices.DeleteFunc(rows, func(r walk.Row) bool {
-			shown := slices.ContainsFunc(c.rows, func(at walk.Row) bool { return reflect.DeepEqual(at, r) })
-			return shown && r.Note.EN == ""
-		})
+// walkParts returns the headings and texts of a walk, with the generated parts between them.
+func walkParts(w walk.Walk, code []stopCode, rows walk.Bridge) (parts []string) {
+	for _, s := range w.Sections {
+		heading, text := "## "+s.Heading, s.Text.Markdown
+		switch s.Kind {
+		case walk.Intro:
+			parts = append(parts, text)
+
+		case walk.AtStop:
+			stop, c := w.Stops[s.Stop-1], code[s.Stop-1]
+			heading = fmt.Sprintf("## %d. %s · %s `%s`", s.Stop, s.Heading, linkTo(w.File(), stop.Path, c.file), stop.Symbol)
+			for _, span := range stop.Spans {
+				heading += "\n<!-- code: " + span.String() + " -->"
+			}
+			parts = append(parts, heading, text, generated("", counterparts(c.rows, w.In)), excerpt(w, c))
+
+			// The table at the end of the page repeats a row of this stop only if the row has a note.
+			rows = slices.DeleteFunc(rows, func(r walk.Row) bool {
+				shown := slices.ContainsFunc(c.rows, func(at walk.Row) bool { return reflect.DeepEqual(at, r) })
+				return shown && r.Note.EN == ""
+			})
+
+		case walk.Differences:
+			begin := generated("", "<details><summary>"+unfold.In(w.In)+"</summary>\n")
+			parts = append(parts, heading, begin, text, generated("", "</details>\n"))
+
+		case walk.Think:
+			if len(rows) > 0 {
+				parts = append(parts, generated("", functionTable(w, rows)))
+			}
+			parts = append(parts, heading, text)
+
+		default:
+			parts = append(parts, heading, text)
+		}
+	}
+	return parts
+}
+
+// lessonParts returns the headings and texts of a lesson, with code after each excerpt comment.
+func lessonParts(w walk.Walk, code []stopCode) (parts []string) {
+	for _, s := range w.Sections {
+		if s.Kind != walk.Intro {
+			parts = append(parts, "## "+s.Heading)
+		}
+		parts = append(parts, walk.ExcerptComment.ReplaceAllStringFunc(s.Text.Markdown, func(comment string) string {
+			c := code[0]
+			code = code[1:]
+			return comment + "\n" + excerpt(w, c)
+		}))
+	}
+	return parts
+}
+
+// listOfWalksAndLabs returns the last section of a lesson. It lists the chapter's walks, each with the
+// first two questions that it answers, and the chapter's labs.
+func listOfWalksAndLabs(top fs.FS, lesson walk.Walk, all []walk.Walk) string {
+	list := walksAndLabs.In(lesson.In) + "\n|---|---|\n"
+	for _, w := range all {
+		if w.Chapter == lesson.Chapter && !w.IsLesson() {
+			questions := w.Questions[:min(2, len(w.Questions))]
+			list += "| " + linkTo(lesson.File(), w.Title, w.File()) + " | " + strings.Join(questions, "<br>") + " |\n"
+		}
 	}
 
-	for _, e := range w.Examples()[1:] { // the first example is w.Try
-		parts = append(parts, examplePart(e))
+	list += "\n" + labsIntro.In(lesson.In) + "\n\n"
+	for _, lab := range walk.Labs(top, lesson.ID) {
+		text, _ := readGuide(top, lab+"/README", lesson.In) // the guides function reports a missing file
+		list += "- " + linkTo(lesson.File(), walk.TitleOf(text), lesson.In.Document(lab+"/README")) + "\n"
 	}
-	if len(rows) > 0 {
-		parts = append(parts, generated("", functionTable(w, rows)))
-	}
-	parts = append(parts, "## "+walk.ThinkHeading.In(w.In), w.Think.Markdown, navigation)
-
-	parts = slices.DeleteFunc(parts, func(p string) bool { return p == "" })
-	return strings.Join(parts, "\n\n") + "\n"
+	return list
 }
 
 // linkTo returns a Markdown link to file with the given text. The link is relative to from, the path of
@@ -166,24 +243,21 @@ func linkTo(from, text, file string) string {
 	return "[" + text + "](" + up + strings.TrimPrefix(file, dir+"/") + ")"
 }
 
-// figure returns the Markdown that embeds w's figure in the given file, followed by a caption taken
-// from w's first [walk.Cue].
-func figure(file string, w walk.Walk) string {
-	return "!" + linkTo(file, w.Title, w.Figure()) + "\n\n" + w.Cues[0].Sentence
-}
-
 // navigation returns the line of links at the top and bottom of the page all[i]. The links lead to the
-// previous page, the chapter's README, the next page, and this page in the other languages.
+// previous page, the chapter's lesson, the next page, and this page in the other languages.
 func navigation(all []walk.Walk, i int) string {
 	w := all[i]
+	previous, next := walk.Neighbors(all, i)
 	var links []string
-	if i > 0 {
-		links = append(links, linkTo(w.File(), "← "+all[i-1].Title, all[i-1].File()))
+	if previous.ID != "" {
+		links = append(links, linkTo(w.File(), "← "+previous.Title, previous.File()))
 	}
-	chapter := fmt.Sprintf(chapterWord.In(w.In), w.ID[0])
-	links = append(links, linkTo(w.File(), chapter, w.In.Document(w.Chapter+"/README")))
-	if i+1 < len(all) {
-		links = append(links, linkTo(w.File(), all[i+1].Title+" →", all[i+1].File()))
+	if !w.IsLesson() {
+		chapter := fmt.Sprintf(chapterWord.In(w.In), w.ID[0])
+		links = append(links, linkTo(w.File(), chapter, w.In.Document(w.Chapter+"/README")))
+	}
+	if next.ID != "" {
+		links = append(links, linkTo(w.File(), next.Title+" →", next.File()))
 	}
 	return generated("", strings.Join(links, " · ")+" ｜ "+languageLinks(w.In, w.FileIn))
 }
@@ -202,60 +276,19 @@ func languageLinks(in lang.Language, file func(lang.Language) string) string {
 	return strings.Join(links, " · ")
 }
 
-// examplePart formats a section that shows commands and their output. It returns "" if the example is
-// absent.
-func examplePart(e walk.Example) string {
-	if e.Heading == "" {
-		return ""
+// excerpt formats the code in c as a Markdown code block for the page w. If the code is the solution to a
+// lab exercise, the marker comment before the block names the lab, so that "labs start" can remove the block.
+func excerpt(w walk.Walk, c stopCode) string {
+	marker := "code"
+	if c.labs != nil {
+		marker += ", a solution of " + strings.Join(c.labs, " ")
 	}
-	mark := ""
-	if e.ByHand {
-		mark = "try"
-	}
-	intro := strings.TrimSpace("## " + e.Heading + "\n\n" + e.Before.Markdown)
-	return intro + "\n\n" + fence(mark, e.Commands) + "\n\n" + outputAndText(e)
+	source := fmt.Sprintf(ourCode.In(w.In), linkTo(w.File(), strings.TrimPrefix(c.file, w.Chapter+"/"), c.file))
+	language := strings.TrimPrefix(path.Ext(c.file), ".")
+	return generated(marker, source+"\n\n```"+language+"\n"+strings.Join(c.excerpt, "\n")+"\n```")
 }
 
-// outputAndText formats an example's output and the text that follows it. A line of output that refers to
-// a numbered section of the page (a [walk.Stop]) ends with an arrow and that section's number. The
-// arrows are aligned.
-func outputAndText(e walk.Example) string {
-	width := 0
-	for _, line := range e.Output {
-		if line.Stop != 0 {
-			width = max(width, lang.Width(line.Text))
-		}
-	}
-
-	var lines []string
-	for _, line := range e.Output {
-		if line.Stop != 0 {
-			line.Text = fmt.Sprintf("%s  ← %d", lang.Pad(line.Text, width), line.Stop)
-		}
-		lines = append(lines, line.Text)
-	}
-	return fence("", lines) + "\n\n" + e.Text.Markdown
-}
-
-func fence(mark string, lines []string) string {
-	return "```" + mark + "\n" + strings.Join(lines, "\n") + "\n```"
-}
-
-// excerpt formats the code in c as a Markdown code block. If the code is the solution to a lab exercise,
-// the block is collapsed so that readers do not see it by accident. The marker comment before such a
-// block names the lab, so that "labs start" can remove the block.
-func excerpt(c stopCode, l lang.Language) string {
-	code := fence(strings.TrimPrefix(path.Ext(c.file), "."), c.excerpt)
-	if c.labs == nil {
-		return generated("", code)
-	}
-
-	summary := fmt.Sprintf(solution.In(l), strings.Join(c.labs, ", "))
-	collapsed := "<details><summary>" + summary + "</summary>\n\n" + code + "\n\n</details>\n"
-	return generated("solution of "+strings.Join(c.labs, " "), collapsed)
-}
-
-// counterparts returns the line below a code excerpt that links to the corresponding code in etcd, both
+// counterparts returns the line at the end of a stop that links to the corresponding code in etcd, both
 // in the version that the book describes (3.3) and in the current version.
 func counterparts(rows walk.Bridge, l lang.Language) string {
 	var book, today []walk.Place

@@ -1,6 +1,7 @@
 package repocheck
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,29 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/testenv"
 )
-
-// TestREADMEsShowWhatTheDemosPrint runs the demo of each chapter and compares what it prints with
-// the sample output in each README of the chapter: the first code block after the one that is just `go
-// run ./chNN-name`. The output has the lines of the sample in their order. A line "…" in the sample
-// means that lines are left out, within a line that text is left out.
-func TestREADMEsShowWhatTheDemosPrint(t *testing.T) {
-	testenv.Long(t)
-	built := programs{t.TempDir()}
-	for _, demo := range glob(t, "ch*/main.go") {
-		dir := path.Dir(demo)
-		t.Run(dir, func(t *testing.T) {
-			for _, l := range lang.All {
-				readme := l.Document(dir + "/README")
-				sample := sampleOutput(readFile(t, readme), "go run ./"+dir)
-				require.NotEmpty(t, sample, "%s shows what `go run ./%s` prints", readme, dir)
-				output := built.run(t, "go run ./"+dir, l, 2*time.Minute) // other tests run at the same time
-				require.Empty(t, missing(sample, strings.Split(output, "\n")), readme)
-			}
-		})
-	}
-}
 
 // programs is a folder in which each program is built once.
 type programs struct{ dir string }
@@ -69,17 +48,23 @@ func (p programs) run(t *testing.T, line string, l lang.Language, limit time.Dur
 	return stdout.String()
 }
 
-// sampleOutput returns the lines of the code block that follows the one with the command.
-func sampleOutput(readme, command string) []string {
-	_, rest, _ := strings.Cut(readme, "```\n"+command+"\n```\n")
-	_, rest, _ = strings.Cut(rest, "```\n")
-	block, _, _ := strings.Cut(rest, "```")
-	return strings.Split(strings.TrimRight(block, "\n"), "\n")[:strings.Count(block, "\n")]
+// missing returns an error text for the first line of the sample that is not at its place in the output, or ""
+// if there is none. A line "…" in the sample stands for omitted lines, and "…" within a line for omitted text.
+func missing(sample, output string) string {
+	lines := strings.Split(output, "\n")
+	best := ""
+	for start := range lines { // the sample's first line may occur more than once
+		wrong := missingFrom(strings.Split(sample, "\n"), lines[start:])
+		if wrong == "" {
+			return ""
+		}
+		best = cmp.Or(best, wrong)
+	}
+	return best
 }
 
-// missing returns an error text for the first line of the sample that is not in the output at its
-// place; "" if there is none.
-func missing(sample, output []string) string {
+// missingFrom is like missing, but it only tries the first line of the output that fits the sample's first line.
+func missingFrom(sample, output []string) string {
 	next, anywhere := 0, true // of output; whether lines of it may be passed over
 	for _, want := range sample {
 		want = strings.TrimRight(want, " ")
@@ -107,12 +92,13 @@ func shows(want, line string) bool {
 }
 
 func TestTheRuleOfSamplesCanFail(t *testing.T) {
-	output := []string{"one", "", "two  ", "three: 3", "four", "five"}
+	const output = "one\n\ntwo  \nthree: 3\nfour\ntwo\nfive"
 	for _, c := range []struct {
 		name, sample string
 		broken       bool
 	}{
 		{"from the middle", "two\nthree: 3", false},
+		{"a line that occurs twice", "two\nfive", false},
 		{"an end cut off", "three…\nfour", false},
 		{"a middle cut out", "t…: 3\nfour", false},
 		{"another end", "t…: 4\nfour", true},
@@ -122,9 +108,6 @@ func TestTheRuleOfSamplesCanFail(t *testing.T) {
 		{"another order", "two\n…\none", true},
 		{"more than there is", "five\nsix", true},
 	} {
-		require.Equal(t, c.broken, missing(strings.Split(c.sample, "\n"), output) != "", c.name)
+		require.Equal(t, c.broken, missing(c.sample, output) != "", c.name)
 	}
-	readme := "# A\n```\ngo run ./chA\n```\ntext\n```\nx\n\ny\n```\n"
-	require.Equal(t, []string{"x", "", "y"}, sampleOutput(readme, "go run ./chA"))
-	require.Empty(t, sampleOutput(readme, "go run ./chB"))
 }

@@ -24,7 +24,7 @@ var (
 func TestDocumentsLinkToWhatExists(t *testing.T) {
 	for _, name := range glob(t, "*.md", "*/*.md", "*/*/*.md", "ch*/book/*/*.md") {
 		for _, wrong := range deadLinks(os.DirFS("."), name, readFile(t, name)) {
-			t.Errorf("%s:%s; mend it, then go generate ./...", name, wrong)
+			t.Errorf("%s:%s; fix it, then run go generate ./...", name, wrong)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,25 +26,32 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// TestWalksNameWhatExists reads every walk. Their form, their stops and the bridge are checked by go generate.
+// TestWalksNameWhatExists reads every lesson and walk. Their form, their stops and the bridge are checked by go generate.
 //
 //   - Programs that are run exist, and so do planted bugs.
 //   - What is between backticks is a file, a folder or a command, or it is in the files of the chapter or of a stop,
-//     in the output that the walk shows, or among the names of etcd: in the bridge or in book/elsewhere.txt.
+//     in the output that the page shows, or among the names of etcd: in the bridge or in book/elsewhere.txt.
+//     A lesson may also use the names of other chapters. The text of a link to another site is not checked.
 //   - A walk has something to try, up to 8 stops, and a question to think about.
 func TestWalksNameWhatExists(t *testing.T) {
-	top, known := os.DirFS("."), map[string]string{}
+	top := os.DirFS(".")
+	inChapter, anywhere := map[string]string{}, ""
 	for _, chapter := range glob(t, "ch*") {
 		sources, err := textsBelow(top, chapter)
 		require.NoError(t, err)
-		known[chapter] = sources + readFile(t, walk.BridgeFile)
+		inChapter[chapter] = sources + readFile(t, walk.BridgeFile)
+		anywhere += sources
 	}
+
 	for _, w := range slices.Concat(walksIn(t, lang.English), walksIn(t, lang.Traditional)) {
-		for _, wrong := range misnamedInWalk(top, known[w.Chapter], w) {
-			t.Error(wrong)
-		}
-		if w.Try.Commands == nil || len(w.Stops) == 0 || len(w.Stops) > 8 || w.Answers == 0 {
+		known := inChapter[w.Chapter]
+		if w.IsLesson() {
+			known = anywhere
+		} else if w.Sections[1].Kind != walk.TryIt || len(w.Stops) == 0 || len(w.Stops) > 8 || w.Answers == 0 {
 			t.Errorf("%s:1: a walk has something to try, 1 to 8 stops, and a question to think about", w.File())
+		}
+		for _, wrong := range misnamedInWalk(top, known, w) {
+			t.Error(wrong)
 		}
 	}
 }
@@ -51,11 +59,32 @@ func TestWalksNameWhatExists(t *testing.T) {
 func TestEverySectionHasAWalk(t *testing.T) {
 	sections := map[string]bool{}
 	for _, w := range walksIn(t, lang.English) {
-		sections[w.Section()] = true
+		if !w.IsLesson() {
+			sections[w.BookSection()] = true
+		}
 	}
 	require.Len(t, sections, 65, "the sections of the book")
 	for _, file := range glob(t, "ch*/book/zh-*/*.*") {
 		assert.FileExists(t, path.Join(file, "../../en", path.Base(file)), "%s is left over: delete it", file)
+	}
+}
+
+func TestEveryBugOfEtcdIsListed(t *testing.T) {
+	for _, l := range []lang.Language{lang.English, lang.Traditional} {
+		sections := walk.Chunks(readFile(t, l.Document("ch01-intro/QUESTIONS")))
+		list := sections[len(sections)-1].Markdown
+
+		bugs := map[string]int{} // by the end of a link to the walk that shows them
+		for _, w := range walksIn(t, l) {
+			for _, s := range w.Sections {
+				if s.Kind == walk.Bug {
+					bugs["/"+w.ID+".md)"]++
+				}
+			}
+		}
+		for link, count := range bugs {
+			assert.Equal(t, count, strings.Count(list, link), "links that end in %s, in the last section of QUESTIONS (%s)", link, l)
+		}
 	}
 }
 
@@ -85,36 +114,36 @@ func misnamedInWalk(top fs.FS, known string, w walk.Walk) (lines []string) {
 	wrong := func(line int, format string, args ...any) {
 		lines = append(lines, fmt.Sprintf("%s:%d: %s", w.File(), line, fmt.Sprintf(format, args...)))
 	}
-	texts, shown := []walk.Text{w.Intro, w.Think}, ""
+	shown := ""
 	for _, stop := range w.Stops {
 		source, _ := fs.ReadFile(top, walk.Find(top, w.Chapter, stop.Path))
-		texts, shown = append(texts, stop.Text), shown+string(source)
+		shown += string(source)
 	}
-	for _, e := range w.Examples() {
-		texts, shown = append(texts, e.Before, e.Text), shown+strings.Join(outputOf(e), "\n")
-		for _, command := range e.Commands {
-			if strings.HasPrefix(command, goRun) && !exists(top, w.Chapter, command) {
-				wrong(e.Line, "no program for %s", command)
-			}
+	for _, run := range w.Runs {
+		for _, output := range run.Outputs {
+			shown += output.Markdown
 		}
-		for _, id := range e.Planted() {
-			if !isShown(top, id) {
-				wrong(e.Line, "no planted bug %s with a command that shows it", id)
-			}
+		if !exists(top, w.Chapter, run.Command) {
+			wrong(run.Line, "no program for %s", run.Command)
+		}
+		if id := run.Planted(); id != "" && !isShown(top, id) {
+			wrong(run.Line, "no planted bug %s with a command that shows it", id)
 		}
 	}
-	for _, text := range texts {
-		prose := text.Prose()
-		for _, at := range quoted.FindAllStringSubmatchIndex(prose, -1) {
-			code := strings.ReplaceAll(prose[at[2]:at[3]], "\n", " ") // a line may end within it
+
+	for _, s := range w.Sections {
+		prose := walk.Text{Markdown: outsideLink.ReplaceAllString(s.Text.Prose(), ""), Line: s.Text.Line}
+		for _, at := range quoted.FindAllStringSubmatchIndex(prose.Markdown, -1) {
+			code := strings.ReplaceAll(prose.Markdown[at[2]:at[3]], "\n", " ") // a line may end within it
 			if !strings.Contains(shown, code) && !exists(top, w.Chapter, code) && !strings.Contains(known, code) {
-				line := text.Line + strings.Count(prose[:at[0]], "\n")
-				wrong(line, "`%s` is neither in the source nor in the output; a name of etcd goes into book/elsewhere.txt", code)
+				wrong(prose.LineAt(at[0]), "`%s` is neither in the source nor in the output; a name of etcd goes into book/elsewhere.txt", code)
 			}
 		}
 	}
 	return lines
 }
+
+var outsideLink = regexp.MustCompile(`\[[^][\n]*\]\(https://[^)]*\)`)
 
 const goRun = "go run "
 
@@ -124,13 +153,6 @@ func exists(top fs.FS, chapter, name string) bool {
 		name, _, _ = strings.Cut(command, " ")
 	}
 	return walk.Find(top, chapter, name) != ""
-}
-
-func outputOf(e walk.Example) (lines []string) {
-	for _, line := range e.Output {
-		lines = append(lines, line.Text)
-	}
-	return lines
 }
 
 // isShown reports whether there is a planted bug that `labs without` can show.
@@ -162,12 +184,12 @@ func TestTheRuleOfWalksCanFail(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{"", "", ""},
 		{"`grows`", "`book/`, `go run\n./ch02-x -a`", ""},
-		{"```\ngo run ./ch02-x", "```try\netcdctl version", ""},
-		{"./ch02-x", "./ch02-y", "2.2.md:5: no program for go run ./ch02-y"},
+		{"`grows`", "[`Gone`](https://etcd.io)", ""},
+		{"./ch02-x", "./ch02-y", "2.2.md:8: no program for go run ./ch02-y"},
 		{"`Cut`", "`go run ./ch02-y`", "2.2.md:3: `go run ./ch02-y` is neither"},
 		{"`grows`", "`Gone`", "2.2.md:20: `Gone` is neither"},
-		{"a-bug", "no-bug", "2.2.md:22: no planted bug no-bug"},
-		{"a-bug", "silent", "2.2.md:22: no planted bug silent with a command"},
+		{"a-bug", "no-bug", "2.2.md:25: no planted bug no-bug"},
+		{"a-bug", "silent", "2.2.md:25: no planted bug silent with a command"},
 		{"`two`", "`three`", "2.2.md:32: `three` is neither"},
 	} {
 		w, err := walk.Parse(walk.Walk{Chapter: "ch02-x", ID: "2.2"}, strings.Replace(good, c.old, c.new, 1))
@@ -186,12 +208,28 @@ var (
 	walksFrom = flag.Uint("walks.from", 0, "how many walks to pass over at first; they are run last")
 )
 
-// longestOutput is in lines: a command prints about what its walk shows.
-const longestOutput = 70
+// longestOutput is in lines. A reader should be able to find the lines that a page shows in the real output.
+const longestOutput = 80
 
-// TestWalksShowWhatTheirCommandsPrint does nothing without -walks.run. For one section:
+// TestLessonsShowWhatTheirCommandsPrint leaves out the commands that plant bugs, because each of them has to
+// compile two programs. TestWalksShowWhatTheirCommandsPrint runs those too.
+func TestLessonsShowWhatTheirCommandsPrint(t *testing.T) {
+	testenv.Long(t)
+	built := programs{t.TempDir()}
+	for _, w := range slices.Concat(walksIn(t, lang.English), walksIn(t, lang.Simplified)) {
+		for _, run := range w.Runs {
+			if w.IsLesson() && run.Planted() == "" {
+				output := built.run(t, run.Command, w.In, 2*time.Minute) // other tests run at the same time
+				compareOutput(t, w, run, output)
+			}
+		}
+	}
+}
+
+// TestWalksShowWhatTheirCommandsPrint does nothing without -walks.run. For one section, and for one lesson:
 //
 //	go test ./final/internal/repocheck -run TestWalksShow/2.1 -walks.run
+//	go test ./final/internal/repocheck -run TestWalksShow/lesson2 -walks.run
 func TestWalksShowWhatTheirCommandsPrint(t *testing.T) {
 	if !*runWalks {
 		return
@@ -204,81 +242,105 @@ func TestWalksShowWhatTheirCommandsPrint(t *testing.T) {
 			t.Logf("%d of %d walks were run; continue with -walks.from %d", i, len(english), int(first)+i)
 			return
 		}
-		t.Run(w.ID, func(t *testing.T) {
-			for n, e := range w.Examples() {
-				compareExample(t, built, w, e)
-				for _, other := range chinese { // most show only events, which are the same in all languages
-					if other.ID == w.ID && !slices.Equal(other.Examples()[n].Output, e.Output) {
-						compareExample(t, built, other, other.Examples()[n])
-					}
+		name := w.ID
+		if w.IsLesson() {
+			name = "lesson" + w.ID
+		}
+		t.Run(name, func(t *testing.T) {
+			compareRuns(t, built, w, w.Runs)
+			for _, other := range chinese {
+				if other.ID == w.ID {
+					compareRuns(t, built, other, translatedRuns(other, w))
 				}
 			}
 		})
 	}
 }
 
-// compareExample runs the commands of an example, and looks for the lines that it shows.
-func compareExample(t *testing.T, built programs, w walk.Walk, e walk.Example) {
-	t.Helper()
-	limit := 10 * time.Second
-	if e.Planted() != nil {
-		limit = 2 * time.Minute // it builds two programs
-	}
-	if *slowWalks {
-		limit *= 10
-	}
-	var output []string
-	if e.ByHand {
-		output = playServerAndClients(t, built, e, w.In)
-	} else {
-		for _, command := range e.Commands {
-			lines := strings.Split(built.run(t, command, w.In, limit), "\n")
-			assert.LessOrEqual(t, len(lines), longestOutput, "%s:%d: lines that %s prints", w.File(), e.Line, command)
-			output = append(output, lines...)
+// translatedRuns returns the runs of w that show other output than in English. Most runs show only events,
+// which are the same in all languages.
+func translatedRuns(w, english walk.Walk) (runs []walk.Run) {
+	sameText := func(a, b walk.Text) bool { return a.Markdown == b.Markdown }
+	for i, run := range w.Runs {
+		if run.ByHand || !slices.EqualFunc(run.Outputs, english.Runs[i].Outputs, sameText) {
+			runs = append(runs, run)
 		}
 	}
-	if wrong := missing(outputOf(e), output); wrong != "" {
-		t.Errorf("%s:%d: %s\n%s", w.File(), e.Line, wrong, strings.Join(output, "\n"))
+	return runs
+}
+
+// compareRuns runs commands of the page w, and looks for the lines that the page shows.
+func compareRuns(t *testing.T, built programs, w walk.Walk, runs []walk.Run) {
+	t.Helper()
+	var byHand []walk.Run
+	for _, run := range runs {
+		if run.ByHand {
+			byHand = append(byHand, run)
+			continue
+		}
+
+		limit := 10 * time.Second
+		if run.Planted() != "" {
+			limit = 2 * time.Minute // it builds two programs
+		}
+		if *slowWalks {
+			limit *= 10
+		}
+		output := built.run(t, run.Command, w.In, limit)
+		assert.NotEmpty(t, run.Outputs, "%s:%d: show some of the output", w.File(), run.Line)
+		assert.Less(t, strings.Count(output, "\n"), longestOutput, "%s:%d: lines that the command prints", w.File(), run.Line)
+		compareOutput(t, w, run, output)
+	}
+	if byHand != nil {
+		playServerAndClients(t, built, w, byHand)
 	}
 }
 
-// playServerAndClients plays a fence marked "try". The first command is a server; it gets free ports and a new data
-// directory. The others are its clients. The last keeps running, and is ended when all lines have appeared.
-func playServerAndClients(t *testing.T, built programs, e walk.Example, l lang.Language) []string {
-	var commands [][]string
-	for _, line := range e.Commands {
-		commands = append(commands, built.command(t, line, l).Args)
+// compareOutput checks that each piece of output that the page shows for run is part of the real output.
+func compareOutput(t *testing.T, w walk.Walk, run walk.Run, output string) {
+	t.Helper()
+	for _, piece := range run.Outputs {
+		if wrong := missing(piece.Markdown, output); wrong != "" {
+			t.Errorf("%s:%d: %s\n%s", w.File(), piece.Line, wrong, output)
+		}
 	}
-	environ := []string{"LC_ALL=" + l.String()}
-	server, err := testenv.New(commands[0][0], t.TempDir(), commands[0][1:]...)
+}
+
+// playServerAndClients plays the commands that are marked "try". The first is a server, which gets free ports and a
+// new data directory. The others are its clients. The last keeps running, and is stopped when its output has appeared.
+func playServerAndClients(t *testing.T, built programs, w walk.Walk, runs []walk.Run) {
+	args := built.command(t, runs[0].Command, w.In).Args
+	server, err := testenv.New(args[0], t.TempDir(), args[1:]...)
 	require.NoError(t, err)
 	defer server.Close()
-	server.Environ = environ
+	server.Environ = []string{"LC_ALL=" + w.In.String()}
 	require.NoError(t, server.Start())
-	environ = append(environ, "ETCDCTL_ENDPOINTS="+server.ClientAddr,
+	environ := append(server.Environ, "ETCDCTL_ENDPOINTS="+server.ClientAddr,
 		"ETCDCTL_DIAL_TIMEOUT=30s", "ETCDCTL_COMMAND_TIMEOUT=30s") // the machine may be busy
 
-	var answers []string
-	output := func() []string { return append(strings.Split(server.Log(), "\n"), answers...) }
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	clients := commands[1:]
-	for i, args := range clients {
+	clients := runs[1:]
+	for i, run := range clients {
+		args := built.command(t, run.Command, w.In).Args
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+		defer stop()
 		client := testenv.Command(ctx, args[0], args[1:]...)
 		client.Env, client.Stderr = append(client.Env, environ...), t.Output()
 		stdout, err := client.StdoutPipe()
 		require.NoError(t, err)
 		require.NoError(t, client.Start())
-		last := i == len(clients)-1
+
+		isLast := i == len(clients)-1
+		output := ""
 		for lines := bufio.NewScanner(stdout); lines.Scan(); {
-			answers = append(answers, lines.Text())
-			if last && missing(outputOf(e), output()) == "" {
-				cancel()
+			output += lines.Text() + "\n"
+			if isLast && missing(run.Outputs[0].Markdown, output) == "" {
+				stop()
 			}
 		}
-		if err := client.Wait(); !last {
-			require.NoError(t, err, e.Commands[i+1])
+		if err := client.Wait(); !isLast {
+			require.NoError(t, err, run.Command)
 		}
+		compareOutput(t, w, run, output)
 	}
-	return output()
+	compareOutput(t, w, runs[0], server.Log())
 }

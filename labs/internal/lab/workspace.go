@@ -126,14 +126,15 @@ func CheckNewDir(root, dir string) error {
 	return nil
 }
 
-// cutExcerpts edits the chapters' Markdown guides in o to remove the code excerpts that would give away
+// cutExcerpts edits the chapters' lessons and walks in o to remove the code excerpts that would give away
 // this lab's solution. It finds those excerpts by the lab's ID, which go generate has added
 // to each such excerpt.
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	id := regexp.QuoteMeta(l.ID)
-	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
-	walks, _ := fs.Glob(os.DirFS(o.Root), "ch*/book/*/*.md") // the pattern is well-formed
-	for _, file := range walks {
+	solution := regexp.MustCompile(`(?s)<!-- generated code, a solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
+	walks, _ := fs.Glob(os.DirFS(o.Root), "ch*/book/*/*.md") // the patterns are well-formed
+	lessons, _ := fs.Glob(os.DirFS(o.Root), "ch*/README*.md")
+	for _, file := range append(walks, lessons...) {
 		text, err := o.Read(file)
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
