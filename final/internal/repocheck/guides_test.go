@@ -18,6 +18,7 @@ import (
 
 var (
 	link        = regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]+))?\)`) // to a file of the repository
+	linkTarget  = regexp.MustCompile(`\]\([^)]*\)`)
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
@@ -101,7 +102,7 @@ func TestAllTextsCanBeSimplified(t *testing.T) {
 
 func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 	for _, name := range glob(t, chineseDocuments...) {
-		prose := link.ReplaceAllString(withoutCode(readFile(t, name)), "]")
+		prose := linkTarget.ReplaceAllString(withoutCode(readFile(t, name)), "]")
 		prose = strings.ReplaceAll(prose, "()", "") // the book has the title run()方法
 		if found := halfWidth.FindAllString(prose, -1); found != nil {
 			t.Errorf("%s: half-width punctuation: %q", name, found)
