@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -32,4 +33,29 @@ func TestASyncCoversItsFileAndAllNamesAndNothingAfterIt(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, map[string][]byte{"log": []byte("aBc")}, found, "seed %d", seed)
 	}
+}
+
+func TestLoadStopsAtTheFirstError(t *testing.T) {
+	disk := simdisk.New(1)
+	files := &Files{FS: disk, Dir: "/node"}
+	_, err := files.Load()
+	require.NoError(t, err)
+	require.NoError(t, files.Add(FileOp{Op: "append", File: "log", Data: []byte("entries")}))
+	require.NoError(t, files.Add(FileOp{Op: "append", File: "vote", Data: []byte("2")}))
+
+	// The disk breaks at the first sync. From then on, every call is recorded and fails.
+	errBroken := errors.New("the disk is broken")
+	var failed []simdisk.Call
+	disk.SetBefore(func(c simdisk.Call) error {
+		if len(failed) == 0 && c.Op != simdisk.Sync {
+			return nil
+		}
+		failed = append(failed, c)
+		return errBroken
+	})
+
+	contents, err := files.Load()
+	require.ErrorIs(t, err, errBroken)
+	require.Len(t, failed, 1, "Load continued to use the disk after the error")
+	require.Nil(t, contents, "Load returned data that may not be durable")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/companion"
 )
 
 // A whole site is tried in a browser: TestTheSite in ../browser.
@@ -23,6 +24,21 @@ func TestNothingIsOverwritten(t *testing.T) {
 	}
 	text, _ := os.ReadFile(notes)
 	assert.Equal(t, "mine", string(text))
+}
+
+func TestSavingStopsAtTheFirstPageThatFails(t *testing.T) {
+	pages := companion.New(companion.Options{Project: os.DirFS("../../.."), Site: true})
+	s := site{dir: t.TempDir(), pages: pages}
+
+	// The second of three pages cannot be saved in English, because a folder has taken its name.
+	english := filepath.Join(s.dir, "en")
+	require.NoError(t, os.MkdirAll(filepath.Join(english, "playground.html"), 0o755))
+
+	err := s.savePages([]string{"", "playground", "live"}, lang.English)
+	require.ErrorContains(t, err, "playground.html")
+	assert.FileExists(t, filepath.Join(english, "index.html"))
+	assert.NoFileExists(t, filepath.Join(english, "live.html"))
+	assert.NoFileExists(t, filepath.Join(s.dir, "index.html"), "a front page makes the site look complete")
 }
 
 func TestLinksLeadFromFileToFile(t *testing.T) {

@@ -1,0 +1,40 @@
+package main
+
+import (
+	"os"
+	"os/signal"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch08-client/v3rpc/v3rpctest"
+)
+
+// The lock and elect commands print a hint once they have waited for a second. A command that has failed
+// is no longer waiting, so it must not print the hint.
+func TestNoWaitingHintFollowsAFailure(t *testing.T) {
+	member := v3rpctest.Start(t)
+	tooLong := strings.Repeat("x", 2<<20) // too large for any request
+
+	// Both commands listen for signals. The first use of package signal starts goroutines that never
+	// exit, so it has to happen outside of synctest.Test.
+	_, stop := signal.NotifyContext(t.Context(), os.Interrupt)
+	stop()
+
+	for _, command := range [][]string{{"lock", tooLong}, {"elect", tooLong, "me"}} {
+		t.Run(command[0], func(t *testing.T) {
+			// The virtual clock stands still while the command has a real connection open, so the
+			// command always fails before the hint is due, even on a slow machine.
+			synctest.Test(t, func(t *testing.T) {
+				failure := warns(t, exitError, append(command, "--endpoints", member)...)
+				require.Contains(t, failure, "larger than max")
+
+				later := outputOf(t, &os.Stderr, func() { time.Sleep(time.Minute) })
+				require.Zero(t, len(later), "printed after the failure: %.60s", later)
+			})
+		})
+	}
+}
