@@ -75,7 +75,7 @@ func TestAWalkGetsItsCodeAndLinksToEtcd(t *testing.T) {
 	for _, want := range []string{
 		"[第2章](../../README.zh-CN.md) ｜ 简体 · [繁體](../zh-TW/2.2.md) · [English](../en/2.2.md)",
 		"## 1. A · [log/log.go](../../log/log.go) `Log.Append`\n\n一条消息。",
-		"<!-- generated code, a solution of 2.2 -->\n本项目的代码",
+		"<!-- generated code, a solution of 2.2 -->\n本项目对应的代码",
 		"## 本项目与etcd的不同\n\n<!-- generated -->\n<details>",
 		"3.3 [wal/wal.go `Save`](https://github.com/etcd-io/etcd/blob/v3.3.8/wal/wal.go#L7) · 现在（3.7） –",
 		"```go\ntype Log struct {\n\tterm uint64\n\t// ...\n}\n```",

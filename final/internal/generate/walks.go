@@ -17,7 +17,7 @@ import (
 
 var (
 	chapterWord = lang.Text{EN: "Chapter %c", ZH: "第%c章"}
-	ourCode     = lang.Text{EN: "This project's code, in %s:", ZH: "本專案的程式碼，位於%s："}
+	ourCode     = lang.Text{EN: "This project's code, in %s:", ZH: "本專案對應的程式碼在%s："}
 	unfold      = lang.Text{EN: "Show the differences", ZH: "展開"}
 	inEtcd      = lang.Text{EN: "In etcd's source: %s", ZH: "etcd的原始碼：%s"}
 	bothTimes   = lang.Text{EN: "3.3 %s · today (3.7) %s", ZH: "3.3 %s · 現在（3.7） %s"}
