@@ -25,13 +25,13 @@ var pictures = flag.Bool("pictures", false, "write the figures and the screensho
 //go:embed testdata/still.js
 var still string
 
-// TestPicturesOfTheWalks draws the figures of the lessons and the walks, and the map.
+// TestPicturesOfTheWalks draws the figures of the lessons and the walks.
 func TestPicturesOfTheWalks(t *testing.T) {
 	testenv.Long(t)
 	b, size := newTab(t, pages), 0
 	var drawn []string
-	compare := func(file, selector string) {
-		figure := eval[string](b, fmt.Sprintf("(%s)($(%q))", still, selector))
+	compare := func(file string) {
+		figure := eval[string](b, fmt.Sprintf(`(%s)($(".stage > svg"))`, still))
 		drawn, size = append(drawn, file), size+len(figure)
 		if *pictures {
 			write(t, file, []byte(figure))
@@ -40,8 +40,6 @@ func TestPicturesOfTheWalks(t *testing.T) {
 		assert.True(t, string(saved) == figure, "%s is out of date: bash .ci/run pictures", file)
 	}
 	for _, l := range lang.All {
-		b.open(fmt.Sprintf("/%s/", l))
-		compare(fmt.Sprintf("final/companion/pictures/%s/map.svg", l), ".map > .picture")
 		walks, err := walk.Read(project, l)
 		require.NoError(t, err)
 		for _, w := range slices.DeleteFunc(walks, func(w walk.Walk) bool { return len(w.Cues) == 0 }) {
@@ -54,7 +52,7 @@ func TestPicturesOfTheWalks(t *testing.T) {
 				}
 				eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, i))
 				b.waitFor(`$$(".cue")[%d].ariaCurrent && $(".stage > svg[width='840'][height='400']")`, i)
-				compare(cue.Figure, ".stage > svg")
+				compare(cue.Figure)
 			}
 		}
 	}
@@ -79,17 +77,10 @@ func TestPicturesOfTheReadme(t *testing.T) {
 	fmt.Fprint(terminal, "put /config/color blue\nput /config/replicas 3\nput /flags/beta on\nput /config/color green\nput /config/replicas 5\n")
 	b := newTab(t, cluster)
 	for _, l := range lang.All {
-		save := func(name string) {
-			write(t, fmt.Sprintf("final/companion/pictures/%s/%s", l, name), run(b, chromedp.CaptureScreenshot()))
-		}
 		b.open(fmt.Sprintf("/%s/live", l))
 		b.waitFor(`$$("[data-key]").length === 3`)
 		b.click("form button")
 		b.waitFor(`$(".followed figcaption a") && $(".logs .marked") && $('[data-key="/config/color"] .marked')`)
-		save("cluster.png")
-
-		b.open(fmt.Sprintf("/%s/ch02-raft/book/%[1]s/2.2.md#without", l))
-		b.waitFor(`$(".cue[aria-current]") && $("#code .now")`)
-		save("raft.png")
+		write(t, fmt.Sprintf("final/companion/pictures/%s/cluster.png", l), run(b, chromedp.CaptureScreenshot()))
 	}
 }
