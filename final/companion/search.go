@@ -59,7 +59,12 @@ func (c *companion) entries(p *page) []entry {
 		}
 
 		for _, s := range w.Sections[1:] {
-			e := entry{Title: plain(s.Heading), Where: w.Title, URL: url + "#" + sectionID(w, s), Text: plain(s.Text.Prose())}
+			e := entry{
+				Title: plain(s.Heading),
+				Where: w.Title,
+				URL:   url + "#" + sectionID(w, s),
+				Text:  plain(s.Text.Prose()),
+			}
 			if s.Kind == walk.AtStop {
 				e.Title += " · " + w.Stops[s.Stop-1].Symbol
 			}

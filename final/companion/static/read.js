@@ -20,7 +20,8 @@ const topOf = element => element.getBoundingClientRect().top;
 // sectionAt returns the section that a URL fragment names. The IDs in a Chinese lesson are not
 // ASCII, so they may be percent-encoded.
 function sectionAt(hash) {
-  const isNamed = id => hash === "#" + id || hash?.toUpperCase() === "#" + encodeURI(id).toUpperCase();
+  const isNamed = id =>
+    hash === "#" + id || hash?.toUpperCase() === "#" + encodeURI(id).toUpperCase();
   return sections.find(section => isNamed(section.id));
 }
 

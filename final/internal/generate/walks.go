@@ -168,7 +168,8 @@ func walkParts(w walk.Walk, code []stopCode, rows walk.Bridge) (parts []string) 
 
 		case walk.AtStop:
 			stop, c := w.Stops[s.Stop-1], code[s.Stop-1]
-			heading = fmt.Sprintf("## %d. %s · %s `%s`", s.Stop, s.Heading, linkTo(w.File(), stop.Path, c.file), stop.Symbol)
+			file := linkTo(w.File(), stop.Path, c.file)
+			heading = fmt.Sprintf("## %d. %s · %s `%s`", s.Stop, s.Heading, file, stop.Symbol)
 			for _, span := range stop.Spans {
 				heading += "\n<!-- code: " + span.String() + " -->"
 			}

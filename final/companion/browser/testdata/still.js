@@ -87,9 +87,6 @@ function still(picture) {
 
   // contentSize returns the width of the picture, and the height that is actually used.
   function contentSize() {
-    const viewBox = picture.viewBox.baseVal;
-    if (viewBox.width) return viewBox;
-
     // A text is measured by its baseline, because its box depends on the installed fonts.
     const frame = picture.getBoundingClientRect();
     function bottomOf(element) {
