@@ -3,9 +3,9 @@
 //
 // The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
 // package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
-// time, on members that members.go starts. Those in calls.go, watches.go and locks.go need timeouts to
-// expire, so they run in virtual time, on the cluster in cluster.go. The files named *_picture.go draw
-// the scenes for the browser.
+// time, on members that members.go starts. Those in calls.go, retry.go, watches.go and locks.go need
+// timeouts to expire, so they run in virtual time, on the cluster in cluster.go. The files named
+// *_picture.go draw the scenes for the browser.
 package demo
 
 import (
@@ -28,6 +28,8 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "two puts time out, and one takes effect", ZH: "兩個put都逾時，其中一個卻生效了"}},
 	{Name: "client", Section: "8.2.3", Play: playClient,
 		About: lang.Text{EN: "the v3 client when responses are lost", ZH: "回覆遺失時，v3客戶端怎麼做"}},
+	{Name: "retry", Section: "8.2.3", Virtual: true, Play: playRetry,
+		About: lang.Text{EN: "repeating a write that has timed out", ZH: "重試一個逾時的寫入"}},
 	{Name: "endpoints", Section: "8.2.3", Virtual: true, Play: inCluster(playEndpoints, "m1", "m2", "m3"),
 		About: lang.Text{EN: "which member gets a call", ZH: "呼叫會送到哪個成員"}},
 	{Name: "progress", Section: "8.2.3", Virtual: true, Play: inCluster(playProgress, "m1"),
