@@ -7,6 +7,7 @@ import "insideetcd/ch01-intro/support/scene"
 // Scenes lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
 // them.
 var Scenes = []scene.Scene{
+	{Name: "sharing", Section: "1.1", About: aboutSharing, Play: sharing},
 	{Name: "uses", Section: "1.1", About: aboutUses, Play: uses},
 	{Name: "history", Section: "1.1", About: aboutHistory, Play: priceOfHistory},
 	{Name: "model", Section: "1.2", About: aboutModel, Play: dataModel},

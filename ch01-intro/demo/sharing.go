@@ -1,0 +1,201 @@
+package demo
+
+import (
+	"fmt"
+	"time"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/model"
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
+)
+
+// A plainStore keeps the latest value of each key, and announces each change as it happens.
+type plainStore struct {
+	data   map[string]string
+	notify func(value string) // nil while no client is listening
+}
+
+// put overwrites the value of key, and tells the client that is listening, if there is one.
+func (s *plainStore) put(key, value string) {
+	s.data[key] = value
+	if s.notify != nil {
+		s.notify(value)
+	}
+}
+
+// rows returns the rows of a [Sheet] that tracks the value of key.
+func (s *plainStore) rows(key string) []*Row {
+	return []*Row{{Owner: "Go map", Name: key, Ask: func() any { return s.data[key] }}}
+}
+
+// banned is the key that holds the list of banned users.
+const banned = "banned"
+
+// sharing plays the example of the chapter's lesson, in which the web servers A and B share a list of
+// banned users. It shows three failures of a plain store, and how etcd's model avoids each of them.
+func sharing(story lang.Story) error {
+	plain := &plainStore{data: map[string]string{banned: "Ed"}}
+	store := model.New()
+	do(store, put(banned, "Ed"))
+
+	loseUpdate(story, plain)
+	retryUpdate(story, store)
+	missChanges(story, plain)
+	resumeWatch(story, store)
+	crashServer(story)
+	return nil
+}
+
+// bans lists the user that each server wants to ban.
+var bans = []struct{ server, user string }{{"A", "Jo"}, {"B", "Cy"}}
+
+// loseUpdate lets both servers read the list before either writes, so B overwrites the ban of A.
+func loseUpdate(story lang.Story, plain *plainStore) {
+	story.Scene(lostScene)
+	picture := NewSheet(story, "lost", plain.rows(banned))
+	list := plain.data[banned]
+	story.Show("A and B get %s", list)
+	picture.Add("A, B", "get", bothRead)
+
+	for _, ban := range bans {
+		longer := list + "," + ban.user
+		plain.put(banned, longer)
+		story.Show("%s put %s", ban.server, longer)
+		picture.Add(ban.server, "put", writesList.With(ban.server, longer))
+	}
+	story.Show("the store has %s", plain.data[banned])
+}
+
+// retryUpdate repeats the race with transactions. A server whose compare fails reads the list again
+// and retries, so both bans survive.
+func retryUpdate(story lang.Story, store *model.Store) {
+	story.Scene(retryScene)
+	picture := NewSheet(story, "retry", rowsOfKey(store, banned, "value", "mod_revision"))
+	read := get(store, banned, 0)
+	picture.Add("A, B", "get", bothRead)
+
+	for _, ban := range bans {
+		for {
+			longer := string(read.Value) + "," + ban.user
+			resp := scene.Get(store.Txn(&pb.TxnRequest{
+				Compare: []*pb.Compare{modIs(banned, read.ModRevision)}, // if
+				Success: []*pb.RequestOp{putOp(banned, longer)},         // then
+			}))
+			story.Show("%s if mod_revision = %d put %-8s  succeeded %v",
+				ban.server, read.ModRevision, longer, resp.Succeeded)
+			picture.Add(ban.server, fmt.Sprint("if mod = ", read.ModRevision),
+				triesList.With(ban.server, resp.Succeeded))
+			if resp.Succeeded {
+				break
+			}
+
+			read = get(store, banned, 0)
+			story.Show("%s get %s  mod_revision %d", ban.server, read.Value, read.ModRevision)
+		}
+	}
+}
+
+// whileAway lists the values that A writes while B is disconnected.
+var whileAway = []string{"Jo,Cy", "Jo,Cy,Vi"}
+
+// missChanges disconnects B while A changes the list. The plain store keeps no record of its
+// announcements, so B's copy is still wrong after B reconnects.
+func missChanges(story lang.Story, plain *plainStore) {
+	story.Scene(missedScene)
+	var copyOfB string
+	listen := func(list string) { copyOfB = list }
+	rowOfB := &Row{Owner: "server B", Ask: func() any { return copyOfB }}
+	picture := NewSheet(story, "missed", plain.rows(banned), []*Row{rowOfB})
+	write := func(list, status string) {
+		plain.put(banned, list)
+		story.Show("A put %-8s  B is %-7s  B has %s", list, status, copyOfB)
+		picture.Add("A put", "B "+status, writesList.With("A", list))
+	}
+
+	plain.notify = listen
+	write("Ed,Jo,Cy", "online")
+	plain.notify = nil
+	for _, list := range whileAway {
+		write(list, "offline")
+	}
+
+	plain.notify = listen
+	story.Show("B is online again           B has %s", copyOfB)
+	rowOfB.Broken = []int{1, 2, 3} // every column since B went offline
+	picture.Add("", "B online", staysWrong)
+}
+
+// resumeWatch repeats the disconnection with a store that keeps its history. It continues from
+// retryUpdate, which left the store at revision 4, so B watches from revision 5.
+func resumeWatch(story lang.Story, store *model.Store) {
+	story.Scene(resumeScene)
+	picture := NewSheet(story, "resume", rowsOfKey(store, banned, "value", "mod_revision"))
+	for _, list := range whileAway {
+		do(store, put(banned, list))
+		story.Show("A put %-8s  revision %d", list, store.Rev())
+		picture.Add("A put", "B offline", writesList.With("A", list))
+	}
+
+	received := valuesFrom(store, banned, 5)
+	story.Show("B watch from 5 gets %q", received)
+	picture.Rows = append(picture.Rows, &Row{Owner: "watch", Name: "B", Cells: received})
+	picture.At = 0
+	story.Draw("watch", picture, catchesUp)
+}
+
+// crashServer registers both servers in both stores, and simulates the hour after B has crashed.
+func crashServer(story lang.Story) {
+	story.Scene(crashScene)
+	plain := &plainStore{data: map[string]string{"web/a": "up", "web/b": "up"}}
+	store := model.New()
+	do(store,
+		&pb.LeaseGrantRequest{ID: 1, TTL: 10}, putLeased("web/a", 1),
+		&pb.LeaseGrantRequest{ID: 2, TTL: 10}, putLeased("web/b", 2))
+	picture := NewSheet(story, "crash", plain.rows("web/b"), rowsOfV3(store, "web/b"))
+
+	for second := range 3601 {
+		store.Advance(time.Duration(second) * time.Second)
+		do(store, &pb.LeaseKeepAliveRequest{ID: 1}) // only A is alive to renew its lease
+		switch second {
+		case 9, 10, 3600:
+			inEtcd := keysIn(store, "web/", "web0") // all keys with the prefix web/
+			story.Show("second %4d  plain %v  etcd %v", second, plain.data, inEtcd)
+			picture.Add(fmt.Sprint(second, " s"), "", listsServers.With(second, inEtcd))
+		}
+	}
+}
+
+// These are the explanations that sharing prints and draws, in the order in which they appear.
+var (
+	aboutSharing = lang.Text{EN: "three ways in which a plain store fails", ZH: "普通的鍵值儲存會出的三種問題"}
+	lostScene    = lang.Text{
+		EN: "1. A plain store. Server A bans Jo, and at the same time server B bans Cy:",
+		ZH: "1. 普通的儲存。伺服器A封禁Jo，同時伺服器B封禁Cy：",
+	}
+	bothRead   = lang.Text{EN: "Both servers read the list Ed.", ZH: "兩台伺服器讀到的名單都是Ed。"}
+	writesList = lang.Text{EN: "Server %s writes the list %s.", ZH: "伺服器%s把名單改成%s。"}
+	retryScene = lang.Text{
+		EN: "2. The same with etcd. Both servers have read the list Ed at mod_revision 2:",
+		ZH: "2. 換成etcd。兩台伺服器讀到的名單都是Ed，mod_revision都是2：",
+	}
+	triesList = lang.Text{
+		EN: "Server %s sends a transaction. In the response, succeeded is %v.",
+		ZH: "伺服器%s送出交易，回覆中的succeeded是%v。",
+	}
+	missedScene = lang.Text{
+		EN: "3. A plain store tells B about each change, but B loses its connection for a while:",
+		ZH: "3. 普通的儲存把每次變更通知給B，但是B斷線了一陣子：",
+	}
+	staysWrong  = lang.Text{EN: "B is connected again, but its copy stays wrong.", ZH: "B重新連上了，但它的副本仍然是錯的。"}
+	resumeScene = lang.Text{
+		EN: "4. The same with etcd. B has seen revision 4 when it loses its connection:",
+		ZH: "4. 換成etcd。B斷線之前，已經看到了revision 4：",
+	}
+	catchesUp  = lang.Text{EN: "A watch from revision 5 gets both changes.", ZH: "從revision 5開始的watch，收到了這兩次變更。"}
+	crashScene = lang.Text{
+		EN: "5. Both servers register in a plain store, and in etcd with 10-second leases. Then B crashes:",
+		ZH: "5. 兩台伺服器在普通的儲存和etcd中都註冊了自己，etcd中的鍵帶有10秒的租約。B隨即當機：",
+	}
+	listsServers = lang.Text{EN: "At second %d, etcd lists %v.", ZH: "第%d秒，etcd列出的是%v。"}
+)
