@@ -2,7 +2,9 @@ package demo
 
 import (
 	"context"
+	"fmt"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +21,10 @@ var (
 	costOfOneQueue = lang.Text{
 		EN: "2. A stream carries 10 MiB a second. Member 1 sends 30 appends of 1 MiB, then two small messages:",
 		ZH: "2. 一個stream每秒傳送10 MiB。成員1送出30個1 MiB的追加訊息，再送兩個小訊息：",
+	}
+	costOfDelay = lang.Text{
+		EN: "1. Three raft nodes. All messages to member 2 wait for three seconds, as if behind a snapshot:",
+		ZH: "1. 三個raft節點。發給成員2的訊息都要等三秒，就像排在快照後面一樣：",
 	}
 	costOfDrops = lang.Text{
 		EN: "3. Three raft nodes. The messages between the leader and member 3 are dropped for three writes:",
@@ -83,12 +89,11 @@ func playChannels(w *world) {
 	drawCuts(w.Picture)
 }
 
-// repairDrops shows that raft itself resends the entries that the transport has dropped.
-func repairDrops(w *world) {
+// startCluster starts three raft members, and makes the first one the leader. The caller must stop them.
+func startCluster(w *world) []*raftMember {
 	n := memnet.New()
 	all := []*raftMember{startRaftMember(n, 1), startRaftMember(n, 2), startRaftMember(n, 3)}
 	for _, m := range all {
-		defer m.stop()
 		for _, o := range all {
 			m.tr.AddPeer(o.id, []string{url(o.id)})
 		}
@@ -99,6 +104,17 @@ func repairDrops(w *world) {
 	must(leader.node.Campaign(context.Background()))
 	leader.ticks.Store(true)
 	w.pass(tick / 2)
+	return all
+}
+
+// repairDrops shows that raft itself resends the entries that the transport has dropped.
+func repairDrops(w *world) {
+	all := startCluster(w)
+	for _, m := range all {
+		defer m.stop()
+	}
+
+	leader := all[0]
 	report := func(when string, sentence lang.Text) {
 		s := leader.node.Status()
 		third := s.Progress[3]
@@ -120,4 +136,28 @@ func repairDrops(w *world) {
 	w.pass(tick)
 	report("one heartbeat later", areRepaired)
 	check(all[2].has("c"), "member 3 has caught up")
+}
+
+// playStall shows that messages which are only late can cost a healthy cluster its leader.
+func playStall(w *world) {
+	w.Scene(costOfDelay)
+	all := startCluster(w)
+	for _, m := range all {
+		defer m.stop()
+	}
+
+	begin := time.Now()
+	end := begin.Add(3 * time.Second)
+	all[1].stalledUntil.Store(&end)
+	all[1].ticks.Store(true)
+
+	for _, wait := range []time.Duration{0, 2 * time.Second, time.Second} {
+		w.pass(wait)
+		line := fmt.Sprintf("%.1fs", time.Since(begin).Seconds())
+		for _, m := range all {
+			role := strings.TrimPrefix(m.node.Status().RaftState.String(), "State")
+			line += fmt.Sprintf("  member %s: %-9s", m.id, strings.ToLower(role))
+		}
+		w.Show("%s", strings.TrimSpace(line))
+	}
 }

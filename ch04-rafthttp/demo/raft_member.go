@@ -29,24 +29,27 @@ type raftMember struct {
 	done    sync.WaitGroup
 	ticks   atomic.Bool // whether the node's clock is running
 
+	// stalledUntil, if set, is the time until which incoming messages are held back.
+	stalledUntil atomic.Pointer[time.Time]
+
 	mu    sync.Mutex
 	words []string
 }
 
-// startRaftMember starts one member of a cluster whose IDs are 1, 2 and 3.
+// startRaftMember starts one member of a cluster whose IDs are 1, 2 and 3. It has etcd's default timeouts and,
+// like etcd 3.3, no PreVote.
 func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 	m := &raftMember{id: id, storage: raft.NewMemoryStorage(), stopc: make(chan struct{})}
 	peers := []raft.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
 	quiet := slog.New(slog.DiscardHandler)
 	m.node = raft.StartNode(&raft.Config{
 		ID:              uint64(id),
-		ElectionTick:    20,
+		ElectionTick:    10,
 		HeartbeatTick:   1,
 		Storage:         m.storage,
 		MaxSizePerMsg:   1 << 20,
 		MaxInflightMsgs: 256,
 		CheckQuorum:     true,
-		PreVote:         true,
 		Logger:          raft.NewSlogLogger(quiet),
 	}, peers)
 
@@ -121,8 +124,14 @@ func (m *raftMember) has(word string) bool {
 
 // The following methods implement rafthttp.Raft.
 
-func (m *raftMember) Process(ctx context.Context, msg pb.Message) error { return m.node.Step(ctx, msg) }
-func (m *raftMember) IsIDRemoved(uint64) bool                           { return false }
+func (m *raftMember) Process(ctx context.Context, msg pb.Message) error {
+	if until := m.stalledUntil.Load(); until != nil {
+		time.Sleep(time.Until(*until))
+	}
+	return m.node.Step(ctx, msg)
+}
+
+func (m *raftMember) IsIDRemoved(uint64) bool { return false }
 
 func (m *raftMember) ReportUnreachable(id uint64) {
 	m.node.ReportUnreachable(id)

@@ -29,6 +29,8 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "which message takes which channel", ZH: "哪個訊息走哪個通道"}},
 	{Name: "channels", Section: "4.2.2", Virtual: true, Play: inWorld(playChannels),
 		About: lang.Text{EN: "the cost of requests, a shared queue and dropped messages", ZH: "逐一請求、共用佇列和丟棄訊息的代價"}},
+	{Name: "stall", Section: "4.2.2", Virtual: true, Play: inWorld(playStall),
+		About: lang.Text{EN: "how late messages depose a healthy leader", ZH: "遲到的訊息如何讓健康的Leader下台"}},
 	{Name: "pipeline", Section: "4.2.3", Virtual: true, Play: inWorld(playPipeline),
 		About: lang.Text{EN: "a request for each message", ZH: "每個訊息一個請求"}},
 	{Name: "writer", Section: "4.2.4", Virtual: true, Play: inWorld(playWriter),
