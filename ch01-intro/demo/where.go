@@ -25,7 +25,7 @@ var (
 	}
 	notInBridge = lang.Text{EN: "No walk lists %q.", ZH: "沒有任何導讀列出%q。"}
 	today       = lang.Text{EN: "today", ZH: "現在"}
-	here        = lang.Text{EN: "here", ZH: "本專案"}
+	inProject   = lang.Text{EN: "ours", ZH: "本專案"}
 	walkLabel   = lang.Text{EN: "walk", ZH: "導讀"}
 )
 
@@ -106,10 +106,10 @@ func showPlace(story lang.Story, label, name, place string) {
 
 func showOurs(story lang.Story, names []walk.Name) {
 	if names == nil {
-		showPlace(story, here.In(story.In), "–", "")
+		showPlace(story, inProject.In(story.In), "–", "")
 	}
 	for _, n := range names {
-		showPlace(story, here.In(story.In), n.Name, strings.TrimSuffix(fmt.Sprintf("%s:%d", n.File, n.Line), ":0"))
+		showPlace(story, inProject.In(story.In), n.Name, strings.TrimSuffix(fmt.Sprintf("%s:%d", n.File, n.Line), ":0"))
 	}
 }
 

@@ -180,9 +180,8 @@ func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 	// Changes at or after compactRev can still be read or watched. An earlier change is needed only
 	// if it is the put that a read at compactRev returns.
 	//
-	// This rule deliberately looks at single changes rather than whole lifetimes of the key. That way
-	// it keeps a tombstone at compactRev itself (regression S7), and also keeps a put that is in the
-	// same transaction as a deletion (regression S9).
+	// The rule looks at single changes rather than whole generations, so it also keeps a tombstone at
+	// compactRev itself, which a watch from that revision must report.
 	if rev.Main >= compactRev {
 		return true
 	}

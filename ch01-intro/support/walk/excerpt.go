@@ -150,8 +150,8 @@ func lineKinds(source, code []string, shown []bool) []LineKind {
 
 		// A comment belongs to the code below it. An empty line is kept if it is next to anything that is shown.
 		for j := previous + 1; j < i; j++ {
-			if previous < 0 && source[j] == "//" {
-				break // the end of the doc comment's first paragraph
+			if previous < 0 && source[j] == "//" && !strings.HasSuffix(source[j-1], ":") {
+				break // the end of the doc comment's first paragraph, and of any list that it introduces
 			}
 			if shown[i] || afterShown && source[j] == "" {
 				kinds[j] = Shown
