@@ -10,16 +10,16 @@ import (
 
 var (
 	proposing = lang.Text{
-		EN: "1. The leader of three nodes gets a proposal, and then node 2 responds:",
-		ZH: "1. 向三個節點的Leader發起提議，接著節點2回覆：",
+		EN: "1. The leader of three nodes gets a proposal, and then S2 responds:",
+		ZH: "1. 向三個節點的Leader發起提議，接著S2回覆：",
 	}
 	reading = lang.Text{
-		EN: "2. A read triggers a heartbeat, and node 2 responds:",
-		ZH: "2. 一次讀取。Leader為此送出心跳，節點2回覆：",
+		EN: "2. A read triggers a heartbeat, and S2 responds:",
+		ZH: "2. 一次讀取。Leader為此送出心跳，S2回覆：",
 	}
 	handingOver = lang.Text{
-		EN: "3. A proposal arrives during a leadership transfer to node 2:",
-		ZH: "3. 在Leader轉移給節點2的期間發起提議：",
+		EN: "3. A proposal arrives during a leadership transfer to S2:",
+		ZH: "3. 在Leader轉移給S2的期間發起提議：",
 	}
 	stopped = lang.Text{
 		EN: "4. After Stop:",

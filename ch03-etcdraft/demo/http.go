@@ -18,12 +18,12 @@ var (
 		ZH: "1. 三個節點剛啟動，還沒有Leader：",
 	}
 	anyMember = lang.Text{
-		EN: "2. m1 is the leader. Clients may use any member:",
-		ZH: "2. m1是Leader。客戶端可以問任何一個節點：",
+		EN: "2. S1 is the leader. Clients may use any member:",
+		ZH: "2. S1是Leader。客戶端可以問任何一個節點：",
 	}
 	memberCutOff = lang.Text{
-		EN: "3. m3 is cut off. Its clients get no response and give up:",
-		ZH: "3. m3斷線了。它的客戶端等不到回覆，只好放棄：",
+		EN: "3. S3 is cut off. Its clients get no response and give up:",
+		ZH: "3. S3斷線了。它的客戶端等不到回覆，只好放棄：",
 	}
 )
 
@@ -38,7 +38,7 @@ func playHTTP(s lang.Story) error {
 		if w.Code < http.StatusInternalServerError {
 			answer = fmt.Sprintf("%q", strings.TrimSpace(w.Body.String()))
 		}
-		s.Show("m%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
+		s.Show("S%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
 
 		// The extra space lets the drawing wrap the label before the query.
 		label := strings.TrimSpace(method + " " + strings.Replace(target, "?", " ?", 1) + " " + body)

@@ -102,7 +102,7 @@ type requests struct {
 }
 
 func memberParty(id uint64) sequence.Party {
-	p := sequence.Named(fmt.Sprint("m", id), lang.Text{})
+	p := sequence.Named(fmt.Sprint("S", id), lang.Text{})
 	p.Thick = aLeader.Name
 	return p
 }
@@ -117,7 +117,7 @@ func (r *requests) rows() []sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
 		applied := statusOf(r.cluster.members[id]).Applied
-		row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprintf("m%d: %d", id, applied)})
+		row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprintf("S%d: %d", id, applied)})
 	}
 	return []sequence.Row{row}
 }
@@ -143,7 +143,7 @@ func (r *requests) draw(name string, id uint64, request string, status int, answ
 
 func (r *requests) drawCut() {
 	r.Thick = []sequence.Party{memberParty(1)}
-	c := sequence.Call{From: memberParty(3), Note: lang.Text{EN: "m3 is cut off", ZH: "m3斷線"}, Lost: "party"}
+	c := sequence.Call{From: memberParty(3), Note: lang.Text{EN: "S3 is cut off", ZH: "S3斷線"}, Lost: "party"}
 	r.Draw("cut", c, isCutOff)
 }
 
@@ -257,28 +257,28 @@ var (
 		ZH: "還沒有Leader。503表示raft沒有接受這次寫入。",
 	}
 	isForwarded = lang.Text{
-		EN: "The follower m2 responds once it has applied the entry.",
-		ZH: "Follower m2套用了條目之後才回覆。",
+		EN: "The follower S2 responds once it has applied the entry.",
+		ZH: "Follower S2套用了條目之後才回覆。",
 	}
 	isEntryAnyway = lang.Text{
 		EN: "The condition fails when the entry is applied, but the request still used up an entry.",
 		ZH: "條件在套用時不成立，但仍然佔了一個條目。",
 	}
 	readsAnywhere = lang.Text{
-		EN: "m3 gets an index from the leader, and then reads its own map.",
-		ZH: "m3先向Leader取得索引，再讀取自己的map。",
+		EN: "S3 gets an index from the leader, and then reads its own map.",
+		ZH: "S3先向Leader取得索引，再讀取自己的map。",
 	}
 	isCutOff = lang.Text{
-		EN: "m3 can no longer reach the other members, but clients can still reach it.",
-		ZH: "m3連不上其他成員了，但客戶端仍然連得上它。",
+		EN: "S3 can no longer reach the other members, but clients can still reach it.",
+		ZH: "S3連不上其他成員了，但客戶端仍然連得上它。",
 	}
-	leavesBehind = lang.Text{EN: "m1 and m2 are a majority, and x becomes new.", ZH: "m1和m2構成多數派，x變成new。"}
+	leavesBehind = lang.Text{EN: "S1 and S2 are a majority, and x becomes new.", ZH: "S1和S2構成多數派，x變成new。"}
 	getsNoIndex  = lang.Text{
-		EN: "m3 is behind and cannot get a read index, so the GET times out.",
-		ZH: "m3落後了，也拿不到read index：GET逾時。",
+		EN: "S3 is behind and cannot get a read index, so the GET times out.",
+		ZH: "S3落後了，也拿不到read index：GET逾時。",
 	}
 	isUnknown    = lang.Text{EN: "504 means that the outcome of the write is unknown.", ZH: "504表示這次寫入的結果未知。"}
-	answersAlone = lang.Text{EN: "m3 is cut off, and yet responds with 200.", ZH: "m3已經斷線，卻仍然回覆200。"}
+	answersAlone = lang.Text{EN: "S3 is cut off, and yet responds with 200.", ZH: "S3已經斷線，卻仍然回覆200。"}
 
 	claimSucceeds = lang.Text{
 		EN: "The key is empty when entry 3 is applied, so c1 gets it.",
@@ -298,5 +298,5 @@ var (
 		EN: "The snapshot restores owner and the addresses, and entry 6 restores x.",
 		ZH: "快照還原了owner和成員位址，條目6還原了x。",
 	}
-	forgetsAddress = lang.Text{EN: "Raft knows node 2, but its address is lost.", ZH: "raft知道有節點2，它的位址卻遺失了。"}
+	forgetsAddress = lang.Text{EN: "Raft knows S2, but its address is lost.", ZH: "raft知道有S2，它的位址卻遺失了。"}
 )

@@ -15,8 +15,8 @@ var (
 		ZH: "1. Leader收到提議。以下是它的Ready，以及訊息何時可以送出：",
 	}
 	voterReady = lang.Text{
-		EN: "2. Node 2 asks a follower for its vote, and the power fails. Then node 3 asks:",
-		ZH: "2. 節點2請Follower投票，Follower卻斷電了。接著節點3也來請求：",
+		EN: "2. S2 asks a follower for its vote, and the power fails. Then S3 asks:",
+		ZH: "2. S2請Follower投票，Follower卻斷電了。接著S3也來請求：",
 	}
 )
 

@@ -206,8 +206,8 @@ var (
 		ZH: "Leader保存了條目3。三份之中只有一份，還不能提交。",
 	}
 	isAnswered = lang.Text{
-		EN: "Node 2 has entry 3 too. Raft commits it, but Step does not report that.",
-		ZH: "節點2也有了條目3。raft提交了它，Step卻不會告知。",
+		EN: "S2 has entry 3 too. Raft commits it, but Step does not report that.",
+		ZH: "S2也有了條目3。raft提交了它，Step卻不會告知。",
 	}
 	showsCommit = lang.Text{
 		EN: "Only this Ready tells the application that entry 3 is committed.",
@@ -218,9 +218,9 @@ var (
 		EN: "The leader checks with the others that it is still the leader.",
 		ZH: "Leader向其他節點確認自己仍是Leader。",
 	}
-	isConfirmed = lang.Text{EN: "Node 2 responds. With the leader, that is a majority.", ZH: "節點2回覆了，加上Leader就是多數派。"}
+	isConfirmed = lang.Text{EN: "S2 responds. With the leader, that is a majority.", ZH: "S2回覆了，加上Leader就是多數派。"}
 	showsIndex  = lang.Text{EN: "The index arrives in a Ready, labeled r1.", ZH: "索引出現在Ready裡，以r1為名。"}
-	handsOver   = lang.Text{EN: "The leader starts transferring leadership to node 2.", ZH: "Leader開始轉移給節點2。"}
+	handsOver   = lang.Text{EN: "The leader starts transferring leadership to S2.", ZH: "Leader開始轉移給S2。"}
 	isDropped   = lang.Text{
 		EN: "Raft drops b and tells the caller, so it is safe to retry.",
 		ZH: "raft丟棄了b，也告知了呼叫者：可以安全地重試。",

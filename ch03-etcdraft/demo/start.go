@@ -9,8 +9,8 @@ import (
 
 var (
 	firstStart = lang.Text{
-		EN: "1. StartNode with an empty Storage, and node 1 as the only peer:",
-		ZH: "1. 用空的Storage呼叫StartNode，成員只有節點1：",
+		EN: "1. StartNode with an empty Storage, and S1 as the only peer:",
+		ZH: "1. 用空的Storage呼叫StartNode，成員只有S1：",
 	}
 	counting = lang.Text{
 		EN: "2. The node is elected. Its state machine is a counter, and each proposal adds one:",
