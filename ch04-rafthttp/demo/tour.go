@@ -30,8 +30,8 @@ var Tour = scene.Tour{
 		},
 		{
 			Intro: lang.Text{
-				EN: "Why two streams? A follower that hears nothing from its leader for about a second starts an election, so a heartbeat must not wait in line behind large entries.",
-				ZH: "為什麼需要兩個stream？Follower大約一秒收不到Leader的訊息就會發起選舉，所以心跳不能排在很大的條目後面等待。",
+				EN: "Why two streams? The leader answers a linearizable read only after a majority has replied to a new heartbeat. If heartbeats waited in line behind large entries, even the smallest read would have to wait too.",
+				ZH: "為什麼需要兩個stream？Leader要先發一輪心跳，得到多數派的應答，才能回答線性一致的讀請求。如果心跳排在很大的條目後面，再小的讀請求也得跟著等。",
 			},
 			Scene: "channels 2",
 		},
