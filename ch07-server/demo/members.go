@@ -54,7 +54,7 @@ func members(story lang.Story, m *member) error {
 	showMembers(story, m)
 
 	story.Scene(updating)
-	_, err := m.UpdateMember(ctx, m2.ID, servertest.PeerURLs("n2"))
+	_, err := m.UpdateMember(ctx, m2.ID, servertest.PeerURLs("m2-new"))
 	tell("update m2", err)
 	showMembers(story, m)
 

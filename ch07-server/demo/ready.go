@@ -16,8 +16,8 @@ var twoPuts = lang.Text{
 	ZH: "對唯一的成員送出兩個put。每次都在raft迴圈即將把Ready寫入磁碟時暫停：",
 }
 
-// ready runs the demo that shows that an entry is saved before it is applied, and what happens if
-// the entry cannot be saved.
+// ready runs the demo that shows that a single member answers a put only after it has saved the
+// entry, and what happens if the entry cannot be saved.
 func ready(story lang.Story, m *member) error {
 	d := servertest.NewDisk()
 	m.cfg.LogFS = d

@@ -21,7 +21,7 @@ import (
 // explain them.
 var Scenes = []scene.Scene{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
-		About: lang.Text{EN: "an entry is saved before it is applied", ZH: "條目先寫入磁碟，再套用"}},
+		About: lang.Text{EN: "a single member says OK only after the sync", ZH: "單一成員在落盤之後才回覆OK"}},
 	{Name: "slowdisk", Section: "7.1", Play: withGroup(3, slowDisk),
 		About: lang.Text{EN: "what a slow disk does to etcd", ZH: "磁碟慢對etcd有什麼影響"}},
 	{Name: "members", Section: "7.2", Play: withMember(members),
