@@ -33,7 +33,7 @@ var steps = map[hop.Step]description{
 		},
 		label: lang.Text{EN: "check", ZH: "檢查"},
 		layer: "gRPC",
-		walk:  "8.2.1",
+		walk:  "8.2.1a",
 	},
 	hop.Accepted: {
 		meaning: lang.Text{
@@ -161,7 +161,7 @@ var steps = map[hop.Step]description{
 		label:  lang.Text{EN: "reply", ZH: "回覆"},
 		result: lang.Text{EN: "answers", ZH: "回覆"},
 		layer:  "gRPC",
-		walk:   "8.2.1",
+		walk:   "8.2.1a",
 	},
 	hop.Returned: {
 		meaning: lang.Text{
