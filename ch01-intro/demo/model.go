@@ -45,7 +45,8 @@ func generations(story lang.Story, store *model.Store, picture *Sheet) {
 	picture.Add("put", "lang", isOtherKey)
 	picture.drawReads(store)
 
-	grid(story, store, []string{"put", "put", "delete", "put", "put"}, "size", "lang")
+	requests := []string{"put size", "put size", "del size", "put size", "put lang"}
+	grid(story, store, requests, "size", "lang")
 	story.Explain(changesMeaning)
 
 	at5, at6 := get(store, "size", 5), get(store, "size", 6)
@@ -225,7 +226,7 @@ func grid(story lang.Story, store *model.Store, changes []string, keys ...string
 	row := func(name string, cell func(rev int64) any) {
 		var b strings.Builder
 		for rev := int64(2); rev <= store.Rev(); rev++ {
-			fmt.Fprintf(&b, "%8v", cell(rev))
+			fmt.Fprintf(&b, "%10v", cell(rev))
 		}
 		story.Show("%-12s%s", name, &b)
 	}

@@ -53,7 +53,7 @@ func playConfig(s lang.Story) error {
 	}
 
 	rd := <-n.Ready()
-	s.Show("MaxInflightMsgs %d: %d messages to node %d", c.MaxInflightMsgs, len(rd.Messages), rd.Messages[0].To)
+	s.Show("MaxInflightMsgs %d: %d messages to S%d", c.MaxInflightMsgs, len(rd.Messages), rd.Messages[0].To)
 	s.Show("MaxUncommittedEntriesSize %d: %d entries kept, %d dropped",
 		c.MaxUncommittedEntriesSize, len(rd.Entries), dropped)
 	return expect(dropped > 0, "the log of a leader without a majority is limited")
