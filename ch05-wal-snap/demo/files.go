@@ -31,7 +31,7 @@ func playFiles(story lang.Story) error {
 	story.Draw("released", released, isReleased)
 
 	m.log.Purge()
-	story.Show("purged:  %s", m.list(walDir))
+	story.Show("kept:    %s", m.list(walDir))
 	purged := m.directory().since(released)
 	whole := scene.Get(loadSnapshot(m))
 	story.Show("restart: %s", whole)
