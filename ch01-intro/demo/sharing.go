@@ -84,7 +84,7 @@ func retryUpdate(story lang.Story, store *model.Store) {
 			}))
 			story.Show("%s if mod_revision = %d put %-8s  succeeded %v",
 				ban.server, read.ModRevision, longer, resp.Succeeded)
-			picture.Add(ban.server, fmt.Sprint("if mod = ", read.ModRevision),
+			picture.Add(ban.server, fmt.Sprint("if mod=", read.ModRevision),
 				triesList.With(ban.server, resp.Succeeded))
 			if resp.Succeeded {
 				break

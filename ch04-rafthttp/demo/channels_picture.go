@@ -21,7 +21,7 @@ import (
 type link struct {
 	From     end      `json:"from"`
 	To       end      `json:"to"`
-	Streams  []string `json:"streams"` // that the sender takes for open
+	Streams  []string `json:"streams"` // those that the sender believes to be open
 	Messages []bundle `json:"messages"`
 	Wire     []string `json:"wire"` // what the scene has seen of requests and writes
 	Cut      bool     `json:"cut,omitempty"`
@@ -242,8 +242,8 @@ var channelWords = map[string]lang.Text{
 	"inactive": {EN: "peer {} is inactive", ZH: "peer {}：inactive"},
 	"unknown":  {EN: "has no peer {}", ZH: "沒有peer {}"},
 	"down":     {EN: "is down", ZH: "已停機"},
-	"open":     {EN: "one endless response to a GET of member {}", ZH: "成員{}發出GET，回覆一直不結束"},
-	"believed": {EN: "its writer takes it for open", ZH: "writer以為它還開著"},
+	"open":     {EN: "the response to member {}'s GET", ZH: "成員{}發出GET，回覆一直不結束"},
+	"believed": {EN: "the writer thinks it is open", ZH: "writer以為它還開著"},
 	"closed":   {EN: "not open", ZH: "沒有開啟"},
 	"pipeline": {EN: "a POST for each message", ZH: "每個訊息一個POST"},
 	"snapshot": {EN: "a POST for each database", ZH: "每個資料庫一個POST"},

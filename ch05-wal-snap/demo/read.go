@@ -79,7 +79,7 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Show("Repair:  %s", result(done, err))
 	if report.Repaired {
 		m.showReadAll(story)
-		story.Draw("repaired", logOf(m.segment().Seen), isRepaired.With(report.Offset))
+		story.Draw("repaired "+name, logOf(m.segment().Seen), isRepaired.With(report.Offset))
 	}
 }
 

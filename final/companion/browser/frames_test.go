@@ -87,7 +87,7 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 func TestAChannelIsCutAndRestored(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch04-rafthttp/book/en/4.2.2-channels.md")
-	b.waitSentence("Three messages take three channels")
+	b.waitSentence("each arrived on a different channel")
 	b.click(`[aria-label="Cut stream msgapp"] text`)
 	b.waitSentence("The append takes [stream message]")
 	b.click(`[aria-label="Mend stream msgapp"] text`)

@@ -74,7 +74,7 @@ func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
 func TestFigure8WithAndWithoutItsRule(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(replication + "?scene=figure8&step=92")
-	b.waitSentence("still it is not committed")
+	b.waitSentence("it is still not committed")
 	assert.Equal(t, "term = 1,  currentTerm = 3", b.text("#code .now .value"))
 
 	b.press("w")
@@ -140,7 +140,7 @@ func TestReadingMovesPictureAndCode(t *testing.T) {
 	b.press("jjjjj")
 	b.waitSentence("S2 has confirmed entry 2")
 	eval[any](b, `$("#stop4 .cue").scrollIntoView()`) // the next paragraph is being read
-	b.waitSentence("still it is not committed")
+	b.waitSentence("it is still not committed")
 	assert.Contains(t, b.text("#code .now"), "term != s.currentTerm")
 	assert.Equal(t, 1, eval[int](b, `$$(".stage .marked").length`), "one band for the three copies")
 	assert.Contains(t, b.text(".stage .note"), "three copies")

@@ -212,13 +212,13 @@ var (
 const longestOutput = 80
 
 // TestLessonsShowWhatTheirCommandsPrint leaves out the commands that plant bugs, because each of them has to
-// compile two programs. TestWalksShowWhatTheirCommandsPrint runs those too.
+// compile two programs, and those that need a running server. TestWalksShowWhatTheirCommandsPrint runs them too.
 func TestLessonsShowWhatTheirCommandsPrint(t *testing.T) {
 	testenv.Long(t)
 	built := programs{t.TempDir()}
 	for _, w := range slices.Concat(walksIn(t, lang.English), walksIn(t, lang.Simplified)) {
 		for _, run := range w.Runs {
-			if w.IsLesson() && run.Planted() == "" {
+			if w.IsLesson() && run.Planted() == "" && !run.ByHand {
 				output := built.run(t, run.Command, w.In, 2*time.Minute) // other tests run at the same time
 				compareOutput(t, w, run, output)
 			}
