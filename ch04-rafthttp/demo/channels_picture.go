@@ -242,7 +242,7 @@ var channelWords = map[string]lang.Text{
 	"inactive": {EN: "peer {} is inactive", ZH: "peer {}：inactive"},
 	"unknown":  {EN: "has no peer {}", ZH: "沒有peer {}"},
 	"down":     {EN: "is down", ZH: "已停機"},
-	"open":     {EN: "the response to member {}'s GET", ZH: "成員{}發出GET，回覆一直不結束"},
+	"open":     {EN: "a GET from member {}", ZH: "成員{}發出的GET"},
 	"believed": {EN: "the writer thinks it is open", ZH: "writer以為它還開著"},
 	"closed":   {EN: "not open", ZH: "沒有開啟"},
 	"pipeline": {EN: "a POST for each message", ZH: "每個訊息一個POST"},

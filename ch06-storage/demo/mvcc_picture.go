@@ -178,7 +178,7 @@ var historyWords = map[string]lang.Text{
 	"refused":    {EN: "reads are refused", ZH: "不能再讀取"},
 	"generation": {EN: "a generation", ZH: "generation"},
 	"tombstone":  {EN: "a tombstone", ZH: "墓碑"},
-	"unsaved":    {EN: "not committed yet", ZH: "尚未提交到檔案"},
+	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
 	"stays":      {EN: "Stays", ZH: "保留"},
 	"removed":    {EN: "Removed", ZH: "已清除"},
 	"key":        {EN: "Key of {}", ZH: "{}的鍵"},
