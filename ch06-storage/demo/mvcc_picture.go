@@ -176,7 +176,7 @@ var historyWords = map[string]lang.Text{
 	"read":       {EN: "Read at {}", ZH: "在{}讀取"},
 	"compact":    {EN: "Compact at {}", ZH: "在{}壓縮"},
 	"refused":    {EN: "reads are refused", ZH: "不能再讀取"},
-	"generation": {EN: "a generation", ZH: "generation"},
+	"generation": {EN: "a generation", ZH: "生命週期"},
 	"tombstone":  {EN: "a tombstone", ZH: "墓碑"},
 	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
 	"stays":      {EN: "Stays", ZH: "保留"},
