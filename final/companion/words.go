@@ -52,9 +52,10 @@ var paneWords = map[string]lang.Text{
 		EN: "{} still believes that it is the leader. That is harmless, because a majority is in a later term and it cannot commit anything new.",
 		ZH: "{}仍然以為自己是Leader。這沒有害處：多數節點已經進入更大的任期，它無法再提交新的條目。",
 	},
-	"present": {EN: "Show only the picture, for a lecture", ZH: "只顯示圖，用於授課"},
-	"without": {EN: "Without this rule", ZH: "拿掉這條規則"},
-	"with":    {EN: "Put the rule back", ZH: "恢復這條規則"},
+	"showPicture": {EN: "Show the picture", ZH: "顯示圖"},
+	"present":     {EN: "Show only the picture, for a lecture", ZH: "只顯示圖，用於授課"},
+	"without":     {EN: "Without this rule", ZH: "拿掉這條規則"},
+	"with":        {EN: "Put the rule back", ZH: "恢復這條規則"},
 	"planted": {
 		EN: "A recorded run of the code below, which lacks the rule.",
 		ZH: "下方的程式碼少了這條規則，這是它的執行結果。",

@@ -126,8 +126,8 @@ func TestAMessageTravelsBeforeItsReceiverChanges(t *testing.T) {
 	command(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}) // with motion
 	b.open("/en/playground?scene=election&step=2")
 	b.waitStep(2)
-	assert.Equal(t, "S2 t0", eval[string](b, `($("#next").click(), $("[data-node=S2]").textContent)`))
-	b.waitFor(`$("[data-node=S2]").textContent === "S2 t1"`)
+	assert.Equal(t, "S2 t0", eval[string](b, `($("#next").click(), $(".motion > :nth-child(2) [data-node=S2]").textContent)`))
+	b.waitFor(`!$(".motion") && $("[data-node=S2]").textContent === "S2 t1"`)
 	assert.Contains(t, b.text("#code .rule"), "RequestVote receiver 2")
 	b.click("#play")
 	b.waitFor(`$("[data-node=S1] .leader")`)

@@ -7,6 +7,7 @@
 // by their position in the list of nodes. Part 4 of look.css explains what the shapes mean.
 
 import { html, useLayoutEffect, useMemo, useRef, useState } from "./vendor/preact-htm.js";
+import { thing } from "./motion.js";
 
 /** @typedef {"follower"|"pre-candidate"|"candidate"|"leader"|"learner"|"down"} Role */
 
@@ -165,9 +166,10 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
   }
 
   return html`
-    <path class="drawn" d="M${x} ${y}V${bottom}" />
+    <path class="drawn" d="M${x} ${y}V${bottom}" ...${thing("handle line")} />
     <g
       class="grip"
+      ...${thing("handle")}
       role="slider"
       tabindex="0"
       aria-label=${label}

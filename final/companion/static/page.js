@@ -26,12 +26,12 @@ export function remember(key, value) {
 }
 
 // onKey binds a key, such as "j" or "ArrowLeft", to an action. The action is skipped while the
-// focus is on an element that needs the key for typing or pressing.
-export function onKey(key, action) {
+// focus is on an element that needs the key for typing or pressing, or is outside of within.
+export function onKey(key, action, within = window) {
   let owners = "input:not([type=checkbox]), textarea, select, dialog";
   if (key === " " || key === "Enter") owners += ", a, button, summary, input";
 
-  addEventListener("keydown", event => {
+  within.addEventListener("keydown", event => {
     if (event.key !== key || event.ctrlKey || event.metaKey || event.altKey) return;
     // Check visibility too, because a dialog keeps the focus for one frame after it has closed.
     if (event.target.closest?.(owners)?.checkVisibility()) return;

@@ -13,7 +13,9 @@ import * as Raft from "./raftpane.js";
  *
  * By convention, a drawing first calls its layout function, and passes the result to its components
  * as "view". Text never shrinks, so a small picture omits details instead: view.wide is false on a
- * phone, and view.roomy is true if there is room for everything.
+  * phone, and view.roomy is true if there is room for everything. A drawing shows a single frame,
+ * and names the things that move between frames; see motion.js.
+
  *
  * @template State
  * @typedef {object} DrawingProps
@@ -33,6 +35,8 @@ const icons = {
   pause: "M4.5 3v8M9.5 3v8",
   previous: "M9 2 4 7l5 5",
   next: "M5 2l5 5-5 5",
+  fold: "M2 9l5-5 5 5",
+  unfold: "M2 5l5 5 5-5",
   present: "M1 5V1h4M9 1h4v4M13 9v4H9M5 13H1V9",
 };
 
@@ -71,10 +75,10 @@ function LoadFailure({ problem, say, on }) {
 
 // Words shows the sentence for the current step, and below it either a problem or more background.
 function Words(props) {
-  const { run, step, cue, playing, planted, problem, say } = props;
+  const { run, step, cue, heading, playing, planted, problem, say } = props;
   const isBroken = run.drawing ? planted && cue : step === run.breaks;
   const look = classes("sentence", isBroken && "fault");
-  const sentence = cue?.textContent ?? run.steps[step].sentence;
+  const sentence = (heading ?? cue)?.textContent ?? run.steps[step].sentence;
   const background = run.drawing ? say(planted ? "planted" : "hint") : Raft.story(props);
 
   return html`
@@ -88,7 +92,7 @@ function Words(props) {
 }
 
 function Choices(props) {
-  const { run, planted, without, presenting, say, on } = props;
+  const { run, planted, without, presenting, folded, isPlayground, say, on } = props;
   return html`
     <div class="choices">
       ${!run.drawing && html`<${Raft.Choices} ...${props} />`}
@@ -108,6 +112,18 @@ function Choices(props) {
       >
         <${Icon} d=${icons.present} />
       </button>
+      ${!isPlayground &&
+      html`
+        <button
+          id="fold"
+          class="round bare"
+          aria-label=${say("showPicture")}
+          aria-expanded=${!folded}
+          onclick=${on.fold}
+        >
+          <${Icon} d=${folded ? icons.unfold : icons.fold} />
+        </button>
+      `}
     </div>
   `;
 }

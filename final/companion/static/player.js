@@ -1,6 +1,6 @@
 // This module plays a picture, either next to a walk or as the playground. It owns the state and
 // everything that changes it: the URL, the keyboard, and the cues of the walk. After each change,
-// pane.js draws the state and code.js shows the matching code.
+// pane.js draws the state, motion.js animates the difference, and code.js shows the matching code.
 //
 // A place identifies a run, which is either a simulation of Raft or the recorded frames of a scene.
 // Package playground lists the parts of a place. A run is loaded whole, so stepping through it
@@ -9,6 +9,8 @@
 import { $, $$, onKey } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
 import { showCode } from "./code.js";
+import { range } from "./draw.js";
+import { move, prefersStill, stopMotion } from "./motion.js";
 import { Pane } from "./pane.js";
 import { actsOf, prepare } from "./raftrun.js";
 import { request, top } from "./server.js";
@@ -27,17 +29,18 @@ let state = {
   place: {},
   run: null,
   step: 0,
-  // motion is "still" if the step appears without animation, and "moves" if it is animated. Before
-  // that, it is "arrives" while the step's message is traveling, or "leaves" when going backward.
-  motion: "still",
   playing: false,
   // chosen is the cue that was read last.
   chosen: null,
+  // heading is the cue toward which the picture is moving, if any.
+  heading: null,
   // section is the section that the reader has reached since the picture last moved, if any.
   section: null,
   // menu is the open menu, if any: a node or a message, and its box on the screen.
   menu: null,
   problem: "",
+  // folded hides the picture, to leave a small screen to the text.
+  folded: false,
   // presenting shows only the picture, enlarged for a lecture.
   presenting: new URLSearchParams(location.search).has("present"),
 };
@@ -46,8 +49,18 @@ let state = {
 // until the reader does something, because the browser scrolls by itself when it opens a page.
 let pinned = false;
 
-// stepTimer is the pending timeout of the animation or of playback.
-let stepTimer;
+// moveCount numbers the reader's moves, so that a response or a motion that is still under way can
+// tell that it has been superseded.
+let moveCount = 0;
+
+// beginMove stops any motion. It returns a function that reports whether this move is still the
+// latest.
+function beginMove() {
+  moveCount++;
+  const ticket = moveCount;
+  stopMotion($(".stage"));
+  return () => ticket === moveCount;
+}
 
 // say returns the text for a key, with each {} replaced by the next value.
 function say(key, ...values) {
@@ -68,8 +81,9 @@ function isShowing(cue) {
 function set(change) {
   state = { ...state, ...change };
 
-  const cue = [state.chosen, ...cues].find(isShowing);
-  for (const other of cues) other.ariaCurrent = other === cue ? "step" : null;
+  const cue = (state.heading ? [state.heading] : [state.chosen, ...cues]).find(isShowing);
+  for (const other of cues) other.ariaCurrent = other === (state.heading ?? cue) ? "step" : null;
+  main.classList.toggle("folded", state.folded);
   document.body.classList.toggle("presenting", state.presenting);
 
   const props = {
@@ -128,27 +142,21 @@ function readAddress() {
 
 const retryMillis = 2000;
 
-// openCount numbers the calls to open, so that a slow response cannot override a later call.
-let openCount = 0;
-
 // open shows a step of the run at a place, and loads the run if necessary. The default step is that
-// of the run's last act or of its failure.
+// of the run's last act or of its failure. It reports whether it succeeded.
 async function open(place, step, { fromAddress = false } = {}) {
-  openCount++;
-  const ticket = openCount;
-  const isLatest = () => ticket === openCount;
-  clearTimeout(stepTimer);
+  const isLatest = beginMove();
 
   let { run } = state;
   if (!run || queryOf(place) !== queryOf(state.place)) {
     const { problem, recording } = await load(place);
-    if (!isLatest()) return;
+    if (!isLatest()) return false;
     if (problem === words.lost) {
       setTimeout(() => isLatest() && open(place, step, { fromAddress }), retryMillis);
     }
     if (problem) {
-      set({ problem, playing: false, menu: null });
-      return;
+      set({ problem, playing: false, heading: null, menu: null });
+      return false;
     }
 
     if (recording.drawing) run = { ...recording, fixed: true, start: 0, labels: [] };
@@ -166,13 +174,14 @@ async function open(place, step, { fromAddress = false } = {}) {
     place,
     run,
     step: clampStep(run, step ?? run.start),
-    motion: "still",
     playing: false,
+    heading: null,
     menu: null,
     section: fromAddress ? state.section : null,
     problem: "",
   });
   writeAddressSoon();
+  return true;
 }
 
 // load fetches the recording at a place, along with its Drawing if it has one. It returns either
@@ -202,18 +211,6 @@ const isAtEnd = () => state.step === state.run?.steps.length - 1;
 // isEndless reports whether the simulation can continue, because no script says how it ends.
 const isEndless = () => (state.place.do || !state.place.scene) && !state.run.full;
 
-// tripMillis returns how long a message travels. It is 0 if the reader prefers reduced motion.
-const tripMillis = () => parseFloat(getComputedStyle(pane).getPropertyValue("--trip"));
-
-// motionTo returns the motion with which the picture changes to a step. Only adjacent steps are
-// animated.
-function motionTo(step) {
-  if (Math.abs(step - state.step) !== 1 || !tripMillis()) return "still";
-  const laterStep = state.run.steps[Math.max(step, state.step)];
-  if (!laterStep.arrival) return "moves";
-  return step > state.step ? "arrives" : "leaves";
-}
-
 // pauseMillis returns how long playback stays at a step.
 function pauseMillis(run, step) {
   if (run.steps[step].routine) return 140; // Heartbeats are not worth waiting for.
@@ -221,29 +218,33 @@ function pauseMillis(run, step) {
   return Math.min(2500, 40_000 / run.steps.length);
 }
 
-// go shows a step of the current run. If the step delivers a message, the message travels first and
-// its receiver changes afterward. If playing is set, playback continues from there.
-function go(to, playing = false, dragged = false) {
+// moveTo changes the state, including its step, and animates the change at the given speed.
+function moveTo(change, speed = 1) {
+  const direction = change.step < state.step ? -1 : 1;
+  writeAddressSoon();
+  return move($(".stage"), () => set(change), direction * speed);
+}
+
+// go shows a step of the current run. Only the change to an adjacent step is animated. If playing
+// is set, playback continues from there.
+async function go(to, playing = false, dragged = false) {
   const { run } = state;
   if (!run) return;
 
+  const isLatest = beginMove();
   const step = clampStep(run, to);
-  const skipsAnimation = dragged || (playing && run.steps[step].routine);
-  const motion = skipsAnimation ? "still" : motionTo(step);
-  const isLast = step === run.steps.length - 1;
-  clearTimeout(stepTimer);
-  set({ step, motion, playing: playing && !isLast, section: null, problem: "" });
+  const playsOn = playing && step < run.steps.length - 1;
+  const change = { step, playing: playsOn, heading: null, section: null, problem: "" };
 
-  function finishStep() {
-    if (motion !== "still") set({ motion: "moves" });
-    if (state.playing) stepTimer = setTimeout(() => go(step + 1, true), pauseMillis(run, step));
+  const skipsMotion = dragged || (playing && run.steps[step].routine);
+  if (skipsMotion || Math.abs(step - state.step) !== 1) {
+    set(change);
+    writeAddressSoon();
+  } else {
+    await moveTo(change);
   }
 
-  let delay = 0;
-  if (motion === "arrives") delay = tripMillis();
-  if (motion === "leaves") delay = 40;
-  stepTimer = setTimeout(finishStep, delay);
-  writeAddressSoon();
+  if (playsOn) setTimeout(() => isLatest() && go(step + 1, true), pauseMillis(run, step));
 }
 
 // leap goes to the start of the next (1) or previous (-1) paragraph or act. Beyond either end of
@@ -314,7 +315,13 @@ const on = {
 
   present(presenting = !state.presenting) {
     set({ presenting });
+    if (presenting) pane.focus();
+
     writeAddressSoon();
+  },
+
+  fold() {
+    set({ folded: !state.folded });
   },
 
   // menu opens a menu and pauses playback, or closes the menu if it is given null.
@@ -346,7 +353,8 @@ const on = {
 
 onKey("ArrowRight", event => (event.shiftKey ? leap(1) : on.next()));
 onKey("ArrowLeft", event => (event.shiftKey ? leap(-1) : on.previous()));
-onKey(" ", on.play);
+// Next to a text, Space scrolls that text unless the picture has the focus.
+onKey(" ", on.play, firstCue ? pane : window);
 onKey("w", on.without);
 onKey("p", () => on.present());
 onKey("Escape", () => on.present(false));
@@ -365,10 +373,51 @@ for (const type of ["wheel", "touchstart", "pointerdown", "keydown"]) {
   addEventListener(type, unpin, { capture: true, passive: true });
 }
 
-// follow moves the picture to the scene and step of a cue.
-function follow(cue) {
+// A cue shows at most maxWaypoints steps on its way. If there are more than unhurriedWaypoints, it
+// speeds up, so that it never takes much more than three seconds.
+const maxWaypoints = 8;
+const unhurriedWaypoints = 3;
+
+// waypoints returns the steps to show on the way from one step to another, including the latter.
+function waypoints(run, from, to) {
+  const between = range(Math.min(from, to) + 1, Math.max(0, Math.abs(to - from) - 1));
+  if (to < from) between.reverse();
+
+  const eventful = between.filter(step => !run.steps[step].routine);
+  const stride = Math.ceil((eventful.length + 1) / maxWaypoints);
+  return [...eventful.filter((_, i) => (i + 1) % stride === 0), to];
+}
+
+// startOf returns the step from which a cue plays. That is where the picture is, if it shows another
+// step of the cue's scene. Otherwise it is the step of the previous cue, or else the previous step.
+function startOf(cue) {
+  const { scene } = cue.dataset;
+  const step = Number(cue.dataset.step);
+  if (prefersStill()) return step;
+  if (state.place.scene === scene && !state.place.do && !isShowing(cue)) return state.step;
+
+  const previous = cues[cues.indexOf(cue) - 1]?.dataset;
+  const leadsHere = previous?.scene === scene && Number(previous.step) < step;
+  return leadsHere ? Number(previous.step) : step - 1;
+}
+
+// follow plays the picture to the scene and step of a cue.
+async function follow(cue) {
   state.chosen = cue;
-  open({ scene: cue.dataset.scene }, Number(cue.dataset.step));
+  const isOpen = await open({ scene: cue.dataset.scene }, startOf(cue));
+  if (!isOpen || isShowing(cue)) return;
+
+  const isLatest = beginMove();
+  set({ heading: cue });
+  await new Promise(requestAnimationFrame); // A new stage is drawn once its size is known.
+
+  const steps = waypoints(state.run, state.step, Number(cue.dataset.step));
+  const speed = Math.max(1, steps.length / unhurriedWaypoints);
+  for (const step of steps) {
+    if (!isLatest()) return;
+    await moveTo({ step }, speed);
+  }
+  if (isLatest()) set({ heading: null });
 }
 
 // read.js sends these two events as the reader scrolls.
@@ -381,6 +430,7 @@ main.addEventListener("cue", event => {
 for (const cue of cues) {
   cue.onclick = event => {
     event.preventDefault();
+    state.folded = false;
     follow(cue);
   };
 }

@@ -126,15 +126,10 @@ function layoutStage(width, height, nodeCount, isPlayground) {
 }
 
 // Stage draws the ring and the logs.
-export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
-  // While a message is on its way, the nodes still show the previous step, with nothing marked.
-  const shownStep = motion === "arrives" ? step - 1 : step;
-  const isTraveling = motion === "arrives" || motion === "leaves";
-  const arriving = isTraveling && run.steps[shownStep + 1].arrival;
-
+export function Stage({ run, step, cue, isPlayground, say, on }) {
   // Without a cue, mark the node that the sentence is about.
   const uncued = { mark: nameOf(run.steps[step].subject) };
-  const { mark, notes } = motion === "arrives" ? {} : (cue?.dataset ?? uncued);
+  const { mark, notes } = cue?.dataset ?? uncued;
 
   function menuFor(kind) {
     if (run.fixed) return undefined;
@@ -145,7 +140,7 @@ export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
   function draw(width, height) {
     const { ring, logs } = layoutStage(width, height, run.lanes.length, isPlayground);
     const ringProps = ring && {
-      ...ringAt(run, shownStep, arriving, mark, say),
+      ...ringAt(run, step, false, mark, say),
       ...ring,
       onNode: menuFor("node"),
       onMessage: menuFor("message"),
@@ -157,7 +152,7 @@ export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
     const wantedColumns = Math.max(run.longest, isPlayground ? 8 : 0);
     const maxColumns = Math.floor((logs.width - left) / narrowest);
     const logsProps = {
-      ...logsAt(run, shownStep, mark, notes, say),
+      ...logsAt(run, step, mark, notes, say),
       width: logs.width,
       height: logs.height,
       left,
@@ -167,12 +162,7 @@ export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
     };
 
     return html`
-      <svg
-        class="picture ${motion}"
-        role="group"
-        aria-label=${say("picture")}
-        ...${{ width, height }}
-      >
+      <svg class="picture" role="group" aria-label=${say("picture")} ...${{ width, height }}>
         ${ring && html`<${Ring} ...${ringProps} />`}
         <g transform="translate(${logs.x} ${logs.y})"><${Logs} ...${logsProps} /></g>
       </svg>
