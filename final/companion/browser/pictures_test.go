@@ -7,6 +7,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/walk"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,41 +26,63 @@ var pictures = flag.Bool("pictures", false, "write the figures and the screensho
 //go:embed testdata/still.js
 var still string
 
-// TestPicturesOfTheWalks draws the figures of the lessons and the walks.
+// TestPicturesOfTheWalks draws the figures of the lessons and the walks. It has a subtest for each chapter.
 func TestPicturesOfTheWalks(t *testing.T) {
 	testenv.Long(t)
-	b, size := newTab(t, pages), 0
-	var drawn []string
-	compare := func(file string) {
-		figure := eval[string](b, fmt.Sprintf(`(%s)($(".stage > svg"))`, still))
-		drawn, size = append(drawn, file), size+len(figure)
-		if *pictures {
-			write(t, file, []byte(figure))
-		}
-		saved, _ := fs.ReadFile(project, file)
-		assert.True(t, string(saved) == figure, "%s is out of date: bash .ci/run pictures", file)
-	}
+	chapters := map[string][]walk.Walk{}
 	for _, l := range lang.All {
 		walks, err := walk.Read(project, l)
 		require.NoError(t, err)
-		for _, w := range slices.DeleteFunc(walks, func(w walk.Walk) bool { return len(w.Cues) == 0 }) {
-			b.open(fmt.Sprintf("/%s/%s", l, w.File()))
-			b.waitSentence("")
-			eval[any](b, `$(".stage").style.cssText = "flex: none; width: 840px; height: 400px"`)
-			for i, cue := range w.Cues {
-				if cue.Figure == "" {
-					continue
-				}
-				eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, i))
-				b.waitFor(`$$(".cue")[%d].ariaCurrent && $(".stage > svg[width='840'][height='400']")`, i)
-				compare(cue.Figure)
-			}
+		for _, w := range walks {
+			chapters[w.Chapter] = append(chapters[w.Chapter], w)
 		}
 	}
-	saved, _ := fs.Glob(project, "*/book/*/figures/*")
-	assert.Subset(t, drawn, saved, "no walk shows these: remove them")
-	t.Log(len(drawn), "figures,", size, "bytes")
-	assert.Less(t, size, 4_500_000, "with the screenshots they should stay below 6 MB")
+
+	size := 0
+	for chapter, walks := range chapters {
+		t.Run(chapter, func(t *testing.T) {
+			figures := newTab(t, pages).drawFigures(walks)
+			for file, figure := range figures {
+				comparePicture(t, file, figure)
+				size += len(figure)
+			}
+			saved, _ := fs.Glob(project, chapter+"/book/*/figures/*")
+			assert.Subset(t, slices.Collect(maps.Keys(figures)), saved, "no walk shows these: remove them")
+		})
+	}
+	assert.Less(t, size, 4_500_000, "the total size of the figures in bytes")
+}
+
+// drawFigures returns the figures of the walks as SVG, by file name.
+func (b *tab) drawFigures(walks []walk.Walk) map[string]string {
+	figures := map[string]string{}
+	for _, w := range walks {
+		if len(w.Cues) == 0 {
+			continue
+		}
+		b.open(fmt.Sprintf("/%s/%s", w.In, w.File()))
+		b.waitSentence("")
+		eval[any](b, `$(".stage").style.cssText = "flex: none; width: 840px; height: 400px"`)
+
+		for i, cue := range w.Cues {
+			if cue.Figure == "" {
+				continue
+			}
+			eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, i))
+			b.waitFor(`$$(".cue")[%d].ariaCurrent && $(".stage > svg[width='840'][height='400']")`, i)
+			figures[cue.Figure] = eval[string](b, fmt.Sprintf(`(%s)($(".stage > svg"))`, still))
+		}
+	}
+	return figures
+}
+
+// comparePicture checks that a file holds the given picture. With -pictures, it writes the file first.
+func comparePicture(t *testing.T, file, picture string) {
+	if *pictures {
+		write(t, file, []byte(picture))
+	}
+	saved, _ := fs.ReadFile(project, file)
+	assert.True(t, string(saved) == picture, "%s is out of date: bash .ci/run pictures", file)
 }
 
 func write(t *testing.T, file string, data []byte) {

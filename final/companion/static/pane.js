@@ -13,9 +13,8 @@ import * as Raft from "./raftpane.js";
  *
  * By convention, a drawing first calls its layout function, and passes the result to its components
  * as "view". Text never shrinks, so a small picture omits details instead: view.wide is false on a
-  * phone, and view.roomy is true if there is room for everything. A drawing shows a single frame,
+ * phone, and view.roomy is true if there is room for everything. A drawing shows a single frame,
  * and names the things that move between frames; see motion.js.
-
  *
  * @template State
  * @typedef {object} DrawingProps
