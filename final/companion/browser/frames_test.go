@@ -41,20 +41,22 @@ func TestEveryDrawingFits(t *testing.T) {
 	b := newTab(t, pages)
 	judged := map[string]bool{} // drawings
 	for i, scene := range recordedScenes(t) {
-		l := lang.All[i%len(lang.All)]
-		b.openScene(scene, l)
-		last := eval[int](b, `+$(".transport input").max`)
-		for _, size := range [][2]int64{{390, 800}, {1280, 720}} {
-			b.resize(size[0], size[1])
-			for step := last; step >= 0; step -= 1 + last/8 {
-				b.showFrame(step, size[0])
-				assert.Empty(t, append(eval[[]string](b, misfits), b.overlaps(".stage text")...), "%s, %s, %v, frame %d", scene, l, size, step)
+		b.subtest(scene, func(t *testing.T) {
+			l := lang.All[i%len(lang.All)]
+			b.openScene(scene, l)
+			last := eval[int](b, `+$(".transport input").max`)
+			for _, size := range [][2]int64{{390, 800}, {1280, 720}} {
+				b.resize(size[0], size[1])
+				for step := last; step >= 0; step -= 1 + last/8 {
+					b.showFrame(step, size[0])
+					assert.Empty(t, append(eval[[]string](b, misfits), b.overlaps(".stage text")...), "%s, %v, frame %d", l, size, step)
+				}
 			}
-		}
-		if drawing := eval[string](b, `$("[data-drawing]").dataset.drawing`); !judged[drawing] {
-			judged[drawing] = true
-			assert.Empty(t, b.findings(), scene)
-		}
+			if drawing := eval[string](b, `$("[data-drawing]").dataset.drawing`); !judged[drawing] {
+				judged[drawing] = true
+				assert.Empty(t, b.findings())
+			}
+		})
 	}
 }
 

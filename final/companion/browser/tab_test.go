@@ -96,6 +96,16 @@ func newTab(t testing.TB, handler http.Handler) *tab {
 	return b
 }
 
+// subtest runs a subtest in the same tab, which is faster than opening a new one.
+func (b *tab) subtest(name string, test func(*testing.T)) {
+	parent := b.t.(*testing.T)
+	parent.Run(name, func(t *testing.T) {
+		b.t = t
+		test(t)
+	})
+	b.t = parent
+}
+
 func (b *tab) hear(event any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
