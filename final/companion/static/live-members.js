@@ -2,7 +2,9 @@
 // inject faults.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, hue, Logs, logsHeadingHeight, Ring, Sized } from "./draw.js";
+import { fit, hue, Sized } from "./draw.js";
+import { Logs, logsHeadingHeight } from "./logs.js";
+import { Ring } from "./ring.js";
 import { roleShape, say } from "./live-parts.js";
 
 /**

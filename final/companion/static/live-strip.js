@@ -2,7 +2,8 @@
 // the slider with which the reader goes back to an earlier moment. All times are in milliseconds.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, Icon, Lanes, lanesHeight, timeAt, Sized } from "./draw.js";
+import { fit, Icon, Sized } from "./draw.js";
+import { Lanes, lanesHeight, timeAt } from "./lanes.js";
 import { roleShape, say } from "./live-parts.js";
 import { isSite } from "./server.js";
 

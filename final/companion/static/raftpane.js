@@ -2,21 +2,10 @@
 // the ring and the logs, the legend, and the time strip. Each takes the props of Pane.
 
 import { html } from "./vendor/preact-htm.js";
-import {
-  Cross,
-  Icon,
-  Lanes,
-  Logs,
-  Ring,
-  Sized,
-  classes,
-  lanesHeight,
-  logsHeadingHeight,
-  placeOf,
-  pointerIn,
-  range,
-  timeAt,
-} from "./draw.js";
+import { Cross, Icon, Sized, classes, pointerIn, range } from "./draw.js";
+import { Lanes, lanesHeight, placeOf, timeAt } from "./lanes.js";
+import { Logs, logsHeadingHeight } from "./logs.js";
+import { Ring } from "./ring.js";
 import { actsOf, deposedAt, inWords, logsAt, nameOf, ringAt } from "./raftrun.js";
 
 // story returns the text below the sentence. It is usually the script's comment on this step, or a

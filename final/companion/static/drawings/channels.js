@@ -2,7 +2,8 @@
 // A mark names places, such as "pipeline, calls 1": a channel, "dropped", "wire", "calls N" or "member N"; in a handler, its steps or "calls".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Logs, fit, hue, pressable } from "../draw.js";
+import { Cross, fit, hue, pressable } from "../draw.js";
+import { Logs } from "../logs.js";
 
 const channels = [
   // with the parts at both ends

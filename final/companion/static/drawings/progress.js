@@ -8,7 +8,9 @@
 // nodes select the rows to highlight. Without a mark, the cells that just changed are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Logs, Ring, fit, hue, logsHeadingHeight, range, sum } from "../draw.js";
+import { Cross, fit, hue, range, sum } from "../draw.js";
+import { Logs, logsHeadingHeight } from "../logs.js";
+import { Ring } from "../ring.js";
 
 /**
  * The state of a frame. See overview in ch03-etcdraft/demo/script/cluster_picture.go. A message is
