@@ -6,7 +6,7 @@
 // baseline, so a text that is centered on y is drawn 4.5 or 5 pixels below it. Nodes are identified
 // by their position in the list of nodes. Part 4 of look.css explains what the shapes mean.
 
-import { html, useLayoutEffect, useMemo, useRef, useState } from "./vendor/preact-htm.js";
+import { html, useLayoutEffect, useRef, useState } from "./vendor/preact-htm.js";
 import { thing } from "./motion.js";
 
 /** @typedef {"follower"|"pre-candidate"|"candidate"|"leader"|"learner"|"down"} Role */

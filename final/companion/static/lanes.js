@@ -1,6 +1,6 @@
 // This module draws the time strip, in which each node has a lane.
 
-import { html } from "./vendor/preact-htm.js";
+import { html, useMemo } from "./vendor/preact-htm.js";
 import { Cross, classes, fit, hue } from "./draw.js";
 
 const lanesMargin = { left: 30, top: 32, right: 8, bottom: 8 };
