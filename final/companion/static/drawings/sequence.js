@@ -1,11 +1,13 @@
 // This drawing is a sequence diagram in which time runs from left to right. Each party has a
 // horizontal lane, and each frame adds a column with one call between two lanes. Below the lanes,
-// rows of boxes show what the parties currently hold. Pressing an earlier call goes to its frame.
+// rows of boxes show what the parties currently hold. Calls that have not happened yet are faint
+// outlines. Pressing a call goes to its frame.
 //
 // A mark is the text of a box. Without a mark, the newest call is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See Frame in ch03-etcdraft/demo/sequence/sequence.go.
@@ -35,9 +37,14 @@ import { Cross, Part, classes, hue, pressable, range, sum, widthOf } from "../dr
  * @property {boolean} [wrong]
  */
 
-const lineHeight = 17;
-const arrowX = 10; // The position of the request within its column.
+const lineHeight = 16;
+const cardPadding = { x: 6, y: 4 };
+const cardGap = 5;
+const arrowX = 8; // The distance of an arrow from the edge of its column.
 const textWidth = text => widthOf(text, 7.5);
+
+// After the diagram has scrolled, the parts of a call move in this order.
+const turns = { note: 1, ask: 1, reply: 2, effect: 3 };
 
 /** @param {import("../pane.js").DrawingProps<CallFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
@@ -50,26 +57,31 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const view = layout(calls, now, width, height);
 
   function drawCall(i) {
-    const isPast = i < now;
-    const button = pressable(undefined, isPast && (() => go(first + i)));
-    const column = { lines: view.linesOf(i), width: view.x(i + 1) - view.x(i) };
+    const button = pressable(undefined, i !== now && (() => go(first + i)));
     return html`
-      <g transform="translate(${view.x(i)})" data-call=${diagram[i].name} ...${button}>
-        <${Call} call=${calls[i]} isPast=${isPast} view=${view} ...${column} />
+      <g data-call=${diagram[i].name} ...${button}>
+        <${Call} call=${calls[i]} name=${diagram[i].name} ...${{ i, now, mark, view }} />
       </g>
     `;
   }
 
-  const lastHidden = view.wide && calls[view.shown[0] - 1];
+  // New boxes in the rows come out of the last card of the call that has caused them.
+  const source = `${diagram[now].name} ${view.cardsOf(now).at(-1).kind}`;
+  const drawRow = (row, i) =>
+    html`<${Row} y=${view.rowY(i)} ...${{ row, source, view, mark, say }} />`;
+
+  // The invisible rectangle marks the start of the diagram, so that all calls scroll together.
   return html`
-    <${CurrentColumn} ...${{ state, now, mark, view }} />
     ${calls[0].parties.map(
-      (party, lane) => html`<${Lane} ...${{ party, lane, calls, now, view }} />`,
+      (party, lane) => html`<${Lane} ...${{ party, lane, state, now, view }} />`,
     )}
-    ${lastHidden && html`<${Ellipsis} x=${view.left - 6} y=${view.labelY(lastHidden) + 5} />`}
-    ${view.shown.map(drawCall)}
+    <g ...${thing("diagram " + first)}>
+      <rect class="reach" x=${view.x(0)} width="1" height="1" />
+      ${view.shown.filter(i => i <= now).map(i => html`<${ThickLanes} ...${{ calls, i, view }} />`)}
+      ${view.shown.map(drawCall)}
+    </g>
     <path class="grid" d="M0 ${view.rowsTop}H${width}" />
-    ${state.rows.map((row, i) => html`<${Row} y=${view.rowY(i)} ...${{ row, view, mark, say }} />`)}
+    ${state.rows.map(drawRow)}
   `;
 }
 
@@ -77,36 +89,36 @@ function layout(calls, now, width, height) {
   const wide = width >= 600;
   const left = wide ? 132 : 86;
   const room = width - left;
-  const rowHeight = wide ? 48 : 28;
-  const rowsTop = height - calls[now].rows.length * rowHeight;
+  const rowHeight = wide ? Math.max(42, height / 9) : 28;
+  const rowsTop = height - Math.max(...calls.map(call => call.rows.length)) * rowHeight;
   const lanesArea = wide
-    ? { top: 22, bottom: rowsTop - 38, plainGap: 56 }
-    : { top: 10, bottom: rowsTop - 14, plainGap: 19 };
+    ? { top: 18, bottom: rowsTop - 32, plainGap: height / 8 }
+    : { top: 10, bottom: rowsTop - 12, plainGap: 19 };
 
-  // Each column is as wide as its labels need.
-  const lines = calls.map(call => wrapLabels(call, wide ? 104 : room - 44));
-  const widths = calls.map((call, i) => {
-    const padding = call.ask && call.reply ? 38 : 26;
-    return Math.max(...lines[i].map(line => textWidth(line.text))) + padding;
+  // Each column is as wide as its cards need. If there is room to spare, all are stretched.
+  const cards = calls.map(call => layoutCards(call, wide ? 104 : room - 44));
+  const widths = cards.map(column => {
+    const padding = column.length > 1 ? 3 * arrowX : 2 * arrowX;
+    return Math.max(...column.map(card => card.width)) + padding;
   });
+  const widthOfColumns = (from, to) => sum(widths.slice(from, to + 1));
+  const stretch = Math.max(1, room / sum(widths));
 
-  // If the columns do not all fit, the oldest scroll off to the left. If there is room to spare,
-  // they are stretched a little. A phone shows only the newest call, at full width.
+  // If the columns do not all fit, the past takes precedence over the future.
   let oldest = now;
-  let stretch = room / widths[now];
-  if (wide) {
-    while (oldest > 0 && sum(widths.slice(oldest - 1, now + 1)) <= room) oldest--;
-    stretch = Math.max(1, Math.min(1.4, room / sum(widths)));
-  }
+  while (oldest > 0 && widthOfColumns(oldest - 1, now) <= room) oldest--;
+  let newest = now;
+  while (newest + 1 < calls.length && widthOfColumns(oldest, newest + 1) <= room) newest++;
 
   return {
     wide,
     width,
     left,
     room,
-    shown: range(oldest, now - oldest + 1),
-    x: i => left + sum(widths.slice(oldest, i)) * stretch,
-    linesOf: i => lines[i],
+    shown: range(oldest, newest - oldest + 1),
+    x: i => left + (widthOfColumns(0, i - 1) - widthOfColumns(0, oldest - 1)) * stretch,
+    cardsOf: i => cards[i],
+    replyOffset: i => widths[i] * stretch - 2 * arrowX,
     ...layoutLanes(calls, lanesArea),
     rowsTop,
     rowY: i => rowsTop + (i + 0.5) * rowHeight + 2,
@@ -137,117 +149,152 @@ function layoutLanes(calls, { top, bottom, plainGap }) {
   return { laneYs, labelY: call => laneYs[gapOf(call)] + largeGap / 2 };
 }
 
-// wrapLabels breaks the labels of a call into lines no wider than maxWidth, where possible. If the
-// request was lost, the reply is the error that the caller got instead.
-function wrapLabels(call, maxWidth) {
-  const reply = call.reply && call.lost === "ask" ? "→ " + call.reply : call.reply;
-  const labels = { note: call.note, ask: call.ask, via: call.via, reply };
-
+// wrap breaks a label into lines no wider than maxWidth, where possible.
+function wrap(label, maxWidth) {
   const lines = [];
-  for (const [kind, label] of Object.entries(labels)) {
-    for (const word of label?.split(" ") ?? []) {
-      const last = lines.at(-1);
-      if (last?.kind === kind && textWidth(`${last.text} ${word}`) <= maxWidth) {
-        last.text += " " + word;
-      } else {
-        lines.push({ kind, text: word });
-      }
-    }
+  for (const word of label.split(" ")) {
+    const fits = lines.length > 0 && textWidth(`${lines.at(-1)} ${word}`) <= maxWidth;
+    lines.push(fits ? `${lines.pop()} ${word}` : word);
   }
   return lines;
 }
 
-function Ellipsis({ x, y }) {
-  return html`<text x=${x} y=${y} class="end faint">…</text>`;
+// layoutCards returns a card for each label of a call. The cards are stacked around y = 0.
+function layoutCards(call, maxWidth) {
+  const cards = [];
+  let top = 0;
+
+  for (const kind of ["note", "ask", "reply"]) {
+    if (!call[kind]) continue;
+    const lines = wrap(call[kind], maxWidth);
+    if (kind === "ask" && call.via) lines.push(call.via);
+
+    const width = Math.max(...lines.map(textWidth)) + 2 * cardPadding.x;
+    const height = lines.length * lineHeight + 2 * cardPadding.y;
+    cards.push({ kind, lines, width, height, y: top });
+    top += height + cardGap;
+  }
+  return cards.map(card => ({ ...card, y: card.y - (top - cardGap) / 2 }));
 }
 
-// CurrentColumn highlights the newest call, in red if it breaks a rule.
-function CurrentColumn({ state, now, mark, view }) {
-  if (mark && !state.wrong) return null;
-
-  const x = view.x(now);
-  const y = view.laneYs[0] - 10;
-  const box = { x, y, width: view.x(now + 1) - x, height: view.laneYs.at(-1) + 10 - y, rx: 8 };
-  return html`<rect class=${state.wrong ? "broken" : "marked"} ...${box} />`;
-}
-
-function Lane({ party, lane, calls, now, view }) {
+function Lane({ party, lane, state, now, view }) {
   const y = view.laneYs[lane];
   const nowX = view.x(now + 1);
-  const isThick = i => calls[i]?.thick?.includes(lane);
-  const note = isThick(now) ? party.thick : party.note;
-
-  // A thick stretch begins at the call's arrow, or overlaps the previous stretch to hide the seam.
-  function drawThick(i) {
-    const from = view.x(i) + (isThick(i - 1) ? -0.5 : arrowX);
-    return html`<path class="lane leads t0" d="M${from} ${y}H${view.x(i + 1)}" />`;
-  }
-
+  const note = state.thick?.includes(lane) ? party.thick : party.note;
   return html`
     <${Part} y=${y + 5} name=${party.name} note=${view.wide && note} />
     <path class="ahead" d="M${nowX} ${y}H${view.width}" />
     <path class="thin" d="M${view.left} ${y}H${nowX}" />
-    ${view.shown.filter(isThick).map(drawThick)}
   `;
 }
 
-// Call draws the request on the left of its column and the reply on the right, with their labels
-// in between. A call with only one arrow has it on the left.
-function Call({ call, lines, width, isPast, view }) {
-  const [from, to] = call.ends.map(lane => view.laneYs[lane]);
-  const hasReply = call.reply && call.lost !== "ask";
-  const hasBoth = call.ask && hasReply;
-  const replyX = hasBoth ? width - 12 : arrowX;
-  const labelY = view.labelY(call);
-  const firstLineY = labelY + 5 - ((lines.length - 1) * lineHeight) / 2;
+// ThickLanes draws the thick stretches of column i. A stretch begins at the call's arrow, or
+// overlaps the previous stretch to hide the seam.
+function ThickLanes({ calls, i, view }) {
+  return calls[i].thick?.map(lane => {
+    const continues = calls[i - 1]?.thick?.includes(lane);
+    const from = view.x(i) + (continues ? -0.5 : arrowX);
+    const line = `M${from} ${view.laneYs[lane]}H${view.x(i + 1)}`;
+    const turn = continues ? turns.ask : turns.effect;
+    const motion = thing(`thick ${i} ${lane}`, { grows: "right", turn });
+    return html`<path class="lane leads t0" d=${line} ...${motion} />`;
+  });
+}
 
-  function lookOf(kind) {
-    if (call.wrong) return "bad";
-    if (kind === "via") return "faint";
-    return isPast ? "soft" : "strong";
-  }
+// Call draws the request on the left of its column and the reply on the right, each with a card
+// that rides on its arrow. If the request was lost, the reply is the error that the caller got
+// instead, and has no arrow. A message that names an entry, such as 3/t2, has its term's color.
+function Call({ call, name, i, now, mark, view }) {
+  const [callerY, calleeY] = call.ends.map(lane => view.laneYs[lane]);
+  const askX = view.x(i) + arrowX;
+  const replyX = askX + view.replyOffset(i);
+  const isRoundTrip = call.ask && call.reply && call.lost !== "ask";
+  const motionOf = (part, options) => i === now && thing(`${name} ${part}`, options);
 
-  function drawLine({ kind, text }, i) {
-    const y = firstLineY + i * lineHeight;
-    if (hasBoth && kind === "reply") {
-      return html`<text x=${replyX - 8} y=${y + 3} class="end ${lookOf(kind)}">${text}</text>`;
-    }
-    const lift = hasBoth ? 3 : 0;
-    return html`<text x=${arrowX + 8} y=${y - lift} class=${lookOf(kind)}>${text}</text>`;
+  let look = "past";
+  if (i > now) look = "coming";
+  else if (call.wrong) look = "wrong";
+  else if (i === now && !mark) look = "current";
+
+  function drawMessage({ kind, lines, width, height, y }) {
+    const isOnTheRight = isRoundTrip && kind === "reply";
+    const x = isOnTheRight ? replyX : askX;
+    const box = { x: isOnTheRight ? x - width : x, y: view.labelY(call) + y, width, height };
+    const [from, to] = kind === "reply" ? [calleeY, callerY] : [callerY, calleeY ?? box.y];
+    const isError = kind === "reply" && call.lost === "ask";
+
+    const turn = turns[kind];
+    const start = { x: box.x + width / 2, y: isError ? callerY : from };
+    const lost = call.lost === (kind === "note" ? "party" : kind);
+    const line =
+      i > now
+        ? html`<path class="ahead" d="M${x} ${from}V${to}" />`
+        : html`<${kind === "note" ? NotePin : Arrow}
+            reply=${kind === "reply"}
+            ...${{ x, from, to, lost }}
+          />`;
+
+    return html`
+      <g class=${hue(call[kind].match(/\d\/t(\d+)/)?.[1])}>
+        <g ...${motionOf(kind, { from: [start], turn })}>
+          <${Card} via=${call.via} ...${{ box, lines, look }} />
+        </g>
+        ${!isError &&
+        html`<g ...${motionOf(kind + " arrow", { grows: to > from ? "down" : "up", turn })}
+          >${line}</g
+        >`}
+      </g>
+    `;
   }
 
   return html`
-    ${call.note && html`<${NotePin} y=${from} labelY=${labelY} failed=${call.lost} />`}
-    ${call.ask && html`<${Arrow} x=${arrowX} from=${from} to=${to} lost=${call.lost === "ask"} />`}
-    ${hasReply &&
-    html`<${Arrow} x=${replyX} from=${to} to=${from} lost=${call.lost === "reply"} reply />`}
+    ${isRoundTrip && i <= now && html`<path class="drawn" d="M${askX} ${calleeY}H${replyX}" />`}
+    ${view.cardsOf(i).map(drawMessage)}
+  `;
+}
+
+const cardLooks = {
+  past: { outline: "parcel", text: "soft" },
+  current: { outline: "marked", text: "" },
+  wrong: { outline: "broken", text: "bad" },
+  coming: { outline: "slot", text: "faint" },
+};
+
+function Card({ box, lines, via, look }) {
+  const { outline, text } = cardLooks[look];
+
+  function drawLine(line, i) {
+    const place = { x: box.x + box.width / 2, y: box.y + cardPadding.y + 12.5 + i * lineHeight };
+    return html`<text ...${place} class="mid ${line === via ? "axis" : text}">${line}</text>`;
+  }
+
+  return html`
+    <rect class=${outline} ...${box} rx="3" />
     ${lines.map(drawLine)}
   `;
 }
 
 // NotePin ties a note to its lane with a dot, or with a cross if it reports a failure.
-function NotePin({ y, labelY, failed }) {
+function NotePin({ x, from, to, lost }) {
   return html`
-    <path class="ahead" d="M${arrowX} ${y}V${labelY}" />
-    ${failed
-      ? html`<${Cross} x=${arrowX} y=${y} r=${6} />`
-      : html`<circle class="record" cx=${arrowX} cy=${y} r="5.5" />`}
+    <path class="thin" d="M${x} ${from}V${to}" />
+    ${lost
+      ? html`<${Cross} x=${x} y=${from} r=${8} />`
+      : html`<circle class="record" cx=${x} cy=${from} r="5.5" />`}
   `;
 }
 
 // Arrow draws a vertical arrow between two lanes. A lost message stops short, at a cross.
 function Arrow({ x, from, to, lost, reply }) {
   const direction = Math.sign(to - from);
-  const tip = to - direction * (lost ? 18 : 4);
+  const tip = to - direction * (lost ? 10 : 3);
   const head = `M${x} ${tip}l-4 ${-9 * direction}h8z`;
   return html`
-    <g class="t0">
-      <circle cx=${x} cy=${from} r="3" class="head" />
-      <path class="message" d="M${x} ${from}V${tip - direction * 8}" />
-      ${lost
-        ? html`<${Cross} x=${x} y=${tip} />`
-        : html`<path class=${classes("head", reply && "reply")} d=${head} />`}
-    </g>
+    <circle cx=${x} cy=${from} r="3" class="head" />
+    <path class="message" d="M${x} ${from}V${tip - direction * 8}" />
+    ${lost
+      ? html`<${Cross} x=${x} y=${tip} r=${5.5} />`
+      : html`<path class=${classes("head", reply && "reply")} d=${head} />`}
   `;
 }
 
@@ -257,7 +304,7 @@ const boxSizes = {
 };
 
 // Row draws a row of boxes. If they do not all fit, it omits the first ones.
-function Row({ row, y, view, mark, say }) {
+function Row({ row, y, source, view, mark, say }) {
   const size = view.wide ? boxSizes.wide : boxSizes.phone;
   const boxWidth = box =>
     textWidth(box.text) * 1.05 + size.padding + (box.rev ? size.beadWidth : 0);
@@ -269,17 +316,20 @@ function Row({ row, y, view, mark, say }) {
 
   function drawBox(box, i) {
     const x = view.left + totalWidth(shown.slice(0, i));
-    return html`<${RowBox}
-      width=${boxWidth(box)}
-      marked=${box.text === mark}
-      ...${{ box, x, size }}
-    />`;
+    const copies = shown.slice(0, i).filter(other => other.text === box.text).length;
+    const name = [row.name, box.text, box.rev, copies].join(" ");
+    return html`
+      <g ...${thing(name, { from: source, turn: turns.effect })}>
+        <${RowBox} width=${boxWidth(box)} marked=${box.text === mark} ...${{ box, x, size }} />
+      </g>
+    `;
   }
 
   return html`
     <g transform="translate(0 ${y})">
       <text y="5" class=${view.wide ? "strong" : "soft"}>${row.name}</text>
-      ${shown.length < all.length && html`<${Ellipsis} x=${view.left - 3} y=${5} />`}
+      ${shown.length < all.length &&
+      html`<text x=${view.left - 3} y="5" class="end faint">…</text>`}
       ${all.length === 0 && html`<text x=${view.left} y="5" class="faint">${say("nothing")}</text>`}
       ${shown.map(drawBox)}
     </g>
@@ -300,7 +350,7 @@ function RowBox({ box, x, width, size, marked }) {
 
   return html`
     <g transform="translate(${x})" data-box=${box.text}>
-      ${marked && html`<rect class="marked" ...${halo} />`}
+      <rect class=${marked ? "marked" : "reach"} ...${halo} />
       <g class=${classes(!box.wrong && box.look, hue(box.term))}>
         <rect class=${outline} y=${-radius} width=${width} height=${height} rx=${rx} />
         <text x=${textX} y="4.5" class=${classes("mid mono", box.wrong && "bad")}>${box.text}</text>
