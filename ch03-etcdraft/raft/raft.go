@@ -106,7 +106,7 @@ type raft struct {
 	heartbeatTimeout          int
 	electionTimeout           int
 	randomizedElectionTimeout int
-	voteTicks                 int // estimate of how long a vote takes in this term; see timedOut
+	voteTicks                 int // estimate of how long a vote takes in this term; see currentTimeout
 	ticksUp                   int // ticks since the node was started
 	randIntn                  func(n int) int
 
@@ -307,17 +307,20 @@ func (r *raft) tick() {
 }
 
 // timedOut reports whether the election timer has expired.
+func (r *raft) timedOut() bool { return r.electionElapsed >= r.currentTimeout() }
+
+// currentTimeout returns the number of ticks after which the election timer expires.
 //
 // Raft assumes that the timeout is much longer than the time needed to collect votes (Raft §5.6). With
 // slow disks that assumption fails, and every election would time out before its votes arrived. While
 // there is no leader, the timeout therefore grows with r.voteTicks, the estimated duration of a vote,
 // up to five times its normal length.
-func (r *raft) timedOut() bool {
+func (r *raft) currentTimeout() int {
 	timeout := r.randomizedElectionTimeout
 	if r.lead == None {
 		timeout += 2 * timeout * min(r.voteTicks, 2*r.electionTimeout) / r.electionTimeout
 	}
-	return r.electionElapsed >= timeout
+	return timeout
 }
 
 // tickHeartbeat advances a leader's clock by one tick, and sends heartbeats when they are due. Once

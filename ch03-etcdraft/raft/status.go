@@ -25,6 +25,10 @@ type Status struct {
 	BasicStatus
 	Config   tracker.Config
 	Progress map[uint64]tracker.Progress
+
+	// Unless the node is the leader, it starts an election when ElectionElapsed reaches ElectionTimeout.
+	// Both are in ticks. These fields are used for drawing the timer, and do not exist in etcd.
+	ElectionElapsed, ElectionTimeout int
 }
 
 func (r *raft) basicStatus() BasicStatus {
@@ -39,6 +43,7 @@ func (r *raft) basicStatus() BasicStatus {
 
 func (r *raft) getStatus() Status {
 	s := Status{BasicStatus: r.basicStatus(), Config: r.prs.Config.Clone()}
+	s.ElectionElapsed, s.ElectionTimeout = r.electionElapsed, r.currentTimeout()
 	if r.state == StateLeader {
 		s.Progress = make(map[uint64]tracker.Progress, len(r.prs.Progress))
 		r.prs.Visit(func(id uint64, pr *tracker.Progress) {

@@ -20,10 +20,6 @@ var traceScene = lang.Text{
 // trace prints every step of one request, from the client's call until it returns.
 func trace(story lang.Story, kind string) error {
 	request := sample.Requests[kind]
-	if kind == "watch" {
-		request = sample.WatchAndPut // so that there is an event to follow
-	}
-
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
 	return v3rpctest.Serve(member.Hook, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}, Hop: client.Hook})

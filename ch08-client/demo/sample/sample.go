@@ -2,11 +2,7 @@
 package sample
 
 import (
-	"cmp"
 	"context"
-	"maps"
-	"slices"
-	"strings"
 
 	"insideetcd/ch08-client/clientv3"
 )
@@ -15,8 +11,7 @@ import (
 // lease is left to expire.
 type Request func(ctx context.Context, c *clientv3.Client, key, value string) error
 
-// Requests maps each kind of request to an example. The "watch" example cancels its watch as soon as the
-// watch has been created.
+// Requests maps each kind of request to an example.
 var Requests = map[string]Request{
 	"del": func(ctx context.Context, c *clientv3.Client, key, _ string) error {
 		_, err := c.Delete(ctx, key)
@@ -34,18 +29,13 @@ var Requests = map[string]Request{
 		_, err = c.KeepAliveOnce(ctx, granted.ID)
 		return err
 	},
-	"put": put,
-	"watch": func(ctx context.Context, c *clientv3.Client, key, _ string) error {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		created := <-c.Watch(ctx, key, clientv3.WithCreatedNotify())
-		return cmp.Or(created.Err(), ctx.Err())
-	},
+	"put":   put,
+	"watch": watchAndPut,
 }
 
-// WatchAndPut watches a key, writes it, and waits for the event. The put uses a separate context, so that
+// watchAndPut watches a key, writes it, and waits for the event. The put uses a separate context, so that
 // its steps do not appear in the trace of the watch.
-func WatchAndPut(ctx context.Context, c *clientv3.Client, key, value string) error {
+func watchAndPut(ctx context.Context, c *clientv3.Client, key, value string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -61,6 +51,3 @@ func put(ctx context.Context, c *clientv3.Client, key, value string) error {
 	_, err := c.Put(ctx, key, value)
 	return err
 }
-
-// Kinds returns the keys of [Requests] as a sorted, comma-separated list.
-func Kinds() string { return strings.Join(slices.Sorted(maps.Keys(Requests)), ", ") }

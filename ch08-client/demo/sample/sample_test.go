@@ -2,7 +2,6 @@ package sample
 
 import (
 	"context"
-	"maps"
 	"strings"
 	"testing"
 
@@ -31,8 +30,6 @@ etcdserver.(*raftNode).run: committed
 etcdserver.(*raftNode).run: confirmed
 etcdserver.(*readers).linearizableReadLoop: caught-up
 `
-	requests := maps.Clone(Requests)
-	requests["watch and put"] = WatchAndPut
 	for kind, want := range map[string]string{
 		"put": `testing.tRunner: sent
 grpc.(*Server).serverWorker: checked accepted proposed
@@ -56,16 +53,13 @@ testing.tRunner: returned
 `,
 		"watch": `testing.tRunner: watching
 grpc.(*Server).serverWorker: watched
-`,
-		"watch and put": `testing.tRunner: watching
-grpc.(*Server).serverWorker: watched
 etcdserver.(*EtcdServer).applyLoop: stored
 grpc.(*Server).serverWorker: taken
 clientv3.(*watchStream).deliver: delivered
 `,
 	} {
 		hops, err := trail.Record(func() error {
-			return requests[kind](clientv3.WithCallNumber(context.Background(), 1), c, "hello", "world")
+			return Requests[kind](clientv3.WithCallNumber(context.Background(), 1), c, "hello", "world")
 		}, member, client)
 		require.NoError(t, err)
 		require.Equal(t, want, goroutines(trail.Follow(hops, 1)), kind)

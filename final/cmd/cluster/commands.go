@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,11 +17,9 @@ import (
 )
 
 // readCommands executes the commands that the user types, until the user quits or ctx is canceled.
-func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io.Reader) {
-	var watches sync.WaitGroup
-	defer watches.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+func readCommands(ctx context.Context, c *controller, s *screen, in io.Reader) {
+	var requests background
+	defer requests.stop()
 
 	typed := make(chan string)
 	go func() {
@@ -44,26 +43,75 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 			if line == "quit" || line == "q" || line == "exit" {
 				return
 			}
-			execute(ctx, c, s, line, &watches)
+			execute(ctx, c, s, line, &requests)
 		}
 	}
 }
 
-// execute executes one command. If the command starts a watch, the watch's goroutine is added to watches.
-func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line string, watches *sync.WaitGroup) {
-	command, argument, _ := strings.Cut(line, " ")
+// background keeps track of the goroutines that run the terminal's requests. Only watches keep running after
+// their first reply.
+type background struct {
+	running sync.WaitGroup
+	cancels []context.CancelFunc
+}
+
+// start runs a request and prints its replies. It returns once it has printed the first reply or an error.
+func (b *background) start(ctx context.Context, c *controller, s *screen, cmd command) {
+	ctx, cancel := context.WithCancel(ctx)
+	b.cancels = append(b.cancels, cancel)
+	printed := make(chan struct{})
+	markPrinted := sync.OnceFunc(func() { close(printed) })
+
+	b.running.Go(func() {
+		defer markPrinted()
+		err := c.run(ctx, cmd, func(r reply) {
+			s.show(fmt.Sprintf("[%s, revision %d]\n%s", r.Member, r.Revision, cmp.Or(r.Output, noKeys.In(s.in))))
+			if cmd.traced {
+				showTrace(s, c.past.traceAt(r.Way))
+				cmd.traced = false // the events of a watch have no traces
+			}
+			markPrinted()
+		})
+		if err != nil {
+			s.sayError(err)
+		}
+	})
+	<-printed
+}
+
+// stop cancels all watches, and waits for them to end.
+func (b *background) stop() {
+	for _, cancel := range b.cancels {
+		cancel()
+	}
+	b.cancels = nil
+	b.running.Wait()
+}
+
+// requestPattern matches a line that holds a request, such as "put a 1" or "trace m2 put a 1".
+var requestPattern = regexp.MustCompile(`^(trace +)?(?:(m\d) +)?((?:put|get|del|watch|lease)\b.*)`)
+
+// execute executes one command.
+func execute(ctx context.Context, c *controller, s *screen, line string, requests *background) {
+	if match := requestPattern.FindStringSubmatch(line); match != nil {
+		requests.start(ctx, c, s, command{traced: match[1] != "", member: match[2], line: match[3], in: s.in})
+		return
+	}
+
+	verb, argument, _ := strings.Cut(line, " ")
 	switch {
 	case line == "":
 	case line == "help" || line == "?":
 		s.show(help.In(s.in))
 	case line == "status":
-		s.show(status(ctx, c))
-	case command == "put" || command == "get" || command == "del" || command == "watch":
-		sendRequest(ctx, c, s, line, watches)
-	case command == "trace":
-		trace(ctx, c, s, strings.TrimSpace(argument))
-	case command == "log":
-		if name, count, ok := parseLog(argument); ok && c.Member(name) != nil {
+		s.show(status(ctx, c.cluster))
+	case line == "unwatch":
+		requests.stop()
+		s.say(unwatched)
+	case verb == "trace":
+		s.say(noRequest, argument)
+	case verb == "log":
+		if name, count, ok := parseLog(argument); ok && c.cluster.Member(name) != nil {
 			s.showLog(name, count)
 		} else {
 			s.say(unknown, line)
@@ -74,21 +122,21 @@ func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line strin
 }
 
 // executeAction executes a command that does something to a member, such as "k1", which kills member 1.
-func executeAction(ctx context.Context, c *localcluster.Cluster, s *screen, line string) {
+func executeAction(ctx context.Context, c *controller, s *screen, line string) {
 	action, name := parseAction(line)
 	if action != "" && name == "" {
-		name = defaultMember(ctx, c, action)
+		name = defaultMember(ctx, c.cluster, action)
 		if name == "" {
 			s.say(noDefault, line)
 			return
 		}
 	}
-	if c.Member(name) == nil {
+	if c.cluster.Member(name) == nil {
 		s.say(unknown, line)
 		return
 	}
 
-	result, err := act(c, name, action)
+	result, err := c.act(ctx, name, action)
 	if err != nil {
 		s.show(err.Error())
 		return
@@ -133,9 +181,8 @@ func parseAction(line string) (action, name string) {
 // it is the leader. defaultMember returns "" if there is no such member.
 func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) string {
 	if action != "restart" && action != "heal" {
-		awaitMajority(ctx, c)
-		if leader, _ := connectedLeader(ctx, c); leader != nil {
-			return leader.Name
+		if majority := awaitMajority(ctx, c); majority != nil {
+			return majority[0].Name
 		}
 	}
 	for _, m := range c.Members() {
@@ -149,11 +196,15 @@ func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) 
 }
 
 // act performs an action on a member. It returns a message for the user, with a %s for the member's name.
-func act(c *localcluster.Cluster, name, action string) (result lang.Text, err error) {
-	m := c.Member(name)
-	if m.State() != localcluster.Running && (action == "kill" || action == "stop") {
-		return notRunning, nil
+func (c *controller) act(ctx context.Context, name, action string) (result lang.Text, err error) {
+	m := c.cluster.Member(name)
+	if action == "kill" || action == "stop" {
+		if m.State() != localcluster.Running {
+			return notRunning, nil
+		}
+		c.past.saveInside(ctx, m)
 	}
+
 	switch action {
 	case "kill":
 		m.Kill()
@@ -163,9 +214,9 @@ func act(c *localcluster.Cluster, name, action string) (result lang.Text, err er
 		m.Stop()
 		err = m.Start()
 	case "partition":
-		c.Partition(name)
+		c.cluster.Partition(name)
 	case "heal":
-		c.Rejoin(name)
+		c.cluster.Rejoin(name)
 	default:
 		err = fmt.Errorf("%q is not one of kill, stop, restart, partition, heal", action)
 	}

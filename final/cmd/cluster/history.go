@@ -169,6 +169,19 @@ type history struct {
 	moments  []moment // oldest first
 	traces   []requestTrace
 	lastRead time.Time
+
+	// lastInside maps the name of each member to the last *state that it reported.
+	lastInside sync.Map
+}
+
+// saveInside asks a member that is about to be stopped for its internal state. Otherwise, a web page that is
+// opened later could not show the member's log, because logs are polled only while a page is open.
+func (h *history) saveInside(ctx context.Context, m *localcluster.Member) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	if inside, _ := getJSON[state](ctx, m.ClientURL+statePath); inside != nil {
+		h.lastInside.Store(m.Name, inside)
+	}
 }
 
 // addTrace records a trace. If the history then holds too many traces, addTrace drops the oldest.
@@ -198,9 +211,21 @@ func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range m.Members {
-		if one := &m.Members[i]; !one.responds() && len(h.moments) > 0 {
+		one := &m.Members[i]
+		if !one.responds() && len(h.moments) > 0 {
 			before := h.moments[len(h.moments)-1].Members[i]
-			one.Term, one.Commit, one.Inside = before.Term, before.Commit, before.Inside
+			one.Term, one.Commit = before.Term, before.Commit
+		}
+
+		last, isKnown := h.lastInside.Load(one.Name)
+		switch {
+		case m.Locked:
+			h.lastInside.Clear()
+		case one.Inside != nil:
+			h.lastInside.Store(one.Name, one.Inside)
+		case isKnown && m.Looked:
+			one.Inside = last.(*state)
+			one.Commit = max(one.Commit, one.Inside.Commit)
 		}
 	}
 

@@ -84,6 +84,7 @@ type state struct {
 	Role     string            `json:"role"`
 	Term     uint64            `json:"term"`
 	Commit   uint64            `json:"commit"`
+	Timer    float64           `json:"timer"`    // the fraction of the election timeout that remains
 	Snapshot uint64            `json:"snapshot"` // the index of the last entry that was compacted
 	Entries  []entry           `json:"entries"`
 	Match    map[ids.ID]uint64 `json:"match,omitempty"` // each member's match index; only on the leader
@@ -129,6 +130,7 @@ func (r *insideReader) read(ctx context.Context) state {
 		Role:     roles[status.RaftState],
 		Term:     status.Term,
 		Commit:   status.Commit,
+		Timer:    1 - float64(status.ElectionElapsed)/float64(max(1, status.ElectionTimeout)),
 		Snapshot: first - 1,
 		Entries:  lastEntries(storage, r.last.Entries),
 		Match:    map[ids.ID]uint64{},
@@ -220,9 +222,12 @@ const maxTextBytes = 80
 
 // printable returns the beginning of data as text. It escapes any byte that is not part of a printable
 // character, for example as \xff.
-func printable(data []byte) string {
+func printable(data []byte) string { return printableUpTo(data, maxTextBytes) }
+
+// printableUpTo is like [printable], but truncates the text after about limit bytes.
+func printableUpTo(data []byte, limit int) string {
 	var text strings.Builder
-	for len(data) > 0 && text.Len() < maxTextBytes {
+	for len(data) > 0 && text.Len() < limit {
 		r, size := utf8.DecodeRune(data)
 		if r != utf8.RuneError && unicode.IsPrint(r) {
 			text.WriteRune(r)

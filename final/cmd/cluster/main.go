@@ -16,10 +16,12 @@
 // The command also serves the book's companion web site (final/companion), whose live page shows the members
 // in a browser.
 //
-// Start reading with main.go. In the terminal, commands.go executes what the user types, keys.go sends
-// requests, trace.go follows a request through the members, and watch.go polls them for changes. They all
-// print through screen.go, using the texts in words.go. storm.go and node.go implement the storm command
-// and the -node flag.
+// Start reading with main.go. In the terminal, commands.go executes what the user types, and watch.go polls
+// the members for changes. Both print through screen.go, using the texts in words.go. storm.go and node.go
+// implement the storm command and the -node flag.
+//
+// Requests such as "put a 1" take the same path from the terminal and from the browser: request.go parses
+// them, console.go sends them, and trace.go follows them through the members.
 //
 // The live page talks to web.go. Its data comes from inside.go and inside_keys.go, which run within each
 // member and expose its log and its keys. history.go keeps the last minute of that data, strip.go turns it
@@ -149,8 +151,8 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	}
 
 	s := newScreen(out, o)
-	return withCluster(ctx, o, s, s, newWeb, func(c *localcluster.Cluster, page string, hasSources bool) {
-		greet(s, o, c, page, hasSources)
+	return withCluster(ctx, o, s, s, newWeb, func(c *controller, page string, hasSources bool) {
+		greet(s, o, c.cluster, page, hasSources)
 		if isTerminal(in) && isTerminal(out) {
 			s.showHint(hint)
 		}
@@ -161,13 +163,13 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 }
 
 // withCluster starts a cluster, waits until it is healthy, and serves a web page that shows it. It then
-// calls use with the cluster and the page's URL, and shuts everything down when use returns.
+// calls use with the cluster's controller and the page's URL, and shuts everything down when use returns.
 //
 // The web argument creates the handler for the page's API. Changes in the cluster, such as a new leader,
 // are printed to news, and all other output goes to s.
 func withCluster(ctx context.Context, o options, s, news *screen,
-	web func(*localcluster.Cluster, *history) http.Handler,
-	use func(c *localcluster.Cluster, page string, hasSources bool),
+	web func(*controller) http.Handler,
+	use func(c *controller, page string, hasSources bool),
 ) error {
 	c, clean, err := startCluster(o, s)
 	if err != nil {
@@ -187,9 +189,9 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 		return err
 	}
 
-	past := new(history)
+	control := &controller{cluster: c, past: new(history), watches: make(chan struct{}, maxWatches)}
 	project, errProject := companion.OpenProject(o.root) // the live page also works without the sources
-	page, stopServing, err := servePages(o, project, web(c, past))
+	page, stopServing, err := servePages(o, project, web(control))
 	if err != nil {
 		return err
 	}
@@ -204,9 +206,9 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	defer stopWatching()
-	watcher.Go(func() { watch(watching, c, news, past) })
+	watcher.Go(func() { watch(watching, c, news, control.past) })
 
-	use(c, page, errProject == nil)
+	use(control, page, errProject == nil)
 	return nil
 }
 

@@ -32,8 +32,8 @@ func TestMain(m *testing.M) {
 // patience is for one step on a loaded machine. Only a test that fails waits so long.
 const patience = 2 * time.Minute
 
-// console is the screen and the keyboard of the command.
-type console struct {
+// program is the screen and the keyboard of the command.
+type program struct {
 	t        testing.TB
 	keyboard io.Writer
 	ended    chan error
@@ -44,34 +44,34 @@ type console struct {
 }
 
 // start runs the command with its data in dir.
-func start(t testing.TB, dir string, args ...string) *console {
+func start(t testing.TB, dir string, args ...string) *program {
 	in, keyboard := io.Pipe()
-	c := &console{t: t, keyboard: keyboard, ended: make(chan error, 1)}
+	c := &program{t: t, keyboard: keyboard, ended: make(chan error, 1)}
 	go func() {
 		c.ended <- run(t.Context(), append([]string{"-lang", "en", "-dir", dir, "-port", "0"}, args...), in, c)
 	}()
 	return c
 }
 
-func (c *console) quit() {
+func (c *program) quit() {
 	fmt.Fprintln(c.keyboard, "quit")
 	require.NoError(c.t, <-c.ended)
 }
 
-func (c *console) Write(b []byte) (int, error) {
+func (c *program) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.screen.Write(b)
 }
 
-func (c *console) String() string {
+func (c *program) String() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.screen.String()
 }
 
 // await waits until the screen matches a pattern, and returns the match.
-func (c *console) await(pattern string) (found []string) {
+func (c *program) await(pattern string) (found []string) {
 	c.t.Helper()
 	require.Eventually(c.t, func() bool {
 		found = regexp.MustCompile(pattern).FindStringSubmatch(c.String())
@@ -80,11 +80,11 @@ func (c *console) await(pattern string) (found []string) {
 	return found
 }
 
-func (c *console) page() string     { return c.await(`browser:\s+(http\S+)`)[1] }
-func (c *console) endpoint() string { return "127.0.0.1" + c.await(`--endpoints (:\d+)`)[1] }
+func (c *program) page() string     { return c.await(`browser:\s+(http\S+)`)[1] }
+func (c *program) endpoint() string { return "127.0.0.1" + c.await(`--endpoints (:\d+)`)[1] }
 
 // do types a line, and returns what is shown until it is carried out. Then an unknown command after it is refused.
-func (c *console) do(line string) string {
+func (c *program) do(line string) string {
 	c.t.Helper()
 	c.page()
 	c.typed++
@@ -97,7 +97,7 @@ func (c *console) do(line string) string {
 
 // insist types a line until its answer matches a pattern, and returns the match. It is for what needs a leader: on a
 // loaded machine the members may hold an election at any time, and then the command rightly says that it has failed.
-func (c *console) insist(line, pattern string) (found []string) {
+func (c *program) insist(line, pattern string) (found []string) {
 	c.t.Helper()
 	for begin := time.Now(); found == nil; {
 		require.Less(c.t, time.Since(begin), patience, "%s was never answered with %s\n%s", line, pattern, c)
@@ -136,35 +136,32 @@ func TestRequestsCanBeTyped(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1")
 	for line, message := range map[string]string{
-		"put a":                  "a word is missing, or there are too many",
-		"put a one two":          "a word is missing, or there are too many",
-		"get":                    "a word is missing, or there are too many",
-		"del a b":                "a word is missing, or there are too many",
-		"watch":                  "a word is missing, or there are too many",
-		"trace put":              "a word is missing, or there are too many",
-		"trace put a":            "a word is missing, or there are too many",
-		"trace watch a 1":        "a word is missing, or there are too many",
-		"trace lease 60":         "a word is missing, or there are too many",
-		"put a --lease=1":        `"--lease=1" looks like a flag`,
-		"del --prefix":           `"--prefix" looks like a flag`,
-		"trace del /p/ --prefix": `"--prefix" looks like a flag`,
-		"trace":                  "There is no request",
-		"status m1":              "There is no command",
-		"rm 1":                   "There is no command",
-		"kk1":                    "There is no command",
-		"kill m1 m2":             "There is no command",
+		"put a":         "Usage: put",
+		"trace put a":   "Usage: put",
+		"watch k -- ls": `"--" is not supported`,
+		"m2 put a 1":    "m2 is not running",
+		"trace":         "There is no request",
+		"status m1":     "There is no command",
+		"rm 1":          "There is no command",
+		"kk1":           "There is no command",
+		"kill m1 m2":    "There is no command",
 	} {
 		assert.Contains(t, c.do(line), message, line)
 	}
 	c.insist("trace watch a", `(?s)The path of one request \(watch a\).*creates a watcher`)
 	require.Contains(t, c.do("r"), `no member that "r" applies to`)
-	c.insist("del a", `m1 answers: there is no key a. The store is at revision 1\.`) // nothing has been written
-	a := c.insist("put a one", `m1 answers: a = one was written at revision (\d+)`)[1]
-	b := c.insist("put b 1", `at revision (\d+)`)[1]
-	c.insist("get a", `a = one, written at revision `+a+`. The store is at revision `+b)
-	c.insist("watch a", `Watching a from revision \d+ on`)
-	c.insist("del a", `m1 answers: (a was deleted|there is no key a)`) // a del that has failed may have taken effect
-	c.await(`watch, from m1: DELETE a, revision \d+`)
+	c.insist("get a", `\[m1, revision 1]\nNo key was found`) // nothing has been written
+	c.insist(`put a "one two\x1b"`, `]\nOK\n`)
+	c.insist("m1 get a", `]\na\none two\\x1b\n`)
+	c.insist("del a", `]\n[01]\n`) // a del that has failed may have taken effect
+	c.await(`]\nDELETE\na\n`)
+
+	for range maxWatches - 1 {
+		c.insist("watch b", "Watching for changes")
+	}
+	require.Contains(t, c.do("watch b"), "3 watches are already running")
+	c.do("unwatch")
+	c.insist("watch b", "Watching for changes")
 	c.quit()
 }
 
@@ -172,10 +169,10 @@ func TestATypedWatchContinuesWhileMembersFail(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
 	c := start(t, t.TempDir())
-	c.insist("watch a", `Watching a from revision 2 on`)
+	c.insist("watch a", `starting at revision 2`)
 	put := func() (watched string) {
-		revision := c.insist("put a 1", `was written at revision (\d+)`)[1]
-		return c.await(`watch, from (m\d): PUT a = 1, revision ` + revision + `\n`)[1]
+		revision := c.insist("put a 1", `revision (\d+)]\nOK`)[1]
+		return c.await(`(m\d), revision ` + revision + `]\nPUT\n`)[1]
 	}
 	first := put()
 	require.Contains(t, c.do("kill "+first), first+" was killed")
@@ -191,7 +188,7 @@ func TestATypedWatchContinuesWhileMembersFail(t *testing.T) {
 	require.Contains(t, c.do("h"), second+" is connected again")
 	put()
 
-	for i, event := range regexp.MustCompile(`PUT a = 1, revision (\d+)`).FindAllStringSubmatch(c.String(), -1) {
+	for i, event := range regexp.MustCompile(`revision (\d+)]\nPUT`).FindAllStringSubmatch(c.String(), -1) {
 		require.Equal(t, fmt.Sprint(2+i), event[1], "no event is lost, or shown twice\n%s", c)
 	}
 	c.quit()
@@ -210,7 +207,7 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 		return response
 	}
 	for _, target := range []string{
-		page + "members/m1/kill", page + "members/follow",
+		page + "members/m1/kill", page + "members/console",
 		client + "/v3/kv/range", client + "/debug/inside/trace", client + statePath, peer + "/members/promote/1",
 	} {
 		form := http.Request{Method: "POST", Header: http.Header{"Origin": {"http://evil.example"}, "Content-Type": {"text/plain"}}}

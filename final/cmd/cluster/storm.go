@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/final/localcluster"
 	"insideetcd/final/storm"
 )
 
@@ -47,9 +46,9 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 	}
 
 	discard := newScreen(io.Discard, o) // a storm causes too many changes to announce each one
-	err = withCluster(ctx, o, s, discard, newReadOnlyWeb, func(c *localcluster.Cluster, page string, _ bool) {
-		fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, page, strings.Join(c.Endpoints(), ","))
-		v := storm.Run(ctx, c, cfg)
+	err = withCluster(ctx, o, s, discard, newReadOnlyWeb, func(c *controller, page string, _ bool) {
+		fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, page, strings.Join(c.cluster.Endpoints(), ","))
+		v := storm.Run(ctx, c.cluster, cfg)
 
 		interrupted := ctx.Err() != nil
 		if interrupted {
@@ -146,9 +145,9 @@ func subsetFlag(fs *flag.FlagSet, name string, list *[]string) {
 
 // newReadOnlyWeb is like newWeb, but rejects all actions. It is used during a storm, which would report a
 // violation if anyone else wrote a key or caused a fault.
-func newReadOnlyWeb(c *localcluster.Cluster, past *history) http.Handler {
+func newReadOnlyWeb(c *controller) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /", newWeb(c, past))
+	mux.Handle("GET /", newWeb(c))
 	mux.HandleFunc("POST /", func(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, stormRuns.In(languageOf(r)), http.StatusConflict)
 	})

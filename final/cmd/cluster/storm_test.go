@@ -13,11 +13,11 @@ import (
 )
 
 // startStorm runs the command in an empty folder, which is also that of temporary files.
-func startStorm(t *testing.T, ctx context.Context, args ...string) (*console, chan int) {
+func startStorm(t *testing.T, ctx context.Context, args ...string) (*program, chan int) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	t.Setenv("TMPDIR", dir)
-	c, status := &console{t: t}, make(chan int, 1)
+	c, status := &program{t: t}, make(chan int, 1)
 	go func() { status <- runStorm(ctx, append([]string{"-lang", "en", "-seed", "1"}, args...), c) }()
 	return c, status
 }

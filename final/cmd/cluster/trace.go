@@ -3,33 +3,27 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"insideetcd/ch01-intro/hop"
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch08-client/clientv3"
-	"insideetcd/ch08-client/demo/sample"
 	"insideetcd/final/localcluster"
 )
 
-const (
-	traceTimeout = 8 * time.Second
-	quietTime    = 300 * time.Millisecond // a trace is complete when no new step has been reported for this long
-	callNumber   = 1                      // marks the steps (hops) that belong to the traced request
-)
+// A trace is complete when no new step has been reported for quietTime.
+const quietTime = 300 * time.Millisecond
 
-// trace implements the trace command. typed is the request to trace, such as "put a 1".
-func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string) {
-	t, err := follow(ctx, c, s.in, typed)
-	if err != nil {
-		s.sayError(err)
+// showTrace prints the result of the trace command.
+func showTrace(s *screen, t requestTrace) {
+	if t.hops == nil {
+		s.say(noTrace)
 		return
 	}
 	for _, name := range t.untraced {
@@ -53,47 +47,18 @@ type requestTrace struct {
 // identify the trace.
 func (t requestTrace) at() int64 { return t.hops[0].At.UnixMilli() }
 
-// following is locked while a request is being traced, because a member can stream its trace to only one reader
-// at a time.
-var following sync.Mutex
-
-// follow sends a request, and traces it through all members that support tracing. It sends the request to the
-// leader if the leader supports tracing, and otherwise to another member that does. Any error that is
-// returned is a message for the user, in the given language.
-func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (t requestTrace, err error) {
-	req, err := parseRequest(typed, in)
-	if err != nil {
-		return t, err
-	}
-	if !following.TryLock() {
-		return t, errors.New(beingFollowed.In(in))
-	}
-	defer following.Unlock()
-	if awaitMajority(ctx, c) == nil {
-		return t, fmt.Errorf(noLeader.In(in), len(c.Members())/2+1, len(c.Members()))
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, traceTimeout)
-	var reading sync.WaitGroup
-	defer reading.Wait()
-	defer cancel()
-	hops := new(collector)
-	target, untraced := hops.listenToAll(ctx, c, &reading)
-	if target == nil {
-		return t, errors.New(noMember.In(in))
-	}
-
-	if err := hops.send(ctx, target, req); err != nil {
-		return t, fmt.Errorf(failed.In(in), target.Name, err)
-	}
-	return requestTrace{typed: printable([]byte(typed)), hops: hops.complete(), untraced: untraced}, nil
-}
-
 // A collector gathers hops, which are the steps that a request takes, from the client and from all members.
 type collector struct {
+	call     uint64   // distinguishes the hops of this request from those of concurrent ones
+	untraced []string // the members that are running but do not report their hops
+
 	mu   sync.Mutex
 	hops []hop.Hop
 }
+
+var lastCall atomic.Uint64
+
+func newCollector() *collector { return &collector{call: lastCall.Add(1)} }
 
 func (c *collector) add(hops ...hop.Hop) {
 	c.mu.Lock()
@@ -105,28 +70,26 @@ func (c *collector) add(hops ...hop.Hop) {
 // a response header in time. There is no timeout for the body, which streams until its context is canceled.
 var traceClient = http.Client{Transport: &http.Transport{ResponseHeaderTimeout: statusTimeout, DisableKeepAlives: true}}
 
-// listenToAll starts collecting traces from every member that is running and connected. It returns as
-// target one of the members being traced, preferably the leader, or nil if there are none. It also returns
-// the names of the members that could not be traced.
-func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster, reading *sync.WaitGroup,
-) (target *localcluster.Member, untraced []string) {
-	leader, _ := connectedLeader(ctx, cluster)
+// listenToAll starts collecting traces from every running member. A member refuses if it is a different etcd, if
+// authentication is enabled, or if it is already streaming its trace to another collector.
+func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster) {
 	for _, m := range cluster.Members() {
-		if m.State() != localcluster.Running || cluster.IsPartitioned(m.Name) {
+		if m.State() != localcluster.Running {
 			continue
 		}
-		if err := c.listen(ctx, m, reading); err != nil {
-			untraced = append(untraced, m.Name)
-		} else if target == nil || m == leader {
-			target = m
+		if err := c.listen(ctx, m); err != nil {
+			c.untraced = append(c.untraced, m.Name)
 		}
 	}
-	return target, untraced
+}
+
+func (c *collector) canTrace(m *localcluster.Member) bool {
+	return !slices.Contains(c.untraced, m.Name)
 }
 
 // listen collects a member's trace in the background until ctx is canceled. If listen returns nil, the member
 // has already started tracing.
-func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading *sync.WaitGroup) error {
+func (c *collector) listen(ctx context.Context, m *localcluster.Member) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
 	if err != nil {
 		return err
@@ -140,7 +103,7 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 		return fmt.Errorf("member %s: %s", m.Name, response.Status)
 	}
 
-	reading.Go(func() {
+	go func() {
 		defer response.Body.Close()
 		lines := json.NewDecoder(response.Body)
 		for {
@@ -150,12 +113,18 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 			}
 			c.add(h)
 		}
-	})
+	}()
 	return nil
 }
 
-// send sends a request to a member, and collects the steps that the request takes within the client library.
-func (c *collector) send(ctx context.Context, m *localcluster.Member, req request) error {
+// withClient calls send with a client of the given member, and collects the steps that the request takes within
+// the client library.
+func (c *collector) withClient(ctx context.Context, m *localcluster.Member,
+	send func(context.Context, *clientv3.Client) error,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
 	recorder := &trail.Recorder{Member: "client"}
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.ClientURL}, Hop: recorder.Hook})
 	if err != nil {
@@ -163,14 +132,10 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, req reques
 	}
 	defer client.Close()
 
-	// Connect first, so that setting up the connection is not part of the trace.
-	if _, err := client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly()); err != nil {
-		return err
-	}
+	// Connect first, so that setting up the connection is not part of the trace. If that fails, so will the request.
+	_, _ = client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly())
 
-	hops, err := trail.Record(func() error {
-		return sample.Requests[req.kind](clientv3.WithCallNumber(ctx, callNumber), client, req.key, req.value)
-	}, recorder)
+	hops, err := trail.Record(func() error { return send(clientv3.WithCallNumber(ctx, c.call), client) }, recorder)
 	c.add(hops...)
 	return err
 }
@@ -181,7 +146,7 @@ func (c *collector) complete() []hop.Hop {
 	previous := -1
 	for {
 		c.mu.Lock()
-		hops := trail.Follow(c.hops, callNumber)
+		hops := trail.Follow(c.hops, c.call)
 		c.mu.Unlock()
 		if len(hops) == previous {
 			return slices.Clone(hops) // do not retain the array, which has room for the hops of all requests

@@ -13,7 +13,6 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/final/companion"
-	"insideetcd/final/localcluster"
 )
 
 // servePages starts serving the companion web site, and returns its URL. The members parameter is the
@@ -31,18 +30,15 @@ func servePages(o options, project fs.FS, members http.Handler) (url string, sto
 
 // web serves the HTTP API for inspecting and controlling the cluster, which is used by the web page and by shell
 // scripts. Messages are in the language given by the query parameter lang, or in English by default.
-type web struct {
-	cluster *localcluster.Cluster
-	past    *history
-}
+type web struct{ *controller }
 
-func newWeb(c *localcluster.Cluster, past *history) http.Handler {
-	h := web{c, past}
+func newWeb(c *controller) http.Handler {
+	h := web{c}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /members/{$}", h.status)
-	mux.HandleFunc("POST /members/{name}/{action}", h.act)
+	mux.HandleFunc("POST /members/{name}/{action}", h.action)
 	mux.HandleFunc("GET /members/moment", h.moment)
-	mux.HandleFunc("POST /members/follow", h.follow)
+	mux.HandleFunc("POST /members/console", h.console)
 	mux.HandleFunc("GET /members/way", h.waterfall)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		const usage = "GET /members/ shows the members; POST /members/NAME/ACTION performs kill, stop, restart, partition or heal"
@@ -55,15 +51,15 @@ func (h web) status(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, status(r.Context(), h.cluster))
 }
 
-// act performs the action that the URL names, such as kill or restart, on a member.
-func (h web) act(w http.ResponseWriter, r *http.Request) {
+// action performs the action that the URL names, such as kill or restart, on a member.
+func (h web) action(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if h.cluster.Member(name) == nil {
 		http.Error(w, fmt.Sprintf("there is no member %q", printable([]byte(name))), http.StatusNotFound)
 		return
 	}
 
-	result, err := act(h.cluster, name, r.PathValue("action"))
+	result, err := h.act(r.Context(), name, r.PathValue("action"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
@@ -105,9 +101,12 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 
 const maxRequestBytes = 1000
 
-// follow sends and traces the etcd request in the HTTP body, such as "put a 1". It responds with the
-// time at which that request was sent. That time identifies the trace.
-func (h web) follow(w http.ResponseWriter, r *http.Request) {
+// console sends and traces the etcd request in the HTTP body, such as "put a 1", and responds with a [reply]. The
+// query parameter "member" optionally names the member to ask.
+//
+// For a watch, the response continues with one line of JSON for each event, until the client disconnects. If the
+// watch fails after it has begun, the last line is an object with the field "error".
+func (h web) console(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequestBytes))
 	if err != nil {
@@ -115,13 +114,18 @@ func (h web) follow(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	t, err := follow(r.Context(), h.cluster, in, strings.TrimSpace(string(typed)))
-	if err != nil {
+	cmd := command{line: strings.TrimSpace(string(typed)), member: r.URL.Query().Get("member"), traced: true, in: in}
+	hasResponded := false
+	err = h.run(r.Context(), cmd, func(result reply) {
+		hasResponded = true
+		respond(w, result)
+		_ = http.NewResponseController(w).Flush() // fails only if the client has disconnected
+	})
+	if err != nil && hasResponded {
+		respond(w, map[string]string{"error": err.Error()})
+	} else if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
 	}
-	h.past.addTrace(t)
-	respond(w, t.at())
 }
 
 // A waterfall is the diagram in which the web page shows the steps of a traced request over time.
@@ -132,7 +136,7 @@ type waterfall struct {
 }
 
 // waterfall responds with the diagram of a request that was traced earlier. This handler is separate
-// from [web.follow], so that reloading the web page does not send the request again.
+// from [web.console], so that reloading the web page does not send the request again.
 func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	t := h.past.traceAt(timeOf(r, "way"))

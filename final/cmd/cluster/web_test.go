@@ -28,6 +28,19 @@ func call(t *testing.T, url, body string) (code int, text string) {
 	return response.StatusCode, string(read)
 }
 
+// send runs a line in the page's console. Like [program.insist], it tries again until the request succeeds.
+func send(t *testing.T, page, line string) (result reply) {
+	t.Helper()
+	for begin := time.Now(); ; {
+		code, text := call(t, page+"members/console", line)
+		if code == http.StatusOK {
+			require.NoError(t, json.Unmarshal([]byte(text), &result), text)
+			return result
+		}
+		require.Less(t, time.Since(begin), patience, text)
+	}
+}
+
 // awaitView asks as a page does, until it sees what is wanted.
 func awaitView(t *testing.T, page string, is func(view) bool) view {
 	t.Helper()
@@ -51,14 +64,8 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	require.Contains(t, html, "/static/live.js")
 
 	var f waterfall
-	for begin := time.Now(); f.Revision == 0; { // see console.insist
-		code, text := call(t, page+"members/follow", "put a <b>")
-		require.Less(t, time.Since(begin), patience, text)
-		if code == http.StatusOK {
-			_, text = call(t, page+"members/way?way="+strings.TrimSpace(text), "")
-			require.NoError(t, json.Unmarshal([]byte(text), &f), text)
-		}
-	}
+	_, text := call(t, fmt.Sprint(page, "members/way?way=", send(t, page, "put a <b>").Way), "")
+	require.NoError(t, json.Unmarshal([]byte(text), &f), text)
 	require.Equal(t, "put a <b>", f.Typed)
 	for _, h := range f.Hops {
 		require.NotEmpty(t, h.Walk, h.Step)
@@ -70,9 +77,9 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	require.Contains(t, lives(told.Keyspace)[0], fmt.Sprint("<b>@", f.Revision))
 	require.Contains(t, told.Entries, entry{Index: f.Index, Term: f.Term, Text: "put a"})
 
-	_, text := call(t, page+"members/follow?lang=zh-TW", "rm -rf")
-	require.Contains(t, text, `無法追蹤"rm"`)
-	code, _ := call(t, page+"members/follow", "put a "+strings.Repeat("x", maxRequestBytes))
+	_, text = call(t, page+"members/console?lang=zh-TW", "rm -rf")
+	require.Contains(t, text, `不支援"rm"`)
+	code, _ := call(t, page+"members/console", "put a "+strings.Repeat("x", maxRequestBytes))
 	require.Equal(t, http.StatusRequestEntityTooLarge, code)
 
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.endpoint()}})
@@ -85,7 +92,7 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	v := awaitView(t, page, func(v view) bool { return v.Locked })
 	require.Equal(t, "m1", v.Leader, "the command finds the leader without a user")
 	require.Nil(t, v.Members[0].Inside)
-	require.NotContains(t, c.do("trace put a 1"), "The way of")
+	require.NotContains(t, c.do("trace put a 1"), "The path of")
 	c.quit()
 }
 
@@ -97,5 +104,9 @@ func TestADifferentEtcdIsShownWithItsStatusOnly(t *testing.T) {
 	m := awaitView(t, page, func(v view) bool { return v.Looked && v.Leader == "m1" && v.Members[0].Commit > 0 }).Members[0]
 	require.Equal(t, "leader", m.Role)
 	require.Nil(t, m.Inside)
+
+	put := send(t, page, "put a 1")
+	require.Equal(t, "OK\n", put.Output)
+	require.Zero(t, put.Way)
 	c.quit()
 }

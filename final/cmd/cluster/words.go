@@ -42,7 +42,9 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	}
 	help = lang.Text{
 		EN: `  put a 1    write the value 1 to the key a; also get a, del a
-  watch a    show every change of a from now on
+  watch a    show every change of a from now on, until you type unwatch
+  lease ...  lease grant 60, lease timetolive ID, lease revoke ID
+  m2 get a   send a request to member 2 instead of the leader
   k          kill the leader, as in a crash; k1 kills member 1
   s, s1      shut down the leader, or member 1, cleanly
   r, r1      restart a stopped member, or member 1
@@ -50,11 +52,13 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   h, h1      reconnect a disconnected member, or member 1
   status     show the state of each member
   log m1     show the end of member 1's log; log m1 50 shows 50 lines
-  trace ...  every step of a request: trace put a 1, trace get a, trace lease
+  trace ...  show every step of a request: trace put a 1, trace m2 get a
   help       this list
   quit       stop all members`,
 		ZH: `  put a 1    把鍵a的值寫成1；get a讀取，del a刪除
-  watch a    從現在起顯示a的每一次變更
+  watch a    從現在起顯示a的每一次變更，輸入unwatch停止
+  lease ...  租約：lease grant 60、lease timetolive ID、lease revoke ID
+  m2 get a   把請求送給成員2，而不是Leader
   k          強制結束Leader，就像當機一樣；k1強制結束成員1
   s, s1      正常停止Leader、成員1
   r, r1      重新啟動已停止的成員、成員1
@@ -62,7 +66,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   h, h1      恢復已斷線的成員、成員1的連線
   status     每個成員的狀態
   log m1     成員1最後輸出的幾行；log m1 50顯示50行
-  trace ...  顯示請求的每一步：trace put a 1、trace get a、trace lease
+  trace ...  顯示請求的每一步：trace put a 1、trace m2 get a
   help       顯示這份清單
   quit       停止所有成員`,
 	}
@@ -101,57 +105,57 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	isBack      = lang.Text{EN: "%s is back in the cluster.", ZH: "%s回到叢集了。"}
 	notRunning  = lang.Text{EN: "%s is not running.", ZH: "%s沒有在執行。"}
 
-	requestUsage = lang.Text{
-		EN: "Not sent: a word is missing, or there are too many. " +
-			"Type put KEY VALUE, get KEY, del KEY or watch KEY. A lease request takes no arguments.",
-		ZH: "請求沒有送出：參數的數量不對。請輸入put 鍵 值、get 鍵、del 鍵或watch 鍵。lease請求不帶參數。",
+	noRequest = lang.Text{
+		EN: "There is no request %q. Use put, get, del, watch, lease grant, lease revoke or lease timetolive.",
+		ZH: "不支援%q。可用的請求有put、get、del、watch、lease grant、lease revoke和lease timetolive。",
 	}
-	noFlags = lang.Text{
-		EN: "Not sent: %q looks like a flag, and flags are not supported here. Use etcdctl for this request.",
-		ZH: "請求沒有送出：不支援%q這類以-開頭的選項。請改用etcdctl。",
+	badFlag = lang.Text{
+		EN: "Not sent: %q is not supported here. Usage: %s %s",
+		ZH: "請求沒有送出：不支援%q。用法：%s %s",
+	}
+	badArguments = lang.Text{
+		EN: "Not sent: an argument is missing, extra or invalid. Usage: %s %s",
+		ZH: "請求沒有送出：參數的數量或格式不對。用法：%s %s",
 	}
 	notSent = lang.Text{
-		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected. Type r to restart a member, or h to reconnect one.",
-		ZH: "請求沒有送出：現在沒有Leader。寫入和讀取都需要%d個成員（共%d個）在執行，而且互相連線。用r啟動成員，用h恢復連線。",
+		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected, so restart or reconnect one.",
+		ZH: "請求沒有送出：現在沒有Leader。讀寫需要%d個成員（共%d個）在執行，而且互相連線。請先啟動成員或恢復連線。",
 	}
-	failed = lang.Text{
-		EN: "The request to %s failed: %v. A write may still take effect.",
+	timedOut = lang.Text{
+		EN: "%s did not respond within %.0f seconds. If the request was a write, it may still take effect.",
+		ZH: "%s在%.0f秒內沒有回應。如果是寫入請求，它仍然可能生效。",
+	}
+	refused = lang.Text{EN: "%s rejected the request: %v", ZH: "%s拒絕了請求：%v"}
+	failed  = lang.Text{
+		EN: "The request to %s failed: %v. If it was a write, it may still take effect.",
 		ZH: "送給%s的請求失敗：%v。如果是寫入，它仍然可能生效。",
 	}
-	written = lang.Text{
-		EN: "%s answers: %s = %s was written at revision %d.",
-		ZH: "%s回覆：已寫入%s = %s，revision是%d。",
+	noKeys   = lang.Text{EN: "No key was found.", ZH: "沒有找到任何鍵。"}
+	moreKeys = lang.Text{EN: "Only the first %d of %d keys are shown.\n", ZH: "只顯示前%d個鍵（共%d個）。\n"}
+
+	watchBegins    = lang.Text{EN: "Watching for changes, starting at revision %d.", ZH: "從revision %d開始watch。"}
+	watchEnded     = lang.Text{EN: "The watch has ended: %v", ZH: "watch已經結束：%v"}
+	unwatched      = lang.Text{EN: "This terminal's watches have stopped.", ZH: "這個終端機的watch已全部停止。"}
+	tooManyWatches = lang.Text{
+		EN: "Not sent: %d watches are already running. Stop one on its page, or type unwatch in the terminal.",
+		ZH: "請求沒有送出：最多只能同時執行%d個watch。請在頁面上停止一個，或在終端機輸入unwatch。",
 	}
-	deleted = lang.Text{EN: "%s answers: %s was deleted at revision %d.", ZH: "%s回覆：已刪除%s，revision是%d。"}
-	absent  = lang.Text{
-		EN: "%s answers: there is no key %s. The store is at revision %d.",
-		ZH: "%s回覆：沒有%s這個鍵。目前的revision是%d。",
+	tooManyEvents = lang.Text{
+		EN: "The watch was stopped after %d events. Use etcdctl to see more.",
+		ZH: "watch已顯示%d個事件，因此自動停止。要看更多事件，請用etcdctl。",
 	}
-	read = lang.Text{
-		EN: "%s answers: %s = %s, written at revision %d. The store is at revision %d.",
-		ZH: "%s回覆：%s = %s，在revision %d寫入。目前的revision是%d。",
-	}
-	watchBegins = lang.Text{EN: "Watching %s from revision %d on.", ZH: "開始watch %s，從revision %d起。"}
-	putEvent    = lang.Text{EN: "watch, from %s: PUT %s = %s, revision %d", ZH: "watch（來自%s）：PUT %s = %s，revision %d"}
-	deleteEvent = lang.Text{EN: "watch, from %s: DELETE %s, revision %d", ZH: "watch（來自%s）：DELETE %s，revision %d"}
-	watchEnded  = lang.Text{EN: "The watch of %s has ended: %v", ZH: "對%s的watch已經結束：%v"}
 
 	traceHeading = lang.Text{
 		EN: "The path of one request (%s). Each time is measured from the previous line:",
 		ZH: "一個請求（%s）在叢集中的每一步。時間是與前一步的間隔：",
 	}
-	noRequest = lang.Text{EN: "There is no request %q. The requests are %s.", ZH: "無法追蹤%q。可以追蹤的請求：%s。"}
 	notTraced = lang.Text{
 		EN: "%s is not reporting its steps. Either it is a different etcd, or it is already being traced.",
 		ZH: "沒有%s的步驟：它是另一種etcd程式，或是已經在追蹤中。",
 	}
-	noMember = lang.Text{
-		EN: "No member can be traced. Either they run a different etcd, or authentication is enabled.",
-		ZH: "沒有可以追蹤的成員：它們是另一種etcd程式，或是已經啟用身分驗證。",
-	}
-	beingFollowed = lang.Text{
-		EN: "Another request is being traced. Try again in a moment.",
-		ZH: "正在追蹤另一個請求，請稍後再試。",
+	noTrace = lang.Text{
+		EN: "The request was not traced. Either the member is a different etcd, or it is already being traced.",
+		ZH: "無法追蹤這個請求：該成員是另一種etcd程式，或是正在追蹤別的請求。",
 	}
 )
 

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 	"insideetcd/final/cmd/etcdctl/diagnose"
 )
 
@@ -49,7 +50,11 @@ type display interface {
 func newDisplay(format string, hex bool) (display, error) {
 	switch format {
 	case "simple":
-		return &simpleDisplay{hex: hex}, nil
+		printer := console.Printer{Out: os.Stdout, Format: func(b []byte) string { return string(b) }}
+		if hex {
+			printer.Format = hexBytes
+		}
+		return &simpleDisplay{printer}, nil
 	case "fields":
 		return &fieldsDisplay{unsupported{"fields"}}, nil
 	case "json":

@@ -5,51 +5,13 @@ import (
 	"strings"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 // simpleDisplay is the default format. It prints plain lines for people and simple scripts to read.
 type simpleDisplay struct {
-	hex       bool // set by --hex
-	valueOnly bool // set by get --print-value-only
-}
-
-func (d *simpleDisplay) bytes(b []byte) string {
-	if d.hex {
-		return hexBytes(b)
-	}
-	return string(b)
-}
-
-func (d *simpleDisplay) kv(kv *mvccpb.KeyValue) {
-	if !d.valueOnly {
-		printf("%s\n", d.bytes(kv.Key))
-	}
-	printf("%s\n", d.bytes(kv.Value))
-}
-
-func (d *simpleDisplay) Get(r *clientv3.GetResponse) error {
-	for _, kv := range r.Kvs {
-		d.kv(kv)
-	}
-	return nil
-}
-
-func (d *simpleDisplay) Put(r *clientv3.PutResponse) error {
-	printf("OK\n")
-	if r.PrevKv != nil {
-		d.kv(r.PrevKv)
-	}
-	return nil
-}
-
-func (d *simpleDisplay) Del(r *clientv3.DeleteResponse) error {
-	printf("%d\n", r.Deleted)
-	for _, kv := range r.PrevKvs {
-		d.kv(kv)
-	}
-	return nil
+	console.Printer
 }
 
 func (d *simpleDisplay) Txn(r *clientv3.TxnResponse) error {
@@ -82,47 +44,8 @@ func showOp(d display, op *pb.ResponseOp) error {
 	return failf(exitError, "the transaction returned an unexpected response of type %T", op.Response)
 }
 
-func (d *simpleDisplay) Watch(r *clientv3.WatchResponse) error {
-	for _, e := range r.Events {
-		printf("%s\n", e.Type)
-		if e.PrevKv != nil {
-			d.kv(e.PrevKv)
-		}
-		d.kv(e.Kv)
-	}
-	return nil
-}
-
-func (d *simpleDisplay) Grant(r *clientv3.LeaseGrantResponse) error {
-	printf("lease %016x granted with TTL(%ds)\n", int64(r.ID), r.TTL)
-	return nil
-}
-
-func (d *simpleDisplay) Revoke(id clientv3.LeaseID, _ *clientv3.LeaseRevokeResponse) error {
-	printf("lease %016x revoked\n", int64(id))
-	return nil
-}
-
 func (d *simpleDisplay) KeepAlive(r *clientv3.LeaseKeepAliveResponse) error {
 	printf("lease %016x keepalived with TTL(%d)\n", int64(r.ID), r.TTL)
-	return nil
-}
-
-func (d *simpleDisplay) TimeToLive(r *clientv3.LeaseTimeToLiveResponse, keys bool) error {
-	if r.GrantedTTL == 0 && r.TTL == -1 {
-		printf("lease %016x already expired\n", int64(r.ID))
-		return nil
-	}
-
-	printf("lease %016x granted with TTL(%ds), remaining(%ds)", int64(r.ID), r.GrantedTTL, r.TTL)
-	if keys {
-		names := make([]string, 0, len(r.Keys))
-		for _, k := range r.Keys {
-			names = append(names, string(k))
-		}
-		printf(", attached keys(%v)", names)
-	}
-	printf("\n")
 	return nil
 }
 

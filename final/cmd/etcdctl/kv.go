@@ -235,7 +235,7 @@ func (c *ctl) getCommand() *cobra.Command {
 				if !isSimple {
 					return badArgs("print-value-only is only for `--write-out=simple`")
 				}
-				simple.valueOnly = true
+				simple.ValueOnly = true
 			}
 			if isSimple && f.countOnly {
 				printf("%d\n", r.Get().Count)

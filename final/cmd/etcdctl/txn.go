@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 func (c *ctl) txnCommand() *cobra.Command {
@@ -141,7 +142,7 @@ func compareOperand(target, value string) (any, error) {
 // parseOp parses a get, put or del request. The syntax is the same as on the command line, except
 // that a put cannot take its value from standard input, which holds the rest of the transaction.
 func parseOp(line string) (op clientv3.Op, err error) {
-	words := splitWords(line)
+	words := console.SplitWords(line)
 	if len(words) < 2 {
 		return op, failf(exitInvalidInput, "invalid txn compare request: %s", line)
 	}
@@ -170,41 +171,4 @@ func parseOp(line string) (op clientv3.Op, err error) {
 		return op, failf(exitInvalidInput, "invalid txn request: %s", line)
 	}
 	return parse(fs.Args())
-}
-
-// splitWords splits a line of input into words at white space. A word may be enclosed in double
-// quotes, in which case Go's escape sequences apply, or in single quotes, in which case it is taken
-// literally. A quote that is never closed is treated as an ordinary character.
-func splitWords(line string) []string {
-	var out []string
-	for {
-		line = strings.TrimLeft(line, " \t\r\n")
-		if line == "" {
-			return out
-		}
-		word, rest := nextWord(line)
-		out = append(out, word)
-		line = rest
-	}
-}
-
-// nextWord splits line into its first word and the rest, using the quoting rules of [splitWords]. The
-// line must not be empty or begin with white space.
-func nextWord(line string) (word, rest string) {
-	switch line[0] {
-	case '"':
-		if quoted, err := strconv.QuotedPrefix(line); err == nil {
-			if word, err := strconv.Unquote(quoted); err == nil {
-				return word, line[len(quoted):]
-			}
-		}
-	case '\'':
-		if end := strings.IndexByte(line[1:], '\''); end >= 0 {
-			return line[1 : 1+end], line[2+end:]
-		}
-	}
-	if end := strings.IndexAny(line, " \t\r\n"); end >= 0 {
-		return line[:end], line[end:]
-	}
-	return line, ""
 }

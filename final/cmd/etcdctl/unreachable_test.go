@@ -13,6 +13,7 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 // TestOutputWithoutAServerMatchesDebian compares the output of both programs without a server: after
@@ -24,7 +25,7 @@ func TestOutputWithoutAServerMatchesDebian(t *testing.T) {
 	// gRPC's text differs between versions.
 	inner := regexp.MustCompile(`"error":"rpc error: code = DeadlineExceeded.*"`)
 	tell := func(binary, command string) string {
-		args := append([]string{"--endpoints", address, "--command-timeout", "300ms"}, splitWords(command)...)
+		args := append([]string{"--endpoints", address, "--command-timeout", "300ms"}, console.SplitWords(command)...)
 		cmd := exec.Command(binary, args...)
 		cmd.Env = []string{"ETCDCTL_API=3"}
 		var out strings.Builder

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 func (c *ctl) watchCommand() *cobra.Command {
@@ -139,7 +140,7 @@ func (c *ctl) watchInteractively(in io.Reader) error {
 // As in etcdctl 3.4, some mistakes in the line cause only a warning. For others, such as an invalid
 // flag, watchLine returns an error, which makes the program exit.
 func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- error) error {
-	words := splitWords(line)
+	words := console.SplitWords(line)
 	if len(words) == 0 {
 		printWarning("Invalid command: %s (watch and progress supported)\n", trimLine(line))
 		return nil

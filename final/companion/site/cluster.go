@@ -85,7 +85,9 @@ func (r *recorder) play() {
 		"put /flags/beta on",
 		"put /config/color red",
 	} {
-		r.traceID = strings.TrimSpace(string(r.send("POST", "follow", lang.English, request)))
+		var reply struct{ Way json.Number }
+		r.keep(json.Unmarshal(r.send("POST", "console", lang.English, request), &reply))
+		r.traceID = reply.Way.String()
 	}
 
 	// The cluster program collects logs and keys only while a browser is watching. Discard the earlier
@@ -97,7 +99,7 @@ func (r *recorder) play() {
 	r.send("POST", old+"/kill", lang.English, "")
 	r.recordUntil(4, func(v view) bool { return v.Leader != "" && v.Leader != old })
 
-	r.send("POST", "follow", lang.English, "put /config/replicas 5")
+	r.send("POST", "console", lang.English, "put /config/replicas 5")
 	r.recordUntil(6, func(view) bool { return true })
 
 	r.send("POST", old+"/restart", lang.English, "")

@@ -134,8 +134,8 @@ async function sendRequest(text, change) {
     revision: null,
   });
   try {
-    const response = await ask("follow", {}, { method: "POST", body: text });
-    change({ way: await response.json(), sending: false });
+    const response = await ask("console", {}, { method: "POST", body: text });
+    change({ way: (await response.json()).way, sending: false });
   } catch (error) {
     change(requestFailed(error));
   }

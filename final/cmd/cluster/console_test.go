@@ -1,0 +1,82 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch08-client/clientv3"
+)
+
+func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "1")
+	page := c.page()
+	before := send(t, page, "put -- k -5")
+
+	for message, lines := range map[string][]string{
+		"There is no request": {" ", "ls", "txn", "lease", "lease keep-alive 1", "snapshot save x", "lock k ls", "kill m1"},
+		"is not supported here": {
+			"watch k -- ls", "watch -- ls", "watch -i", "put k 1 --endpoints=example.com:2379", "get k --cacert /etc/passwd",
+			"put k 1 --prefix", "del k --rev=1", "del k --lease=1", "del k --from-key", "del k -h", "del k -test.v",
+		},
+		"missing, extra or invalid": {
+			"put k", "put k 1 2", "put k 1; ls", "put k 1\ndel k", `put k "1 2`, "put k 1 --lease", "put k 1 --lease=xyz",
+			"del --prefix", "del k z", "del k --prefix=maybe", "get k --rev=-1", "get k --rev=x", "get k --consistency=x",
+			"watch", "lease grant", "lease grant soon", "lease revoke xyz", "lease timetolive 1 2",
+		},
+		"m1 rejected the request": {`put "" 1`, "put k 1 --lease=1", "get k --rev=99"},
+	} {
+		for _, line := range lines {
+			code, text := call(t, page+"members/console", line)
+			assert.Equal(t, http.StatusBadRequest, code, line)
+			assert.Contains(t, text, message, line)
+		}
+	}
+	_, text := call(t, page+"members/console?member=example.com:2379", "del k")
+	assert.Contains(t, text, "is not running")
+	code, _ := call(t, page+"members/console", "")
+	assert.Equal(t, http.StatusNotFound, code, "any other site can cause a GET")
+
+	after := send(t, page, `get "" --prefix`)
+	assert.Equal(t, "k\n-5\n", after.Output)
+	assert.Equal(t, before.Revision, after.Revision)
+	c.quit()
+}
+
+func TestTheConsolesOutputIsBounded(t *testing.T) {
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "1")
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.endpoint()}})
+	require.NoError(t, err)
+	defer client.Close()
+	for i := range maxResults + 1 {
+		_, err := client.Put(t.Context(), fmt.Sprint("k", i), strings.Repeat("v", maxRequestBytes+1))
+		require.NoError(t, err)
+	}
+
+	output := send(t, c.page(), "get k --prefix").Output
+	assert.Contains(t, output, "first 200 of 201 keys")
+	assert.Equal(t, maxResults, strings.Count(output, "v…"))
+
+	_, events := call(t, c.page()+"members/console", "watch k --prefix --rev=1")
+	assert.Equal(t, maxResults, strings.Count(events, "PUT"))
+	assert.Contains(t, events, `{"error":"The watch was stopped after 200 events.`)
+	c.quit()
+}
+
+func TestAMemberThatIsKilledBeforeAPageOpensKeepsItsLog(t *testing.T) {
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "1")
+	c.insist("put a 1", "OK")
+	c.do("k1")
+
+	m := awaitView(t, c.page(), func(v view) bool { return v.Looked && v.Members[0].Role == down }).Members[0]
+	require.NotNil(t, m.Inside)
+	require.Contains(t, fmt.Sprint(m.Inside.Entries), "put a")
+	c.quit()
+}

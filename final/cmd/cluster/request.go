@@ -1,0 +1,176 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
+)
+
+// A syntax describes the arguments and flags that one kind of request accepts.
+type syntax struct {
+	arguments int
+	flags     []string
+	usage     string
+}
+
+// syntaxes is the subset of etcdctl's commands that can be typed in the terminal and in the browser. It has
+// nothing that runs a program, reads a file or names an address. In particular, watch does not accept "--",
+// after which etcdctl expects a program to run.
+var syntaxes = map[string]syntax{
+	"put":   {2, []string{"--lease", "--"}, "KEY VALUE [--lease=ID]"},
+	"get":   {1, []string{"--prefix", "--rev", "--consistency", "--"}, "KEY [--prefix] [--rev=N] [--consistency=l|s]"},
+	"del":   {1, []string{"--prefix", "--"}, "KEY [--prefix]"},
+	"watch": {1, []string{"--prefix", "--rev"}, "KEY [--prefix] [--rev=N]"},
+
+	"lease grant":      {1, nil, "SECONDS"},
+	"lease revoke":     {1, nil, "ID"},
+	"lease timetolive": {1, nil, "ID"},
+}
+
+// A request is an etcd request that the user has typed.
+type request struct {
+	kind         string // a key of syntaxes
+	key, value   string
+	prefix       bool
+	serializable bool
+	revision     int64
+	lease        int64
+	ttl          int64 // in seconds
+}
+
+// parseRequest parses a line such as "put a 1". It rejects anything that it does not fully understand, because
+// guessing could change a key in a way that the user did not intend. Errors are in the given language.
+func parseRequest(line string, in lang.Language) (request, error) {
+	var r request
+	words := console.SplitWords(line)
+	if len(words) > 1 && words[0] == "lease" {
+		r.kind, words = "lease "+words[1], words[2:]
+	} else if len(words) > 0 {
+		r.kind, words = words[0], words[1:]
+	}
+	allowed, ok := syntaxes[r.kind]
+	if !ok {
+		return r, fmt.Errorf(noRequest.In(in), printable([]byte(r.kind)))
+	}
+
+	for _, word := range words {
+		name, _, _ := strings.Cut(word, "=")
+		if strings.HasPrefix(name, "-") && !slices.Contains(allowed.flags, name) {
+			return r, fmt.Errorf(badFlag.In(in), printable([]byte(name)), r.kind, allowed.usage)
+		}
+		if word == "--" { // the remaining words are not flags
+			break
+		}
+	}
+	if !r.parseArguments(words, allowed.arguments) {
+		return r, fmt.Errorf(badArguments.In(in), r.kind, allowed.usage)
+	}
+	return r, nil
+}
+
+// parseArguments fills in r from the words that follow its kind. It reports whether they consist of
+// exactly count arguments and any number of flags, all with valid values.
+func (r *request) parseArguments(words []string, count int) bool {
+	flags := pflag.NewFlagSet(r.kind, pflag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	flags.BoolVar(&r.prefix, "prefix", false, "")
+	flags.Int64Var(&r.revision, "rev", 0, "")
+	consistency := flags.String("consistency", "l", "")
+	lease := flags.String("lease", "0", "")
+	err := flags.Parse(words)
+	if err != nil || flags.NArg() != count {
+		return false
+	}
+
+	switch r.kind {
+	case "lease grant":
+		r.ttl, err = strconv.ParseInt(flags.Arg(0), 10, 64)
+	case "lease revoke", "lease timetolive":
+		r.lease, err = strconv.ParseInt(flags.Arg(0), 16, 64)
+	default:
+		r.key, r.value = flags.Arg(0), flags.Arg(1)
+		r.lease, err = strconv.ParseInt(*lease, 16, 64)
+	}
+	r.serializable = *consistency == "s"
+	return err == nil && r.revision >= 0 && (r.serializable || *consistency == "l")
+}
+
+// options returns the client options that correspond to the request's flags, followed by extra.
+func (r *request) options(extra ...clientv3.OpOption) []clientv3.OpOption {
+	options := []clientv3.OpOption{clientv3.WithRev(r.revision), clientv3.WithLease(clientv3.LeaseID(r.lease))}
+	if r.prefix {
+		options = append(options, clientv3.WithPrefix())
+	}
+	if r.serializable {
+		options = append(options, clientv3.WithSerializable())
+	}
+	return append(options, extra...)
+}
+
+// newPrinter returns a printer that escapes control characters. It truncates only keys and values that are too
+// long to have been typed in the browser.
+func newPrinter(out io.Writer) console.Printer {
+	return console.Printer{Out: out, Format: func(data []byte) string { return printableUpTo(data, maxRequestBytes) }}
+}
+
+// call sends the request through client, prints the response to out, and returns the store's revision. For a
+// watch, it only checks that the watch can be created; [controller.streamEvents] delivers the events.
+func (r *request) call(ctx context.Context, client *clientv3.Client, out io.Writer, in lang.Language) (int64, error) {
+	printer := newPrinter(out)
+	lease := clientv3.LeaseID(r.lease)
+
+	switch r.kind {
+	case "put":
+		response, err := client.Put(ctx, r.key, r.value, r.options()...)
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.GetRevision(), printer.Put(response)
+	case "get":
+		response, err := client.Get(ctx, r.key, r.options(clientv3.WithLimit(maxResults))...)
+		if err != nil {
+			return 0, err
+		}
+		if response.More {
+			fmt.Fprintf(out, moreKeys.In(in), maxResults, response.Count)
+		}
+		return response.Header.GetRevision(), printer.Get(response)
+	case "del":
+		response, err := client.Delete(ctx, r.key, r.options()...)
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.GetRevision(), printer.Del(response)
+	case "lease grant":
+		response, err := client.Grant(ctx, r.ttl)
+		if err != nil {
+			return 0, err
+		}
+		return response.GetRevision(), printer.Grant(response)
+	case "lease revoke":
+		response, err := client.Revoke(ctx, lease)
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.GetRevision(), printer.Revoke(lease, response)
+	case "lease timetolive":
+		response, err := client.TimeToLive(ctx, lease)
+		if err != nil {
+			return 0, err
+		}
+		return response.GetRevision(), printer.TimeToLive(response, false)
+	default:
+		created := <-client.Watch(ctx, r.key, r.options(clientv3.WithCreatedNotify())...)
+		return created.Header.GetRevision(), cmp.Or(created.Err(), ctx.Err())
+	}
+}
