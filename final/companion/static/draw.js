@@ -79,6 +79,12 @@ export function Cross({ x, y, r = 4.5 }) {
   return html`<path class="broken" d=${path} />`;
 }
 
+// Drum draws the symbol of a snapshot, centered on x, y.
+export function Drum({ x, y }) {
+  const path = `M${x - 7} ${y - 5}a7 3 0 0 1 14 0v10a7 3 0 0 1 -14 0zm14 0a7 3 0 0 1 -14 0`;
+  return html`<path class="drum t0" d=${path} />`;
+}
+
 // Icon draws the path d as the icon of a button.
 export function Icon({ d, ...attributes }) {
   return html`

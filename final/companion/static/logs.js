@@ -1,7 +1,8 @@
 // This module draws the logs of several nodes, aligned by index.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, classes, fit, hue, pressable, range } from "./draw.js";
+import { Cross, Drum, classes, fit, hue, pressable, range } from "./draw.js";
+import { thing } from "./motion.js";
 
 /**
  * @typedef {object} LogRow
@@ -10,6 +11,7 @@ import { Cross, classes, fit, hue, pressable, range } from "./draw.js";
  * @property {string} [note] A word to show below the name.
  * @property {boolean} [down]
  * @property {number} [snapshot] The last compacted index.
+ * @property {string} [snapshotText] The label of the snapshot.
  * @property {number} [commit] The commit index, which is drawn as a bar after that entry.
  * @property {number} [match] The leader's matchIndex for this node, which underlines the log.
  * @property {number} [matchTerm] The term of that leader.
@@ -25,10 +27,14 @@ import { Cross, classes, fit, hue, pressable, range } from "./draw.js";
  * @property {string} [text]
  * @property {string} [label] The accessible name.
  * @property {string} [plain] A text to show instead of both the term and the text.
+ * @property {object} [motion] Options for motion.js. By default, a new entry grows in its place.
  */
 
 // logsHeadingHeight is the height of the line of indexes above the first log.
 export const logsHeadingHeight = 24;
+
+// entryName returns the name by which motion.js knows an entry in the log of the named node.
+export const entryName = (name, entry) => `entry ${name} ${entry.index}/t${entry.term}`;
 
 // tickWidth is the width of a column whose entries are too old to get a box.
 const tickWidth = 12;
@@ -43,6 +49,7 @@ const tickWidth = 12;
  * @param {number} [props.left] The width reserved for the names.
  * @param {string} [props.corner] The heading above the names.
  * @param {number} [props.narrowest] The minimum width of a column of boxes.
+ * @param {number} [props.widest] The maximum width of such a column.
  * @param {number} [props.atLeast] The minimum number of columns.
  * @param {{index: number, rows?: number[]}} [props.marked] The index to highlight, by default in
  *   every row.
@@ -69,7 +76,7 @@ export function Logs(props) {
 
 // layoutLogs returns the grid of the logs, in which x is 0 at the first column. The newest indexes
 // get boxes. If there is not enough room, older ones shrink to ticks and the oldest are omitted.
-function layoutLogs({ rows, width, height, left = 76, narrowest = 66, atLeast = 1 }) {
+function layoutLogs({ rows, width, height, left = 76, narrowest = 66, widest = 88, atLeast = 1 }) {
   const newest = Math.max(
     atLeast,
     ...rows.map(row => row.entries.at(-1)?.index ?? row.snapshot ?? 0),
@@ -87,7 +94,7 @@ function layoutLogs({ rows, width, height, left = 76, narrowest = 66, atLeast = 
   const maxTicks = Math.floor((room - boxCount * narrowest) / tickWidth);
   const tickCount = Math.min(count - boxCount, maxTicks);
   const ticksWidth = tickCount * tickWidth;
-  const columnWidth = Math.min(Math.max(88, narrowest), (room - ticksWidth) / boxCount);
+  const columnWidth = Math.min(Math.max(widest, narrowest), (room - ticksWidth) / boxCount);
 
   const firstBox = newest - boxCount + 1;
   const first = firstBox - tickCount;
@@ -139,7 +146,7 @@ function LogEnd({ row, y, grid }) {
   const cross =
     row.broken && html`<${Cross} x=${Math.min(grid.end + 8, grid.room)} y=${y} r=${6} />`;
   const spare = grid.room - grid.end;
-  if (!row.remark || spare <= 130) return cross;
+  if (!row.remark || spare <= 100) return cross;
 
   const lastIndex = row.entries.at(-1)?.index ?? grid.oldest - 1;
   const pointer = `M${grid.x(lastIndex + 1) - 2} ${y}H${grid.end + 4}`;
@@ -187,14 +194,26 @@ function Log({ row, y, grid, onEntry }) {
   const noteLook = row.down ? "bad" : "soft";
 
   const after = index => grid.x(index + 1) - grid.halfGap(index);
-  const commitBar = `M${after(row.commit)} ${1 - grid.boxHeight / 2}v${grid.boxHeight - 2}`;
-  const matchLine = `M1 ${grid.boxHeight / 2 + 5}H${after(row.match) - 5}`;
+  const compacted = Math.min(row.snapshot ?? 0, (row.entries[0]?.index ?? Infinity) - 1);
+
+  function drawCommit() {
+    const path = `M${after(row.commit)} ${1 - grid.boxHeight / 2}v${grid.boxHeight - 2}`;
+    return html`<path class="commit" d=${path} ...${thing(`commit ${row.name}`)} />`;
+  }
+
+  function drawMatch() {
+    const bar = { x: 1, y: grid.boxHeight / 2 + 4.5, width: after(row.match) - 6, height: 0.1 };
+    const motion = thing(`match ${row.name}`, { grows: "right" });
+    return html`<rect class="match ${hue(row.matchTerm)}" ...${bar} ...${motion} />`;
+  }
 
   function drawColumn(index) {
-    const compacted = index <= row.snapshot && { index, state: "gone" };
-    const entry = row.entries[index - row.entries[0]?.index] ?? compacted;
-    if (entry) return html`<${Entry} key=${index} ...${{ entry, grid, onEntry }} />`;
-    if (grid.isTick(index)) return null;
+    const entry = row.entries[index - row.entries[0]?.index];
+    if (entry) {
+      const motion = thing(entryName(row.name, entry), entry.motion ?? { grows: "right" });
+      return html`<g key=${index} ...${motion}><${Entry} ...${{ entry, grid, onEntry }} /></g>`;
+    }
+    if (grid.isTick(index) || index <= compacted) return null;
     return html`<circle key=${-index} cx=${grid.boxCenter(index)} r="1" class="thin" />`;
   }
 
@@ -203,9 +222,20 @@ function Log({ row, y, grid, onEntry }) {
       <text x="-14" y=${note ? -2 : 5} class="end large ${nameLook}">${row.name}</text>
       ${note && html`<text x="-14" y="14" class="end ${noteLook}">${note}</text>`}
       <g>${grid.indexes.map(drawColumn)}</g>
-      ${row.commit >= grid.first && html`<path class="commit" d=${commitBar} />`}
-      ${row.match >= grid.first &&
-      html`<path class="match ${hue(row.matchTerm)}" d=${matchLine} />`}
+      ${compacted >= grid.first && html`<${Snapshot} last=${compacted} ...${{ row, grid }} />`}
+      ${row.commit >= grid.first && drawCommit()} ${row.match >= grid.first && drawMatch()}
+    </g>
+  `;
+}
+
+// Snapshot draws a single box in the place of all the entries up to last.
+function Snapshot({ row, last, grid }) {
+  const width = grid.x(last + 1) - 2 * grid.halfGap(last);
+  return html`
+    <g class="snapshot" ...${thing(`snapshot ${row.name}`, { grows: "right" })}>
+      <rect y=${-grid.boxHeight / 2} width=${width} height=${grid.boxHeight} rx="5" />
+      ${width >= 30 && html`<${Drum} x=${15} y=${0} />`}
+      <text x="29" y="5">${fit(row.snapshotText ?? "", width - 29)}</text>
     </g>
   `;
 }

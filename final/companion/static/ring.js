@@ -1,7 +1,9 @@
 // This module draws the nodes of a cluster in a ring, with the messages between them.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, classes, hue, pressable, range, widthOf } from "./draw.js";
+import { Cross, Drum, classes, hue, pressable, range, widthOf } from "./draw.js";
+import { thing } from "./motion.js";
+import { distanceToWall, layoutWalls, separates } from "./walls.js";
 
 /**
  * @typedef {object} RingNode
@@ -11,6 +13,7 @@ import { Cross, classes, hue, pressable, range, widthOf } from "./draw.js";
  * @property {string} [label] The accessible name.
  * @property {number} [timer] The fraction of the election timeout that remains.
  * @property {boolean} [marked]
+ * @property {{text: string, state: "memory"|"disk"}} [tag] A label next to the node, for its vote.
  */
 
 /**
@@ -23,39 +26,70 @@ import { Cross, classes, hue, pressable, range, widthOf } from "./draw.js";
  * @property {number} at How far the message has traveled, from 0 to 1.
  * @property {boolean} [reply]
  * @property {string} [load] A short text that is drawn in a box on the arrow.
+ * @property {string} [look] The kind of load: "memory" for entries, which is the default, "ballot",
+ *   "snapshot", "plain", or "plain wrong". A "heartbeat" is a symbol, and needs no load.
+ * @property {boolean} [lost] Whether the message is never going to arrive.
+ * @property {boolean} [ended] Whether its journey, which an earlier frame showed, has just ended.
+ * @property {number} [turn] When the message sets out; see motion.js.
  */
 
 const loadHalfHeight = 10;
 
-// Ring draws the nodes in a circle, the messages between them, and the links that are cut, each of
-// which is a [from, to] pair. The optional onNode and onMessage are called with the node or message
-// that was pressed, and the event.
-export function Ring({ nodes, messages = [], cuts = [], width, height, onNode, onMessage }) {
-  const circles = layoutRing(nodes.length, width, height);
+/**
+ * Ring draws the nodes in a circle, and the messages between them. For motion.js, it gives each
+ * node a name such as "node S1".
+ *
+ * @param {object} props
+ * @param {RingNode[]} props.nodes
+ * @param {RingMessage[]} [props.messages]
+ * @param {number[][]} [props.cuts] The links that are cut, each as a [from, to] pair. A partition
+ *   is drawn as a wall, and any other cut as a cross on its link.
+ * @param {number} props.width
+ * @param {number} props.height
+ * @param {boolean} [props.small] Whether to draw small nodes even if large ones would fit.
+ * @param {{x: number, y: number}} [props.client] Where the messages of a client start and end.
+ *   They refer to the client by the position that follows the last node.
+ * @param {Function} [props.onNode] Called with the node that was pressed, and the event.
+ * @param {Function} [props.onMessage] The same for a message.
+ */
+export function Ring(props) {
+  const { nodes, messages = [], cuts = [], width, height, client, onNode, onMessage } = props;
+  const circles = layoutRing(nodes.length, width, height, props.small);
+  const walls = layoutWalls(circles, cuts);
+  const ends = [...circles, { ...client, r: -6 }]; // Arrows come closer to a client than to a node.
 
   // A link that is cut in both directions is drawn only once.
   const isCut = (from, to) => cuts.some(cut => cut[0] === from && cut[1] === to);
-  const links = cuts.filter(([from, to]) => from < to || !isCut(to, from));
+  const wallOf = (from, to) => isCut(from, to) && walls.find(wall => separates(wall, from, to));
+  const links = cuts.filter(([from, to]) => !wallOf(from, to) && (from < to || !isCut(to, from)));
 
-  const arrows = messages.map(message => {
-    const hasOncoming = messages.some(m => m.from === message.to && m.to === message.from);
-    return layoutArrow(message, circles[message.from], circles[message.to], hasOncoming);
-  });
+  const arrows = [];
+  for (const message of messages) {
+    const { from, to } = message;
+    const hasOncoming = messages.some(other => other.from === to && other.to === from);
+    const arrow = layoutArrow(message, ends[from], ends[to], wallOf(from, to), hasOncoming);
+    if (arrow.load && isCovered(arrow.load, circles, arrows)) delete arrow.load;
+    arrows.push(arrow);
+  }
 
   function drawMessage(message, i) {
-    const arrow = arrows[i];
-    const showsLoad = arrow.load && !isCovered(arrow.load, circles, arrows.slice(0, i));
-    const onPress = onMessage && message.at < 1 && (event => onMessage(message, event));
-    return html`<${Message} key=${message.key} ...${{ message, arrow, showsLoad, onPress }} />`;
+    const isUnderWay = message.at < 1 && !message.ended;
+    const onPress = onMessage && isUnderWay && (event => onMessage(message, event));
+    return html`<${Message} key=${message.key} arrow=${arrows[i]} ...${{ message, onPress }} />`;
   }
 
   function drawNode(node, i) {
     const onPress = onNode && (event => onNode(node, event));
-    return html`<${Node} node=${node} ...${circles[i]} onPress=${onPress} />`;
+    return html`
+      <${Node} node=${node} ...${circles[i]} onPress=${onPress} />
+      ${node.tag && html`<${Tag} node=${node} ...${placeTag(circles[i], width, height)} />`}
+    `;
   }
 
   return html`
     <g>${links.map(([from, to]) => html`<${Cut} from=${circles[from]} to=${circles[to]} />`)}</g>
+    <g>${messages.map((message, i) => html`<${Track} message=${message} ...${arrows[i]} />`)}</g>
+    <g>${walls.map(wall => html`<${Wall} ...${wall} />`)}</g>
     <g>${messages.map(drawMessage)}</g>
     <g>${nodes.map(drawNode)}</g>
   `;
@@ -63,8 +97,8 @@ export function Ring({ nodes, messages = [], cuts = [], width, height, onNode, o
 
 // layoutRing returns a circle {x, y, r} for each node. The first is at the top and the others
 // follow clockwise, except that two nodes sit side by side. The ring is stretched to fill the box.
-function layoutRing(count, width, height) {
-  const r = count > 5 || height < 200 ? 23 : 29;
+function layoutRing(count, width, height, small) {
+  const r = small || count > 5 || height < 200 ? 23 : 29;
   const margin = r + 11;
   const firstTurn = count === 2 ? -0.25 : 0;
   const angles = range(0, count).map(i => 2 * Math.PI * (i / count + firstTurn));
@@ -93,34 +127,42 @@ function lineBetween(from, to, offset) {
   return {
     angle,
     gap,
-    length: Math.hypot(dx, dy) - 2 * gap,
+    length: Math.hypot(dx, dy) - gap - (to.r + 9),
     transform: `translate(${from.x} ${from.y}) rotate(${angle}) translate(${gap} ${offset})`,
   };
 }
 
 // layoutArrow returns the line that a message travels along, the position of its tip on that line,
-// and the box of its load, if it has one. Messages keep to the right, like traffic, so that a reply
-// can pass the next request.
-function layoutArrow(message, from, to, hasOncoming) {
+// the position at which its journey stops, and the box of its load, if it has one. Messages keep to
+// the right, like traffic, so that a reply can pass the next request.
+function layoutArrow(message, from, to, wall, hasOncoming) {
   const offset = 6;
   const line = lineBetween(from, to, offset);
-  const tip = Math.max(9, line.length * message.at);
-  if (!message.load) return { ...line, tip };
 
   // The load stays upright, so the room that it needs depends on the angle of the line. It follows
   // behind the tip, and moves outward if it would otherwise cover an oncoming arrow.
   const cos = Math.cos((line.angle * Math.PI) / 180);
   const sin = Math.sin((line.angle * Math.PI) / 180);
-  const halfWidth = 6 + widthOf(message.load, 8, 14) / 2;
-  const behind = 16 + halfWidth * Math.abs(cos) + 8 * Math.abs(sin);
+  const padding = message.look === "snapshot" ? 16 : 7;
+  const halfWidth = padding + widthOf(message.load ?? "", 6.8) / 2;
+  const halfLength = Math.min(halfWidth / Math.abs(cos), loadHalfHeight / Math.abs(sin));
+  const behind = 17 + halfLength;
   const sideways = halfWidth * Math.abs(sin) + loadHalfHeight * Math.abs(cos);
-  const outward = hasOncoming ? Math.max(0, sideways - 9) : 0;
+  const outward = hasOncoming ? Math.min(14, Math.max(0, sideways - 9)) : 0;
 
-  const along = line.gap + tip - behind;
+  // The tip is far enough along for the load to be clear of the sender, but never beyond a wall.
+  const free = wall ? Math.max(9, distanceToWall(wall, from, to) - line.gap - 8) : line.length;
+  const earliest = message.load ? behind + halfWidth : 9;
+  const tip = Math.min(free, Math.max(earliest, free * message.at));
+  const stop = message.lost && !wall ? tip : free;
+  const arrow = { ...line, tip: message.ended ? stop : tip, stop };
+  if (!message.load && message.look !== "heartbeat") return arrow;
+
+  const along = line.gap + arrow.tip - behind;
   const across = offset + outward;
   const x = from.x + along * cos - across * sin;
   const y = from.y + along * sin + across * cos;
-  return { ...line, tip, load: { x, y, halfWidth, behind, outward } };
+  return { ...arrow, load: { x, y, halfWidth, behind, outward } };
 }
 
 // isCovered reports whether a load overlaps a node or the load of an older message.
@@ -129,7 +171,7 @@ function isCovered(load, circles, olderArrows) {
     Math.abs(load.x - center.x) < load.halfWidth + halfWidth &&
     Math.abs(load.y - center.y) < loadHalfHeight + halfHeight;
 
-  if (circles.some(circle => overlaps(circle, circle.r - 4, circle.r - 4))) return true;
+  if (circles.some(circle => overlaps(circle, circle.r - 8, circle.r - 6))) return true;
   const olderLoads = olderArrows.map(arrow => arrow.load).filter(Boolean);
   return olderLoads.some(older => overlaps(older, older.halfWidth, loadHalfHeight));
 }
@@ -141,10 +183,17 @@ const borrowedShapes = { "pre-candidate": "candidate", learner: "follower" };
 function Node({ node, x, y, r, onPress }) {
   const shape = borrowedShapes[node.role] ?? node.role;
   const corner = 0.74 * r;
+  const name = `node ${node.name}`;
+
+  // Other changes wait for the messages that cause them, but a campaign is the cause of its
+  // messages. A new candidate therefore appears as they set out.
+  const campaign = shape === "candidate" && thing(`${name} in term ${node.term}`, { from: name });
+
   return html`
     <g transform="translate(${x} ${y})" data-node=${node.name} ...${pressable(node.label, onPress)}>
       ${node.marked && html`<circle r=${r + 10} class="marked" />`}
-      <g class="${shape} ${hue(node.term)}">
+      <${Anchor} name=${name} />
+      <g class="${shape} ${hue(node.term)}" ...${campaign}>
         <circle r=${r} />
         ${shape === "leader" && html`<circle r=${r + 4.5} class="halo" />`}
         <text y="-1" class="mid strong large">${node.name}</text>
@@ -155,6 +204,35 @@ function Node({ node, x, y, r, onPress }) {
       ${shape === "down" && html`<${Cross} x=${corner} y=${-corner} />`}
     </g>
   `;
+}
+
+// Anchor is an invisible point that things can travel from or to.
+function Anchor({ name, x }) {
+  return html`<circle class="anchor" cx=${x} r="1" ...${thing(name)} />`;
+}
+
+// placeTag returns the center of a node's tag. It is outside the ring, where no messages pass.
+function placeTag({ x, y, r }, width, height) {
+  const isAtTop = y < r + 28;
+  if (isAtTop) return { x: x + (x > width / 2 + 1 ? 1 : -1) * (r + 42), y: y - 14 };
+  return { x, y: y + (y < height / 2 - 1 ? -1 : 1) * (r + 17) };
+}
+
+function Tag({ node, x, y }) {
+  return html`
+    <g class="${node.tag.state} ${hue(node.term)}" data-tag=${node.name}>
+      <rect x=${x - 33} y=${y - 9} width="66" height="18" rx="9" />
+      <text x=${x} y=${y + 4.5} class="mid">${node.tag.text}</text>
+    </g>
+  `;
+}
+
+// Wall draws a partition as a row of bricks.
+function Wall({ side, points }) {
+  const path = "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
+  const [start, , end] = points;
+  const grows = Math.abs(end.x - start.x) > Math.abs(end.y - start.y) ? "right" : "down";
+  return html`<path class="wall" d=${path} ...${thing(`wall ${side}`, { grows, turn: -1 })} />`;
 }
 
 // Timer draws a fraction of a circle, clockwise from the top.
@@ -176,36 +254,66 @@ function Cut({ from, to }) {
   `;
 }
 
-// Message draws an arrow. Its length is set with CSS transforms, so that the browser animates the
-// arrow when message.at changes.
-function Message({ message, arrow, showsLoad, onPress }) {
-  const button = pressable(`${message.label} ${message.load ?? ""}`, onPress);
+// Track draws the line that a message travels along, and names both ends of its journey.
+function Track({ message, transform, length, stop }) {
   return html`
-    <g
-      transform=${arrow.transform}
-      class=${hue(message.term)}
-      data-message=${message.key}
-      ...${button}
-    >
+    <g transform=${transform} class=${hue(message.term)}>
+      <path class="message track" d="M0 0H${length}" />
+      <${Anchor} name="start of ${message.key}" x=${Math.min(20, stop)} />
+      <${Anchor} name="end of ${message.key}" x=${stop} />
+    </g>
+  `;
+}
+
+// Message draws a short arrow with its load. It comes from its sender when it is new, and completes
+// its journey when it is missing from the next frame.
+function Message({ message, arrow, onPress }) {
+  const { key, turn } = message;
+  const { tip, load, angle } = arrow;
+  const button = pressable(`${message.label} ${message.load ?? ""}`, onPress);
+  const to = message.at < 1 ? `end of ${key}` : undefined;
+  const motion = !message.ended && thing(`message ${key}`, { from: `start of ${key}`, to, turn });
+  const tail = Math.min(tip, 30);
+
+  const head =
+    message.ended && message.lost
+      ? html`<g transform="rotate(${-angle})"><${Cross} x=${0} y=${0} /></g>`
+      : html`<path d="M0 0l-9 -4.5v9z" class=${classes("head", message.reply && "reply")} />`;
+
+  return html`
+    <g transform=${arrow.transform} class=${hue(message.term)} data-message=${key} ...${button}>
       <title>${message.label + " "}</title>
-      <path class="ahead" d="M0 0H${arrow.length}" />
-      <path class="message travels" d="M0 0H1" style=${{ transform: `scaleX(${arrow.tip - 8})` }} />
-      <g class="travels" style=${{ transform: `translateX(${arrow.tip}px)` }}>
-        <circle cx="-5" r="13" class="reach" />
-        <path d="M0 0l-9 -4v8z" class=${classes("head", message.reply && "reply")} />
-        ${showsLoad && html`<${Load} text=${message.load} angle=${arrow.angle} ...${arrow.load} />`}
+      <g transform="translate(${tip})" ...${motion}>
+        <circle r="14" class="reach" />
+        <path class="message" d="M${-tail} 0H-8" />
+        ${head}
+        ${load &&
+        html`
+          <g transform="translate(${-load.behind} ${load.outward}) rotate(${-angle})">
+            <${Load} text=${message.load} look=${message.look} halfWidth=${load.halfWidth} />
+          </g>
+        `}
       </g>
     </g>
   `;
 }
 
-// Load draws the box that follows the tip of an arrow, rotated back so that it is upright.
-function Load({ text, angle, halfWidth, behind, outward }) {
+// Heart draws the symbol of a heartbeat, centered on the origin.
+export function Heart() {
+  return html`<path class="head heart" d="M0 5.5l-5-5a3.3 3.3 0 0 1 5-4a3.3 3.3 0 0 1 5 4z" />`;
+}
+
+// Load draws what a message carries, centered on the origin.
+function Load({ text, look = "memory", halfWidth }) {
+  if (look === "heartbeat") return html`<${Heart} />`;
+
   const size = { width: 2 * halfWidth, height: 2 * loadHalfHeight };
+  const isSnapshot = look === "snapshot";
   return html`
-    <g class="memory" transform="translate(${-behind} ${outward}) rotate(${-angle})">
-      <rect x=${-halfWidth} y=${-loadHalfHeight} ...${size} rx="4" />
-      <text y="4.5" class="mid strong">${text}</text>
+    <g class="load ${look}">
+      <rect x=${-halfWidth} y=${-loadHalfHeight} ...${size} rx=${look === "ballot" ? 10 : 4} />
+      ${isSnapshot && html`<${Drum} x=${11 - halfWidth} y=${0} />`}
+      <text x=${isSnapshot ? 9 : 0} y="4.5" class="mid strong">${text}</text>
     </g>
   `;
 }

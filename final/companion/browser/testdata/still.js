@@ -21,7 +21,7 @@ function still(picture) {
   const defaults = { opacity: "1", transform: "none" };
   const keptAttributes = /^(x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
   const omittedElements =
-    "title, foreignObject, .pointer, .reach, .a-walk, .a-lab, .station > .marked";
+    "title, foreignObject, .pointer, .reach, .anchor, .a-walk, .a-lab, .station > .marked";
   const margin = 20;
 
   const canvas = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true });
