@@ -30,12 +30,15 @@ func onDisk(log raftexample.Log) sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "On disk", ZH: "磁碟上"}}
 	at := saved.Snapshot.Metadata.Index
 	if at > 0 {
-		row.Boxes = []sequence.Box{{Text: fmt.Sprint("snapshot ", at)}}
+		row.Boxes = []sequence.Box{{Text: fmt.Sprint("Snapshot ", at)}}
 	}
 
 	commit := saved.HardState.Commit
 	row.Boxes = append(row.Boxes, entryBoxes(saved.Entries, commit)...)
 	last := at + uint64(len(saved.Entries))
+	if commit > last {
+		row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint("✕ ", last+1, " … ", commit), Look: "gone"})
+	}
 	row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint("Commit ", commit), Wrong: commit > last})
 	return row
 }
@@ -111,15 +114,17 @@ func (r *requests) begin(s lang.Story) {
 	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))
 }
 
-// rows returns a diagram row with the applied indexes of member 1 and of the member that responded last. The
+// rows returns diagram rows with the applied entries of member 1 and of the member that responded last. The
 // other members are left out, because their progress depends on the scheduler and would differ between runs.
-func (r *requests) rows() []sequence.Row {
-	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
+func (r *requests) rows() (rows []sequence.Row) {
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
-		applied := statusOf(r.cluster.members[id]).Applied
-		row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprintf("S%d: %d", id, applied)})
+		row := sequence.Row{Name: lang.Text{EN: "S%d applied", ZH: "S%d已套用"}.With(id)}
+		for i := range statusOf(r.cluster.members[id]).Applied {
+			row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint(i + 1), Look: "committed"})
+		}
+		rows = append(rows, row)
 	}
-	return []sequence.Row{row}
+	return rows
 }
 
 // draw adds a client's request and the response of member id to the diagram. If the request succeeded even though
@@ -127,7 +132,7 @@ func (r *requests) rows() []sequence.Row {
 func (r *requests) draw(name string, id uint64, request string, status int, answer string, sentence lang.Text) {
 	c := sequence.Call{From: clients, To: memberParty(id), Ask: request, Reply: fmt.Sprint(status, " ", answer)}
 	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
-		c.Reply = fmt.Sprint(status, ", was\u00a0", answer)
+		c.Reply = "200 OK" // the body is the previous value, which would look like the result of the PUT
 	}
 	c.Wrong = id == r.cluster.cutOff.Load() && status == http.StatusOK
 	if c.Wrong {
@@ -193,10 +198,10 @@ func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
 
 // drawClaim draws a client's attempt to set the key "owner" to its own name.
 func drawClaim(d *sequence.Diagram, client string, refused bool) {
-	c := sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + client, Reply: "OK"}
+	c := sequence.Call{From: clients, To: raftNode, Ask: "CompareAndSwap owner=" + client, Reply: "OK"}
 	sentence := claimSucceeds
 	if refused {
-		c.Reply = "refused"
+		c.Reply = "Refused"
 		sentence = claimFails
 	}
 	d.Draw(client, c, sentence)
@@ -205,8 +210,8 @@ func drawClaim(d *sequence.Diagram, client string, refused bool) {
 // drawRecovery draws a member loading its log after a restart. The call is marked as wrong if hasAddress is
 // false, which means that the member has lost the address of the learner that the scene added earlier.
 func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
-	found := fmt.Sprintf("snapshot %d, entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
-	c := sequence.Call{From: raftNode, To: theDisk, Ask: "restart: Load", Reply: found, Wrong: !hasAddress}
+	found := fmt.Sprintf("Snapshot %d, Entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
+	c := sequence.Call{From: raftNode, To: theDisk, Ask: "Load", Reply: found, Wrong: !hasAddress}
 	sentence := recovers
 	if c.Wrong {
 		sentence = forgetsAddress

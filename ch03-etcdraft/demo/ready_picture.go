@@ -1,6 +1,8 @@
 package demo
 
 import (
+	"slices"
+
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch03-etcdraft/demo/script"
 	"insideetcd/ch03-etcdraft/raft"
@@ -49,10 +51,11 @@ func drawCommit(s lang.Story, n node, planner *raft.Planner, rd raft.Ready, plan
 // drawVote draws a voter that has sent its vote to the nodes in votes. It marks the frame as a violation if
 // the node has voted twice, or has sent a vote that it has not saved.
 func drawVote(s lang.Story, name string, r script.Ruler, votes []uint64, sentence lang.Text) {
+	r.Votes = map[string]bool{"S2": slices.Contains(votes, 2), "S3": slices.Contains(votes, 3)}
 	switch {
 	case len(votes) > 1:
 		r.Broken, sentence = "now", votesTwice
-	case len(votes) == 1 && r.HardState != r.Saved:
+	case len(votes) == 1 && r.Node != "" && r.HardState != r.Saved:
 		r.Broken, sentence = "now", votesUnsaved
 	}
 	s.Draw(name, r, sentence)
@@ -63,7 +66,7 @@ func drawPowerCut(s lang.Story, disk *raft.MemoryStorage, votes []uint64) {
 	if len(votes) > 0 {
 		sentence = forgetsSent
 	}
-	s.Draw("power cut", rulerOf(disk), sentence)
+	drawVote(s, "power cut", rulerOf(disk), votes, sentence)
 }
 
 var (

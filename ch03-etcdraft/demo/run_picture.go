@@ -44,7 +44,7 @@ func (n node) rows() []sequence.Row {
 		inRaft.Boxes = []sequence.Box{{Text: status.RaftState.String()}, {Text: fmt.Sprint("commit ", status.Commit)}}
 	}
 	if own, leads := status.Progress[status.ID]; leads {
-		inRaft.Boxes = append(inRaft.Boxes, sequence.Box{Text: fmt.Sprint("own Match ", own.Match)})
+		inRaft.Boxes = append(inRaft.Boxes, sequence.Box{Text: fmt.Sprint("Match[S1] ", own.Match)})
 	}
 
 	saved, _, err := n.disk.InitialState()

@@ -13,9 +13,9 @@ import (
 func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
 	if value != before.value {
-		change := fmt.Sprintf("counter %d → %d", before.value, value)
+		change := fmt.Sprintf("%d → %d", before.value, value)
 		apply := &r.Ready[2]
-		apply.Fields = append(apply.Fields, [2]string{"state machine", change})
+		apply.Fields = append(apply.Fields, [2]string{"counter", change})
 	}
 	if first := rd.CommittedEntries[0].Index; first <= before.applied {
 		r.Broken = "apply"

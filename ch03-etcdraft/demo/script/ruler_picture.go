@@ -30,6 +30,9 @@ type Ruler struct {
 	Done     int    `json:"done,omitempty"` // how many parts of Ready have been completed
 	MustSync bool   `json:"mustSync,omitempty"`
 	Broken   string `json:"broken,omitempty"` // what to mark as wrong: an entry ("storage 3") or a Part's name
+
+	// Votes says, for each candidate in an election, whether the node has sent its vote to that candidate.
+	Votes map[string]bool `json:"votes,omitempty"`
 }
 
 // A Part is one step in handling a Ready, such as saving or sending.
@@ -300,7 +303,9 @@ var RulerWords = map[string]lang.Text{
 	"of":       {EN: "at {}", ZH: "節點{}"},
 	"memory":   {EN: "in memory", ZH: "在記憶體中"},
 	"saved":    {EN: "copy of the disk", ZH: "磁碟內容的副本"},
-	"inRaft":   {EN: "HardState in raft's memory", ZH: "raft記憶體中的HardState"},
+	"asks":     {EN: "Raft asks", ZH: "raft的查詢"},
+	"voted":    {EN: "vote sent", ZH: "選票已送出"},
+	"unsent":   {EN: "no vote", ZH: "沒有選票"},
 	"snapshot": {EN: "Snapshot", ZH: "快照"},
 	"upTo":     {EN: "the state up to {}", ZH: "到{}為止的狀態"},
 	"none":     {EN: "none outstanding", ZH: "目前沒有交出Ready"},

@@ -137,6 +137,8 @@ func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
 		"code":     {EN: "Last hop", ZH: "最後一步"},
 		"refused":  {EN: "refuse", ZH: "拒絕"},
 		"response": {EN: "Response", ZH: "回覆"},
+
+		"unreached": {EN: "not reached", ZH: "沒有到達"},
 	}
 	for step, s := range steps {
 		if s.label.EN != "" {

@@ -1,13 +1,15 @@
 // This drawing shows the log of one node along a ruler of indexes, on which applied and committed
 // are marked. The upper row holds the unstable entries and the lower row those in Storage, each
-// with its HardState on the right. At the bottom is the Ready that the node has handed out.
+// with its HardState on the right. At the bottom is the Ready that the node has handed out. While
+// the node is voting, the candidates take the place of the log.
 //
 // A mark is a comma-separated list of any of these: "applied", "committed", "offset", "hardstate",
 // "snapshot", "mustsync", an entry such as "unstable 3" or "storage 3", or a part of the Ready such
 // as "save". Without a mark, the part of the Ready that was done last is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, classes, fit, hue, range, sum } from "../draw.js";
+import { Cross, Part, classes, fit, hue, range, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See Ruler in ch03-etcdraft/demo/script/ruler_picture.go.
@@ -26,30 +28,30 @@ import { Cross, Part, classes, fit, hue, range, sum } from "../draw.js";
  * @property {ReadyPart[]} [ready] The four parts of the Ready, in the order they are handled.
  * @property {number} [done] How many of those parts have been handled.
  * @property {boolean} [mustSync]
+ * @property {Object<string, boolean>} [votes] Whether each candidate has got the node's vote.
  * @property {string} [broken] An entry such as "storage 3", or the name of a part.
  *
  * @typedef {[index: number, term: number, text: string]} Entry
  * @typedef {{name: string, fields?: [name: string, value: string][]}} ReadyPart
  */
 
+const partHeight = 124;
+
+// Entries reach the log before a Ready hands them out.
+const turns = { log: 0, ready: 1 };
+
 /** @param {import("../pane.js").DrawingProps<Ruler>} props */
 export function Drawing({ state, frames, width, height, mark, say }) {
-  const view = layout(state, frames, width, height);
   const marks = mark?.split(", ") ?? [state.ready?.[state.done - 1]?.name];
   const isMarked = name => marks.includes(name);
+  const view = layout(state, frames, width, height, isMarked);
   const shared = { state, view, isMarked, say };
 
   return html`
     <${RowNames} ...${shared} />
-    <${Axis} view=${view} />
-    ${state.node && html`<${AppliedAndCommitted} ...${shared} />`}
-    ${state.offset && html`<${Offset} ...${shared} />`}
-    <${UnstableRow} ...${shared} />
-    ${view.hasNode && !state.node && html`<${NodeIsDown} ...${shared} />`}
-    ${state.snapshot && html`<${Snapshot} ...${shared} />`}
-    <${StorageRow} ...${shared} />
-    ${!view.hasNode && html`<${StorageResults} ...${shared} />`}
+    ${view.showsLog && html`<${Log} ...${shared} />`}
     ${view.showsHardStates && html`<${HardStates} ...${shared} />`}
+    ${state.votes && html`<${Candidates} ...${shared} />`}
     ${(state.ready || view.hasNode) &&
     html`
       <g transform="translate(0 ${view.readyY})">
@@ -59,10 +61,14 @@ export function Drawing({ state, frames, width, height, mark, say }) {
   `;
 }
 
-function layout(state, frames, width, height) {
+function layout(state, frames, width, height, isMarked) {
   const wide = width >= 600;
-  const left = wide ? 124 : 64;
-  const showsHardStates = wide && state.saved;
+  const left = wide ? 116 : 64;
+
+  // A phone has room for either the log or the HardStates.
+  const showsLog = !state.votes && (wide || !isMarked("hardstate"));
+  const showsHardStates = state.saved && (wide || !showsLog);
+  const hardStateWidth = showsLog || !wide ? 168 : 0.33 * width;
 
   // The ruler covers the indexes of all frames, so that each index keeps its column.
   const states = frames.map(frame => frame.state);
@@ -70,20 +76,25 @@ function layout(state, frames, width, height) {
   const first = Math.min(...storedIndexes);
   const last = Math.max(...storedIndexes, ...states.map(({ offset }) => offset ?? 0));
   const indexes = range(first, last - first + 1);
-  const room = width - left - (showsHardStates ? 230 : 0);
-  const columnWidth = Math.min(136, room / indexes.length);
+  const room = width - left - (showsHardStates ? hardStateWidth + 24 : 0);
+  const columnWidth = room / indexes.length;
   const x = index => left + (index - first) * columnWidth;
   const margin = wide ? 6 : 3; // The space on either side of a box within its column.
 
-  const scale = Math.min(height / 380, 1.15);
-  const rows = wide
-    ? { axisY: 48, upperY: 72 * scale, storageY: 150 * scale, readyY: 260 * scale }
-    : { axisY: 38, upperY: 48, storageY: 86, readyY: height - 84 };
+  // The two rows share the height between the axis and the Ready.
+  const axisY = wide ? 48 : 38;
+  const readyY = height - (wide ? partHeight + 4 : 84);
+  const rowHeight = (readyY - axisY - (wide ? 24 : 12)) / 2;
+  const boxHeight = Math.max(28, Math.min(72, rowHeight / 2));
+  const upperY = axisY + Math.max(8, (rowHeight - boxHeight) / 2 - 6);
 
   return {
     wide,
     hasNode: states.some(({ node }) => node), // Some scenes show only a Storage.
+    showsLog,
     showsHardStates,
+    hardStateX: showsLog ? width - hardStateWidth - margin : left + margin,
+    hardStateWidth,
     width,
     left,
     right: x(last + 1),
@@ -93,32 +104,51 @@ function layout(state, frames, width, height) {
     columnWidth,
     margin,
     boxWidth: columnWidth - 2 * margin,
-    boxHeight: wide ? 40 : 30,
-    ...rows,
+    boxHeight,
+    axisY,
+    upperY,
+    storageY: upperY + rowHeight - 6,
+    readyY,
   };
 }
 
 function RowNames({ state, view, say }) {
-  const upperName = view.hasNode ? "unstable" : say("snapshot");
-  if (!view.wide) {
-    return html`
-      <text y=${view.upperY + 20} class="soft">${upperName}</text>
-      <text y=${view.storageY + 20} class="soft">Storage</text>
-    `;
-  }
+  const { wide, hasNode, showsLog } = view;
+  const offset = view.boxHeight / 2 + (wide ? -4 : 5);
+  let upperName = showsLog ? "unstable" : "raft";
+  if (!hasNode) upperName = say("snapshot");
+
   return html`
-    <${Part} y=${view.axisY - 10} name=${say("index")} />
-    ${state.node && html`<text y=${view.axisY - 30} class="faint">${say("of", state.node)}</text>`}
-    <${Part} y=${view.upperY + 16} name=${upperName} note=${view.hasNode && say("memory")} />
-    <${Part} y=${view.storageY + 16} name="Storage" note=${say("saved")} />
+    ${wide && showsLog && html`<${Part} y=${view.axisY - 10} name=${say("index")} />`}
+    ${wide &&
+    state.node &&
+    html`<text y=${view.axisY - 30} class="faint">${say("of", state.node)}</text>`}
+    <${Part} y=${view.upperY + offset} name=${upperName} note=${wide && hasNode && say("memory")} />
+    <${Part} y=${view.storageY + offset} name="Storage" note=${wide && say("saved")} />
   `;
 }
 
+function Log(props) {
+  const { state, view } = props;
+  return html`
+    <${Axis} view=${view} />
+    ${state.node && html`<${AppliedAndCommitted} ...${props} />`}
+    ${state.offset && html`<${Offset} ...${props} />`}
+    <${UnstableRow} ...${props} />
+    <${StorageRow} ...${props} />
+    ${state.snapshot && html`<${Snapshot} ...${props} />`}
+    ${!view.hasNode && !state.ready && html`<${StorageCalls} ...${props} />`}
+  `;
+}
+
+// Axis draws the indexes, and an empty place in Storage for each.
 function Axis({ view }) {
   const { indexes, axisY: y } = view;
   const edges = [...indexes.map(view.x), view.right];
   const ticks = edges.map(x => `M${x} ${y}v-6`).join("");
+  const slot = { y: view.storageY, width: view.boxWidth, height: view.boxHeight, rx: 5 };
   return html`
+    ${indexes.map(i => html`<rect class="slot" x=${view.x(i) + view.margin} ...${slot} />`)}
     <path class="thin" d="M${view.left} ${y}H${view.right}${ticks}" />
     ${indexes.map(i => html`<text x=${view.centerX(i)} y=${y - 8} class="mid strong">${i}</text>`)}
   `;
@@ -157,10 +187,14 @@ function AppliedAndCommitted({ state, view, isMarked }) {
   // The lines stop short if the label has been pushed back over them.
   const top = committedLabel.x > committedX ? y - 36 : y - 20;
   return html`
-    <path class="drawn" d="M${view.left} ${y}H${appliedX}V${top}" />
-    <path class="commit" d="M${committedX} ${y + 4}V${top}" />
-    <${Label} y=${y - 28} ...${appliedLabel} alignEnd />
-    <${Label} y=${y - 28} ...${committedLabel} />
+    <g ...${thing("applied")}>
+      <path class="drawn" d="M${appliedX} ${y}V${top}" />
+      <${Label} y=${y - 28} ...${appliedLabel} alignEnd />
+    </g>
+    <g ...${thing("committed")}>
+      <path class="commit" d="M${committedX} ${y + 4}V${top}" />
+      <${Label} y=${y - 28} ...${committedLabel} />
+    </g>
   `;
 }
 
@@ -170,8 +204,10 @@ function Offset({ state, view, isMarked }) {
   const y = view.upperY + view.boxHeight / 2 + 5;
   const text = `offset ${state.offset} ›`;
   return html`
-    <path class="thin" d="M${x} ${view.upperY - 6}V${view.storageY + view.boxHeight + 6}" />
-    <${Label} x=${x - 8} y=${y} text=${text} marked=${isMarked("offset")} alignEnd />
+    <g ...${thing("offset")}>
+      <path class="thin" d="M${x} ${view.upperY - 6}V${view.storageY + view.boxHeight + 6}" />
+      <${Label} x=${x - 8} y=${y} text=${text} marked=${isMarked("offset")} alignEnd />
+    </g>
   `;
 }
 
@@ -218,9 +254,21 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
   const isSmallDummy = isDummy && !isLarge;
   const caption = isSmallDummy ? "dummy" : entry.caption;
 
+  // An entry comes down from the row above. When it is compacted, it goes into the snapshot.
+  const above = {
+    x: view.centerX(entry.index),
+    y: row === "storage" ? view.upperY + height / 2 : 0,
+  };
+  const route = { from: [above], to: "snapshot", turn: turns.log };
+  const motion = thing(`${name}/t${entry.term}`, isDummy ? {} : route);
+
   return html`
-    <g transform="translate(${view.x(entry.index) + view.margin} ${y})" data-entry=${name}>
-      ${isMarked(name) && html`<${Highlight} width=${width} height=${height} />`}
+    <g
+      transform="translate(${view.x(entry.index) + view.margin} ${y})"
+      data-entry=${name}
+      ...${motion}
+    >
+      <${Highlight} marked=${isMarked(name)} width=${width} height=${height} />
       <g class="${entry.look} ${hue(entry.term)}">
         <rect width=${width} height=${height} rx="5" />
         <text ...${termPlace} y=${textY}>t${entry.term}</text>
@@ -235,34 +283,16 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
   `;
 }
 
-function Highlight({ width, height }) {
-  return html`<rect
-    class="marked"
-    x="-5"
-    y="-5"
-    width=${width + 10}
-    height=${height + 10}
-    rx="8"
-  />`;
+// Highlight is invisible unless it is marked, so that a box has the same outer size in every frame.
+function Highlight({ marked, width, height }) {
+  const box = { x: -5, y: -5, width: width + 10, height: height + 10, rx: 8 };
+  return html`<rect class=${marked ? "marked" : "reach"} ...${box} />`;
 }
 
 function BrokenOutline({ width, height }) {
   return html`
     <rect class="broken" x="-3" y="-3" width=${width + 6} height=${height + 6} rx="7" />
     <${Cross} x=${width - 6} y=${height + 14} r=${5} />
-  `;
-}
-
-// NodeIsDown covers the upper row, because everything in memory is lost.
-function NodeIsDown({ view, say }) {
-  const { left, margin, upperY: y, boxHeight: height } = view;
-  const right = view.showsHardStates ? view.width : view.right;
-  return html`
-    <g class="gone">
-      <rect x=${left + margin} y=${y} width=${right - left - 2 * margin} height=${height} rx="5" />
-      <text x=${left + 16} y=${y + height / 2 + 5}>${say("down")}</text>
-    </g>
-    <${Cross} x=${right - 28} y=${y + height / 2} r=${6} />
   `;
 }
 
@@ -276,64 +306,140 @@ function Snapshot({ state, view, isMarked, say }) {
     height,
   };
   return html`
-    <rect class=${isMarked("snapshot") ? "marked" : "record"} ...${box} rx="5" />
-    <text x=${view.x(1) + 16} y=${y + height / 2 + 5}>${say("upTo", state.snapshot)}</text>
-  `;
-}
-
-// StorageResults writes what the methods of Storage return below the entries concerned. Results
-// that would overlap go on separate lines.
-function StorageResults({ state, view }) {
-  function drawResult(index, line, text) {
-    const x = Math.min(view.centerX(index), view.width - 3.6 * text.length);
-    const y = view.storageY + view.boxHeight + 37 + 17 * line;
-    return html`<text x=${x} y=${y} class="mid soft">${text}</text>`;
-  }
-
-  if (state.terms) {
-    return Object.entries(state.terms).map(([index, term], i) =>
-      drawResult(Number(index), view.wide ? 0 : i, `Term(${index}): ${term}`),
-    );
-  }
-
-  const [dummyIndex] = state.storage[0];
-  const [lastIndex] = state.storage.at(-1);
-  const firstIndex = dummyIndex + 1;
-  const shareLine = view.wide && lastIndex !== firstIndex;
-  return [
-    drawResult(firstIndex, 0, `FirstIndex ${firstIndex}`),
-    drawResult(lastIndex, shareLine ? 0 : 1, `LastIndex ${lastIndex}`),
-  ];
-}
-
-function HardStates({ state, view, isMarked, say }) {
-  const inMemory = {
-    text: state.hardState,
-    y: view.upperY,
-    look: "memory",
-    caption: say("inRaft"),
-  };
-  const saved = { text: state.saved, y: view.storageY, look: "disk", caption: "HardState" };
-  const marked = isMarked("hardstate");
-  return html`
-    ${inMemory.text && html`<${HardState} ...${inMemory} marked=${marked} view=${view} />`}
-    <${HardState} ...${saved} marked=${marked} view=${view} />
-  `;
-}
-
-function HardState({ text, y, look, caption, marked, view }) {
-  const width = 210;
-  const height = view.boxHeight;
-  return html`
-    <g transform="translate(${view.width - width - 6} ${y})">
-      ${marked && html`<${Highlight} width=${width} height=${height} />`}
-      <g class="${look} t0">
-        <rect width=${width} height=${height} rx="5" />
-        <text x=${width / 2} y=${height / 2 + 5} class="mid mono">${text}</text>
-      </g>
-      <text x=${width / 2} y=${height + 18} class="mid axis">${caption}</text>
+    <g ...${thing("snapshot", { grows: "right" })}>
+      <rect class=${isMarked("snapshot") ? "marked" : "record"} ...${box} rx="5" />
+      <text x=${view.x(1) + 16} y=${y + height / 2 + 5}>${say("upTo", state.snapshot)}</text>
     </g>
   `;
+}
+
+// StorageCalls draws calls to the methods of Storage, each with its result and an arrow to the index
+// concerned. Neighboring calls are at different heights.
+function StorageCalls({ state: { storage, terms }, view, say }) {
+  const firstIndex = storage[0][0] + 1;
+  const lastIndex = storage.at(-1)[0];
+  const calls = terms
+    ? Object.entries(terms).map(([index, result]) => ({ name: `Term(${index})`, index, result }))
+    : [
+        { name: "FirstIndex()", index: firstIndex, result: firstIndex },
+        { name: "LastIndex()", index: lastIndex, result: lastIndex },
+      ];
+  const tip = view.storageY + view.boxHeight + 24;
+  const top = view.readyY + (view.wide ? 16 : 6);
+
+  function drawCall({ name, index, result }, i) {
+    const width = Math.max(widthOf(name), widthOf(String(result))) + 14;
+    const x = view.centerX(index);
+    const center = Math.min(x, view.width - width / 2);
+    const y = top + (i % 2) * 40;
+    const isError = String(result).startsWith("Err");
+    return html`
+      <g class="t0" ...${thing(name, { grows: "up", turn: turns.ready })}>
+        <path class="message" d="M${x} ${y}V${tip}" />
+        <path class="head" d="M${x} ${tip}l-4 9h8z" />
+        <rect class="parcel" x=${center - width / 2} y=${y} width=${width} height="38" rx="4" />
+        <text x=${center} y=${y + 15} class="mid soft">${name}</text>
+        <text x=${center} y=${y + 32} class="mid ${isError ? "bad" : "strong"}">${result}</text>
+      </g>
+    `;
+  }
+
+  return html`
+    ${view.wide && html`<${Part} y=${top + 24} name=${say("asks")} />`} ${calls.map(drawCall)}
+  `;
+}
+
+const hardStateFields = ["Term", "Vote", "Commit"];
+
+// HardStates draws the HardState in memory above the saved one, with a column for each field.
+function HardStates({ state, view, isMarked, say }) {
+  const { hardStateWidth: width, boxHeight: height, upperY, storageY } = view;
+  const pitch = width / hardStateFields.length;
+
+  function drawValue(field, text, look, y) {
+    const number = text.match(`${field}:(\\d+)`)?.[1];
+    const value = field === "Vote" && number ? "S" + number : (number ?? "–");
+    const motion = thing(`${look} ${field} ${value}`, {
+      from: look === "disk" && `memory ${field} ${value}`,
+    });
+    return html`
+      <g class="${look} t0" ...${motion}>
+        <rect x="3" y=${y} width=${pitch - 6} height=${height} rx="5" />
+        <text x=${pitch / 2} y=${y + height / 2 + 5} class="mid strong large">${value}</text>
+      </g>
+    `;
+  }
+
+  const drawField = (field, i) => html`
+    <g transform="translate(${i * pitch})">
+      <text x=${pitch / 2} y=${upperY - 11} class="mid soft">${field}</text>
+      ${state.hardState && drawValue(field, state.hardState, "memory", upperY)}
+      ${drawValue(field, state.saved, "disk", storageY)}
+    </g>
+  `;
+
+  return html`
+    <g transform="translate(${view.hardStateX})">
+      <text x=${width / 2} y=${view.wide ? storageY + height + 20 : upperY - 29} class="mid axis"
+        >HardState</text
+      >
+      <g transform="translate(0 ${upperY})">
+        <${Highlight}
+          marked=${isMarked("hardstate")}
+          width=${width}
+          height=${storageY + height - upperY}
+        />
+        ${!state.node && html`<${LostMemory} ...${{ width, height, say }} />`}
+      </g>
+      ${hardStateFields.map(drawField)}
+    </g>
+  `;
+}
+
+function LostMemory({ width, height, say }) {
+  return html`
+    <g class="gone">
+      <rect width=${width} height=${height} rx="5" />
+      <text x=${width / 2} y=${height / 2 + 5} class="mid bad">✕ ${say("down")}</text>
+    </g>
+  `;
+}
+
+// Candidates draws each candidate, with an arrow if the node's vote has been sent to it.
+function Candidates({ state, view, say }) {
+  const r = view.wide ? 29 : 16;
+  const x = view.width - r - 2;
+  const start = view.hardStateX + view.hardStateWidth + 12;
+  const startY = view.upperY + view.boxHeight / 2;
+  const tip = x - r - 4;
+
+  return Object.entries(state.votes).map(([name, hasVote], i) => {
+    const y = [view.upperY, view.storageY][i] + view.boxHeight / 2;
+    const line = `M${start} ${startY}h8V${y}H${tip - 8}`;
+    const label = { x: (start + 8 + tip) / 2, y: y - 9 };
+    const vote = html`
+      <g ...${thing("vote for " + name, { grows: "right", turn: turns.ready })}>
+        <path class=${state.broken ? "broken" : "message"} d=${line} />
+        <path class="head reply" d="M${tip} ${y}l-9 -4v8z" />
+        <text ...${label} class=${classes("mid strong", state.broken && "bad")}
+          >${say("voted")}</text
+        >
+      </g>
+    `;
+
+    return html`
+      <g class="candidate t0">
+        <circle cx=${x} cy=${y} r=${r} />
+        <text x=${x} y=${y + 5} class="mid strong large">${name}</text>
+        ${hasVote
+          ? vote
+          : html`
+              <path class="ahead" d=${line} />
+              <text ...${label} class="mid faint">${say("unsent")}</text>
+            `}
+      </g>
+    `;
+  });
 }
 
 // titleOf returns the name of part i, preceded by its number or, once it is done, a check mark.
@@ -354,13 +460,14 @@ function Ready({ state, view, isMarked, say }) {
     `;
   }
 
-  const shares = state.ready[0].name === "now" ? [0.27, 0.3, 0.29, 0.14] : [0.3, 0.3, 0.26, 0.14];
-  const widths = shares.map(share => share * (view.width - left));
+  // The last part, Advance, holds at most one entry. The others share the rest of the width.
+  const lastWidth = 92;
+  const pitch = (view.width - left - lastWidth) / (state.ready.length - 1);
 
   function drawPart(part, i) {
-    const x = left + sum(widths.slice(0, i));
-    const isLast = i === shares.length - 1;
-    const width = widths[i] - (isLast ? 0 : 18); // Leave room for the chevron.
+    const x = left + i * pitch;
+    const isLast = i === state.ready.length - 1;
+    const width = isLast ? lastWidth : pitch - 18; // Leave room for the chevron.
     return html`<${PartBox} ...${{ part, i, x, width, isLast, state, isMarked, say }} />`;
   }
 
@@ -374,7 +481,7 @@ function Ready({ state, view, isMarked, say }) {
 }
 
 function PartBox({ part, i, x, width, isLast, state, isMarked, say }) {
-  const height = 106;
+  const height = partHeight;
   const isBroken = state.broken === part.name;
   let look = "thin";
   if (isBroken) look = "broken";
@@ -382,10 +489,12 @@ function PartBox({ part, i, x, width, isLast, state, isMarked, say }) {
   else if (i < state.done) look = "record";
 
   function drawField([name, value], n) {
-    const y = 41 + 37 * n;
+    const Value = componentFor(value);
     return html`
-      <text x="10" y=${y} class="soft">${name}</text>
-      <text x="10" y=${y + 17}>${fit(value, width * 1.08 - 8)}</text>
+      <g transform="translate(10 ${40 + 45 * n})">
+        <text class="soft">${name}</text>
+        <${Value} width=${width - 20} isDone=${i < state.done} ...${{ name, value, state }} />
+      </g>
     `;
   }
 
@@ -401,6 +510,66 @@ function PartBox({ part, i, x, width, isLast, state, isMarked, say }) {
   `;
 }
 
+// componentFor returns the component that draws the value of a field of the Ready.
+function componentFor(value) {
+  if (value.startsWith("Msg")) return Messages;
+  return value.includes("/t") ? Entries : PlainValue;
+}
+
+// PlainValue moves the last word to a second line if the value is too wide.
+function PlainValue({ value, width }) {
+  const end = widthOf(value, 6.5) > width ? value.lastIndexOf(" ") : value.length;
+  return html`
+    <text y="17">${value.slice(0, end)}</text>
+    <text y="33">${value.slice(end)}</text>
+  `;
+}
+
+// Entries draws a list such as "3/t2 4/t2" as small copies that come out of the log.
+function Entries({ name, value, width, isDone, state }) {
+  const positions = value.split(" ");
+  const pitch = Math.min(52, (width + 4) / positions.length);
+  let look = "committed";
+  if (name === "Entries" || name === "stableTo") look = isDone ? "disk" : "memory";
+
+  return positions.map((position, i) => {
+    const [index, term] = position.split("/t").map(Number);
+    const row = index >= state.unstable?.[0][0] ? "unstable" : "storage";
+    const motion = thing(`${name} ${position}`, { from: `${row} ${position}`, turn: turns.ready });
+    return html`
+      <g class="${look} ${hue(term)}" ...${motion}>
+        <rect x=${i * pitch} y="6" width=${pitch - 4} height="22" rx="4" />
+        <text x=${(i + 0.5) * pitch - 2} y="21.5" class="mid">${position}</text>
+      </g>
+    `;
+  });
+}
+
+// Messages draws a value such as "MsgApp → S2 S3" as a card, with an arrow once it has been sent.
+function Messages({ name, value, width, isDone }) {
+  const [kind, receivers] = value.split(" → ");
+  const [type, verdict] = kind.split(" ");
+  const cardWidth = widthOf(type, 7.8) + 8;
+  const tip = width - widthOf(receivers) - 6;
+  const x = isDone ? Math.max(0, tip - cardWidth - 14) : 0;
+  return html`
+    <g class="t0">
+      <path class=${isDone ? "message" : "ahead"} d="M0 17H${tip}" />
+      ${isDone &&
+      html`<path
+        class=${classes("head", type.endsWith("Resp") && "reply")}
+        d="M${tip} 17l-9 -4v8z"
+      />`}
+      <text x=${width} y="21.5" class="end strong">${receivers}</text>
+      <g ...${thing(`${name} ${value}`)}>
+        <rect class="parcel" x=${x} y="6" width=${cardWidth} height="22" rx="3" />
+        <text x=${x + cardWidth / 2} y="21.5" class="mid">${type}</text>
+        <text x=${x + cardWidth / 2} y="45" class="mid strong">${verdict}</text>
+      </g>
+    </g>
+  `;
+}
+
 // PhoneReady draws one line for each part of the Ready.
 function PhoneReady({ state, view: { width }, isMarked, say }) {
   const lineHeight = 21;
@@ -408,7 +577,7 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
   function drawPart({ name, fields = [] }, i) {
     const look = state.broken === name ? "broken" : isMarked(name) && "marked";
     const values = fields.map(([field, value]) =>
-      name === "advance" ? `${field} ${value}` : value,
+      ["stableTo", "counter"].includes(field) ? `${field} ${value}` : value,
     );
     // The entries to apply are mostly digits, which are narrower than fit assumes.
     const room = width - (name === "apply" ? 88 : 110);

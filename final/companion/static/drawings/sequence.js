@@ -65,10 +65,12 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     `;
   }
 
-  // New boxes in the rows come out of the last card of the call that has caused them.
-  const source = `${diagram[now].name} ${view.cardsOf(now).at(-1).kind}`;
-  const drawRow = (row, i) =>
-    html`<${Row} y=${view.rowY(i)} ...${{ row, source, view, mark, say }} />`;
+  // New boxes in a row come out of the last card of the call that has caused them.
+  function drawRow(row, i) {
+    const wasShown = calls[now - 1]?.rows[i]?.name === row.name;
+    const source = wasShown && `${diagram[now].name} ${view.cardsOf(now).at(-1).kind}`;
+    return html`<${Row} y=${view.rowY(i)} ...${{ row, source, view, mark, say }} />`;
+  }
 
   // The invisible rectangle marks the start of the diagram, so that all calls scroll together.
   return html`

@@ -1,12 +1,13 @@
 // This drawing follows one request through a member. Each goroutine has a row, and the hops of the
 // request are boxes in order from left to right. An arrow shows the request passing to another
-// goroutine, and a dotted line shows a caller waiting. The caption links to the current hop's code.
+// goroutine, and a bar shows a caller waiting. The caption links to the current hop's code.
 //
 // A mark is a list of steps, such as "proposed applied". Without a mark, the current hop is
 // highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, classes, fit, hue, range } from "../draw.js";
+import { Cross, Handle, Part, classes, fit, hue, range, sum, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
 import * as Server from "../server.js";
 
 /**
@@ -41,7 +42,7 @@ const goroutines = {
 // At these steps the entry becomes more durable, so they are drawn like entries in a log.
 const entryLooks = { appended: "memory", saved: "disk", committed: "committed" };
 
-// The wait after these steps has a label, if its line is longer than minLength.
+// The wait after these steps has a label, if its bar is longer than minLength.
 const waitLabels = {
   proposed: { word: "waits", minLength: 250 },
   waiting: { word: "round", minLength: 124 },
@@ -50,10 +51,10 @@ const waitLabels = {
 /** @param {import("../pane.js").DrawingProps<Way>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const { hops, at } = state;
-  const view = layout(state, frames, width, height);
-  const happened = view.shown.filter(i => i <= at);
+  const happened = range(0, at + 1);
   const isMarked = i =>
     mark ? mark.split(" ").includes(hops[i].step) : i === at && !state.response;
+  const view = layout({ state, frames, width, height, isMarked, say });
 
   const stops = frames.flatMap(({ state: other }, i) => {
     if (other.request !== state.request) return [];
@@ -67,42 +68,40 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     label: say("now"),
   };
 
+  // The blank rectangle wipes away the previous request before the hops of a new one appear.
   const shared = { state, view, say };
   return html`
-    <g class=${hue(state.term)}>
+    <g class=${hue(state.term)} ...${thing(state.request, { grows: "right", turn: -1 })}>
+      <rect class="blank" width=${width} height=${height} />
       ${(view.wide || !hasHandle) && html`<text y="19" class="mono strong">${state.request}</text>`}
-      ${view.rows.map(row => html`<${RowName} row=${row} ...${shared} />`)}
-      ${view.wide && html`<${Caption} ...${shared} />`}
-      ${range(0, at + 1).map(i => html`<${Wait} i=${i} ...${shared} />`)}
-      ${happened
-        .slice(1)
-        .map(i => html`<${Link} from=${view.place(i - 1)} to=${view.place(i)} view=${view} />`)}
-      ${view.shown.map(i => html`<${HopBox} i=${i} marked=${isMarked(i)} ...${shared} />`)}
-      ${view.wide && happened.map(i => html`<${AppendNote} i=${i} ...${shared} />`)}
-      ${hasHandle && html`<${Handle} ...${handle} ...${{ stops, width, step, go }} />`}
+      ${view.rows.map(row => html`<${Row} row=${row} ...${shared} />`)}
+      <${Caption} ...${shared} />
+      ${happened.map(i => html`<${Wait} i=${i} ...${shared} />`)}
+      ${range(1, hops.length - 1).map(i => html`<${Link} i=${i} ...${shared} />`)}
+      ${hops.map((_, i) => html`<${HopBox} i=${i} marked=${isMarked(i)} ...${shared} />`)}
     </g>
+    ${hasHandle && html`<${Handle} ...${handle} ...${{ stops, width, step, go }} />`}
   `;
 }
 
-function layout({ hops, at, term }, frames, width, height) {
+function layout({ state, frames, width, height, isMarked, say }) {
+  const { hops, term, response } = state;
   const wide = width >= 600;
-  const left = wide ? 94 : 78;
+  const left = wide ? 100 : 78;
   const top = 32;
-  const captionHeight = wide ? 36 : 0;
+  const captionHeight = wide || response ? 36 : 0;
 
-  // Show the rows that any frame uses. A request with a term always gets the disk's row too.
-  const usedRows = new Set(frames.flatMap(frame => frame.state.hops.map(hop => hop.row)));
-  if (term) usedRows.add("disk");
-  const rows = Object.keys(goroutines).filter(row => usedRows.has(row));
-  const rowHeight = Math.min(72, (height - captionHeight - top) / rows.length);
+  // A request that fails also gets the rows of the scene's first request, to show what it has
+  // missed. A request with a term always gets the disk's row.
+  const fails = hops.some(hop => hop.broken || hop.step === "refused");
+  const usedRows = [...hops, ...(fails ? frames[0].state.hops : [])].map(hop => hop.row);
+  if (term) usedRows.push("disk");
+  const rows = Object.keys(goroutines).filter(row => usedRows.includes(row));
+  const rowHeight = (height - captionHeight - top) / rows.length;
   const rowY = row => top + (rows.indexOf(row) + 0.5) * rowHeight;
 
-  // If the hops do not all fit, scroll so that the current hop and the next one are visible.
-  const maxHops = Math.max(...frames.map(frame => frame.state.hops.length));
-  const columns = Math.min(maxHops, Math.floor((width - left) / 50));
-  const first = Math.max(0, Math.min(at - columns + 2, hops.length - columns));
-  const columnWidth = (width - left) / columns;
-  const x = i => left + (i - first + 0.5) * columnWidth;
+  const columns = layoutColumns(state, width - left, isMarked, say);
+  const afterX = i => left + sum(columns.slice(0, i + 1).map(column => column.pitch));
 
   return {
     wide,
@@ -113,66 +112,114 @@ function layout({ hops, at, term }, frames, width, height) {
     rows,
     rowHeight,
     rowY,
-    shown: range(first, Math.min(columns, hops.length - first)),
-    x,
-    afterX: i => x(i + 0.5),
-    place: i => ({ x: x(i), y: rowY(hops[i].row) }),
-    boxWidth: Math.min(columnWidth - 1, 72),
-    boxHeight: Math.min(26, rowHeight - 6),
+    afterX,
+    place: i => ({ ...columns[i], x: afterX(i) - columns[i].pitch / 2, y: rowY(hops[i].row) }),
+    boxHeight: Math.min(rowHeight >= 70 ? 34 : 26, rowHeight - 6),
+
+    // A frame with a response adds all hops of a request, so they move one after another.
+    turnOf: i => (response ? i : 0),
   };
 }
 
-function RowName({ row, view, say }) {
-  const y = view.rowY(row);
-  const place = { y: y + (view.roomy ? -3 : 4.5), rule: y - view.rowHeight / 2, width: view.width };
-  return html`<${Part} name=${say(row)} note=${view.roomy && goroutines[row]} ...${place} />`;
+// layoutColumns returns the label, the width of the box and the pitch of each hop. If the labels do
+// not all fit, the marked hops keep theirs, and so do those nearest to the current hop.
+function layoutColumns({ hops, at }, room, isMarked, say) {
+  const minPitch = 9;
+  const columns = hops.map(() => ({ pitch: minPitch }));
+  const distance = i => (isMarked(i) ? -1 : Math.abs(i - at));
+  let spare = room - hops.length * minPitch;
+
+  for (const i of range(0, hops.length).sort((a, b) => distance(a) - distance(b))) {
+    const label = say(hops[i].step);
+    const pitch = widthOf(label) + 12;
+    if (pitch - minPitch > spare) break;
+    spare -= pitch - minPitch;
+    columns[i] = { label, pitch };
+  }
+
+  const extra = spare / hops.length;
+  return columns.map(({ label, pitch }) => ({
+    label,
+    pitch: pitch + extra,
+    width: pitch - 3 + extra / 2,
+  }));
 }
 
-// Wait draws a dotted line from hop i of a caller to its next hop, or to the handle if the caller
-// is still waiting.
-function Wait({ i, state: { hops, at }, view, say }) {
+// Row names a goroutine. Its row is hatched if the request has ended without a hop there, and that
+// is a fault if the request has nevertheless been acknowledged.
+function Row({ row, state: { hops, at }, view, say }) {
+  const { left, width, boxHeight } = view;
+  const y = view.rowY(row);
+  const place = { y: y + (view.roomy ? -3 : 4.5), rule: y - view.rowHeight / 2, width };
+  const name = html`<${Part} name=${say(row)} note=${view.roomy && goroutines[row]} ...${place} />`;
+  if (at < hops.length - 1 || hops.some(hop => hop.row === row)) return name;
+
+  const isFault = hops.at(-1).broken;
+  return html`
+    ${name}
+    <g class="gone">
+      <rect x=${left} y=${y - boxHeight / 2} width=${width - left} height=${boxHeight} rx="5" />
+      <text x=${left + 10} y=${y + 4.5} class=${classes(isFault && "strong bad")}
+        >${say("unreached")}</text
+      >
+    </g>
+  `;
+}
+
+// Wait draws a bar from hop i of a caller to its next hop, or to the handle if the caller is still
+// waiting.
+function Wait({ i, state: { request, hops, at }, view, say }) {
   const { row, step } = hops[i];
   if (row !== "client" && row !== "call") return null;
   const next = hops.findIndex((hop, n) => n > i && hop.row === row);
   if (next <= i + 1) return null;
 
-  const from = Math.max(view.left, view.x(i) + view.boxWidth / 2 + 4);
-  const to = Math.min(view.width, next <= at ? view.x(next - 1) - 4 : view.afterX(at));
-  if (to <= from) return null;
+  const { x, y, width } = view.place(i);
+  const from = x + width / 2 + 2;
+  const to = next <= at ? view.place(next - 1).x - 4 : view.afterX(at);
+  if (i === at || to <= from) return null;
 
-  const y = view.rowY(row);
   const label = waitLabels[step];
   const text = label && to - from > label.minLength && say(label.word);
   return html`
-    <path class="ahead" d="M${from} ${y}H${to}" />
-    ${text && html`<text x=${from + 8} y=${y + 4.5} class="soft clear">${text}</text>`}
+    <g ...${thing(`${request} wait ${i}`, { grows: "right", turn: view.turnOf(i + 1) })}>
+      <rect class="blocked" x=${from} y=${y - 10} width=${to - from} height="20" />
+      ${text && html`<text x=${from + 8} y=${y + 4.5} class="soft">${text}</text>`}
+    </g>
   `;
 }
 
-// Link connects two consecutive hops. Within a goroutine it is a plain line. Between goroutines it
-// is an arrow, which leads down for a request and up for a result.
-function Link({ from, to, view }) {
+// Link connects hop i to the previous one. Within a goroutine it is a plain line. Between goroutines
+// it is an arrow, which leads down for a request and up for a result.
+function Link({ i, state: { request, at }, view }) {
+  const from = view.place(i - 1);
+  const to = view.place(i);
   const direction = Math.sign(to.y - from.y);
-  const boxLeft = to.x - view.boxWidth / 2;
+  const tip = to.x - to.width / 2 - 1;
   if (direction === 0) {
-    return html`<path class="thin" d="M${from.x + view.boxWidth / 2} ${to.y}H${boxLeft}" />`;
+    return html`<path class="thin" d="M${from.x + from.width / 2} ${to.y}H${tip}" />`;
   }
 
-  const tip = boxLeft - 2;
   const startY = from.y + (direction * view.boxHeight) / 2;
-  const bend = direction * 8;
-  const line = `M${from.x} ${startY}V${to.y - bend}q0 ${bend} 8 ${bend}H${tip - 8}`;
+  const line = `M${from.x} ${startY}V${to.y - 4 * direction}Q${from.x} ${to.y} ${from.x + 4} ${to.y}H${tip}`;
+  if (i > at) return html`<path class="ahead" d=${line} />`;
+
+  const grows = direction > 0 ? "down" : "up";
+  const head = `M${tip} ${to.y}l-8 -3.6v7.2z`;
   return html`
-    <path class="message" d=${line} />
-    <path class=${classes("head", direction < 0 && "reply")} d="M${tip} ${to.y}l-8 -3.6v7.2z" />
+    <g ...${thing(`${request} link ${i}`, { grows, turn: view.turnOf(i) })}>
+      <path class="message" d=${line} />
+      ${from.label && html`<path class=${classes("head", direction < 0 && "reply")} d=${head} />`}
+    </g>
   `;
 }
 
-// HopBox draws hop i, as an empty outline if it has not happened yet.
-function HopBox({ i, marked, state: { hops, at }, view, say }) {
+// HopBox draws hop i, as an empty outline if it has not happened yet. When it happens, it travels
+// along its link.
+function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   const hop = hops[i];
-  const { x, y } = view.place(i);
-  const { boxWidth: width, boxHeight: height } = view;
+  const { x, y, width, label } = view.place(i);
+  const height = view.boxHeight;
   const box = { x: -width / 2, y: -height / 2, width, height, rx: 5 };
   const halo = { x: box.x - 4, y: box.y - 4, width: width + 8, height: height + 8, rx: 9 };
 
@@ -189,32 +236,30 @@ function HopBox({ i, marked, state: { hops, at }, view, say }) {
   const nextIsAbove = hops[i + 1] && view.place(i + 1).y < y;
   const valueY = 4.5 + (nextIsAbove ? 1 : -1) * (height / 2 + 11);
   const valueLook = classes("mid strong clear", isBroken && "bad");
-  const value = happened && view.roomy && hop.value;
+  const value = happened && label && (view.roomy || marked || isBroken) && hop.value;
+
+  const previous = view.place(Math.max(0, i - 1));
+  const route = [previous.y, y].map(y => ({ x: previous.x, y }));
+  const motion = happened && thing(`${request} hop ${i}`, { from: route, turn: view.turnOf(i) });
+  const note = happened && hop.step === "appended" && view.wide && say("carries");
 
   return html`
-    <g transform="translate(${x} ${y})" data-step=${hop.step}>
-      ${marked && entryLook && html`<rect class="marked" ...${halo} />`}
+    <g transform="translate(${x} ${y})" data-step=${hop.step} ...${motion}>
+      ${entryLook && html`<rect class=${marked ? "marked" : "reach"} ...${halo} />`}
       <g class=${classes(entryLook)}>
         <rect class=${boxLook} ...${box} />
-        <text y="4.5" class=${labelLook}>${say(hop.step)}</text>
+        <text y="4.5" class=${labelLook}>${label}</text>
       </g>
       ${isBroken && html`<${Cross} x=${width / 2 - 2} y=${-height / 2} />`}
       ${value && html`<text y=${valueY} class=${valueLook}>${value}</text>`}
+      ${note && html`<text x=${width / 2 + 10} y="4.5" class="soft clear">${note}</text>`}
     </g>
   `;
 }
 
-// AppendNote writes a note after the hop at which the entry is appended.
-function AppendNote({ i, state, view, say }) {
-  if (state.hops[i].step !== "appended") return null;
-  const { x, y } = view.place(i);
-  const left = x + view.boxWidth / 2 + 10;
-  return html`<text x=${left} y=${y + 4.5} class="soft clear">${say("carries")}</text>`;
-}
-
 // Caption shows the response, or else a link to the code of the current hop.
 function Caption({ state: { code, response }, view, say }) {
-  if (!code && !response) return null;
+  if (!response && !(code && view.wide)) return null;
 
   const { left, width, bottom } = view;
   const y = bottom + 24;
