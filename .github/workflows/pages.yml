@@ -14,7 +14,9 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - run: go run ./final/cmd/companion -lang zh-CN -static "$RUNNER_TEMP/site"
+      - uses: actions/configure-pages@v5
+        id: pages
+      - run: go run ./final/cmd/companion -lang zh-CN -static "$RUNNER_TEMP/site" -url "${{ steps.pages.outputs.base_url }}"
       - uses: actions/upload-pages-artifact@v3
         with:
           path: ${{ runner.temp }}/site

@@ -46,12 +46,6 @@ import (
 //go:embed pages static
 var embedded embed.FS
 
-// Static returns the files that are served under /static/.
-func Static() fs.FS {
-	files, _ := fs.Sub(embedded, "static") // cannot fail, because the name is valid
-	return files
-}
-
 // Options configures what the companion shows.
 type Options struct {
 	// Project holds the project's files; see OpenProject. It is nil if they are not on this machine.
@@ -111,6 +105,9 @@ func New(o Options) http.Handler {
 		"run.json":   c.serveRun,
 		"{path...}":  c.file,
 	}
+	if o.Site {
+		routes["code"] = func(p *page) { p.render(http.StatusOK, "code") }
+	}
 	for _, l := range lang.All {
 		c.templates[l] = parseTemplates(l)
 		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
@@ -169,6 +166,9 @@ type page struct {
 	Modules []string // the scripts in static/ to load in addition to page.js
 	Content any      // the data for the page's own template
 
+	// Description summarizes the page for search engines and link previews. It may be empty.
+	Description string
+
 	// path returns the URL path of this page's translation into the given language, without the language prefix.
 	path func(lang.Language) string
 }
@@ -189,8 +189,8 @@ func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Langu
 // Link returns the URL of a path, in the language of the page.
 func (p *page) Link(path string) string { return "/" + p.In.String() + "/" + path }
 
-// HTMLLang returns the value of the page's lang attribute, which browsers use to choose their fonts.
-func (p *page) HTMLLang() string { return [...]string{"en", "zh-Hant", "zh-Hans"}[p.In] }
+// LanguageTags returns the names by which browsers and search engines know the languages in lang.All.
+func (p *page) LanguageTags() []string { return []string{"en", "zh-Hant", "zh-Hans"} }
 
 // A link holds the data that a template needs to render a hyperlink.
 type link struct {

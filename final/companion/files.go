@@ -114,6 +114,7 @@ func (c *companion) file(p *page) {
 	}
 
 	text, err := fs.ReadFile(c.Project, name)
+	p.Description = describe(string(text))
 	at := slices.IndexFunc(p.book.walks, func(w walk.Walk) bool { return w.File() == name })
 	switch {
 	case err != nil:
@@ -128,6 +129,20 @@ func (c *companion) file(p *page) {
 		p.Content = c.sourceFile(p, name, string(text))
 		p.render(http.StatusOK, "source")
 	}
+}
+
+// firstParagraph captures the paragraph that follows the title of a Markdown page.
+var firstParagraph = regexp.MustCompile(`(?m)^# .*\n\n((?:.+\n)+)`)
+
+// describe returns the beginning of a Markdown page as plain text, or "" if text is not such a page.
+func describe(text string) string {
+	const maxColumns = 200
+
+	m := firstParagraph.FindStringSubmatch(text)
+	if m == nil {
+		return ""
+	}
+	return strings.TrimSpace(lang.Fit(plain(m[1]), maxColumns))
 }
 
 // folder redirects to a folder's README, or lists the folder's files if there is no README.

@@ -34,6 +34,7 @@ func main() {
 		"`port` on 127.0.0.1; 0 picks a free one, which is also the default if files are given")
 	open := flag.Bool("open", false, "open the first page in a browser")
 	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
+	publicURL := flag.String("url", "", "the `URL` at which the static site will be published, for link previews")
 	language := lang.Flag(flag.CommandLine)
 	flag.Parse()
 
@@ -41,7 +42,7 @@ func main() {
 	if *static == "" {
 		err = run(*root, *port, *open, *language, flag.Args())
 	} else {
-		err = site.Write(*static, *root, *language, os.Stdout)
+		err = site.Write(*static, *root, *publicURL, *language, os.Stdout)
 		if err == nil {
 			fmt.Printf(written.In(*language), *static)
 		}

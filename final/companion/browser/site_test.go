@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
@@ -37,7 +38,7 @@ func TestTheSite(t *testing.T) {
 	dir := filepath.Join(root, below)
 	defer func(companion http.Handler) { pages = companion }(pages)
 	pages = startNginx(t, root)
-	require.NoError(t, site.Write(dir, ".", lang.English, io.Discard))
+	require.NoError(t, site.Write(dir, ".", "", lang.English, io.Discard))
 
 	for _, test := range []func(*testing.T){
 		TestTheMapShowsWhatWasRead, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
@@ -47,6 +48,14 @@ func TestTheSite(t *testing.T) {
 		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)
 	}
 	t.Run("every link leads to a file", func(t *testing.T) { assert.Empty(t, brokenLinks(os.DirFS(dir))) })
+	t.Run("it is small", func(t *testing.T) {
+		size := sizeOf(t, os.DirFS(dir))
+		t.Log("bytes of the site:", size)
+		assert.Less(t, size, int64(50_000_000))
+	})
+	t.Run("the entry page follows the browser", theEntryPageFollowsTheBrowser)
+	t.Run("one page shows all code", onePageShowsAllCode)
+	t.Run("slow files are announced", slowFilesAreAnnounced)
 	t.Run("little is fetched", littleIsFetched)
 	t.Run("the cluster is a recording", theClusterIsARecording)
 	t.Run("without WebAssembly", func(t *testing.T) {
@@ -67,10 +76,76 @@ func TestTheSite(t *testing.T) {
 	})
 }
 
+func sizeOf(t *testing.T, files fs.FS) (size int64) {
+	require.NoError(t, fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, _ error) error {
+		info, err := fs.Stat(files, name)
+		if err == nil && !info.IsDir() {
+			size += info.Size()
+		}
+		return err
+	}))
+	return size
+}
+
+func theEntryPageFollowsTheBrowser(t *testing.T) {
+	b := newTab(t, pages)
+	for languages, page := range map[string]string{
+		"en-GB,zh":   "en/index.html",
+		"de,zh,en":   "zh-CN/index.html",
+		"zh-Hans-HK": "zh-CN/index.html",
+		"zh-HK":      "zh-TW/index.html",
+		"de":         "",
+	} {
+		run(b, chromedp.Navigate("about:blank"))
+		command(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: "test", AcceptLanguage: languages})
+		eval[string](b, fmt.Sprintf(`location.href = %q`, b.server.URL+below))
+		b.waitFor(`location.pathname === %q && $("main")`, below+page)
+	}
+}
+
+func onePageShowsAllCode(t *testing.T) {
+	b := newTab(t, pages)
+	b.open(below + "zh-CN/code.html?file=ch05-wal-snap/wal/tear.go#L60")
+	b.waitFor(`$("#L60:target")?.getBoundingClientRect().bottom < innerHeight`)
+	b.click(".told")
+	b.waitFor(`location.pathname.includes("/book/zh-CN/") && $(".walk")`)
+
+	for _, file := range []string{"missing.go", "../code/ch05-wal-snap/wal/tear.go"} {
+		b.open(below + "en/code.html?file=" + file)
+		b.waitFor(`$("main [role=alert]").checkVisibility()`)
+	}
+	b.takeErrors() // the first file was not found
+}
+
+func slowFilesAreAnnounced(t *testing.T) {
+	for page, message := range map[string]string{
+		"/en/playground": "Loading the Raft simulator",
+		"/en/live":       "Loading the recording",
+		replication:      "Loading the recording",
+	} {
+		announced := make(chan struct{})
+		nginx := pages
+		b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if path.Ext(r.URL.Path) == ".gzipped" {
+				select {
+				case <-announced:
+				case <-r.Context().Done():
+				}
+			}
+			nginx.ServeHTTP(w, r)
+		}))
+
+		b.open(page)
+		b.waitFor(`$(".loading").innerText.includes(%q)`, message)
+		close(announced)
+		b.waitFor(`$(".picture") && !$(".loading").innerText`)
+	}
+}
+
 func littleIsFetched(t *testing.T) {
 	const fetched = `performance.getEntries().filter(e => e.name.includes(%q)).reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`
 	b := newTab(t, pages)
-	b.open(below)
+	b.open("/en/")
 	b.waitFor(`$(".station.here")`)
 	first := eval[int](b, fmt.Sprintf(fetched, below))
 	b.open(replication + "?scene=replication&step=16")
@@ -95,14 +170,21 @@ func theClusterIsARecording(t *testing.T) {
 	b.waitFor(`$(":target + .hop")`)
 }
 
-// brokenLinks looks at the English pages; the others have the same form.
+// brokenLinks returns the links that lead to a missing page, image or Go file.
 func brokenLinks(files fs.FS) (broken []string) {
-	link := regexp.MustCompile(` (?:href|src)="([^"#?:]+)["#?]`)
-	fs.WalkDir(files, "en", func(name string, _ fs.DirEntry, _ error) error {
+	link := regexp.MustCompile(`(?: href| src|"og:image" content)="([^"#?:]+)(?:\?file=([^"#]+))?["#?]`)
+	fs.WalkDir(files, ".", func(name string, _ fs.DirEntry, _ error) error {
+		if path.Ext(name) != ".html" {
+			return nil
+		}
 		page, _ := fs.ReadFile(files, name)
-		for _, m := range link.FindAllSubmatch(page, -1) {
-			if _, err := fs.Stat(files, path.Join(path.Dir(name), string(m[1]))); err != nil {
-				broken = append(broken, name+": "+string(m[1]))
+		for _, m := range link.FindAllStringSubmatch(string(page), -1) {
+			_, err := fs.Stat(files, path.Join(path.Dir(name), m[1]))
+			if err == nil && m[2] != "" {
+				_, err = fs.Stat(files, "code/"+m[2]+".gzipped")
+			}
+			if err != nil {
+				broken = append(broken, name+":"+m[0])
 			}
 		}
 		return nil

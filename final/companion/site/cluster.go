@@ -46,7 +46,7 @@ func (s site) recordCluster() error {
 	for _, l := range lang.All {
 		trace := r.send("GET", "way", l, "")
 		recording, _ := json.Marshal(map[string]any{"way": trace, "views": r.views[l]}) // the parts are JSON already
-		r.keep(s.save(l.String()+"/cluster.json", recording))
+		r.keep(s.save(l.String()+"/cluster.json"+gzipped, recording))
 	}
 
 	fmt.Fprintln(stdin, "quit")

@@ -1,16 +1,16 @@
 // Package site writes the companion web site as static files, which any web server can serve under any path.
 //
-// The package requests every URL from the companion's own handler, makes the links in the response relative, and
-// saves the result (site.go). Requests that a page would normally send to the server later are handled in the
-// browser, by static/site.js. That script needs two more files. One is Raft compiled to WebAssembly, so that the
-// user can still intervene in a run (wasm.go). The other is a recording of a real cluster, for the page that
-// normally shows a running cluster (cluster.go).
+// The package gives the companion's own handler the files that git tracks (tracked.go). It requests every URL from
+// that handler, makes the links in the response relative (links.go), and saves the result (site.go).
+//
+// Requests that a page would normally send to the server later are handled in the browser, by static/site.js. That
+// script needs two more files. One is Raft compiled to WebAssembly, so that the user can still intervene in a run
+// (wasm.go). The other is a recording of a real cluster, for the page that normally shows a running one (cluster.go).
 package site
 
 import (
 	"errors"
 	"fmt"
-	"html"
 	"io"
 	"io/fs"
 	"net/http"
@@ -19,10 +19,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
-	"sync"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
@@ -30,15 +27,18 @@ import (
 )
 
 type site struct {
-	dir   string // the folder to write to
-	top   string // the top folder of the project
-	pages http.Handler
+	dir       string // the folder to write to
+	top       string // the top folder of the project
+	publicURL string // see Write
+	pages     http.Handler
 }
 
 // Write writes the static site to dir, which must be new or empty. root is any folder within the project, and first is
-// the language to which the site's front page redirects. Write needs the go command and takes about a minute. It
-// prints a line to progress at each step.
-func Write(dir, root string, first lang.Language, progress io.Writer) error {
+// the language for readers whose browser prefers none of the site's languages. publicURL is the address at which the
+// site will be published. It may be empty, because only search engines and link previews need it.
+//
+// Write needs the commands git and go, and takes about a minute. It prints a line to progress at each step.
+func Write(dir, root, publicURL string, first lang.Language, progress io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if len(entries) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
 		return fmt.Errorf("%s is not an empty folder and will not be overwritten: remove it, or choose another", dir)
@@ -47,14 +47,15 @@ func Write(dir, root string, first lang.Language, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
-	project := os.DirFS(top)
-	s := site{dir: dir, top: top, pages: companion.New(companion.Options{Project: project, Site: true})}
-
-	// List the project's files before writing any, because dir may be inside the project.
-	addresses := addressesOf(project)
+	project, err := trackedFiles(top)
+	if err != nil {
+		return err
+	}
+	pages := companion.New(companion.Options{Project: project, Site: true})
+	s := site{dir: dir, top: top, publicURL: publicURL, pages: pages}
 
 	fmt.Fprintln(progress, "1/3 writing the pages, with all walks and all code")
-	if err := s.savePages(addresses, first); err != nil {
+	if err := s.savePages(project, first); err != nil {
 		return err
 	}
 	fmt.Fprintln(progress, "2/3 compiling Raft to WebAssembly")
@@ -68,7 +69,7 @@ func Write(dir, root string, first lang.Language, progress io.Writer) error {
 // addressesOf returns every URL that the companion might serve, without the language prefix. The companion will refuse
 // to serve some of these URLs, such as those of the files in a member's data directory.
 func addressesOf(project fs.FS) []string {
-	all := []string{"", "playground", "live", "index.json"}
+	all := []string{"", "playground", "live", "code", "index.json"}
 	for _, scene := range scenario.Scenes() {
 		all = append(all, "run.json?scene="+scene.Name)
 	}
@@ -80,69 +81,86 @@ func addressesOf(project fs.FS) []string {
 		all = append(all, "run.json?scene="+sceneOf.Replace(file))
 	}
 
-	_ = fs.WalkDir(project, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || name == "." {
-			return nil
+	_ = fs.WalkDir(project, ".", func(name string, _ fs.DirEntry, _ error) error {
+		if name != "." {
+			all = append(all, (&url.URL{Path: name}).EscapedPath())
 		}
-		if entry.IsDir() && strings.HasPrefix(entry.Name(), ".") {
-			return fs.SkipDir
-		}
-		all = append(all, (&url.URL{Path: name}).EscapedPath())
 		return nil
 	})
 	return all
 }
 
-// frontPage is the format of the top-level index.html, which redirects to the home page in one language.
-const frontPage = `<!doctype html><link rel="icon" href="static/icon.svg">` +
-	`<meta http-equiv="refresh" content="0; url=%[1]s/index.html">` +
-	`<title>Inside etcd</title><a href="%[1]s/index.html">Inside etcd</a>`
-
-// savePages saves the given URLs in every language, followed by the front page and the static files.
-func (s site) savePages(addresses []string, first lang.Language) error {
-	errs := make([]error, len(lang.All))
-	var languages sync.WaitGroup
-	for i, l := range lang.All {
-		languages.Go(func() {
-			for _, address := range addresses {
-				if err := s.savePage("/" + l.String() + "/" + address); err != nil {
-					errs[i] = err
-					return
-				}
-			}
-		})
+// savePages saves everything that the companion serves, followed by the entry page.
+func (s site) savePages(project fs.FS, first lang.Language) error {
+	for _, address := range addressesOf(project) {
+		save := s.savePage
+		if path.Ext(address) == ".go" {
+			save = s.saveCode
+		}
+		if err := save(address); err != nil {
+			return err
+		}
 	}
-	languages.Wait()
-	if err := errors.Join(errs...); err != nil {
+
+	static, _ := fs.Sub(project, "final/companion/static") // cannot fail, because the name is valid
+	if err := os.CopyFS(filepath.Join(s.dir, "static"), static); err != nil {
 		return err
 	}
 
-	if err := s.save("index.html", fmt.Appendf(nil, frontPage, first)); err != nil {
-		return err
-	}
-	return os.CopyFS(filepath.Join(s.dir, "static"), companion.Static())
+	// The entry page is a copy of a home page, with a script that switches to the browser's language.
+	request, home := s.get("/" + first.String() + "/")
+	entry := strings.Replace(home.Body.String(), "</title>", `</title><script src="/static/site-entry.js"></script>`, 1)
+	return s.save("index.html", []byte(s.relink(entry, request.URL, "index.html")))
 }
 
-// savePage saves the response for one URL, unless the companion refuses to serve it. If a folder redirects to its
-// README, the README is saved under the folder's name.
+// savePage saves the response for one URL in each language that it belongs to, unless the companion refuses to serve
+// it. If a folder redirects to its README, the README is saved under the folder's name.
 func (s site) savePage(address string) error {
-	request, response := s.get(address)
-	file := FileOf(request.URL)
-	if response.Code == http.StatusFound {
-		request, response = s.get(response.Header().Get("Location"))
-	}
+	for _, l := range lang.All {
+		request, response := s.get("/" + l.String() + "/" + address)
+		file := FileOf(request.URL)
+		if response.Code == http.StatusFound {
+			request, response = s.get(response.Header().Get("Location"))
+		}
 
-	body := response.Body.Bytes()
-	switch {
-	case response.Code == http.StatusNotFound:
-		return nil
-	case response.Code != http.StatusOK:
-		return fmt.Errorf("%s: %s", address, body)
-	case path.Ext(file) == ".html":
-		return s.save(file, relink(body, request.URL, file))
-	default:
-		return s.save(file, body)
+		body := response.Body.String()
+		switch {
+		case response.Code == http.StatusNotFound, !strings.HasPrefix(file, l.String()):
+			continue
+		case response.Code != http.StatusOK:
+			return fmt.Errorf("%s: %s", request.URL, body)
+		case path.Ext(file) == ".html":
+			body = s.relink(body, request.URL, file)
+		}
+		if err := s.save(file, []byte(body)); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// saveCode saves a Go file for static/site-code.js. A page for each file in each language would triple the size of the
+// site, so only the page's <main> element is saved. Most files look the same in all languages, and are saved once.
+func (s site) saveCode(address string) error {
+	var versions []byte
+	var english string
+	for _, l := range lang.All {
+		request, response := s.get("/" + l.String() + "/" + address)
+		if response.Code == http.StatusNotFound {
+			return nil
+		}
+
+		_, code, _ := strings.Cut(response.Body.String(), "<main")
+		code, _, _ = strings.Cut(code, "</main>")
+		code = s.relink(code, request.URL, FileOf(request.URL))
+		if code != english {
+			versions = fmt.Appendf(versions, `<div id="%s"><main%s</main></div>`, l, code)
+		}
+		if l == lang.English {
+			english = code
+		}
+	}
+	return s.save("code/"+address+gzipped, versions)
 }
 
 // get passes a request directly to the companion's handler.
@@ -153,46 +171,19 @@ func (s site) get(address string) (*http.Request, *httptest.ResponseRecorder) {
 	return request, response
 }
 
-// save writes a file of the site, and creates its folder if necessary.
+// gzipped is the extension of the files that are stored compressed, and that static/site.js decompresses. It is not
+// .gz, because some web servers would then tell the browser to decompress the file too.
+const gzipped = ".gzipped"
+
+// save writes a file of the site. It compresses the data and creates the folder if necessary.
 func (s site) save(file string, data []byte) error {
+	if path.Ext(file) == gzipped {
+		data = compress(data)
+	}
+
 	name := filepath.Join(s.dir, file)
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
 	return os.WriteFile(name, data, 0o644)
-}
-
-// FileOf returns the file in which the static site stores one of the companion's URLs. Pages get the extension .html,
-// because web servers choose the content type by the extension.
-func FileOf(address *url.URL) string {
-	name := strings.Trim(address.Path, "/")
-	switch {
-	case path.Base(name) == "run.json":
-		return path.Dir(name) + "/runs/" + address.Query().Get("scene") + ".json"
-	case !strings.Contains(name, "/"):
-		return path.Join(name, "index.html")
-	case path.Base(name) == "index.json", slices.Contains([]string{".js", ".css", ".svg", ".png"}, path.Ext(name)):
-		return name
-	}
-	return name + ".html"
-}
-
-// link matches an HTML attribute that refers to another page or file of the site. It cannot match within a page's text
-// or code listings, because quotation marks are escaped there.
-var link = regexp.MustCompile(` (href|src)="([^"#?:][^":]*)"`)
-
-// relink rewrites the links in page as relative paths between the files of the static site. The page was
-// served at address, and will be saved as file.
-func relink(page []byte, address *url.URL, file string) []byte {
-	return link.ReplaceAllFunc(page, func(attribute []byte) []byte {
-		name, value, _ := strings.Cut(string(attribute), "=")
-		to, err := address.Parse(html.UnescapeString(strings.Trim(value, `"`)))
-		if err != nil {
-			return attribute
-		}
-
-		target, _ := filepath.Rel(path.Dir(file), FileOf(to)) // cannot fail, because both are within the site
-		relative := url.URL{Path: filepath.ToSlash(target), RawQuery: to.RawQuery, Fragment: to.Fragment}
-		return fmt.Appendf(nil, `%s="%s"`, name, html.EscapeString(relative.String()))
-	})
 }

@@ -1,11 +1,16 @@
 package site
 
 import (
+	"compress/gzip"
 	"io"
+	"io/fs"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -20,25 +25,104 @@ func TestNothingIsOverwritten(t *testing.T) {
 	notes := filepath.Join(t.TempDir(), "index.html")
 	require.NoError(t, os.WriteFile(notes, []byte("mine"), 0o600))
 	for _, dir := range []string{filepath.Dir(notes), notes} {
-		assert.ErrorContains(t, Write(dir, ".", lang.English, io.Discard), "choose another")
+		assert.ErrorContains(t, Write(dir, ".", "", lang.English, io.Discard), "choose another")
 	}
 	text, _ := os.ReadFile(notes)
 	assert.Equal(t, "mine", string(text))
 }
 
-func TestSavingStopsAtTheFirstPageThatFails(t *testing.T) {
-	pages := companion.New(companion.Options{Project: os.DirFS("../../.."), Site: true})
-	s := site{dir: t.TempDir(), pages: pages}
+const translations = "<!-- generated -->\n[简体](README.zh-CN.md) · [繁體](README.zh-TW.md) · English\n<!-- end -->\n\n"
 
-	// The second of three pages cannot be saved in English, because a folder has taken its name.
+var smallProject = fstest.MapFS{
+	"README.md":                       {Data: []byte(translations + "# Title\n\nA `put` is [fast](kv/put.go)\nand safe.\n\nMore.\n")},
+	"README.zh-CN.md":                 {Data: []byte("# 标题\n")},
+	"kv/get.go":                       {Data: []byte("package kv\n")},
+	"kv/put.go":                       {Data: []byte("package kv\n\nfunc put() { trace.At(hop.Committed) }\n")},
+	"final/companion/static/look.css": {},
+}
+
+func newSite(t *testing.T) site {
+	return site{dir: t.TempDir(), pages: companion.New(companion.Options{Project: smallProject, Site: true})}
+}
+
+// read returns the text of a file of the site, and decompresses it if necessary.
+func (s site) read(t *testing.T, name string) string {
+	file, err := os.Open(filepath.Join(s.dir, name))
+	require.NoError(t, err)
+	defer file.Close()
+
+	var content io.Reader = file
+	if strings.HasSuffix(name, gzipped) {
+		content, err = gzip.NewReader(file)
+		require.NoError(t, err)
+	}
+	text, err := io.ReadAll(content)
+	require.NoError(t, err)
+	return string(text)
+}
+
+func TestSavingStopsAtTheFirstPageThatFails(t *testing.T) {
+	s := newSite(t)
+
+	// The second page cannot be saved in English, because a folder has taken its name.
 	english := filepath.Join(s.dir, "en")
 	require.NoError(t, os.MkdirAll(filepath.Join(english, "playground.html"), 0o755))
 
-	err := s.savePages([]string{"", "playground", "live"}, lang.English)
-	require.ErrorContains(t, err, "playground.html")
+	require.ErrorContains(t, s.savePages(smallProject, lang.English), "playground.html")
 	assert.FileExists(t, filepath.Join(english, "index.html"))
 	assert.NoFileExists(t, filepath.Join(english, "live.html"))
-	assert.NoFileExists(t, filepath.Join(s.dir, "index.html"), "a front page makes the site look complete")
+	assert.NoFileExists(t, filepath.Join(s.dir, "index.html"), "an entry page makes the site look complete")
+}
+
+func TestOnlyTrackedFilesArePublished(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	top := t.TempDir()
+	require.NoError(t, os.CopyFS(top, fstest.MapFS{"课程.md": {}, "deleted.md": {}, "notes.md": {}}))
+	_ = os.Symlink("notes.md", filepath.Join(top, "link.md")) // Windows may not allow this
+
+	_, err := trackedFiles(top)
+	require.ErrorContains(t, err, "git init", "outside of a checkout")
+
+	require.NoError(t, exec.Command("git", "-C", top, "init").Run())
+	_, err = trackedFiles(top)
+	require.ErrorContains(t, err, "git add", "in a checkout that tracks nothing")
+
+	require.NoError(t, exec.Command("git", "-C", top, "add", ".", ":!notes.md").Run())
+	require.NoError(t, os.Remove(filepath.Join(top, "deleted.md")))
+	files, err := trackedFiles(top)
+	require.NoError(t, err)
+	names, _ := fs.Glob(files, "*")
+	assert.Equal(t, []string{"课程.md"}, names)
+}
+
+func TestCodeIsSavedOnceUnlessItsNotesAreTranslated(t *testing.T) {
+	s := newSite(t)
+	for file, versions := range map[string]int{"kv/get.go": 1, "kv/put.go": len(lang.All)} {
+		require.NoError(t, s.saveCode(file))
+		assert.Equal(t, versions, strings.Count(s.read(t, "code/"+file+gzipped), `id="L1"`), file)
+	}
+}
+
+func TestATranslationIsSavedOnlyInItsLanguage(t *testing.T) {
+	s := newSite(t)
+	require.NoError(t, s.savePage("README.zh-CN.md"))
+	names, _ := fs.Glob(os.DirFS(s.dir), "*/*")
+	assert.Equal(t, []string{"zh-CN/README.zh-CN.md.html"}, names)
+}
+
+func TestAPageDescribesItselfToOtherSites(t *testing.T) {
+	s := newSite(t)
+	s.publicURL = "https://example.com/etcd/"
+	require.NoError(t, s.savePage("README.md"))
+
+	page := s.read(t, "en/README.md.html")
+	assert.Contains(t, page, `name="description" property="og:description" content="A put is fast and safe."`)
+	assert.Contains(t, page, `"og:title" content="Title"`)
+	assert.Contains(t, page, `"og:image" content="https://example.com/etcd/en/final/companion/pictures/en/`)
+	assert.Contains(t, page, `href="https://example.com/etcd/zh-CN/README.zh-CN.md.html" hreflang="zh-Hans"`)
+	assert.Contains(t, page, `href="../static/look.css"`, "the site still works at any other address")
 }
 
 func TestLinksLeadFromFileToFile(t *testing.T) {
@@ -50,10 +134,12 @@ func TestLinksLeadFromFileToFile(t *testing.T) {
 		"book/en/2.2.md#stop4":          "book/en/2.2.md.html#stop4",
 		"../labs/2a-election/":          "../labs/2a-election.html",
 		"book/en/figures/2.2.svg":       "book/en/figures/2.2.svg",
+		"book/zh-TW/2.2.md":             "../../zh-TW/ch02-raft/book/zh-TW/2.2.md.html",
+		"paper/node.go#L7":              "../code.html?file=ch02-raft/paper/node.go#L7",
 		"#stop1":                        "#stop1",
 		"?scene=figure8":                "?scene=figure8",
 		"https://example.com/a":         "https://example.com/a",
 	} {
-		assert.Equal(t, `<a href="`+want+`">`, string(relink([]byte(`<a href="`+link+`">`), page, FileOf(page))))
+		assert.Equal(t, `<a href="`+want+`">`, site{}.relink(`<a href="`+link+`">`, page, FileOf(page)))
 	}
 }

@@ -27,7 +27,7 @@ func (s site) buildRaft() error {
 	if err != nil {
 		return err
 	}
-	if err := s.save("static/raft.wasm.gzipped", compress(program)); err != nil {
+	if err := s.save("static/raft.wasm"+gzipped, program); err != nil {
 		return err
 	}
 
@@ -43,11 +43,10 @@ func (s site) buildRaft() error {
 	return s.save("static/wasm_exec.js", script)
 }
 
-// compress returns data in gzip format. It ignores errors, because the compression level is valid and writing to a
-// buffer never fails.
+// compress returns data in gzip format. It ignores errors, because writing to a buffer never fails.
 func compress(data []byte) []byte {
 	var buf bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&buf, gzip.BestCompression)
+	w := gzip.NewWriter(&buf)
 	_, _ = w.Write(data)
 	w.Close()
 	return buf.Bytes()

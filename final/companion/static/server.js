@@ -7,10 +7,13 @@ export const top = document.body.dataset.top;
 export const language = top.replaceAll("/", "");
 export const isSite = "site" in document.body.dataset;
 
-// linkTo returns the URL of the page at an address.
+// linkTo returns the URL of the page at an address. See FileOf in site/links.go.
 export function linkTo(address) {
   if (!isSite) return address;
-  const file = address.replace(/(?=#|$)/, ".html"); // The extension goes before any fragment.
+
+  const file = /\.go(#|$)/.test(address)
+    ? address.replace(top, top + "code.html?file=")
+    : address.replace(/(?=#|$)/, ".html"); // The extension goes before any fragment.
   return new URL(".." + file, import.meta.url).href;
 }
 

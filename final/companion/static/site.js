@@ -3,19 +3,40 @@
 
 import { language, top } from "./server.js";
 
-const fetchFile = name => fetch(new URL(".." + name, import.meta.url));
+// waiting counts the downloads for which each of the messages in pages/site.html is shown.
+const waiting = { file: 0, recording: 0, simulator: 0 };
+
+function countWaiting(kind, change) {
+  waiting[kind] += change;
+  document.getElementById("loading-" + kind).hidden = waiting[kind] === 0;
+}
+
+// fetchFile returns the Response for one of the site's compressed files. Until all of it has
+// arrived, the page says what kind of file is being loaded.
+async function fetchFile(name, kind) {
+  countWaiting(kind, 1);
+  try {
+    const response = await fetch(new URL(`..${name}.gzipped`, import.meta.url));
+    if (!response.ok) return response;
+
+    const stream = response.body.pipeThrough(new DecompressionStream("gzip"));
+    return new Response(await new Response(stream).arrayBuffer());
+  } finally {
+    countWaiting(kind, -1);
+  }
+}
 
 // respond returns the Response that the companion would send.
 export async function respond(address, parameters) {
   if (address.startsWith("/members/")) {
     return Response.json(await replayCluster(address, Number(parameters.get("at"))));
   }
-  if (address !== top + "run.json") return fetchFile(address);
+  if (address !== top + "run.json") return fetchFile(address, "file");
 
   // A scene that the reader has not changed may have been recorded in advance.
   const scene = parameters.get("scene") ?? "";
   if (/^[\w/-]+$/.test(scene) && !parameters.has("do")) {
-    const response = await fetchFile(`${top}runs/${scene}.json`);
+    const response = await fetchFile(`${top}runs/${scene}.json`, "recording");
     if (response.ok) return response;
   }
   return simulate(parameters);
@@ -36,15 +57,13 @@ async function simulate(parameters) {
   return new Response(text, { status });
 }
 
-// startSimulator runs playground/wasm, which defines the global function play. The program is
-// stored compressed, because a web server might not compress it on its own.
+// startSimulator runs playground/wasm, which defines the global function play.
 async function startSimulator() {
-  const [compressed] = await Promise.all([
-    fetchFile("/static/raft.wasm.gzipped"),
+  const [response] = await Promise.all([
+    fetchFile("/static/raft.wasm", "simulator"),
     import("./wasm_exec.js"), // This defines the global class Go.
   ]);
-  const stream = compressed.body.pipeThrough(new DecompressionStream("gzip"));
-  const program = await new Response(stream).arrayBuffer();
+  const program = await response.arrayBuffer();
 
   const go = new globalThis.Go();
   const { instance } = await WebAssembly.instantiate(program, go.importObject);
@@ -58,7 +77,7 @@ let replayStart;
 // starting with the first request, and then stays at its end. If at is 0, it means the present.
 async function replayCluster(address, at) {
   if (!recording) {
-    const response = await fetchFile(top + "cluster.json");
+    const response = await fetchFile(top + "cluster.json", "recording");
     recording = await response.json();
   }
   replayStart ??= Date.now();

@@ -1,0 +1,28 @@
+// This module runs on the page of a static site that shows the Go file named in its URL. See
+// saveCode in site/site.go for how that file is stored.
+
+import { $ } from "./page.js";
+import { language, request } from "./server.js";
+
+// loadCode returns the <main> element that shows a file, in the language of the page.
+async function loadCode(file) {
+  // The file becomes part of the page, so its name must not lead out of the folder for code.
+  if (/\.\.|[^\w./-]/.test(file)) throw new Error("invalid file name");
+
+  const response = await request("/code/" + file);
+  if (!response.ok) throw new Error(response.statusText);
+
+  const versions = new DOMParser().parseFromString(await response.text(), "text/html");
+  return $(`#${language} main`, versions) ?? $("main", versions);
+}
+
+const file = new URLSearchParams(location.search).get("file") ?? "";
+document.title = `${file} · ${document.title}`;
+
+try {
+  $("main").replaceWith(await loadCode(file));
+  // The line that the URL names did not exist when the browser first looked for it.
+  if (location.hash) location.replace(location.hash);
+} catch {
+  $("main [role=alert]").hidden = false;
+}
