@@ -51,6 +51,9 @@ type logRecord struct {
 	Ends  [3]int `json:"ends"`  // the offsets within the frame at which the type, checksum and data end
 	Crc   string `json:"crc"`
 	Data  string `json:"data"` // the decoded entry or HardState
+
+	// Log lists the entries that a restart has read up to and including this record. Only [replayOf] sets it.
+	Log []string `json:"log,omitempty"`
 }
 
 // A restart is the outcome of calling durable.Log.Load on a log.
@@ -179,6 +182,16 @@ func logOf(segment []byte) logFrame {
 	return logFrame{Records: records, Read: endOf(records), Restart: r}
 }
 
+// replayOf is like logOf, but also shows how each record changes the log that a restart reads.
+func replayOf(segment []byte) logFrame {
+	f := logOf(segment)
+	for i, r := range f.Records {
+		soFar, _ := restartOn(segment[:r.At+r.Size], 0)
+		f.Records[i].Log = soFar.Entries
+	}
+	return f
+}
+
 // compare returns the picture frame that contrasts a damaged segment with its intact original. The
 // damage argument names the kind of damage, which begins at byte offset at. The applied argument is
 // the index of the last entry in the member's database.
@@ -255,6 +268,10 @@ func (f logFrame) sentence() lang.Text {
 }
 
 var (
+	isAppended = lang.Text{
+		EN: "Each entry that is read is added to the end of the log.",
+		ZH: "每讀到一個條目，就把它接在日誌的末尾。",
+	}
 	isReplaced = lang.Text{
 		EN: "The file has entry 2 twice. The later one wins.",
 		ZH: "檔案中有兩個條目2，以後面的為準。",
@@ -296,8 +313,6 @@ var (
 // These are the labels for the "log" picture. The drawing code replaces each {} with a value.
 var (
 	recordWords = map[string]lang.Text{
-		"record":   {EN: "Record", ZH: "記錄"},
-		"offset":   {EN: "at byte {}", ZH: "位於{}"},
 		"length":   {EN: "length {}", ZH: "長度 {}"},
 		"type":     {EN: "type", ZH: "類型"},
 		"checksum": {EN: "crc {}", ZH: "檢查碼 {}"},
@@ -307,13 +322,18 @@ var (
 		"zeros":    {EN: "zeros", ZH: "全是零"},
 		"restart":  {EN: "A restart", ZH: "重新啟動"},
 		"nothing":  {EN: "no entries", ZH: "沒有條目"},
-		"lost":     {EN: "promised records are missing", ZH: "少了承諾過的記錄"},
+		"lost":     {EN: "promised, but lost", ZH: "承諾過，卻遺失了"},
 	}
 	logWords = withWords(recordWords, map[string]lang.Text{
 		"hint": {
 			EN: "Step through five kinds of damage. A real restart gives each verdict.",
 			ZH: "逐步查看五種損壞。每個結論都來自真正的重新啟動。",
 		},
+		"replay":    {EN: "The log", ZH: "讀出的日誌"},
+		"so far":    {EN: "after each entry", ZH: "每讀一個條目後"},
+		"index":     {EN: "index {}", ZH: "索引{}"},
+		"replaced":  {EN: "replaced", ZH: "取代舊條目"},
+		"dropped":   {EN: "dropped", ZH: "被丟棄"},
 		"scale":     {EN: "to scale", ZH: "按實際比例"},
 		"cut":       {EN: "Power cut at {}", ZH: "寫到{}時斷電"},
 		"flip":      {EN: "Flip a bit in byte {}", ZH: "翻轉位元組{}的一個位元"},
@@ -324,10 +344,10 @@ var (
 		"T1 false":  {EN: "Not T1: it is all there", ZH: "T1不成立：沒有缺少什麼"},
 		"T2 true":   {EN: "T2: only zeros follow", ZH: "T2：後面只有零"},
 		"T2 false":  {EN: "Not T2: more follows", ZH: "T2不成立：後面還有資料"},
-		"T3 true":   {EN: "T3: length fits the content", ZH: "T3：長度欄位與內容相符"},
-		"T3 false":  {EN: "Not T3: length does not fit", ZH: "T3不成立：長度與內容不符"},
+		"T3 true":   {EN: "T3: the length fits", ZH: "T3：長度欄位與內容相符"},
+		"T3 false":  {EN: "Not T3: wrong length", ZH: "T3不成立：長度與內容不符"},
 		"error":     {EN: "Error", ZH: "錯誤"},
-		"none":      {EN: "none", ZH: "沒有"},
+		"none":      {EN: "no error", ZH: "沒有錯誤"},
 		"allocated": {EN: "refuses the log, after allocating {} MiB", ZH: "先分配了{} MiB記憶體，才拒絕這份日誌"},
 		starts:      {EN: "starts with", ZH: "成功，讀到"},
 		repairs:     {EN: "cuts at {}, starts with", ZH: "在{}截斷，讀到"},

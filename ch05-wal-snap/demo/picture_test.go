@@ -97,3 +97,12 @@ func TestTheLeadersDatabaseReplacesDBAndNotTheBackup(t *testing.T) {
 		require.Equal(t, want, applied, name)
 	}
 }
+
+func TestThePictureShowsTheLogAfterEachEntry(t *testing.T) {
+	logAfter := map[string][]string{}
+	for _, r := range statesOf[logFrame](t, playRead)["replaced"].Records {
+		logAfter[r.Text] = r.Log
+	}
+	require.Equal(t, []string{"1/t1", "2/t1", "3/t1"}, logAfter["3/t1"])
+	require.Equal(t, []string{"1/t1", "2/t2"}, logAfter["2/t2"])
+}

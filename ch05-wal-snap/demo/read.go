@@ -58,12 +58,14 @@ func showReplaced(story lang.Story) {
 	m := newMember(0, largeSegment)
 	must(m.startWith(1))
 	must(m.log.Save(committed(1), []raftpb.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}))
+	story.Draw("appended", replayOf(m.segment().Seen), isAppended)
+
 	must(m.log.Save(raftpb.HardState{Term: 2, Commit: 1}, []raftpb.Entry{{Index: 2, Term: 2}}))
 	must(m.log.Close())
 
 	must(m.showRecords(story))
 	m.showReadAll(story)
-	story.Draw("replaced", logOf(m.segment().Seen), isReplaced)
+	story.Draw("replaced", replayOf(m.segment().Seen), isReplaced)
 }
 
 // showRepair damages a log as described by d, and shows the results of ReadAll and then of Repair.
@@ -79,7 +81,7 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Show("Repair:  %s", result(done, err))
 	if report.Repaired {
 		m.showReadAll(story)
-		story.Draw("repaired "+name, logOf(m.segment().Seen), isRepaired.With(report.Offset))
+		story.Draw("repaired "+name, replayOf(m.segment().Seen), isRepaired.With(report.Offset))
 	}
 }
 

@@ -1,11 +1,13 @@
-// This drawing shows the data directory of a member. From top to bottom, it has the calls to the
-// disk with a handle that chooses when the power fails, the WAL with one row of records per
-// segment, the files in snap/, and finally either a backup or what a restart finds.
+// This drawing shows the data directory of a member, with one row for each file. Below the files is
+// what reading them finds, or else the calls to the disk, with a handle that chooses when the power
+// fails. While a segment is being created, its row shows every record. Otherwise all rows share an
+// axis of log indexes, which shows the part of the history that each file holds.
 //
 // A mark is the path of a file or directory, or the text of a record.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, classes, hue, sum, widthOf } from "../draw.js";
+import { Cross, Handle, Part, classes, hue, range, sum, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See directory in ch05-wal-snap/demo/directory_picture.go.
@@ -39,396 +41,462 @@ const recordsOf = file => file.records?.split(" ") ?? [];
 
 // An entry is written as "3/t1", which means index 3 and term 1.
 const isEntry = text => text.includes("/t");
-const indexOf = text => text.split("/")[0];
 const hueOf = text => hue(Number(text.split("/t")[1]));
 
-// hasNumber matches a record such as "snapshot(2)", as opposed to those that begin every segment.
-const hasNumber = text => /\([1-9]/.test(text);
+// indexOf returns the index in a record such as "3/t1" or "snapshot(3)", or 0 if it has none.
+const indexOf = text => Number(text.match(/\d+/) ?? 0);
 
-// labelers lists ways to label a record, from the longest to the shortest. The layout uses the
-// first one with which every segment fits.
-const labelers = [
-  text => text,
-  text => (isEntry(text) || hasNumber(text) ? text.replace("snapshot", "snap") : ""),
-  text => {
-    if (isEntry(text)) return indexOf(text);
-    return hasNumber(text) ? text.replace("snapshot", "s") : "";
-  },
-  text => (isEntry(text) ? indexOf(text) : ""),
-];
-
-// recordWidth returns the width of a record with the given label, including the gap after it.
-function recordWidth(label, wide) {
-  if (!label) return wide ? 12 : 7;
-  return widthOf(label) + (wide ? 16 : 10);
+// reachOf returns the highest index that a file holds. A snapshot has it in its name: "1-a.snap".
+function reachOf(file) {
+  const inName = file.path.match(/-(\w+)\.snap/);
+  if (inName) return parseInt(inName[1], 16);
+  return file.applied ?? Math.max(0, ...recordsOf(file).map(indexOf));
 }
 
-function lookOf(file, isUnsynced) {
+// rowsOf returns the files from top to bottom. The spare file follows the segments, so that it
+// stays in its row when it becomes one of them.
+function rowsOf(state) {
+  const isSpare = file => file.path.endsWith(".tmp");
+  const segments = filesIn(state, "wal").sort((a, b) => isSpare(a) - isSpare(b));
+  return [...segments, ...filesIn(state, "snap"), ...filesIn(state, "/")];
+}
+
+// logOf parses an outcome such as "snapshot 2 [3/t1 4/t1], db at 4". It returns null for any other.
+function logOf(text) {
+  const match = text.match(/^(?:snapshot (\d+) )?\[(.*)\](?:, db at (\d+))?$/);
+  if (!match) return null;
+
+  const [, snapshot = 0, entries, database = Infinity] = match;
+  return {
+    snapshot: Number(snapshot),
+    entries: entries.split(" ").filter(Boolean),
+    database: Number(database),
+  };
+}
+
+function lookOf(file, isUnsynced, syncedLook = "disk") {
   if (file.gone) return "gone";
-  return isUnsynced ? "memory" : "disk";
-}
-
-// notesOf describes what kind of file this is, and whether it holds the v3 keys.
-function notesOf({ path, gone, applied }, say) {
-  if (gone) return [say("gone")];
-
-  let kind = path.split(/[./]/).at(-1);
-  if (path.startsWith("/")) kind = "backup";
-  else if (path.endsWith(".snap.db")) kind = "received";
-
-  if (kind === "snap") return [say(kind), say("no keys")];
-  return applied ? [say(kind), say("keys", applied)] : [say(kind)];
+  return isUnsynced ? "memory" : syncedLook;
 }
 
 /** @param {import("../pane.js").DrawingProps<Directory>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const view = layout(state, frames, width, height, say);
-  const [backup] = filesIn(state, "/");
+  const view = layout(state, frames, width, height);
   const shared = { state, view, mark, say };
 
   return html`
-    ${state.call && html`<${Calls} step=${step} ...${shared} />`}
-    <${WalDirectory} ...${shared} />
-    <${SnapDirectory} ...${shared} />
-    ${backup && html`<${Backup} file=${backup} ...${shared} />`}
-    ${state.found && html`<${Outcomes} ...${shared} />`}
-    ${state.call && html`<${PowerCut} step=${step} go=${go} ...${shared} />`}
+    ${view.hasAxis && html`<${Axis} ...${shared} />`}
+    <${Directories} ...${shared} />
+    ${view.rows.map((file, row) => html`<${File} ...${{ file, row }} ...${shared} />`)}
+    ${state.call
+      ? html`<${PowerCut} step=${step} go=${go} ...${shared} />`
+      : state.found && html`<${Result} ...${shared} />`}
   `;
 }
 
-function layout(state, frames, width, height, say) {
-  const wide = width >= 640;
-  const roomy = wide && height >= 340;
-  const left = wide ? 116 : 0;
-  const rowHeight = roomy ? 46 : 27;
-  const boxHeight = roomy ? 32 : 21;
-  const gap = roomy ? 34 : 12; // The space between two sections.
+function layout(state, frames, width, height) {
+  const wide = width >= 640 && height >= 330;
+  const hasAxis = !state.call || filesIn(state, "snap").length > 0;
 
-  // The calls share the width equally, and the handle stops at the end of each.
-  const calls = frames.flatMap(({ state }, step) => (state.call ? { step, name: state.call } : []));
-  const callWidth = (width - left) / calls.length;
-  const stops = calls.map((call, i) => ({ ...call, x: left + (i + 1) * callWidth - 1 }));
-  let top = roomy ? 16 : 2;
-  if (calls.length > 0) top = roomy ? 112 : 46;
+  // The frames with a power cut share one layout, and the other frames share another.
+  const states = frames.map((frame, step) => ({ ...frame.state, step }));
+  const alike = states.filter(other => Boolean(other.call) === Boolean(state.call));
+  const files = alike.flatMap(rowsOf);
+  const calls = state.call ? alike : [];
+  const outcomes = [...new Set(calls.flatMap(call => call.found.map(outcome => outcome.text)))];
 
-  const segments = filesIn(state, "wal");
-  const recordsX = left + (wide ? 156 : 88);
-  const allFit = label =>
-    segments.every(file => {
-      const widths = recordsOf(file).map(text => recordWidth(label(text), wide));
-      return sum(widths) <= width - recordsX - 12;
-    });
+  // From left to right, a row has its directory, its name, its lock and its content.
+  const nameX = wide ? 84 : 0;
+  const nameWidth = 7.8 * Math.max(...files.map(file => nameOf(file).length)) + (wide ? 18 : 6);
+  const left = nameX + nameWidth + (wide ? 30 : 20);
+  const columns = Math.max(...files.map(reachOf)) + 1; // The last column is for unused space.
+  const columnWidth = (width - left) / columns;
 
-  // Leave room for the segments of every call, so that nothing moves while the handle is dragged.
-  const segmentCounts = calls.map(call => filesIn(frames[call.step].state, "wal").length);
-  const segmentRows = Math.max(segments.length, ...segmentCounts);
-  const segmentsY = top + (wide ? 0 : 24);
-  const snapY = segmentsY + (segmentRows - 1) * rowHeight + boxHeight + gap;
+  // The rows share the height that remains. A result gets extra room, because it may be a long error.
+  const top = wide ? 44 : 36;
+  const callsHeight = wide ? 104 : 64;
+  const rows = rowsOf(state);
+  const fileRows = state.call ? Math.max(...calls.map(call => rowsOf(call).length)) : rows.length;
+  const resultHeight = alike.some(other => other.found) ? 72 : 0;
+  const room = height - top - (state.call ? callsHeight : resultHeight);
+  const rowHeight = Math.min(wide ? 96 : 44, room / (fileRows + outcomes.length));
+  const rowY = row => top + row * rowHeight;
+  const footerY = rowY(fileRows);
 
-  // A file's notes go inside its box. On a phone they go next to the box instead, provided that
-  // there is enough height to give each file a row of its own.
-  const snaps = filesIn(state, "snap");
-  const fileCount = snaps.length + filesIn(state, "/").length;
-  const listBottom = snapY + fileCount * rowHeight + (state.found ? 70 : 0);
-  const isList = !wide && !state.call && listBottom <= height;
-  const filesX = wide ? left : 56;
-  const fileHeight = wide ? 64 : boxHeight;
-  const fileWidth = file => {
-    const nameWidth = nameOf(file).length * 8;
-    if (!wide) return nameWidth + 10;
-    return Math.max(nameWidth + 18, ...notesOf(file, say).map(note => widthOf(note) + 12));
-  };
-  const wrapAt = isList ? 0 : width;
-  const snapPlaces = flow(snaps.map(fileWidth), filesX, wrapAt, wide ? fileHeight + 7 : rowHeight);
+  const callsX = wide ? 108 : 0;
+  const callWidth = (width - callsX - 10) / calls.length;
 
   return {
     wide,
-    roomy,
+    hasAxis,
     width,
-    left,
     top,
-    gap,
-    boxHeight,
-    stops,
+    nameX,
+    nameWidth,
+    left,
+    columns,
+    // span returns the extent of the columns from one index to another, including both.
+    span: (first, last) => ({
+      x: left + (first - 1) * columnWidth,
+      width: (last - first + 1) * columnWidth - (wide ? 5 : 2),
+    }),
+    rows,
+    rowY,
+    boxHeight: Math.min(48, rowHeight * 0.76),
+    footerY,
     callWidth,
-    segmentY: i => segmentsY + i * rowHeight,
-    recordsX,
-    labelOf: labelers.find(allFit) ?? labelers.at(-1),
-    snapY,
-    snapPlaces: snapPlaces.map(place => ({ ...place, y: snapY + place.y })),
-    isList,
-    filesX,
-    fileWidth,
-    fileHeight,
-    footerY: snapY + (snapPlaces.at(-1)?.y ?? 0) + fileHeight + gap,
+    stops: calls.map((call, i) => ({ ...call, x: callsX + (i + 1) * callWidth })),
+    outcomes,
+    outcomeY: i => footerY + callsHeight + i * rowHeight,
   };
 }
 
-// flow places boxes of the given widths side by side, and starts a new row before a box that would
-// extend past right.
-function flow(widths, left, right, rowHeight) {
-  const places = [];
-  let x = left;
-  let y = 0;
-  for (const width of widths) {
-    if (x > left && x + width > right) {
-      x = left;
-      y += rowHeight;
-    }
-    places.push({ x, y, width });
-    x += width + 7;
-  }
-  return places;
+// Box draws a box with the first of the labels that fits.
+function Box({ x, y = 0, width, height, look, labels = [], font = "strong", isMarked, ...rest }) {
+  const label = labels.find(text => widthOf(text) <= width - 2);
+  const halo = { x: x - 5, y: y - 5, width: width + 10, height: height + 10 };
+
+  return html`
+    ${isMarked && html`<rect class="marked" ...${halo} rx="8" />`}
+    <g class=${look} ...${rest}>
+      <rect ...${{ x, y, width, height }} rx="4" />
+      <text x=${x + width / 2} y=${y + height / 2 + 4.5} class="mid ${font}">${label}</text>
+    </g>
+  `;
 }
 
-// Calls draws a dash for each call to the disk, filled in if the call has been made.
-function Calls({ step, view, say }) {
-  const { roomy, callWidth } = view;
+// Bar draws a Box whose label goes next to it if there is more room there.
+function Bar({ labels, view, ...box }) {
+  const { x, y = 0, width } = box;
+  const height = view.boxHeight;
+  const roomAfter = view.width - x - width - 8;
+  const label = labels.find(text => widthOf(text) + 4 <= Math.max(width, roomAfter)) ?? labels[0];
+  if (widthOf(label) + 4 <= width)
+    return html`<${Box} labels=${[label]} height=${height} ...${box} />`;
 
-  function drawCall(stop, i) {
-    const dash = { x: stop.x - callWidth + 4, y: roomy ? 42 : 33, width: callWidth - 7, height: 5 };
-    const nameX = stop.x - callWidth / 2;
-    const nameY = callWidth < 80 && i % 2 ? 82 : 65; // Crowded names alternate between two lines.
-    const nameLook = stop.step === step ? "strong" : "axis";
+  const place =
+    widthOf(label) <= roomAfter
+      ? { x: x + width + 8, class: "soft clear" }
+      : { x: x - 8, class: "soft clear end" };
+  return html`
+    <${Box} height=${height} ...${box} />
+    <text y=${y + height / 2 + 4.5} ...${place}>${label}</text>
+  `;
+}
+
+// Axis numbers the columns, and explains the signs in the rows.
+function Axis({ view, say }) {
+  const y = view.top - 8;
+  const diamondX = view.width - widthOf(say("snapshot record"), 6.4) - 12;
+  const lockX = diamondX - widthOf(say("locked")) - 36;
+
+  function drawColumn(index) {
+    const { x, width } = view.span(index, index);
     return html`
-      <g class="${stop.step <= step ? "committed" : "gone"} t0"><rect ...${dash} rx="2" /></g>
-      ${roomy && html`<text x=${nameX} y=${nameY} class="mid ${nameLook}">${stop.name}</text>`}
+      <path class="grid" d="M${x + width / 2} ${view.top}V${view.footerY}" />
+      <text x=${x + width / 2} y=${y} class="mid axis">${index}</text>
     `;
   }
 
   return html`
-    ${roomy && html`<${Part} y=${50} name=${say("calls")} />`} ${view.stops.map(drawCall)}
-    ${view.wide && html`<path class="grid" d="M0 ${view.top - view.gap / 2}H${view.width}" />`}
+    <${Lock} x=${lockX} y=${6} />
+    <text x=${lockX + 15} y="11" class="axis">${say("locked")}</text>
+    <${Diamond} x=${diamondX} y=${7} look="committed" />
+    <text x=${diamondX + 11} y="11" class="axis">${say("snapshot record")}</text>
+    <text x=${view.left - 8} y=${y} class="end axis">${say("index")}</text>
+    ${range(1, view.columns - 1).map(drawColumn)}
   `;
 }
 
-function PowerCut({ state, step, view, say, go }) {
-  const { stops, width } = view;
-  const { x } = stops.find(stop => stop.step === step);
-  const place = { x, y: 15, bottom: view.roomy ? 52 : 41 };
-  const label = say("cut", state.call);
-  return html`<${Handle} ...${place} ...${{ label, stops, width, step, go }} />`;
+function Lock({ x, y, ...rest }) {
+  return html`<path
+    class="drawn"
+    d="M${x} ${y - 1}h10v8h-10zm2 0v-3a3 3 0 0 1 6 0v3"
+    ...${rest}
+  />`;
 }
 
-function WalDirectory({ state, view, mark, say }) {
-  const directory = state.files.find(file => file.path.startsWith("wal"));
-  if (!directory) {
-    const y = view.top + view.boxHeight / 2 + 5;
-    return html`<text x=${view.left} y=${y} class="faint">${say("absent")}</text>`;
+function Diamond({ x, y, look, isMarked, ...rest }) {
+  return html`
+    ${isMarked && html`<circle class="marked" cx=${x} cy=${y} r="12" />`}
+    <g class="${look} t0" ...${rest}><path d="M${x} ${y - 7}l6 7l-6 7l-6 -7z" /></g>
+  `;
+}
+
+// Directories draws each directory next to its first file. On a phone it goes above the files,
+// unless the axis is there.
+function Directories({ state, view, mark, say }) {
+  const { wide, rows } = view;
+  const log = state.files.find(file => file.path.startsWith("wal"));
+  if (!log) return html`<text y=${view.top + 20} class="faint">${say("absent")}</text>`;
+  if (!wide && view.hasAxis) return null;
+
+  function drawDirectory(directory, row) {
+    const place = wide ? { y: view.rowY(row), height: view.boxHeight } : { y: 4, height: 24 };
+    return html`<${Name} file=${directory} x=${0} width=${74} mark=${mark} ...${place} />`;
   }
 
-  const box = { x: 0, y: view.top, width: view.wide ? 84 : 76, height: view.boxHeight };
-  const segments = filesIn(state, "wal");
+  const snap = state.files.find(file => file.path === "snap/");
+  const snapRow = rows.findIndex(file => file.path.startsWith("snap"));
+  const backupRow = rows.findIndex(file => file.path.startsWith("/"));
+  const backupY = view.rowY(backupRow) + view.boxHeight / 2 + 4.5;
   return html`
-    <${NameBox} box=${box} text=${directory.path} file=${directory} mark=${mark} />
-    ${segments.map(
-      (file, i) => html`<${Segment} y=${view.segmentY(i)} ...${{ file, view, mark, say }} />`,
-    )}
+    ${drawDirectory(log, 0)} ${snapRow >= 0 && drawDirectory(snap, snapRow)}
+    ${backupRow >= 0 && html`<text y=${backupY} class="soft">${say("outside")}</text>`}
+    ${!view.hasAxis &&
+    html`<text x=${view.width} y=${view.top - 14} class="end axis">${say("dashed")}</text>`}
   `;
 }
 
-// Segment draws one file of the WAL: its name, its lock, its records and its unused space.
-function Segment({ file, y, view, mark, say }) {
-  const { wide, left, boxHeight: height } = view;
-  const nameBox = { x: left, y: 0, width: wide ? 76 : 66, height };
-  const status = file.locked ? say("locked") : file.gone && say("gone");
-  const statusX = left + (file.gone ? 86 : 100);
+// Name draws the name of a file or directory in a box whose style shows whether it is on disk.
+function Name({ file, mark, ...box }) {
+  const look = lookOf(file, file.unnamed, "plain") + " t0";
+  const labels = [nameOf(file) || file.path];
+  return html`<${Box}
+    font="mono strong"
+    isMarked=${mark === file.path}
+    ...${{ look, labels }}
+    ...${box}
+  />`;
+}
 
-  const texts = recordsOf(file);
-  const widths = texts.map(text => recordWidth(view.labelOf(text), wide));
-  const recordX = i => view.recordsX + sum(widths.slice(0, i));
+// File draws one row.
+function File(props) {
+  const { file, row, view, mark } = props;
+  const { nameX: x, nameWidth: width, boxHeight: height } = view;
+  const lock = { x: (x + width + view.left) / 2 - 5, y: height / 2 };
+  const isSegment = file.path.startsWith("wal");
 
-  function drawRecord(text, i) {
-    const box = { x: recordX(i), width: widths[i] - 3, height };
-    const isSynced = i < file.synced;
-    return html`<${Record}
-      label=${view.labelOf(text)}
-      ...${{ text, box, file, isSynced, mark }}
+  return html`
+    <g transform="translate(0 ${view.rowY(row)})" data-file=${file.path}>
+      <${Name} ...${{ file, mark, x, width, height }} ...${thing("name " + file.path)} />
+      ${file.locked &&
+      html`<${Lock} ...${lock} ...${thing("lock " + row, { from: "name " + file.path })} />`}
+      ${file.path.endsWith(".broken") && html`<${Cross} x=${lock.x + 5} y=${lock.y} />`}
+      <${isSegment ? Segment : Snapshot} ...${props} />
+    </g>
+  `;
+}
+
+// placeRecords returns the records of a segment that are drawn, with their extents.
+function placeRecords(file, view) {
+  const records = recordsOf(file).map((text, position) => ({
+    text,
+    position,
+    index: indexOf(text),
+  }));
+  if (view.hasAxis) {
+    return records
+      .filter(({ index }) => index > 0)
+      .map(record => ({ ...record, ...view.span(record.index, record.index) }));
+  }
+
+  // If the row is too short for every label, the records other than entries shrink to ticks.
+  const room = view.width - view.left;
+  const padding = Math.max(7, (room - 420) / 10);
+  const fullWidth = ({ text }) => widthOf(text) + padding;
+  const isCrowded = sum(records.map(fullWidth)) > room;
+  const widths = records.map(record =>
+    isCrowded && !isEntry(record.text) ? 12 : fullWidth(record),
+  );
+  return records.map((record, i) => ({
+    ...record,
+    x: view.left + sum(widths.slice(0, i)),
+    width: widths[i] - 3,
+  }));
+}
+
+// Segment draws the records of a WAL file and its unused space. New records come from the call that
+// writes them.
+function Segment({ file, row, state, view, mark, say }) {
+  const height = view.boxHeight;
+  const records = placeRecords(file, view);
+  const end = Math.max(view.left, ...records.map(({ x, width }) => x + width + 4));
+  const isDiamond = ({ text }) => view.hasAxis && !isEntry(text);
+
+  function drawRecord(record) {
+    const { text, position, index, x, width } = record;
+    const isUnsynced = position >= (file.synced ?? 0);
+    const name = index > 0 ? text : `record ${position} of ${row}`;
+    const shared = { isMarked: text === mark, ...thing(name, state.call && { from: "handle" }) };
+    if (isDiamond(record)) {
+      const look = lookOf(file, isUnsynced, "committed");
+      const y = view.wide ? height / 2 : height - 2; // Narrow entries need all of their width.
+      return html`<${Diamond} x=${x + width + 2} y=${y} look=${look} ...${shared} />`;
+    }
+
+    const look = classes(lookOf(file, isUnsynced, isEntry(text) ? "disk" : "plain"), hueOf(text));
+    const words = isEntry(text)
+      ? { labels: [text, String(index)] }
+      : { labels: [text], font: "soft" };
+    return html`<${Box} ...${{ x, width, height, look }} ...${words} ...${shared} />`;
+  }
+
+  const zeros = { x: end, width: view.width - end, height, labels: [say("zeros")], font: "" };
+  const hasZeros = file.zeros && zeros.width > 0;
+  const note = file.gone ? say("gone") : records.length === 0 && say("empty");
+  return html`
+    <path class="thin" d="M${view.left} ${height / 2}H${file.gone ? records[0].x : end}" />
+    ${hasZeros
+      ? html`<${Box} look="gone" ...${zeros} ...${thing("zeros " + row, { grows: "right" })} />`
+      : note && html`<text x=${end + 2} y=${height / 2 + 4.5} class="axis clear">${note}</text>`}
+    ${records.sort((a, b) => isDiamond(a) - isDiamond(b)).map(drawRecord)}
+  `;
+}
+
+// kindOf returns the key of the words that describe a snapshot, a database or a backup.
+function kindOf({ path, gone }) {
+  if (gone) return "gone";
+  if (path.startsWith("/")) return "backup";
+  return path.endsWith(".snap.db") ? "received" : path.split(/[./]/).at(-1);
+}
+
+// Snapshot draws a snapshot, a database or a backup as a bar over the entries whose result it holds.
+// The bar is named after its content, so it moves to another row when its file is renamed.
+function Snapshot({ file, view, say }) {
+  const kind = kindOf(file);
+  const reach = reachOf(file);
+  const look =
+    kind === "broken" ? "gone" : lookOf(file, file.unsynced, file.applied ? "disk" : "plain");
+
+  let labels = [say(kind)];
+  if (kind === "snap") labels = [say(kind, say("no keys")), say("no keys")];
+  else if (file.applied && !file.gone) labels = [say(kind, say("keys", reach)), say("keys", reach)];
+
+  const name = `${file.applied ? "database" : "snapshot"} ${reach}`;
+  const motion =
+    kind === "backup" ? thing("backup", { from: name }) : thing(name, { grows: "right" });
+  return html`<${Bar}
+    look="${look} t0"
+    font=""
+    ...${{ labels, view }}
+    ...${view.span(1, reach)}
+    ...${motion}
+  />`;
+}
+
+// Result draws what reading the files returns: either an error, or a log under the files' columns.
+function Result({ state, view, say }) {
+  const [{ text, wrong }] = state.found;
+  const log = logOf(text);
+  const y = view.footerY + (view.wide ? 20 : 22);
+  const nameY = view.wide ? y + view.boxHeight / 2 + 4.5 : y - 6;
+  const errorX = view.wide ? view.left : 0;
+  const error = {
+    x: errorX + 22,
+    y,
+    width: view.width - errorX - 22,
+    height: Math.max(view.boxHeight, view.wide ? 38 : 50),
+  };
+
+  return html`
+    <${Part}
+      y=${nameY}
+      name=${state.asked ?? say("restart")}
+      rule=${view.footerY}
+      width=${view.width}
+    />
+    ${log
+      ? html`<${RecoveredLog} ...${{ log, wrong, y, view, say }} />`
+      : html`
+          <${Cross} x=${errorX + 7} y=${y + error.height / 2} />
+          <foreignObject ...${error}><p class="note fault">${text}</p></foreignObject>
+        `}
+  `;
+}
+
+// RecoveredLog draws the snapshot and the entries that were read, each of which comes from its
+// file. If something was lost, it also draws the hole.
+function RecoveredLog({ log, wrong, y, view, say }) {
+  const { snapshot, database, entries } = log;
+  const row = { y, height: view.boxHeight };
+  const kind = database < snapshot ? "database" : "snapshot";
+  const reach = Math.min(snapshot, database);
+  const lastFound = Math.max(reach, ...entries.map(indexOf));
+  const hole = view.span(lastFound + 1, Math.max(...view.rows.map(reachOf)));
+
+  function drawPart(source, first, last, label) {
+    const labels = [label, String(last)];
+    const motion = thing("found " + source, { from: source, turn: 1 });
+    return html`<${Box}
+      look="disk ${hueOf(source)}"
+      labels=${labels}
+      ...${view.span(first, last)}
+      ...${row}
+      ...${motion}
     />`;
   }
 
   return html`
-    <g transform="translate(0 ${y})" data-file=${file.path}>
-      <${NameBox} box=${nameBox} text=${nameOf(file)} file=${file} mark=${mark} />
-      ${file.locked && html`<${Lock} x=${left + (wide ? 85 : 72)} y=${height / 2} />`}
-      ${wide && html`<text x=${statusX} y=${height / 2 + 5} class="soft">${status}</text>`}
-      ${texts.map(drawRecord)}
-      <${SegmentEnd} x=${recordX(texts.length)} ...${{ file, view, say }} />
-    </g>
+    ${reach > 0 && drawPart(`${kind} ${reach}`, 1, reach, say(kind, reach))}
+    ${entries.map(text => drawPart(text, indexOf(text), indexOf(text), text))}
+    ${wrong &&
+    html`<${Box} look="missing" labels=${["✕ " + say("wrong"), "✕"]} ...${hole} ...${row} />`}
   `;
 }
 
-// Record draws one record of a segment. Synced records other than entries are drawn plainly.
-function Record({ text, label, box, file, isSynced, mark }) {
-  const marked = text === mark;
-  const isPlain = !file.gone && isSynced && !isEntry(text);
-  const plainLook = marked ? "marked" : "record";
-  const textLook = isEntry(text) ? "strong" : "soft";
-  const center = box.x + box.width / 2;
+// PowerCut draws the calls to the disk, and under them a bar for each thing that a restart may find.
+// The handle's line crosses the bars that are possible if the power fails at that point.
+function PowerCut({ state, step, view, say, go }) {
+  const { wide, stops, width, callWidth, footerY: y } = view;
+  const centers = stops.map(stop => ({ ...stop, x: stop.x - callWidth / 2 }));
+  const { x } = centers.find(stop => stop.step === step);
+  const dashY = y + (wide ? 48 : 37);
+  const bottom = view.outcomeY(view.outcomes.length - 1) + view.boxHeight + 4;
+  const headingY = view.outcomeY(0) + (wide ? view.boxHeight / 2 + 4.5 : -6);
 
-  return html`
-    ${marked && html`<${Highlight} ...${box} />`}
-    <g class=${classes(!isPlain && lookOf(file, !isSynced), hueOf(text))}>
-      <rect class=${isPlain ? plainLook : ""} ...${box} rx="4" />
-      <text x=${center} y=${box.height / 2 + 4.5} class="mid ${textLook}">${label}</text>
-      <title>${text}</title>
-    </g>
-  `;
-}
-
-// SegmentEnd draws the zeros after the last record, or says that the file is empty.
-function SegmentEnd({ x, file, view, say }) {
-  const height = view.boxHeight;
-  if (!file.zeros) {
-    if (recordsOf(file).length > 0) return null;
-    return html`<text x=${x} y=${height / 2 + 5} class="faint">${say("empty")}</text>`;
-  }
-
-  const width = view.width - x;
-  if (width <= 4) return null;
-  return html`
-    <g class="gone">
-      <rect x=${x} width=${width} height=${height} rx="4" />
-      ${width > 50 &&
-      html`<text x=${x + width / 2} y=${height / 2 + 4.5} class="mid">${say("zeros")}</text>`}
-    </g>
-  `;
-}
-
-function SnapDirectory({ state, view, mark, say }) {
-  const { wide, snapY: y } = view;
-  const directory = state.files.find(file => file.path === "snap/");
-  const box = { x: 0, y, width: wide ? 84 : 50, height: view.boxHeight };
-  const files = filesIn(state, "snap");
-  const emptyPlace = { x: wide ? view.left : 60, y: y + view.boxHeight / 2 + 5 };
-
-  return html`
-    ${wide && html`<path class="grid" d="M0 ${y - view.gap / 2}H${view.width}" />`}
-    <${NameBox} box=${box} text="snap/" file=${directory} />
-    ${files.map(
-      (file, i) => html`<${File} ...${view.snapPlaces[i]} ...${{ file, view, mark, say }} />`,
-    )}
-    ${files.length === 0 && html`<text ...${emptyPlace} class="faint">${say("empty")}</text>`}
-  `;
-}
-
-function Backup({ file, view, mark, say }) {
-  const { wide, filesX: x, footerY: y } = view;
-  const width = view.fileWidth(file);
-  const heading = { y: y + (wide ? 20 : 15), name: say("outside"), rule: y - view.gap / 2 };
-  return html`
-    <${Part} ...${heading} width=${view.width} />
-    <${File} ...${{ x, y, width, file, view, mark, say }} />
-    ${wide && html`<text x=${x + width + 14} y=${y + 20} class="soft">${say("saved")}</text>`}
-  `;
-}
-
-// File draws a snapshot, a database or a backup, with notes on what it holds.
-function File({ file, x, y, width, view, mark, say }) {
-  const box = { x, y, width, height: view.fileHeight };
-  const notes = notesOf(file, say);
-  return html`
-    <g data-file=${file.path}>
-      <${NameBox}
-        text=${nameOf(file)}
-        notes=${view.wide ? notes : []}
-        isUnsynced=${file.unsynced}
-        ...${{ box, file, mark }}
-      />
-      ${view.isList &&
-      html`<text x=${x + width + 7} y=${y + 15} class="axis">${notes.join("; ")}</text>`}
-    </g>
-  `;
-}
-
-// NameBox draws the name of a file or directory in a box whose style shows whether it is on disk.
-function NameBox({ box, text, notes = [], file, isUnsynced, mark }) {
-  const x = box.x + box.width / 2;
-  const nameY = box.y + (notes.length > 0 ? 20 : box.height / 2 + 4.5);
-  const noteY = i => nameY + 18 + 17 * i;
-  return html`
-    ${mark === file.path && html`<${Highlight} ...${box} />`}
-    <g class="${lookOf(file, file.unnamed || isUnsynced)} t0">
-      <rect ...${box} rx="5" />
-      <text x=${x} y=${nameY} class="mid mono strong">${text}</text>
-      ${notes.map((note, i) => html`<text x=${x} y=${noteY(i)} class="mid soft">${note}</text>`)}
-    </g>
-  `;
-}
-
-function Highlight({ x, y = 0, width, height }) {
-  const box = { x: x - 4, y: y - 4, width: width + 8, height: height + 8 };
-  return html`<rect class="marked" ...${box} rx="7" />`;
-}
-
-function Lock({ x, y }) {
-  return html`<path class="drawn" d="M${x} ${y - 1}h10v8h-10zm2 0v-3a3 3 0 0 1 6 0v3" />`;
-}
-
-// Outcomes draws one line for each thing that reading the directory may find.
-function Outcomes({ state, view, say }) {
-  const { wide, footerY: y } = view;
-  const name = state.asked ?? say("restart");
-  const lineY = i => (wide ? y + 36 * i : y + 17 + 25 * i);
-  const indent = state.found.length > 1 ? 26 : 0; // Leave room for the word "or".
-
-  return html`
-    <${Part} y=${y + (wide ? 19 : 11)} name=${name} rule=${y - view.gap / 2} width=${view.width} />
-    ${state.found.map(
-      (outcome, i) => html`
-        <g transform="translate(${view.left} ${lineY(i)})">
-          <${OutcomeLine} isAlternative=${i > 0} ...${{ outcome, indent, view, say }} />
-        </g>
-      `,
-    )}
-  `;
-}
-
-// logPattern matches an outcome such as "snapshot 2 [3/t1 4/t1], db at 4".
-const logPattern = /^(?<snapshot>snapshot \d+)? ?\[(?<entries>.*)\](?:, (?<database>.*))?$/;
-
-function OutcomeLine({ outcome, isAlternative, indent, view, say }) {
-  const height = view.wide ? 28 : 21;
-  const log = outcome.text.match(logPattern)?.groups;
-  if (!log && outcome.text !== "no log") {
-    return html`<${ErrorLine} text=${outcome.text} height=${height} view=${view} />`;
-  }
-
-  // Each part that was found gets a box. If there are none, a few words say so.
-  const parts = log ? [log.snapshot, ...log.entries.split(" "), log.database].filter(Boolean) : [];
-  const words = parts.length === 0 && say(log ? "nothing" : "no log");
-  const widths = (words ? [words] : parts).map(text => widthOf(text) + 16);
-  const places = flow(widths, indent, Infinity);
-  const end = places.at(-1).x + places.at(-1).width + 16;
-  const y = height / 2 + 4.5;
-
-  function drawPart(text, i) {
-    const { x, width } = places[i];
+  function drawCall(stop, i) {
+    const dash = { x: stop.x - callWidth / 2 + 2, y: dashY, width: callWidth - 4, height: 5 };
+    const nameY = dashY + (callWidth < 80 && i % 2 ? 40 : 23); // Crowded names use two lines.
+    const nameLook = stop.step === step ? "strong" : "axis";
     return html`
-      <g class="disk ${hueOf(text)}">
-        <rect x=${x} width=${width} height=${height} rx="4" />
-        <text x=${x + width / 2} y=${y} class="mid strong">${text}</text>
-      </g>
+      <g class="${stop.step <= step ? "committed" : "gone"} t0"><rect ...${dash} rx="2" /></g>
+      ${wide &&
+      html`<text x=${stop.x} y=${nameY} class="mid clear ${nameLook}">${stop.call}</text>`}
     `;
   }
 
+  const handle = {
+    x,
+    y: y + (wide ? 24 : 17),
+    bottom,
+    label: say("cut", state.call),
+    stops: centers,
+  };
   return html`
-    ${isAlternative && html`<text y=${y} class="faint">${say("or")}</text>`}
-    ${words ? html`<text x=${indent} y=${y}>${words}</text>` : parts.map(drawPart)}
-    ${outcome.wrong && html`<${Cross} x=${end} y=${height / 2} r=${6} />`}
-    ${outcome.wrong &&
-    view.wide &&
-    html`<text x=${end + 14} y=${y} class="strong bad">${say("wrong")}</text>`}
+    <${Handle} ...${handle} ...${{ width, step, go }} />
+    ${wide && html`<${Part} y=${dashY + 8} name=${say("calls")} rule=${y} width=${width} />`}
+    ${centers.map(drawCall)}
+    <text y=${headingY} class="strong clear">${say("restart")}</text>
+    ${view.outcomes.map(
+      (text, i) => html`<${Possibility} y=${view.outcomeY(i)} ...${{ text, state, view, say }} />`,
+    )}
   `;
 }
 
-function ErrorLine({ text, height, view }) {
-  const x = 22;
-  const extent = view.wide ? { y: -6, height: 40 } : { y: -3, height: 54 };
-  return html`
-    <${Cross} x=${7} y=${height / 2} />
-    <foreignObject x=${x} width=${view.width - view.left - x} ...${extent}>
-      <p class="note fault">${text}</p>
-    </foreignObject>
-  `;
+// describe puts an outcome into words.
+function describe(text, say) {
+  const log = logOf(text);
+  if (!log) return say(text) ?? text;
+  if (log.entries.length === 0) return say("nothing");
+
+  const [first, ...others] = log.entries.map(indexOf);
+  const entries = others.length > 0 ? say("entries", first, others.at(-1)) : say("entry", first);
+  return log.snapshot ? `${say("snapshot", log.snapshot)} + ${entries}` : entries;
+}
+
+// Possibility draws one outcome as a bar under the calls after which it is possible.
+function Possibility({ text, y, state, view, say }) {
+  const outcomeIn = ({ found }) => found.find(outcome => outcome.text === text);
+  const stops = view.stops.filter(outcomeIn);
+  const x = stops[0].x - view.callWidth + 2;
+  const width = stops.at(-1).x - x - 2;
+
+  const current = outcomeIn(state);
+  const label = describe(text, say);
+  let style = { look: "plain", font: "soft", labels: [label] };
+  if (current?.wrong)
+    style = { look: "missing", labels: ["✕ " + say("forgets", label), "✕ " + label] };
+  else if (current) style = { look: "disk t0", labels: [label] };
+  return html`<${Bar} ...${{ x, y, width, view }} ...${style} />`;
 }

@@ -1,13 +1,15 @@
-// This drawing shows the records of one WAL segment, to scale. It has two forms. For a damaged
-// file, the records are in one row, and a handle moves the damage along it. During a Save, they
-// sink through three lanes: the process's buffer, the page cache and the disk. Below the records
-// are the bytes of one of them, the error that the damage causes, and what a restart finds.
+// This drawing shows the records of one WAL segment, to scale. During a Save, they sink through
+// three lanes: the process's buffer, the page cache and the disk. Otherwise they are in one row,
+// and a handle may move some damage along it. Below the records are the bytes of one of them, the
+// error that the damage causes, and what a restart finds. For an intact file, the drawing shows
+// instead how each record changes the log that is being read.
 //
 // A mark is the offset of a record, optionally followed by one of its fields, as in "64 checksum".
 // The mark "torn" highlights the conditions for a torn write.
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See logFrame in ch05-wal-snap/demo/log_picture.go.
@@ -35,6 +37,7 @@ import { Cross, Handle, Part, classes, hue, pressable, range, sum, widthOf } fro
  * @property {number[]} ends The offsets within the record at which type, checksum and data end.
  * @property {string} crc
  * @property {string} data
+ * @property {string[]} [log] The entries that have been read up to here, if the file is intact.
  *
  * @typedef {object} Restart
  * @property {string} verdict
@@ -46,12 +49,12 @@ import { Cross, Handle, Part, classes, hue, pressable, range, sum, widthOf } fro
 
 const maxDrawnBytes = 64; // A longer record is shortened, and drawn with a break.
 const zerosDrawn = 28; // The number of bytes to draw after the last record.
-const headerRecords = 3; // Every log begins with these. A phone omits them during a Save.
+const headerRecords = 3; // Every log begins with these. A phone omits them unless there is damage.
 
 // The lanes of a Save, from top to bottom.
 const lanes = [
-  { name: "buffer", note: "process" },
-  { name: "written", note: "cache" },
+  { name: "buffer", note: "process", next: "write" },
+  { name: "written", note: "cache", next: "fdatasync" },
   { name: "synced", note: "disk" },
 ];
 
@@ -76,20 +79,31 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   let chosen = pressed ?? marked ?? records.at(-1);
   if (state.damage) chosen = records.findLast(record => record.at <= (state.at ?? 0));
 
+  // A phone has room for the bytes only in place of something else.
+  const isIntact = !view.isSaving && !state.damage;
+  const isAboutBytes = view.isSaving ? Boolean(markedField || pressed) : mark !== "torn";
+  const showsBytes = !isIntact && (view.wide || isAboutBytes);
+  const showsRestarts = view.wide || !view.isSaving || !showsBytes;
+
   function drawRecord(record) {
-    const onPress = !state.damage && (() => setClicked({ step, at: record.at }));
-    const flags = { isChosen: record === chosen, isMarked: record === marked };
+    const onPress = view.isSaving && (() => setClicked({ step, at: record.at }));
+    const flags = {
+      isChosen: showsBytes && record === chosen,
+      isMarked: record === marked && !markedField,
+    };
     return html`<${Record} ...${flags} ...${{ record, state, view, onPress }} />`;
   }
 
   const shared = { state, view, say };
   return html`
-    ${view.roomy && html`<${ZoomLines} record=${chosen} view=${view} />`}
     <${view.isSaving ? SaveLanes : FileRow} ...${shared} />
+    ${showsBytes && view.wide && html`<${ZoomLines} record=${chosen} view=${view} />`}
+    ${markedField === "checksum" && html`<${Chain} last=${chosen} view=${view} />`}
     ${records.map(drawRecord)}
-    ${view.roomy && html`<${Bytes} record=${chosen} markedField=${markedField} ...${shared} />`}
+    ${showsBytes && html`<${Bytes} record=${chosen} ...${{ mark, markedField }} ...${shared} />`}
+    ${isIntact && html`<${Replay} ...${shared} />`}
     ${state.damage && html`<${Diagnosis} isMarked=${mark === "torn"} ...${shared} />`}
-    <${Restarts} ...${shared} />
+    ${showsRestarts && html`<${Restarts} ...${shared} />`}
     <${Damage} ...${{ frames, step, go }} ...${shared} />
   `;
 }
@@ -101,33 +115,27 @@ function drawnBytes(records, offset) {
 }
 
 function layout(state, frames, width, height) {
-  const wide = width >= 640;
-  const roomy = wide && height >= 350;
+  const wide = width >= 640 && height >= 350;
   const isSaving = "written" in state;
   const phoneLeft = isSaving ? 60 : 0;
   const left = wide ? 116 : phoneLeft;
 
   // All frames share the scale at which the longest file fits.
-  const visible = (all = []) => (isSaving && !wide ? all.slice(headerRecords) : all);
+  const visible = (all = []) => (!wide && !state.damage ? all.slice(headerRecords) : all);
   const records = visible(state.records ?? frames[0].state.records);
   const lengths = frames.map(frame => drawnBytes(visible(frame.state.records), Infinity));
-  const byteWidth = (width - left) / (Math.max(...lengths) + (isSaving ? 0 : zerosDrawn));
+  const byteWidth = (width - left) / (Math.max(...lengths) + (isSaving ? 2 : zerosDrawn));
+  const x = offset => left + drawnBytes(records, offset) * byteWidth;
 
-  const scale = Math.min(height / 390, 1.15);
-  const compactLaneHeight = wide ? 40 : 34;
-  const laneHeight = roomy ? 50 * scale : compactLaneHeight;
-  let top = 42;
-  let recordHeight = 42;
-  if (isSaving) {
-    top = wide ? 12 : 8;
-    recordHeight = wide ? 34 : 24;
-  }
+  // The positions are for a height of 400, or 250 on a phone, and stretch with the picture.
+  const scale = wide ? Math.min(height / 400, 1.7) : Math.min(height / 250, 1.3);
+  const scaled = (onLaptop, onPhone) => scale * (wide ? onLaptop : onPhone);
+  const top = isSaving ? 12 : scaled(48, 40);
+  const laneHeight = scaled(64, 46);
+  const recordHeight = isSaving ? scaled(32, 22) : scaled(42, 28);
   const laneY = lane => top + lane * laneHeight;
   const bottom = laneY(isSaving ? lanes.length - 1 : 0) + recordHeight;
-
-  let restartY = 204;
-  if (roomy) restartY = (isSaving ? 320 : 352) * scale;
-  else if (isSaving) restartY = bottom + (wide ? 38 : 30);
+  const restartY = isSaving ? scaled(336, 160) : scaled(376, 234);
 
   function laneOf(record) {
     if (!isSaving) return 0;
@@ -137,7 +145,6 @@ function layout(state, frames, width, height) {
 
   return {
     wide,
-    roomy,
     isSaving,
     width,
     left,
@@ -145,13 +152,14 @@ function layout(state, frames, width, height) {
     bottom,
     records,
     byteWidth,
-    x: offset => left + drawnBytes(records, offset) * byteWidth,
+    x,
+    middleOf: record => (x(record.at) + x(record.at + record.size)) / 2 - 1,
     laneY,
     recordY: record => laneY(laneOf(record)),
     recordHeight,
-    bytesY: bottom + 56 * scale,
-    zoomedByteWidth: record => Math.min(30, (width - left) / splitBytes(record.bytes).length),
-    errorY: bottom + (roomy ? 172 * scale : 34),
+    laneHeight,
+    bytesY: bottom + scaled(52, 24),
+    errorY: bottom + scaled(184, 126),
     restartY,
   };
 }
@@ -161,20 +169,102 @@ function ZoomLines({ record, view }) {
   const count = splitBytes(record.bytes).length;
   const y = view.recordY(record) + view.recordHeight;
   const line = (from, to) => `M${from} ${y}V${view.bottom + 22}L${to} ${view.bytesY - 4}`;
-  const leftLine = line(view.x(record.at), view.left);
-  const zoomedEnd = view.left + count * view.zoomedByteWidth(record);
-  const rightLine = line(view.x(record.at + count) - 2, zoomedEnd);
+  const leftLine = line(view.x(record.at), 0);
+  const rightLine = line(view.x(record.at + count) - 2, view.width - 2);
   return html`<path class="thin" d=${leftLine + rightLine} />`;
 }
 
+// Chain draws how the checksum passes from each record to the next, up to the given one.
+function Chain({ last, view }) {
+  const chained = view.records.filter(record => record.at <= last.at);
+  const y = view.recordY(last) - 2;
+
+  return chained.slice(1).map((record, i) => {
+    const from = view.middleOf(chained[i]) + 5;
+    const to = view.middleOf(record) - 5;
+    const arc = `M${from} ${y}Q${(from + to) / 2} ${y - 22} ${to} ${y}m-7 -1l7 1l-2 -7`;
+    return html`<path
+      class="drawn"
+      d=${arc}
+      ...${thing("link " + i, { grows: "right", turn: i + 1 })}
+    />`;
+  });
+}
+
+// SaveLanes draws the three places that a record passes, and the calls that lead from one to the next.
 function SaveLanes({ view, say }) {
-  return lanes.map(({ name, note }, i) => {
+  const { wide, left, recordHeight } = view;
+
+  return lanes.map(({ name, note, next }, i) => {
     const y = view.laneY(i);
+    const band = { x: left - 4, y: y - 4, width: view.width - left + 4, height: recordHeight + 8 };
+    const nextY = y + (recordHeight + view.laneHeight) / 2 + 4;
+    const middle = y + recordHeight / 2;
     return html`
-      <path class="ahead" d="M${view.left} ${y + view.recordHeight / 2}H${view.width}" />
-      <${Part} y=${y + (view.wide ? 13 : 17)} name=${say(name)} note=${view.wide && say(note)} />
+      <rect class="thin" ...${band} rx="7" />
+      <${Part} y=${middle + (wide ? -4 : 5)} name=${say(name)} note=${wide && say(note)} />
+      ${next && html`<text x=${left + 4} y=${nextY} class="mono soft">↓ ${next}</text>`}
+      ${next &&
+      wide &&
+      html`<text x=${left + 4} y=${middle + 4} class="axis">${say("risk " + name)}</text>`}
     `;
   });
+}
+
+// Entry draws a log entry that is centered on x, y.
+function Entry({ text, look, x, y, width, height = 26, ...rest }) {
+  return html`
+    <g class="${look} ${hueOf(text)}" ...${rest}>
+      <rect x=${x - width / 2} y=${y - height / 2} ...${{ width, height }} rx="4" />
+      <text x=${x} y=${y + 5} class="mid strong">${text}</text>
+    </g>
+  `;
+}
+
+// Replay draws, under each entry of the file, the log as it is when that entry has been read.
+function Replay({ view, say }) {
+  const records = view.records.filter(holdsEntries);
+  const rowCount = Math.max(3, ...records.map(record => record.log.length));
+  const top = view.bytesY + 22;
+  const pitch = (view.restartY - 34 - top) / rowCount;
+  const rowY = row => top + (row + 0.5) * pitch;
+  const size = {
+    width: records[0].size * view.byteWidth - 6,
+    height: Math.min(pitch - 6, view.recordHeight),
+  };
+
+  function drawColumn(record, turn) {
+    const x = view.middleOf(record);
+    const dropped = records[turn - 1]?.log.slice(record.log.length) ?? [];
+
+    function drawEntry(text, row) {
+      const isNew = text === record.text;
+      const look = dropped.includes(text) ? "gone" : "disk";
+      const from = isNew ? "record " + record.at : `read ${turn - 1} ${text}`;
+      const motion = thing(`read ${turn} ${text}`, { from, turn });
+      return html`<${Entry} y=${rowY(row)} ...${{ text, look, x }} ...${size} ...${motion} />`;
+    }
+
+    const drawNote = (row, key) =>
+      html`<text x=${x + size.width / 2 + 6} y=${rowY(row) + 5} class="soft">${say(key)}</text>`;
+    return html`
+      <path class="drawn" d="M${x} ${view.bottom + 24}V${top - 4}m-4 -6l4 6l4 -6" />
+      ${[...record.log, ...dropped].map(drawEntry)}
+      ${dropped.length > 0 && [
+        drawNote(record.log.length - 1, "replaced"),
+        drawNote(record.log.length, "dropped"),
+      ]}
+    `;
+  }
+
+  const drawRow = row => html`
+    <path class="grid" d="M${view.left} ${rowY(row)}H${view.middleOf(records.at(-1))}" />
+    <text x=${view.left} y=${rowY(row) + 4} class="axis clear">${say("index", row + 1)}</text>
+  `;
+  return html`
+    ${view.wide && html`<${Part} y=${rowY(0) - 4} name=${say("replay")} note=${say("so far")} />`}
+    ${view.wide && range(0, rowCount).map(drawRow)} ${records.map(drawColumn)}
+  `;
 }
 
 // FileRow draws the name of the file, and the zeros after its last record.
@@ -186,7 +276,10 @@ function FileRow({ view, say }) {
     ${wide && html`<${Part} y=${top + 16} name="0-0.wal" note=${say("scale")} />`}
     <g class="gone">
       <rect x=${x} y=${top} width=${width} height=${view.recordHeight} rx="4" />
-      ${wide && html`<text x=${x + width / 2} y=${top + 26} class="mid">${say("zeros")}</text>`}
+      ${wide &&
+      html`<text x=${x + width / 2} y=${top + view.recordHeight / 2 + 5} class="mid"
+        >${say("zeros")}</text
+      >`}
     </g>
   `;
 }
@@ -195,6 +288,7 @@ function FileRow({ view, say }) {
 function lookOf(record, isChosen, state, view) {
   if (record.at >= state.zeros) return "gone";
   if (record.at < state.read) return holdsEntries(record) ? "disk" : "";
+  if (view.isSaving && state.restart.lost) return "missing";
   const isCut = isChosen && state.damage === "cut";
   return view.isSaving || isCut ? "memory" : "";
 }
@@ -212,13 +306,14 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   const plainLook = at >= state.read ? "thin" : "record";
   const isUnreadable = at === state.read && state.restart.reason && at < state.zeros;
 
-  const labels = [text, text.split("(")[0], text.replace(/\/t\d| /g, "")];
+  const labels = [text, text.split("(")[0], text.replace(/\/t\d| /g, ""), text.slice(0, 4)];
   const label = labels.find(candidate => widthOf(candidate) <= width + 3);
   const labelLook = holdsEntries(record) ? "strong" : "soft";
 
   const showsOffset = view.wide || (isChosen && !view.isSaving);
-  const offsetPlace = { x: Math.min(x, view.width - 32), y: view.bottom + 16 };
+  const offsetPlace = { x: Math.min(x, view.width - 32), y: view.bottom + 18 };
   const offsetLook = isChosen ? "strong clear" : "axis clear";
+  const motion = thing("record " + at, view.isSaving ? { grows: "right" } : {});
 
   return html`
     <g
@@ -227,11 +322,11 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
       ...${pressable(text, onPress)}
     >
       ${isMarked && html`<rect class="marked" ...${halo} />`}
-      <g class="${look} ${hueOf(text)}">
+      <g class="${look} ${hueOf(text)}" ...${motion}>
         <rect class=${look ? "" : plainLook} ...${box} />
         <text x=${width / 2} y=${height / 2 + 5} class="mid ${labelLook}">${label}</text>
+        ${record.size > maxDrawnBytes && html`<${Break} x=${width / 2} height=${height} />`}
       </g>
-      ${record.size > maxDrawnBytes && html`<${Break} x=${width / 2} height=${height} />`}
       ${isUnreadable && html`<rect class="broken" ...${box} />`}
     </g>
     ${showsOffset && html`<text ...${offsetPlace} class=${offsetLook}>${at}</text>`}
@@ -256,20 +351,28 @@ function fieldsOf(record) {
   };
 }
 
-// Bytes draws a record byte by byte, and highlights the bytes that differ from what was saved.
-function Bytes({ record, markedField, state, view, say }) {
+// Bytes draws a record byte by byte, with the damaged ones in red. On a phone, the data starts a
+// second line.
+function Bytes({ record, mark, markedField, state, view, say }) {
   const saved = splitBytes(record.bytes);
   const current = splitBytes(state.bytes ?? record.bytes);
   const changed = range(0, saved.length).filter(i => saved[i] !== current[i]);
   const fields = fieldsOf(record);
-  const pitch = view.zoomedByteWidth(record);
-  const boxOf = (from, to) => ({
-    x: from * pitch,
-    width: (to - from) * pitch - 2,
-    height: 32,
-    rx: 4,
-  });
-  const centerOf = ({ from, to }) => ((from + to) / 2) * pitch;
+
+  const lineLength = view.wide ? saved.length : fields.data.from;
+  const pitch = view.width / Math.max(lineLength, saved.length - lineLength);
+  const height = view.wide ? 32 : 22;
+  function boxOf(from, to) {
+    const line = from < lineLength ? 0 : 1;
+    const end = line === 0 ? Math.min(to, lineLength) : to;
+    return {
+      x: (from - line * lineLength) * pitch,
+      y: line * 42,
+      width: (end - from) * pitch - 2,
+      height,
+      rx: 4,
+    };
+  }
 
   // A label omits the field's value if the damage has changed it, or if there is no room.
   function labelOf(name, { from, to, value }) {
@@ -283,28 +386,31 @@ function Bytes({ record, markedField, state, view, say }) {
     if (field.to <= field.from) return null;
     const box = boxOf(field.from, field.to);
     const label = labelOf(name, field);
-    const fits = widthOf(label) < box.width + 20;
+    const fits = widthOf(label) < box.width + 12;
+    const isChained = view.wide && name === "checksum" && record.text !== "crc";
+    const x = box.x + box.width / 2;
     return html`
       <rect class=${name === markedField ? "marked" : "record"} ...${box} />
-      <text x=${centerOf(field)} y="50" class="mid soft">${fits && label}</text>
+      <text x=${x} y=${box.y + height + 15} class="mid soft">${fits && label}</text>
+      ${isChained && html`<text x=${x} y=${height + 31} class="mid axis">${say("chain")}</text>`}
     `;
   }
 
   function drawByte(byte, i) {
-    const look = classes("mid mono", changed.includes(i) && "strong");
-    return html`<text x=${(i + 0.5) * pitch - 1} y="21" class=${look}>${byte}</text>`;
+    const { x, y, width } = boxOf(i, i + 1);
+    const look = classes("mid mono", changed.includes(i) && "strong bad");
+    return html`<text x=${x + width / 2} y=${y + height / 2 + 5} class=${look}>${byte}</text>`;
   }
 
-  const isChained = record.text !== "crc";
+  const damaged = changed.length > 0 && boxOf((state.at ?? 0) - record.at, changed.at(-1) + 1);
   return html`
-    <${Part} y=${view.bytesY + 14} name=${say("record")} note=${say("offset", record.at)} />
-    <g transform="translate(${view.left} ${view.bytesY})">
+    <g transform="translate(0 ${view.bytesY})">
       ${Object.entries(fields).map(drawField)}
-      ${isChained &&
-      html`<text x=${centerOf(fields.checksum)} y="65" class="mid soft">${say("chain")}</text>`}
-      ${changed.map(i => html`<rect class="marked" ...${boxOf(i, i + 1)} />`)}
+      ${damaged && !mark && html`<rect class="marked" ...${damaged} />`}
+      ${damaged &&
+      html`<rect class="broken" ...${damaged} ...${thing("damage", { grows: "right" })} />`}
       ${current.map(drawByte)}
-      ${changed.length > 0 && html`<${OriginalBytes} ...${{ saved, changed, pitch, say }} />`}
+      ${damaged && view.wide && html`<${OriginalBytes} ...${{ saved, changed, pitch, say }} />`}
     </g>
   `;
 }
@@ -325,20 +431,18 @@ function OriginalBytes({ saved, changed, pitch, say }) {
 
 // Diagnosis draws the decoder's error, and the conditions of isTornEntry if they were checked.
 function Diagnosis({ isMarked, state, view, say }) {
-  const { wide, errorY: y } = view;
+  const { wide, left, width, errorY: y } = view;
   const { conditions, restart } = state;
-  const maxLetters = (view.width - view.left) / 6.4;
-  const error = restart.reason?.slice(0, maxLetters) ?? say("none");
+  const drawCondition = (holds, i) =>
+    html`<${Condition} ...${{ i, holds, isMarked, view, say }} />`;
 
   return html`
-    ${wide && html`<${Part} y=${y + 4} name=${say("error")} rule=${y - 20} width=${view.width} />`}
+    ${wide && html`<${Part} y=${y + 4} name=${say("error")} rule=${y - 22} width=${width} />`}
+    <foreignObject x=${left} y=${y - 19} width=${width - left} height="38">
+      <p class="note ${restart.reason ? "fault" : "quiet"}">${restart.reason ?? say("none")}</p>
+    </foreignObject>
     ${wide && conditions && html`<${Part} y=${y + 36} name=${say("torn")} note=${say("all")} />`}
-    <g transform="translate(${view.left} ${y})">
-      ${wide && html`<text y="4" class=${restart.reason ? "bad" : "faint"}>${error}</text>`}
-      ${conditions?.map(
-        (holds, i) => html`<${Condition} ...${{ i, holds, isMarked, view, say }} />`,
-      )}
-    </g>
+    ${(wide || isMarked) && conditions?.map(drawCondition)}
   `;
 }
 
@@ -346,8 +450,8 @@ function Diagnosis({ isMarked, state, view, say }) {
 function Condition({ i, holds, isMarked, view, say }) {
   const third = (view.width - view.left) / 3;
   const { x, y, width } = view.wide
-    ? { x: i * third, y: 32, width: third - 12 }
-    : { x: 4, y: i * 24, width: 240 };
+    ? { x: view.left + i * third, y: view.errorY + 32, width: third - 12 }
+    : { x: 4, y: view.bytesY + 8 + i * 26, width: 240 };
   const text = say(`T${i + 1} ${holds}`);
   return html`
     <g transform="translate(${x} ${y})" data-holds=${holds}>
@@ -365,11 +469,11 @@ function Restarts({ state, view, say }) {
   const heading = wide
     ? html`<${Part} y=${y + 4} name=${say("restart")} rule=${y - 26} width=${width} />`
     : html`<path class="grid" d="M0 ${y - 18}H${width}" />`;
-  const shared = { x: wide ? view.left : 0, wide, say };
+  const shared = { x: wide ? view.left : 0, view, say };
 
   if (view.isSaving) {
     const indent = wide ? 140 : 0;
-    const secondY = y + (wide ? 36 : 52);
+    const secondY = y + (wide ? 36 : 48);
     return html`
       ${heading}
       <${RestartLine}
@@ -399,7 +503,7 @@ function Restarts({ state, view, say }) {
 
 // RestartLine draws a label, followed at indent by the entries and the HardState that were
 // recovered. If indent is 0, they go on a second line.
-function RestartLine({ x, y, label, indent, restart, wide, say }) {
+function RestartLine({ x, y, label, indent, restart, view, say }) {
   const { verdict, entries = [], state: hardState, lost } = restart;
   if (verdict === "refuses") {
     return html`
@@ -408,28 +512,37 @@ function RestartLine({ x, y, label, indent, restart, wide, say }) {
     `;
   }
 
+  // After a loss, the entries that are in the file but were not recovered follow in red.
+  const saved = view.records.filter(holdsEntries);
+  const missing = lost ? saved.map(({ text }) => text).filter(text => !entries.includes(text)) : [];
+  const texts = [...entries, ...missing];
+  const widths = texts.map(text => widthOf(text) + (view.wide ? 20 : 12));
   const lineY = indent ? 0 : 22;
-  const pitch = widthOf(entries[0] ?? say("nothing")) + 22;
-  const entriesWidth = Math.max(1, entries.length) * pitch + 8;
-  const end = indent + (hardState ? 320 : entriesWidth);
-  const lostText = (wide || !hardState) && say("lost");
+  const end = indent + sum(widths) + 6;
 
-  const drawEntry = (text, i) => html`
-    <g class="disk ${hueOf(text)}" transform="translate(${indent + i * pitch} ${lineY})">
-      <rect y="-13" width=${pitch - 6} height="26" rx="4" />
-      <text x=${pitch / 2 - 3} y="5" class="mid strong">${text}</text>
-    </g>
-  `;
+  function drawEntry(text, i) {
+    const place = {
+      x: indent + sum(widths.slice(0, i)) + widths[i] / 2,
+      y: lineY,
+      width: widths[i] - 5,
+    };
+    if (missing.includes(text)) return html`<${Entry} look="missing" text=${text} ...${place} />`;
 
+    const source = saved.find(record => record.text === text) ?? saved.at(-1);
+    const motion = thing(`found ${y} ${text}`, { from: "record " + source.at, turn: saved.length });
+    return html`<${Entry} look="disk" text=${text} ...${place} ...${motion} />`;
+  }
+
+  const hasRoom = x + end + 14 + widthOf(say("lost")) < view.width;
   return html`
     <g transform="translate(${x} ${y})" data-verdict=${verdict}>
       <text y="4" class=${hardState ? "" : "strong"}>${label}</text>
-      ${entries.map(drawEntry)}
-      ${entries.length === 0 &&
+      ${texts.map(drawEntry)}
+      ${texts.length === 0 &&
       html`<text x=${indent} y=${lineY + 4} class="faint">${say("nothing")}</text>`}
-      <text x=${indent + 124} y=${lineY + 4} class="soft">${hardState}</text>
-      ${lost && html`<${Cross} x=${end + 6} y=${lineY} />`}
-      ${lost && html`<text x=${end + 18} y="4" class="strong bad">${lostText}</text>`}
+      ${lost
+        ? html`<text x=${end} y=${lineY + 4} class="strong bad">✕ ${hasRoom && say("lost")}</text>`
+        : html`<text x=${indent + 124} y=${lineY + 4} class="soft">${hardState}</text>`}
     </g>
   `;
 }
