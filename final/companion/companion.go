@@ -11,6 +11,7 @@
 // Start reading with companion.go, which routes the requests. The other files are:
 //
 //	serve.go      opens the port and the browser
+//	guard.go      rejects requests from other web sites
 //	files.go      serves the project's documents, folders and source files
 //	read.go       renders a walk together with the code at its stops
 //	source.go     formats code as HTML
@@ -21,6 +22,7 @@
 //	rules.go      finds the code that implements each rule of the Raft paper
 //	home.go       renders the home page, a map of the chapters
 //	live.go       renders the page that shows a running cluster
+//	contents.go   renders the table of contents
 //	search.go     builds the index that the browser searches
 //	site/         writes all pages as static files
 //	pages/        holds the templates, in which {{t "English" "中文"}} selects a language
@@ -34,7 +36,6 @@ import (
 	"fmt"
 	"html/template"
 	"io/fs"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -60,6 +61,10 @@ type Options struct {
 
 	// File, if not nil, is a recorded failure or trace to show on the Raft playground page.
 	File *record.Recording
+
+	// Host, if not empty, is a host name that is accepted in addition to localhost, for readers behind a port
+	// forwarder. It includes the port if the browser's address bar does.
+	Host string
 
 	// Site is true if the pages are being rendered for a static site; see package site.
 	Site bool
@@ -101,6 +106,7 @@ func New(o Options) http.Handler {
 		"{$}":        c.home,
 		"playground": c.playground,
 		"live":       c.live,
+		"contents":   c.contents,
 		"index.json": c.index,
 		"run.json":   c.serveRun,
 		"{path...}":  c.file,
@@ -118,31 +124,7 @@ func New(o Options) http.Handler {
 		}
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, o.Language).notFound() })
-	return guard(mux)
-}
-
-const contentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
-
-// guard protects a handler from other web sites that are open in the same browser. Those sites could
-// otherwise kill members or write keys, so guard rejects cross-origin requests from their forms and
-// scripts. It also checks the Host header, because a site can get past the origin check by making its own
-// name resolve to 127.0.0.1 (DNS rebinding).
-func guard(next http.Handler) http.Handler {
-	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host, _, err := net.SplitHostPort(r.Host)
-		if err != nil {
-			host = r.Host
-		}
-		if host != "localhost" && !net.ParseIP(host).IsLoopback() {
-			http.Error(w, "the companion is available only at localhost or 127.0.0.1", http.StatusForbidden)
-			return
-		}
-
-		w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
-		w.Header().Set("X-Content-Type-Options", "nosniff")
-		w.Header().Set("Referrer-Policy", "same-origin")
-		next.ServeHTTP(w, r)
-	}))
+	return guard(mux, o.Host)
 }
 
 func parseTemplates(l lang.Language) *template.Template {
@@ -206,9 +188,6 @@ func (p *page) Languages() (links []link) {
 	}
 	return links
 }
-
-// Contents returns the URL of the project's README.
-func (p *page) Contents() string { return p.Link(p.In.Document("README")) }
 
 // render executes the named template from pages/, and sends the result with the given HTTP status.
 func (p *page) render(status int, name string) {

@@ -1,6 +1,7 @@
 package companion
 
 import (
+	"flag"
 	"io"
 	"io/fs"
 	"net/http"
@@ -76,6 +77,42 @@ func TestRequestsFromOtherSitesAreRejected(t *testing.T) {
 		request.Host = c.host
 		request.Header.Set(c.header, c.value)
 		thesePages().ServeHTTP(response, request)
+		assert.Equal(t, c.want, response.Code, c.name)
+	}
+}
+
+func TestOneExtraHostCanBeAllowed(t *testing.T) {
+	options := Options{Cluster: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	HostFlag(flags, &options.Host)
+	for _, bad := range []string{"", ":8080", "https://box.test", "box.test/en", "box.test:port"} {
+		assert.ErrorContains(t, flags.Set("host", bad), "NAME:PORT", bad)
+	}
+	require.NoError(t, flags.Set("host", "Box.test:8080"))
+	pages := New(options)
+
+	for _, c := range []struct {
+		name, method, host, origin, fetchSite string
+		want                                  int
+	}{
+		{"the extra host", "GET", "box.test:8080", "", "", 200},
+		{"localhost", "GET", "localhost:2378", "", "", 200},
+		{"another host", "GET", "evil.test:8080", "", "", 403},
+		{"a subdomain", "GET", "evil.box.test:8080", "", "", 403},
+		{"a forwarder that keeps Host", "POST", "box.test:8080", "http://box.test:8080", "", 200},
+		{"a forwarder that drops the port", "POST", "box.test", "http://box.test:8080", "", 200},
+		{"a forwarder that rewrites Host", "POST", "localhost:2378", "http://box.test:8080", "", 200},
+		{"a forwarder that adds TLS", "POST", "localhost:2378", "https://box.test:8080", "same-origin", 200},
+		{"a form on another site", "POST", "box.test:8080", "http://evil.test", "", 403},
+		{"a form on another port", "POST", "box.test:8080", "http://box.test:9090", "", 403},
+		{"a form that bypasses the forwarder", "POST", "localhost:2378", "http://box.test:8080", "cross-site", 403},
+		{"DNS rebinding", "POST", "evil.test", "http://evil.test", "same-origin", 403},
+	} {
+		request := httptest.NewRequest(c.method, "http://"+c.host+"/members/m1/kill", nil)
+		request.Header.Set("Origin", c.origin)
+		request.Header.Set("Sec-Fetch-Site", c.fetchSite)
+		response := httptest.NewRecorder()
+		pages.ServeHTTP(response, request)
 		assert.Equal(t, c.want, response.Code, c.name)
 	}
 }

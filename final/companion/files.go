@@ -201,20 +201,22 @@ var converter = goldmark.New(
 	goldmark.WithRendererOptions(html.WithUnsafe()),
 )
 
-// decorate adds a tabindex to code blocks and tables, so that readers can scroll wide ones with the
-// keyboard. It also marks the code blocks that hold a command.
-var decorate = strings.NewReplacer(
-	"<pre><code>go run ", `<pre tabindex="0" class="command"><code>go run `,
-	"<pre>", `<pre tabindex="0">`,
-	"<table>", `<table tabindex="0">`,
-)
+// focusable adds a tabindex to code blocks and tables, so that readers can scroll wide ones with the keyboard.
+var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+
+// commandBlock matches the beginning of a code block that holds commands, as opposed to code or output.
+var commandBlock = regexp.MustCompile(`<pre>(<code class="language-(sh|try)">|<code>(go|podman) )`)
 
 // markdown converts Markdown to HTML.
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
 	context := parser.NewContext(parser.WithIDs(anchors{}))
 	_ = converter.Convert([]byte(text), &out, parser.WithContext(context)) // writing to a buffer never fails
-	return template.HTML(sectionLink.ReplaceAllString(decorate.Replace(out.String()), "$1§$2"))
+
+	rendered := commandBlock.ReplaceAllString(out.String(), `<pre class="command">$1`)
+	rendered = goBlock.ReplaceAllStringFunc(rendered, highlightBlock)
+	rendered = sectionLink.ReplaceAllString(rendered, "$1§$2")
+	return template.HTML(focusable.Replace(rendered))
 }
 
 // sectionLink matches a link whose text is a section number. The markdown function puts a § before the number, so

@@ -125,10 +125,8 @@ func (c *companion) read(p *page, at int, text string) {
 	}
 
 	lesson := link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}
-	r := reading{Walk: w, Subject: w.Title, Lesson: lesson}
-	if !w.IsWhy() && !w.IsLesson() {
-		r.Number, r.Subject, _ = strings.Cut(w.Title, " ")
-	}
+	r := reading{Walk: w, Lesson: lesson}
+	r.Number, r.Subject = splitTitle(w)
 	previous, next := walk.Neighbors(p.book.walks, at)
 	r.Previous = link{Text: previous.Title, URL: p.Link(previous.File())}
 	r.Next = link{Text: next.Title, URL: p.Link(next.File())}

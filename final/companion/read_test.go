@@ -147,15 +147,32 @@ func TestHeadingsAreNamedAsOnCodeHosts(t *testing.T) {
 	assert.Equal(t, []string{"why-fsync", "日誌複製", "a-link", "a-link-1"}, ids)
 }
 
+func TestGoBlocksHaveSyntaxColors(t *testing.T) {
+	const source = `if a < 1 { f("<b>") } // why`
+	assert.Contains(t, markdown("```go\n"+source+"\n```"),
+		`<b>if</b> a &lt; <u>1</u> { f(<u>&#34;&lt;b&gt;&#34;</u>) } <i>// why</i>`)
+	assert.NotContains(t, markdown("```text\n"+source+"\n```"), "<b>")
+}
+
+func TestCommandsAreToldApartFromOutput(t *testing.T) {
+	for block, want := range map[string]bool{
+		"\ngo test ./...": true, "try\ngo run ./labs": true, "sh\netcdctl get k": true,
+		"\ngoroutine 1": false, "go\ngo serve()": false,
+	} {
+		page := string(markdown("```" + block + "\n```"))
+		assert.Equal(t, want, strings.Contains(page, `class="command"`), block)
+	}
+}
+
 func FuzzHighlightKeepsTheText(f *testing.F) {
 	for _, source := range []string{"func f() {} // <b>", "/* a\r\n<b> */ if", "`a\nif`", "\ufeffvar\x00\xff /* open", "x /* a\n */\n//line f:9\ngo"} {
 		f.Add(source)
 	}
 	f.Fuzz(func(t *testing.T, source string) {
 		var lines []string
-		for _, line := range highlight(source) {
-			assert.Equal(t, strings.Count(string(line), "<"), 2*strings.Count(string(line), "</"), "a line closes its tags")
-			lines = append(lines, textOf(string(line)))
+		for line := range strings.SplitSeq(highlight(source), "\n") {
+			assert.Equal(t, strings.Count(line, "<"), 2*strings.Count(line, "</"), "a line closes its tags")
+			lines = append(lines, textOf(line))
 		}
 		assert.Equal(t, strings.ReplaceAll(strings.ToValidUTF8(source, "�"), "\r", ""), strings.Join(lines, "\n"))
 	})

@@ -4,20 +4,25 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// An entry is one item in the search index. In the search results, static/search.js lists the entries whose Title
-// matches before the entries whose Text matches. Within each group it keeps the order of the index.
+// An entry is one item in the search index. static/ranking.js decides which entries match a query best.
 type entry struct {
+	Kind  string `json:"kind"` // "page", "question", "section", "answer", "term", "lab" or "name"
 	Title string `json:"title"`
 	Where string `json:"where"` // the context that is shown with the title, such as the walk or the file
 	URL   string `json:"url"`
 	Text  string `json:"text,omitempty"`
+
+	// Package is the name of the package whose code the section explains, if any.
+	Package string `json:"package,omitempty"`
 }
 
 var (
@@ -38,14 +43,21 @@ func (c *companion) index(p *page) {
 	_ = json.NewEncoder(p.w).Encode(p.book.index) // fails only if the browser has disconnected
 }
 
-// entries builds the search index. The index lists the lessons and walks first, followed by the glossary, the
-// walks' opening questions, the sections of all pages, and the names of declarations.
+// entries builds the search index.
 func (c *companion) entries(p *page) []entry {
-	var walks, questions, sections []entry
+	if c.Project == nil {
+		return nil
+	}
+	return slices.Concat(walkEntries(p), c.answers(p), c.glossary(p), c.labEntries(p), c.names(p))
+}
+
+// walkEntries returns an entry for each lesson and walk, and for each of their opening questions and sections.
+func walkEntries(p *page) (entries []entry) {
 	for _, w := range p.book.walks {
 		url := p.Link(w.File())
 		intro := w.Sections[0].Text.Prose()
-		walks = append(walks, entry{
+		entries = append(entries, entry{
+			Kind:  "page",
 			Title: w.Title,
 			Where: p.book.titles[w.Chapter],
 			URL:   url,
@@ -55,33 +67,69 @@ func (c *companion) entries(p *page) []entry {
 		for _, q := range w.Questions {
 			_, rest, _ := strings.Cut(intro, q)
 			restOfLine, _, _ := strings.Cut(rest, "\n")
-			questions = append(questions, entry{Title: plain(q), Where: w.Title, URL: url + answerOf(q+restOfLine)})
+			entries = append(entries, entry{
+				Kind:  "question",
+				Title: plain(answeredAt.ReplaceAllString(q, "")),
+				Where: w.Title,
+				URL:   url + answerOf(q+restOfLine),
+			})
 		}
 
 		for _, s := range w.Sections[1:] {
 			e := entry{
+				Kind:  "section",
 				Title: plain(s.Heading),
 				Where: w.Title,
 				URL:   url + "#" + sectionID(w, s),
 				Text:  plain(s.Text.Prose()),
 			}
 			if s.Kind == walk.AtStop {
-				e.Title += " · " + w.Stops[s.Stop-1].Symbol
+				stop := w.Stops[s.Stop-1]
+				e.Title += " · " + stop.Symbol
+				e.Package = path.Base(path.Dir(stop.Path))
 			}
-			sections = append(sections, e)
+			entries = append(entries, e)
 		}
 	}
-	return slices.Concat(walks, c.glossary(p), questions, sections, c.names(p))
+	return entries
+}
+
+// headingOrAnswer matches a heading, or else a paragraph in bold together with the paragraph that follows it.
+var headingOrAnswer = regexp.MustCompile(`(?m)^### (.*)|^\*\*(?:\d+\. )?([^*]+)\*\*\n\n((?:.+\n)+)`)
+
+// answers returns an entry for each error message and interview question in QUESTIONS.md.
+func (c *companion) answers(p *page) (entries []entry) {
+	file := p.In.Document("ch01-intro/QUESTIONS")
+	text, _ := fs.ReadFile(c.Project, file) // the search index works without this file
+
+	var heading string
+	for _, m := range headingOrAnswer.FindAllStringSubmatch(string(text), -1) {
+		if m[1] != "" {
+			heading = m[1]
+			continue
+		}
+		url := p.Link(file + "#" + anchor(heading))
+		entries = append(entries, entry{Kind: "answer", Title: plain(m[2]), Where: plain(heading), URL: url, Text: plain(m[3])})
+	}
+	return entries
+}
+
+// labEntries returns an entry for the title of each lab.
+func (c *companion) labEntries(p *page) (entries []entry) {
+	label := lang.Text{EN: "Lab ", ZH: "實驗"}.In(p.In)
+	for _, chapter := range c.chapters(p) {
+		for _, lab := range chapter.Labs {
+			title := label + lab.Number + " " + lab.Subject
+			entries = append(entries, entry{Kind: "lab", Title: title, Where: chapter.Lesson.Subject, URL: lab.URL})
+		}
+	}
+	return entries
 }
 
 var glossaryRow = regexp.MustCompile(`(?m)^\| (.*) \| ([^|]*) \|\n`)
 
 // glossary returns an entry for each term in the glossary.
 func (c *companion) glossary(p *page) (entries []entry) {
-	if c.Project == nil {
-		return nil
-	}
-
 	file := p.In.Document("ch01-intro/GLOSSARY")
 	text, _ := fs.ReadFile(c.Project, file) // the search index works without the glossary
 	for _, m := range glossaryRow.FindAllStringSubmatch(string(text), -1) {
@@ -90,7 +138,7 @@ func (c *companion) glossary(p *page) (entries []entry) {
 			continue
 		}
 		title := plain(strings.ReplaceAll(terms, "|", "·"))
-		entries = append(entries, entry{Title: title, Where: plain(meaning), URL: p.Link(file)})
+		entries = append(entries, entry{Kind: "term", Title: title, Where: plain(meaning), URL: p.Link(file)})
 	}
 	return entries
 }
@@ -98,10 +146,6 @@ func (c *companion) glossary(p *page) (entries []entry) {
 // names returns a search entry for each of this project's declarations that has a counterpart in etcd. The entry's
 // title contains both names, so that a reader can search for either.
 func (c *companion) names(p *page) (names []entry) {
-	if c.Project == nil {
-		return nil
-	}
-
 	bridge, _ := walk.ReadBridge(c.Project) // the table of counterparts; an outdated row does not affect the others
 	var ours []walk.Name
 	theirs := map[walk.Name][]string{} // several of etcd's declarations may correspond to one of ours
@@ -119,7 +163,7 @@ func (c *companion) names(p *page) (names []entry) {
 	}
 
 	for _, n := range ours {
-		e := entry{Title: n.Name, Where: n.File, URL: p.Link(n.File)}
+		e := entry{Kind: "name", Title: n.Name, Where: n.File, URL: p.Link(n.File)}
 		if n.Line > 0 { // a package has no line number
 			e.URL += fmt.Sprint("#L", n.Line)
 		}

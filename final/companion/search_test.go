@@ -17,6 +17,8 @@ func TestTheSearchIndexHasEveryKindOfEntry(t *testing.T) {
 		{"a section", "2.2 Log replication", "/en/ch02-raft/book/en/2.2.md"},
 		{"a question", "When is an entry committed", "/en/ch02-raft/book/en/2.2.md#stop4"},
 		{"a stop", "A majority commits", "/en/ch02-raft/book/en/2.2.md#stop4"},
+		{"an error message", "request timed out, sometimes", "/en/ch01-intro/QUESTIONS.md#a-request-fails"},
+		{"a lab", "Lab 2A", "/en/labs/2a-election/README.md"},
 		{"a word", "多數", "/en/ch01-intro/GLOSSARY.md"},
 		{"a name of etcd", "raftLog.maybeCommit", "/en/ch02-raft/paper/replicate.go#L"},
 	} {

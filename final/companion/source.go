@@ -38,8 +38,8 @@ type codeLine struct {
 func newCode(p *page, file, source string, first int) code {
 	c := code{URL: p.Link(file)}
 	c.Folder, c.File = path.Split(file)
-	for i, line := range highlight(source) {
-		c.Lines = append(c.Lines, codeLine{N: first + i, HTML: line})
+	for i, line := range strings.Split(highlight(source), "\n") {
+		c.Lines = append(c.Lines, codeLine{N: first + i, HTML: template.HTML(line)})
 	}
 	return c
 }
@@ -73,9 +73,18 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 // step's hop.Step constant.
 var reportsHop = regexp.MustCompile(`At\w*\(.*\bhop\.([A-Z]\w+)`)
 
-// highlight converts Go source to one piece of HTML per line, with keywords in <b> and comments in <i>. It does not
-// mark anything else, because the pages use color only to tell Raft's election terms apart.
-func highlight(source string) []template.HTML {
+// goBlock matches a block of Go code in rendered Markdown. It captures the opening tag and the escaped code.
+var goBlock = regexp.MustCompile(`(<code class="language-go">)([^<]*)`)
+
+// highlightBlock adds syntax highlighting to a match of goBlock.
+func highlightBlock(block string) string {
+	m := goBlock.FindStringSubmatch(block)
+	return m[1] + highlight(html.UnescapeString(m[2]))
+}
+
+// highlight converts Go source to HTML, with keywords in <b>, comments in <i>, and strings and numbers in <u>.
+// The style sheet gives them their colors. Short tags keep the static site small.
+func highlight(source string) string {
 	source = strings.ReplaceAll(strings.ToValidUTF8(source, "�"), "\r", "")
 	file := token.NewFileSet().AddFile("", -1, len(source))
 	var s scanner.Scanner
@@ -84,14 +93,19 @@ func highlight(source string) []template.HTML {
 	var out strings.Builder
 	copied := 0 // the number of bytes of source that have been written to out
 	for pos, kind, text := s.Scan(); kind != token.EOF; pos, kind, text = s.Scan() {
-		begin, end := "<b>", "</b>"
-		if kind == token.COMMENT {
+		var begin, end string
+		switch {
+		case kind.IsKeyword():
+			begin, end = "<b>", "</b>"
+		case kind == token.COMMENT:
 			begin, end = "<i>", "</i>"
-		} else if !kind.IsKeyword() {
+		case kind.IsLiteral() && kind != token.IDENT:
+			begin, end = "<u>", "</u>"
+		default:
 			continue
 		}
 
-		// A comment may span several lines, and each line has to be complete HTML.
+		// A comment or a string may span several lines, and each line has to be complete HTML.
 		inside := strings.ReplaceAll(html.EscapeString(text), "\n", end+"\n"+begin)
 		offset := file.Offset(pos)
 		out.WriteString(html.EscapeString(source[copied:offset]))
@@ -99,10 +113,5 @@ func highlight(source string) []template.HTML {
 		copied = offset + len(text)
 	}
 	out.WriteString(html.EscapeString(source[copied:]))
-
-	var lines []template.HTML
-	for line := range strings.SplitSeq(out.String(), "\n") {
-		lines = append(lines, template.HTML(line))
-	}
-	return lines
+	return out.String()
 }

@@ -6,7 +6,6 @@ import "insideetcd/ch01-intro/support/lang"
 var paneWords = map[string]lang.Text{
 	"down":      {EN: "down", ZH: "當機"},
 	"picture":   {EN: "The nodes, their messages and their logs", ZH: "節點、訊息與日誌"},
-	"noCode":    {EN: "Read on: the code of each stop appears here.", ZH: "往下讀，每一站的程式碼會顯示在這裡。"},
 	"index":     {EN: "index", ZH: "索引"},
 	"committed": {EN: "committed", ZH: "已提交"},
 	"disk":      {EN: "on disk", ZH: "已寫入磁碟"},
@@ -16,16 +15,8 @@ var paneWords = map[string]lang.Text{
 	"requests":  {EN: "Requests", ZH: "請求"},
 	"holds":     {EN: "invariants hold", ZH: "不變量全部成立"},
 	"timer":     {EN: "election timer", ZH: "選舉計時器"},
-	"noRule": {
-		EN: "When a node follows a rule of the paper, its code appears here.",
-		ZH: "節點依據論文的規則行動時，這裡會顯示它的程式碼。",
-	},
-	"earlier": {EN: "Earlier, at step {}:", ZH: "先前的第{}步："},
-	"values":  {EN: "values of {} as it decides", ZH: "{}做決定時的值"},
-	"noRules": {
-		EN: "This run does not record rules. Only the paper engine reports its rules and its timers.",
-		ZH: "這次執行沒有記錄規則。只有paper引擎會說出它依據的規則，並顯示計時器。",
-	},
+	"earlier":   {EN: "Earlier, at step {}:", ZH: "先前的第{}步："},
+	"values":    {EN: "values of {} as it decides", ZH: "{}做決定時的值"},
 
 	"play":     {EN: "Play", ZH: "播放"},
 	"pause":    {EN: "Pause", ZH: "暫停"},

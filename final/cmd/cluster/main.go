@@ -78,6 +78,7 @@ type options struct {
 	members int
 	dir     string
 	port    int
+	host    string
 	root    string
 	open    bool
 	verbose bool
@@ -107,6 +108,7 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 		"client `port` of the first member; the others follow in steps of 100. With 0, the members and the page "+
 			"use any free ports. An existing cluster in -dir keeps its ports")
 	fs.StringVar(&o.root, "root", ".", "the project's `folder`, from which the browser shows the walks and the code")
+	companion.HostFlag(fs, &o.host)
 	fs.BoolVar(&o.open, "open", false, "open the page in a browser")
 	fs.BoolVar(&o.verbose, "v", false, "show the members' logs")
 	fs.StringVar(&o.node, "node", "",

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -50,6 +51,24 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 		return seen != nil && is(*seen)
 	}, patience, 20*time.Millisecond)
 	return *seen
+}
+
+func TestTheHostFlagReachesThePages(t *testing.T) {
+	o, err := parse(flag.NewFlagSet("", flag.ContinueOnError), []string{"-host", "box.test"}, 0, io.Discard)
+	require.NoError(t, err)
+	page, stop, err := servePages(o, nil, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	require.NoError(t, err)
+	defer stop()
+
+	for host, want := range map[string]int{"box.test": http.StatusOK, "evil.test": http.StatusForbidden} {
+		request, err := http.NewRequest("POST", page+"members/m1/kill", nil)
+		require.NoError(t, err)
+		request.Host = host
+		response, err := http.DefaultClient.Do(request)
+		require.NoError(t, err)
+		response.Body.Close()
+		require.Equal(t, want, response.StatusCode, host)
+	}
 }
 
 func TestTheLivePageWorksWithoutSources(t *testing.T) {

@@ -36,11 +36,13 @@ func main() {
 	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
 	publicURL := flag.String("url", "", "the `URL` at which the static site will be published, for link previews")
 	language := lang.Flag(flag.CommandLine)
+	var host string
+	companion.HostFlag(flag.CommandLine, &host)
 	flag.Parse()
 
 	var err error
 	if *static == "" {
-		err = run(*root, *port, *open, *language, flag.Args())
+		err = run(*root, host, *port, *open, *language, flag.Args())
 	} else {
 		err = site.Write(*static, *root, *publicURL, *language, os.Stdout)
 		if err == nil {
@@ -54,12 +56,12 @@ func main() {
 }
 
 // run serves the pages until the program is interrupted.
-func run(root string, port int, open bool, l lang.Language, files []string) error {
+func run(root, host string, port int, open bool, l lang.Language, files []string) error {
 	project, err := companion.OpenProject(root)
 	if err != nil {
 		return err
 	}
-	options := companion.Options{Project: project, Language: l}
+	options := companion.Options{Project: project, Language: l, Host: host}
 	if len(files) > 0 {
 		options.File, err = read(files)
 		if err != nil {

@@ -14,6 +14,7 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 	b := newTab(t, pages)
 	for _, page := range []struct{ kind, address string }{
 		{"map", "/en/"},
+		{"contents", "/en/contents"},
 		{"walk", aWalk + "#stop2"},
 		{"why so", "/zh-TW/ch06-storage/book/zh-TW/6.2.1-btree.md"},
 		{"guide", "/en/ch05-wal-snap/README.md"},
@@ -73,9 +74,9 @@ func TestTheMapShowsWhatWasRead(t *testing.T) {
 func TestSearchByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/")
-	b.press("/jk<img>") // in the field, keys only type
+	b.press("/jk<qqq>") // in the field, keys only type
 	assert.Empty(t, eval[[]string](b, `$$("#finder li").map(e => e.textContent)`))
-	b.waitFor(`$("#finder [role=status]").textContent.startsWith("Nothing fits")`)
+	b.waitFor(`$("#finder [aria-live]").textContent.startsWith("Nothing was found")`)
 	b.press(kb.Escape)
 	b.waitFor(`!$("#finder").open`)
 	assert.True(t, eval[bool](b, `($("#finder input").dispatchEvent(new KeyboardEvent("keydown", {key: "/", bubbles: true})), $("#finder").open)`),
@@ -111,7 +112,7 @@ func TestSearchReportsThatTheServerIsDown(t *testing.T) {
 	b.open("/en/")
 	b.server.Close()
 	b.press("/")
-	b.waitFor(`$("#finder [role=status]").textContent.includes("does not answer")`)
+	b.waitFor(`$("#finder [role=status]").textContent.includes("is not responding")`)
 	assert.NotEmpty(t, b.takeErrors())
 }
 

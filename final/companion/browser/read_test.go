@@ -56,8 +56,6 @@ func TestKeysMoveThroughStopsAndWalks(t *testing.T) {
 	b.waitFor(`location.pathname === %q`, next)
 	b.press("[")
 	b.waitFor(`$("h1").textContent === %q`, title)
-	b.press("c")
-	b.waitFor(`$(":target").textContent === "Contents"`)
 }
 
 func TestTheURLNamesASectionOfAChineseLesson(t *testing.T) {

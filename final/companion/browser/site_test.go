@@ -44,6 +44,7 @@ func TestTheSite(t *testing.T) {
 		TestTheMapShowsWhatWasRead, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
 		TestFigure8WithAndWithoutItsRule, TestFaultsByMouseAndByKeyboard, TestActingInThePastBeginsABranch,
 		TestTheHandleDragsACompaction, TestALectureNeedsOnlyThePicture, TestAWalkCanBeReadWithoutJavaScript,
+		TestTheContentsMarkTheCurrentAndTheFinishedPages, TestTheContentsAreAPageWithoutJavaScript,
 	} {
 		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)
 	}

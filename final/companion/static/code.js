@@ -1,7 +1,7 @@
 // This module shows the code below a picture. It makes no requests, because the page already holds
 // the code of every stop, every rule and the planted bug.
 
-import { $, $$ } from "./page.js";
+import { $, $$, element } from "./page.js";
 
 const code = $("#code");
 const ruleTemplates = new Map(
@@ -10,15 +10,11 @@ const ruleTemplates = new Map(
 
 /**
  * @typedef {object} Listing
- * @property {Node|string} source The code to show, or a message if there is none.
+ * @property {Node} [source] The code to show, if there is any.
  * @property {{first: string, last: string}} [lines] The line numbers to highlight.
  * @property {{node: number, values?: Object<string, string>}} [rule] The rule whose values to show.
  * @property {string} [earlier] A note saying that the rule fired at an earlier step.
  */
-
-function element(tag, className, textContent) {
-  return Object.assign(document.createElement(tag), { className, textContent });
-}
 
 // chooseListing returns the Listing to show. In order of preference, that is the stop that the
 // reader has just reached, the planted bug, the code that the cue names, the rule that fired last,
@@ -47,12 +43,8 @@ function chooseListing({ run, step, section, cue, planted, say }) {
     return { source: template.content, lines: template.dataset, rule, earlier };
   }
 
-  if (run.drawing) {
-    const source = $(".walk .here .source") ?? cue?.closest("section").querySelector(".source");
-    return { source: source ?? say("noCode") };
-  }
-  const hasRules = run.steps.some(other => other.rule);
-  return { source: say(hasRules ? "noRule" : "noRules") };
+  if (!run.drawing) return {};
+  return { source: $(".walk .here .source") ?? cue?.closest("section").querySelector(".source") };
 }
 
 let shown = {};
@@ -68,8 +60,7 @@ export function showCode(props) {
   for (const stop of $$(".walk .source")) highlight(stop, stop === source ? lines : null);
 
   code.classList.toggle("earlier", Boolean(earlier));
-  code.classList.toggle("none", source === props.say("noRules"));
-  code.replaceChildren(source.cloneNode?.(true) ?? element("p", "rule quiet", source));
+  code.replaceChildren(source?.cloneNode(true) ?? ""); // look.css hides the pane if it is empty.
   if (earlier) $(".rule", code).prepend(earlier, " ");
   if (lines) highlight(code, lines);
   if (rule) annotate(rule, props.say);
@@ -123,10 +114,12 @@ function annotate({ node, values = {} }, say) {
 
     for (const expression of expressions) annotated.add(expression);
     const note = expressions.map(expression => values[expression]).join(",  ");
-    line.append(element("span", "value", note));
+    line.append(element("span", { className: "value" }, note));
   }
 
   if (annotated.size > 0) {
-    $("header", code).append(element("span", "push broad", say("values", "S" + node)));
+    $("header", code).append(
+      element("span", { className: "push broad" }, say("values", "S" + node)),
+    );
   }
 }

@@ -1,10 +1,17 @@
-// This module runs on every page. It handles the theme and the common keyboard shortcuts, and it
-// remembers what the reader has read. That record never leaves the browser.
-
-import { openSearch } from "./search.js";
+// This module runs on every page. It handles the top bar, the copy buttons and the common keyboard
+// shortcuts, and it remembers what the reader has read. That record never leaves the browser.
 
 export const $ = (selector, within = document) => within.querySelector(selector);
 export const $$ = (selector, within = document) => [...within.querySelectorAll(selector)];
+
+const words = $("#page-words").dataset;
+
+// element creates an HTML element with the given properties and children.
+export function element(tag, properties, ...children) {
+  const created = Object.assign(document.createElement(tag), properties);
+  created.append(...children);
+  return created;
+}
 
 // recall returns the value that was remembered under a key, or null.
 export function recall(key) {
@@ -96,13 +103,60 @@ function setUpDialogs() {
   }
 }
 
+// addCopyButton adds a button that copies the commands in a code block.
+function addCopyButton(block) {
+  const { copy, copied } = words;
+  const code = $("code", block);
+  const button = element("button", { ariaLive: "polite" }, copy);
+  block.prepend(button);
+
+  button.onblur = () => (button.textContent = copy);
+  button.onclick = async () => {
+    try {
+      // Leave out the final newline, so that pasting the command does not run it.
+      await navigator.clipboard.writeText(code.textContent.trimEnd());
+      button.textContent = copied;
+    } catch {
+      // A remote page may use the clipboard only over HTTPS. Otherwise the reader has to copy.
+      getSelection().selectAllChildren(code);
+    }
+  };
+}
+
+// setUpLazyDialog makes a control and a key open a dialog. The module that fills the dialog is not
+// loaded until then, which keeps the first load of a page small.
+function setUpLazyDialog({ dialog, control, key, module }) {
+  const status = $("[role=status]", dialog);
+
+  async function open(event) {
+    event.preventDefault();
+    dialog.showModal();
+    $("input", dialog)?.select();
+    status.textContent = words.loading;
+    try {
+      const { fill } = await import(module);
+      await fill();
+      status.textContent = "";
+    } catch {
+      status.textContent = words.failed;
+    }
+  }
+
+  control.onclick = open;
+  onKey(key, open);
+}
+
 setUpTheme();
 setUpLiveTab();
 setUpLanguageLinks();
 setUpCheckboxes();
 setUpDialogs();
-
-$("#search").onclick = openSearch;
-onKey("/", openSearch);
+setUpLazyDialog({ dialog: $("#finder"), control: $("#search"), key: "/", module: "./search.js" });
+setUpLazyDialog({
+  dialog: $("#drawer"),
+  control: $("#to-contents"),
+  key: "c",
+  module: "./contents.js",
+});
+$$("pre.command").forEach(addCopyButton);
 onKey("?", () => $("#keys").showModal());
-onKey("c", () => $("#to-contents").click());

@@ -1,76 +1,63 @@
-// This module runs the search dialog. It fetches the index (see search.go) on first use.
+// This module runs the search dialog. It fetches the index (see search.go) on first use, and
+// leaves the searching itself to ranking.js.
 
+import { $, $$, element } from "./page.js";
+import { buildIndex, search } from "./ranking.js";
 import { linkTo, request, top } from "./server.js";
 
-const dialog = document.querySelector("#finder");
-const [field, status, list] = dialog.children;
-const maxResults = 30;
+const dialog = $("#finder");
+const field = $("input", dialog);
+const message = $("[aria-live]", dialog);
+const list = $("ul", dialog);
 
-/** @type {{title: string, where: string, url: string, text?: string}[] | undefined} */
+const maxResults = 20;
+const context = { before: 30, after: 60 }; // The number of characters to show around a match.
+
 let index;
 
-export async function openSearch() {
-  dialog.showModal();
-  field.select();
-  try {
-    if (!index) {
-      const response = await request(top + "index.json");
-      index = await response.json();
-    }
-    showResults();
-  } catch {
-    status.textContent = dialog.dataset.gone;
+// fill is called each time the dialog opens.
+export async function fill() {
+  if (!index) {
+    const response = await request(top + "index.json");
+    index = await buildIndex(await response.json());
   }
-}
-
-// find returns the entries that contain all the words, starting with those whose title does.
-function find(words) {
-  const matches = text => words.every(word => text.toLowerCase().includes(word));
-  const byTitle = index.filter(({ title }) => matches(title));
-  const byText = index.filter(
-    ({ title, text }) => text && !matches(title) && matches(`${title} ${text}`),
-  );
-  return [...byTitle, ...byText];
+  field.oninput = showResults;
+  showResults();
 }
 
 function showResults() {
-  const words = field.value.toLowerCase().split(/\s+/).filter(Boolean);
-  const canSearch = index && words.length > 0;
-  const found = canSearch ? find(words) : [];
+  const { terms, entries } = search(index, field.value);
+  const longestFirst = terms.toSorted((a, b) => b.length - a.length);
 
-  status.textContent = canSearch && found.length === 0 ? dialog.dataset.nothing : "";
-  list.replaceChildren(...found.slice(0, maxResults).map(entry => resultItem(entry, words[0])));
+  message.textContent = terms.length > 0 && entries.length === 0 ? dialog.dataset.nothing : "";
+  list.replaceChildren(
+    ...entries.slice(0, maxResults).map(entry => resultItem(entry, longestFirst)),
+  );
 }
 
-function element(tag, ...children) {
-  const created = document.createElement(tag);
-  created.append(...children);
-  return created;
+function resultItem({ title, where, url, text = "" }, terms) {
+  const details = element("small", {}, where, ...excerpt(text, terms));
+  const link = element("a", { href: linkTo(url), onclick: () => dialog.close() }, title, details);
+  return element("li", {}, link);
 }
 
-function resultItem(entry, word) {
-  const link = element("a", entry.title, element("small", entry.where, ...excerpt(entry, word)));
-  link.href = linkTo(entry.url);
-  link.onclick = () => dialog.close();
-  return element("li", link);
-}
+// excerpt returns the nodes that show a term in its context. It uses the first term that text has.
+function excerpt(text, terms) {
+  // An English term is only a stem, so the pattern includes the rest of its word.
+  const patternOf = term => new RegExp(/^\w/.test(term) ? `\\b${term}\\w*` : term, "i");
+  const match = terms.map(term => text.match(patternOf(term))).find(Boolean);
+  if (!match) return [];
 
-// excerpt returns the nodes that show a word in its context, unless the title already shows it.
-function excerpt({ title, text }, word) {
-  if (title.toLowerCase().includes(word)) return [];
-  const start = text.toLowerCase().indexOf(word);
-  if (start < 0) return [];
-
-  const end = start + word.length;
-  const before = text.slice(Math.max(0, start - 40), start);
-  const after = text.slice(end, end + 60);
-  return [" — …", before, element("mark", text.slice(start, end)), after, "…"];
+  const end = match.index + match[0].length;
+  const before = text.slice(Math.max(0, match.index - context.before), match.index);
+  const after = text.slice(end, end + context.after);
+  return [" — …", before, element("mark", {}, match[0]), after, "…"];
 }
 
 function handleKey(event) {
   if (event.isComposing) return; // The key belongs to an input method.
 
-  const links = [...list.querySelectorAll("a")];
+  const links = $$("a", list);
   const focusable = [field, ...links];
   const focused = focusable.indexOf(document.activeElement);
   switch (event.key) {
@@ -84,14 +71,10 @@ function handleKey(event) {
       if (event.target !== field) return;
       links[0]?.click();
       break;
-    case "Escape":
-      dialog.close();
-      break;
     default:
       return;
   }
   event.preventDefault();
 }
 
-field.oninput = showResults;
 dialog.onkeydown = handleKey;

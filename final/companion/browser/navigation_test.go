@@ -1,0 +1,171 @@
+package browser
+
+import (
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+func TestTheContentsMarkTheCurrentAndTheFinishedPages(t *testing.T) {
+	for _, width := range []int64{1440, 390} {
+		b := newTab(t, pages)
+		b.resize(width, 800)
+		b.open(aWalk + "#think")
+		b.waitAt("think")
+		b.press("c")
+		assert.Contains(t, b.text("#drawer [aria-current]"), "7.3.2 Registering handlers")
+		assert.Equal(t, 8, eval[int](b, `$$("#drawer summary").length`))
+
+		b.click(`#drawer [data-page="7c-apply"]`)
+		b.waitFor(`$("[data-remember]")`)
+		b.click("#to-contents")
+		b.waitFor(`$("#drawer [aria-current]:focus").getBoundingClientRect().bottom <= innerHeight`)
+		assert.Equal(t, "7C Applying an entry", b.text("#drawer [aria-current]"))
+		assert.Equal(t, []string{"7.3.2"}, eval[[]string](b, `$$("#drawer a:has([role=img])").map(a => a.dataset.page)`))
+		assert.Regexp(t, `^1 / \d+$`, b.text("#drawer [open] small"))
+		assert.Less(t, eval[int64](b, `$("#drawer .contents").scrollWidth`), width)
+		assert.Empty(t, b.findings())
+
+		b.click("#drawer button")
+		b.waitFor(`!$("#drawer").checkVisibility()`)
+	}
+}
+
+func TestTheContentsAreAPageWithoutJavaScript(t *testing.T) {
+	b := newTab(t, pages)
+	command(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+	b.open(aWalk)
+	b.open(eval[string](b, `$("#to-contents").pathname`))
+	assert.Contains(t, eval[string](b, `$('main [data-page="7.3.2"]').href`), aWalk)
+}
+
+func TestTheContentsAndTheSearchLoadOnDemand(t *testing.T) {
+	for key, file := range map[string]string{"c": "/contents", "/": "/minisearch.js"} {
+		released := make(chan struct{})
+		release := sync.OnceFunc(func() { close(released) })
+		b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, file) {
+				<-released
+			}
+			pages.ServeHTTP(w, r)
+		}))
+		t.Cleanup(release)
+
+		b.open(aWalk)
+		assert.NotRegexp(t, "contents|search|index", eval[string](b, `performance.getEntries().map(e => e.name).join()`))
+		b.press(key + "wal") // what is typed during the wait must not be lost
+		assert.Equal(t, "Loading…", b.text("dialog[open] [role=status]"))
+		release()
+		b.waitFor(`$("dialog[open] li") && $("dialog[open] [role=status]:empty")`)
+	}
+}
+
+func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
+	for language, searches := range map[string][]struct{ query, want string }{
+		"en": {
+			{"lease", "6.2.3 The lessor"},
+			{"elction", "2.1 Leader election"},
+			{"how does log replication work?", "2.2 Log replication"},
+			{"read idnex", "3.1.5d"},
+			{"torn write", "5.1.3 Reading the log"},
+			{"context deadline exceeded", "context deadline exceeded"},
+			{"maybeCommit", "raft.maybeCommit"},
+			{"mvcc", "6.2.1c"},
+			{"kuber", "How does Kubernetes build on"},
+			{"lab 2a", "Lab 2A"},
+		},
+		"zh-CN": {
+			{"如何选举", "2.1 Leader选举"},
+			{"读写流程", "8.2.2 EtcdServer"},
+			{"租约过期", "6.2.3 Lessor"},
+			{"脑裂", "etcd会出现脑裂吗"},
+			{"分布式锁怎么实现", "如何用etcd实现分布式锁"},
+			{"线性一致读", "线性一致的读取"},
+			{"成员变更", "3.1.5e"},
+			{"数据库文件太大", "数据库文件为什么不会变小"},
+			{"备份恢复", "从备份恢复，为什么"},
+			{"日志复值", "2.2 日志复制"},
+		},
+	} {
+		b := newTab(t, pages)
+		b.open("/" + language + "/contents")
+		b.press("/")
+		b.waitFor(`$("#finder[open] [role=status]:empty")`)
+		for _, s := range searches {
+			eval[any](b, `$("#finder input").select()`)
+			command(b, input.InsertText, input.InsertTextParams{Text: s.query})
+			titles, _, _ := strings.Cut(b.text("#finder li"), " — …") // without the excerpt
+			assert.Contains(t, titles, s.want, s.query)
+		}
+	}
+}
+
+func TestACommandCanBeCopied(t *testing.T) {
+	b := newTab(t, pages)
+	session := chromedp.FromContext(b.ctx)
+	_, err := cdp.Call(b.ctx, session.Browser, browser.SetPermission, browser.SetPermissionParams{
+		Permission:       &browser.PermissionDescriptor{Name: "clipboard-write"},
+		Setting:          "granted", // a headless browser grants nothing by default
+		BrowserContextID: session.BrowserContextID,
+	})
+	require.NoError(t, err)
+
+	b.open(aWalk)
+	want := b.text("#try .command code")
+	b.click("#try .command button")
+	b.waitFor(`$("#try .command button").textContent === "Copied"`)
+
+	eval[any](b, `$("#try").appendChild(document.createElement("textarea")).focus()`)
+	command(b, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Commands: []string{"paste"}})
+	b.waitFor(`$("textarea").value === %q`, want)
+
+	// If the page has no access to the clipboard, the button selects the command instead.
+	eval[bool](b, `delete Navigator.prototype.clipboard`)
+	b.click("#try .command button")
+	b.waitFor(`String(getSelection()).trim() === %q`, want)
+}
+
+func TestTheSkipLinkLeadsPastTheTopBar(t *testing.T) {
+	const isInSight = `$(".skip").getBoundingClientRect().bottom > 0`
+	b := newTab(t, pages)
+	b.open("/en/README.md")
+	assert.False(t, eval[bool](b, isInSight))
+	b.press(kb.Tab)
+	b.waitFor(isInSight)
+	b.press(kb.Enter)
+	b.waitFor(`$(":target")`)
+	b.press(kb.Tab)
+	b.waitFor(`document.activeElement === $("main a")`)
+}
+
+func TestTheTopBarTakesOneRow(t *testing.T) {
+	b := newTab(t, pages)
+	for _, l := range lang.All {
+		b.open("/" + l.String() + "/contents")
+		for _, width := range []int64{360, 700, 1100} {
+			b.resize(width, 800)
+			assert.Less(t, eval[int](b, `$(".bar").offsetHeight`), 50, "%s at %d px", l, width)
+			assert.Zero(t, b.overflow(), "%s at %d px", l, width)
+		}
+	}
+}
+
+func TestAnEmptyCodePaneTakesNoRoom(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/ch06-storage/book/en/6.2.3.md")
+	b.waitFor(`$(".stage > svg") && $("#pane").getBoundingClientRect().bottom === innerHeight`)
+	b.click(`.stops [href="#stop1"]`)
+	b.waitFor(`$("#code .lines").checkVisibility()`)
+}

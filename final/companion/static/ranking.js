@@ -1,0 +1,123 @@
+// This module decides which entries of the search index (see search.go) match a query best.
+// MiniSearch scores the entries. The code here tells it what a word is, in English and in Chinese,
+// and combines the scores of the entries that belong to the same page.
+
+import MiniSearch from "./vendor/minisearch.js";
+
+const fieldWeights = { title: 2, package: 1.5, text: 1 };
+const kindWeights = { page: 1.5, question: 1, section: 1, answer: 2, term: 1, lab: 1, name: 1 };
+
+// Compared with MiniSearch's defaults, these parameters of the scoring formula give more weight to
+// a word that is repeated, and less to one that is mentioned in passing.
+const bm25 = { k: 2, b: 0.5, d: 0 };
+
+// Each further match on a page has this fraction of the weight of the one before. A page that
+// keeps returning to a subject therefore wins, but a page does not win just by being long.
+const decay = 0.8;
+
+// These words turn a subject into a question, but say nothing about the subject.
+const englishFiller = /\b(an?|the|is|are|do|does|how|what|why|works?|of|to|in|and|vs|i|my)\b/gi;
+const chineseFiller = /如何|怎[么麼样樣][办辦]?|[为為是]?什[么麼]是?|[的了吗嗎呢和与與]/g;
+
+// This matches a run of Chinese characters, a section number such as 6.2.1c, or a word.
+const token = /\p{sc=Han}+|\d+(\.\d+)+[a-z]?|[a-zA-Z\d]+/gu;
+const isChinese = text => /\p{sc=Han}/u.test(text);
+
+// tokenize splits text into the terms that are indexed and searched for.
+function tokenize(text) {
+  const tokens = text.replace(englishFiller, " ").replace(chineseFiller, " ").match(token) ?? [];
+  return tokens.flatMap(found => (isChinese(found) ? chineseTerms(found) : englishTerms(found)));
+}
+
+// chineseTerms returns each character and each pair of adjacent characters. Chinese has no spaces
+// between its words, but most of them are one or two characters long.
+function chineseTerms(run) {
+  const characters = [...run];
+  const pairs = characters.slice(1).map((second, i) => characters[i] + second);
+  return [...characters, ...pairs];
+}
+
+// englishTerms returns the stem of a word. For a name such as ReadIndex, it also returns the parts.
+function englishTerms(word) {
+  const parts = word.split(/(?<=[a-z])(?=[A-Z])/);
+  return (parts.length > 1 ? [word, ...parts] : parts).map(stem);
+}
+
+// stem removes common endings, so that "elected" and "elections" both become "elect".
+function stem(word) {
+  const singular = word.toLowerCase().replace(/(?<=..[^s])s$/, "");
+  return singular.replace(/(?<=...)(ion|ing|i?ed|i?e|y)$/, "");
+}
+
+// buildIndex indexes the entries in small batches, so that the reader can type in the meantime.
+export async function buildIndex(entries) {
+  const index = new MiniSearch({
+    fields: Object.keys(fieldWeights),
+    storeFields: ["entry"],
+    tokenize,
+    // MiniSearch scans the branches of its tree of terms one by one, which is slow with thousands
+    // of different characters. Encoding them as ASCII leaves few branches at each level.
+    processTerm: encodeURI,
+    searchOptions: { tokenize: term => [term] }, // The function search splits the query itself.
+  });
+  const documents = entries.map((entry, id) => ({ ...entry, id, entry }));
+  await index.addAllAsync(documents, { chunkSize: 50 });
+  return index;
+}
+
+// transpositions returns all the ways of swapping two adjacent letters of a word.
+function transpositions(word) {
+  const swap = i => word.slice(0, i) + word[i + 1] + word[i] + word.slice(i + 2);
+  return Array.from({ length: word.length - 1 }, (_, i) => swap(i));
+}
+
+// correct replaces a word that is unfinished or misspelled with the most common word that the
+// reader may have meant. It returns any other term unchanged.
+function correct(index, term) {
+  if (isChinese(term)) return term;
+
+  const attempts = [
+    { queries: [term] },
+    { queries: [term], prefix: true },
+    { queries: transpositions(term).map(stem) },
+    { queries: [term], fuzzy: 0.24 }, // This fraction of the letters may be wrong.
+  ];
+  for (const attempt of attempts) {
+    const candidates = index.search(attempt).flatMap(match => match.terms);
+    const groups = [...Map.groupBy(candidates, String).values()];
+    const [largest] = groups.sort((a, b) => b.length - a.length);
+    if (largest) return largest[0];
+  }
+  return term;
+}
+
+// resultOf returns a key that is the same for all parts of one lesson or walk.
+function resultOf({ entry }) {
+  const isPartOfPage = ["page", "question", "section"].includes(entry.kind);
+  return isPartOfPage ? entry.url.split("#")[0] : entry;
+}
+
+// representative chooses which of a page's matches to show. It prefers the top of the page, unless
+// the best section contains more of the query.
+function representative(matches) {
+  const [best] = matches;
+  const top = matches.find(match => match.entry.kind === "page");
+  return top?.terms.length >= best.terms.length ? top : best;
+}
+
+// search returns the terms that it looked for, and the matching entries with the best one first.
+// A lesson or a walk appears only once.
+export function search(index, query) {
+  const terms = tokenize(query).map(term => correct(index, term));
+  const matches = index.search(
+    { queries: terms },
+    { bm25, boost: fieldWeights, boostDocument: (id, term, { entry }) => kindWeights[entry.kind] },
+  );
+
+  const results = [...Map.groupBy(matches, resultOf).values()].map(group => ({
+    entry: representative(group).entry,
+    score: group.reduce((sum, match, i) => sum + match.score * decay ** i, 0),
+  }));
+  results.sort((a, b) => b.score - a.score);
+  return { terms, entries: results.map(result => result.entry) };
+}
