@@ -92,7 +92,7 @@ func playRaftNode(s lang.Story) error {
 	statusOf(c.members[1]) // wait until the member is idle, so that its log can be drawn
 
 	survived := x == fmt.Sprint(disk.answers)
-	call := sequence.Call{From: clients, To: raftNode, Ask: "restart, Get x", Reply: "x=" + x, Wrong: !survived}
+	call := sequence.Call{From: clients, To: raftNode, Ask: "Start; Get\u00a0x", Reply: "x=" + x, Wrong: !survived}
 	disk.Draw("restarted", call, replaysLog.With(x))
 	return expect(survived, "the last acknowledged write survives a restart")
 }

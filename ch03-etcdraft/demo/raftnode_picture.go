@@ -211,7 +211,7 @@ func drawClaim(d *sequence.Diagram, client string, refused bool) {
 // false, which means that the member has lost the address of the learner that the scene added earlier.
 func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
 	found := fmt.Sprintf("Snapshot %d, Entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
-	c := sequence.Call{From: raftNode, To: theDisk, Ask: "Load", Reply: found, Wrong: !hasAddress}
+	c := sequence.Call{From: raftNode, To: theDisk, Ask: "Start: Load", Reply: found, Wrong: !hasAddress}
 	sentence := recovers
 	if c.Wrong {
 		sentence = forgetsAddress

@@ -31,7 +31,7 @@ func withTerms(disk *raft.MemoryStorage, indexes ...uint64) script.Ruler {
 // drawAnswer draws rd, which holds the node's response to a vote request. The candidate lacks entry 3, which the
 // node has committed and compacted, so the frame is marked as wrong if the node grants its vote.
 func drawAnswer(s lang.Story, disk *raft.MemoryStorage, rd raft.Ready) {
-	r := withTerms(disk, 3)
+	r := script.RulerOf(disk)
 	r.Ready = script.Parts(rd)
 	r.MustSync = rd.MustSync
 

@@ -13,10 +13,10 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// An overview is one frame of the drawing named "progress". It shows each member's log, a table with further
-// details about each member, and the messages between the members.
+// An overview is one frame of the drawing named "progress". It shows each member's log and state, and the
+// messages between the members.
 type overview struct {
-	Columns []string `json:"columns"`
+	Topic   string   `json:"topic"`
 	Rows    []row    `json:"rows"`
 	Leader  int      `json:"leader"`            // the row of the leader with the highest term, or -1 if there is none
 	Waiting []string `json:"waiting,omitempty"` // the messages still in the network
@@ -33,13 +33,25 @@ type row struct {
 	Log      []Box    `json:"log"`
 	Commit   uint64   `json:"commit"`
 	Unstable uint64   `json:"unstable,omitempty"` // the index of the first unsaved entry, if any
-	Cells    []string `json:"cells"`              // one value for each of the overview's Columns
+	Vote     uint64   `json:"vote,omitempty"`
+	Lead     uint64   `json:"lead,omitempty"`
+	Voters   string   `json:"voters"`
+	Acked    []uint64 `json:"acked,omitempty"` // at a leader, the members that have acknowledged its whole log
+	Progress progress `json:"progress,omitzero"`
+	Reads    []string `json:"reads,omitempty"`    // the names of the unanswered reads
 	Answered []any    `json:"answered,omitempty"` // the name and index of a read that was just answered
 	Cut      bool     `json:"cut,omitempty"`      // whether the member is isolated
 	Broken   bool     `json:"broken,omitempty"`   // whether the member has violated a rule
-	Fault    string   `json:"fault,omitempty"`    // the overviewWords key of a violation that no cell shows
+	Fault    string   `json:"fault,omitempty"`    // the overviewWords key of the violation, if it needs a label
+}
 
-	voters, state string // used to detect changes between frames
+// A progress is what the leader with the highest term knows about a member.
+type progress struct {
+	State     string   `json:"state"`
+	Paused    bool     `json:"paused"`
+	Match     uint64   `json:"match"`
+	Next      uint64   `json:"next"`
+	Inflights []uint64 `json:"inflights,omitempty"`
 }
 
 // A read is a read request that has not been answered yet.
@@ -57,7 +69,7 @@ var roles = map[raft.StateType]string{
 
 // overviewOf returns a frame that shows the current state of the cluster.
 func (p *painter) overviewOf(c *cluster) overview {
-	o := overview{Columns: p.columns, Leader: -1, Waiting: lines(c.network)}
+	o := overview{Topic: p.topic, Leader: -1, Waiting: lines(c.network)}
 	var leader raft.Status
 	for i, id := range c.ids {
 		if s := c.members[id].node.Status(); s.RaftState == raft.StateLeader && s.Term > leader.Term {
@@ -76,7 +88,9 @@ func (p *painter) overviewOf(c *cluster) overview {
 			Log:      Boxes(entriesFrom(m.node, log.First)),
 			Commit:   s.Commit,
 			Cut:      m.isolated,
-			voters:   s.Config.Voters.String(),
+			Vote:     s.Vote,
+			Lead:     s.Lead,
+			Voters:   s.Config.Voters.String(),
 		}
 		if slices.Contains(s.Config.ConfState().Learners, id) {
 			r.Role = "learner"
@@ -85,18 +99,16 @@ func (p *painter) overviewOf(c *cluster) overview {
 			r.Unstable = log.Unstable
 		}
 
-		cells := map[string]string{"vote": name(s.Vote), "lead": name(s.Lead), "voters": r.voters}
 		for _, pending := range p.asked[id] {
-			cells["reads"] += " " + pending.name
+			r.Reads = append(r.Reads, pending.name)
 		}
-		if pr, known := leader.Progress[id]; known {
-			r.state = pr.State.String()
-			cells["state"] = strings.TrimPrefix(r.state, "State") + mark(pr.IsPaused(), " paused")
-			cells["match"], cells["next"] = fmt.Sprint(pr.Match), fmt.Sprint(pr.Next)
-			cells["inflights"] = strings.Trim(fmt.Sprint(pr.Inflights.Indexes()), "[]")
+		for _, peer := range c.ids {
+			if pr, known := s.Progress[peer]; known && pr.Match == log.Last {
+				r.Acked = append(r.Acked, peer)
+			}
 		}
-		for _, column := range p.columns {
-			r.Cells = append(r.Cells, strings.TrimSpace(cells[column]))
+		if pr, known := leader.Progress[id]; known && p.topic == "progress" {
+			r.Progress = progress{pr.State.String(), pr.IsPaused(), pr.Match, pr.Next, pr.Inflights.Indexes()}
 		}
 		o.Rows = append(o.Rows, r)
 	}
@@ -234,12 +246,12 @@ func (o overview) changeCaption(before overview) lang.Text {
 		if r.Role == "leader" && r.Commit > old.Commit {
 			commit = hasCommitted.With(r.Name, r.Commit)
 		}
-		sentence, known := stateSentences[r.state]
-		if known && r.state != old.state && slices.Contains(o.Columns, "state") {
+		sentence, known := stateSentences[r.Progress.State]
+		if known && r.Progress.State != old.Progress.State {
 			state = sentence.With(r.Name)
 		}
-		if r.voters != old.voters {
-			voters = cmp.Or(voters, countsVoters.With(r.Name, r.voters))
+		if r.Voters != old.Voters {
+			voters = cmp.Or(voters, countsVoters.With(r.Name, r.Voters))
 		}
 		if r.Role == "leader" && old.Role != "leader" {
 			leader = roleSentences[r.Role].With(r.Name, r.Term)
@@ -346,23 +358,26 @@ var (
 // overviewWords holds the labels of the "progress" drawing.
 var overviewWords = map[string]lang.Text{
 	"hint": {
-		EN: "Step through the script. A vertical bar marks a commit index; hatched entries are in a snapshot.",
-		ZH: "逐步查看腳本。直線是提交索引，畫斜線的條目已在快照裡。",
+		EN: "Step through the script. A vertical bar marks a commit index. Point at a message to see its fields.",
+		ZH: "逐步查看腳本。直線是提交索引。指向訊息可以查看它的內容。",
 	},
-	"logs":     {EN: "Logs", ZH: "日誌"},
-	"progress": {EN: "Progress at the leader {}", ZH: "Leader {}的Progress"},
-	"at":       {EN: "at {}", ZH: "{}的"},
-	"own":      {EN: "At each node", ZH: "各節點上"},
-	"vote":     {EN: "voted for", ZH: "投票給"},
-	"lead":     {EN: "its leader", ZH: "它的Leader"},
-	"voters":   {EN: "voters it counts", ZH: "它認定的投票者"},
-	"reads":    {EN: "reads of its clients", ZH: "客戶端送來的讀取"},
-	"waits":    {EN: "waiting: {}", ZH: "讀取 {} 等待中"},
-	"answered": {EN: `read "{}" gets index {}`, ZH: `讀取 "{}" 得到索引{}`},
-	"silent":   {EN: "does not respond", ZH: "沒有回覆"},
-	"loses":    {EN: "is not elected", ZH: "沒有當選"},
-	"arrived":  {EN: "Just arrived", ZH: "剛剛到達"},
-	"lost":     {EN: "Lost", ZH: "遺失"},
-	"waiting":  {EN: "In flight", ZH: "還在途中"},
-	"more":     {EN: "and {} more", ZH: "還有{}則"},
+	"index":      {EN: "Index", ZH: "索引"},
+	"snapshot":   {EN: "snapshot", ZH: "快照"},
+	"paused":     {EN: "paused", ZH: "已暫停"},
+	"vote":       {EN: "vote", ZH: "選票"},
+	"no":         {EN: "no", ZH: "拒絕"},
+	"voted":      {EN: "voted S{}", ZH: "投給S{}"},
+	"follows":    {EN: "its leader is S{}", ZH: "認定S{}是Leader"},
+	"leaderless": {EN: "knows of no leader", ZH: "不知道誰是Leader"},
+	"votes":      {EN: "votes", ZH: "得票"},
+	"voters":     {EN: "voters", ZH: "投票者"},
+	"acked":      {EN: "has entry {}", ZH: "已有條目{}"},
+	"majority":   {EN: "majority", ZH: "已過半"},
+	"minority":   {EN: "no majority", ZH: "未過半"},
+	"round":      {EN: "round {}", ZH: "第{}輪"},
+	"reads":      {EN: "reads", ZH: "讀取"},
+	"waits":      {EN: `"{}" waits`, ZH: "{}等待中"},
+	"answered":   {EN: `"{}" gets index {}`, ZH: "{}得到索引{}"},
+	"silent":     {EN: "does not respond", ZH: "沒有回覆"},
+	"loses":      {EN: "is not elected", ZH: "沒有當選"},
 }

@@ -3,6 +3,7 @@ package script
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
@@ -15,27 +16,26 @@ import (
 type view struct {
 	member uint64 // the member to show in detail, or 0 for the overview
 
-	// columns lists the columns of the table in the overview. The choices are state, match, next, inflights,
-	// vote, lead, voters and reads.
-	columns []string
+	// topic selects what the overview shows below each log: "progress", "votes", "voters" or "reads".
+	topic string
 }
 
 // views holds the view for each script that has a drawing.
 var views = map[string]view{
 	"unstable":              {member: 3},
 	"raftlog":               {member: 1},
-	"log_conflict":          {columns: []string{"state", "match", "next"}},
-	"lost_messages":         {columns: []string{"state", "match", "next", "inflights"}},
-	"snapshot_catch_up":     {columns: []string{"state", "match", "next", "inflights"}},
-	"roles":                 {columns: []string{"vote", "lead"}},
-	"election":              {columns: []string{"vote", "lead"}},
-	"election_prevote":      {columns: []string{"vote", "lead"}},
-	"read_index_rounds":     {columns: []string{"reads"}},
-	"late_response":         {columns: []string{"reads"}},
-	"two_changes":           {columns: []string{"voters"}},
-	"learner_promotion":     {columns: []string{"voters"}},
-	"joint_change_explicit": {columns: []string{"voters"}},
-	"transfer":              {columns: []string{"voters", "match"}},
+	"log_conflict":          {topic: "progress"},
+	"lost_messages":         {topic: "progress"},
+	"snapshot_catch_up":     {topic: "progress"},
+	"roles":                 {topic: "votes"},
+	"election":              {topic: "votes"},
+	"election_prevote":      {topic: "votes"},
+	"read_index_rounds":     {topic: "reads"},
+	"late_response":         {topic: "reads"},
+	"two_changes":           {topic: "voters"},
+	"learner_promotion":     {topic: "voters"},
+	"joint_change_explicit": {topic: "voters"},
+	"transfer":              {topic: "voters"},
 }
 
 // A painter draws a frame after each script command that changes something. Frames are named after their position
@@ -120,11 +120,21 @@ func Boxes(entries []pb.Entry) []Box {
 	for _, e := range entries {
 		text := string(e.Data)
 		if e.Type != pb.EntryNormal {
-			text = "conf"
+			text = changeLabel(e)
 		}
 		all = append(all, Box{e.Index, e.Term, text})
 	}
 	return all
+}
+
+// changeLabel returns a label such as "+S4" or "−S2" for an entry that adds, promotes or removes a single member.
+// Any other configuration change is labeled "conf".
+func changeLabel(e pb.Entry) string {
+	changes := strings.Fields(raft.DescribeEntry(e))[2:] // skip the position and the type
+	if len(changes) != 1 {
+		return "conf"
+	}
+	return strings.NewReplacer("v", "+S", "l", "+S", "r", "−S").Replace(changes[0])
 }
 
 // entriesFrom returns the entries of a node's log from index on, whether or not they have been saved.

@@ -3,6 +3,7 @@ package script
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,15 +52,16 @@ func TestTheRulerMatchesTheLogCommand(t *testing.T) {
 	}
 }
 
-func TestTheTableMatchesTheProgressCommand(t *testing.T) {
+func TestTheProgressMatchesTheProgressCommand(t *testing.T) {
 	for _, name := range []string{"lost_messages", "snapshot_catch_up"} {
 		lastFrames(t, name, "progress", func(o overview, printed string) {
 			for i, line := range strings.Split(strings.TrimSpace(printed), "\n") {
-				cells := o.Rows[i].Cells
-				state, paused := strings.CutSuffix(cells[0], " paused")
-				inflight := len(strings.Fields(cells[3]))
-				want := fmt.Sprintf("%d: State%s match=%s next=%s", i+1, state, cells[1], cells[2])
-				require.Contains(t, line, want+mark(paused, " paused")+mark(inflight > 0, fmt.Sprint(" inflight=", inflight)))
+				pr := o.Rows[i].Progress
+				inflight := len(pr.Inflights)
+				want := fmt.Sprintf("%d: %s match=%d next=%d", i+1, pr.State, pr.Match, pr.Next)
+				require.Contains(t, line, want+mark(pr.Paused, " paused")+mark(inflight > 0, fmt.Sprint(" inflight=", inflight)))
+				hasWholeLog := pr.Match == o.Rows[o.Leader].Progress.Match
+				require.Equal(t, hasWholeLog, slices.Contains(o.Rows[o.Leader].Acked, uint64(i+1)), line)
 				require.Equal(t, inflight > 0, strings.Contains(line, "inflight"), line)
 			}
 		})

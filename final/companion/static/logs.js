@@ -76,7 +76,15 @@ export function Logs(props) {
 
 // layoutLogs returns the grid of the logs, in which x is 0 at the first column. The newest indexes
 // get boxes. If there is not enough room, older ones shrink to ticks and the oldest are omitted.
-function layoutLogs({ rows, width, height, left = 76, narrowest = 66, widest = 88, atLeast = 1 }) {
+export function layoutLogs({
+  rows,
+  width,
+  height,
+  left = 76,
+  narrowest = 66,
+  widest = 88,
+  atLeast = 1,
+}) {
   const newest = Math.max(
     atLeast,
     ...rows.map(row => row.entries.at(-1)?.index ?? row.snapshot ?? 0),

@@ -27,7 +27,8 @@ import { distanceToWall, layoutWalls, separates } from "./walls.js";
  * @property {boolean} [reply]
  * @property {string} [load] A short text that is drawn in a box on the arrow.
  * @property {string} [look] The kind of load: "memory" for entries, which is the default, "ballot",
- *   "snapshot", "plain", or "plain wrong". A "heartbeat" is a symbol, and needs no load.
+ *   "snapshot", "plain", or "plain wrong". A "heartbeat" is a symbol, and needs no load. Adding
+ *   "noticed" highlights the load.
  * @property {boolean} [lost] Whether the message is never going to arrive.
  * @property {boolean} [ended] Whether its journey, which an earlier frame showed, has just ended.
  * @property {number} [turn] When the message sets out; see motion.js.

@@ -1,23 +1,24 @@
-// This drawing shows a cluster that runs on the raft library. From left to right, it has the ring
-// of nodes, their logs, and a table with a row per node, which usually holds the leader's Progress.
-// Below them are the messages that have just arrived and those that are still in the network. A
-// phone has no ring, and shows the table below the logs.
+// This drawing shows a cluster that runs on the raft library. On the left is the ring of nodes with
+// their messages, and on the right are their logs. The line below each log depends on the topic of
+// the scene: the leader's Progress, the votes, the voters, or the reads. A phone shows either the
+// ring or the logs, whichever the mark is about.
 //
-// A mark is a list of words, each of which is a node ("S3"), an index ("4"), a column of the table
-// ("next"), or one of the lists "arrived" and "waiting". Together with an index or a column, the
-// nodes select the rows to highlight. Without a mark, the cells that just changed are highlighted.
+// A mark is a list of words, each of which is a node ("S3"), an index ("4"), a detail ("next"), or
+// the messages that have "arrived" or are "waiting". Together with an index or a detail, the nodes
+// select the rows to highlight.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, fit, hue, range, sum } from "../draw.js";
-import { Logs, logsHeadingHeight } from "../logs.js";
+import { classes, hue, range, sum, widthOf } from "../draw.js";
+import { Logs, entryName, layoutLogs, logsHeadingHeight } from "../logs.js";
+import { thing } from "../motion.js";
 import { Ring } from "../ring.js";
 
 /**
  * The state of a frame. See overview in ch03-etcdraft/demo/script/cluster_picture.go. A message is
- * a line of text whose first and third words are its sender and its receiver.
+ * a line such as "S1 → S2 MsgApp Term:2 Log:2/t2 Entries:[3]".
  *
  * @typedef {object} Overview
- * @property {string[]} columns
+ * @property {"progress"|"votes"|"voters"|"reads"} topic
  * @property {NodeRow[]} rows
  * @property {number} leader The row of the newest leader, or -1 if there is none.
  * @property {string[]} [waiting] The messages in the network.
@@ -25,33 +26,33 @@ import { Ring } from "../ring.js";
  * @property {string[]} [lost]
  *
  * @typedef {object} NodeRow
- * @property {string} name
+ * @property {string} name "S" followed by the node's ID.
  * @property {import("../draw.js").Role} role
  * @property {number} term
  * @property {number} snapshot The last compacted index.
  * @property {[index: number, term: number, text: string][]} log
  * @property {number} commit
  * @property {number} [unstable] The first unstable index, if there is one.
- * @property {string[]} cells One text per column.
+ * @property {number} [vote]
+ * @property {number} [lead]
+ * @property {string} voters Such as "(1 2 3)", or "(1 2 4)&&(1 2 3)" during a joint change.
+ * @property {number[]} [acked] At a leader, the nodes that have acknowledged its whole log.
+ * @property {Progress} [progress]
+ * @property {string[]} [reads] The reads that are waiting.
  * @property {[string, number]} [answered] The last read answered in this step, and its index.
  * @property {boolean} [cut] Whether the node is cut off from the others.
  * @property {boolean} [broken]
- * @property {string} [fault] A key for say that explains what is broken, if no cell shows it.
+ * @property {string} [fault] A key for say that explains what is broken.
+ *
+ * @typedef {object} Progress
+ * @property {string} state
+ * @property {boolean} paused
+ * @property {number} match
+ * @property {number} next
+ * @property {number[]} [inflights] The last index of each unacknowledged message.
  */
 
-const columnWidths = {
-  state: 80,
-  match: 54,
-  next: 52,
-  inflights: 84,
-  vote: 76,
-  lead: 76,
-  voters: 128,
-  reads: 204,
-};
-
 // These are names from the code, so they are not translated.
-const fieldNames = { state: "State", match: "Match", next: "Next", inflights: "Inflights" };
 const roleNames = {
   leader: "Leader",
   follower: "Follower",
@@ -60,360 +61,441 @@ const roleNames = {
   learner: "Learner",
 };
 
-const widthOfColumns = columns => sum(columns.map(column => columnWidths[column]));
+const details = ["state", "match", "next", "inflights", "lead", "voters", "reads"];
+const topics = { progress: Progress, votes: Votes, voters: Voters, reads: Reads };
+
+const detailY = 37; // The distance from the middle of a log to the middle of the line below it.
+const minRowHeight = 68;
+
+const lastIndexOf = row => row.snapshot + row.log.length;
 
 /** @param {import("../pane.js").DrawingProps<Overview>} props */
 export function Drawing({ state, frames, step, width, height, mark, say }) {
-  const view = layout(state, frames, width, height);
-  const marks = parseMark(mark, state, frames[step - 1]?.state);
-  const shared = { state, view, marks, say };
+  const marks = parseMark(mark, state);
+  const view = layout(state, frames, marks, width, height);
+  const previous = frames[step - 1]?.state;
+  const shared = { state, previous, view, marks, say };
 
-  if (!view.wide) {
-    return html`
-      <${NodeLogs} ...${shared} />
-      <g transform="translate(0 ${view.footerY})"><${PhoneFooter} ...${shared} /></g>
-    `;
-  }
   return html`
-    <${Network} ...${shared} />
-    <${Headings} ...${shared} />
-    <${NodeLogs} ...${shared} />
-    <g transform="translate(${view.tableX} ${view.top})">
-      <${Table} rowY=${view.rowY} ...${shared} />
-    </g>
-    <${MessageLists} ...${shared} />
+    ${view.ring.width > 0 && html`<${Network} ...${shared} />`}
+    ${view.ring.width < width && html`<${NodeLogs} ...${shared} />`}
   `;
 }
 
-function layout(state, frames, width, height) {
-  const wide = width >= 600;
-  const rowCount = state.rows.length;
-  const tableWidth = widthOfColumns(state.columns);
-  const ringWidth = wide ? Math.min(230, width * 0.23) : 0;
+function parseMark(mark, { rows }) {
+  const words = mark?.split(" ") ?? [];
+  const has = word => words.includes(word);
+  const index = words.map(Number).find(Boolean);
+  const namesNodes = rows.some(row => has(row.name));
 
-  const top = wide ? 22 : 0;
-  const phoneRowHeight = rowCount > 3 ? 27 : 34;
-  const bottom = wide ? height - 104 : logsHeadingHeight + rowCount * phoneRowHeight;
-  const logsHeight = Math.min(bottom - top, logsHeadingHeight + rowCount * 84);
-  const rowHeight = (logsHeight - logsHeadingHeight) / rowCount;
+  return {
+    has,
+    index,
+    selects: row => !namesNodes || has(row.name),
+    isAboutLogs: Boolean(index) || details.some(has),
+    isAboutMessages: has("waiting") || has("arrived"),
+  };
+}
+
+function layout(state, frames, marks, width, height) {
+  const wide = width >= 600;
+  const prefersRing = marks.isAboutMessages || (state.topic === "votes" && !marks.isAboutLogs);
+  let ringWidth = (state.topic === "votes" ? 0.48 : 0.41) * width;
+  if (!wide) ringWidth = prefersRing ? width : 0;
+
+  // The votes need room below the ring.
+  const ringHeight = Math.min(height - (state.topic === "votes" ? 18 : 0), 1.3 * ringWidth);
+
+  // If the logs do not all fit, those of the marked nodes and of the leaders stay.
+  const logsHeight = height - 14;
+  const rowCount = Math.floor((logsHeight - logsHeadingHeight) / minRowHeight);
+  const importance = row => 2 * marks.has(row.name) + (row.role === "leader");
+  const kept = state.rows.toSorted((a, b) => importance(b) - importance(a)).slice(0, rowCount);
 
   // Make room for the longest log of any frame, so that each index keeps its column.
-  const allRows = frames.flatMap(frame => frame.state.rows);
-  const indexCount = Math.max(4, ...allRows.map(row => row.snapshot + row.log.length));
-  const namesWidth = wide ? 104 : 36;
-  const logsWidth = width - ringWidth - (wide ? tableWidth + 20 : 12);
+  const indexCount = Math.max(...frames.flatMap(frame => frame.state.rows.map(lastIndexOf)));
 
   return {
     wide,
-    width,
-    top,
-    ringWidth,
-    namesWidth,
-    logsWidth,
-    logsHeight,
-    indexCount,
-    indexWidth: Math.min(88, (logsWidth - namesWidth) / indexCount),
-    rowHeight,
-    rowY: i => logsHeadingHeight + (i + 0.5) * rowHeight,
-    tableX: width - tableWidth,
-    tableWidth,
-    footerY: bottom + 8,
-    footerHeight: height - bottom - 8,
+    ring: { width: ringWidth, height: ringHeight, small: width < 800 || state.rows.length > 3 },
+    ringY: wide ? Math.max(0, (height - ringHeight) / 2 - 9) : 0,
+    rows: state.rows.filter(row => kept.includes(row)),
+    logs: {
+      width: width - ringWidth - 8,
+      height: logsHeight,
+      left: wide || state.topic === "votes" ? 96 : 78,
+      narrowest: 20,
+      widest: 140,
+      atLeast: indexCount,
+    },
   };
 }
 
-// parseMark works out what to highlight. The previous state is undefined in the first frame.
-function parseMark(mark, { rows, columns }, previous) {
-  const words = mark?.split(" ") ?? [];
-  const allRows = range(0, rows.length);
-  const namedRows = allRows.filter(i => words.includes(rows[i].name));
-  const selectedRows = namedRows.length > 0 ? namedRows : allRows;
-  const index = words.map(Number).find(Boolean);
-  const namesColumn = words.some(word => columns.includes(word));
+// ---------- The ring ----------
 
-  function hasCell(row, column) {
-    if (mark) return words.includes(columns[column]) && selectedRows.includes(row);
-    const before = previous?.rows[row]?.cells[column];
-    return before !== undefined && before !== rows[row].cells[column];
-  }
-
+// parseMessage turns a line into a RingMessage, except for its position.
+function parseMessage(line, rows, marked, say) {
+  const [sender, , receiver, type] = line.split(" ");
+  const [from, to] = [sender, receiver].map(name => rows.findIndex(row => row.name === name));
+  const term = Number(line.match(/Term:(\d+)/)[1]);
+  const { load, look } = loadOf(line, type, marked, say);
+  const reply = type.endsWith("Resp");
   return {
-    nodes: index || namesColumn ? [] : namedRows,
-    entries: index && { index, rows: selectedRows },
-    hasCell,
-    hasList: name => words.includes(name),
+    key: line,
+    label: line,
+    from,
+    to,
+    term,
+    reply,
+    load,
+    look: classes(look, marked && "noticed"),
   };
 }
 
-// Network draws the ring, with at most one arrow from one node to another. The arrow is the first
-// message that is waiting, or else one that has just arrived.
-function Network({ state, view, marks }) {
+// loadOf returns the few words that ride on the arrow of a message, and their look.
+function loadOf(line, type, marked, say) {
+  const valueAfter = label => line.split(label)[1]?.split(" ")[0];
+  const isRejected = line.includes("Rejected");
+  const verdict = isRejected ? "✕" : "✓";
+  const entries = line.match(/Entries:(.*)/)?.[1];
+  const round = valueAfter("round ");
+
+  switch (type) {
+    case "MsgApp":
+      return { load: `${type} ${entries ?? "[ ]"}`, look: entries ? "memory" : "plain" };
+    case "MsgAppResp":
+    case "MsgReadIndexResp":
+      return { load: `${verdict} ${say("index")} ${valueAfter("Index:") ?? 0}`, look: "plain" };
+    case "MsgVote":
+      return { load: `${type} ${valueAfter("Log:")}`, look: "ballot" };
+    case "MsgVoteResp":
+      return { load: `${verdict} ${say(isRejected ? "no" : "vote")}`, look: "ballot" };
+    case "MsgPreVoteResp":
+      return { load: `${verdict} PreVote`, look: "plain" };
+    case "MsgSnap":
+      return { load: `${type} ${valueAfter("Index:")}`, look: "snapshot" };
+    case "MsgHeartbeat":
+    case "MsgHeartbeatResp":
+      if (round) return { load: say("round", round), look: "plain" };
+      if (!marked) return { look: "heartbeat" };
+  }
+  return { load: type, look: "plain" };
+}
+
+// messagesOf chooses the messages to draw. Each direction of a link shows its oldest waiting
+// message, and a second one if that is marked or the scene is about Progress. A message that has
+// arrived or was lost stays if it is marked, if it is a rejection, or if the link is idle.
+function messagesOf({ state, previous, marks, say }) {
   const { rows, waiting = [], arrived = [], lost = [] } = state;
-
-  function endsOf(line) {
-    const [sender, , receiver] = line.split(" ");
-    return [sender, receiver].map(name => rows.findIndex(row => row.name === name));
-  }
-
   const messages = [];
-  function addMessage(line, at) {
-    const [from, to] = endsOf(line);
-    const key = `${from} ${to}`;
-    if (messages.some(message => message.key === key)) return;
-    const term = Number(line.match(/Term:(\d+)/)[1]);
-    messages.push({ key, from, to, at, term, label: line, reply: line.includes("Resp ") });
-  }
-  for (const line of waiting) addMessage(line, 0.4);
-  for (const line of arrived) addMessage(line, 1);
+  const countOn = (from, to) => messages.filter(m => m.from === from && m.to === to).length;
+  const wasWaiting = line => previous?.waiting?.includes(line);
+  const positions = [0.78, 0.48];
 
-  const cuts = [];
-  for (let i = 0; i < rows.length; i++) {
-    for (let j = i + 1; j < rows.length; j++) {
-      if (rows[i].cut || rows[j].cut) cuts.push([i, j]);
-    }
+  for (const line of new Set(waiting)) {
+    const marked = marks.has("waiting") && !wasWaiting(line);
+    const message = parseMessage(line, rows, marked, say);
+    const ahead = countOn(message.from, message.to);
+    const limit = marked || state.topic === "progress" ? 2 : 1;
+    if (ahead < limit) messages.push({ ...message, at: positions[ahead], marked });
   }
-  cuts.push(...lost.map(endsOf));
 
-  const nodes = rows.map((row, i) => ({ ...row, marked: marks.nodes.includes(i) }));
-  const height = Math.min(view.logsHeight, 199); // Below 200, Ring draws small nodes.
+  for (const line of new Set([...arrived, ...lost])) {
+    const marked = marks.has("arrived");
+    const message = parseMessage(line, rows, marked, say);
+    const isIdle = countOn(message.from, message.to) + countOn(message.to, message.from) === 0;
+    const fate = lost.includes(line) ? { at: positions[0], lost: true } : { at: 1 };
+    const stays = marked || isIdle || line.includes("Rejected");
+    if (stays) messages.push({ ...message, ...fate, marked, ended: true });
+  }
+
+  // Where two loads would overlap, the ring draws the first.
+  return messages.sort((a, b) => b.marked - a.marked);
+}
+
+function Network(props) {
+  const { state, view, marks, say } = props;
+  const { rows, topic } = state;
+
+  const links = rows.flatMap((_, from) => range(0, rows.length).map(to => [from, to]));
+  const cuts = links.filter(([from, to]) => from !== to && (rows[from].cut || rows[to].cut));
+  const nodes = rows.map(row => ({
+    ...row,
+    marked: marks.has(row.name) && !marks.isAboutLogs && !marks.isAboutMessages,
+    tag: topic === "votes" && row.vote && { text: say("voted", row.vote), state: "disk" },
+  }));
+
   return html`
-    <g transform="translate(0 ${view.top + (view.logsHeight - height) / 2})">
-      <${Ring} width=${view.ringWidth} ...${{ nodes, messages, cuts, height }} />
+    <g transform="translate(0 ${view.ringY})">
+      <${Ring} messages=${messagesOf(props)} ...${{ nodes, cuts }} ...${view.ring} />
     </g>
   `;
 }
 
-// Headings titles the logs and the table, and says whose view the table shows.
-function Headings({ state, view, say }) {
-  const { columns } = state;
-  const leader = state.rows[state.leader];
-  let title = say("own");
-  if (columns[0] === "state") title = say("progress", leader?.name ?? "");
-  else if (columns.includes("match")) title = "";
-
-  const matchNote = columns.at(-1) === "match" && leader && say("at", leader.name);
-  const matchX = view.width - columnWidths.match;
-  return html`
-    <text x=${view.ringWidth + view.namesWidth} y="12" class="strong">${say("logs")}</text>
-    <text x=${view.tableX} y="12" class="strong">${title}</text>
-    ${matchNote && html`<text x=${matchX} y="19" class="faint">${matchNote}</text>`}
-  `;
-}
+// ---------- The logs ----------
 
 function durabilityOf(index, row) {
   if (index >= row.unstable) return "memory";
   return index <= row.commit ? "committed" : "disk";
 }
 
-// NodeLogs draws the logs. Below each follower's log are the leader's Match and Next for it.
 function NodeLogs({ state, view, marks, say }) {
-  const { rows, columns } = state;
-  const leader = rows[state.leader];
-  const progressOf = (i, column) =>
-    i !== state.leader && Number(rows[i].cells[columns.indexOf(column)]);
+  const leader = state.rows[state.leader];
+  const columnWidth = (view.logs.width - view.logs.left) / view.logs.atLeast;
 
-  // If there is room, a fault is explained below the log, which replaces the cross after it.
-  const explainsFault = row => view.wide && view.rowHeight >= 66 && row.fault;
-  const showsOnlyTerms = view.indexWidth < 38 || view.rowHeight < 42;
+  // A follower's new entry is a copy of the leader's.
+  function entryOf(row, [index, term, text]) {
+    const entry = { index, term, text, state: durabilityOf(index, row) };
+    if (columnWidth < 44) entry.plain = "t" + term;
+    if (leader && row.role !== "leader") entry.motion = { from: entryName(leader.name, entry) };
+    return entry;
+  }
 
-  const logs = rows.map((row, i) => ({
+  const logs = view.rows.map(row => ({
     ...row,
-    broken: row.broken && !explainsFault(row),
-    note: view.wide && roleNames[row.role],
-    match: progressOf(i, "match"),
+    note: row.progress && row !== leader ? "" : roleNames[row.role],
+    snapshotText: row.snapshot * columnWidth > 102 ? say("snapshot") : "",
+    match: row.progress?.match,
     matchTerm: leader?.term,
-    entries: row.log.map(([index, term, text]) => ({
-      index,
-      term,
-      text,
-      plain: showsOnlyTerms && "t" + term,
-      state: durabilityOf(index, row),
-    })),
+    entries: row.log.map(box => entryOf(row, box)),
   }));
-  const geometry = {
-    width: view.logsWidth,
-    height: view.logsHeight,
-    left: view.namesWidth,
-    narrowest: 20,
-    atLeast: view.indexCount,
-  };
+  const grid = layoutLogs({ rows: logs, ...view.logs });
+  const markedRows = range(0, logs.length).filter(i => marks.selects(logs[i]));
+  const marked = { index: marks.index, rows: markedRows };
 
-  function drawFault(row, i) {
-    if (!explainsFault(row)) return null;
-    const x = view.namesWidth + 6;
-    const y = view.rowY(i) + 31;
+  function drawDetails(row, i) {
+    const isMarked = detail => marks.has(detail) && marks.selects(row);
+    const fault = row.fault && `${row.name} ${say(row.fault)}`;
     return html`
-      <${Cross} x=${x} y=${y} r=${5} />
-      <text x=${x + 12} y=${y + 5} class="bad">${row.name} ${say(row.fault)}</text>
+      <g transform="translate(${grid.left} ${grid.rowY(i) + detailY})">
+        <${topics[state.topic]} ...${{ row, state, grid, isMarked, say }} />
+        ${fault && html`<text x=${grid.room} y="4.5" class="end strong bad">${fault}</text>`}
+      </g>
     `;
   }
 
-  function drawNext(row, i) {
-    const next = progressOf(i, "next");
-    if (!next) return null;
-    const center = (next - 0.5) * view.indexWidth - 5;
-    const x = view.namesWidth + Math.min(center, view.indexCount * view.indexWidth);
-    const y = view.rowY(i) + Math.min(18, view.rowHeight / 2 - 5) + 2;
-    const triangle = `M${x} ${y}l4 6h-8z`;
-    return html`<path class="head ${hue(leader.term)}" data-next=${row.name} d=${triangle} />`;
-  }
-
   return html`
-    <g transform="translate(${view.ringWidth} ${view.top})">
-      <${Logs} rows=${logs} marked=${marks.entries} ...${geometry} />
-      ${rows.map(drawFault)} ${rows.map(drawNext)}
+    <g transform="translate(${view.ring.width})">
+      <${Logs} rows=${logs} corner=${say("index")} marked=${marked} ...${view.logs} />
+      ${view.rows.map(drawDetails)}
     </g>
   `;
 }
 
-// Table draws the columns. The headings Match and Next repeat the symbols used in the logs.
-function Table({ state, view: { wide }, marks, rowY, scale = 1, say }) {
-  const { rows, columns } = state;
-  const color = hue(rows[state.leader]?.term);
-  const halfHeight = wide ? 19 : 9;
+// ---------- The line below a log ----------
 
-  return columns.map((column, n) => {
-    const x = scale * widthOfColumns(columns.slice(0, n));
-    const width = scale * columnWidths[column] - 2;
-    const highlight = { x: -5, y: -halfHeight, width, height: 2 * halfHeight, rx: 5 };
-    const drawCell = (row, i) => html`
-      <g transform="translate(0 ${rowY(i)})">
-        ${marks.hasCell(i, n) && html`<rect class="marked" ...${highlight} />`}
-        <${Cell} text=${row.cells[n]} ...${{ row, column, wide, say }} />
-      </g>
-    `;
+const labelWidth = text => widthOf(text, 6.8) + 10;
 
-    return html`
-      <g transform="translate(${x})" data-column=${column}>
-        <text y=${wide ? 16 : 14} class="faint">${fieldNames[column] ?? say(column)}</text>
-        ${wide && column === "match" && html`<path class="match ${color}" d="M1 23h36" />`}
-        ${wide && column === "next" && html`<path class="head ${color}" d="M14 21l4 6h-8z" />`}
-        ${rows.map(drawCell)}
-      </g>
-    `;
-  });
-}
-
-// Cell draws the value of a cell and, except on a phone, a note below it.
-function Cell({ text, row, column, wide, say }) {
-  if (column === "inflights" && wide) return html`<${Inflights} text=${text} />`;
-
-  const [value, note] = linesOf(text, row, column, say);
-  const showsNote = wide && note;
-  const look = row.broken && row.answered ? "bad" : "";
+// Label draws a text in a box, which is invisible by default.
+function Label({ x = 0, text, outline, motion }) {
+  const width = labelWidth(text);
   return html`
-    <text y=${showsNote ? -2 : 5} class=${look}>${value}</text>
-    ${showsNote && html`<text y="14" class="soft">${note}</text>`}
+    <g ...${motion}>
+      <rect class=${outline || "reach"} x=${x} y="-10" width=${width} height="20" rx="5" />
+      <text x=${x + width / 2} y="4.5" class="mid">${text}</text>
+    </g>
   `;
 }
 
-function linesOf(text, row, column, say) {
-  if (column === "state") return text.split(" ");
-
-  const lines = [];
-  if (text) lines.push(column === "reads" ? say("waits", text.replace(/\S+/g, '"$&"')) : text);
-  if (row.answered) lines.push(say("answered", ...row.answered));
-  return lines;
+// Caption names the line, in the column of the nodes' names.
+function Caption({ text }) {
+  return html`<text x="-14" y="4.5" class="end axis">${text}</text>`;
 }
 
-// Inflights draws a small box for each index in the text.
-function Inflights({ text }) {
-  if (!text) return null;
-  return text.split(" ").map(
-    (index, i) => html`
-      <g transform="translate(${24 * i})">
-        <rect class="record" y="-11" width="21" height="22" rx="4" />
-        <text x="10.5" y="5" class="mid">${index}</text>
-      </g>
-    `,
-  );
-}
+// Progress draws Match and Next below the indexes that they refer to, and a window around the
+// places of the entries that are in flight.
+function Progress({ row, state, grid, isMarked, say }) {
+  if (!row.progress) return null;
+  const { match, next, paused, inflights } = row.progress;
+  const isFollower = row !== state.rows[state.leader];
 
-// MessageLists draws this step's messages on the left, and those in the network on the right.
-function MessageLists({ state, view, marks, say }) {
-  const { arrived = [], lost = [], waiting = [] } = state;
-  const finished = [...arrived, ...lost.map(line => "✕ " + line)];
-  const title = say(lost.length > 0 && arrived.length === 0 ? "lost" : "arrived");
-  const shared = { view, marks, say };
+  // Near either end of the log, the labels give way to each other.
+  const matchText = `Match ${match}`;
+  const nextText = `Next ${next}`;
+  const matchEnd = Math.max(grid.x(match + 1) - 5, labelWidth(matchText) - 5);
+  const nextX = Math.min(Math.max(grid.x(next), matchEnd), grid.room + 8 - labelWidth(nextText));
+  const matchX = Math.min(matchEnd, nextX) - labelWidth(matchText);
+  const pointer = `M${Math.min(grid.boxCenter(next), grid.room)} -19l5 8h-10z`;
+  const stateText = row.progress.state.replace("State", "");
 
   return html`
-    <g transform="translate(0 ${view.footerY})">
-      <path class="grid" d="M0 0H${view.width}" />
-      <${MessageList} name="arrived" x=${0} title=${title} lines=${finished} ...${shared} />
-      <${MessageList}
-        name="waiting"
-        x=${view.width / 2 + 8}
-        title=${say("waiting")}
-        lines=${waiting}
-        ...${shared}
+    ${isFollower &&
+    html`
+      <g transform="translate(${-9 - labelWidth(stateText)} -19)">
+        <${Label} text=${stateText} outline=${isMarked("state") && "marked"} />
+      </g>
+    `}
+    ${paused && html`<${Caption} text=${say("paused")} />`}
+    ${inflights && html`<${Inflights} marked=${isMarked("inflights")} ...${{ row, grid }} />`}
+    <${Label}
+      x=${matchX}
+      text=${matchText}
+      outline=${isMarked("match") && "marked"}
+      motion=${thing(`${row.name} Match`)}
+    />
+    ${isFollower &&
+    html`
+      <g ...${thing(`${row.name} Next`)}>
+        <path class="head t0" d=${pointer} />
+        <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
+      </g>
+    `}
+  `;
+}
+
+function Inflights({ row, grid, marked }) {
+  const { match, inflights } = row.progress;
+  const x = grid.x(match + 1) - 3;
+  const y = -detailY - grid.boxHeight / 2 - 3;
+  const box = { x, y, width: grid.x(inflights.at(-1) + 1) - 7 - x, height: grid.boxHeight + 6 };
+  const hasRoomAbove = grid.rowHeight > minRowHeight + 20;
+
+  function drawEntry(index) {
+    if (index <= lastIndexOf(row)) return null;
+    const center = grid.boxCenter(index);
+    return html`
+      <rect
+        class=${marked ? "marked" : "record"}
+        x=${center - 12}
+        y=${-detailY - 12}
+        width="24"
+        height="24"
+        rx="4"
       />
-    </g>
-  `;
-}
-
-function MessageList({ name, x, title, lines, view, marks, say }) {
-  const maxLines = 4;
-  const lineHeight = 17;
-  const shown = lines.slice(0, maxLines);
-  const height = shown.length * lineHeight + 3;
-  const highlight = { x: -5, y: 27, width: view.width / 2 - 4, height, rx: 5 };
-
-  function drawLine(line, i) {
-    const standsForRest = i === maxLines - 1 && lines.length > maxLines;
-    const text = standsForRest ? say("more", lines.length - i) : fit(line, view.width * 0.55);
-    const look = line.startsWith("✕") ? "bad" : "soft";
-    return html`<text y=${41 + i * lineHeight} class=${look}>${text}</text>`;
-  }
-
-  return html`
-    <g transform="translate(${x})" data-list=${name}>
-      ${marks.hasList(name) && html`<rect class="marked" ...${highlight} />`}
-      <text y="20" class=${lines.length > 0 ? "strong" : "faint"}>${title}</text>
-      ${shown.map(drawLine)}
-    </g>
-  `;
-}
-
-function describe(row) {
-  const role = roleNames[row.role].replace("Candidate", "Cand.");
-  return `${row.name} ${role} t${row.term}${row.cut ? " ✕" : ""}`;
-}
-
-// PhoneFooter goes below the logs on a phone. It draws the roles, the table and one message, as far
-// as there is room. If even the table does not fit, it only names the leaders.
-function PhoneFooter({ state, view, marks, say }) {
-  const lineHeight = 18;
-  const rolesWidth = 116;
-  const rowY = i => 29 + i * lineHeight;
-  const tableBottom = rowY(state.rows.length) - lineHeight / 2;
-
-  if (tableBottom > view.footerHeight) {
-    const leaders = state.rows.filter(row => row.role === "leader");
-    return leaders.map((row, i) => {
-      const look = row.broken ? "bad" : "soft";
-      return html`<text y=${16 + i * lineHeight} class=${look}>${describe(row)}</text>`;
-    });
-  }
-
-  function drawRole(row, i) {
-    const highlight = { x: -4, y: rowY(i) - lineHeight / 2, width: rolesWidth, height: lineHeight };
-    return html`
-      ${marks.nodes.includes(i) && html`<rect class="marked" ...${highlight} rx="4" />`}
-      <text y=${rowY(i) + 5} class=${row.broken || row.cut ? "bad" : "soft"}>${describe(row)}</text>
+      <text x=${center} y=${5 - detailY} class="mid strong">${index}</text>
     `;
   }
 
-  const scale = Math.min(1, (view.width - rolesWidth) / view.tableWidth);
-  const showsWaiting = marks.hasList("waiting") || !state.arrived;
-  const line = (showsWaiting ? state.waiting?.at(-1) : state.arrived[0]) ?? "";
-  const message = fit(line.replace(/ Term:\d+/, ""), view.width * 1.12);
-  const messageFits = tableBottom + 26 <= view.footerHeight;
-
   return html`
-    ${state.rows.map(drawRole)}
-    <g transform="translate(${rolesWidth + 4})">
-      <${Table} ...${{ state, view, marks, rowY, scale, say }} />
+    <g ...${thing(`${row.name} Inflights`, { grows: "right" })}>
+      <rect class="drawn" ...${box} rx="7" />
+      ${hasRoomAbove && html`<text x=${x} y=${y - 6} class="soft">Inflights</text>`}
+      ${inflights.map(drawEntry)}
     </g>
-    ${messageFits && html`<text y=${tableBottom + 22} class="soft">${message}</text>`}
   `;
+}
+
+// Votes draws the votes that have been cast for a node, or else says whom the node follows. Votes
+// are forgotten in a later term, so they can only be counted in the newest one.
+function Votes(props) {
+  const { row, state, isMarked, say } = props;
+  const isNewest = state.rows.every(other => other.term <= row.term);
+  if (isNewest && !row.fault && ["candidate", "leader"].includes(row.role)) {
+    return html`<${Ballots} marked=${isMarked("lead")} ...${props} />`;
+  }
+
+  const text = row.lead ? say("follows", row.lead) : say("leaderless");
+  return html`<${Label} text=${text} outline=${isMarked("lead") ? "marked" : "blank"} />`;
+}
+
+// Ballots counts the votes for a node, except for those that are still on their way to it.
+function Ballots(props) {
+  const { row, state, say } = props;
+  const isUnderWay = name =>
+    state.waiting?.includes(`${name} → ${row.name} MsgVoteResp Term:${row.term}`);
+  const backers = state.rows
+    .filter(other => other.term === row.term && `S${other.vote}` === row.name)
+    .map(other => other.name)
+    .filter(name => !isUnderWay(name));
+  return html`<${Seats} caption=${say("votes")} backers=${backers} ...${props} />`;
+}
+
+// setsOf returns the names in each of a node's sets of voters. A joint configuration has two sets.
+const setsOf = row =>
+  row.voters.split("&&").map(set => set.match(/\d+/g)?.map(id => `S${id}`) ?? []);
+const countIn = (names, backers) => names.filter(name => backers?.includes(name)).length;
+const isMajority = (names, backers) => 2 * countIn(names, backers) > names.length;
+
+// Voters draws the voters that a node counts. At a candidate, and at each of two rival leaders, it
+// shows who has voted for it. At any other leader it shows who has acknowledged its last entry.
+function Voters(props) {
+  const { row, isMarked, say } = props;
+  const marked = isMarked("voters");
+  if (row.role === "candidate" || row.broken)
+    return html`<${Ballots} marked=${marked} ...${props} />`;
+
+  // If the entry was committed by an earlier set of voters, counting it again would mislead.
+  const acked = row.acked?.map(id => `S${id}`);
+  const isRelevant =
+    row.commit < lastIndexOf(row) || setsOf(row).every(set => isMajority(set, acked));
+  const backers = isRelevant ? acked : undefined;
+  const caption = backers ? say("acked", lastIndexOf(row)) : say("voters");
+  return html`<${Seats} ...${{ caption, backers, marked }} ...${props} />`;
+}
+
+// Seats draws a capsule for each set of voters, with a seat for each voter. The seats of the
+// backers are filled, and a verdict says whether they are more than half.
+function Seats({ row, caption, backers, marked, grid, say }) {
+  const pitch = 26;
+  const sets = setsOf(row);
+  const setWidth = grid.room / sets.length;
+
+  function drawSet(names, n) {
+    if (names.length === 0) return html`<text y="4.5" class="faint">–</text>`;
+    const width = names.length * pitch + 2;
+    const word = say(isMajority(names, backers) ? "majority" : "minority");
+    const verdict = `${countIn(names, backers)}/${names.length} ${setWidth - width > 105 ? word : ""}`;
+
+    function drawSeat(name, i) {
+      const isFilled = backers?.includes(name);
+      const look = isFilled ? `committed ${hue(row.term)}` : "seat";
+      const x = 1 + (i + 0.5) * pitch;
+      const motion = thing(`${row.name} set ${n} ${name} ${look}`, {
+        from: isFilled && `node ${name}`,
+      });
+      return html`
+        <g class=${look} ...${motion}>
+          <circle cx=${x} r="11" />
+          <text x=${x} y="4.5" class="mid">${name}</text>
+        </g>
+      `;
+    }
+
+    return html`
+      <g transform="translate(${n * setWidth})">
+        <rect
+          class=${marked ? "marked" : "thin"}
+          x="-3"
+          y="-14"
+          width=${width + 6}
+          height="28"
+          rx="14"
+        />
+        ${names.map(drawSeat)}
+        ${backers &&
+        !row.fault &&
+        html`<text x=${width + 8} y="4.5" class=${classes("strong", row.broken && "bad")}
+          >${verdict}</text
+        >`}
+      </g>
+    `;
+  }
+
+  return html`<${Caption} text=${caption} />${sets.map(drawSet)}`;
+}
+
+// Reads draws the read that has just been answered, followed by the queue of those that wait.
+function Reads({ row, grid, isMarked, say }) {
+  const reads = (row.reads ?? []).map(name => ({
+    name,
+    text: say("waits", name),
+    outline: "thin",
+  }));
+  if (row.answered) {
+    const outline = row.broken ? "broken" : "record";
+    reads.unshift({ name: row.answered[0], text: say("answered", ...row.answered), outline });
+  }
+  if (reads.length === 0) return null;
+
+  function drawRead({ name, text, outline }, i) {
+    const x = sum(reads.slice(0, i).map(read => labelWidth(read.text) + 4));
+    if (x + labelWidth(text) > grid.room + 8) return null;
+    const motion = thing(`read ${name}`, { from: `node ${row.name}`, grows: "right" });
+    return html`<${Label}
+      outline=${isMarked("reads") ? "marked" : outline}
+      ...${{ x, text, motion }}
+    />`;
+  }
+
+  return html`<${Caption} text=${say("reads")} />${reads.map(drawRead)}`;
 }

@@ -248,9 +248,7 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
   const termPlace = wide ? { x: 8, class: "strong" } : { x: width / 2, class: "strong mid" };
   const textY = height / 2 + 5;
 
-  // Data is quoted if there is room. In a small box, the word "dummy" moves to the caption.
-  const isData = !["", "dummy", "conf"].includes(entry.text);
-  const text = isLarge && isData ? `"${entry.text}"` : entry.text;
+  // In a small box, the word "dummy" moves to the caption.
   const isSmallDummy = isDummy && !isLarge;
   const caption = isSmallDummy ? "dummy" : entry.caption;
 
@@ -274,7 +272,7 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
         <text ...${termPlace} y=${textY}>t${entry.term}</text>
         ${wide &&
         !isSmallDummy &&
-        html`<text x=${width - 8} y=${textY} class="end mono">${text}</text>`}
+        html`<text x=${width - 8} y=${textY} class="end mono">${entry.text}</text>`}
       </g>
       ${state.broken === name && html`<${BrokenOutline} width=${width} height=${height} />`}
       ${(wide || isDummy) &&
