@@ -140,9 +140,10 @@ function layout(state, frames, width, height) {
       x: left + (first - 1) * columnWidth,
       width: (last - first + 1) * columnWidth - (wide ? 5 : 2),
     }),
+    entryLabel: text => (hasAxis && columnWidth < 50 ? String(indexOf(text)) : text),
     rows,
     rowY,
-    boxHeight: Math.min(48, rowHeight * 0.76),
+    boxHeight: Math.min(rowHeight * 0.76, 52),
     footerY,
     callWidth,
     stops: calls.map((call, i) => ({ ...call, x: callsX + (i + 1) * callWidth })),
@@ -152,7 +153,18 @@ function layout(state, frames, width, height) {
 }
 
 // Box draws a box with the first of the labels that fits.
-function Box({ x, y = 0, width, height, look, labels = [], font = "strong", isMarked, ...rest }) {
+function Box({
+  x,
+  y = 0,
+  width,
+  height,
+  look,
+  labels = [],
+  font = "strong",
+  isMarked,
+  children,
+  ...rest
+}) {
   const label = labels.find(text => widthOf(text) <= width - 2);
   const halo = { x: x - 5, y: y - 5, width: width + 10, height: height + 10 };
 
@@ -161,6 +173,7 @@ function Box({ x, y = 0, width, height, look, labels = [], font = "strong", isMa
     <g class=${look} ...${rest}>
       <rect ...${{ x, y, width, height }} rx="4" />
       <text x=${x + width / 2} y=${y + height / 2 + 4.5} class="mid ${font}">${label}</text>
+      ${children}
     </g>
   `;
 }
@@ -170,7 +183,8 @@ function Bar({ labels, view, ...box }) {
   const { x, y = 0, width } = box;
   const height = view.boxHeight;
   const roomAfter = view.width - x - width - 8;
-  const label = labels.find(text => widthOf(text) + 4 <= Math.max(width, roomAfter)) ?? labels[0];
+  const label =
+    labels.find(text => widthOf(text) + 4 <= Math.max(width, roomAfter)) ?? labels.at(-1);
   if (widthOf(label) + 4 <= width)
     return html`<${Box} labels=${[label]} height=${height} ...${box} />`;
 
@@ -179,8 +193,9 @@ function Bar({ labels, view, ...box }) {
       ? { x: x + width + 8, class: "soft clear" }
       : { x: x - 8, class: "soft clear end" };
   return html`
-    <${Box} height=${height} ...${box} />
-    <text y=${y + height / 2 + 4.5} ...${place}>${label}</text>
+    <${Box} height=${height} ...${box}>
+      <text y=${y + height / 2 + 4.5} ...${place}>${label}</text>
+    <//>
   `;
 }
 
@@ -327,16 +342,17 @@ function Segment({ file, row, state, view, mark, say }) {
 
     const look = classes(lookOf(file, isUnsynced, isEntry(text) ? "disk" : "plain"), hueOf(text));
     const words = isEntry(text)
-      ? { labels: [text, String(index)] }
+      ? { labels: [view.entryLabel(text)] }
       : { labels: [text], font: "soft" };
     return html`<${Box} ...${{ x, width, height, look }} ...${words} ...${shared} />`;
   }
 
   const zeros = { x: end, width: view.width - end, height, labels: [say("zeros")], font: "" };
+  const lineEnd = file.gone ? records[0].x : end - 4;
   const hasZeros = file.zeros && zeros.width > 0;
   const note = file.gone ? say("gone") : records.length === 0 && say("empty");
   return html`
-    <path class="thin" d="M${view.left} ${height / 2}H${file.gone ? records[0].x : end}" />
+    ${view.hasAxis && html`<path class="thin" d="M${view.left} ${height / 2}H${lineEnd}" />`}
     ${hasZeros
       ? html`<${Box} look="gone" ...${zeros} ...${thing("zeros " + row, { grows: "right" })} />`
       : note && html`<text x=${end + 2} y=${height / 2 + 4.5} class="axis clear">${note}</text>`}
@@ -351,17 +367,24 @@ function kindOf({ path, gone }) {
   return path.endsWith(".snap.db") ? "received" : path.split(/[./]/).at(-1);
 }
 
+// labelsOf returns descriptions of what a file holds, from the longest to the shortest.
+function labelsOf(file, say) {
+  const kind = kindOf(file);
+  if (kind === "snap") return [say(kind, say("no keys")), say("no keys")];
+  if (file.gone || !file.applied) return [say(kind)];
+
+  const keys = say("keys", file.applied);
+  return [say(kind, keys), keys, say("has keys")];
+}
+
 // Snapshot draws a snapshot, a database or a backup as a bar over the entries whose result it holds.
 // The bar is named after its content, so it moves to another row when its file is renamed.
 function Snapshot({ file, view, say }) {
   const kind = kindOf(file);
   const reach = reachOf(file);
+  const labels = labelsOf(file, say);
   const look =
     kind === "broken" ? "gone" : lookOf(file, file.unsynced, file.applied ? "disk" : "plain");
-
-  let labels = [say(kind)];
-  if (kind === "snap") labels = [say(kind, say("no keys")), say("no keys")];
-  else if (file.applied && !file.gone) labels = [say(kind, say("keys", reach)), say("keys", reach)];
 
   const name = `${file.applied ? "database" : "snapshot"} ${reach}`;
   const motion =
@@ -429,7 +452,7 @@ function RecoveredLog({ log, wrong, y, view, say }) {
 
   return html`
     ${reach > 0 && drawPart(`${kind} ${reach}`, 1, reach, say(kind, reach))}
-    ${entries.map(text => drawPart(text, indexOf(text), indexOf(text), text))}
+    ${entries.map(text => drawPart(text, indexOf(text), indexOf(text), view.entryLabel(text)))}
     ${wrong &&
     html`<${Box} look="missing" labels=${["✕ " + say("wrong"), "✕"]} ...${hole} ...${row} />`}
   `;

@@ -203,7 +203,7 @@ function SaveLanes({ view, say }) {
     return html`
       <rect class="thin" ...${band} rx="7" />
       <${Part} y=${middle + (wide ? -4 : 5)} name=${say(name)} note=${wide && say(note)} />
-      ${next && html`<text x=${left + 4} y=${nextY} class="mono soft">↓ ${next}</text>`}
+      ${next && html`<text x=${0.55 * view.width} y=${nextY} class="mono soft">↓ ${next}</text>`}
       ${next &&
       wide &&
       html`<text x=${left + 4} y=${middle + 4} class="axis">${say("risk " + name)}</text>`}
@@ -313,7 +313,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   const showsOffset = view.wide || (isChosen && !view.isSaving);
   const offsetPlace = { x: Math.min(x, view.width - 32), y: view.bottom + 18 };
   const offsetLook = isChosen ? "strong clear" : "axis clear";
-  const motion = thing("record " + at, view.isSaving ? { grows: "right" } : {});
+  const motion = thing("record " + at, { grows: "right" });
 
   return html`
     <g
@@ -321,7 +321,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
       data-record=${at}
       ...${pressable(text, onPress)}
     >
-      ${isMarked && html`<rect class="marked" ...${halo} />`}
+      ${isMarked && html`<rect class="marked" ...${halo} ...${thing("halo " + at)} />`}
       <g class="${look} ${hueOf(text)}" ...${motion}>
         <rect class=${look ? "" : plainLook} ...${box} />
         <text x=${width / 2} y=${height / 2 + 5} class="mid ${labelLook}">${label}</text>
@@ -526,7 +526,13 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
       y: lineY,
       width: widths[i] - 5,
     };
-    if (missing.includes(text)) return html`<${Entry} look="missing" text=${text} ...${place} />`;
+    if (missing.includes(text))
+      return html`<${Entry}
+        look="missing"
+        text-decoration="line-through"
+        text=${text}
+        ...${place}
+      />`;
 
     const source = saved.find(record => record.text === text) ?? saved.at(-1);
     const motion = thing(`found ${y} ${text}`, { from: "record " + source.at, turn: saved.length });
