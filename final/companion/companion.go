@@ -20,7 +20,7 @@
 //	frames.go     serves the recorded scenes for the other chapters
 //	without.go    adds the variants of a scene in which a bug has been planted
 //	rules.go      finds the code that implements each rule of the Raft paper
-//	home.go       renders the home page, a map of the chapters
+//	home.go       renders the front door, a map on which a put travels through the lessons
 //	live.go       renders the page that shows a running cluster
 //	contents.go   renders the table of contents
 //	search.go     builds the index that the browser searches
@@ -94,7 +94,6 @@ func New(o Options) http.Handler {
 	mux := http.NewServeMux()
 	first := "/" + o.Language.String() + "/"
 	if o.Cluster != nil {
-		first += "live"
 		mux.Handle("/members/", o.Cluster)
 	} else if o.File != nil {
 		first += "playground?scene=" + fileScene

@@ -1,130 +1,122 @@
 package companion
 
 import (
-	"io/fs"
+	"encoding/json"
 	"net/http"
-	"path"
-	"strconv"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/walk"
 )
 
-// A station is one chapter on the home page's map. The map shows the path of a put, and each chapter appears
-// where the put passes through that chapter's code.
-type station struct {
-	Number   int
-	X, Y     int
-	Title    string
-	Question string // the question that the chapter answers
-	Lesson   link
-	Walks    []mark
-	Labs     []mark
+// A frontDoor is the data for pages/home.html. Its JSON encoding is the initial state for static/home.js.
+type frontDoor struct {
+	Words      map[string]string `json:"words"`
+	Pages      []bookPage        `json:"pages"` // in reading order
+	HasCluster bool              `json:"hasCluster"`
+	Problem    string            `json:"-"` // why there are no pages
 }
 
-// A mark is the small symbol for one walk or lab within a chapter's [station] on the home page. The browser uses
-// the ID to remember whether the reader has finished that walk or lab.
-type mark struct {
-	ID, Title, URL string
-	X              int // the horizontal offset within the station
+// A bookPage is a lesson or a walk.
+type bookPage struct {
+	ID       string `json:"id"`
+	Title    string `json:"title"`
+	URL      string `json:"url"`
+	IsLesson bool   `json:"-"`
 }
 
-// These constants set the spacing of the symbols for a chapter's walks and labs on the home page.
-const (
-	markWidth = 14
-	labsGap   = 8 // the space between the walks and the labs
-)
-
-// stations lists the chapters in order, with their positions on the home page's map.
-var stations = []struct {
-	folder          string
-	x, y            int
-	title, question lang.Text
-}{
-	{
-		folder: "ch01-intro", x: 0, y: 564,
-		title:    lang.Text{EN: "Introduction", ZH: "緒論"},
-		question: lang.Text{EN: "What does a revision mean?", ZH: "revision代表什麼？"},
-	},
-	{
-		folder: "ch02-raft", x: 718, y: 564,
-		title:    lang.Text{EN: "Raft", ZH: "Raft協議"},
-		question: lang.Text{EN: "When can a write no longer be lost?", ZH: "寫入從何時起不會再遺失？"},
-	},
-	{
-		folder: "ch03-etcdraft", x: 718, y: 76,
-		title:    lang.Text{EN: "The raft library", ZH: "etcd-raft模組"},
-		question: lang.Text{EN: "Save, send, apply: in which order?", ZH: "寫入、送出、套用，順序是什麼？"},
-	},
-	{
-		folder: "ch04-rafthttp", x: 1090, y: 76,
-		title:    lang.Text{EN: "Network", ZH: "網路層"},
-		question: lang.Text{EN: "Which way does a message take?", ZH: "訊息走哪一條路？"},
-	},
-	{
-		folder: "ch05-wal-snap", x: 356, y: 320,
-		title:    lang.Text{EN: "WAL and snapshots", ZH: "WAL日誌與快照"},
-		question: lang.Text{EN: "What survives a power failure?", ZH: "斷電之後還剩下什麼？"},
-	},
-	{
-		folder: "ch06-storage", x: 356, y: 564,
-		title:    lang.Text{EN: "Storage", ZH: "儲存層"},
-		question: lang.Text{EN: "How is the past kept, and forgotten?", ZH: "歷史如何保存，又如何清除？"},
-	},
-	{
-		folder: "ch07-server", x: 356, y: 76,
-		title:    lang.Text{EN: "Server", ZH: "etcd服務端"},
-		question: lang.Text{EN: "Who wakes the waiting call?", ZH: "誰喚醒等待中的呼叫？"},
-	},
-	{
-		folder: "ch08-client", x: 0, y: 76,
-		title:    lang.Text{EN: "Clients", ZH: "etcd客戶端"},
-		question: lang.Text{EN: "What may be sent again?", ZH: "哪些請求可以重送？"},
-	},
+// JSON returns the front door as JSON, which the template puts into a data attribute.
+func (d frontDoor) JSON() (string, error) {
+	text, err := json.Marshal(d)
+	return string(text), err
 }
 
-// home serves the home page, a map that follows one put through the eight chapters.
+// home serves the front door, a map on which the reader's put travels through the code of all eight
+// lessons. The map also works without the project's files, but then it has no links.
 func (c *companion) home(p *page) {
-	if c.Project == nil {
-		p.fail(http.StatusNotFound, noSources.In(p.In))
-		return
+	door := frontDoor{Words: translateWords(mapWords, p.In), Pages: []bookPage{}, HasCluster: c.Cluster != nil}
+	for _, w := range p.book.walks {
+		door.Pages = append(door.Pages, bookPage{w.ID, w.Title, p.Link(w.File()), w.IsLesson()})
 	}
 
-	var all []station
-	for i, chapter := range stations {
-		s := station{
-			Number:   i + 1,
-			X:        chapter.x,
-			Y:        chapter.y,
-			Title:    chapter.title.In(p.In),
-			Question: chapter.question.In(p.In),
-			Lesson:   link{Text: p.book.titles[chapter.folder], URL: p.Link(p.In.Document(chapter.folder + "/README"))},
-		}
-
-		x := 0
-		for _, w := range p.book.walks {
-			if w.Chapter == chapter.folder && !w.IsLesson() {
-				s.Walks = append(s.Walks, mark{ID: w.ID, Title: w.Title, URL: p.Link(w.File()), X: x})
-				x += markWidth
-			}
-		}
-
-		x += labsGap
-		for _, lab := range walk.Labs(c.Project, strconv.Itoa(s.Number)) {
-			guide := p.In.Document(lab + "/README")
-			text, _ := fs.ReadFile(c.Project, guide)
-			title := walk.TitleOf(string(text))
-			s.Labs = append(s.Labs, mark{ID: path.Base(lab), Title: title, URL: p.Link(guide), X: x})
-			x += markWidth
-		}
-		all = append(all, s)
+	if c.Project == nil {
+		door.Problem = noSources.In(p.In)
 	}
 
 	p.Tab = "map"
-	p.Content = all
+	p.Content = door
 	p.Modules = []string{"home.js"}
-	if c.Cluster != nil {
-		p.Modules = append(p.Modules, "live-station.js")
-	}
 	p.render(http.StatusOK, "home")
+}
+
+// mapWords holds the texts of the front door. The scripts replace each {name} with the value of that name.
+var mapWords = map[string]lang.Text{
+	// Each station has a title, a line that says what it does, and a sentence for when the put reaches it.
+	"client":     {EN: "The client", ZH: "客戶端"},
+	"clientDoes": {EN: "sends the request", ZH: "發出請求"},
+	"clientNow":  {EN: "Here is that write again, in slow motion.", ZH: "下面用慢動作重現這次寫入。"},
+
+	"server":     {EN: "The server", ZH: "服務端"},
+	"serverDoes": {EN: "holds back the response", ZH: "先讓請求等著"},
+	"serverNow":  {EN: "It reaches {leader}, the leader of the cluster.", ZH: "請求到達叢集的Leader（領導者）{leader}。"},
+
+	"log":     {EN: "The log", ZH: "Raft日誌"},
+	"logDoes": {EN: "puts the writes in order", ZH: "給所有寫入排好順序"},
+	"logNow":  {EN: "{leader} adds it to its log of writes.", ZH: "{leader}把它追加到日誌末尾。"},
+
+	"network":     {EN: "The network", ZH: "網路層"},
+	"networkDoes": {EN: "copies it to the followers", ZH: "把副本發給每個Follower"},
+	"networkNow":  {EN: "The other servers each get a copy.", ZH: "其他節點各收到一份副本。"},
+
+	"disk":     {EN: "The disk", ZH: "磁碟"},
+	"diskDoes": {EN: "survives a power failure", ZH: "斷電也不會丟"},
+	"diskNow":  {EN: "Each server saves it to its own disk.", ZH: "每個節點把它寫入自己的磁碟。"},
+
+	"majority":     {EN: "Raft", ZH: "Raft協議"},
+	"majorityDoes": {EN: "waits for a majority", ZH: "等待多數節點確認"},
+	"majorityNow":  {EN: "A majority has it on disk, so it is committed.", ZH: "多數節點已經落盤，這次寫入就提交了。"},
+
+	"store":     {EN: "Storage", ZH: "儲存層"},
+	"storeDoes": {EN: "keeps each version of a key", ZH: "保存鍵的每個版本"},
+	"storeNow":  {EN: "Only now does the key get its new value.", ZH: "到這時，鍵才有了新的值。"},
+
+	"result":     {EN: "The promise", ZH: "etcd的承諾"},
+	"resultDoes": {EN: "OK means that the write is safe", ZH: "收到OK，寫入就不會丟"},
+	"resultNow":  {EN: "etcd says OK. But would the write survive a crash?", ZH: "etcd回覆OK。可是機器當機之後，資料還在嗎？"},
+
+	// These are the other sentences above the map.
+	"invite":   {EN: "Press Send to write to your cluster.", ZH: "點「發送」，向你的叢集寫入一個值。"},
+	"waiting":  {EN: "Waiting for the cluster…", ZH: "正在等待叢集……"},
+	"electing": {EN: "The leader is dead. The others will notice, and hold an election.", ZH: "Leader當機了。其餘節點很快會察覺，並發起選舉。"},
+	"elected":  {EN: "{leader} has won the election. Does it have the write?", ZH: "{leader}當選為新的Leader。它有剛才寫入的值嗎？"},
+	"reading":  {EN: "The client asks {leader} for the key.", ZH: "客戶端向{leader}讀取這個鍵。"},
+	"survived": {EN: "The write survived the crash. The lessons explain how.", ZH: "資料還在！這八課講的就是其中的原理。"},
+	"changed":  {EN: "Another client has changed the key in the meantime.", ZH: "在此期間，別的客戶端修改了這個鍵。"},
+	"noLeader": {EN: "The cluster has no leader, so it cannot accept writes.", ZH: "叢集現在沒有Leader，無法接受寫入。"},
+	"failed":   {EN: "That did not work.", ZH: "這次沒有成功。"},
+
+	// These notes appear below the sentence.
+	"yours":     {EN: "These are real servers, running on your machine.", ZH: "圖中的節點都是真實的，就跑在你的機器上。"},
+	"recorded":  {EN: "This is a recording. For a cluster of your own: go run ./final/cmd/cluster", ZH: "這是真實叢集的重播。啟動自己的叢集：go run ./final/cmd/cluster"},
+	"untraced":  {EN: "The steps inside {names} could not be traced, so they are not measured.", ZH: "無法追蹤{names}內部的步驟，所以這一部分不是實測的。"},
+	"restarted": {EN: "The server that you killed has been restarted.", ZH: "剛才殺掉的節點已經重新啟動。"},
+	"onlyPut":   {EN: "Type put, a key and a value. The page “Live cluster” accepts more commands.", ZH: "請輸入put、鍵和值。其他命令可以在「執行中的叢集」頁面使用。"},
+	"gone":      {EN: "The cluster is not responding. Start it again with go run ./final/cmd/cluster", ZH: "叢集沒有回應。請重新啟動它：go run ./final/cmd/cluster"},
+
+	// These are the buttons and the labels.
+	"command":   {EN: "Command", ZH: "命令"},
+	"send":      {EN: "Send", ZH: "發送"},
+	"replay":    {EN: "Replay", ZH: "重播"},
+	"kill":      {EN: "Kill the leader", ZH: "殺掉Leader"},
+	"read":      {EN: "Read the key back", ZH: "讀取這個鍵"},
+	"begin":     {EN: "Start lesson 1", ZH: "開始第1課"},
+	"revive":    {EN: "Bring {name} back", ZH: "恢復{name}"},
+	"continue":  {EN: "Continue with {title}", ZH: "繼續閱讀 {title}"},
+	"inside":    {EN: "inside the leader", ZH: "Leader內部"},
+	"vacant":    {EN: "no leader", ZH: "沒有Leader"},
+	"waits":     {EN: "waiting", ZH: "等待中"},
+	"answered":  {EN: "answered", ZH: "已回覆"},
+	"elapsed":   {EN: "in real time", ZH: "實際耗時"},
+	"suffice":   {EN: "{needed} of {all} are enough", ZH: "{all}個中有{needed}個就夠了"},
+	"memory":    {EN: "in memory", ZH: "只在記憶體"},
+	"onDisk":    {EN: "on disk", ZH: "已落盤"},
+	"committed": {EN: "committed", ZH: "已提交"},
 }

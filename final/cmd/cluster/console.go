@@ -52,6 +52,11 @@ type reply struct {
 	Revision int64  `json:"revision"`
 	Way      int64  `json:"way,omitempty"`      // identifies the request's trace in the history, if it has one
 	Watching bool   `json:"watching,omitempty"` // whether more replies may follow
+
+	// Key and Value are the arguments of the request, so that a web page does not have to parse the command.
+	// Value is escaped in the same way as Output.
+	Key   string `json:"key,omitempty"`
+	Value string `json:"value,omitempty"`
 }
 
 // run parses a request, sends it, and calls show with the reply. If the request is a watch, run then calls
@@ -102,7 +107,7 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 	firstTraced := slices.IndexFunc(targets, hops.canTrace)
 	target := targets[max(0, firstTraced)]
 
-	result := reply{Member: target.Name}
+	result := reply{Member: target.Name, Key: req.key, Value: printableUpTo([]byte(req.value), maxRequestBytes)}
 	var output strings.Builder
 	err = hops.withClient(ctx, target, func(ctx context.Context, client *clientv3.Client) (err error) {
 		result.Revision, err = req.call(ctx, client, &output, cmd.in)

@@ -7,5 +7,6 @@
 //
 // Most files test one subject. The exceptions are tab_test.go, which starts the browser and has the helpers for a tab,
 // and judge_test.go, which checks that a page is accessible, fits its window and has no overlapping labels. The folder
-// testdata holds an unmodified copy of axe-core with its licenses, and still.js, which exports a picture as a figure.
+// testdata holds an unmodified copy of axe-core with its licenses, and two scripts: still.js exports a picture as a
+// figure, and film.js exports the front door as the animation in the README.
 package browser

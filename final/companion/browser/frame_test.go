@@ -1,13 +1,10 @@
 package browser
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
-
-	"insideetcd/ch01-intro/support/lang"
 )
 
 func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
@@ -38,37 +35,6 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 	if assert.Len(t, errors, 1) {
 		assert.Contains(t, errors[0], "404")
 	}
-}
-
-func TestLabelsOfTheMapDoNotOverlap(t *testing.T) {
-	b := newTab(t, pages)
-	for _, l := range lang.All {
-		b.open(fmt.Sprintf("/%s/", l))
-		assert.Empty(t, b.overlaps(".picture text"), l)
-	}
-}
-
-func TestTheMapShowsWhatWasRead(t *testing.T) {
-	b := newTab(t, pages)
-	b.open("/en/")
-	assert.Regexp(t, `^0 / \d+$`, b.text(`[data-counts=".a-walk"]`))
-
-	b.open(aWalk + "#stop2")
-	b.open("/en/")
-	b.waitFor(`$('[data-id="7.3.2"].open:not(.done)').closest(".station.here")`)
-	b.click(".resume")
-	b.waitAt("stop2")
-
-	next := eval[string](b, `$("a[rel=next]").pathname`)
-	b.click(`.stops [href="#think"]`)
-	b.waitAt("think")
-	b.open("/en/labs/2a-election/README.md")
-	b.click("[data-remember]")
-	b.open("/en/")
-	assert.Equal(t, []string{"2a-election", "7.3.2"}, eval[[]string](b, `$$(".done").map(mark => mark.dataset.id)`))
-	assert.Equal(t, next, eval[string](b, `$(".resume").pathname`), "a walk that was read to its end leads on")
-	b.resize(390, 800)
-	assert.Zero(t, b.overflow(), "with a long title on the button")
 }
 
 func TestSearchByKeyboard(t *testing.T) {

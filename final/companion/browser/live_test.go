@@ -56,7 +56,7 @@ func (c *terminal) get(t testing.TB, key string) string {
 }
 
 // startCluster runs final/cmd/cluster until the test ends. It returns its pages, and its terminal.
-func startCluster(t testing.TB) (http.Handler, *terminal) {
+func startCluster(t testing.TB, flags ...string) (http.Handler, *terminal) {
 	if chromium == nil {
 		t.Skip("there is no chromium on PATH")
 	}
@@ -64,7 +64,7 @@ func startCluster(t testing.TB) (http.Handler, *terminal) {
 	said, err := exec.Command("go", "-C", "../../..", "build", "-o", program, "./final/cmd/cluster").CombinedOutput()
 	require.NoError(t, err, "%s", said)
 
-	cluster := testenv.Command(context.Background(), program, "-port", "0", "-lang", "en")
+	cluster := testenv.Command(context.Background(), program, append(flags, "-port", "0", "-lang", "en")...)
 	keyboard, err := cluster.StdinPipe()
 	require.NoError(t, err)
 	screen, err := cluster.StdoutPipe()
@@ -132,7 +132,6 @@ func TestTheLiveCluster(t *testing.T) {
 		name string
 		run  func(*testing.T, *liveTab)
 	}{
-		{"the map leads to it", theMapLeadsToTheCluster},
 		{"each hop leads to its code", eachHopLeadsToItsCode},
 		{"the address brings back what was seen", theAddressBringsBackWhatWasSeen},
 		{"what is forgotten is said", whatIsForgottenIsSaid},
@@ -160,13 +159,6 @@ func TestTheLiveCluster(t *testing.T) {
 			scenario.run(t, b)
 		})
 	}
-}
-
-func theMapLeadsToTheCluster(_ *testing.T, b *liveTab) {
-	b.open("/en/")
-	b.waitFor(`$("#cluster").textContent.includes("leads term")`)
-	b.click("#cluster + text")
-	b.waitFor(`$("[data-role=leader]")`)
 }
 
 func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {

@@ -91,19 +91,52 @@ func write(t *testing.T, file string, data []byte) {
 	require.NoError(t, os.WriteFile(file, data, 0o644))
 }
 
-// TestPicturesOfTheReadme does nothing without -pictures: their times differ in each run.
-func TestPicturesOfTheReadme(t *testing.T) {
-	if !*pictures {
+//go:embed testdata/film.js
+var film string
+
+// TestPicturesOfTheFrontDoor draws the animation in the README. With -pictures, it also takes the screenshot for link
+// previews.
+func TestPicturesOfTheFrontDoor(t *testing.T) {
+	testenv.Long(t)
+	for _, l := range lang.All {
+		t.Run(l.String(), func(t *testing.T) {
+			t.Parallel() // the tour spends most of its time waiting
+			folder := "final/companion/pictures/" + l.String()
+			b := newTab(t, pages)
+			b.resize(1280, 720)
+			b.open(fmt.Sprintf("/%s/", l))
+			b.waitFor(`$("#kill") && $("[data-clock]")`)
+			if *pictures {
+				write(t, folder+"/map.png", run(b, chromedp.CaptureScreenshot()))
+			}
+
+			eval[any](b, `$(".stage").style.cssText = "flex: none; width: 1120px; height: 480px"`)
+			b.waitFor(`$(".stage > svg[width='1120'][height='480']")`)
+			b.allowMotion()
+			comparePicture(t, folder+"/map.svg", eval[string](b, fmt.Sprintf(`(%s)(%s)`, film, still)))
+		})
+	}
+}
+
+var rerecord = flag.Bool("record", false, "record the cluster that the front door plays if none is running")
+
+// TestRecordTheFrontDoor does nothing without -record, because the times differ in each run.
+func TestRecordTheFrontDoor(t *testing.T) {
+	if !*rerecord {
 		return
 	}
-	cluster, terminal := startCluster(t)
-	fmt.Fprint(terminal, "put /config/color blue\nput /config/replicas 3\nput /flags/beta on\nput /config/color green\nput /config/replicas 5\n")
+	cluster, _ := startCluster(t)
 	b := newTab(t, cluster)
-	for _, l := range lang.All {
-		b.open(fmt.Sprintf("/%s/live", l))
-		b.waitFor(`$$("[data-key]").length === 3`)
-		b.click("form button")
-		b.waitFor(`$(".followed figcaption a") && $(".logs .marked") && $('[data-key="/config/color"] .marked')`)
-		write(t, fmt.Sprintf("final/companion/pictures/%s/cluster.png", l), run(b, chromedp.CaptureScreenshot()))
-	}
+	b.open("/en/")
+
+	eval[any](b, `import("/static/home-cluster.js").then(({runningCluster}) => {
+		window.cluster = runningCluster;
+		cluster.watch(status => window.latest = status);
+	})`)
+	b.waitFor(`window.latest?.leader`)
+	eval[any](b, `cluster.put("put greeting hello", latest.leader).then(write => window.recording = {before: latest, write})`)
+	eval[any](b, `cluster.act(latest.leader, "kill")`)
+	b.waitFor(`latest.leader && latest.term > recording.before.term`)
+	recording := eval[string](b, `cluster.get("greeting", latest.leader).then(output => JSON.stringify({...recording, after: latest, output}))`)
+	write(t, "final/companion/static/home-recording.json", []byte(recording+"\n"))
 }

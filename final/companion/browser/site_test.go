@@ -41,7 +41,7 @@ func TestTheSite(t *testing.T) {
 	require.NoError(t, site.Write(dir, ".", "", lang.English, io.Discard))
 
 	for _, test := range []func(*testing.T){
-		TestTheMapShowsWhatWasRead, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
+		TestTheFrontDoorPlaysARecording, TestTheFrontDoorOffersToContinue, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
 		TestFigure8WithAndWithoutItsRule, TestFaultsByMouseAndByKeyboard, TestActingInThePastBeginsABranch,
 		TestTheHandleDragsACompaction, TestALectureNeedsOnlyThePicture, TestAWalkCanBeReadWithoutJavaScript,
 		TestTheContentsMarkTheCurrentAndTheFinishedPages, TestTheContentsAreAPageWithoutJavaScript,
@@ -147,7 +147,7 @@ func littleIsFetched(t *testing.T) {
 	const fetched = `performance.getEntries().filter(e => e.name.includes(%q)).reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`
 	b := newTab(t, pages)
 	b.open("/en/")
-	b.waitFor(`$(".station.here")`)
+	b.waitFor(`$("#kill")`)
 	first := eval[int](b, fmt.Sprintf(fetched, below))
 	b.open(replication + "?scene=replication&step=16")
 	b.waitStep(16)

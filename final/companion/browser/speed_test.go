@@ -2,7 +2,6 @@ package browser
 
 import (
 	"fmt"
-	"io/fs"
 	"net/url"
 	"slices"
 	"strings"
@@ -80,21 +79,51 @@ func BenchmarkAStep(bench *testing.B) {
 	bench.ReportMetric(opened, "ms/opened")
 }
 
-// A page loads at most one of the drawings.
-func TestTheScriptsAreSmall(t *testing.T) {
-	var shared, drawing int64
-	require.NoError(t, fs.WalkDir(project, "final/companion/static", func(name string, file fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(name, ".js") {
-			return err
-		}
-		info, err := file.Info()
-		if strings.Contains(name, "/drawings/") {
-			drawing = max(drawing, info.Size())
-		} else {
-			shared += info.Size()
-		}
-		return err
-	}))
-	t.Log(shared, "bytes, and", drawing, "of the largest drawing")
-	require.Less(t, shared+drawing, int64(200_000))
+// BenchmarkTheFrontDoor is the time from asking for the front door of a running cluster, with an empty cache, until
+// the map shows the leader.
+func BenchmarkTheFrontDoor(bench *testing.B) {
+	cluster, _ := startCluster(bench)
+	b := newTab(bench, cluster)
+	var drawn float64
+	for bench.Loop() {
+		b.open("/en/")
+		b.waitFor(`$(".stage .leader")`)
+		drawn += eval[float64](b, `performance.now()`)
+	}
+	bench.ReportMetric(drawn/float64(bench.N), "ms/drawn")
+}
+
+// frameTimes plays the next step of a picture. For each frame of its motion, it returns how long the main thread was busy
+// with scripts, style, layout and painting.
+const frameTimes = `(async () => {
+	const times = [], channel = new MessageChannel();
+	do {
+		await new Promise(requestAnimationFrame);
+		const begin = performance.now();
+		if (times.length === 0) $("#next").click();
+		await new Promise(done => { channel.port1.onmessage = done; channel.port2.postMessage(0); });
+		times.push(performance.now() - begin);
+	} while ($(".motion"));
+	return times;
+})()`
+
+// BenchmarkMotion plays one step from the middle of each lesson's and each walk's picture.
+func BenchmarkMotion(bench *testing.B) {
+	b := newTab(bench, pages)
+	b.resize(1280, 720)
+	var all, firsts []float64
+	for _, w := range walksWithPictures(bench) {
+		b.prefer("light")
+		b.open("/en/" + w.File())
+		b.showCue(len(w.Cues) / 2)
+		eval[any](b, `$("#previous").click()`)
+		b.allowMotion()
+		times := eval[[]float64](b, frameTimes)
+		all, firsts = append(all, times...), append(firsts, times[0])
+	}
+	slices.Sort(all)
+	slices.Sort(firsts)
+	bench.ReportMetric(float64(len(all)), "frames")
+	bench.ReportMetric(all[len(all)*95/100], "ms/p95-frame")
+	bench.ReportMetric(firsts[len(firsts)/2], "ms/median-first-frame")
 }

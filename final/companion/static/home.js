@@ -1,36 +1,257 @@
-// This module runs on the map. It shows what the reader has read, and where to continue.
+// This module runs the front door, a tour in which the reader sends a put, watches it in slow
+// motion, kills the leader, and reads the key back. It owns the state. home-cluster.js talks to the
+// cluster, home-map.js draws the state, and motion.js animates each change.
 
-import { $, $$, recall } from "./page.js";
+import { html, render } from "./vendor/preact-htm.js";
+import { $, recall } from "./page.js";
+import { Sized } from "./draw.js";
+import { recordedCluster, runningCluster } from "./home-cluster.js";
+import { layout } from "./home-layout.js";
+import { TheMap, stations } from "./home-map.js";
+import { Refusal } from "./live-ask.js";
+import { move, prefersStill } from "./motion.js";
+import { linkTo } from "./server.js";
 
-function showProgress() {
-  for (const mark of $$("[data-id]")) {
-    mark.classList.toggle("done", Boolean(recall("done " + mark.dataset.id)));
-    mark.classList.toggle("open", Boolean(recall("open " + mark.dataset.id)));
-  }
-  for (const counter of $$("[data-counts]")) {
-    const selector = counter.dataset.counts;
-    counter.textContent = `${$$(selector + ".done").length} / ${$$(selector).length}`;
+// See frontDoor in home.go.
+const { words, pages, hasCluster } = JSON.parse($("main").dataset.given);
+const cluster = hasCluster ? runningCluster : await recordedCluster();
+
+const suggestedLine = "put greeting hello";
+
+const beginning = {
+  // sentence is the key of the sentence above the map. It also says how far the tour has come.
+  sentence: "invite",
+  // write is the put that the map shows, and station is how far that put has traveled.
+  write: null,
+  station: "client",
+  // killed is the member that the reader has killed.
+  killed: null,
+  // read is the get, once it has been sent. It gains an output when the response arrives.
+  read: null,
+  problem: "",
+};
+
+// While busy is set, an action decides what the map shows. The status in the state may then be
+// older than latestStatus, because slow motion lags behind the real cluster.
+let state = { ...beginning, status: { leader: "", members: [] }, busy: false };
+let latestStatus;
+
+// say returns the text for a key, with each {name} replaced by the value of that name.
+const say = (key, values) => words[key].replace(/{(\w+)}/g, (_, name) => values[name]);
+
+function linkToLesson(number) {
+  const lesson = pages.find(page => page.id === String(number));
+  return lesson && linkTo(lesson.url);
+}
+
+// set changes the state and redraws everything.
+function set(change) {
+  state = { ...state, ...change };
+  render(html`<${Tour} />`, $("#tour"));
+}
+
+// show animates a change, and then leaves the reader some time for its sentence.
+async function show(change, pauseMillis = 550) {
+  await move($(".stage"), () => {
+    set(change);
+    if (state.busy && hasCluster) $(".stage .marked")?.scrollIntoView({ block: "nearest" });
+  });
+  if (!prefersStill()) await new Promise(resolve => setTimeout(resolve, pauseMillis));
+}
+
+// catchUp brings the map up to date with the cluster, unless an action is under way.
+function catchUp() {
+  if (state.busy) return;
+
+  const status = latestStatus ?? state.status;
+  const isFirst = state.status.members.length === 0;
+  if (isFirst || JSON.stringify(status) === JSON.stringify(state.status)) {
+    set({ status });
+  } else if (state.sentence !== "electing" || !status.leader) {
+    show({ status });
+  } else if (status.term > state.killed.term) {
+    // A status with an older term is ignored, because it was taken before the kill.
+    show({ status, sentence: "elected" });
   }
 }
 
-// showWhereToContinue points to the lesson or walk that was read last. If the reader reached the
-// final section of a walk, it points to the next page. A new reader is pointed to the first lesson.
-function showWhereToContinue() {
-  const [id, section] = recall("last")?.split("#") ?? [];
-  const walks = $$(".a-lesson, .a-walk");
-  const last = walks.findIndex(walk => walk.dataset.id === id);
-  const movesOn = section === "think" && last + 1 < walks.length;
-  const next = walks[movesOn ? last + 1 : Math.max(last, 0)];
+// ---------- What the reader does ----------
 
-  const chapter = parseInt(next.dataset.id);
-  next.closest(".station").classList.add("here");
-  $$(".stations a")[chapter - 1].classList.add("here");
+// perform runs one of the actions below, and reports its failure.
+async function perform(action) {
+  if (state.busy) return;
+
+  set({ busy: true, problem: "" });
+  try {
+    await action();
+  } catch (error) {
+    set({ problem: error instanceof Refusal ? error.message : say("gone") });
+  }
+  set({ busy: false });
+  catchUp();
+}
+
+async function put() {
+  const line = ($("#tour input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
+  if (!line.startsWith("put ")) throw new Refusal(say("onlyPut"));
+
+  set({ ...beginning, sentence: "waiting" });
+  const write = await cluster.put(line, state.status.leader);
+  const status = { ...(latestStatus ?? state.status), leader: write.member };
+
+  for (const station of Object.keys(stations)) {
+    if (station === "network" && status.members.length === 1) continue;
+    await show({ write, status, station, sentence: station + "Now" });
+  }
+}
+
+async function killLeader() {
+  const killed = state.status.members.find(({ name }) => name === state.status.leader);
+  await cluster.act(killed.name, "kill");
+
+  const members = state.status.members.map(m => (m === killed ? { ...m, down: true } : m));
+  await show({ killed, status: { leader: "", members }, sentence: "electing" }, 1800);
+}
+
+async function readBack() {
+  const { write, status, killed } = state;
+  const output = await cluster.get(write.key, status.leader);
+  const isIntact = output.endsWith(`\n${write.value}\n`);
+  await show({ read: {}, sentence: "reading" });
+
+  // Leave the cluster whole for whatever the reader tries next.
+  const isStillDown = absentMembers().some(({ name }) => name === killed.name);
+  if (isStillDown) await cluster.act(killed.name, "restart");
+  await show({ read: { output }, sentence: isIntact ? "survived" : "changed" });
+}
+
+const absentMembers = () => state.status.members.filter(member => member.down || member.cut);
+
+// nextAction returns the label and the action of the button next to the sentence, if there is one.
+function nextAction() {
+  const { sentence, status } = state;
+  const absent = absentMembers();
+  const wouldKill = sentence === "resultNow" && status.leader;
+
+  // First offer to bring a member back if there is no majority, or would be none after the kill.
+  const remaining = status.members.length - absent.length - (wouldKill ? 1 : 0);
+  if (absent.length > 0 && remaining <= status.members.length / 2) {
+    const { name, down } = absent[0];
+    const action = () => cluster.act(name, down ? "restart" : "heal");
+    return { id: "revive", label: say("revive", { name }), action };
+  }
+
+  if (wouldKill) return { id: "kill", label: say("kill"), action: killLeader };
+  if (sentence === "elected") return { id: "read", label: say("read"), action: readBack };
+  return null;
+}
+
+// ---------- The page ----------
+
+function currentSentence() {
+  const { sentence, status, busy, problem } = state;
+  if (!latestStatus) return say("waiting");
+
+  const expectsLeader = sentence !== "electing" || nextAction();
+  if (!status.leader && !busy && expectsLeader) return say("noLeader");
+  if (problem) return say("failed");
+  return say(sentence === "waiting" && !busy ? "invite" : sentence, status);
+}
+
+function Note() {
+  const { write, read } = state;
+  const problem = latestStatus === null ? say("gone") : state.problem;
+  if (problem) return html`<p class="fault" role="alert">${problem}</p>`;
+
+  let note = say("yours");
+  if (!hasCluster) note = say("recorded");
+  else if (read?.output !== undefined) note = say("restarted");
+  else if (write?.untraced.length) note = say("untraced", { names: write.untraced.join(", ") });
+  return html`<p>${note}</p>`;
+}
+
+function Prompt() {
+  if (state.busy) return null;
+
+  const next = nextAction();
+  if (next) {
+    const press = () => perform(next.action);
+    return html`<button id=${next.id} class="primary" onclick=${press}>${next.label}</button>`;
+  }
+
+  const href = state.read && linkToLesson(1);
+  return href && html`<a id="begin" class="button primary" href=${href}>${say("begin")}</a>`;
+}
+
+function Terminal({ box }) {
+  function submit(event) {
+    event.preventDefault();
+    perform(put);
+  }
+
+  const style = { left: box.left, top: box.top, width: box.width, height: box.height };
+  return html`
+    <form style=${style} hidden=${state.read && state.busy} onsubmit=${submit}>
+      <span>$ etcdctl</span>
+      <input
+        aria-label=${say("command")}
+        defaultValue=${suggestedLine}
+        readonly=${!hasCluster}
+        spellcheck=${false}
+        autocomplete="off"
+        autocapitalize="off"
+      />
+      <button class=${state.write ? "" : "primary"} aria-disabled=${state.busy}>
+        ${say(hasCluster ? "send" : "replay")}
+      </button>
+    </form>
+  `;
+}
+
+function Tour() {
+  const sentence = currentSentence();
+
+  function draw(width, height) {
+    const view = layout(width, height, state.status.members.length - 1);
+    return html`
+      <${Terminal} box=${view.boxes.client} />
+      <svg class="picture" role="group" aria-label=${sentence} ...${{ width, height }}>
+        <${TheMap} ...${{ state, view, say, linkToLesson }} />
+      </svg>
+    `;
+  }
+
+  return html`
+    <div class="narration">
+      <div>
+        <h2 class="sentence" aria-live="polite">${sentence}</h2>
+        <${Note} />
+      </div>
+      <${Prompt} />
+    </div>
+    <${Sized} class="stage">${draw}<//>
+  `;
+}
+
+// offerToContinue links to the page that was read last, or to the next one if the reader reached
+// the final section of a walk.
+function offerToContinue() {
+  const [id, section] = recall("last")?.split("#") ?? [];
+  const last = pages.findIndex(page => page.id === id);
   if (last < 0) return;
 
-  const resume = $(".resume");
-  resume.href = next.getAttribute("href") + (movesOn ? "" : "#" + section);
-  $(".resume span").textContent = resume.dataset.continue + $("title", next).textContent;
+  const next = section === "think" && pages[last + 1];
+  const link = $(".resume");
+  link.href = linkTo(next ? next.url : `${pages[last].url}#${section}`);
+  link.textContent = say("continue", next || pages[last]);
+  link.hidden = false;
 }
 
-showProgress();
-showWhereToContinue();
+offerToContinue();
+$("#tour").replaceChildren();
+set({});
+cluster.watch(status => {
+  latestStatus = status;
+  catchUp();
+});
+if (!hasCluster) perform(put);

@@ -19,9 +19,9 @@ function still(picture) {
   ];
   // An element needs one of these only if its value differs from this default.
   const defaults = { opacity: "1", transform: "none" };
-  const keptAttributes = /^(x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
-  const omittedElements =
-    "title, foreignObject, .pointer, .reach, .anchor, .a-walk, .a-lab, .station > .marked";
+  const keptAttributes =
+    /^(id|x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
+  const omittedElements = "title, foreignObject, .pointer, .reach, .anchor";
   const margin = 20;
 
   const canvas = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true });

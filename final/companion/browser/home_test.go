@@ -1,0 +1,171 @@
+package browser
+
+import (
+	"fmt"
+	"net/http"
+	"os/exec"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// On a loaded machine, the members may hold an election at any time, and a request then fails. So these tests press
+// a button again, as a reader would, until it has had its effect.
+
+// pressUntil presses a button of the front door, and repeats that while the page reports a failure.
+func (b *tab) pressUntil(button, effect string) {
+	b.t.Helper()
+	b.waitFor(`$(%q) && ($(%[1]q).click(), true)`, button)
+	b.waitFor(`$(%q) || $("[role=alert]") && $(%q)?.click()`, effect, button)
+}
+
+func (b *tab) typeIntoTheMap(line string) {
+	b.t.Helper()
+	b.waitFor(`$(".stage .leader") && ($("#tour input").value = %q)`, line)
+}
+
+// finishTour follows the three prompts, and expects the value to survive.
+func (b *tab) finishTour(value string) {
+	b.t.Helper()
+	b.pressUntil("#kill", "#read")
+	b.waitFor(`$(".stage .down") && $(".stage .leader")`)
+	b.pressUntil("#read", "#begin")
+	assert.Equal(b.t, value, b.text("[data-thing=response]"))
+	b.waitSentence("survived")
+	b.click("#begin")
+	b.waitFor(`$("main").dataset.walk === "1"`)
+}
+
+// openFrontDoor opens the address that the cluster prints. Failed commands are not errors of the page.
+func openFrontDoor(t *testing.T, cluster http.Handler) *tab {
+	b := newTab(t, cluster)
+	t.Cleanup(func() {
+		for _, text := range b.takeErrors() {
+			assert.Contains(t, text, "/members/")
+		}
+	})
+	b.open("/")
+	return b
+}
+
+func TestTheFrontDoorOfARunningCluster(t *testing.T) {
+	cluster, terminal := startCluster(t)
+
+	t.Run("the put travels and survives", func(t *testing.T) {
+		b := openFrontDoor(t, cluster)
+		b.allowMotion()
+		eval[any](b, watchMotion)
+		b.typeIntoTheMap(`put "my key" '<b> 你好'`)
+		b.pressUntil("#tour form button", "#kill")
+		assert.Regexp(t, `request.*entry.*copy m.*saved m.*counted m.*value.*response`, eval[string](b, `underWay.own.join()`))
+		assert.Regexp(t, `^\d+\.\d\d ms$`, b.text("[data-clock]"))
+		b.finishTour("<b> 你好")
+
+		b.open("/")
+		b.waitFor(`$$(".stage .follower").length === 2`) // the killed member is back
+	})
+
+	t.Run("the put fails", func(t *testing.T) {
+		b := openFrontDoor(t, cluster)
+		for line, message := range map[string]string{
+			"del a":                 "Type put, a key and a value",
+			"put a":                 "KEY VALUE",
+			"put a 1 --lease=12345": "lease not found",
+		} {
+			b.typeIntoTheMap(line)
+			b.waitFor(`$("[role=alert]")?.textContent.includes(%q) || $("#tour form button").click()`, message)
+			assert.False(t, eval[bool](b, `!!$("[data-thing=response], #kill")`), line)
+		}
+		b.typeIntoTheMap("etcdctl put a 1")
+		b.pressUntil("#tour form button", "#kill")
+	})
+
+	t.Run("the server goes away", func(t *testing.T) {
+		var gone atomic.Bool
+		b := openFrontDoor(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if gone.Load() {
+				panic(http.ErrAbortHandler)
+			}
+			cluster.ServeHTTP(w, r)
+		}))
+		b.waitSentence("Press Send")
+		gone.Store(true)
+		assert.Contains(t, b.text("[role=alert]"), "not responding")
+		gone.Store(false)
+		b.waitSentence("Press Send")
+	})
+
+	t.Run("there is no leader", func(t *testing.T) {
+		fmt.Fprint(terminal, "k1\nk2\n")
+		b := openFrontDoor(t, cluster)
+		b.waitFor(`$$(".stage .down").length === 2`)
+		b.waitSentence("has no leader")
+		b.click("#tour form button")
+		b.waitFor(`$("[role=alert]")`)
+
+		b.pressUntil("#revive", ".stage .leader")
+		b.pressUntil("#tour form button", "[data-thing=response]")
+		assert.Equal(t, "Bring m2 back", b.text("#revive"), "killing the leader now would leave no majority")
+	})
+}
+
+func TestTheFrontDoorWithRealEtcd(t *testing.T) {
+	etcd, err := exec.LookPath("etcd")
+	if err != nil {
+		t.Skip("there is no etcd on PATH: apt-get install etcd-server")
+	}
+	for name, flags := range map[string][]string{
+		"one member":  {"-use=2=" + etcd},
+		"all members": {"-use=1=" + etcd, "-use=2=" + etcd, "-use=3=" + etcd},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster, _ := startCluster(t, flags...)
+			b := openFrontDoor(t, cluster)
+			b.typeIntoTheMap("put color blue")
+			b.pressUntil("#tour form button", "#kill")
+			assert.Contains(t, b.text(".narration p"), "could not be traced")
+			b.finishTour("blue")
+		})
+	}
+}
+
+func TestTheFrontDoorPlaysARecording(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(390, 844)
+	b.open("/en/")
+	assert.Contains(t, b.text(".narration p"), "This is a recording")
+	b.finishTour("hello")
+}
+
+func TestTheMapFitsEveryScreen(t *testing.T) {
+	b := newTab(t, pages)
+	for _, l := range lang.All {
+		for _, width := range []int64{390, 1100, 1920} {
+			b.resize(width, 900)
+			b.open(fmt.Sprintf("/%s/", l))
+			b.waitFor(`$("#kill") && $$(".station[href]").length === 8`)
+			assert.Empty(t, append(b.overlaps(".stage text"), eval[[]string](b, misfits)...), "%s, %d", l, width)
+			assert.Zero(t, b.overflow(), "%s, %d", l, width)
+		}
+	}
+}
+
+func TestTheFrontDoorOffersToContinue(t *testing.T) {
+	b := newTab(t, pages)
+	b.open(aWalk + "#stop2")
+	b.open("/en/")
+	b.click(".resume")
+	b.waitAt("stop2")
+
+	next := eval[string](b, `$("a[rel=next]").pathname`)
+	b.click(`.stops [href="#think"]`)
+	b.waitAt("think")
+	b.open("/en/")
+	b.waitFor(`$(".resume").pathname === %q`, next)
+	b.resize(390, 800)
+	b.waitFor(`$(".compact")`)
+	assert.Zero(t, b.overflow(), "with a long title on the button")
+}

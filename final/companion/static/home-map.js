@@ -1,0 +1,394 @@
+// This module draws the front door's map from the state in home.js. The map has eight stations, one
+// for each lesson, and the write leaves a copy of itself at each station that it has passed.
+
+import { html } from "./vendor/preact-htm.js";
+import { Cross, classes, fit, hue, range, widthOf } from "./draw.js";
+import { entryWidth } from "./home-layout.js";
+import { thing } from "./motion.js";
+
+// stations lists the stations in the order in which a write reaches them. The step names the hop of
+// the trace at which that happens, and the wire is the look of the wire that leads there.
+export const stations = {
+  client: { lesson: 8, step: "sent" },
+  server: { lesson: 7, step: "proposed", wire: "asked" },
+  log: { lesson: 3, step: "appended", wire: "asked" },
+  network: { lesson: 4, step: "received", wire: "asked" },
+  disk: { lesson: 5, step: "saved", wire: "asked" },
+  majority: { lesson: 2, step: "committed" },
+  store: { lesson: 6, step: "stored", wire: "sure" },
+  result: { lesson: 1, step: "returned", wire: "sure" },
+};
+const order = Object.keys(stations);
+
+// progressOf reads from the trace what has happened by the time that the write reaches its station.
+function progressOf({ write, station }) {
+  const hops = write?.hops ?? [];
+  const find = (step, member) => hops.find(hop => hop.step === step && hop.member === member);
+  const commitMs = find("committed", write?.member)?.ms ?? Infinity;
+
+  // Several members receive and save the write. The station stands for the last of them before the
+  // commit, so a slower follower gets its copy while the write is already at a later station.
+  function timeOf(name) {
+    const { step } = stations[name];
+    if (name === "network" || name === "disk") {
+      return hops.findLast(hop => hop.step === step && hop.ms <= commitMs)?.ms;
+    }
+    return (find(step, write?.member) ?? find(step, "client"))?.ms;
+  }
+
+  const passed = write ? order.slice(0, order.indexOf(station) + 1) : [];
+  const ms = Math.max(0, ...passed.map(name => timeOf(name) ?? 0));
+  const horizon = station === "result" ? Infinity : ms;
+  const reached = name => passed.includes(name);
+  const confirmationOf = member => find(member === write.member ? "saved" : "acknowledged", member);
+
+  return {
+    ms,
+    reached,
+    hasReceived: member => reached("network") && find("received", member)?.ms <= horizon,
+    hasSaved: member => reached("disk") && find("saved", member)?.ms <= horizon,
+    wasCounted: member => reached("majority") && confirmationOf(member)?.ms <= commitMs,
+    isUnknown: member => reached("disk") && (hops.length === 0 || write.untraced.includes(member)),
+  };
+}
+
+// seatsOf returns the member that the map looks into, and the others. After an election, the new
+// leader trades places with the member that received the write, and the rest stay where they are.
+function seatsOf({ status, write }) {
+  const named = name => status.members.find(member => member.name === name);
+  const first = named(write?.member) ?? named(status.leader) ?? status.members[0];
+  const inside = named(status.leader) ?? first;
+  const others = status.members.filter(member => member !== first);
+  return { inside, others: others.map(member => (member === inside ? first : member)) };
+}
+
+// markedStation returns the station that the sentence is about.
+function markedStation({ station, killed, read }) {
+  if (read) return read.output === undefined ? "store" : "result";
+  return killed ? "majority" : station;
+}
+
+export function TheMap({ state, view, say, linkToLesson }) {
+  const { status, write } = state;
+  const { inside, others } = seatsOf(state);
+  const props = { ...state, ...progressOf(state), view, say };
+
+  return html`
+    <g class=${hue(write?.term ?? inside?.term)}>
+      ${view.outlines.map(box => html`<${Rect} box=${box} class="member" rx="20" />`)}
+      ${order.map(name => {
+        const isMarked = name === markedStation(state);
+        return html`<${Label} ...${{ name, isMarked, view, say, linkToLesson }} />`;
+      })}
+      <${Wires} others=${others} ...${props} />
+      <${Terminals} ...${props} />
+      <g class=${inside?.down ? "lifeless" : ""}>
+        <${Server} box=${view.boxes.server} ...${props} />
+        <${Log} box=${view.boxes.log} ...${props} />
+        <${Records} box=${view.boxes.disk} ...${props} />
+        <${Majority} box=${view.boxes.majority} others=${others} ...${props} />
+        <${Store} box=${view.boxes.store} ...${props} />
+      </g>
+      <${Rect} box=${view.boxes.network} class="thing behind" rx="20" />
+      ${others.map((member, i) => {
+        return html`<${Follower} member=${member} seat=${view.followers[i]} ...${props} />`;
+      })}
+      ${inside && html`<${Leader} member=${inside} leads=${Boolean(status.leader)} ...${props} />`}
+      ${view.wide && html`<${Clock} ...${props} /><${Legend} box=${view.legend} say=${say} />`}
+    </g>
+  `;
+}
+
+// ---------- Small parts ----------
+
+function Rect({ box: { left, top, width, height }, ...attributes }) {
+  return html`<rect x=${left} y=${top} ...${{ width, height, ...attributes }} />`;
+}
+
+// Entry draws a small box with a text, centered on x, y. The look says how safe it is.
+function Entry({ x, y, text, look, width = entryWidth, ...attributes }) {
+  const label = widthOf(text, 7.6) <= width - 4 ? text : fit(text, width - 4);
+  return html`
+    <g class=${look} ...${attributes}>
+      <rect x=${x - width / 2} y=${y - 14} width=${width} height="28" rx="5" />
+      <text x=${x} y=${y + 5} class="mid strong">${label}</text>
+    </g>
+  `;
+}
+
+// Circle draws a member's name in a circle.
+function Circle({ x, y, r = 17, name, look, isBroken, ...attributes }) {
+  return html`
+    <g class=${look} ...${attributes}>
+      <circle cx=${x} cy=${y} r=${r} />
+      <text x=${x} y=${y + 5} class="mid strong">${r < 14 ? name.slice(1) : name}</text>
+      ${isBroken && html`<${Cross} x=${x + r} y=${y - r + 4} r=${6} />`}
+    </g>
+  `;
+}
+
+function Member({ member, leads, ...place }) {
+  const { name, term, down, cut } = member;
+  const role = leads ? "leader" : "follower";
+  const look = down ? "down" : classes(role, hue(term));
+  const isBroken = down || cut;
+  return html`<${Circle} ...${{ name, look, isBroken, ...place }} ...${thing(name)} />`;
+}
+
+// Disk draws a member's disk, with the write on it once it has been saved.
+function Disk({ box, name, from, write, hasSaved, isUnknown }) {
+  const rx = box.width / 2;
+  const ry = 7;
+  const side = box.height - 2 * ry;
+  const drum = `M${box.left} ${box.top + ry}v${side}a${rx} ${ry} 0 0 0 ${box.width} 0v${-side}`;
+  const copy = { x: box.x, y: box.y + 6, width: box.width - 16, text: write?.value, look: "disk" };
+
+  return html`
+    <g ...${thing("disk " + name)}>
+      <path d=${drum} class="thing" />
+      <ellipse cx=${box.x} cy=${box.top + ry} rx=${rx} ry=${ry} class="thing" />
+      ${hasSaved(name) && html`<${Entry} ...${copy} ...${thing("saved " + name, { from })} />`}
+      ${isUnknown(name) && html`<text x=${copy.x} y=${copy.y + 5} class="mid faint">?</text>`}
+    </g>
+  `;
+}
+
+// Wire draws an arrow through the points. It is gray until something has traveled along it.
+function Wire({ points, look, isUsed }) {
+  const [before, tip] = points.slice(-2);
+  const angle = Math.atan2(tip.y - before.y, tip.x - before.x);
+  const neck = { x: tip.x - 10 * Math.cos(angle), y: tip.y - 10 * Math.sin(angle) };
+  const line = [...points.slice(0, -1), neck].map(({ x, y }) => `${x} ${y}`);
+  const transform = `translate(${tip.x} ${tip.y}) rotate(${(angle * 180) / Math.PI})`;
+
+  return html`
+    <g class=${isUsed ? "" : "unused"}>
+      <path class=${classes("way", isUsed && look)} d="M${line.join("L")}" />
+      <path class="head" d="M-2 0l-9 -5v10z" transform=${transform} />
+    </g>
+  `;
+}
+
+function Wires({ others, view, killed, read, reached, wasCounted }) {
+  // The path of the put is no longer shown after the kill, because it was in the old leader.
+  const readWires = { server: Boolean(read), result: read?.output !== undefined };
+  const wires = Object.entries(view.wires).map(([name, points]) => {
+    return { points, look: stations[name].wire, isUsed: killed ? readWires[name] : reached(name) };
+  });
+  const acknowledgments = others.map(({ name }, i) => {
+    return { points: view.followers[i].wire, isUsed: !killed && wasCounted(name) };
+  });
+
+  // These wires partly overlap, so the used ones are drawn last.
+  acknowledgments.sort((a, b) => a.isUsed - b.isUsed);
+  return [...wires, ...acknowledgments].map(wire => html`<${Wire} ...${wire} />`);
+}
+
+// Label draws the number and the title of a station, as a link to its lesson.
+function Label({ name, isMarked, view, say, linkToLesson }) {
+  const { lesson } = stations[name];
+  const box = view.labels[name];
+  const background = { ...box, left: box.left - 8, width: box.width + 16 };
+  const titleX = box.left + (view.wide ? 34 : 20);
+
+  return html`
+    <a href=${linkToLesson(lesson)} class=${classes("station", !view.wide && "compact")}>
+      <${Rect} box=${background} class=${isMarked ? "marked" : "reach"} rx="10" />
+      <text x=${box.left} y=${box.y + (view.wide ? 15 : 9)} class="number">${lesson}</text>
+      <text x=${titleX} y=${box.y + (view.wide ? -3 : 5)} class="title">${say(name)}</text>
+      ${view.wide &&
+      html`<text x=${titleX} y=${box.y + 17} class="soft">${say(name + "Does")}</text>`}
+    </a>
+  `;
+}
+
+function Clock({ ms, killed, view, say }) {
+  const { client, result } = view.boxes;
+  const x = client.left + 20;
+  const y = (client.y + result.y) / 2;
+
+  return html`
+    <path class="ahead" d="M${x} ${client.bottom + 10}V${result.top - 10}" />
+    ${ms > 0 &&
+    !killed &&
+    html`
+      <text x=${x + 16} y=${y} class="title" data-clock>${ms.toFixed(2)} ms</text>
+      <text x=${x + 16} y=${y + 20} class="soft">${say("elapsed")}</text>
+    `}
+  `;
+}
+
+function Legend({ box, say }) {
+  const captions = { memory: say("memory"), disk: say("onDisk"), committed: say("committed") };
+  const x = box.right - 104;
+
+  return Object.entries(captions).map(([look, caption], i) => {
+    const y = box.top + i * 22;
+    return html`
+      <g class=${look}><rect x=${x} y=${y} width="24" height="14" rx="3" /></g>
+      <text x=${x + 32} y=${y + 12} class="faint">${caption}</text>
+    `;
+  });
+}
+
+// ---------- The stations ----------
+
+// Terminals draws the command and its response.
+function Terminals({ write, killed, read, reached, view }) {
+  const { client, result } = view.boxes;
+  const command = read ? "get " + write.key : (write?.line ?? "");
+  const left = client.left + 12;
+  const maxWidth = 0.78 * client.width;
+
+  // etcdctl prints the key on one line, and its value on the next.
+  const response = killed ? read?.output?.split("\n")[1] : reached("result") && "OK";
+  const width = response && Math.min(maxWidth, widthOf(response) + 40);
+  const entry = { x: left + width / 2, y: result.y + 10, width, text: response, look: "disk" };
+
+  return html`
+    <g class="terminal">
+      <${Rect} box=${client} rx="10" />
+      <text x=${left} y=${client.y - 12} class="mono">$ etcdctl</text>
+      <text x=${left} y=${client.y + 22} class="mono">${fit(command, maxWidth)}</text>
+      <${Rect} box=${result} rx="10" />
+      <text x=${left} y=${result.y - 12} class="mono">${response && fit(command, maxWidth)}</text>
+    </g>
+    ${response && html`<${Entry} ...${entry} ...${thing("response", { from: "value" })} />`}
+  `;
+}
+
+// Server draws the request that is waiting for its response.
+function Server({ box, write, killed, read, reached, view, say }) {
+  const isThere = killed ? read : reached("server");
+  const isAnswered = killed ? read?.output !== undefined : reached("result");
+  const request = { x: box.left + 12 + entryWidth / 2, y: box.y, look: "memory" };
+  const motion = thing("request", { from: [view.boxes.client] });
+
+  return html`
+    <${Rect} box=${box} class="thing" rx="8" />
+    ${isThere &&
+    html`
+      <${Entry} text=${read ? "get" : write.value} ...${request} ...${motion} />
+      <text x=${box.right - 14} y=${box.y + 5} class="end soft">
+        ${say(isAnswered ? "answered" : "waits")}
+      </text>
+    `}
+  `;
+}
+
+// Earlier fills a box, up to the leader's disk, with the entries that came before the write.
+function Earlier({ box, write, view }) {
+  const count = view.wide ? 3 : 2;
+  const pitch = (view.leaderDisk.left - box.left) / count;
+
+  return range(0, count).map(i => {
+    const index = write?.index - count + i;
+    const place = { x: box.left + (i + 0.5) * pitch - 2, y: box.y, width: pitch - 6 };
+    return html`<${Entry} text=${index > 0 ? "#" + index : ""} look="value faint" ...${place} />`;
+  });
+}
+
+function Log({ box, write, reached, view }) {
+  const place = { x: view.leaderDisk.x, y: box.y };
+  const look = reached("majority") ? "committed" : "memory";
+  const motion = thing("entry", { from: "request" });
+
+  return html`
+    <${Earlier} ...${{ box, write, view }} />
+    <${Entry} text="" look="memory unused" ...${place} />
+    ${reached("log") &&
+    html`<${Entry} text=${write.value} look=${look} ...${place} ...${motion} />`}
+  `;
+}
+
+function Records({ box, write, view }) {
+  return html`<${Earlier} box=${{ ...box, y: box.y + 6 }} ...${{ write, view }} />`;
+}
+
+// Majority draws a place for each member, and fills those of the members that had saved the write
+// when it was committed. After the kill, it shows the members that are left to form a majority.
+function Majority({ box, others, status, killed, wasCounted, isUnknown, view, say }) {
+  const all = status.members.length;
+  const pitch = Math.min(56, (box.width - 12) / all);
+  const r = Math.min(17, pitch / 2 - 1);
+  const caption = all > 0 && say("suffice", { needed: Math.floor(all / 2) + 1, all });
+
+  function drawPlace(member, i) {
+    const { name } = member;
+    const place = { x: box.x + (i - (all - 1) / 2) * pitch, y: box.y, r, name };
+    const from = view.followers[others.indexOf(member)]?.wire ?? view.wires.majority;
+    if (killed) {
+      const look = member.down ? "down" : classes("disk", hue(member.term));
+      return html`<${Circle} look=${look} ...${place} />`;
+    }
+    if (wasCounted(name)) {
+      return html`<${Circle} look="disk" ...${place} ...${thing("counted " + name, { from })} />`;
+    }
+    if (isUnknown(name)) place.name = " ?";
+    return html`<${Circle} look="memory unused faint" ...${place} />`;
+  }
+
+  return html`
+    <${Rect} box=${box} class="thing" rx=${box.height / 2} />
+    ${status.members.map(drawPlace)}
+    ${view.wide && html`<text x=${box.x} y=${box.bottom + 18} class="mid faint">${caption}</text>`}
+  `;
+}
+
+function Store({ box, write, reached, view }) {
+  const capsule = html`<${Rect} box=${box} class="thing behind" rx=${box.height / 2} />`;
+  if (!write) return capsule;
+
+  const width = Math.min(0.45 * box.width, Math.max(entryWidth, widthOf(write.value) + 20));
+  const value = { x: box.right - 16 - width / 2, y: box.y, width, text: write.value };
+  const motion = thing("value", { from: [view.boxes.majority] });
+  const showsRevision = view.wide && reached("store") && write.revision > 0;
+
+  return html`
+    ${capsule}
+    <text x=${box.left + 16} y=${box.y + 5} class="mono">
+      ${fit(write.key, box.width - width - 40)}
+    </text>
+    ${reached("store") && html`<${Entry} look="committed" ...${value} ...${motion} />`}
+    ${showsRevision &&
+    html`<text x=${value.x} y=${box.bottom + 22} class="mid faint"
+      >revision ${write.revision}</text
+    >`}
+  `;
+}
+
+// ---------- The members ----------
+
+function Leader(props) {
+  const { member, leads, view, say } = props;
+  const { x, y } = view.badge;
+  const caption = say(leads ? "inside" : "vacant");
+
+  return html`
+    <rect class="member" x=${x - 21} y=${y - 21} width="174" height="42" rx="21" />
+    <text x=${x + 30} y=${y + 5} class=${classes("strong", !leads && "bad")}>${caption}</text>
+    <${Member} ...${{ member, leads, x, y }} />
+    <${Disk} ...${props} box=${view.leaderDisk} name=${member.name} from="entry" />
+  `;
+}
+
+// Follower draws a member below the network, with its copy of the write and its disk.
+function Follower(props) {
+  const { member, seat, write, hasReceived, hasSaved, view } = props;
+  const { name } = member;
+  const { network } = view.boxes;
+  const r = Math.min(17, seat.disk.width / 2);
+  const arrival = { x: seat.node.x, y: network.y };
+  const copy = { ...arrival, width: seat.disk.width - 16, text: write?.value, look: "memory" };
+  const motion = thing("copy " + name, { from: view.wires.network });
+
+  return html`
+    <path
+      class="thin"
+      d="M${arrival.x} ${network.bottom}V${seat.node.y - r}m0 ${2 * r}V${seat.disk.top}"
+    />
+    <${Member} member=${member} r=${r} ...${seat.node} />
+    <${Disk} ...${props} box=${seat.disk} name=${name} from=${[arrival]} />
+    ${hasReceived(name) && !hasSaved(name) && html`<${Entry} ...${copy} ...${motion} />`}
+  `;
+}
