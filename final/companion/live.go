@@ -53,13 +53,13 @@ var liveWords = map[string]lang.Text{
 	// The members.
 	"ring":          {EN: "The members, and who follows whom", ZH: "各成員，以及誰追隨誰"},
 	"logs":          {EN: "The end of each member's log", ZH: "各成員日誌的結尾"},
-	"heartbeats":    {EN: "heartbeats and entries", ZH: "心跳與條目"},
+	"heartbeats":    {EN: "a heartbeat, in slow motion", ZH: "心跳（慢動作）"},
 	"leader":        {EN: "leader", ZH: "Leader"},
 	"follower":      {EN: "follower", ZH: "Follower"},
 	"candidate":     {EN: "candidate", ZH: "Candidate"},
 	"pre-candidate": {EN: "pre-candidate", ZH: "Pre-Candidate"},
 	"leaderless":    {EN: "no leader", ZH: "沒有Leader"},
-	"silent":        {EN: "no answer", ZH: "沒有回應"},
+	"silent":        {EN: "no response", ZH: "沒有回應"},
 	"killed":        {EN: "killed", ZH: "已強制結束"},
 	"stopped":       {EN: "stopped", ZH: "已停止"},
 	"ended":         {EN: "exited", ZH: "意外結束"},
@@ -77,22 +77,118 @@ var liveWords = map[string]lang.Text{
 	"partition": {EN: "Cut off", ZH: "中斷連線"},
 	"heal":      {EN: "Reconnect", ZH: "恢復連線"},
 
+	// The logs.
+	"committed":    {EN: "committed", ZH: "已提交"},
+	"replicated":   {EN: "known to be replicated", ZH: "已確認複製"},
+	"entryMembers": {EN: "members", ZH: "成員變更"},
+	"entryElected": {EN: "elected", ZH: "當選"},
+	"entryStarted": {EN: "started", ZH: "成員啟動"},
+	"entryVersion": {EN: "version", ZH: "叢集版本"},
+	"unused": {
+		EN: "Each row is a member's log. The cluster wrote these first entries itself, and yours will follow. Each election begins a new term (t1, t2), which has its own color.",
+		ZH: "每一排是一個成員的日誌。最前面的條目是叢集自己寫的，你的寫入會接在後面。每次選舉都會開始新的任期（t1、t2），各用一種顏色。",
+	},
+
+	// The console.
+	"console": {EN: "Console", ZH: "控制台"},
+	"welcome": {
+		EN: "Type an etcdctl command, or pick one of these. The menu below chooses the member to ask.",
+		ZH: "輸入etcdctl命令，或從下面選一條。左下角可以選擇把請求送給哪個成員。",
+	},
+	"command":  {EN: "Type a command", ZH: "輸入命令"},
+	"target":   {EN: "The member to ask", ZH: "接收請求的成員"},
+	"send":     {EN: "Run", ZH: "執行"},
+	"sending":  {EN: "Waiting for a response…", ZH: "正在等待回應…"},
+	"notFound": {EN: "No key was found.", ZH: "沒有找到任何鍵。"},
+	"unwatch":  {EN: "Stop", ZH: "停止"},
+
+	// The experiments; see static/live-experiments.js.
+	"experiments": {EN: "Three experiments", ZH: "三個實驗"},
+	"close":       {EN: "Close", ZH: "結束實驗"},
+	"notReady": {
+		EN: "They need three or more members, all running and connected.",
+		ZH: "需要至少三個成員，而且全部正常連線。",
+	},
+	"unexpected": {
+		EN: "That was not the expected result, perhaps because of an election. Try the step again, or start over.",
+		ZH: "結果與預期不同，可能是剛好發生了選舉。請重試這一步，或重新開始實驗。",
+	},
+
+	"forward": {EN: "Write to a follower", ZH: "向Follower寫入"},
+	"forwardQuestion": {
+		EN: "Only the leader decides the order of writes. What if you ask another member?",
+		ZH: "寫入的順序只能由Leader決定。把put送給別的成員會怎樣？",
+	},
+	"forward0": {
+		EN: "%s is a follower, so it cannot add an entry to the log by itself. Send it a put anyway.",
+		ZH: "%s是Follower，不能自行往日誌裡加條目。送一個put給它試試。",
+	},
+	"forward1": {
+		EN: "It worked. %s forwarded the put to the leader, waited until the entry was committed, and then responded to you.",
+		ZH: "寫入成功了。%s把put轉給Leader，等條目提交之後再回應你。",
+	},
+
+	"isolate": {EN: "Cut off the leader", ZH: "讓Leader斷線"},
+	"isolateQuestion": {
+		EN: "A leader does not notice right away that it is cut off. Can it still write?",
+		ZH: "Leader不會立刻發現自己斷線了。這時它還能寫入嗎？",
+	},
+	"isolate0": {
+		EN: "Cut off the leader, %s, and send it a put before it notices. Keep an eye on its log while you wait.",
+		ZH: "中斷Leader（%s）的連線，在它發現之前送一個put給它。等待時請留意它的日誌。",
+	},
+	"isolate1": {
+		EN: "The put failed. %s has the entry in its log, but cannot commit it without a majority. See what happens to that entry when you reconnect it.",
+		ZH: "put失敗了。條目已寫進%s的日誌，但沒有多數成員確認，無法提交。恢復連線，看看這個條目會怎樣。",
+	},
+	"isolate2": {
+		EN: "As %s catches up, the new leader's entries replace its uncommitted one. Now ask it for the key.",
+		ZH: "%s追上進度時，新Leader的條目會覆蓋那個未提交的條目。現在向它讀取這個鍵。",
+	},
+	"isolate3": {
+		EN: "The key does not exist. The cluster was free to discard the put, because it never told you that the put had succeeded.",
+		ZH: "這個鍵不存在。叢集從未告訴你寫入成功，所以可以丟棄它。",
+	},
+
+	"stale": {EN: "Read a stale value", ZH: "讀到舊值"},
+	"staleQuestion": {
+		EN: "A member that is cut off misses new writes. What does it tell its readers?",
+		ZH: "斷線的成員收不到新的寫入。向它讀取，會得到什麼？",
+	},
+	"stale0": {
+		EN: "First, write a value while %s is still connected.",
+		ZH: "先在%s連線正常時寫入一個值。",
+	},
+	"stale1": {
+		EN: "Now cut off %s, and ask the leader to change the value.",
+		ZH: "現在中斷%s的連線，再請Leader修改這個值。",
+	},
+	"stale2": {
+		EN: "%s has missed that write. Send it a serializable read, which a member serves from its own data without asking the others.",
+		ZH: "%s錯過了這次寫入。對它做一次serializable讀取：這種讀取只看成員自己的資料，不詢問其他成員。",
+	},
+	"stale3": {
+		EN: "%s returned the old value. Now try the default, a linearizable read, for which it must check with the leader first.",
+		ZH: "%s傳回了舊值。再試試預設的線性一致讀取：成員必須先向Leader確認。",
+	},
+	"stale4": {
+		EN: "%s could not reach the leader, so the read failed instead of returning the old value.",
+		ZH: "%s連不上Leader，所以讀取失敗了，沒有傳回舊值。",
+	},
+	"stale5": {
+		EN: "A serializable read works without a majority, but may be stale. A linearizable read is never stale, but needs a majority.",
+		ZH: "serializable讀取不需要多數成員，但可能讀到舊值；線性一致讀取不會讀到舊值，但需要多數成員。",
+	},
+
 	// The trace of a request.
-	"request":    {EN: "A request: put, get, del, lease or watch", ZH: "請求：put、get、del、lease或watch"},
-	"send":       {EN: "Send and follow", ZH: "送出並追蹤"},
 	"way":        {EN: "The path of a request", ZH: "請求的路徑"},
 	"wayOfEntry": {EN: "The path of entry %s", ZH: "條目%s的路徑"},
 	"noWay": {
-		EN: "Send the request above to see each of its steps here, with its line of code.",
-		ZH: "送出上方的請求，這裡就會顯示它的每一步，以及對應的程式碼。",
+		EN: "When a request succeeds, each of its steps appears here.",
+		ZH: "請求成功後，這裡會顯示它經過的每一步。",
 	},
-	"requests": {
-		EN: "Type put KEY VALUE, get KEY, del KEY, watch KEY or lease.",
-		ZH: "可以輸入put 鍵 值、get 鍵、del 鍵、watch 鍵或lease。",
-	},
-	"sending":  {EN: "The request is on its way.", ZH: "請求已經送出。"},
 	"appends":  {EN: "appends and sends in parallel", ZH: "加入日誌，同時送出"},
-	"term":     {EN: "t2 and its color: term 2, one leader's time in office", ZH: "t2和它的顏色：任期2，即一任Leader"},
+	"term":     {EN: "t2 means term 2. Each term has its own color.", ZH: "t2表示任期2，不同任期用不同的顏色。"},
 	"client":   {EN: "client", ZH: "客戶端"},
 	"untraced": {EN: "%s is not reporting its steps", ZH: "沒有%s的步驟"},
 	"previous": {EN: "Previous step", ZH: "上一步"},
@@ -100,8 +196,7 @@ var liveWords = map[string]lang.Text{
 
 	// The keys.
 	"keys":   {EN: "Keys", ZH: "鍵"},
-	"asHas":  {EN: "by revision, according to %s", ZH: "依revision排列，來自%s"},
-	"noKeys": {EN: "There are no keys yet.", ZH: "還沒有任何鍵。"},
+	"asHas":  {EN: "by revision, on %s", ZH: "依revision排列，來自%s"},
 	"untold": {EN: "No member is reporting its keys.", ZH: "沒有成員提供它的鍵。"},
 	"count": {
 		EN: "Keys in the store: %s. The most recently written ones are shown.",

@@ -212,7 +212,12 @@ func (c *controller) streamEvents(ctx context.Context, cmd command, req request,
 
 				var output strings.Builder
 				_ = newPrinter(&output).Watch(&clientv3.WatchResponse{Events: []*clientv3.Event{e}}) // never fails
-				show(reply{Member: names[r.Header.MemberId], Output: output.String(), Revision: e.Kv.ModRevision, Watching: true})
+				show(reply{
+					Member:   names[r.Header.MemberId],
+					Output:   output.String(),
+					Revision: e.Kv.ModRevision,
+					Watching: true,
+				})
 				req.revision = e.Kv.ModRevision + 1
 			}
 		}

@@ -88,8 +88,8 @@ var (
 	areMissing = lang.Text{EN: " Down or cut off: %d of %d members.", ZH: "有%d個成員（共%d個）已停止或斷線。"}
 
 	allIsWell = lang.Text{
-		EN: "Each row is a member's log. The cluster wrote the first entries itself. A write is committed once %d of %d have it on disk. Send a put and follow it.",
-		ZH: "每一排是一個成員的日誌，最前面的條目是叢集自己寫的。只要有%d個成員（共%d個）寫入磁碟，寫入就已提交。試著送出一個put並追蹤它。",
+		EN: "The leader's heartbeats (slowed down here) keep resetting the election timers, drawn as arcs. A write is committed once %d of %d have it on disk.",
+		ZH: "Leader的心跳（圖中已放慢）不斷重設其他成員的選舉計時器，也就是外圈的弧線。只要有%d個成員（共%d個）寫入磁碟，寫入就已提交。",
 	}
 	isSafe = lang.Text{
 		EN: "Entry %d is on the disks of %d of %d members. Kill the leader, and see whether the entry survives.",

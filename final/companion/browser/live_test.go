@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
@@ -42,17 +43,6 @@ func (c *terminal) await(t testing.TB, pattern string) []string {
 	}
 	t.Fatal("the cluster has ended without printing", pattern)
 	return nil
-}
-
-// get reads a key and returns the line that the terminal prints. It tries again while there is no leader.
-func (c *terminal) get(t testing.TB, key string) string {
-	t.Helper()
-	for {
-		fmt.Fprintln(c, "get", key)
-		if line := c.await(t, `(answers: .*`+key+`.*)|Not sent|failed`)[1]; line != "" {
-			return line
-		}
-	}
 }
 
 // startCluster runs final/cmd/cluster until the test ends. It returns its pages, and its terminal.
@@ -109,12 +99,11 @@ func (b *liveTab) pressButton(selector, condition string) {
 	})($(%q))`, condition, selector)
 }
 
-// follow sends the put that the page suggests. It sends it again if the page says that it has failed, as a reader would.
+// follow sends a put, and waits until the page shows its path.
 func (b *liveTab) follow() {
 	b.t.Helper()
-	b.waitFor(`(way => /The path of entry.*makes revision.*it is committed/s.test(way)
-		|| $("[data-step], .followed .empty") && !way.includes("on its way") && $("form button").click())($(".followed")?.textContent)`)
-	b.excuse("/members/follow")
+	b.insist("put /config/color red")
+	b.waitFor(`/The path of entry.*makes revision.*it is committed/s.test($(".followed")?.textContent)`)
 	b.waitFor(`$(".logs .marked") && $('[data-key="/config/color"] .marked')`)
 }
 
@@ -132,16 +121,24 @@ func TestTheLiveCluster(t *testing.T) {
 		name string
 		run  func(*testing.T, *liveTab)
 	}{
+		{"bootstrap entries are ticks", bootstrapEntriesAreTicks},
 		{"each hop leads to its code", eachHopLeadsToItsCode},
 		{"the address brings back what was seen", theAddressBringsBackWhatWasSeen},
 		{"what is forgotten is said", whatIsForgottenIsSaid},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
-		{"a mistyped request is rejected", aMistypedRequestIsRejected},
-		{"a watch writes nothing", aWatchWritesNothing},
+		{"bad input is rejected", badInputIsRejected},
+		{"put, get and del", keysCanBeWrittenReadAndDeleted},
+		{"leases", aLeaseOwnsAKey},
+		{"watches", watchesStreamUntilTheyAreStopped},
+		{"the arrow keys recall commands", arrowKeysRecallCommands},
+		{"heartbeats travel", heartbeatsTravel},
 		{"ten tabs", tenTabsShowTheCluster},
 		{"the server goes and comes back", theServerGoesAndComesBack},
 		{"a put survives the leader", aPutSurvivesTheLeader},
+		{"a put to a follower", aFollowerForwardsAPut},
+		{"a put to a leader that is cut off", aCutOffLeaderLosesAPut},
+		{"a stale read", aCutOffFollowerServesAStaleRead},
 	} {
 		t.Run(scenario.name, func(t *testing.T) {
 			b := &liveTab{terminal: terminal}
@@ -159,6 +156,16 @@ func TestTheLiveCluster(t *testing.T) {
 			scenario.run(t, b)
 		})
 	}
+}
+
+func bootstrapEntriesAreTicks(_ *testing.T, b *liveTab) {
+	b.waitFor(`$$("[data-log=m1] rect").length >= 8 && $$("[data-log] rect:not(.match)").every(box => box.getBBox().width < 10)`)
+}
+
+func heartbeatsTravel(_ *testing.T, b *liveTab) {
+	command(b.tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}) // allow motion
+	b.open("/en/live")
+	b.waitFor(`(window.seen ??= new Set()).add($(".ring .heart")?.getBoundingClientRect().x).size > 10`)
 }
 
 func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
@@ -216,40 +223,11 @@ func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {
 }
 
 func markupFromTheTerminalIsText(t *testing.T, b *liveTab) {
-	for answer := ""; answer != "was written"; answer = b.terminal.await(t, `was written|Not sent|failed`)[0] {
+	for answer := ""; answer != "OK"; answer = b.terminal.await(t, `^OK|Not sent|failed|did not respond`)[0] {
 		fmt.Fprintln(b.terminal, "put <i>\xff</i> <img/src=x>")
 	}
 	b.waitFor(`$$("[data-key]").some(key => key.textContent.includes(%q))`, `<i>\xff</i>`)
 	assert.Zero(t, eval[int](b.tab, `$$(".keyspace img, .keyspace i, .logs i").length`))
-}
-
-// send replaces the text in the request field and submits it.
-func (b *liveTab) send(request string) {
-	b.t.Helper()
-	b.waitFor(`$("form input") && ($("form input").value = %q)`, request)
-	b.click("form button")
-}
-
-func aMistypedRequestIsRejected(t *testing.T, b *liveTab) {
-	for _, c := range []struct{ language, request, message string }{
-		{"en", "put mistyped", "Type put KEY VALUE"},
-		{"en", "del /p/ --prefix", `"--prefix" looks like a flag`},
-		{"zh-CN", "put mistyped", "请求没有"},
-	} {
-		b.open("/" + c.language + "/live")
-		b.send(c.request)
-		assert.Contains(t, b.text("[role=alert]"), c.message, c.request)
-	}
-	b.excuse("/members/follow")
-	assert.Contains(t, b.terminal.get(t, "mistyped"), "there is no key")
-}
-
-func aWatchWritesNothing(t *testing.T, b *liveTab) {
-	b.send("watch watched")
-	// If an election made the request fail, send it again.
-	b.waitFor(`$("[data-step=watched]") || $("[role=alert]") && $("form button").click()`)
-	b.excuse("/members/follow")
-	assert.Contains(t, b.terminal.get(t, "watched"), "there is no key")
 }
 
 // A browser has six connections to a server, for all its tabs.
@@ -259,6 +237,7 @@ func tenTabsShowTheCluster(t *testing.T, b *liveTab) {
 		defer closeTab()
 		require.NoError(t, chromedp.Do(ctx))
 		other := &tab{t: t, ctx: ctx, server: b.server}
+		other.prefer("light")
 		other.open("/en/live")
 		other.waitFor(`$("[data-role=leader]")`)
 	}
@@ -277,6 +256,7 @@ func aPutSurvivesTheLeader(t *testing.T, b *liveTab) {
 	b.pressButton("[data-role=leader] button", `$("header p").textContent.startsWith("Entry")
 		&& $$("[data-role=leader]").length === 1 && $("h1").textContent.startsWith($("[data-role=leader]").dataset.member)`)
 	b.waitFor(`/leads term.*is down/.test($("h1").textContent) && $("header p").textContent.includes("survived because")`)
+	b.waitFor(`$("[data-log=" + $("[data-role=down]").dataset.member + "]").textContent.includes("put color")`)
 
 	b.pressButton("[data-role=down] button", "true")
 	b.waitFor(`$$("[data-role=follower]").length === 2 && $$("[data-log]").every(log => log.textContent.includes("put color"))`)

@@ -31,6 +31,7 @@ import { say, Walk } from "./live-parts.js";
 
 const axisHeight = 34;
 const minRowHeight = 50;
+const minSpacing = 56;
 const capsuleRadius = 12;
 
 // Keys draws the keys of one member, and highlights and explains one value. That is the value with
@@ -38,6 +39,8 @@ const capsuleRadius = 12;
 export function Keys({ view, isPast, chosen, made, onChoose }) {
   const member = memberToShow(view, chosen.member);
   const keyspace = member?.inside.keyspace;
+  if (keyspace?.keys.length === 0) return null;
+
   const isChosen = (key, value) =>
     value.revision === (chosen.revision || made) && key.name === (chosen.key ?? key.name);
 
@@ -46,7 +49,7 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
   return html`
     <figure class="keyspace">
       <h2>${say("keys")} ${keyspace && html`<span>${say("asHas", member.name)}</span>`}</h2>
-      ${keyspace?.keys.length
+      ${keyspace
         ? html`
             <${Sized} class="room">${draw}<//>
             <figcaption>
@@ -54,7 +57,7 @@ export function Keys({ view, isPast, chosen, made, onChoose }) {
               <${Walk} id="6.2.1c" />
             </figcaption>
           `
-        : html`<p class="empty">${whyEmpty(keyspace, view, isPast)}</p>`}
+        : html`<p class="empty">${whyEmpty(view, isPast)}</p>`}
     </figure>
   `;
 }
@@ -70,8 +73,7 @@ function memberToShow(view, chosenName) {
   );
 }
 
-function whyEmpty(keyspace, view, isPast) {
-  if (keyspace) return say("noKeys");
+function whyEmpty(view, isPast) {
   if (view.locked) return say("locked");
   if (view.looked) return say("untold");
   return isPast && say("unseen");
@@ -97,7 +99,8 @@ function layout(keyspace, width, height) {
   const keys = keyspace.keys.slice(0, maxRows).sort((a, b) => a.name.localeCompare(b.name));
   const rowHeight = Math.min(68, room / keys.length);
 
-  const revisions = range(keyspace.from, keyspace.revision - keyspace.from + 1);
+  const from = Math.max(keyspace.from, keyspace.revision - Math.floor((width - 96) / minSpacing));
+  const revisions = range(from, keyspace.revision - from + 1);
   const spacing = Math.min(96, (width - 96) / Math.max(1, revisions.length - 1));
   const labelWidth = String(keyspace.revision).length * 8 + 8;
   const labelEvery = Math.ceil(labelWidth / spacing);
@@ -107,16 +110,17 @@ function layout(keyspace, width, height) {
     height: axisHeight + keys.length * rowHeight,
     keys,
     rowTop: i => axisHeight + (i + 0.5) * rowHeight - 24,
+    from,
     revisions,
     labeled: revisions.filter(revision => (keyspace.revision - revision) % labelEvery === 0),
-    x: revision => capsuleRadius + (revision - keyspace.from) * spacing,
+    x: revision => capsuleRadius + (revision - from) * spacing,
   };
 }
 
 function Revisions({ keyspace, width, height, isChosen, onChoose }) {
   const grid = layout(keyspace, width, height);
   const ticks = grid.revisions.map(revision => `M${grid.x(revision)} 20v6`).join("");
-  const shared = { keyspace, grid, isChosen, onChoose };
+  const shared = { grid, isChosen, onChoose };
 
   return html`
     <svg
@@ -134,7 +138,7 @@ function Revisions({ keyspace, width, height, isChosen, onChoose }) {
 }
 
 // KeyRow draws a key's name and lease, and below them its values.
-function KeyRow({ row, y, keyspace, grid, isChosen, onChoose }) {
+function KeyRow({ row, y, grid, isChosen, onChoose }) {
   const { name, values, leased, ttl } = row;
   const { width } = grid;
   const nameWidth = leased ? width - 150 : width;
@@ -142,11 +146,13 @@ function KeyRow({ row, y, keyspace, grid, isChosen, onChoose }) {
 
   function drawValue(value, i) {
     const newer = values[i - 1];
+    if (newer?.revision <= grid.from) return null;
+
     const props = {
       from: Math.max(0, grid.x(value.revision) - capsuleRadius),
       to: newer ? grid.x(newer.revision) - capsuleRadius - 2 : width,
       isNewest: !newer,
-      isBeforeAxis: value.revision < keyspace.from,
+      isBeforeAxis: value.revision < grid.from,
       marked: isChosen(row, value),
     };
     return html`<${Value} key=${value.revision} ...${{ value, name, onChoose }} ...${props} />`;

@@ -1,10 +1,11 @@
 // This module draws the members of the live cluster: their ring, their logs, and the buttons that
 // inject faults.
 
-import { html } from "./vendor/preact-htm.js";
+import { html, useEffect, useState } from "./vendor/preact-htm.js";
 import { fit, hue, Sized } from "./draw.js";
-import { Logs, logsHeadingHeight } from "./logs.js";
+import { Logs, logsHeadingHeight, tickWidth } from "./logs.js";
 import { Ring } from "./ring.js";
+import { prefersStill } from "./motion.js";
 import { roleShape, say } from "./live-parts.js";
 
 /**
@@ -19,11 +20,23 @@ import { roleShape, say } from "./live-parts.js";
  * @property {string} follows The member that it considers the leader.
  * @property {number} commit
  * @property {number} match Its matchIndex, as the leader knows it.
- * @property {?{snapshot: number, entries: object[], keyspace: object}} inside Its log and keys, if
- *   it has reported them.
+ * @property {?{snapshot: number, entries: object[], keyspace: object, timer: number}} inside Its
+ *   log, keys and election timer, if it has reported them.
  */
 
 const namesWidth = 88;
+
+// A leader sends ten heartbeats per second, which is too fast to follow. The ring shows one of them.
+const heartbeatMillis = 1000;
+
+// ownEntries maps the entries that the cluster writes by itself to the names of their labels. See
+// explain in final/cmd/cluster/inside.go.
+const ownEntries = new Map([
+  ["conf change", "entryMembers"],
+  ["no-op", "entryElected"],
+  ["publish", "entryStarted"],
+  ["v2 put /0/version", "entryVersion"],
+]);
 
 const isDown = member => roleShape(member.role) === "down";
 const roleOf = member => say(member.role === "down" ? member.state : member.role);
@@ -33,7 +46,7 @@ const highestIndex = view => Math.max(...view.members.map(lastIndexOf));
 
 function layout(count) {
   let rowHeight = 36;
-  if (count <= 3) rowHeight = innerHeight > 800 ? 64 : 54;
+  if (count <= 3) rowHeight = Math.min(innerWidth, innerHeight) > 800 ? 64 : 54;
   else if (count <= 5) rowHeight = 44;
 
   return {
@@ -45,10 +58,10 @@ function layout(count) {
 
 // Members highlights the entry at index, and the member whose name is chosen. Without onAct, the
 // buttons are disabled.
-export function Members({ view, index, chosen, onChoose, onAct }) {
+export function Members({ view, index, chosen, isMoving, onChoose, onAct }) {
   const { members } = view;
   const { rowHeight, height, ringWidth } = layout(members.length);
-  const ring = { ...ringOf(members, chosen), width: ringWidth, height };
+  const ring = { members, chosen, isMoving, width: ringWidth, height };
   const isAlone = members.length === 1;
 
   const drawLogs = width => html`<${MemberLogs} ...${{ view, index, width, height, rowHeight }} />`;
@@ -64,29 +77,46 @@ export function Members({ view, index, chosen, onChoose, onAct }) {
         role="group"
         aria-label=${say("ring")}
       >
-        <${Ring} ...${ring} onNode=${node => onChoose(node.name)} />
+        <${MemberRing} ...${ring} onNode=${node => onChoose(node.name)} />
       </svg>
       <${Sized} class="logs">${drawLogs}<//>
       <div class="faults">
-        <p class=${hue(view.term)}><i></i>commitIndex<u></u>matchIndex</p>
+        <p class=${hue(view.term)}><i></i>${say("committed")}<u></u>${say("replicated")}</p>
         ${members.map(drawButtons)}
       </div>
     </div>
   `;
 }
 
-// ringOf returns the props of Ring. An arrow from a leader to a follower stands for its heartbeats.
-function ringOf(members, chosen) {
+// useHeartbeat returns how far the heartbeats have traveled, from 0 to 1. While they are moving, it
+// redraws the calling component in every frame.
+function useHeartbeat(isMoving) {
+  const [progress, setProgress] = useState(0.7);
+
+  useEffect(() => {
+    if (!isMoving || prefersStill()) return;
+    let frame = requestAnimationFrame(function advance(now) {
+      setProgress((now % heartbeatMillis) / heartbeatMillis);
+      frame = requestAnimationFrame(advance);
+    });
+    return () => cancelAnimationFrame(frame);
+  }, [isMoving]);
+
+  return progress;
+}
+
+// MemberRing draws the members with their election timers, as they have reported them. Heartbeats
+// are not reported one by one. They are drawn from every member that says that it is the leader.
+function MemberRing({ members, chosen, isMoving, ...ring }) {
+  const heartbeat = { at: useHeartbeat(isMoving), look: "heartbeat", label: say("heartbeats") };
   const messages = [];
   const cuts = [];
-  for (const [to, member] of members.entries()) {
-    for (const [from, other] of members.entries()) {
+  for (const [from, sender] of members.entries()) {
+    for (const [to, receiver] of members.entries()) {
       if (from === to) continue;
-      if (member.cut) {
-        cuts.push([to, from]);
-      } else if (member.follows === other.name && other.role === "leader" && !other.cut) {
-        const label = say("heartbeats");
-        messages.push({ key: member.name, from, to, term: other.term, at: 0.7, label });
+      if (sender.cut || receiver.cut) cuts.push([from, to]);
+      if (sender.role === "leader" && !isDown(receiver)) {
+        messages.push({ ...heartbeat, key: `${from} ${to}`, from, to, term: sender.term });
       }
     }
   }
@@ -97,8 +127,16 @@ function ringOf(members, chosen) {
     role: roleShape(member.role),
     label: labelOf(member),
     marked: member.name === chosen,
+    timer: member.role === "leader" || isDown(member) ? 0 : member.inside?.timer,
   }));
-  return { nodes, messages, cuts };
+  return html`<${Ring} ...${{ nodes, messages, cuts }} ...${ring} />`;
+}
+
+// lastBootstrapIndex returns the index that precedes the first entry from a client in any log.
+function lastBootstrapIndex(view) {
+  const entries = view.members.flatMap(member => member.inside?.entries ?? []);
+  const fromClients = entries.filter(entry => !ownEntries.has(entry.text));
+  return Math.min(highestIndex(view), ...fromClients.map(entry => entry.index - 1));
 }
 
 function MemberLogs({ view, index, width, height, rowHeight }) {
@@ -118,9 +156,23 @@ function MemberLogs({ view, index, width, height, rowHeight }) {
     left: namesWidth,
     marked: { index, rows: holders },
     narrowest: width < 400 ? 90 : 100,
+    ticksUpTo: lastBootstrapIndex(view),
     termsOf: entries,
     atLeast: entries.length > 0 ? 1 : highestCommit,
   };
+
+  // Until a client has written something, a note fills the room where its entries will appear.
+  const isUnused = members.every(member => member.inside && lastIndexOf(member) === logs.ticksUpTo);
+  const noteX = namesWidth + (entries.length + 2) * tickWidth;
+  const noteBox = {
+    x: noteX,
+    y: logsHeadingHeight,
+    width: Math.min(340, width - noteX),
+    height: height - logsHeadingHeight,
+  };
+  const note = html`<foreignObject ...${noteBox}
+    ><p class="note quiet">${say("unused")}</p></foreignObject
+  >`;
 
   function drawRemark(member, i) {
     const y = logsHeadingHeight + (i + 0.5) * rowHeight + 5;
@@ -131,7 +183,7 @@ function MemberLogs({ view, index, width, height, rowHeight }) {
     <svg class="picture" width=${width} height=${height} role="img" aria-label=${say("logs")}>
       <${Logs} ...${logs} />
       <title>${say("term")}</title>
-      ${members.map(drawRemark)}
+      ${members.map(drawRemark)} ${isUnused && noteBox.width > 120 && note}
     </svg>
   `;
 }
@@ -154,7 +206,7 @@ function rowOf(member, view) {
     return {
       ...entry,
       state: entry.index <= member.commit ? "committed" : "disk",
-      plain: (beginsTerm ? `t${entry.term} ` : "") + withoutDirectories(entry.text),
+      plain: (beginsTerm ? `t${entry.term} ` : "") + shortLabel(entry.text),
     };
   });
   const last = lastIndexOf(member);
@@ -167,8 +219,11 @@ function rowOf(member, view) {
   };
 }
 
-// withoutDirectories shortens "put /config/color" to "put color".
-const withoutDirectories = text => text.replace(/ \S*\/(?=[^/]+$)/, " ");
+// shortLabel returns the label of an entry's box, such as "put color" for "put /config/color".
+function shortLabel(text) {
+  if (ownEntries.has(text)) return say(ownEntries.get(text));
+  return text.replace(/ \S*\/(?=[^/]+$)/, " ");
+}
 
 // Remark explains the empty part of a row: either the log is unknown, or the member is behind.
 function Remark({ member, view, y, width }) {
@@ -223,12 +278,19 @@ function Faults({ member, isChosen, isAlone, onAct }) {
 
 function FaultButton({ action, name, disabled = false, onAct }) {
   const repairs = action === "restart" || action === "heal";
+
+  function press(event) {
+    // Move the focus off the button. Start turns into Kill, which the next Space must not press.
+    event.currentTarget.parentNode.focus();
+    onAct(name, action);
+  }
+
   return html`
     <button
       class=${repairs ? "primary" : "harm"}
       disabled=${disabled || !onAct}
       aria-label="${say(action)} ${name}"
-      onclick=${() => onAct(name, action)}
+      onclick=${press}
     >
       ${say(action)}
     </button>

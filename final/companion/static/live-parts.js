@@ -2,12 +2,16 @@
 
 import { html } from "./vendor/preact-htm.js";
 import { $ } from "./page.js";
+import { Refusal } from "./live-ask.js";
 import { linkTo } from "./server.js";
 
 export const { words, walks, hasSources } = JSON.parse($("main").dataset.given);
 
 // say returns one of liveWords in live.go, with each %s replaced by the next value.
 export const say = (name, ...values) => words[name].replace(/%s/g, () => values.shift());
+
+// messageOf returns what to tell the reader about a request to the cluster that has failed.
+export const messageOf = error => (error instanceof Refusal ? error.message : say("gone"));
 
 // walkAt returns the link for a reference such as "2.2" or "2.2#stop4", if that walk exists.
 export function walkAt(reference = "") {

@@ -55,14 +55,9 @@ export function Way({ way, hop, sending, onHop, onStep }) {
             <${Sized} class="room" style=${style}>${draw}<//>
             <${Caption} hop=${way.hops[hop]} onStep=${onStep} />
           `
-        : html`<${Placeholder} sending=${sending} />`}
+        : html`<p class="empty">${say(sending ? "sending" : "noWay")}</p>`}
     </figure>
   `;
-}
-
-function Placeholder({ sending }) {
-  if (sending) return html`<p class="empty">${say("sending")}</p>`;
-  return html`<p class="empty">${say("noWay")}<br />${say("requests")}</p>`;
 }
 
 function Caption({ hop, onStep }) {

@@ -1,11 +1,14 @@
 // This module runs the live page, which shows the running cluster either now or at some moment in
 // the last minute. It owns the state. The parts of the page are drawn by live-members.js,
-// live-way.js, live-keys.js and live-strip.js. All times are in milliseconds since 1970.
+// live-console.js, live-experiments.js, live-way.js, live-keys.js and live-strip.js. All times are
+// in milliseconds since 1970.
 
 import { html, render, useEffect, useReducer } from "./vendor/preact-htm.js";
 import { $, onKey } from "./page.js";
 import { ask, poll, Refusal } from "./live-ask.js";
-import { hasSources, say, Walk } from "./live-parts.js";
+import { hasSources, messageOf, say, Walk } from "./live-parts.js";
+import { Console, noRequest } from "./live-console.js";
+import { Experiments, Guide } from "./live-experiments.js";
 import { Members } from "./live-members.js";
 import { Way } from "./live-way.js";
 import { Keys } from "./live-keys.js";
@@ -22,7 +25,7 @@ const choiceTypes = {
   hop: Number, // The hop of that request to explain.
   revision: Number, // The revision of the value to explain.
   key: String, // The key of that value.
-  member: String, // The member whose keys are shown, and whose buttons Enter moves to.
+  member: String, // The member that the console asks, and whose keys are shown.
 };
 
 function initialState() {
@@ -30,7 +33,10 @@ function initialState() {
     view: null, // The latest view of the cluster. See view in final/cmd/cluster/web.go.
     waterfall: null, // The timeline of the request that is being followed.
     gone: false, // Whether the server has stopped responding.
-    sending: false,
+    sending: false, // Whether the console is waiting for a response.
+    lines: [], // The console's scrollback.
+    watches: [], // The console's running watches.
+    experiment: null, // The running experiment, and the reader's position in it.
     problem: "", // Why something failed or cannot be shown.
   };
 
@@ -86,10 +92,6 @@ function togglePause({ at, view }) {
   return { at: at || !view ? null : view.at };
 }
 
-function requestFailed(error) {
-  return { sending: false, problem: error instanceof Refusal ? error.message : say("gone") };
-}
-
 // currentHop returns the hop that the reader chose, or else the one that decides the request.
 function currentHop({ waterfall: { hops }, hop }) {
   if (hops[hop]) return hop;
@@ -121,36 +123,19 @@ async function loadWaterfall(way, change) {
   change(state => (state.way === way ? result : {}));
 }
 
-// sendRequest sends what the reader has typed to the cluster, and follows it.
-async function sendRequest(text, change) {
-  change({
-    sending: true,
-    problem: "",
-    at: null,
-    way: null,
-    hop: null,
-    waterfall: null,
-    key: null,
-    revision: null,
-  });
-  try {
-    const response = await ask("console", {}, { method: "POST", body: text });
-    change({ way: (await response.json()).way, sending: false });
-  } catch (error) {
-    change(requestFailed(error));
-  }
-}
-
 // actOnMember performs an action such as "kill" or "heal".
 async function actOnMember(member, action, change) {
-  // Move the focus off the button. Start turns into Kill, which the next Space must not press.
-  $(`[data-member=${member}]`).focus();
   try {
     await ask(`${member}/${action}`, {}, { method: "POST" });
     change({ problem: "" });
   } catch (error) {
-    change(requestFailed(error));
+    change({ problem: messageOf(error) });
   }
+}
+
+function showExperiments(change) {
+  change(noRequest);
+  requestAnimationFrame(() => $(".experiments")?.scrollIntoView({ block: "nearest" }));
 }
 
 function chooseMember(member, change) {
@@ -180,7 +165,8 @@ function bindKeys(change) {
 
 function Live() {
   const [state, change] = useReducer(applyChange, undefined, initialState);
-  const { view, gone, at, way, problem } = state;
+  const { view, gone, at, way, problem, experiment } = state;
+  const onAct = (member, action) => actOnMember(member, action, change);
   const search = searchOf(state);
 
   useEffect(() => {
@@ -204,12 +190,15 @@ function Live() {
   return html`
     <header>
       <${Sentence} view=${view} gone=${gone} />
-      ${isSite
-        ? html`<p class="quiet">${say("recorded")}</p>`
-        : html`<${RequestForm} state=${state} change=${change} />`}
+      ${isSite && html`<p class="quiet">${say("recorded")}</p>`}
+      ${!isSite &&
+      way &&
+      !experiment &&
+      html`<button onclick=${() => showExperiments(change)}>${say("experiments")}</button>`}
       ${problem && html`<p class="fault" role="alert">${problem}</p>`}
     </header>
-    ${view && html`<${Cluster} state=${state} change=${change} />`}
+    ${experiment && html`<${Guide} ...${{ state, change, onAct }} />`}
+    ${view && html`<${Cluster} ...${{ state, change, onAct }} />`}
   `;
 }
 
@@ -226,34 +215,18 @@ function Sentence({ view, gone }) {
   `;
 }
 
-function RequestForm({ state, change }) {
-  function submit(event) {
-    event.preventDefault();
-    if (!state.sending) sendRequest($("input", event.target).value, change);
-  }
-
-  // The field accepts one character more than the server does. If the browser truncates a long
-  // request, the server therefore refuses it instead of running part of it.
-  return html`
-    <form onsubmit=${submit}>
-      <input
-        aria-label=${say("request")}
-        title=${say("request")}
-        defaultValue="put /config/color red"
-        maxlength="1001"
-        required
-        spellcheck=${false}
-        autocomplete="off"
-        autocapitalize="off"
-      />
-      <button disabled=${state.gone}>${say("send")}</button>
-    </form>
-  `;
-}
-
-function Cluster({ state, change }) {
+function Cluster({ state, change, onAct }) {
   const { view, at, waterfall } = state;
   const canAct = !state.gone && !at && !isSite;
+  const path = html`
+    <${Way}
+      way=${waterfall}
+      hop=${waterfall && currentHop(state)}
+      sending=${state.sending || state.way}
+      onHop=${hop => change({ hop })}
+      onStep=${by => change(latest => stepHop(latest, by))}
+    />
+  `;
 
   return html`
     <${Members}
@@ -261,16 +234,14 @@ function Cluster({ state, change }) {
       index=${waterfall?.index}
       chosen=${state.member}
       onChoose=${member => chooseMember(member, change)}
-      onAct=${canAct && ((member, action) => actOnMember(member, action, change))}
+      onAct=${canAct && onAct}
+      isMoving=${!state.gone && !at}
     />
     <div class="lower">
-      <${Way}
-        way=${waterfall}
-        hop=${waterfall && currentHop(state)}
-        sending=${state.sending || state.way}
-        onHop=${hop => change({ hop })}
-        onStep=${by => change(latest => stepHop(latest, by))}
-      />
+      ${!isSite && html`<${Console} state=${state} change=${change} />`}
+      ${state.way || state.experiment
+        ? path
+        : html`<${Experiments} view=${view} change=${change} />`}
       <${Keys}
         view=${view}
         isPast=${Boolean(at)}

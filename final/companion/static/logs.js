@@ -37,7 +37,7 @@ export const logsHeadingHeight = 24;
 export const entryName = (name, entry) => `entry ${name} ${entry.index}/t${entry.term}`;
 
 // tickWidth is the width of a column whose entries are too old to get a box.
-const tickWidth = 12;
+export const tickWidth = 12;
 
 /**
  * Logs draws one log per row, below a line of indexes. The rows share the remaining height equally.
@@ -50,6 +50,7 @@ const tickWidth = 12;
  * @param {string} [props.corner] The heading above the names.
  * @param {number} [props.narrowest] The minimum width of a column of boxes.
  * @param {number} [props.widest] The maximum width of such a column.
+ * @param {number} [props.ticksUpTo] The last index that is a tick even if there is room for a box.
  * @param {number} [props.atLeast] The minimum number of columns.
  * @param {{index: number, rows?: number[]}} [props.marked] The index to highlight, by default in
  *   every row.
@@ -76,15 +77,8 @@ export function Logs(props) {
 
 // layoutLogs returns the grid of the logs, in which x is 0 at the first column. The newest indexes
 // get boxes. If there is not enough room, older ones shrink to ticks and the oldest are omitted.
-export function layoutLogs({
-  rows,
-  width,
-  height,
-  left = 76,
-  narrowest = 66,
-  widest = 88,
-  atLeast = 1,
-}) {
+export function layoutLogs(props) {
+  const { rows, width, height, left = 76, narrowest = 66, widest = 88, atLeast = 1 } = props;
   const newest = Math.max(
     atLeast,
     ...rows.map(row => row.entries.at(-1)?.index ?? row.snapshot ?? 0),
@@ -99,10 +93,11 @@ export function layoutLogs({
     const roomForBoxes = Math.max(room * 0.7, room - count * tickWidth);
     boxCount = Math.max(1, Math.floor(roomForBoxes / narrowest));
   }
+  boxCount = Math.min(boxCount, newest - (props.ticksUpTo ?? 0));
   const maxTicks = Math.floor((room - boxCount * narrowest) / tickWidth);
   const tickCount = Math.min(count - boxCount, maxTicks);
   const ticksWidth = tickCount * tickWidth;
-  const columnWidth = Math.min(Math.max(widest, narrowest), (room - ticksWidth) / boxCount);
+  const columnWidth = Math.min(Math.max(widest, narrowest), (room - ticksWidth) / (boxCount || 1));
 
   const firstBox = newest - boxCount + 1;
   const first = firstBox - tickCount;
@@ -175,7 +170,7 @@ function TickTerms({ entries, grid }) {
     const hasRoom = grid.isTick(index + 1) && entries[i + 1]?.term === term;
     if (index < grid.first || !beginsTerm || !hasRoom) return null;
 
-    const ellipsis = index === grid.first && index > 1 ? "…" : "";
+    const ellipsis = index === grid.first && index > 1 && entries[i + 2]?.term === term ? "…" : "";
     return html`<text x=${grid.x(index)} y="16" class="axis">${ellipsis}t${term}</text>`;
   });
 }

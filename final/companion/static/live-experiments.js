@@ -1,0 +1,161 @@
+// This module offers three experiments on the live page, and guides the reader through them. An
+// experiment does only what the reader could do by hand, with the console and the members' buttons.
+
+import { html, useEffect, useRef } from "./vendor/preact-htm.js";
+import { $ } from "./page.js";
+import { Ring } from "./ring.js";
+import { noRequest, runCommand } from "./live-console.js";
+import { say, Walk } from "./live-parts.js";
+
+/**
+ * Each experiment is about one member, its subject. Its texts in live.go are named after it: the
+ * text "stale0" comes before the first step of "stale", and one more text follows the last step.
+ *
+ * @typedef {object} Step
+ * @property {string} [action] What to do to the subject first.
+ * @property {string} [command] A command to send to the subject.
+ * @property {boolean} [toLeader] Whether to send the command to the leader instead.
+ * @property {?string} [output] The output that the next text relies on, or null for a failure.
+ */
+const experiments = {
+  forward: {
+    role: "follower",
+    walk: "2.2",
+    steps: [{ command: "put hello world", output: "OK\n" }],
+  },
+  isolate: {
+    role: "leader",
+    walk: "2.3",
+    steps: [
+      // These are one step because a leader steps down within two seconds of being cut off.
+      { action: "partition", command: "put doomed 1", output: null },
+      { action: "heal" },
+      { command: "get doomed", output: "" },
+    ],
+  },
+  stale: {
+    role: "follower",
+    walk: "2.5.2",
+    steps: [
+      { command: "put news old", output: "OK\n" },
+      { action: "partition", command: "put news new", toLeader: true, output: "OK\n" },
+      { command: "get news --consistency=s", output: "news\nold\n" },
+      { command: "get news", output: null },
+      { action: "heal" },
+    ],
+  },
+};
+
+// isReady reports whether the cluster is healthy, and large enough to do without one member.
+function isReady({ members, leader }) {
+  const isHealthy = member => !member.cut && member.follows === leader;
+  return Boolean(leader) && members.length >= 3 && members.every(isHealthy);
+}
+
+// subjectOf returns the name of a member that currently has the role that an experiment needs.
+function subjectOf(name, { members, leader }) {
+  if (experiments[name].role === "leader") return leader;
+  return members.findLast(member => member.name !== leader).name;
+}
+
+// Experiments lists the experiments, each with a sketch and a button that starts it.
+export function Experiments({ view, change }) {
+  function start(name) {
+    const subject = subjectOf(name, view);
+    change({ experiment: { name, subject, position: 0 }, member: subject, at: null });
+  }
+
+  const drawChoice = name => html`
+    <li data-experiment=${name}>
+      <${Sketch} ...${experiments[name]} />
+      <p>${say(name + "Question")}</p>
+      <button disabled=${!isReady(view)} onclick=${() => start(name)}>${say(name)}</button>
+    </li>
+  `;
+
+  return html`
+    <figure class="experiments">
+      <h2>${say("experiments")} <span>${!isReady(view) && say("notReady")}</span></h2>
+      <ul>
+        ${Object.keys(experiments).map(drawChoice)}
+      </ul>
+    </figure>
+  `;
+}
+
+// Sketch draws the setup of an experiment, in which the subject is highlighted.
+function Sketch({ role, steps }) {
+  const size = { width: 180, height: 146 };
+  const subject = role === "leader" ? 0 : 1;
+  const nodes = ["A", "B", "C"].map((name, i) => ({
+    name,
+    term: 2,
+    role: i === 0 ? "leader" : "follower",
+    marked: i === subject,
+  }));
+
+  const isCut = steps.some(step => step.action === "partition");
+  const others = [0, 1, 2].filter(i => i !== subject);
+  const cuts = isCut ? [...others.map(i => [subject, i]), ...others.map(i => [i, subject])] : [];
+  const messages = isCut
+    ? []
+    : [{ key: "put", from: subject, to: 0, term: 2, at: 1, label: "put" }];
+
+  return html`
+    <svg class="picture" ...${size} aria-hidden="true">
+      <${Ring} ...${{ nodes, cuts, messages }} ...${size} />
+    </svg>
+  `;
+}
+
+// Guide explains the current step of the running experiment, and has a button that performs it.
+export function Guide({ state, change, onAct }) {
+  const { experiment } = state;
+  const { name, subject, position, isRunning, isUnexpected } = experiment;
+  const { steps, walk } = experiments[name];
+  const step = steps[position];
+  const isBusy = Boolean(isRunning || state.sending);
+  const guide = useRef();
+
+  useEffect(() => {
+    guide.current.focus();
+    $("main").scrollTo(0, 0); // On a phone, the list of experiments is far below the members.
+  }, []);
+
+  async function perform() {
+    // Move the focus off the button, so that holding a key down cannot perform the next step too.
+    guide.current.focus();
+    const running = { ...experiment, isRunning: true };
+    change({ ...noRequest, experiment: running });
+
+    if (step.action) await onAct(subject, step.action);
+    const member = step.toLeader ? null : subject;
+    const output = step.command && (await runCommand(step.command, member, change));
+
+    const next =
+      output === step.output
+        ? { name, subject, position: position + 1 }
+        : { ...experiment, isUnexpected: true };
+    // The reader may have closed the experiment in the meantime.
+    change(latest => (latest.experiment === running ? { experiment: next } : {}));
+  }
+
+  const close = () => change({ ...noRequest, experiment: null, member: null });
+  const action = step?.action && `${say(step.action)} ${subject}`;
+
+  return html`
+    <div class="guide" tabindex="-1" ref=${guide} data-position=${position}>
+      <p aria-live="polite">
+        ${say(isUnexpected ? "unexpected" : name + position, subject)}${" "}
+        ${!step && html`<${Walk} id=${walk} />`}
+      </p>
+      ${step &&
+      html`
+        <button class="primary" disabled=${isBusy} onclick=${perform}>
+          ${[action, step.command].filter(Boolean).join(" → ")}
+        </button>
+      `}
+      <button onclick=${close}>${say("close")}</button>
+    </div>
+  `;
+}
