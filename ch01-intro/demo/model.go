@@ -9,6 +9,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/model"
 	v2 "insideetcd/ch01-intro/model/v2"
 	"insideetcd/ch01-intro/support/lang"
@@ -20,7 +21,7 @@ import (
 // shown side by side.
 func dataModel(story lang.Story) error {
 	store := model.New()
-	picture := changeSheet(story, store)
+	picture := board.New(story, "request", twoClients, historyOf("etcd", store))
 	generations(story, store, picture)
 	transaction(story, store, picture)
 	watch(story, store, picture)
@@ -31,19 +32,21 @@ func dataModel(story lang.Story) error {
 	return nil
 }
 
-func generations(story lang.Story, store *model.Store, picture *Sheet) {
+func generations(story lang.Story, store *model.Store, picture *board.Board) {
 	story.Scene(changesScene)
+	picture.PointOut("size", "create_revision", "mod_revision", "version")
+	picture.Draw(startsEmpty)
 	do(store, put("size", "small"))
-	picture.Add("put", "size", isCreated)
+	picture.Draw(isCreated, call{Request: "put size small"})
 	do(store, put("size", "large"))
-	picture.Add("put", "size", isPutAgain)
+	picture.Draw(isPutAgain, call{Client: 1, Request: "put size large"})
 	do(store, del("size"))
-	picture.Add("delete", "size", isDeleted)
+	picture.Draw(isDeleted, call{Request: "del size"})
 	do(store, put("size", "medium"))
-	picture.Add("put", "size", isReborn)
+	picture.Draw(isReborn, call{Client: 1, Request: "put size medium"})
 	do(store, put("lang", "Go"))
-	picture.Add("put", "lang", isOtherKey)
-	picture.drawReads(store)
+	picture.Draw(isOtherKey, call{Request: "put lang Go"})
+	drawReads(picture, store)
 
 	requests := []string{"put size", "put size", "del size", "put size", "put lang"}
 	grid(story, store, requests, "size", "lang")
@@ -54,9 +57,10 @@ func generations(story lang.Story, store *model.Store, picture *Sheet) {
 	check(store.Rev() == 6 && at6.ModRevision == 5, "a put of another key moves the revision, not this key's mod_revision")
 }
 
-func transaction(story lang.Story, store *model.Store, picture *Sheet) {
+func transaction(story lang.Story, store *model.Store, picture *board.Board) {
 	story.Scene(txnScene)
-	for _, client := range []struct{ name, lang string }{{"first", "Rust"}, {"second", "Zig"}} {
+	picture.PointOut("lang", "mod_revision")
+	for i, client := range []struct{ name, lang string }{{"first", "Rust"}, {"second", "Zig"}} {
 		resp, err := store.Txn(&pb.TxnRequest{
 			Compare: []*pb.Compare{modIs("lang", 6)},
 			Success: []*pb.RequestOp{putOp("lang", client.lang), putOp("by", client.name)},
@@ -64,7 +68,8 @@ func transaction(story lang.Story, store *model.Store, picture *Sheet) {
 		})
 		must(err)
 		story.Show("%-6s  succeeded %-5v  revision now %d", client.name, resp.Succeeded, store.Rev())
-		picture.Add("txn", client.name, txnOutcomes[resp.Succeeded])
+		request := fmt.Sprintf("if mod_revision = 6\nput lang %s, by %s", client.lang, client.name)
+		picture.Draw(txnOutcomes[resp.Succeeded], txnCall(i, request, resp))
 		check(resp.Succeeded == (client.name == "first"), "only the first transaction succeeds")
 	}
 
@@ -75,7 +80,7 @@ func transaction(story lang.Story, store *model.Store, picture *Sheet) {
 	check(store.Rev() == 7 && value(store, "lang") == "Rust", "a transaction happens as a whole, or not at all")
 }
 
-func watch(story lang.Story, store *model.Store, picture *Sheet) {
+func watch(story lang.Story, store *model.Store, picture *board.Board) {
 	story.Scene(watchScene)
 	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3, PrevKv: true})
 	must(err)
@@ -86,14 +91,14 @@ func watch(story lang.Story, store *model.Store, picture *Sheet) {
 		story.Show("revision %d  %-6s  %-6v  before it: %v",
 			e.Kv.ModRevision, e.Type, orDot(string(e.Kv.Value)), orDot(string(e.PrevKv.GetValue())))
 	}
-	picture.drawWatch(store, 3, events)
+	drawWatch(picture, store, 3, events)
 	check(len(events) == 3 && w.Next == 8, "a watch misses no event, and continues after the last one")
 }
 
-func compaction(story lang.Story, store *model.Store, picture *Sheet) {
+func compaction(story lang.Story, store *model.Store, picture *board.Board) {
 	story.Scene(compactionScene)
 	do(store, &pb.CompactionRequest{Revision: 5})
-	picture.drawCompaction(store)
+	picture.Draw(isCompacted, call{Request: "compact 5"}, call{Client: 1})
 
 	_, err := store.Range(&pb.RangeRequest{Key: []byte("size"), Revision: 4})
 	story.Show("read at 4    %v", err)
@@ -141,10 +146,11 @@ func prefixes(story lang.Story, store *model.Store) {
 		{asked: "prefix web/", key: "web/", end: "web0", want: 3},
 		{asked: "prefix web", key: "web", end: "wec", want: 4},
 	}
-	drawIntervals(story, store, gets)
+	all := keysIn(store, "\x00", "\x00")
 	for _, r := range gets {
 		keys := keysIn(store, r.key, r.end)
 		story.Show("%-11s  key %-4s  range_end %-4s  %v", r.asked, r.key, orDot(r.end), keys)
+		story.Draw(r.asked, map[string]any{"keys": all, "key": r.key, "end": r.end, "found": keys}, areIntervals)
 		check(len(keys) == r.want, "a prefix is an interval")
 	}
 }
@@ -180,14 +186,15 @@ func timeline(story lang.Story) {
 	story.Show("index  term  entry                         revision  mod_revision  version   index  modifiedIndex")
 
 	store, tree := model.New(), v2.New(0, time.Time{})
-	picture := logSheet(story, store, tree)
+	picture := board.New(story, "entry", nil, historyOf("v3", store), eventsOf(tree))
+	picture.Draw(areEmpty)
 	for i, e := range log {
 		rev, index := store.Rev(), tree.Index()
 		execute(store, tree, e.request)
 		color, file := get(store, "color", 0), getV2(tree, "/color")
 		story.Show("%5d  %4d  %-28s %9d %13v %8v %7d %14v", i+1, e.term, e.text, store.Rev(),
 			orDot(color.GetModRevision()), orDot(color.GetVersion()), tree.Index(), orDot(file.ModifiedIndex))
-		picture.addEntry(i+1, e)
+		drawEntry(picture, e)
 
 		moved := store.Rev() - rev + int64(tree.Index()-index)
 		check(moved <= 1 && (moved == 1) == (e.request != nil),

@@ -2,9 +2,11 @@ package demo
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/model"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
@@ -24,9 +26,9 @@ func (s *plainStore) put(key, value string) {
 	}
 }
 
-// rows returns the rows of a [Sheet] that tracks the value of key.
-func (s *plainStore) rows(key string) []*Row {
-	return []*Row{{Owner: "Go map", Name: key, Ask: func() any { return s.data[key] }}}
+// state returns what a picture shows of the store.
+func (s *plainStore) state() board.Store {
+	return board.Store{Kind: "plain", Values: s.data}
 }
 
 // banned is the key that holds the list of banned users.
@@ -53,16 +55,21 @@ var bans = []struct{ server, user string }{{"A", "Jo"}, {"B", "Cy"}}
 // loseUpdate lets both servers read the list before either writes, so B overwrites the ban of A.
 func loseUpdate(story lang.Story, plain *plainStore) {
 	story.Scene(lostScene)
-	picture := NewSheet(story, "lost", plain.rows(banned))
+	picture := board.New(story, "lost", servers, plain.state)
+	picture.Draw(shareList)
 	list := plain.data[banned]
 	story.Show("A and B get %s", list)
-	picture.Add("A, B", "get", bothRead)
+	picture.Draw(bothRead,
+		call{Request: "get banned", Response: list, Note: wantsBan.With("Jo")},
+		call{Client: 1, Request: "get banned", Response: list, Note: wantsBan.With("Cy")})
 
-	for _, ban := range bans {
+	for i, ban := range bans {
 		longer := list + "," + ban.user
 		plain.put(banned, longer)
 		story.Show("%s put %s", ban.server, longer)
-		picture.Add(ban.server, "put", writesList.With(ban.server, longer))
+		picture.Draw(writesList.With(ban.server, longer),
+			call{Note: believesBan.With("Jo"), Wrong: !strings.Contains(longer, "Jo")},
+			call{Client: i, Request: "put banned " + longer, Response: "OK", Note: believesBan.With(ban.user)})
 	}
 	story.Show("the store has %s", plain.data[banned])
 }
@@ -71,11 +78,12 @@ func loseUpdate(story lang.Story, plain *plainStore) {
 // and retries, so both bans survive.
 func retryUpdate(story lang.Story, store *model.Store) {
 	story.Scene(retryScene)
-	picture := NewSheet(story, "retry", rowsOfKey(store, banned, "value", "mod_revision"))
+	picture := board.New(story, "retry", servers, historyOf("etcd", store))
+	picture.PointOut(banned, "mod_revision")
 	read := get(store, banned, 0)
-	picture.Add("A, B", "get", bothRead)
+	picture.Draw(bothRead, call{Holds: board.Changes(read)}, call{Client: 1, Holds: board.Changes(read)})
 
-	for _, ban := range bans {
+	for i, ban := range bans {
 		for {
 			longer := string(read.Value) + "," + ban.user
 			resp := scene.Get(store.Txn(&pb.TxnRequest{
@@ -84,14 +92,18 @@ func retryUpdate(story lang.Story, store *model.Store) {
 			}))
 			story.Show("%s if mod_revision = %d put %-8s  succeeded %v",
 				ban.server, read.ModRevision, longer, resp.Succeeded)
-			picture.Add(ban.server, fmt.Sprint("if mod=", read.ModRevision),
-				triesList.With(ban.server, resp.Succeeded))
+
+			attempt := txnCall(i, fmt.Sprintf("if mod_revision = %d\nput banned %s", read.ModRevision, longer), resp)
+			attempt.Holds = board.Changes(read)
+			picture.Draw(triesList.With(ban.server, resp.Succeeded), attempt)
 			if resp.Succeeded {
 				break
 			}
 
 			read = get(store, banned, 0)
 			story.Show("%s get %s  mod_revision %d", ban.server, read.Value, read.ModRevision)
+			picture.Draw(readsAgain,
+				call{Client: i, Request: "get banned", Response: string(read.Value), Holds: board.Changes(read)})
 		}
 	}
 }
@@ -105,12 +117,17 @@ func missChanges(story lang.Story, plain *plainStore) {
 	story.Scene(missedScene)
 	var copyOfB string
 	listen := func(list string) { copyOfB = list }
-	rowOfB := &Row{Owner: "server B", Ask: func() any { return copyOfB }}
-	picture := NewSheet(story, "missed", plain.rows(banned), []*Row{rowOfB})
+	picture := board.New(story, "missed", servers, plain.state)
+	picture.Draw(shareList)
 	write := func(list, status string) {
 		plain.put(banned, list)
 		story.Show("A put %-8s  B is %-7s  B has %s", list, status, copyOfB)
-		picture.Add("A put", "B "+status, writesList.With("A", list))
+		picture.Draw(writesList.With("A", list),
+			call{Request: "put banned " + list},
+			call{
+				Client: 1, Response: list, Offline: plain.notify == nil,
+				Note: hasCopy.With(copyOfB), Wrong: copyOfB != list,
+			})
 	}
 
 	plain.notify = listen
@@ -122,26 +139,24 @@ func missChanges(story lang.Story, plain *plainStore) {
 
 	plain.notify = listen
 	story.Show("B is online again           B has %s", copyOfB)
-	rowOfB.Broken = []int{1, 2, 3} // every column since B went offline
-	picture.Add("", "B online", staysWrong)
+	picture.Draw(staysWrong, call{Client: 1, Note: hasCopy.With(copyOfB), Wrong: copyOfB != plain.data[banned]})
 }
 
 // resumeWatch repeats the disconnection with a store that keeps its history. It continues from
 // retryUpdate, which left the store at revision 4, so B watches from revision 5.
 func resumeWatch(story lang.Story, store *model.Store) {
 	story.Scene(resumeScene)
-	picture := NewSheet(story, "resume", rowsOfKey(store, banned, "value", "mod_revision"))
+	picture := board.New(story, "resume", servers, historyOf("etcd", store))
+	picture.Draw(goesOffline, call{Client: 1, Holds: board.Changes(get(store, banned, 0)), Offline: true})
 	for _, list := range whileAway {
 		do(store, put(banned, list))
 		story.Show("A put %-8s  revision %d", list, store.Rev())
-		picture.Add("A put", "B offline", writesList.With("A", list))
+		picture.Draw(writesList.With("A", list), call{Request: "put banned " + list})
 	}
 
-	received := valuesFrom(store, banned, 5)
-	story.Show("B watch from 5 gets %q", received)
-	picture.Rows = append(picture.Rows, &Row{Owner: "watch", Name: "B", Cells: received})
-	picture.At = 0
-	story.Draw("watch", picture, catchesUp)
+	story.Show("B watch from 5 gets %q", valuesFrom(store, banned, 5))
+	received := changesOf(eventsFrom(store, banned, 5))
+	picture.Draw(catchesUp, call{Client: 1, Request: "watch banned --rev=5", WatchFrom: 5, Holds: received})
 }
 
 // crashServer registers both servers in both stores, and simulates the hour after B has crashed.
@@ -152,7 +167,8 @@ func crashServer(story lang.Story) {
 	do(store,
 		&pb.LeaseGrantRequest{ID: 1, TTL: 10}, putLeased("web/a", 1),
 		&pb.LeaseGrantRequest{ID: 2, TTL: 10}, putLeased("web/b", 2))
-	picture := NewSheet(story, "crash", plain.rows("web/b"), rowsOfV3(store, "web/b"))
+	picture := board.New(story, "crash", servers, historyOf("etcd", store), plain.state)
+	picture.Draw(bothRegister)
 
 	for second := range 3601 {
 		store.Advance(time.Duration(second) * time.Second)
@@ -161,7 +177,7 @@ func crashServer(story lang.Story) {
 		case 9, 10, 3600:
 			inEtcd := keysIn(store, "web/", "web0") // all keys with the prefix web/
 			story.Show("second %4d  plain %v  etcd %v", second, plain.data, inEtcd)
-			picture.Add(fmt.Sprint(second, " s"), "", listsServers.With(second, inEtcd))
+			drawSilence(picture, store, "LeaseKeepAlive")
 		}
 	}
 }
@@ -173,9 +189,13 @@ var (
 		EN: "1. A plain store. Server A bans Jo, and at the same time server B bans Cy:",
 		ZH: "1. 普通的儲存。伺服器A封禁Jo，同時伺服器B封禁Cy：",
 	}
-	bothRead   = lang.Text{EN: "Both servers read the list Ed.", ZH: "兩台伺服器讀到的名單都是Ed。"}
-	writesList = lang.Text{EN: "Server %s writes the list %s.", ZH: "伺服器%s把名單改成%s。"}
-	retryScene = lang.Text{
+	servers     = []lang.Text{{EN: "Server A", ZH: "伺服器A"}, {EN: "Server B", ZH: "伺服器B"}}
+	shareList   = lang.Text{EN: "Two servers share a list of banned users.", ZH: "兩台伺服器共用一份黑名單。"}
+	wantsBan    = lang.Text{EN: "wants to ban %s", ZH: "想封禁%s"}
+	believesBan = lang.Text{EN: "thinks %s is banned", ZH: "以為%s已被封禁"}
+	bothRead    = lang.Text{EN: "Both servers read the list Ed.", ZH: "兩台伺服器讀到的名單都是Ed。"}
+	writesList  = lang.Text{EN: "Server %s writes the list %s.", ZH: "伺服器%s把名單改成%s。"}
+	retryScene  = lang.Text{
 		EN: "2. The same with etcd. Both servers have read the list Ed at mod_revision 2:",
 		ZH: "2. 換成etcd。兩台伺服器讀到的名單都是Ed，mod_revision都是2：",
 	}
@@ -183,19 +203,24 @@ var (
 		EN: "Server %s sends a transaction. In the response, succeeded is %v.",
 		ZH: "伺服器%s送出交易，回覆中的succeeded是%v。",
 	}
+	readsAgain  = lang.Text{EN: "B reads the list again.", ZH: "B重新讀取名單。"}
 	missedScene = lang.Text{
 		EN: "3. A plain store tells B about each change, but B loses its connection for a while:",
 		ZH: "3. 普通的儲存把每次變更通知給B，但是B斷線了一陣子：",
 	}
+	hasCopy     = lang.Text{EN: "its copy: %s", ZH: "副本：%s"}
 	staysWrong  = lang.Text{EN: "B is connected again, but its copy stays wrong.", ZH: "B重新連上了，但它的副本仍然是錯的。"}
 	resumeScene = lang.Text{
 		EN: "4. The same with etcd. B has seen revision 4 when it loses its connection:",
 		ZH: "4. 換成etcd。B斷線之前，已經看到了revision 4：",
+	}
+	goesOffline = lang.Text{
+		EN: "B has seen revision 4, and loses its connection.",
+		ZH: "B看到revision 4之後斷線了。",
 	}
 	catchesUp  = lang.Text{EN: "A watch from revision 5 gets both changes.", ZH: "從revision 5開始的watch，收到了這兩次變更。"}
 	crashScene = lang.Text{
 		EN: "5. Both servers register in a plain store, and in etcd with 10-second leases. Then B crashes:",
 		ZH: "5. 兩台伺服器在普通的儲存和etcd中都註冊了自己，etcd中的鍵帶有10秒的租約。B隨即當機：",
 	}
-	listsServers = lang.Text{EN: "At second %d, etcd lists %v.", ZH: "第%d秒，etcd列出的是%v。"}
 )

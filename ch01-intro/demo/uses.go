@@ -4,6 +4,7 @@ import (
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/model"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
@@ -34,10 +35,12 @@ func uses(story lang.Story) error {
 
 func configuration(story lang.Story, store *model.Store) {
 	story.Scene(configurationScene)
+	picture := drawService(story, store)
 	watcher := scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte("log-level")}))
 	for _, level := range []string{"debug", "warn"} {
 		resp := scene.Get(store.Put(put("log-level", level)))
 		story.Show("put    log-level = %-5s  revision %d", level, resp.Header.Revision)
+		picture.Draw(setsLevel.With(level), call{Request: "put log-level " + level})
 	}
 
 	events, _, err := store.Events(watcher)
@@ -45,6 +48,7 @@ func configuration(story lang.Story, store *model.Store) {
 	for _, e := range events {
 		story.Show("watch  %s = %-5s  revision %d", e.Kv.Key, e.Kv.Value, e.Kv.ModRevision)
 	}
+	picture.Draw(getsEvents, call{Client: 1, WatchFrom: watcher.Next, Holds: changesOf(events)})
 }
 
 func discovery(story lang.Story, store *model.Store) {
@@ -54,25 +58,33 @@ func discovery(story lang.Story, store *model.Store) {
 		leaseOf[instance] = scene.Get(store.LeaseGrant(&pb.LeaseGrantRequest{TTL: 10})).ID
 		do(store, &pb.PutRequest{Key: []byte(instance), Lease: leaseOf[instance]})
 	}
+	picture := board.New(story, "discovery", servers, historyOf("etcd", store))
+	picture.Draw(bothRegister, call{Request: "put web/a"}, call{Client: 1, Request: "put web/b"})
 
 	store.Advance(6 * time.Second)
 	store.LeaseKeepAlive(&pb.LeaseKeepAliveRequest{ID: leaseOf["web/a"]})
+	drawSilence(picture, store, "LeaseKeepAlive")
 	for _, second := range []time.Duration{9, 10} {
 		store.Advance(second * time.Second)
 		// A prefix is an interval: "0" is the character after "/".
 		story.Show("second %2d  get prefix web/  %v", second, keysIn(store, "web/", "web0"))
+		drawSilence(picture, store, "")
 	}
 }
 
 func lock(story lang.Story, store *model.Store) {
 	story.Scene(lockScene)
+	picture := board.New(story, "lock", twoClients, historyOf("etcd", store))
+	picture.Draw(isUnlocked)
+
 	absent := &pb.Compare{Key: []byte("lock"), Target: pb.Compare_CREATE} // true if the create revision is 0
-	for _, client := range []string{"A", "B"} {
+	for i, client := range []string{"A", "B"} {
 		resp := scene.Get(store.Txn(&pb.TxnRequest{
 			Compare: []*pb.Compare{absent},
 			Success: []*pb.RequestOp{putOp("lock", client)},
 		}))
 		story.Show("client %s has the lock: %v", client, resp.Succeeded)
+		drawLock(picture, i, client, resp)
 	}
 }
 

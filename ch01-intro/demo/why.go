@@ -6,6 +6,8 @@ import (
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/model"
 	v2 "insideetcd/ch01-intro/model/v2"
 	"insideetcd/ch01-intro/support/lang"
@@ -71,19 +73,29 @@ func priceOfHistory(story lang.Story) error {
 	return nil
 }
 
-// valuesFrom returns the values that a watch on key receives if it starts at revision rev.
-func valuesFrom(store *model.Store, key string, rev int64) (values []string) {
+// eventsFrom returns the events that a watch on key receives if it starts at revision rev.
+func eventsFrom(store *model.Store, key string, rev int64) []*mvccpb.Event {
 	watcher := scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: rev}))
 	events, _, err := store.Events(watcher)
 	must(err)
-	for _, e := range events {
+	return events
+}
+
+// valuesFrom is like eventsFrom, but returns only the values.
+func valuesFrom(store *model.Store, key string, rev int64) (values []string) {
+	for _, e := range eventsFrom(store, key, rev) {
 		values = append(values, string(e.Kv.Value))
 	}
 	return values
 }
 
 func compareV2WithV3(story lang.Story) error {
-	store, tree := model.New(), v2.New(0, time.Time{})
+	var store *model.Store
+	var tree *v2.Tree
+	startOver := func(name string) *board.Board {
+		store, tree = model.New(), v2.New(0, time.Time{})
+		return board.New(story, name, clientOfEach, eventsOf(tree), historyOf("v3", store))
+	}
 	inV2 := func(path string) string { return *getV2(tree, path).Value }
 	writeBoth := func(key, value string) {
 		execute(store, tree, setV2{key, value})
@@ -91,47 +103,57 @@ func compareV2WithV3(story lang.Story) error {
 	}
 
 	story.Scene(separateScene)
-	picture := NewSheet(story, "separate", rowsOfV2(tree, "/color"), rowsOfV3(store, "/color"))
-	picture.Add("start", "", areEmpty)
+	picture := startOver("separate")
+	picture.Draw(areEmpty)
 	execute(store, tree, setV2{"/color", "red"})
-	picture.Add("v2 set", "/color", isOnlyInV2)
+	picture.Draw(isOnlyInV2, call{Request: "set /color red"})
+	foundInV3 := keysIn(store, "/color", "")
+	picture.Draw(isOnlyInV2,
+		call{Request: "get /color", Response: inV2("/color")},
+		call{Client: 1, Store: 1, Request: "get /color", Response: fmt.Sprint("count: ", len(foundInV3))})
 	story.Show("v2  get /color  %s", inV2("/color"))
 	story.Show("v3  get /color  %s", orDot(value(store, "/color")))
 	check(get(store, "/color", 0) == nil, "v3 does not see the keys of v2")
 
 	story.Scene(windowScene)
-	picture = NewSheet(story, "window", rowsOfV2(tree, "/job"), rowsOfV3(store, "/job"))
+	picture = startOver("window")
 	writeBoth("/job", "done")
-	picture.Add("v2 set, v3 put", "/job", isInBoth)
+	picture.Draw(isInBoth, call{Request: "set /job done"}, call{Client: 1, Store: 1, Request: "put /job done"})
 	index, rev := tree.Index(), store.Rev()
 	for range v2.HistorySize {
 		writeBoth("/other", "x")
 	}
-	picture.Add(fmt.Sprint(v2.HistorySize, " × both"), "/other", isBuried)
+	picture.Draw(isBuried,
+		call{Request: "1000 × set /other x"},
+		call{Client: 1, Store: 1, Request: "1000 × put /other x"})
 
 	_, err := tree.First(v2.Watch{Path: "/job", Since: index, CreatedAt: tree.Index()})
 	refusal, refused := err.(*v2.Error)
 	check(refused && refusal.Code == v2.EventsCleared, "v2 keeps only 1000 events")
 	story.Show("v2  error %d: %s", refusal.Code, refusal.Message)
 	story.Show("v3  /job = %s", strings.Join(valuesFrom(store, "/job", rev), ", "))
-	picture.drawWindow(refusal, valuesFrom(store, "/job", rev))
+	picture.Draw(isCleared,
+		call{Request: "watch /job", Response: fmt.Sprint("errorCode ", refusal.Code), Refused: true},
+		call{Client: 1, Store: 1, Request: "watch /job", WatchFrom: rev, Holds: changesOf(eventsFrom(store, "/job", rev))})
 
 	story.Scene(pairScene)
+	picture = startOver("pair")
 	writeBoth("/host", "a")
 	writeBoth("/port", "1")
-	picture = NewSheet(story, "pair", rowsOfV2(tree, "/host", "/port"), rowsOfV3(store, "/host", "/port"))
-	picture.Add("start", "", isOldAddress)
+	picture.Draw(isOldAddress)
 
 	seenInV2 := []string{inV2("/host") + ":" + inV2("/port")}
 	for _, w := range []struct{ path, old, new string }{{"/host", "a", "b"}, {"/port", "1", "2"}} {
 		scene.Get(tree.CompareAndSwap(w.path, w.old, 0, v2.Write{Value: w.new}))
-		seenInV2 = append(seenInV2, inV2("/host")+":"+inV2("/port"))
-		picture.Add("v2 set", w.path, isAddress.With(seenInV2[len(seenInV2)-1]))
+		address := inV2("/host") + ":" + inV2("/port")
+		seenInV2 = append(seenInV2, address)
+		picture.Draw(isAddress.With(address),
+			call{Request: "set " + w.path + " " + w.new, Note: seesAddress.With(address), Wrong: address != "b:2"})
 	}
 
 	rev = store.Rev()
 	do(store, &pb.TxnRequest{Success: []*pb.RequestOp{putOp("/host", "b"), putOp("/port", "2")}})
-	picture.Add("v3 txn", "", isAtOnce)
+	picture.Draw(isAtOnce, call{Client: 1, Store: 1, Request: "txn: put /host b,\nput /port 2"})
 	var seenInV3 []string
 	for ; rev <= store.Rev(); rev++ {
 		host, port := get(store, "/host", rev), get(store, "/port", rev)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch03-etcdraft/demo/sequence"
@@ -64,18 +65,24 @@ func playCutOff(c *cluster) {
 	c.put(m3, "k", "old")
 	plain := m3.Watch(c.ctx, "k")
 	strict := m3.Watch(clientv3.WithRequireLeader(c.ctx), "k")
+	picture := &partition{cluster: c}
+	picture.draw("connected", allHaveOld)
 	c.Cut("m3")
+	picture.IsCut = true
+	picture.draw("cut", m3IsCut)
 	c.put(m1, "k", "new")
+	picture.draw("put", majorityWrites)
 
 	c.Scene(cutOffScene)
-	c.expect("plain watch:", report(plain), "nothing")
-	c.expect("serializable get:", c.get(m3, "k", clientv3.WithSerializable()), "k=old")
-	c.expect("linearizable get:", c.get(m3, "k"), noResponse)
-	c.expect("watch WithRequireLeader:", report(strict), "no leader")
+	picture.expect("plain watch", report(plain), "nothing", staysSilent)
+	picture.expect("serializable get", c.get(m3, "k", clientv3.WithSerializable()), "k=old", readsStale)
+	picture.expect("linearizable get", c.get(m3, "k"), noResponse, waitsForLeader)
+	picture.expect("watch WithRequireLeader", report(strict), "no leader", endsWithError)
 
 	c.Scene(healedScene)
 	c.Heal("m3")
-	c.expect("plain watch:", report(plain), "k=new")
+	picture.IsCut = false
+	picture.expect("plain watch", report(plain), "k=new", arrivesLate)
 }
 
 // playKubernetes makes the requests that a Kubernetes API server uses to update, list and watch objects.
@@ -87,32 +94,44 @@ func playKubernetes(c *cluster) {
 	c.put(client, pods+"c", "1")
 
 	c.Scene(updateScene, read)
-	update := func(value string) string {
+	picture := board.New(c.Story, "pods", apiServers, c.changes(client))
+	picture.PointOut(pods+"a", "resourceVersion")
+	picture.Draw(threePods)
+	update := func(server int, value string) string {
 		r := scene.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"a"), "=", read)).
 			Then(clientv3.OpPut(pods+"a", value)).Commit())
+		drawUpdate(picture, server, fmt.Sprintf("if mod_revision = %d\nput pods/a %s", read, value), r.Succeeded)
 		return fmt.Sprintf("succeeded=%t, revision %d", r.Succeeded, r.Header.Revision)
 	}
-	c.expect("first update:", update("2"), "true")
-	c.expect("second update:", update("3"), "false")
+	c.expect("first update:", update(0, "2"), "true")
+	c.expect("second update:", update(1, "3"), "false")
 
 	c.Scene(listScene)
 	first := scene.Get(client.Get(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithLimit(2)))
 	listed := first.Header.Revision
 	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
+	picture.PointOut("")
+	picture.Draw(firstPage, board.Call{Request: "get pods/ --limit=2", Response: pairs(first.Kvs...), ReadAt: listed})
 	c.put(client, pods+"c", "2")
+	picture.Draw(podChanges, board.Call{Client: 1, Request: "put pods/c 2"})
 
 	// resume reads the second page and starts the watch, and checks that both give the expected results.
 	resume := func(page, event string) {
 		after := string(first.Kvs[1].Key) + "\x00"
 		second := c.get(client, after, clientv3.WithRange(clientv3.GetPrefixRangeEnd(pods)), clientv3.WithRev(listed))
 		c.expect(fmt.Sprintf("page 2, at revision %d:", listed), second, page)
-		watch := client.Watch(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithRev(listed+1))
-		c.expect(fmt.Sprintf("watch from revision %d:", listed+1), report(watch), event)
+		drawResult(picture, secondPage, second, board.Call{Request: fmt.Sprint("get … --rev=", listed), ReadAt: listed})
+
+		watched := report(client.Watch(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithRev(listed+1)))
+		c.expect(fmt.Sprintf("watch from revision %d:", listed+1), watched, event)
+		drawResult(picture, watchesRest, watched,
+			board.Call{Request: fmt.Sprint("watch pods/ --rev=", listed+1), ReadAt: listed, WatchFrom: listed + 1})
 	}
 	resume("c=1", "c=2")
 
 	last := c.put(client, "nodes/n", "1")
 	c.Scene(tooOldScene, last)
 	scene.Get(client.Compact(c.ctx, last))
+	picture.Draw(losesPast.With(last), board.Call{Client: 1, Request: fmt.Sprint("put nodes/n 1;\ncompact ", last)})
 	resume("compacted", "compacted")
 }

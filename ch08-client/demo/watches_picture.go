@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,10 +8,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch08-client/clientv3"
-	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
 var (
@@ -131,18 +128,14 @@ var watchSteps = []struct {
 // history returns a row with one box per revision, showing the change that created that revision.
 func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 	row := sequence.Row{Name: historyRow}
-	newestFirst := clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend)
-	for rev := int64(2); ; rev++ {
-		r, err := observer.Get(c.ctx, "", clientv3.WithPrefix(), clientv3.WithRev(rev), newestFirst)
-		switch {
-		case errors.Is(err, rpctypes.ErrFutureRev):
-			return []sequence.Row{row}
-		case errors.Is(err, rpctypes.ErrCompacted):
-			row.Boxes = append(row.Boxes, sequence.Box{Text: "–", Rev: rev, Look: "gone"})
-		default:
-			row.Boxes = append(row.Boxes, change(scene.Get(r, err).Kvs[0]))
-		}
+	store := c.changes(observer)()
+	for rev := int64(2); rev < store.Oldest; rev++ {
+		row.Boxes = append(row.Boxes, sequence.Box{Text: "–", Rev: rev, Look: "gone"})
 	}
+	for _, put := range store.Changes {
+		row.Boxes = append(row.Boxes, sequence.Box{Text: put.Key + "=" + put.Value, Rev: put.Revision})
+	}
+	return []sequence.Row{row}
 }
 
 // reportOf draws the result that a watch delivered. Then, like cluster.expect, it prints the result and

@@ -389,7 +389,8 @@ function waypoints(run, from, to) {
 }
 
 // startOf returns the step from which a cue plays. That is where the picture is, if it shows another
-// step of the cue's scene. Otherwise it is the step of the previous cue, or else the previous step.
+// step of the cue's scene. Otherwise it is the step of the previous cue, or else the start of the
+// scene if that is near, or else the previous step.
 function startOf(cue) {
   const { scene } = cue.dataset;
   const step = Number(cue.dataset.step);
@@ -398,7 +399,8 @@ function startOf(cue) {
 
   const previous = cues[cues.indexOf(cue) - 1]?.dataset;
   const leadsHere = previous?.scene === scene && Number(previous.step) < step;
-  return leadsHere ? Number(previous.step) : step - 1;
+  if (leadsHere) return Number(previous.step);
+  return step <= unhurriedWaypoints ? 0 : step - 1;
 }
 
 // follow plays the picture to the scene and step of a cue.

@@ -1,0 +1,76 @@
+// This module holds the small components of the drawings "board" and "partition". Each of them
+// passes any further attributes, such as those of a thing that moves, on to its outermost element.
+
+import { html } from "../vendor/preact-htm.js";
+import { classes, widthOf } from "../draw.js";
+
+// zoomFor returns how much a picture is enlarged, so that it fills a large stage.
+export const zoomFor = (width, height) => Math.max(1, Math.min(width / 800, height / 400, 1.5));
+
+export const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
+
+// around returns the attributes of a rectangle with the given center and size.
+export function around(x, y, width, height) {
+  return { x: x - width / 2, y: y - height / 2, width, height };
+}
+
+// Bead draws a change with its revision. An event of v2 has no revision, and is square instead.
+export function Bead({ change, x, y, r, marked, square, children, ...attributes }) {
+  const text = change.revision + (change.deleted ? "†" : "");
+  const width = Math.max(2 * r, widthOf(text, 8) + (change.deleted ? 11 : 6));
+  const corner = square ? 4 : r;
+  const halo = around(x, y, width + 0.8 * r, 2.8 * r);
+
+  let look = "committed";
+  if (change.deleted) look = "disk";
+  if (change.gone || change.missed) look = "gone";
+
+  return html`
+    <g ...${attributes}>
+      <rect class=${marked ? "marked" : "reach"} ...${halo} rx=${corner + 0.4 * r} />
+      ${change.missed && html`<rect class="broken" ...${halo} rx=${1.4 * r} />`}
+      <g class="${look} t0">
+        <rect ...${around(x, y, width, 2 * r)} rx=${corner} />
+        <text x=${x} y=${y + 4.5} class="mid strong">${text}</text>
+      </g>
+      ${children}
+    </g>
+  `;
+}
+
+const lineHeight = 16;
+
+// tagSize returns the size of the Tag for a text, which may have several lines.
+export function tagSize(text) {
+  const lines = text.split("\n");
+  const width = Math.max(...lines.map(line => widthOf(line, 7.2))) + 14;
+  return { width, height: lines.length * lineHeight + 6 };
+}
+
+// Tag draws a text in a box that is centered on x, y. The look is the CSS class of the box.
+export function Tag({ text, x, y, look = "thing", marked, bad, ...attributes }) {
+  const { width, height } = tagSize(text);
+  const box = around(x, y, width, height);
+  const textLook = classes("mid", bad && "bad");
+  const drawLine = (line, i) =>
+    html`<text x=${x} y=${box.y + (i + 1) * lineHeight} class=${textLook}>${line}</text>`;
+
+  return html`
+    <g ...${attributes}>
+      <rect class=${marked ? "marked" : look} ...${box} rx="6" />
+      ${bad && html`<rect class="broken" ...${box} rx="6" />`} ${text.split("\n").map(drawLine)}
+    </g>
+  `;
+}
+
+// Arrow draws a message from one point to another. The head of a reply is hollow.
+export function Arrow({ from, to, reply, ...attributes }) {
+  const angle = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
+  const atTip = `translate(${to.x} ${to.y}) rotate(${angle})`;
+  return html`
+    <g class="t0" ...${attributes}>
+      <path class="message" d="M${from.x} ${from.y}L${to.x} ${to.y}" />
+      <path class=${classes("head", reply && "reply")} d="M0 0l-9 -4.5v9z" transform=${atTip} />
+    </g>
+  `;
+}

@@ -1,0 +1,282 @@
+// This drawing shows programs at the top, the stores that they use at the bottom, and their messages
+// in between. A request travels down, its change joins the store, and the response travels back up.
+// The state is a Board in ch01-intro/demo/board/board.go, or else a range read (board-interval.js).
+//
+// A mark is a list such as "revision, size version, size 3". Each item is "revision", "index", "log",
+// or a key followed by a revision, a field, "value" or "lease". Without a mark, the changes that the
+// frame has written or delivered are highlighted.
+
+import { html } from "../vendor/preact-htm.js";
+import { Cross, classes, fit, hue, sum, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
+import { Interval } from "./board-interval.js";
+import { Arrow, Bead, Tag, around, clamp, tagSize, zoomFor } from "./board-parts.js";
+import { Store, idOf, survey } from "./board-store.js";
+
+/** @param {import("../pane.js").DrawingProps<object>} props */
+export function Drawing(props) {
+  const zoom = zoomFor(props.width, props.height);
+  const size = { zoom, width: props.width / zoom, height: props.height / zoom };
+  const Picture = props.state.stores ? Board : Interval;
+  return html`<g transform="scale(${zoom})"><${Picture} ...${props} ...${size} /></g>`;
+}
+
+function Board({ state, frames, step, zoom, width, height, mark, say }) {
+  // A scene has several parts, each with a board of its own. Nothing moves from one to the next.
+  const ofThisPart = list => list.map(frame => frame.state).filter(s => s.name === state.name);
+  const earlier = ofThisPart(frames.slice(0, step));
+  const view = {
+    ...layout(ofThisPart(frames), width, height),
+    earlier,
+    say,
+    marks: mark ? mark.split(", ") : [],
+    nameOf: name => `${state.name}: ${name}`,
+    moving: (name, options) => thing(view.nameOf(name), earlier.length > 0 ? options : {}),
+    routeFrom: ({ x, y }) => [{ x: x * zoom, y: y * zoom }],
+  };
+  const calls = [...earlier, state].flatMap(board => board.calls ?? []);
+  const latestCalls = view.clients.map((_, i) => calls.findLast(call => call.client === i) ?? {});
+
+  return html`
+    <${Messages} ...${{ state, step, latestCalls, view }} />
+    ${state.stores.map((_, i) => html`<${Store} ...${{ state, i, view }} />`)}
+    ${state.clients
+      ? state.clients.map(
+          (name, i) => html`<${Client} call=${latestCalls[i]} ...${{ name, i, calls, view }} />`,
+        )
+      : html`<${Log} entries=${state.log ?? []} view=${view} />`}
+  `;
+}
+
+// layout returns a box for each client or log entry, and for each store. It looks at all boards of
+// the part, so that the boxes keep their places.
+function layout(boards, width, height) {
+  const wide = width >= 600;
+  const last = boards.at(-1);
+  const surveys = last.stores.map((_, i) => survey(boards.map(board => board.stores[i])));
+  const rows = Math.max(...surveys.map(({ keys }) => keys.length));
+
+  const clientHeight = wide ? clamp(0.19 * height, 68, 88) : 48;
+  const gap = wide ? Math.min((rows > 2 ? 0.2 : 0.28) * height, 150) : 58;
+  const storeHeight = Math.min(height - clientHeight - gap - (wide ? 10 : 2), 150 + 70 * rows);
+  const top = (height - clientHeight - gap - storeHeight) / 2;
+  const storeTop = top + clientHeight + gap;
+
+  function sideBySide(weights, spacing, y, height) {
+    const unit = (width - 2 - spacing * (weights.length - 1)) / sum(weights);
+    return weights.map((weight, i) => {
+      const x = 1 + unit * sum(weights.slice(0, i)) + i * spacing;
+      return { x, y, width: weight * unit, height };
+    });
+  }
+
+  const clientWeights = (last.clients ?? last.log).map(() => 1);
+  const storeWeights = surveys.map(({ revisions }) => Math.max(revisions.length, 1) + 2.5);
+  return {
+    wide,
+    width,
+    surveys,
+    clients: sideBySide(clientWeights, wide && last.clients ? 64 : 5, top, clientHeight),
+    stores: sideBySide(storeWeights, wide ? 20 : 5, storeTop, storeHeight),
+    between: { x: 0, y: top + clientHeight + 2, width, height: gap - 4 },
+  };
+}
+
+const middleOf = box => box.x + box.width / 2;
+const within = (box, x) => clamp(x, box.x + 18, box.x + box.width - 18);
+
+// ---------- The clients and the log ----------
+
+// Client draws a program as a window that shows what it has learned from its latest call, or else
+// its latest requests.
+function Client({ name, call, i, calls, view }) {
+  const box = view.clients[i];
+  const barHeight = view.wide ? 27 : 19;
+  const barY = box.y + barHeight / 2;
+  const y = box.y + (box.height + barHeight) / 2;
+  const noteLook = classes("mid", view.wide && "large", call.wrong && "bad strong");
+  const drawDot = n => html`<circle class="thin" cx=${box.x + 11 * n + 3} cy=${barY} r="3" />`;
+  const requests = calls
+    .filter(other => other.client === i && other.request)
+    .map(other => other.request);
+
+  // The screen is opaque and named after its contents, so new contents wipe away the old ones.
+  const screen = around(middleOf(box), y, box.width - 8, box.height - barHeight - 4);
+  const contents = call.note ?? call.holds?.map(idOf) ?? requests.length;
+
+  return html`
+    <rect class="thing" ...${box} rx="8" />
+    <path class="grid" d="M${box.x} ${box.y + barHeight}h${box.width}" />
+    ${view.wide && [1, 2, 3].map(drawDot)}
+    <g ...${view.moving(`screen ${i} ${contents}`, { grows: "right", turn: call.note ? 2 : 0 })}>
+      <rect fill="var(--stage)" ...${screen} />
+      ${call.note &&
+      html`<text x=${middleOf(box)} y=${y + 5} class=${noteLook}>${call.note}</text>`}
+      ${!call.note && !call.holds && html`<${Terminal} ...${{ requests, box, y, view }} />`}
+    </g>
+    <text x=${middleOf(box)} y=${barY + 5} class="mid strong large">${name}</text>
+    ${call.holds && html`<${Holdings} ...${{ call, box, y, view }} />`}
+    ${call.wrong &&
+    html`
+      <rect class="broken" ...${box} rx="8" />
+      <${Cross} x=${box.x + box.width - 14} y=${barY} />
+    `}
+  `;
+}
+
+// Terminal draws as many of a client's latest requests as it has room for.
+function Terminal({ requests, box, y, view }) {
+  const lines = requests.length > 0 ? requests.slice(view.wide ? -2 : -1) : [""];
+  return lines.map((request, n) => {
+    const text = fit("› " + request.replace("\n", " "), box.width - 16);
+    const baseline = y + 4.5 + 18 * (n - (lines.length - 1) / 2);
+    return html`<text x=${box.x + 10} y=${baseline} class="mono soft">${text}</text>`;
+  });
+}
+
+// Holdings draws the changes that a client has received. Each one comes from its bead in the store.
+function Holdings({ call, box, y, view }) {
+  const r = view.wide ? 13 : 10;
+  const labels = call.holds.map(change => {
+    if (!view.wide && call.holds.length > 2) return "";
+    if (change.missed) return view.say("missed");
+    return change.deleted ? view.say("deleted") : change.value;
+  });
+  const widths = labels.map(label => 3.9 * r + widthOf(label));
+  const left = middleOf(box) - sum(widths) / 2;
+
+  return call.holds.map((change, n) => {
+    const x = left + sum(widths.slice(0, n)) + 1.5 * r;
+    const journey = { from: view.nameOf(`${call.store} ${idOf(change)}`), turn: 2 + n };
+    const motion = view.moving(
+      `${call.client} holds ${idOf(change)}`,
+      change.missed ? {} : journey,
+    );
+    return html`
+      <${Bead} ...${{ change, x, y, r }} ...${motion}>
+        <text x=${x + 1.6 * r} y=${y + 5} class=${classes(change.missed && "bad")}
+          >${labels[n]}</text
+        >
+      <//>
+    `;
+  });
+}
+
+// Log draws the entries of the Raft log, and an empty slot for each one that is still to come.
+function Log({ entries, view }) {
+  const title = view.say("log", entries.length, entries.at(-1)?.term);
+  const place = { x: tagSize(title).width / 2, y: view.clients[0].y + 10 };
+
+  function drawEntry(slot, i) {
+    const box = { ...slot, y: slot.y + 26, height: slot.height - 26, rx: 5 };
+    const entry = entries[i];
+    if (!entry) return html`<rect class="slot" ...${box} />`;
+
+    const x = middleOf(box);
+    const y = box.y + box.height / 2;
+    const motion = view.moving(`entry ${i}`, { grows: "right", turn: -1 });
+    return html`
+      <g class="committed ${hue(entry.term)}" ...${motion}>
+        <rect ...${box} />
+        ${view.wide
+          ? html`
+              <text x=${x} y=${y - 3} class="mid strong">${i + 1} · t${entry.term}</text>
+              <text x=${x} y=${y + 14} class="mid">${entry.text}</text>
+            `
+          : html`<text x=${x} y=${y + 5} class="mid">t${entry.term}</text>`}
+      </g>
+    `;
+  }
+
+  return html`
+    ${entries.length > 0 &&
+    html`<${Tag} text=${title} look="reach" marked=${view.marks.includes("log")} ...${place} />`}
+    ${view.clients.map(drawEntry)}
+  `;
+}
+
+// ---------- The messages ----------
+
+// Messages draws the space between the clients and the stores. It is a new, opaque thing in every
+// frame, so that it wipes away the messages of the frame before.
+function Messages({ state, step, latestCalls, view }) {
+  const { between } = view;
+  const messages = layoutMessages(state.calls ?? [], view);
+
+  function drawIdleLink(call, i) {
+    if (messages.some(message => message.call.client === i)) return null;
+    const x = within(view.stores[call.store] ?? view.clients[i], middleOf(view.clients[i]));
+    return html`
+      <path class="ahead" d="M${x} ${between.y}v${between.height}" />
+      ${call.offline && html`<${Cross} x=${x} y=${between.y + between.height / 2} r=${7} />`}
+    `;
+  }
+
+  return html`
+    <g ...${view.moving(`messages ${step}`, { grows: "down" })}>
+      <rect fill="var(--stage)" ...${between} />
+      ${state.clients && latestCalls.map(drawIdleLink)}
+    </g>
+    ${messages.map(
+      (message, i) => html`<${Message} name="${step}.${i}" ...${{ message, view }} />`,
+    )}
+  `;
+}
+
+// layoutMessages returns the requests and responses of the calls. Those of one call are side by side,
+// between its client and its store.
+function layoutMessages(calls, view) {
+  const spacing = view.wide ? 16 : 3;
+
+  return calls.flatMap(call => {
+    const messages = [];
+    if (call.request) messages.push({ call, text: call.request });
+    if (call.response || call.watchFrom) {
+      messages.push({ call, text: wrap(call.response ?? view.say("events")), reply: true });
+    }
+
+    const client = view.clients[call.client];
+    const store = view.stores[call.store];
+    const left = Math.max(client.x, store.x);
+    const right = Math.min(client.x + client.width, store.x + store.width);
+    const widths = messages.map(({ text }) => tagSize(text).width + spacing);
+    const start = clamp((left + right - sum(widths)) / 2, 0, view.width - sum(widths));
+
+    return messages.map((message, i) => {
+      const x = start + sum(widths.slice(0, i)) + widths[i] / 2;
+      const upper = { x: within(client, x), y: view.between.y + 2 };
+      const lower = { x: within(store, 2 * x - upper.x), y: store.y - 4 };
+      return {
+        ...message,
+        x,
+        from: message.reply ? lower : upper,
+        to: message.reply ? upper : lower,
+      };
+    });
+  });
+}
+
+// wrap breaks a long text into two lines.
+const wrap = text => (text.length > 22 ? text.replace(/^(.{1,20}) /, "$1\n") : text);
+
+// Message draws an arrow and the text that rides on it. A message to an offline client is lost.
+function Message({ message, name, view }) {
+  const { call, text, reply, x, from, to } = message;
+  const y = (from.y + to.y) / 2;
+  const turn = reply ? 2 : 0;
+  const growing = view.moving(`arrow ${name}`, { grows: reply ? "up" : "down", turn });
+  const riding = view.moving(`text ${name}`, { from: view.routeFrom(from), turn });
+  const bad = reply && (call.refused || call.offline);
+
+  return html`
+    ${call.offline
+      ? html`
+          <g ...${growing}>
+            <path class="drawn" d="M${x} ${from.y}V${(y + to.y) / 2 - 6}" />
+            <${Cross} x=${x} y=${(y + to.y) / 2 - 6} r=${6} />
+          </g>
+        `
+      : html`<${Arrow} ...${{ from, to, reply }} ...${growing} />`}
+    <${Tag} ...${{ text, x, y, bad }} ...${riding} />
+  `;
+}

@@ -1,0 +1,157 @@
+// This drawing shows three members, each with its own history of one key. A wall cuts the last member
+// off from the others. On the right, a client of that member collects the results of its calls. The
+// state is a partition in ch08-client/demo/cutoff_picture.go.
+
+import { html } from "../vendor/preact-htm.js";
+import { Cross, classes, hue } from "../draw.js";
+import { thing } from "../motion.js";
+import { Arrow, Bead, Tag, around, zoomFor } from "./board-parts.js";
+
+// These results mean that the member has sent nothing.
+const silences = ["nothing", "no response"];
+
+/** @param {import("../pane.js").DrawingProps<object>} props */
+export function Drawing({ state, frames, step, width, height, say }) {
+  const zoom = zoomFor(width, height);
+  const view = layout(width / zoom, height / zoom);
+  const soFar = frames.slice(0, step + 1).map(frame => frame.state);
+  const allCalls = [...new Set(frames.map(frame => frame.state.call))].filter(Boolean);
+  const calls = view.wide ? allCalls : [state.call || allCalls[0]];
+
+  function drawCall(call, i) {
+    const latest = soFar.findLast(other => other.call === call);
+    const place = view.call(i, calls.length);
+    return html`<${Call}
+      result=${latest?.result}
+      marked=${latest === state}
+      ...${{ call, place, view, say }}
+    />`;
+  }
+
+  return html`
+    <g transform="scale(${zoom})">
+      <${Links} ...${{ state, view }} />
+      ${state.members.map(
+        (member, i) => html`<${Member} ...${view.members[i]} ...${{ member, state, view, say }} />`,
+      )}
+      <rect class="thing" ...${view.client} rx="8" />
+      <text x=${view.call(0, 1).x} y=${view.client.y + 20} class="mid strong large"
+        >${say("client")}</text
+      >
+      ${calls.map(drawCall)}
+    </g>
+  `;
+}
+
+// layout puts the client to the right of its member. On a phone it is below, and shows only one call.
+// The side of a member says whether its history is above (-1) or below (1) it.
+function layout(width, height) {
+  const wide = width >= 600;
+  const client = wide
+    ? { x: width - 221, y: 8, width: 220, height: height - 16 }
+    : { x: width - 205, y: height - 78, width: 204, height: 76 };
+  const left = wide ? 90 : 68;
+  const lonely = { x: (wide ? 0.52 : 0.76) * width, y: (wide ? 0.5 : 0.36) * height, side: -1 };
+
+  return {
+    wide,
+    height,
+    client,
+    r: wide ? 32 : 21,
+    wallX: (wide ? 0.32 : 0.405) * width,
+    members: [
+      { x: left, y: 0.3 * height, side: -1 },
+      { x: left, y: 0.7 * height, side: 1 },
+      lonely,
+    ],
+    call: (i, count) => ({
+      x: client.x + client.width / 2,
+      y: client.y + 36 + ((i + 0.5) * (client.height - 30)) / count,
+    }),
+  };
+}
+
+// Links draws the connections between the members, and the wall that cuts two of them. The wall
+// "leaves" for its own place, so that it begins to fade before anything crosses it.
+function Links({ state, view }) {
+  const [first, second, lonely] = view.members;
+  const x = view.wallX;
+  const crossingY = from => from.y + ((lonely.y - from.y) * (x - from.x)) / (lonely.x - from.x);
+  const toLonely = `M${first.x} ${first.y}L${lonely.x} ${lonely.y}L${second.x} ${second.y}`;
+
+  return html`
+    <path class="drawn" d="M${first.x} ${first.y}V${second.y}" />
+    <path class=${state.isCut ? "ahead" : "drawn"} d=${toLonely} />
+    ${state.isCut &&
+    html`
+      <g ...${thing("wall", { grows: "down", to: "wall" })}>
+        <path class="broken" d="M${x} 8V${view.height - 8}" />
+        ${[first, second].map(from => html`<${Cross} x=${x} y=${crossingY(from)} r=${7} />`)}
+      </g>
+    `}
+  `;
+}
+
+// Member draws a node and its history. A new change comes from the leader.
+function Member({ member, x, y, side, state, view, say }) {
+  const { name, term, leader, changes } = member;
+  const isLeader = leader === name;
+  const r = view.wide ? 14 : 9;
+  const pitch = view.wide ? 88 : 67;
+  const historyY = y + side * (view.r + 2.8 * r);
+  const noteY = view.wide ? y + view.r + 22 : historyY - 18;
+
+  function drawChange(change, i) {
+    const beadX = x + (i - 1) * pitch + 1.4 * r;
+    const marked = i > 0 && !state.call;
+    const motion = thing(`${name} ${change.revision}`, { from: leader });
+    return html`
+      <${Bead} x=${beadX} y=${historyY} ...${{ change, r, marked }} ...${motion}>
+        <text x=${beadX + 1.5 * r} y=${historyY + 5}
+          >${view.wide && `${change.key}=`}${change.value}</text
+        >
+      <//>
+    `;
+  }
+
+  return html`
+    <g class="${isLeader ? "leader" : "follower"} ${hue(term)}" ...${thing(name)}>
+      <circle cx=${x} cy=${y} r=${view.r} />
+      ${isLeader && html`<circle cx=${x} cy=${y} r=${view.r + 4.5} class="halo" />`}
+      <text x=${x} y=${y - 1} class="mid strong large">${name}</text>
+      <text x=${x} y=${y + 15} class="mid">t${term}</text>
+    </g>
+    <rect class="capsule" ...${around(x, historyY, 2 * pitch, 2.8 * r)} rx=${1.4 * r} />
+    ${changes.map(drawChange)}
+    ${!leader && html`<text x=${x} y=${noteY} class="mid bad">${say("leaderless")}</text>`}
+  `;
+}
+
+// Call draws one of the client's calls. Its line becomes an arrow when the member sends a result.
+function Call({ call, result, marked, place, view, say }) {
+  const member = view.members.at(-1);
+  const from = view.wide
+    ? { x: member.x + view.r + 6, y: member.y + (place.y - member.y) / 12 }
+    : { x: member.x, y: member.y + view.r + 4 };
+  const to = view.wide
+    ? { x: view.client.x - 3, y: place.y }
+    : { x: member.x, y: view.client.y - 3 };
+  const hasArrived = result && !silences.includes(result);
+  const text = result ? (say(result) ?? result) : "…";
+  const motion = hasArrived && thing(result, { from: "m3", turn: 1 });
+
+  return html`
+    ${hasArrived
+      ? html`<${Arrow} reply ...${{ from, to }} />`
+      : html`<path class="thin" d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
+    <text x=${place.x} y=${place.y - 18} class=${classes("mid", !marked && "soft")}
+      >${say(call) ?? call}</text
+    >
+    <${Tag}
+      look=${hasArrived ? "record" : "reach"}
+      ...${{ text, marked }}
+      ...${place}
+      ...${motion}
+    />
+  `;
+}
