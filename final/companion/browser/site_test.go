@@ -163,7 +163,7 @@ func theClusterIsARecording(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/live")
 	assert.Contains(t, b.text(".live > header"), "This is a recording")
-	b.waitFor(`$(".followed figcaption a") && $(".faults button").disabled`)
+	b.waitFor(`$(".followed figcaption a") && !$$(".faults button, .live form, .live :disabled").some(e => e.checkVisibility())`)
 	b.waitFor(`$(".lane.off")`) // the leader was killed
 	b.press(kb.Home)
 	b.waitFor(`location.search.includes("at=") && $(".ring .leader") && !$(".ring .down")`)

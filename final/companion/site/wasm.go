@@ -43,10 +43,11 @@ func (s site) buildRaft() error {
 	return s.save("static/wasm_exec.js", script)
 }
 
-// compress returns data in gzip format. It ignores errors, because writing to a buffer never fails.
+// compress returns data in gzip format. It ignores errors, because the compression level is valid and writing to a
+// buffer never fails.
 func compress(data []byte) []byte {
 	var buf bytes.Buffer
-	w := gzip.NewWriter(&buf)
+	w, _ := gzip.NewWriterLevel(&buf, gzip.BestCompression)
 	_, _ = w.Write(data)
 	w.Close()
 	return buf.Bytes()

@@ -265,7 +265,7 @@ function Directories({ state, view, mark, say }) {
 
 // Name draws the name of a file or directory in a box whose style shows whether it is on disk.
 function Name({ file, mark, ...box }) {
-  const look = lookOf(file, file.unnamed, "plain") + " t0";
+  const look = lookOf(file, file.unnamed, "neutral") + " t0";
   const labels = [nameOf(file) || file.path];
   return html`<${Box}
     font="mono strong"
@@ -340,7 +340,7 @@ function Segment({ file, row, state, view, mark, say }) {
       return html`<${Diamond} x=${x + width + 2} y=${y} look=${look} ...${shared} />`;
     }
 
-    const look = classes(lookOf(file, isUnsynced, isEntry(text) ? "disk" : "plain"), hueOf(text));
+    const look = classes(lookOf(file, isUnsynced, isEntry(text) ? "disk" : "neutral"), hueOf(text));
     const words = isEntry(text)
       ? { labels: [view.entryLabel(text)] }
       : { labels: [text], font: "soft" };
@@ -384,7 +384,7 @@ function Snapshot({ file, view, say }) {
   const reach = reachOf(file);
   const labels = labelsOf(file, say);
   const look =
-    kind === "broken" ? "gone" : lookOf(file, file.unsynced, file.applied ? "disk" : "plain");
+    kind === "broken" ? "gone" : lookOf(file, file.unsynced, file.applied ? "disk" : "neutral");
 
   const name = `${file.applied ? "database" : "snapshot"} ${reach}`;
   const motion =
@@ -517,7 +517,7 @@ function Possibility({ text, y, state, view, say }) {
 
   const current = outcomeIn(state);
   const label = describe(text, say);
-  let style = { look: "plain", font: "soft", labels: [label] };
+  let style = { look: "neutral", font: "soft", labels: [label] };
   if (current?.wrong)
     style = { look: "missing", labels: ["✕ " + say("forgets", label), "✕ " + label] };
   else if (current) style = { look: "disk t0", labels: [label] };

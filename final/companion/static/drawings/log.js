@@ -217,6 +217,8 @@ function Entry({ text, look, x, y, width, height = 26, ...rest }) {
     <g class="${look} ${hueOf(text)}" ...${rest}>
       <rect x=${x - width / 2} y=${y - height / 2} ...${{ width, height }} rx="4" />
       <text x=${x} y=${y + 5} class="mid strong">${text}</text>
+      ${look === "missing" &&
+      html`<path class="broken" d="M${x - width / 2} ${y + 9}l${width} -18" />`}
     </g>
   `;
 }
@@ -433,14 +435,22 @@ function OriginalBytes({ saved, changed, pitch, say }) {
 function Diagnosis({ isMarked, state, view, say }) {
   const { wide, left, width, errorY: y } = view;
   const { conditions, restart } = state;
+
+  // A long error is broken into lines between words.
+  const maxLetters = Math.floor((width - left) / 6.4);
+  const error = restart.reason ?? say("none");
+  const lines = error.match(new RegExp(`.{1,${maxLetters}}( |$)`, "g"));
+  const firstY = y + 12 - 8 * lines.length;
+  const look = restart.reason ? "bad" : "faint";
+
+  const drawLine = (line, i) =>
+    html`<text x=${left} y=${firstY + 16 * i} class=${look}>${line}</text>`;
   const drawCondition = (holds, i) =>
     html`<${Condition} ...${{ i, holds, isMarked, view, say }} />`;
 
   return html`
     ${wide && html`<${Part} y=${y + 4} name=${say("error")} rule=${y - 22} width=${width} />`}
-    <foreignObject x=${left} y=${y - 19} width=${width - left} height="38">
-      <p class="note ${restart.reason ? "fault" : "quiet"}">${restart.reason ?? say("none")}</p>
-    </foreignObject>
+    ${lines.map(drawLine)}
     ${wide && conditions && html`<${Part} y=${y + 36} name=${say("torn")} note=${say("all")} />`}
     ${(wide || isMarked) && conditions?.map(drawCondition)}
   `;
@@ -526,13 +536,7 @@ function RestartLine({ x, y, label, indent, restart, view, say }) {
       y: lineY,
       width: widths[i] - 5,
     };
-    if (missing.includes(text))
-      return html`<${Entry}
-        look="missing"
-        text-decoration="line-through"
-        text=${text}
-        ...${place}
-      />`;
+    if (missing.includes(text)) return html`<${Entry} look="missing" text=${text} ...${place} />`;
 
     const source = saved.find(record => record.text === text) ?? saved.at(-1);
     const motion = thing(`found ${y} ${text}`, { from: "record " + source.at, turn: saved.length });
