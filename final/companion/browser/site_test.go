@@ -104,10 +104,30 @@ func theEntryPageFollowsTheBrowser(t *testing.T) {
 	}
 }
 
+// newSlowTab returns a tab that receives no compressed files until release is called.
+func newSlowTab(t *testing.T) (b *tab, release func()) {
+	released := make(chan struct{})
+	nginx := pages
+	b = newTab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if path.Ext(r.URL.Path) == ".gzipped" {
+			select {
+			case <-released:
+			case <-r.Context().Done():
+			}
+		}
+		nginx.ServeHTTP(w, r)
+	}))
+	return b, func() { close(released) }
+}
+
 func onePageShowsAllCode(t *testing.T) {
-	b := newTab(t, pages)
+	b, release := newSlowTab(t)
 	b.open(below + "zh-CN/code.html?file=ch05-wal-snap/wal/tear.go#L60")
+	b.press("/")
+	release()
 	b.waitFor(`$("#L60:target")?.getBoundingClientRect().bottom < innerHeight`)
+	assert.True(t, eval[bool](b, `document.activeElement === $("#finder input")`), "a search keeps the focus")
+	b.press(kb.Escape)
 	b.click(".told")
 	b.waitFor(`location.pathname.includes("/book/zh-CN/") && $(".walk")`)
 
@@ -124,21 +144,10 @@ func slowFilesAreAnnounced(t *testing.T) {
 		"/en/live":       "Loading the recording",
 		replication:      "Loading the recording",
 	} {
-		announced := make(chan struct{})
-		nginx := pages
-		b := newTab(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if path.Ext(r.URL.Path) == ".gzipped" {
-				select {
-				case <-announced:
-				case <-r.Context().Done():
-				}
-			}
-			nginx.ServeHTTP(w, r)
-		}))
-
+		b, release := newSlowTab(t)
 		b.open(page)
 		b.waitFor(`$(".loading").innerText.includes(%q)`, message)
-		close(announced)
+		release()
 		b.waitFor(`$(".picture") && !$(".loading").innerText`)
 	}
 }

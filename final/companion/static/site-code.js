@@ -16,13 +16,20 @@ async function loadCode(file) {
   return $(`#${language} main`, versions) ?? $("main", versions);
 }
 
+// jumpToLine goes to the line that the URL names, which did not exist when the browser first looked
+// for it. It preserves the focus, because the reader may already be typing a search.
+function jumpToLine() {
+  const focused = document.activeElement;
+  location.replace(location.hash);
+  focused.focus({ preventScroll: true });
+}
+
 const file = new URLSearchParams(location.search).get("file") ?? "";
 document.title = `${file} · ${document.title}`;
 
 try {
   $("main").replaceWith(await loadCode(file));
-  // The line that the URL names did not exist when the browser first looked for it.
-  if (location.hash) location.replace(location.hash);
+  if (location.hash) jumpToLine();
 } catch {
   $("main [role=alert]").hidden = false;
 }
