@@ -108,8 +108,13 @@ func (c *companion) answers(p *page) (entries []entry) {
 			heading = m[1]
 			continue
 		}
-		url := p.Link(file + "#" + anchor(heading))
-		entries = append(entries, entry{Kind: "answer", Title: plain(m[2]), Where: plain(heading), URL: url, Text: plain(m[3])})
+		entries = append(entries, entry{
+			Kind:  "answer",
+			Title: plain(m[2]),
+			Where: plain(heading),
+			URL:   p.Link(file + "#" + anchor(heading)),
+			Text:  plain(m[3]),
+		})
 	}
 	return entries
 }

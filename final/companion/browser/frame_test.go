@@ -55,7 +55,7 @@ func TestSearchByKeyboard(t *testing.T) {
 	b.press(kb.ArrowDown + kb.ArrowDown)
 	second := eval[string](b, `$$("#finder a")[1].href`)
 	b.press(kb.Enter)
-	b.waitFor(`location.href === %q`, second)
+	b.waitFor(`location.href === %q && $(":target")`, second) // a static site loads the code after the page
 
 	b.press("/log replication")
 	b.waitFor(`$("#finder li").textContent.startsWith("2.2 Log replication")`)
