@@ -52,7 +52,7 @@ var mapWords = map[string]lang.Text{
 	// Each station has a title, a line that says what it does, and a sentence for when the put reaches it.
 	"client":     {EN: "The client", ZH: "客戶端"},
 	"clientDoes": {EN: "sends the request", ZH: "發出請求"},
-	"clientNow":  {EN: "Here is that write again, in slow motion.", ZH: "下面用慢動作重現這次寫入。"},
+	"clientNow":  {EN: "A client sends a write. Here it is in slow motion.", ZH: "客戶端發出一次寫入，我們用慢動作來看。"},
 
 	"server":     {EN: "The server", ZH: "服務端"},
 	"serverDoes": {EN: "holds back the response", ZH: "先讓請求等著"},

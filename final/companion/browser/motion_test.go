@@ -28,7 +28,7 @@ func (b *tab) allowMotion() {
 // showCue presses a cue, and waits until the picture has come to rest there.
 func (b *tab) showCue(n int) {
 	b.t.Helper()
-	b.waitFor(`$(".stage > svg")`)
+	b.waitFor(`$(".stage")`)
 	eval[any](b, fmt.Sprintf(`$$(".cue")[%d].click()`, n))
 	b.waitFor(`(cue => cue.ariaCurrent && cue.dataset.step === $(".count b").textContent)($$(".cue")[%d])
 		&& $(".stage > svg") && !$(".motion")`, n)
