@@ -43,7 +43,7 @@ linters:
       - source: '"[^"]{50,}"|`[^`]{50,}`'
         linters: [lll]
       # These files have not been converted to the current style, because they are going to be replaced.
-      - path: (channels|handlers|entries)_picture\.go$|judge/schedules\.go$
+      - path: entries_picture\.go$|judge/schedules\.go$
         linters: [lll]
       # These strings have to match etcd's.
       - source: 'request cancelled|save_marshalling'

@@ -33,6 +33,7 @@ var (
 )
 
 func playChannels(w *world) {
+	w.startPicture("burst", channelsCaptions)
 	var requests, appends atomic.Int32
 	one := w.start(1, filter{prefix: "/raft/stream", write: func(b []byte) {
 		time.Sleep(time.Duration(len(b)) * time.Second / (10 << 20))
@@ -55,7 +56,8 @@ func playChannels(w *world) {
 	burst := func(first uint64) {
 		channel := sendAppends(first, first+59, 0)
 		w.pass(time.Second)
-		one.draw(two, channel, costsRequests.With(appends.Load(), requests.Load()))
+		w.frame.Details = requests.Load()
+		one.draw(two, channel, appends.Load(), requests.Load())
 		w.Show("[%s]  arrived: %d, HTTP requests for them: %d", channel, appends.Swap(0), requests.Swap(0))
 	}
 
@@ -66,22 +68,22 @@ func playChannels(w *world) {
 	burst(61)
 
 	w.Scene(costOfOneQueue)
-	begin := time.Now()
+	w.began = time.Now()
 	two.process = func(m pb.Message) {
 		if m.Size() < 1<<20 {
-			w.note("%s arrives after %.1fs", m.Type, time.Since(begin).Seconds())
+			w.note("%s arrives after %.1fs", m.Type, time.Since(w.began).Seconds())
 		}
 	}
 	sendAppends(121, 150, 1<<20)
 	one.send(2, appendOf(151))
 	one.send(2, heartbeat)
-	w.began = begin
+	w.frame.View = "race"
 	w.pass(40 * time.Millisecond)
-	one.draw(two, "behind", passesAppends)
+	one.draw(two, "behind")
 	w.pass(1500 * time.Millisecond)
-	one.draw(two, "halfway", stillWaits)
+	one.draw(two, "halfway")
 	w.pass(1500 * time.Millisecond)
-	one.draw(two, "last", arrivesLate)
+	one.draw(two, "last")
 	w.pass(960 * time.Millisecond)
 
 	w.Scene(costOfDrops)
@@ -115,49 +117,55 @@ func repairDrops(w *world) {
 	}
 
 	leader := all[0]
-	report := func(when string, sentence lang.Text) {
+	report := func(when string) {
 		s := leader.node.Status()
 		third := s.Progress[3]
 		w.Show("%-22s committed: %d; sent to member 3: %d; acknowledged: %d", when, s.Commit, third.Next-1, third.Match)
-		w.drawLogs(when, all, s, sentence)
+		w.drawLogs(when, all, s)
 	}
-	report("before", areLevel)
+	report("before")
 
 	leader.tr.CutPeer(3)
-	w.cut = true
 	for _, word := range []string{"a", "b", "c"} {
 		leader.propose(word)
 	}
 	w.settle()
-	report("after three writes", areDropped)
+	report("after three writes")
 
 	leader.tr.MendPeer(3)
-	w.cut = false
 	w.pass(tick)
-	report("one heartbeat later", areRepaired)
+	report("one heartbeat later")
 	check(all[2].has("c"), "member 3 has caught up")
 }
 
 // playStall shows that messages which are only late can cost a healthy cluster its leader.
 func playStall(w *world) {
+	w.startPicture("stall", stallCaptions)
 	w.Scene(costOfDelay)
 	all := startCluster(w)
 	for _, m := range all {
 		defer m.stop()
 	}
 
-	begin := time.Now()
-	end := begin.Add(3 * time.Second)
+	end := time.Now().Add(3 * time.Second)
 	all[1].stalledUntil.Store(&end)
 	all[1].ticks.Store(true)
 
-	for _, wait := range []time.Duration{0, 2 * time.Second, time.Second} {
-		w.pass(wait)
-		line := fmt.Sprintf("%.1fs", time.Since(begin).Seconds())
-		for _, m := range all {
-			role := strings.TrimPrefix(m.node.Status().RaftState.String(), "State")
-			line += fmt.Sprintf("  member %s: %-9s", m.id, strings.ToLower(role))
+	var history [3][]sample // for each member, one sample per tick
+	w.frame.Details = &history
+	for ticks := range 31 {
+		now := fmt.Sprintf("%.1fs", float64(ticks)*tick.Seconds())
+		line := now
+		for i, m := range all {
+			s := m.sample()
+			history[i] = append(history[i], s)
+			line += fmt.Sprintf("  member %s: %-9s", m.id, s.Role)
 		}
-		w.Show("%s", strings.TrimSpace(line))
+
+		if _, ok := stallCaptions[now]; ok {
+			w.Show("%s", strings.TrimSpace(line))
+			w.addFrame(now, w.frame)
+		}
+		w.pass(tick)
 	}
 }

@@ -1,100 +1,213 @@
 package demo
 
 import (
-	"cmp"
-	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"testing/synctest"
 	"time"
 
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
 )
 
-// link is a frame of the picture channels: the ways from one member to another, and the messages on them.
-type link struct {
-	From     end      `json:"from"`
-	To       end      `json:"to"`
-	Streams  []string `json:"streams"` // those that the sender believes to be open
-	Messages []bundle `json:"messages"`
-	Wire     []string `json:"wire"` // what the scene has seen of requests and writes
-	Cut      bool     `json:"cut,omitempty"`
-	Cuts     []string `json:"cuts,omitzero"`  // single channels, in the frames of drawCuts
-	URLs     []string `json:"urls,omitempty"` // that the sender was given for the receiver, if it has a choice
-	Clock    string   `json:"clock,omitempty"`
-	Broken   string   `json:"broken,omitempty"` // a channel, "wire", or "calls 1"
+// A frame is the state of the drawing "channels", which all scenes of this chapter use. It describes what has
+// happened between two members since the previous frame.
+type frame struct {
+	// View names the module in drawings/channels that draws the frame, and Details holds the values that only
+	// this module needs.
+	View    string `json:"view"`
+	Details any    `json:"details,omitempty"`
+
+	From     endpoint `json:"from,omitzero"`
+	To       endpoint `json:"to,omitzero"`
+	Open     []string `json:"open,omitempty"` // the channels that an append and a heartbeat would take now
+	Messages []batch  `json:"messages,omitempty"`
+	Request  string   `json:"request,omitempty"`
+	Response string   `json:"response,omitempty"`
+	Seconds  float64  `json:"seconds"`          // the time on the scene's clock
+	Cut      bool     `json:"cut,omitempty"`    // whether the network is cut
+	Broken   bool     `json:"broken,omitempty"` // whether a planted bug has done its damage
 }
 
-type end struct {
-	ID    uint64   `json:"id"`
-	Sees  string   `json:"sees"`  // the other member as active, inactive or unknown; or it is down itself
-	Calls []string `json:"calls"` // by its transport, since the last frame
+// An endpoint describes the sender or the receiver in a frame.
+type endpoint struct {
+	ID  uint64 `json:"id"`
+	URL string `json:"url"`
+
+	// Status says whether the member considers the other one "active", "inactive" or "unknown". It is "down" if
+	// the member itself has stopped.
+	Status string `json:"status"`
+
+	Calls    []string `json:"calls"`    // the calls that the member's transport has made
+	Received int      `json:"received"` // the number of bytes received of the latest database
 }
 
-// bundle is one message, or a run of like ones.
-type bundle struct {
-	Channel string `json:"channel"`
-	Fate    string `json:"fate"` // waits, queued (in the receiver), arrived or lost
-	Type    string `json:"type"`
-	Term    uint64 `json:"term"`
-	MiB     int    `json:"mib,omitempty"` // of each
-	Entry   string `json:"entry,omitempty"`
+// A batch describes Count consecutive messages that have the same type, size, channel and fate. ID, Text and Entry
+// refer to the first of them.
+type batch struct {
+	ID      int    `json:"id"` // the position among all messages of the scene
 	Count   int    `json:"count"`
+	Type    string `json:"type"`
+	Text    string `json:"text"`
+	Term    uint64 `json:"term"`
+	Entry   uint64 `json:"entry,omitempty"`
+	MiB     int    `json:"mib,omitempty"`
+	Channel string `json:"channel"`
+	Fate    string `json:"fate"` // "waiting", "arrived" or "lost"
 }
 
-// film is what a world remembers for its next frame. The world's lock guards flights, noted and asked.
-type film struct {
-	flights []*flight // that were sent since the last frame, or had no outcome then
-	noted   []string
-	asked   string // the last request of world.ask
-	cut     bool
-	cuts    []string
-	urls    []string
-	began   time.Time // if the frames have a clock
-	ended   bool      // by a frame with damage: the later sentences would not be true
+// A recorder is the part of a world that collects the next frame. The world's mutex guards flights and noted.
+type recorder struct {
+	frame    frame // holds the fields that the scene sets, which carry over from frame to frame
+	captions captions
+	flights  []*flight
+	noted    []string  // the events since the previous frame
+	began    time.Time // when the scene's clock started
+
+	// ended is set after a broken frame, because the captions of later frames would not be true.
+	ended bool
 }
 
+// A flight tracks a message that a stubMember has sent.
 type flight struct {
 	pb.Message
 	channel  string
 	arrived  bool
-	reported bool                      // as unreachable, while it was sent
-	database *rafthttp.SnapshotMessage // or nil
+	reported bool                      // whether sending it caused a call to ReportUnreachable
+	database *rafthttp.SnapshotMessage // nil unless the message is a snapshot
+	finished bool                      // whether a frame has shown its final fate
 }
 
-func (w *world) departs(m pb.Message) *flight {
+// startPicture selects the first view and the captions of a scene's picture, and starts its clock.
+func (w *world) startPicture(view string, c captions) {
+	w.Drawing("channels", labels)
+	w.frame.View = view
+	w.captions = c
+	w.began = time.Now()
+}
+
+// addFrame adds f to the picture. The args fill in the frame's caption.
+func (w *world) addFrame(name string, f frame, args ...any) {
+	if w.ended {
+		return
+	}
+
+	key, _, _ := strings.Cut(name, " [")
+	if f.Broken {
+		key = "broken"
+		w.ended = true
+	}
+	w.Draw(name, f, w.captions[key].With(args...))
+}
+
+// draw adds a frame that shows the messages from m to another member. The args fill in the frame's caption.
+func (m *stubMember) draw(to *stubMember, name string, args ...any) {
+	m.w.addFrame(name, m.capture(to), args...)
+}
+
+// capture returns what has happened between m and another member since the previous call.
+func (m *stubMember) capture(to *stubMember) frame {
+	synctest.Wait()
+	w := m.w
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	f := &flight{Message: m}
-	if w.Picture != nil {
-		w.flights = append(w.flights, f)
+
+	f := w.frame
+	f.From, f.To = m.endpoint(to.ID), to.endpoint(m.ID)
+	f.Open = []string{m.Channel(to.ID, pb.MsgApp), m.Channel(to.ID, pb.MsgHeartbeat)}
+	f.Seconds = time.Since(w.began).Seconds()
+
+	for _, event := range w.noted {
+		if request, response, ok := strings.Cut(event, " → "); ok {
+			f.Request, f.Response = request, response
+		}
+	}
+	w.noted = nil
+
+	for id, sent := range w.flights {
+		if !sent.finished {
+			b := sent.batch(id, to)
+			sent.finished = b.Fate != "waiting"
+			f.add(b)
+		}
 	}
 	return f
 }
 
+// add appends a message to the frame, as a part of the last batch if possible.
+func (f *frame) add(b batch) {
+	if n := len(f.Messages); n > 0 {
+		last := &f.Messages[n-1]
+		if last.Channel == b.Channel && last.Fate == b.Fate && last.Type == b.Type && last.MiB == b.MiB {
+			last.Count++
+			return
+		}
+	}
+	f.Messages = append(f.Messages, b)
+}
+
+// endpoint describes m in relation to another member. The caller must hold the world's mutex.
+func (m *stubMember) endpoint(other ids.ID) endpoint {
+	e := endpoint{ID: uint64(m.ID), URL: url(m.ID), Status: "active", Calls: []string{}, Received: m.database.Len()}
+	switch {
+	case m.down:
+		e.Status = "down"
+	case m.Channel(other, pb.MsgHeartbeat) == rafthttp.ChannelNone:
+		e.Status = "unknown"
+	case m.ActiveSince(other).IsZero():
+		e.Status = "inactive"
+	}
+
+	for _, event := range m.w.noted {
+		if call, ok := strings.CutPrefix(event, m.ID.String()+": "); ok {
+			e.Calls = append(e.Calls, call)
+		}
+	}
+	return e
+}
+
+// departs starts tracking a message that is about to be sent.
+func (w *world) departs(m pb.Message) *flight {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f := &flight{Message: m}
+	w.flights = append(w.flights, f)
+	return f
+}
+
+// arrives records that a message has been passed to its recipient's raft.
 func (w *world) arrives(m pb.Message) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if at := slices.IndexFunc(w.flights, func(f *flight) bool { return !f.arrived && f.To == m.To && f.Type == m.Type && f.Index == m.Index }); at >= 0 {
-		w.flights[at].arrived = true
+	for _, f := range w.flights {
+		if !f.arrived && !f.finished && f.To == m.To && f.Type == m.Type && f.Index == m.Index {
+			f.arrived = true
+			return
+		}
 	}
 }
 
-func (f *flight) bundle(to *stubMember) bundle {
-	b := bundle{Channel: f.channel, Fate: "waits", Type: f.Type.String(), Term: f.Term, MiB: f.Size() >> 20, Count: 1}
-	if len(f.Entries) > 0 {
-		b.Entry = fmt.Sprintf("%d/t%d", f.Entries[0].Index, f.Entries[0].Term)
+// batch returns a batch that contains only f.
+func (f *flight) batch(id int, to *stubMember) batch {
+	b := batch{
+		ID:      id,
+		Count:   1,
+		Type:    f.Type.String(),
+		Text:    describe(f.Message),
+		Term:    f.Term,
+		MiB:     f.Size() >> 20,
+		Channel: f.channel,
+		Fate:    "waiting",
 	}
+	if len(f.Entries) > 0 {
+		b.Entry = f.Entries[0].Index
+	}
+
 	switch {
 	case f.arrived:
 		b.Fate = "arrived"
-	case f.reported || to.down || f.channel == noChannel || f.database != nil && hasFailed(f.database):
+	case f.reported, to.down, f.channel == noChannel, f.database != nil && hasFailed(f.database):
 		b.Fate = "lost"
 	}
 	return b
@@ -109,160 +222,9 @@ func hasFailed(s *rafthttp.SnapshotMessage) bool {
 	}
 }
 
-// draw adds a frame of the ways from m to another member.
-func (m *stubMember) draw(to *stubMember, name string, sentence lang.Text) {
-	m.drawLink(to, name, "", sentence)
-}
-
-// drawRule is draw for a frame that depends on a rule. If that does not hold, a place is red, and the picture ends.
-func (m *stubMember) drawRule(to *stubMember, name string, sentence lang.Text, holds bool, place string, damage lang.Text) {
-	if holds {
-		m.draw(to, name, sentence)
-		return
-	}
-	m.drawLink(to, name, place, damage)
-	m.w.ended = true
-}
-
-func (m *stubMember) drawLink(to *stubMember, name, broken string, sentence lang.Text) {
-	w := m.w
-	if w.Picture == nil || w.ended {
-		return
-	}
-	synctest.Wait()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	l := link{From: m.end(to.ID), To: to.end(m.ID), Streams: []string{}, Messages: []bundle{}, Wire: []string{}, Cut: w.cut, Cuts: w.cuts, URLs: w.urls, Broken: broken}
-	for _, typ := range []pb.MessageType{pb.MsgApp, pb.MsgHeartbeat} {
-		if channel := m.Channel(to.ID, typ); strings.HasPrefix(channel, "stream") {
-			l.Streams = slices.Compact(append(l.Streams, channel))
-		}
-	}
-	for _, line := range w.noted {
-		if line[1] != ':' {
-			l.Wire = append(l.Wire, line)
-		}
-	}
-	if !w.began.IsZero() {
-		l.Clock = fmt.Sprintf("%.1f s", time.Since(w.began).Seconds())
-	}
-	var waiting []*flight
-	read := map[string]int{} // a stream keeps its order: the receiver has all messages before this place
-	for i, f := range w.flights {
-		if f.arrived && strings.HasPrefix(f.channel, "stream") {
-			read[f.channel] = i
-		}
-	}
-	for i, f := range w.flights {
-		b := f.bundle(to)
-		if b.Fate == "waits" && i < read[f.channel] {
-			b.Fate = "queued"
-		} else if b.Fate == "waits" {
-			waiting = append(waiting, f)
-		}
-		l.add(b)
-	}
-	w.flights, w.noted = waiting, nil
-	w.Drawing("channels", channelWords)
-	w.Draw(name, l, sentence)
-}
-
-func (l *link) add(b bundle) {
-	if n := len(l.Messages); n > 0 {
-		if last := &l.Messages[n-1]; last.Channel == b.Channel && last.Fate == b.Fate && last.Type == b.Type && last.MiB == b.MiB {
-			last.Entry, last.Count = "", last.Count+1
-			return
-		}
-	}
-	l.Messages = append(l.Messages, b)
-}
-
-func (m *stubMember) end(other ids.ID) end {
-	e := end{ID: uint64(m.ID), Sees: "active", Calls: []string{}}
-	switch {
-	case m.down:
-		e.Sees = "down"
-	case m.Channel(other, pb.MsgHeartbeat) == rafthttp.ChannelNone:
-		e.Sees = "unknown"
-	case m.ActiveSince(other).IsZero():
-		e.Sees = "inactive"
-	}
-	for _, line := range m.w.noted {
-		if call, ok := strings.CutPrefix(line, m.ID.String()+": "); ok {
-			e.Calls = append(e.Calls, call)
-		}
-	}
-	return e
-}
-
-// hasNoted reports whether an event since the last frame contains the text.
+// hasNoted reports whether an event since the previous frame contains the text.
 func (w *world) hasNoted(text string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.ContainsFunc(w.noted, func(line string) bool { return strings.Contains(line, text) })
-}
-
-// memberLog and logEntry are what Logs in the companion's draw.js takes.
-type memberLog struct {
-	Name    string     `json:"name"`
-	Entries []logEntry `json:"entries"`
-	Commit  uint64     `json:"commit"`
-	Match   uint64     `json:"match"` // this and Sent are what the leader knows
-	Sent    uint64     `json:"sent"`
-}
-
-type logEntry struct {
-	Index uint64 `json:"index"`
-	Term  uint64 `json:"term"`
-	Text  string `json:"text"`
-}
-
-// drawLogs adds the other kind of frame: the logs of real raft nodes, of which the first leads.
-func (w *world) drawLogs(name string, all []*raftMember, leader raft.Status, sentence lang.Text) {
-	var logs []memberLog
-	for _, m := range all {
-		pr := leader.Progress[uint64(m.id)]
-		l := memberLog{Name: m.id.String(), Commit: m.node.Status().Commit, Match: pr.Match, Sent: pr.Next - 1}
-		for _, e := range scene.Get(m.storage.Entries(1, scene.Get(m.storage.LastIndex())+1, math.MaxUint64)) {
-			text := "conf"
-			if e.Type == pb.EntryNormal {
-				text = cmp.Or(string(e.Data), "–")
-			}
-			l.Entries = append(l.Entries, logEntry{e.Index, e.Term, text})
-		}
-		logs = append(logs, l)
-	}
-	w.Draw(name, map[string]any{"logs": logs, "cut": w.cut}, sentence)
-}
-
-var channelWords = map[string]lang.Text{
-	"hint":     {EN: "Step through the scene, and see what becomes of each message.", ZH: "逐步播放，看每個訊息的去向。"},
-	"member":   {EN: "Member {}", ZH: "成員{}"},
-	"active":   {EN: "peer {} is active", ZH: "peer {}：active"},
-	"inactive": {EN: "peer {} is inactive", ZH: "peer {}：inactive"},
-	"unknown":  {EN: "has no peer {}", ZH: "沒有peer {}"},
-	"down":     {EN: "is down", ZH: "已停機"},
-	"open":     {EN: "a GET from member {}", ZH: "成員{}發出的GET"},
-	"believed": {EN: "the writer thinks it is open", ZH: "writer以為它還開著"},
-	"closed":   {EN: "not open", ZH: "沒有開啟"},
-	"pipeline": {EN: "a POST for each message", ZH: "每個訊息一個POST"},
-	"snapshot": {EN: "a POST for each database", ZH: "每個資料庫一個POST"},
-	"waits":    {EN: "on its way", ZH: "還在途中"},
-	"arrived":  {EN: "arrived", ZH: "已送達"},
-	"queued":   {EN: "waits in propc, the queue for proposals", ZH: "在propc中等待：接收端專放提議的佇列"},
-	"lost":     {EN: "lost", ZH: "遺失"},
-	"dropped":  {EN: "dropped: {}", ZH: "丟棄：{}"},
-	"cut":      {EN: "the link is cut", ZH: "網路中斷"},
-	"press":    {EN: "Cut", ZH: "切斷"},
-	"mend":     {EN: "Mend", ZH: "接回"},
-	"severed":  {EN: "cut: its requests fail", ZH: "已切斷：它的請求都會失敗"},
-	"urls":     {EN: "Member {} has these URLs for member {}:", ZH: "成員{}記下的成員{}的URL："},
-	"skipped":  {EN: "not checked", ZH: "沒有檢查"},
-	"pending":  {EN: "no response yet", ZH: "還沒有回覆"},
-	"calls":    {EN: "The transport of member {} calls", ZH: "成員{}的傳輸層發出的呼叫"},
-	"none":     {EN: "nothing", ZH: "沒有呼叫"},
-	"leader":   {EN: "leader", ZH: "Leader"},
-	"drops":    {EN: "its messages are dropped", ZH: "它的訊息都被丟棄"},
-	"progress": {EN: "Sent to member 3: up to {}. Acknowledged: up to {}.", ZH: "Leader已向成員3送到{}，對方確認到{}。"},
-	"legend":   {EN: "Upright bar: commit index. Underline: acknowledged.", ZH: "豎線：提交索引。底線：已確認。"},
+	return slices.ContainsFunc(w.noted, func(event string) bool { return strings.Contains(event, text) })
 }

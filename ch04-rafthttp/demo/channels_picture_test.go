@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,11 +26,12 @@ func TestTheMessagesAreDrawnAsPrinted(t *testing.T) {
 		})
 		require.NotEmpty(t, picture.Frames)
 		for _, f := range picture.Frames {
-			var l link
+			var l frame
 			require.NoError(t, json.Unmarshal(f.State, &l))
 			for _, m := range l.Messages {
-				require.Regexp(t, fmt.Sprintf(`%d → %d .*%s.*%s.*\[%s\]`, l.From.ID, l.To.ID, m.Type, m.Entry, m.Channel), out.String(), f.Name)
-				processed := regexp.MustCompile(`Process\(` + m.Type + ".*" + m.Entry + `\)`).MatchString(strings.Join(l.To.Calls, "\n"))
+				sent := fmt.Sprintf(`%d → %d  (%s.*|%d × %s  )\[%s\]`, l.From.ID, l.To.ID, m.Text, m.Count, m.Type, m.Channel)
+				require.Regexp(t, sent, out.String(), f.Name)
+				processed := slices.Contains(l.To.Calls, "Process("+m.Text+")")
 				require.Equal(t, processed, m.Fate == "arrived", "%s: %+v", f.Name, m)
 			}
 		}
@@ -45,6 +45,9 @@ func framesOf(t *testing.T, play func(*world)) []lang.Frame {
 		time.Sleep(time.Hour)
 	})
 	require.NotEmpty(t, picture.Frames)
+	for _, f := range picture.Frames {
+		require.NotEmpty(t, f.Sentence.EN, f.Name)
+	}
 	return picture.Frames
 }
 
@@ -52,28 +55,48 @@ func framesOf(t *testing.T, play func(*world)) []lang.Frame {
 func TestOnlyAnAcceptedRequestPassesAllSteps(t *testing.T) {
 	for _, play := range []func(*world){playPipelineHandler, playStreamHandler, playSnapshotHandler} {
 		for _, f := range framesOf(t, play) {
-			var r struct {
-				Steps    []step
-				Response string
-				Reached  int
-			}
+			var in inspection
+			r := frame{Details: &in}
 			require.NoError(t, json.Unmarshal(f.State, &r))
-			require.Equal(t, strings.HasPrefix(r.Response, "20"), r.Reached == len(r.Steps)-1, f.Name)
+			require.Equal(t, strings.HasPrefix(r.Response, "20"), in.Reached == len(in.Steps)-1, f.Name)
+			require.GreaterOrEqual(t, in.Reached, 0, f.Name)
 		}
 	}
 }
 
 func TestAMessageIsLostOnlyOnACutChannel(t *testing.T) {
 	for _, f := range framesOf(t, func(w *world) { drawCuts(w.Picture) }) {
-		var l link
+		var l frame
 		require.NoError(t, json.Unmarshal(f.State, &l))
 		require.Len(t, l.Messages, 3, f.Name)
 		for _, m := range l.Messages {
 			want := "arrived"
-			if slices.Contains(l.Cuts, m.Channel) {
+			if slices.Contains(l.Details.([]any), any(m.Channel)) {
 				want = "lost"
 			}
 			require.Equal(t, want, m.Fate, "%s: %+v", f.Name, m)
 		}
+	}
+}
+
+func TestEveryFrameIsTheSameOnEachRun(t *testing.T) {
+	for _, play := range []func(*world){playTransporter, playPeer, playStall, playPipeline, playReader, playSnapshot} {
+		require.Equal(t, framesOf(t, play), framesOf(t, play))
+	}
+}
+
+func TestTheFieldsCoverEachWrite(t *testing.T) {
+	for _, f := range framesOf(t, playWriter) {
+		var write struct {
+			Hex    string
+			Fields []field
+		}
+		require.NoError(t, json.Unmarshal(f.State, &frame{Details: &write}))
+
+		size := 0
+		for _, part := range write.Fields {
+			size += part.Size
+		}
+		require.Len(t, strings.Fields(write.Hex), size, f.Name)
 	}
 }

@@ -2,7 +2,6 @@ package demo
 
 import (
 	"io"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -28,21 +27,22 @@ func drawCuts(picture *lang.Picture) {
 	for choice := range 1 << len(cuttable) {
 		must(inWorld(func(w *world) { sendWithCuts(w, choice) })(story))
 	}
-	words := maps.Clone(channelWords)
-	words["hint"] = pressToCut
-	story.Drawing("channels", words)
 }
 
 // sendWithCuts aborts all requests of the channels whose bits are set. So a stream that is cut is closed, as it is once
 // its writer has noticed.
 func sendWithCuts(w *world, choice int) {
+	w.startPicture("routes", channelsCaptions)
 	var paths []string
-	w.cuts = []string{}
+	cuts := []string{}
 	for bit, c := range cuttable {
 		if choice>>bit&1 == 1 {
-			w.cuts, paths = append(w.cuts, c.channel), append(paths, c.path)
+			cuts = append(cuts, c.channel)
+			paths = append(paths, c.path)
 		}
 	}
+	w.frame.Details = cuts
+
 	scissors := filter{before: func(r *http.Request) {
 		if slices.Contains(paths, r.URL.Path) {
 			panic(http.ErrAbortHandler)
@@ -53,11 +53,5 @@ func sendWithCuts(w *world, choice int) {
 	w.pass(time.Second)
 	one.sendSnapshot(2, 10, zeros(1000), 1000)
 	appendTakes, heartbeatTakes := one.sendQuietly(2, appendOf(11)), one.sendQuietly(2, heartbeat)
-	arrived := 0
-	for _, f := range w.flights {
-		if f.arrived {
-			arrived++
-		}
-	}
-	one.draw(two, "cut ["+strings.Join(w.cuts, ", ")+"]", takeWhatIsLeft.With(appendTakes, heartbeatTakes, arrived))
+	one.draw(two, "cut ["+strings.Join(cuts, ", ")+"]", appendTakes, heartbeatTakes)
 }

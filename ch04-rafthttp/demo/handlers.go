@@ -28,40 +28,42 @@ var (
 )
 
 func playPipelineHandler(w *world) {
+	w.startPicture("layers", pipelineHandlerCaptions)
 	one, two := w.start(1), w.start(2)
 	// The request always goes to member 2, even if the message is addressed to another member.
 	post := func(from, to ids.ID, m pb.Message) *http.Request {
-		m = addressed(from, to, m)
-		return request(from, 2, "POST", "/raft", m.AppendTo(nil))
+		w.posted = addressed(from, to, m)
+		return request(from, 2, "POST", "/raft", w.posted.AppendTo(nil))
 	}
 
 	w.Scene(goodPost)
 	w.ask("MsgVote from 1 to 2", post(1, 2, vote))
 	w.settle()
-	two.drawRequest(pipelineHandler, 1, "accepted", passesChecks)
+	two.drawRequest(pipelineSteps, "accepted")
 	two.send(1, pb.Message{Type: pb.MsgVoteResp, Term: term})
-	two.draw(one, "answer", answersByRemote)
+	two.draw(one, "answer")
 
 	w.Scene(badRequests)
 	w.ask("GET", request(1, 2, "GET", "/raft", nil))
-	two.drawRequest(pipelineHandler, 1, "method", isNoPost)
+	two.drawRequest(pipelineSteps, "method")
 	w.ask("version 2.3.0", withHeader(post(1, 2, vote), "X-Server-Version", "2.3.0"))
-	two.drawRequest(pipelineHandler, 1, "version", isTooOld)
+	two.drawRequest(pipelineSteps, "version")
 	w.ask("cluster ff", withHeader(post(1, 2, vote), "X-Etcd-Cluster-ID", "ff"))
-	two.drawRequest(pipelineHandler, 1, "cluster", isOfOtherCluster)
+	two.drawRequest(pipelineSteps, "cluster")
 	w.ask("body ff", request(1, 2, "POST", "/raft", []byte{0xff}))
-	two.drawRequest(pipelineHandler, 1, "body", isNoMessage)
+	two.drawRequest(pipelineSteps, "body")
 	w.settle()
 
 	w.Scene(badMessages)
 	two.process = raftWithTenEntries(w)
 	misdirected := pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}
 	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, misdirected))
-	two.drawRequestRule(pipelineHandler, 1, "recipient", isForAnother, !w.hasNoted("panic"), panics)
+	w.frame.Broken = w.hasNoted("panic")
+	two.drawRequest(pipelineSteps, "recipient")
 	w.ask("MsgHup from 1 to 2", post(1, 2, pb.Message{Type: pb.MsgHup}))
-	two.drawRequest(pipelineHandler, 1, "type", isLocal)
+	two.drawRequest(pipelineSteps, "type")
 	w.ask("MsgVote from 9 to 2", post(removedID, 2, vote))
-	two.drawRequest(pipelineHandler, removedID, "removed", isOfRemoved)
+	two.drawRequest(pipelineSteps, "removed")
 	w.settle()
 }
 
@@ -113,6 +115,7 @@ var (
 )
 
 func playStreamHandler(w *world) {
+	w.startPicture("layers", streamHandlerCaptions)
 	one, two := w.start(1), w.start(2)
 	// The request always goes to member 1, even if its header names another recipient.
 	get := func(stream string, from, to ids.ID) io.ReadCloser {
@@ -130,22 +133,23 @@ func playStreamHandler(w *world) {
 	two.addPeer(one)
 	w.pass(140 * time.Millisecond)
 	one.send(2, heartbeat)
-	one.drawRule(two, "heartbeat", ridesResponse, w.hasNoted("Process"), "stream message", isLostOnStream)
+	w.frame.Broken = !w.hasNoted("Process")
+	one.draw(two, "heartbeat")
 
 	w.Scene(badStreams)
 	get("other", 2, 1)
-	one.drawRequest(streamHandler, 2, "path", isNoStream)
+	one.drawRequest(streamSteps, "path")
 	get("message", removedID, 1)
-	one.drawRequest(streamHandler, removedID, "removed", isGone)
+	one.drawRequest(streamSteps, "removed")
 	get("message", 7, 1)
-	one.drawRequest(streamHandler, 7, "unknown", isNotKnownYet)
+	one.drawRequest(streamSteps, "unknown")
 	get("message", 2, 3)
-	one.drawRequest(streamHandler, 2, "recipient", asksAnother)
+	one.drawRequest(streamSteps, "recipient")
 
 	w.Scene(secondStream)
 	one.AddPeer(3, []string{url(3)})
 	first := get("message", 3, 1)
-	one.drawRequest(streamHandler, 3, "accepted", getsStream)
+	one.drawRequest(streamSteps, "accepted")
 	second := get("message", 3, 1)
 	defer first.Close()
 	defer second.Close()
@@ -155,7 +159,7 @@ func playStreamHandler(w *world) {
 		w.note("answer %d: read %d bytes, error %v", i+1, n, err)
 	}
 	w.settle()
-	one.drawRequest(streamHandler, 3, "replaced", replacesStream)
+	one.drawRequest(streamSteps, "replaced")
 
 	w.Scene(removedDials)
 	removed := w.start(removedID)
@@ -164,5 +168,5 @@ func playStreamHandler(w *world) {
 		w.note("%s: ErrorC: %v", removed.ID, <-removed.ErrorC)
 	}
 	w.settle()
-	one.draw(removed, "stops", learnsOfRemoval)
+	one.draw(removed, "stops")
 }

@@ -1,114 +1,73 @@
 package demo
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
-	"testing/synctest"
-
-	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/lang"
 )
 
-// reception is the third kind of frame of the picture channels: how far a request gets in a handler.
-type reception struct {
-	handler
-	From     uint64   `json:"from"`
-	To       uint64   `json:"to"`
-	Request  string   `json:"request"`
-	Response string   `json:"response"` // empty while there is none
-	Reached  int      `json:"reached"`  // the step that has responded, or is at work
-	Calls    []string `json:"calls"`
-	Broken   bool     `json:"broken,omitempty"`
-	Skipped  string   `json:"skipped,omitempty"` // the step that a planted bug has taken out
-}
-
-type handler struct {
-	Name  string `json:"handler"`
-	Path  string `json:"path"`
-	Steps []step `json:"steps"` // in the order of the code
-}
-
-// step is a check of a handler, or its work. The response tells which step has ended a request.
-type step struct {
-	Name      string    `json:"name"` // for the mark of a cue
-	Text      lang.Text `json:"text"`
-	responses []string  // how they begin
-}
-
-func newStep(name string, text lang.Text, responses ...string) step {
-	return step{name, text, responses}
-}
-
+// These are the steps of each handler, in the order of its code. The checks come first, and then the handler's work.
 var (
-	methodStep    = newStep("method", lang.Text{EN: "The right method?", ZH: "方法正確嗎？"}, "405")
-	versionStep   = newStep("version", lang.Text{EN: "A compatible version?", ZH: "版本相容嗎？"}, "412 incompatible")
-	clusterStep   = newStep("cluster", lang.Text{EN: "The same cluster ID?", ZH: "叢集ID相同嗎？"}, "412 cluster")
-	recipientStep = newStep("recipient", lang.Text{EN: "Meant for this member?", ZH: "是給這個成員的嗎？"}, "412 to field")
-	senderStep    = newStep("sender", lang.Text{EN: "The sender was not removed?", ZH: "送出端沒有被移除嗎？"}, "403", "410")
-	raftStep      = newStep("raft", lang.Text{EN: "Pass the message to raft", ZH: "把訊息交給raft"}, "204", "500 failed to process")
-
-	pipelineHandler = handler{"pipelineHandler", "/raft", []step{
-		methodStep, versionStep, clusterStep,
-		newStep("body", lang.Text{EN: "The body is a message?", ZH: "body是一個訊息嗎？"}, "400 error"),
-		recipientStep,
-		newStep("type", lang.Text{EN: "A type that members exchange?", ZH: "是成員之間的訊息類型嗎？"}, "400 wrong"),
-		senderStep, raftStep,
-	}}
-	streamHandler = handler{"streamHandler", "/raft/stream/", []step{
-		methodStep, versionStep, clusterStep,
-		newStep("path", lang.Text{EN: "The path names a stream?", ZH: "路徑是一種stream嗎？"}, "404 invalid"),
-		senderStep,
-		newStep("peer", lang.Text{EN: "The sender is a known peer?", ZH: "送出端是已知的peer嗎？"}, "404 error sender"),
-		recipientStep,
-		newStep("writer", lang.Text{EN: "Give the response to the writer", ZH: "把回覆交給writer"}, "200"),
-	}}
-	snapshotHandler = handler{"snapshotHandler", "/raft/snapshot", []step{
-		newStep("headers", lang.Text{EN: "Method, version, cluster ID?", ZH: "方法、版本、叢集ID正確嗎？"}, "405", "412 incompatible", "412 cluster"),
-		newStep("busy", lang.Text{EN: "No other snapshot of this sender?", ZH: "這是該送出端唯一的快照嗎？"}, "503"),
-		newStep("type", lang.Text{EN: "The message is a MsgSnap?", ZH: "訊息是MsgSnap嗎？"}, "400"),
-		recipientStep, senderStep,
-		newStep("save", lang.Text{EN: "Save and sync the database", ZH: "保存資料庫並完成fsync"}, "500 failed to save"),
-		raftStep,
-	}}
+	pipelineSteps = []string{"method", "version", "cluster", "body", "recipient", "type", "sender", "raft"}
+	streamSteps   = []string{"method", "version", "cluster", "path", "sender", "peer", "recipient", "writer"}
+	snapshotSteps = []string{"method", "version", "cluster", "busy", "type", "recipient", "sender", "save", "raft"}
 )
 
-// drawRequest adds a frame of the last request that world.ask has made to m, and of what m has called since the last frame.
-func (m *stubMember) drawRequest(h handler, from ids.ID, name string, sentence lang.Text) {
-	m.drawReception(reception{handler: h, From: uint64(from)}, name, sentence)
+// stepByResponse maps the beginning of a response to the step that sends it.
+var stepByResponse = map[string]string{
+	"405":                   "method",
+	"412 incompatible":      "version",
+	"412 cluster":           "cluster",
+	"400 error":             "body",
+	"404 invalid":           "path",
+	"503":                   "busy",
+	"412 to field":          "recipient",
+	"400 wrong":             "type",
+	"403":                   "sender",
+	"410":                   "sender",
+	"404 error sender":      "peer",
+	"200":                   "writer",
+	"204":                   "raft",
+	"500 failed to process": "raft",
 }
 
-// drawRequestRule is to drawRequest as drawRule is to draw. A frame about one step has the name of that step.
-func (m *stubMember) drawRequestRule(h handler, from ids.ID, name string, sentence lang.Text, holds bool, damage lang.Text) {
-	if holds {
-		m.drawRequest(h, from, name, sentence)
-		return
-	}
-	m.drawReception(reception{handler: h, From: uint64(from), Broken: true, Skipped: name}, name, damage)
-	m.w.ended = true
+// An inspection describes how far a request has gotten in a handler, for the view "checks".
+type inspection struct {
+	Steps   []string       `json:"steps"`
+	Reached int            `json:"reached"` // the step that has responded, or that is still running
+	Values  map[string]any `json:"values"`  // the part of the request that each check examines
+	Syncing bool           `json:"syncing"` // whether the member is syncing a database
 }
 
-func (m *stubMember) drawReception(r reception, name string, sentence lang.Text) {
+// drawRequest adds a frame that shows how m has handled the latest request from world.ask.
+func (m *stubMember) drawRequest(steps []string, name string) {
 	w := m.w
-	if w.Picture == nil || w.ended {
-		return
-	}
-	synctest.Wait()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	r.To, r.Request, r.Calls = uint64(m.ID), w.asked, []string{}
-	for _, line := range w.noted {
-		if request, response, ok := strings.Cut(line, " → "); ok {
-			r.Request, r.Response = request, response
-		} else {
-			r.Calls = append(r.Calls, strings.TrimPrefix(line, m.ID.String()+": "))
+	f := m.capture(m)
+
+	step := "save" // the only step that takes time, so a request without a response must be there
+	for prefix, responder := range stepByResponse {
+		if strings.HasPrefix(f.Response, prefix) {
+			step = responder
 		}
 	}
-	r.Reached = slices.IndexFunc(r.Steps, func(s step) bool {
-		return r.Response == "" && s.Name == "save" && m.syncing.Load() ||
-			slices.ContainsFunc(s.responses, func(begin string) bool { return strings.HasPrefix(r.Response, begin) })
-	})
-	check(r.Reached >= 0, "a step of the handler has responded "+r.Response)
-	w.flights, w.noted = nil, nil
-	w.Drawing("channels", channelWords)
-	w.Draw(name, r, sentence)
+
+	header := w.asked.Header.Get
+	values := map[string]any{
+		"method":    w.asked.Method,
+		"version":   header("X-Server-Version"),
+		"cluster":   header("X-Etcd-Cluster-ID"),
+		"path":      strings.TrimPrefix(w.asked.URL.Path, "/raft/stream/"),
+		"body":      fmt.Sprint(w.asked.ContentLength, " B"),
+		"sender":    header("X-Server-From"),
+		"peer":      header("X-Server-From"),
+		"recipient": cmp.Or(header("X-Raft-To"), fmt.Sprint(w.posted.To)),
+		"type":      w.posted.Type.String(),
+	}
+
+	f.View = "checks"
+	f.Details = inspection{steps, slices.Index(steps, step), values, m.syncing.Load()}
+	f.Request = cmp.Or(f.Request, w.askedFor)
+	w.addFrame(name, f)
+	w.flights = nil
 }

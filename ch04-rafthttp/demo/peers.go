@@ -30,30 +30,33 @@ var (
 )
 
 func playTransporter(w *world) {
+	w.startPicture("layers", transporterCaptions)
 	one, two := w.start(1), w.start(2)
 	w.Scene(beforeAddPeer)
+	one.draw(two, "start")
 	one.send(2, heartbeat)
-	one.draw(two, "unknown", isUnknown)
+	one.draw(two, "unknown")
 
 	w.Scene(afterAddPeer)
 	w.connect(one, two)
 	w.Show("1: ActivePeers() = %d", one.ActivePeers())
-	one.draw(two, "connected", areConnected)
+	one.draw(two, "connected")
 	one.send(2, heartbeat)
-	one.draw(two, "heartbeat", isProcessed)
+	one.draw(two, "heartbeat")
 
 	w.Scene(peerIsDown)
 	two.stop()
 	w.pass(2 * time.Second)
 	w.Show("1: ActivePeers() = %d", one.ActivePeers())
-	one.draw(two, "stopped", hasStopped)
+	one.draw(two, "stopped")
 	one.send(2, appendOf(11))
-	one.drawRule(two, "lost", isReported, w.hasNoted("ReportUnreachable"), "calls 1", isNotReported)
+	w.frame.Broken = !w.hasNoted("ReportUnreachable")
+	one.draw(two, "lost")
 
 	w.Scene(afterRemovePeer)
 	one.RemovePeer(2)
 	one.send(2, appendOf(11))
-	one.draw(two, "removed", isUnknownAgain)
+	one.draw(two, "removed")
 }
 
 var (
@@ -72,6 +75,7 @@ var (
 )
 
 func playPeer(w *world) {
+	w.startPicture("routes", peerCaptions)
 	var stuck atomic.Bool
 	one := w.start(1, filter{prefix: "/raft/stream/msgapp", write: func([]byte) {
 		if stuck.Load() {
@@ -82,28 +86,32 @@ func playPeer(w *world) {
 
 	w.Scene(noStreams)
 	one.addPeer(two)
+	one.draw(two, "start")
 	one.send(2, vote)
-	one.draw(two, "vote", takesPipeline)
+	one.draw(two, "vote")
 	two.send(1, pb.Message{Type: pb.MsgVoteResp, Term: term})
-	two.draw(one, "response", takesRemote)
+	w.frame.View = "layers"
+	two.draw(one, "response")
 
 	w.Scene(withStreams)
 	two.addPeer(one)
-	one.draw(two, "streams", hasStreams)
+	w.frame.View = "routes"
+	one.draw(two, "streams")
 	one.send(2, appendOf(11))
 	one.send(2, heartbeat)
-	one.draw(two, "both", takeStreams)
+	one.draw(two, "both")
 	one.sendSnapshot(2, 11, zeros(1000), 1000)
-	one.draw(two, "snapshot", goesAlone)
+	one.draw(two, "snapshot")
 
 	w.Scene(stuckStream)
 	stuck.Store(true)
 	one.send(2, appendOf(12))
-	one.draw(two, "stuck", isStuck)
+	one.draw(two, "stuck")
 	one.flood(2, 13, rafthttp.ChannelMsgApp)
-	one.drawRule(two, "full", isFull, one.channel == rafthttp.ChannelNone, one.channel, hasBypassed)
+	w.frame.Broken = one.channel != rafthttp.ChannelNone
+	one.draw(two, "full")
 	one.send(2, heartbeat)
-	one.draw(two, "heartbeat", stillBeats)
+	one.draw(two, "heartbeat")
 }
 
 var (
@@ -122,6 +130,7 @@ var (
 )
 
 func playPipeline(w *world) {
+	w.startPicture("workers", pipelineCaptions)
 	var delayed atomic.Bool
 	network := filter{
 		before: func(*http.Request) {
@@ -133,26 +142,28 @@ func playPipeline(w *world) {
 	}
 	one, two := w.start(1), w.start(2, network)
 	w.start(3, network)
-	w.urls = []string{url(3), url(2)}
-	one.AddRemote(2, w.urls) // unlike a peer, a remote has only a pipeline
+	w.frame.Details = map[string]any{"workers": 4, "capacity": 64, "hosts": []string{addr(3), addr(2)}}
+	one.AddRemote(2, []string{url(3), url(2)}) // unlike a peer, a remote has only a pipeline
 
 	w.Scene(twoURLs)
+	one.draw(two, "start")
 	one.send(2, vote)
-	one.draw(two, "refused", isMisdirected)
+	one.draw(two, "refused")
 	one.send(2, heartbeat)
-	one.drawRule(two, "next URL", takesNextURL, w.hasNoted("Process"), "wire", keepsURL)
+	w.frame.Broken = !w.hasNoted("Process")
+	one.draw(two, "next URL")
 
 	w.Scene(overtaking)
 	delayed.Store(true)
 	one.send(2, appendOf(11))
 	delayed.Store(false)
 	one.send(2, appendOf(12))
-	one.draw(two, "overtaken", overtakes)
+	one.draw(two, "overtaken")
 	w.pass(time.Second)
-	one.draw(two, "late", comesSecond)
+	one.draw(two, "late")
 
 	w.Scene(allDelayed)
 	delayed.Store(true)
 	one.flood(2, 13, rafthttp.ChannelPipeline)
-	one.draw(two, "full", isPipeFull)
+	one.draw(two, "full")
 }

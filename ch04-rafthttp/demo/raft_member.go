@@ -29,6 +29,8 @@ type raftMember struct {
 	done    sync.WaitGroup
 	ticks   atomic.Bool // whether the node's clock is running
 
+	heartbeats atomic.Int32 // the number of heartbeats received
+
 	// stalledUntil, if set, is the time until which incoming messages are held back.
 	stalledUntil atomic.Pointer[time.Time]
 
@@ -50,6 +52,7 @@ func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 		MaxSizePerMsg:   1 << 20,
 		MaxInflightMsgs: 256,
 		CheckQuorum:     true,
+		RandIntn:        func(n int) int { return n - 3 }, // makes every run the same
 		Logger:          raft.NewSlogLogger(quiet),
 	}, peers)
 
@@ -127,6 +130,9 @@ func (m *raftMember) has(word string) bool {
 func (m *raftMember) Process(ctx context.Context, msg pb.Message) error {
 	if until := m.stalledUntil.Load(); until != nil {
 		time.Sleep(time.Until(*until))
+	}
+	if msg.Type == pb.MsgHeartbeat {
+		m.heartbeats.Add(1)
 	}
 	return m.node.Step(ctx, msg)
 }

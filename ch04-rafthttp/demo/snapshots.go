@@ -30,36 +30,39 @@ var (
 )
 
 func playSnapshot(w *world) {
+	w.startPicture("transfer", snapshotCaptions)
 	one, two := w.start(1), w.start(2)
 	w.connect(one, two)
 
 	w.Scene(slowDatabase)
+	w.frame.Details = 1000 // the announced size
 	rest, disk := io.Pipe()
 	one.sendSnapshot(2, 10, io.MultiReader(zeros(500), rest), 1000)
-	one.draw(two, "half", isHalfSent)
+	one.draw(two, "half")
 	one.send(2, heartbeat)
-	one.draw(two, "heartbeat", passesSnap)
+	one.draw(two, "heartbeat")
 	_, err := io.Copy(disk, zeros(500))
 	must(err)
 	must(disk.Close())
 	w.settle()
-	one.draw(two, "saved", isSaved)
+	one.draw(two, "saved")
 
 	w.Scene(shortDatabase)
 	short := one.sendSnapshot(2, 20, zeros(600), 1000)
-	one.drawRule(two, "short", endsEarly, hasFailed(short), "calls 2", isTruncated)
+	w.frame.Broken = !hasFailed(short)
+	one.draw(two, "short")
 
 	w.Scene(stalledReceiver)
 	three := w.start(3, filter{prefix: "/raft/snapshot", before: func(*http.Request) { time.Sleep(time.Minute) }})
 	one.addPeer(three)
-	begin := time.Now()
+	w.began = time.Now()
 	sent := one.sendSnapshot(3, 30, zeros(1_000_000), 1_000_000) // more than the connection can buffer
-	w.began = begin
-	one.draw(three, "stalled", isStalled)
+	w.frame.Details = sent.DatabaseBytes
+	one.draw(three, "stalled")
 	<-sent.Done()
-	w.Show("Done after %v, failed: %v", time.Since(begin), sent.Err() != nil)
+	w.Show("Done after %v, failed: %v", time.Since(w.began), sent.Err() != nil)
 	w.settle()
-	one.draw(three, "given up", isGivenUp)
+	one.draw(three, "given up")
 }
 
 // sendSnapshot starts sending a snapshot. It declares the database to be size bytes long, regardless of how many
@@ -92,11 +95,13 @@ var (
 )
 
 func playSnapshotHandler(w *world) {
+	w.startPicture("checks", snapshotHandlerCaptions)
 	two := w.start(2)
 	two.syncTime = 8 * time.Second
 	two.AddPeer(1, []string{url(1)})
 	post := func(from ids.ID, m pb.Message) {
 		m = addressed(from, 2, m)
+		w.posted = m
 		body := m.AppendTo(binary.BigEndian.AppendUint64(nil, uint64(m.Size())))
 		body = append(body, make([]byte, 1000)...) // the database
 		w.ask(fmt.Sprintf("%s from %s", describe(m), from), request(from, 2, "POST", "/raft/snapshot", body))
@@ -105,21 +110,22 @@ func playSnapshotHandler(w *world) {
 	w.Scene(slowSync)
 	post(1, snapshotAt(10))
 	w.settle()
-	two.drawRequestRule(snapshotHandler, 1, "saved", savesFirst, w.hasNoted("Process"), savesInVain)
+	w.frame.Broken = !w.hasNoted("Process")
+	two.drawRequest(snapshotSteps, "saved")
 
 	w.Scene(twoSnapshots)
 	go post(1, snapshotAt(20))
 	w.pass(time.Second)
-	two.drawRequest(snapshotHandler, 1, "syncing", isSyncing)
+	two.drawRequest(snapshotSteps, "syncing")
 	post(1, snapshotAt(30))
-	two.drawRequest(snapshotHandler, 1, "busy", isOneTooMany)
+	two.drawRequest(snapshotSteps, "busy")
 	w.pass(two.syncTime)
-	two.drawRequest(snapshotHandler, 1, "synced", isSynced)
+	two.drawRequest(snapshotSteps, "synced")
 
 	w.Scene(badSnapshots)
 	post(1, heartbeat)
-	two.drawRequest(snapshotHandler, 1, "type", isNoSnapshot)
+	two.drawRequest(snapshotSteps, "type")
 	post(removedID, snapshotAt(40))
-	two.drawRequest(snapshotHandler, removedID, "removed", isNotSaved)
+	two.drawRequest(snapshotSteps, "removed")
 	w.settle()
 }

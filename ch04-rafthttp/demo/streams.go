@@ -30,10 +30,12 @@ var (
 )
 
 func playWriter(w *world) {
+	w.startPicture("bytes", writerCaptions)
 	var watched atomic.Value // the name of the stream whose writes are printed
 	watch := func(stream string) filter {
 		return filter{prefix: "/raft/stream/" + stream, write: func(b []byte) {
 			if watched.Load() == stream {
+				w.recordWrite(stream, b)
 				w.note("Write: length %d, begins % x", len(b), b[:min(len(b), 9)])
 			}
 		}}
@@ -45,31 +47,32 @@ func playWriter(w *world) {
 	w.Scene(threeAppends)
 	watched.Store("msgapp")
 	one.send(2, appendAfter(9, 2, 2))
-	one.draw(two, "long", isLong)
+	one.draw(two, "long")
 	one.send(2, appendAfter(10, 2, 3))
-	one.drawRule(two, "long again", isLongAgain, w.hasNoted("prev 10/t2"), "calls 2", isAltered)
+	w.frame.Broken = !w.hasNoted("prev 10/t2")
+	one.draw(two, "long again")
 	one.send(2, appendAfter(11, 3, 3))
-	one.draw(two, "short", isShort)
+	one.draw(two, "short")
 
 	w.Scene(otherMessage)
 	watched.Store("message")
 	one.send(2, heartbeat)
-	one.draw(two, "heartbeat", hasLength)
+	one.draw(two, "heartbeat")
 
 	w.Scene(nothingToSend)
 	watched.Store("msgapp")
 	w.pass(2 * time.Second)
-	one.draw(two, "idle", isIdle)
+	one.draw(two, "idle")
 
 	w.Scene(brokenStream)
 	watched.Store("")
 	w.net.Cut(host(1), host(2))
 	w.net.Reset(host(1), host(2))
-	w.cut = true
-	one.draw(two, "reset", isReset)
+	w.frame = frame{View: "routes", Cut: true}
+	one.draw(two, "reset")
 	for i := range 3 {
 		one.send(2, appendOf(13))
-		one.draw(two, fmt.Sprint("attempt ", i+1), fallsThrough[i])
+		one.draw(two, fmt.Sprint("attempt ", i+1))
 	}
 }
 
@@ -93,46 +96,49 @@ var (
 )
 
 func playReader(w *world) {
-	begin := time.Now()
-	now := func() string { return fmt.Sprintf("%.1fs", time.Since(begin).Seconds()) }
+	w.startPicture("dialing", readerCaptions)
+	now := func() string { return fmt.Sprintf("%.1fs", time.Since(w.began).Seconds()) }
 	var opened atomic.Int32
-	one := w.start(1, filter{prefix: "/raft/stream/message", status: func(r *http.Request, code int) {
+	watch := filter{prefix: "/raft/stream/message", status: func(r *http.Request, code int) {
 		w.note("%s  GET %s → %d", now(), r.URL.Path, code)
 		if code == http.StatusOK {
 			opened.Add(1)
 		}
-	}})
+	}}
+	one := w.start(1, watch, w.recordSignals())
 	two := w.start(2)
 
 	w.Scene(dialing)
-	w.began = begin
 	two.addPeer(one)
-	one.draw(two, "refused", isRefused)
+	one.draw(two, "refused")
 	w.pass(3 * time.Second)
-	one.draw(two, "again", asksAgain)
+	one.draw(two, "again")
 	one.addPeer(two)
 	w.pass(time.Second)
-	one.draw(two, "open", isAnswered)
+	one.draw(two, "open")
 
 	w.Scene(idleStream)
 	w.pass(12 * time.Second)
 	w.Show("%s  message streams opened so far: %d", now(), opened.Load())
-	one.drawRule(two, "idle", staysOpen, opened.Load() == 1, "wire", isReopened)
+	w.frame.Broken = opened.Load() != 1
+	one.draw(two, "idle")
 
 	w.Scene(waitingProposal)
 	one.send(2, pb.Message{Type: pb.MsgProp})
 	one.send(2, pb.Message{Type: pb.MsgProp})
 	one.send(2, heartbeat)
-	one.draw(two, "proposals", passesProp)
+	w.frame.View = "inbox"
+	one.draw(two, "proposals")
 
 	w.Scene(cutLink)
 	w.net.Cut(host(1), host(2))
-	w.cut = true
-	one.draw(two, "cut", isCutQuietly)
+	w.frame.View = "dialing"
+	w.frame.Cut = true
+	one.draw(two, "cut")
 	w.Show("%s  2: ActivePeers() = %d", now(), two.ActivePeers())
-	for two.ActivePeers() > 0 && time.Since(begin) < time.Minute {
+	for two.ActivePeers() > 0 && time.Since(w.began) < time.Minute {
 		w.pass(100 * time.Millisecond)
 	}
 	w.Show("%s  2: ActivePeers() = %d", now(), two.ActivePeers())
-	one.draw(two, "noticed", hasTimedOut)
+	one.draw(two, "noticed")
 }

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -31,6 +32,7 @@ type stubMember struct {
 	syncTime time.Duration    // how long it takes to sync a received database
 	process  func(pb.Message) // if set, replaces the default handling of incoming messages
 	reports  atomic.Int32     // the number of calls to ReportUnreachable
+	database bytes.Buffer     // the latest database received
 	syncing  atomic.Bool
 	down     bool
 }
@@ -150,10 +152,11 @@ func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	m.w.note("%s: ReportSnapshot(%d, %s)", m.ID, id, name)
 }
 
-// SaveDBFrom pretends to save a database. It reads and discards the data, sleeps for m.syncTime to simulate an
+// SaveDBFrom pretends to save a database. It reads the data into memory, sleeps for m.syncTime to simulate an
 // fsync, and adds the call to the scene's output.
 func (m *stubMember) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
-	n, err := io.Copy(io.Discard, r)
+	m.database.Reset()
+	n, err := m.database.ReadFrom(r)
 	if err == nil {
 		m.syncing.Store(true)
 		time.Sleep(m.syncTime)

@@ -25,7 +25,12 @@ type world struct {
 
 	mu     sync.Mutex
 	events []string
-	film
+	recorder
+
+	// These fields describe the latest request from ask, and the message that a scene has put into it.
+	asked    *http.Request
+	askedFor string
+	posted   pb.Message
 }
 
 // inWorld returns a scene function that calls play with a new world, and stops all members afterward.
@@ -188,7 +193,7 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 // If the response is a stream, ask returns its body. Otherwise it returns http.NoBody.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 	w.mu.Lock()
-	w.asked = what
+	w.asked, w.askedFor = r, what
 	w.mu.Unlock()
 
 	rt := &http.Transport{DialContext: w.net.Host("client").DialContext, DisableKeepAlives: true}

@@ -92,7 +92,7 @@ func TestAChannelIsCutAndRestored(t *testing.T) {
 	b.waitSentence("each arrived on a different channel")
 	b.click(`[aria-label="Cut stream msgapp"] text`)
 	b.waitSentence("The append takes [stream message]")
-	b.click(`[aria-label="Mend stream msgapp"] text`)
+	b.click(`[aria-label="Restore stream msgapp"] text`)
 	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
 }
 

@@ -218,6 +218,13 @@ function plan(before, after) {
 // maxTrips limits how long the turns of one motion take together.
 const maxTrips = 3;
 
+// backdropOf returns the data-backdrop attributes of a picture. A drawing changes one of them when
+// it rearranges its stage. The earlier frame then fades immediately, because things would otherwise
+// travel across a picture that they do not belong to.
+function backdropOf(picture) {
+  return [...picture.querySelectorAll("[data-backdrop]")].map(g => g.dataset.backdrop).join();
+}
+
 // start begins the animations in the three layers, and returns them. They all have the same end
 // time, so that they can also be played backward.
 function start(earlier, later, lifted) {
@@ -238,7 +245,7 @@ function start(earlier, later, lifted) {
   const turnMillis = trip * Math.min(1, maxTrips / turns.length);
   const leavingEnd = leaving.length > 0 ? trip : 0;
   const comingEnd = leavingEnd + turns.length * turnMillis;
-  const fadeStart = leavingEnd || comingEnd;
+  const fadeStart = backdropOf(earlier) === backdropOf(later) ? leavingEnd || comingEnd : 0;
   const end = Math.max(comingEnd, fadeStart + millisOf("--step"));
 
   const easing = getComputedStyle(earlier).getPropertyValue("--ease");

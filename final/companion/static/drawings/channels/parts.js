@@ -1,0 +1,88 @@
+// This module holds the parts that the views of the transport share.
+
+import { html } from "../../vendor/preact-htm.js";
+import { classes, hue, range, widthOf } from "../../draw.js";
+import { thing } from "../../motion.js";
+
+export const point = (x, y) => ({ x, y });
+
+export const pathThrough = points => "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
+
+// Label draws a text that is vertically centered on y.
+export function Label({ x = 0, y, look, text }) {
+  return text && html`<text x=${x} y=${y + 4.5} class=${look}>${text}</text>`;
+}
+
+// Member draws the outline of a member, with its name at the top.
+export function Member({ id, x = 0, y = 0, width, height, down, say }) {
+  return html`
+    <g class=${down && "gone"}><rect class="member" rx="10" ...${{ x, y, width, height }} /></g>
+    <${Label} x=${x + width / 2} y=${y + 16} look="mid strong large" text=${say("member", id)} />
+  `;
+}
+
+// Arrow draws a line through the points, with a head at the last one.
+export function Arrow({ points, look = "t0", reply }) {
+  const [before, tip] = points.slice(-2);
+  const degrees = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
+  const transform = `translate(${tip.x} ${tip.y}) rotate(${degrees})`;
+  return html`
+    <g class=${look}>
+      <path class="message" d=${pathThrough(points)} />
+      <path class=${classes("head", reply && "reply")} d="M0 0l-8 -3.5v7z" transform=${transform} />
+    </g>
+  `;
+}
+
+// Pipe draws a connection, or a dotted line in its place if it is closed.
+export function Pipe({ left, right, y, height = 12, closed, marked }) {
+  if (closed) return html`<path class="ahead" d="M${left} ${y}H${right}" />`;
+
+  const box = { x: left, y: y - height / 2, width: right - left, height };
+  return html`<rect class=${marked ? "marked" : "record"} ...${box} />`;
+}
+
+// Chip draws a text in a box that is centered on the last point of its route. A chip that has a
+// name travels along the route when it first appears.
+export function Chip({ name, route, text, look = "value", marked, turn }) {
+  const { x, y } = route.at(-1);
+  const width = widthOf(text, 7.4) + 14;
+  const box = { x: x - width / 2, y: y - 11, width, height: 22 };
+  const motion = name && thing(name, { from: route.slice(0, -1), turn });
+  return html`
+    <g class=${marked ? "" : look} ...${motion}>
+      <rect class=${marked ? "marked" : ""} rx="4" ...${box} />
+      <${Label} x=${x} y=${y} look="mid" text=${text} />
+    </g>
+  `;
+}
+
+// Message draws the first message of a batch as a chip. It is red if it is lost or does harm.
+export function Message({ message, wide, harmful, ...chip }) {
+  const { id, type, entry, term, fate } = message;
+  const kind = wide ? type : type.replace("Msg", "");
+  const text = entry ? `${kind} ${entry}` : kind;
+  const look = harmful || fate === "lost" ? "committed t0 failing" : `disk ${hue(term)}`;
+  return html`<${Chip} name="message ${id}" ...${{ text, look }} ...${chip} />`;
+}
+
+// Call draws a call that the transport makes after a message has traveled. On a phone, it omits
+// the arguments.
+export function Call({ call, step, wide, ...chip }) {
+  const text = wide ? call : call.split("(")[0];
+  return html`<${Chip} name="${call} in frame ${step}" text=${text} turn=${3} ...${chip} />`;
+}
+
+// TimeAxis labels the multiples of interval up to end, all in seconds.
+export function TimeAxis({ x, y, end, interval }) {
+  const times = range(0, Math.floor(end / interval) + 1).map(i => i * interval);
+  return html`
+    <path class="thin" d="M${x(0)} ${y}H${x(end)}" />
+    ${times.map(
+      time => html`
+        <path class="thin" d="M${x(time)} ${y}v4" />
+        <${Label} x=${x(time)} y=${y + 13} look="mid axis" text="${time} s" />
+      `,
+    )}
+  `;
+}

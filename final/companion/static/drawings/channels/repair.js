@@ -1,0 +1,97 @@
+// This view shows the logs of three members, and the entries that the leader has sent in vain.
+// The details are the memberLogs in ch04-rafthttp/demo/raft_picture.go. The marks are indexes.
+
+import { html } from "../../vendor/preact-htm.js";
+import { hue } from "../../draw.js";
+import { thing } from "../../motion.js";
+import { Arrow, Chip, Label, pathThrough, point } from "./parts.js";
+
+export function Repair(props) {
+  const view = layout(props);
+  return props.state.details.map(
+    (log, row) => html`<${Log} ...${props} ...${{ log, row, view }} />`,
+  );
+}
+
+// layout puts the leader between its followers, so that its messages cross no other log.
+function layout({ frames, width, height, wide }) {
+  const last = frames.findLast(frame => frame.state.view === "repair").state;
+  const left = 76;
+  const pitch = (width - left) / last.details[0].entries.length;
+  const size = { width: pitch - (wide ? 12 : 4), height: wide ? 44 : 26 };
+  return {
+    size,
+    x: index => left + (index - 0.5) * pitch,
+    rowY: [height * 0.44, height * 0.1, height * 0.8],
+  };
+}
+
+function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
+  const { x, size } = view;
+  const y = view.rowY[row];
+  const leaderY = view.rowY[0];
+  const isLeader = row === 0;
+  const oldLength = (history.at(-2) ?? state).details[row].entries.length;
+  const edge = Math.sign(y - leaderY) * (size.height / 2 + 3);
+
+  function drawEntry({ index, term, text }) {
+    const box = { x: x(index) - size.width / 2, y: y - size.height / 2, ...size };
+    const start = point(x(index), leaderY + edge);
+    const halfway = point(x(index), (leaderY + y) / 2);
+    const isHighlighted = isMarked(String(index)) && log === state.details.at(-1);
+    const highlight =
+      isHighlighted &&
+      html`<rect
+        class="marked"
+        x=${box.x - 5}
+        y=${box.y - 5}
+        width=${box.width + 10}
+        height=${box.height + 10}
+        rx="8"
+      />`;
+
+    if (index > log.entries.length) {
+      return html`
+        ${highlight}
+        <rect class="ahead" rx="5" ...${box} />
+        <path class="message failing" d=${pathThrough([start, halfway])} />
+        <${Chip}
+          name="lost ${index}"
+          route=${[start, halfway]}
+          text=${wide ? `✕ ${say("lost")}` : "✕"}
+          look="disk failing"
+          turn=${1}
+        />
+      `;
+    }
+
+    const motion = isLeader ? { grows: "right" } : { from: [point(x(index), leaderY)], turn: 1 };
+    return html`
+      ${highlight}
+      ${!isLeader &&
+      index > oldLength &&
+      html`<${Arrow} points=${[start, point(x(index), y - edge)]} look=${hue(term)} />`}
+      <g
+        class="${index <= log.commit ? "committed" : "disk"} ${hue(term)}"
+        ...${thing(`entry ${index} of ${log.name}`, motion)}
+      >
+        <rect rx="5" ...${box} />
+        <${Label} x=${x(index)} y=${wide ? y - 8 : y} look="mid strong" text="${index}/t${term}" />
+        <${Label} x=${x(index)} y=${y + 10} look="mid" text=${wide && text} />
+      </g>
+    `;
+  }
+
+  return html`
+    <${Label} y=${y} look="strong" text=${say("member", log.name)} />
+    <${Label} y=${y + 17} look="soft" text=${isLeader && say("leader")} />
+    ${state.details[0].entries.map(drawEntry)}
+    ${log === state.details.at(-1) &&
+    html`<${Label}
+      x=${width - 6}
+      y=${y + size.height / 2 + 20}
+      look="end"
+      text=${say("progress", log.sent, log.match)}
+    />`}
+  `;
+}
