@@ -138,7 +138,8 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 			require.True(t, slices.ContainsFunc(run.Messages[len(run.Messages)/2:], func(m record.Message) bool { return m.Reply }), query)
 			act("crash %d")
 			end := act("read %d x")
-			require.Regexp(t, `get x at S\d: 7$`, run.Texts[end.Requests[1]], query)
+			require.Equal(t, "get x", end.Requests[1].Command, query)
+			require.Equal(t, "7", end.Requests[1].Response, query)
 			require.Empty(t, end.Broken, query)
 		}
 	}

@@ -98,12 +98,14 @@ func (r *Recording) check() error {
 
 	nodes := len(r.Steps[0].Nodes)
 	badLink := func(ends [2]uint64) bool { return min(ends[0], ends[1]) == 0 || max(ends[0], ends[1]) > uint64(nodes) }
-	badLog := func(n Node) bool { return n.Log < 0 || n.Log >= len(r.Logs) || r.Logs[n.Log] == nil }
 	badText := func(t Text) bool { return t < 0 || int(t) >= len(r.Texts) }
+	badNode := func(n Node) bool {
+		return n.Log < 0 || n.Log >= len(r.Logs) || r.Logs[n.Log] == nil || badText(n.State)
+	}
 	for i, s := range r.Steps {
-		texts := append([]Text{s.Title, s.Story, s.Sentence, s.Broken}, s.Requests...)
+		texts := []Text{s.Title, s.Story, s.Sentence, s.Broken}
 		if len(s.Nodes) != nodes || len(s.Lines) == 0 ||
-			slices.ContainsFunc(s.Nodes, badLog) ||
+			slices.ContainsFunc(s.Nodes, badNode) ||
 			slices.ContainsFunc(s.Cuts, badLink) ||
 			slices.ContainsFunc(texts, badText) {
 			return fmt.Errorf("step %d is incomplete", i)

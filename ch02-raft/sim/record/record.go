@@ -47,7 +47,7 @@ type Step struct {
 
 	Nodes    []Node      `json:"nodes"`
 	Cuts     [][2]uint64 `json:"cuts,omitempty"`
-	Requests []Text      `json:"requests,omitempty"` // the most recent client requests
+	Requests []Request   `json:"requests,omitempty"` // the most recent client requests
 	Broken   Text        `json:"broken,omitempty"`   // the invariant that has been violated, if any
 }
 
@@ -65,12 +65,25 @@ type Rule struct {
 type Node struct {
 	Role     string  `json:"role"` // the name of a sim.Role, or "down"
 	Term     uint64  `json:"term"`
+	Vote     uint64  `json:"vote,omitempty"`
 	Log      int     `json:"log"` // index into Recording.Logs
 	Snapshot uint64  `json:"snapshot,omitempty"`
 	Commit   uint64  `json:"commit"`
+	Applied  uint64  `json:"applied,omitempty"`
+	State    Text    `json:"state,omitempty"` // contents of the state machine, such as "x=5 y=1"
 	Match    uint64  `json:"match,omitempty"` // this node's matchIndex on the leader with the highest term
 	Timer    float32 `json:"timer,omitempty"`
 	Writing  bool    `json:"writing,omitempty"`
+}
+
+// A Request is a client's request to a node, and what has become of it so far.
+type Request struct {
+	ID       uint64 `json:"id"`
+	Node     uint64 `json:"node"`
+	Command  string `json:"command"` // such as "put x=5"
+	Outcome  string `json:"outcome"` // the name of a sim.Outcome
+	Response string `json:"response,omitempty"`
+	Stale    bool   `json:"stale,omitempty"` // whether the request is a read that missed an acknowledged write
 }
 
 // An Entry is one element of a node's log.
@@ -167,7 +180,7 @@ func (r *Recorder) Moved(command string, after sim.Frame) {
 
 	step.Nodes = r.nodes(after)
 	step.Cuts = after.Cuts
-	step.Requests = r.newestRequests(after.History)
+	step.Requests = newestRequests(after.History)
 	r.messages(after.Wire)
 	r.describe(&step, command, after.History)
 	r.Steps = append(r.Steps, step)
@@ -191,12 +204,16 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 	delete(leader.Match, leader.ID) // engines differ in whether the leader lists itself
 
 	for i, s := range f.Servers {
+		state := strings.Join(s.State, " ")
 		nodes = append(nodes, Node{
 			Role:     s.Role,
 			Term:     s.Term,
+			Vote:     s.Vote,
 			Log:      r.log(i, s.Log),
 			Snapshot: s.Snapshot,
 			Commit:   s.Commit,
+			Applied:  s.Applied,
+			State:    r.Add(lang.Text{EN: state, ZH: state}),
 			Match:    leader.Match[s.ID],
 			Timer:    float32(s.Timer),
 			Writing:  s.Writing > 0,
@@ -248,4 +265,28 @@ func (r *Recorder) messages(wire []sim.FlightFrame) {
 			})
 		}
 	}
+}
+
+// shownRequests is how many of the latest client requests each step records.
+const shownRequests = 3
+
+func newestRequests(history []sim.Op) (requests []Request) {
+	for _, op := range history[max(0, len(history)-shownRequests):] {
+		// An Op prints as "#4 get x = old", or as "#4 get x waiting".
+		_, text, _ := strings.Cut(op.String(), " ")
+		command, response, _ := strings.Cut(strings.TrimSuffix(text, " "+op.Outcome.String()), " = ")
+		if op.Kind == "put" {
+			command = "put " + op.Key + "=" + op.New
+		}
+
+		requests = append(requests, Request{
+			ID:       op.ID,
+			Node:     op.Node,
+			Command:  command,
+			Outcome:  op.Outcome.String(),
+			Response: response,
+			Stale:    op.Outcome == sim.Answered && isStale(history, op.ID),
+		})
+	}
+	return requests
 }

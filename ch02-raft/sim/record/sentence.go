@@ -316,22 +316,3 @@ var violations = map[sim.Invariant]struct {
 		ZH: "請求的任何順序都無法解釋這些回覆。",
 	}},
 }
-
-func (r *Recorder) newestRequests(history []sim.Op) (texts []Text) {
-	for _, op := range history[max(0, len(history)-3):] {
-		asked, answer, _ := strings.Cut(strings.TrimSuffix(op.String(), " "+op.Outcome.String()), " = ")
-		if op.Kind == "put" {
-			asked = fmt.Sprintf("#%d put %s=%s", op.ID, op.Key, op.New)
-		}
-		outcome := fill(outcomes[op.Outcome], trace.Event{Node: op.Node, Msg: asked, Text: answer})
-		texts = append(texts, r.Add(outcome))
-	}
-	return texts
-}
-
-var outcomes = map[sim.Outcome]lang.Text{
-	sim.Waiting:  {EN: "{message} at S{node}: no answer yet", ZH: "向S{node}送出{message}：還沒有回覆"},
-	sim.Answered: {EN: "{message} at S{node}: {text}", ZH: "向S{node}送出{message}：{text}"},
-	sim.Unknown:  {EN: "{message} at S{node}: outcome unknown", ZH: "向S{node}送出{message}：結果未知"},
-	sim.Refused:  {EN: "{message} at S{node}: refused", ZH: "向S{node}送出{message}：被拒絕"},
-}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -37,7 +38,7 @@ func (b *tab) waitStep(step int) {
 }
 
 // seen is what the pane shows: its words, and its shapes with their places.
-const seen = `$("#pane").textContent + $$(".stage svg *").map(e => e.getAttribute("class") + e.getAttribute("transform") + e.getAttribute("d") + e.style.transform)`
+const seen = `$("#pane").textContent + $$(".stage svg *").map(e => e.getAttribute("class") + e.getAttribute("transform") + e.getAttribute("d"))`
 
 // stepBy presses a button so many times, and returns what was seen before each.
 func (b *tab) stepBy(button string, times int) (pictures []string) {
@@ -126,11 +127,98 @@ func TestAMessageTravelsBeforeItsReceiverChanges(t *testing.T) {
 	command(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}) // with motion
 	b.open("/en/playground?scene=election&step=2")
 	b.waitStep(2)
-	assert.Equal(t, "S2 t0", eval[string](b, `($("#next").click(), $(".motion > :nth-child(2) [data-node=S2]").textContent)`))
+	const request = `$("%s .reach").getBoundingClientRect().y`
+	sent := eval[float64](b, fmt.Sprintf(request, ".stage"))
+
+	// Stop the clock while the request for a vote is on its way down to S2.
+	const earlier = ".motion > :nth-child(2)"
+	eval[any](b, `$("#next").click() ?? document.getAnimations().forEach(a => { a.pause(); a.currentTime = 200; })`)
+	halfway := eval[float64](b, fmt.Sprintf(request, earlier))
+	assert.Greater(t, halfway, sent+5)
+	assert.Less(t, halfway, eval[float64](b, `$("[data-node=S2]").getBoundingClientRect().y`))
+	assert.Equal(t, "S2 t0", b.text(earlier+" [data-node=S2]"))
+	assert.Equal(t, "1", eval[string](b, fmt.Sprintf(`getComputedStyle($(%q)).opacity`, earlier)))
+
+	eval[any](b, `document.getAnimations().forEach(a => a.finish())`)
 	b.waitFor(`!$(".motion") && $("[data-node=S2]").textContent === "S2 t1"`)
 	assert.Contains(t, b.text("#code .rule"), "RequestVote receiver 2")
 	b.click("#play")
 	b.waitFor(`$("[data-node=S1] .leader")`)
+}
+
+// openRaftCue opens a walk of chapter 2 at the cue whose sentence contains the given text.
+func (b *tab) openRaftCue(id, sentence string) {
+	b.t.Helper()
+	b.open("/en/ch02-raft/book/en/" + id + ".md")
+	b.waitSentence("")
+	eval[any](b, fmt.Sprintf(`$$(".cue").find(cue => cue.textContent.includes(%q)).click()`, sentence))
+	b.waitSentence(sentence)
+}
+
+// onStage returns the text of each part of the picture that matches a selector.
+func (b *tab) onStage(selector string) []string {
+	b.t.Helper()
+	return eval[[]string](b, fmt.Sprintf(`$$(".stage %s").map(e => e.textContent.trim())`, selector))
+}
+
+func TestTheRaftPictureShowsWhatIsTaught(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(1280, 720)
+
+	b.openRaftCue("2.1", "S2 gives its one vote")
+	assert.ElementsMatch(t, []string{"vote?", "vote?", "yes"}, b.onStage(".load.ballot"))
+	assert.Empty(t, b.onStage(".heart"))
+	assert.Equal(t, []string{"S1 ✓"}, b.onStage(".votes .ballot"), "a vote counts only when it has arrived")
+
+	b.openRaftCue("2.1", "two votes of four")
+	assert.Equal(t, []string{"voted S1", "voted S2", "voted S1", "voted S2"}, b.onStage("[data-tag]"))
+	assert.Equal(t, []string{"S1 ✓", "S3 ✓", "S2 ✓", "S4 ✓"}, b.onStage(".votes .ballot"))
+
+	b.openRaftCue("2.3", "There are two leaders")
+	assert.Len(t, b.onStage(".wall:not(.low)"), 1)
+	assert.Empty(t, b.onStage(".broken"), "the wall stands for all six links that are cut")
+	assert.Equal(t, []string{"ok", "waiting…", "ok"}, b.onStage(".request .end"))
+	assert.Equal(t, []string{"x=old", "x=old", "x=large", "x=large", "x=large"}, b.onStage("[data-state]"))
+
+	b.openRaftCue("2.4", "S1 sends the snapshot")
+	assert.Equal(t, []string{"snapshot x=5 y=5", "snapshot x=5 y=5", "snapshot"}, b.onStage(".snapshot"))
+	assert.Len(t, b.onStage(".heart"), 1)
+
+	b.openRaftCue("2.5.1", "S1 still believes")
+	assert.Equal(t, []string{"old"}, b.onStage(".load.wrong"))
+}
+
+func TestPreVotesAreCountedWithBothEngines(t *testing.T) {
+	b := newTab(t, pages)
+	for _, engine := range []string{"paper", "raft"} {
+		b.open("/en/playground?prevote=1&step=0&engine=" + engine)
+		b.waitStep(0)
+		assert.Regexp(t, `3 of 5 pre-votesfor S\d(S\d ✓){2}`, fmt.Sprint(b.stepBy("#next", 20)), engine)
+	}
+}
+
+func TestACutThatNoWallCanShowIsDrawnOnItsLinks(t *testing.T) {
+	b := newTab(t, pages)
+	for act, crosses := range map[string]int{"cut 1 2": 1, "partition 1 3 | 2 4": 4} {
+		b.open("/en/playground?nodes=4&do=" + url.QueryEscape("1 "+act))
+		b.waitSentence("The network is cut")
+		assert.Empty(t, b.onStage(".wall:not(.low)"), act)
+		assert.Len(t, b.onStage(".broken"), crosses, act)
+	}
+}
+
+func TestAPhoneKeepsThePartOfRaftThatTheSentenceIsAbout(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(390, 844)
+
+	b.openRaftCue("2.1", "S2 gives its one vote")
+	assert.Len(t, b.onStage("[data-node]"), 3)
+	assert.Len(t, b.onStage(".votes"), 1)
+	assert.Empty(t, b.onStage("[data-log]"))
+
+	b.openRaftCue("2.2", "S2 has confirmed entry 2")
+	assert.Len(t, b.onStage("[data-log]"), 3)
+	assert.Equal(t, []string{"x=5"}, b.onStage("[data-state]"))
 }
 
 func TestReadingMovesPictureAndCode(t *testing.T) {

@@ -90,8 +90,8 @@ export function layoutLogs(props) {
   const room = width - left;
   let boxCount = count;
   if (count * narrowest > room) {
-    const roomForBoxes = Math.max(room * 0.7, room - count * tickWidth);
-    boxCount = Math.max(1, Math.floor(roomForBoxes / narrowest));
+    const withAllTicks = (room - count * tickWidth) / (narrowest - tickWidth);
+    boxCount = Math.max(1, Math.floor(Math.max(withAllTicks, (room * 0.7) / narrowest)));
   }
   boxCount = Math.min(boxCount, newest - (props.ticksUpTo ?? 0));
   const maxTicks = Math.floor((room - boxCount * narrowest) / tickWidth);
@@ -122,7 +122,7 @@ export function layoutLogs(props) {
     boxCenter: index => x(index) + boxWidth / 2,
     halfGap: index => (isTick(index) ? 2.5 : 5), // Half of the space between two entries.
     boxWidth,
-    boxHeight: Math.min(36, rowHeight - 10),
+    boxHeight: Math.min(36, Math.max(15, rowHeight - 10)),
     rowHeight,
     rowY: i => logsHeadingHeight + (i + 0.5) * rowHeight,
   };
@@ -263,18 +263,20 @@ function Entry({ entry, grid, onEntry }) {
     `;
   }
 
-  // The text goes to the right of the term if it fits there, and otherwise below it.
+  // The text goes to the right of the term if it fits there, and otherwise below it. In a box that is
+  // too low for that, the text takes the place of the term, which the color still shows.
   const term = entry.term ? "t" + entry.term : "";
   const text = entry.text ?? "";
   const besideTerm = fit(text, width - 14 - 8 * term.length);
   const isStacked = besideTerm !== text && height >= 32;
+  const isAlone = besideTerm !== text && !isStacked && fit(text, width - 2) === text;
   const onPress = entry.term && onEntry && (event => onEntry(entry, event));
   return html`
     <g class=${look} ...${pressable(entry.label, onPress)}>
       ${box}
-      <text x=${x + 6} y=${isStacked ? -3 : 5} class="strong">${term}</text>
-      ${isStacked
-        ? html`<text x=${x + 6} y="12">${fit(text, width - 4)}</text>`
+      ${!isAlone && html`<text x=${x + 6} y=${isStacked ? -3 : 5} class="strong">${term}</text>`}
+      ${isStacked || isAlone
+        ? html`<text x=${x + 5} y=${isAlone ? 5 : 12}>${fit(text, width - 2)}</text>`
         : html`<text x=${x + width - 6} y="5" class="end mono">${besideTerm}</text>`}
       ${text && html`<title>${text}</title>`}
     </g>

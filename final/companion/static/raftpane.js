@@ -1,12 +1,13 @@
 // This module draws the parts of the pane that are specific to a run of Raft: the choice of scene,
-// the ring and the logs, the legend, and the time strip. Each takes the props of Pane.
+// the legend, and the time strip. Each takes the props of Pane. The picture is in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Icon, Sized, classes, pointerIn, range } from "./draw.js";
 import { Lanes, lanesHeight, placeOf, timeAt } from "./lanes.js";
-import { Logs, logsHeadingHeight } from "./logs.js";
-import { Ring } from "./ring.js";
-import { actsOf, deposedAt, inWords, logsAt, nameOf, ringAt } from "./raftrun.js";
+import { actsOf, deposedAt, inWords, nameOf } from "./raftrun.js";
+import { Heart } from "./ring.js";
+
+export { Stage } from "./raftstage.js";
 
 // story returns the text below the sentence. It is usually the script's comment on this step, or a
 // summary of what the reader has done.
@@ -95,84 +96,18 @@ export function Choices({ place, scenes, planted, isPlayground, say, on }) {
   `;
 }
 
-// layoutStage returns the boxes of the ring and the logs, which are normally side by side. On a
-// phone, the playground puts the ring above the logs, and a walk omits it.
-function layoutStage(width, height, nodeCount, isPlayground) {
-  const maxLogsHeight = logsHeadingHeight + 72 * nodeCount;
-  const logsFrom = (x, y) => ({
-    x,
-    y,
-    width: width - x,
-    height: Math.min(height - y, maxLogsHeight),
-  });
-
-  if (width >= 600) {
-    const size = Math.min(width * 0.37, height * 1.15, 460);
-    return { ring: { width: size, height: Math.min(height, size) }, logs: logsFrom(size, 0) };
-  }
-  if (isPlayground) return { ring: { width, height: height / 2 }, logs: logsFrom(0, height / 2) };
-  return { logs: logsFrom(0, 0) };
-}
-
-// Stage draws the ring and the logs.
-export function Stage({ run, step, cue, isPlayground, say, on }) {
-  // Without a cue, mark the node that the sentence is about.
-  const uncued = { mark: nameOf(run.steps[step].subject) };
-  const { mark, notes } = cue?.dataset ?? uncued;
-
-  function menuFor(kind) {
-    if (run.fixed) return undefined;
-    return (target, event) =>
-      on.menu({ [kind]: target, box: event.currentTarget.getBoundingClientRect() });
-  }
-
-  function draw(width, height) {
-    const { ring, logs } = layoutStage(width, height, run.lanes.length, isPlayground);
-    const ringProps = ring && {
-      ...ringAt(run, step, false, mark, say),
-      ...ring,
-      onNode: menuFor("node"),
-      onMessage: menuFor("message"),
-    };
-
-    // Reserve columns for the longest log, as far as they fit, so that entries stay in place.
-    const left = ring ? 104 : 92;
-    const narrowest = 74;
-    const wantedColumns = Math.max(run.longest, isPlayground ? 8 : 0);
-    const maxColumns = Math.floor((logs.width - left) / narrowest);
-    const logsProps = {
-      ...logsAt(run, step, mark, notes, say),
-      width: logs.width,
-      height: logs.height,
-      left,
-      narrowest,
-      atLeast: Math.max(2, Math.min(wantedColumns, maxColumns)),
-      corner: say("index"),
-    };
-
-    return html`
-      <svg class="picture" role="group" aria-label=${say("picture")} ...${{ width, height }}>
-        ${ring && html`<${Ring} ...${ringProps} />`}
-        <g transform="translate(${logs.x} ${logs.y})"><${Logs} ...${logsProps} /></g>
-      </svg>
-    `;
-  }
-
-  return html`<${Sized} class="stage">${draw}<//>`;
-}
-
 // Sample draws one item of the legend.
 function Sample({ text, children }) {
   const shape = html`<svg width="18" height="14" aria-hidden="true">${children}</svg>`;
   return html`<span>${shape}${text}</span>`;
 }
 
-// Key draws the legend, and below it the most recent client requests.
-export function Key({ run, step, isPlayground, say }) {
-  const { requests, nodes } = run.steps[step];
+// Key draws the legend.
+export function Key({ run, step, say }) {
+  const { nodes } = run.steps[step];
   const hasTimers = nodes.some(node => node.timer);
-  const entryStates = ["committed", "disk", nodes.some(node => node.snapshot) ? "gone" : "memory"];
-  const mayHaveRequests = isPlayground || run.steps.at(-1).requests;
+  const isWriting = nodes.some(node => node.writing || run.logs[node.log].some(e => !e.synced));
+  const entryStates = ["committed", "disk", ...(isWriting ? ["memory"] : [])];
 
   const drawEntrySample = state => html`
     <${Sample} text=${say(state)}>
@@ -182,20 +117,16 @@ export function Key({ run, step, isPlayground, say }) {
 
   return html`
     <div class="key broad">
-      ${!run.fixed && html`<span class="hint">${say("click")}</span>`}
       ${hasTimers &&
       html`<${Sample} text=${say("timer")}><path class="timer" d="M9 1a6 6 0 1 1-6 6" /><//>`}
+      <${Sample} text=${say("heartbeat")}>
+        <g class="t0" transform="translate(11 7)"><${Heart} /></g>
+      <//>
       ${entryStates.map(drawEntrySample)}
       <${Sample} text="commitIndex"><path class="commit" d="M14 2v10" /><//>
       <${Sample} text="matchIndex"><path class="match t0" d="M2 7h14" /><//>
+      ${!run.fixed && html`<span class="hint">${say("click")}</span>`}
     </div>
-    ${mayHaveRequests &&
-    html`
-      <div class="requests">
-        ${requests && html`<span class="quiet">${say("requests")}</span>`}
-        ${requests?.map(text => html`<span>${run.texts[text]}</span>`)}
-      </div>
-    `}
   `;
 }
 

@@ -1,7 +1,10 @@
-// This module converts a recording of Raft into the values that draw.js draws. It keeps no state.
+// This module converts a recording of Raft into the values that are drawn. It keeps no state.
 // The recording is Run in package playground, and package record documents its fields.
 //
-// A recording identifies nodes by IDs, which start at 1. draw.js uses positions, which start at 0.
+// A recording identifies nodes by IDs, which start at 1. The ring uses positions, which start at 0.
+
+import { entryName } from "./logs.js";
+import { sidesOf } from "./walls.js";
 
 export const nameOf = id => "S" + id;
 
@@ -36,7 +39,7 @@ export function deposedAt({ nodes }) {
 }
 
 // prepare turns a recording into a run, by adding the values that are the same at every step. It
-// also modifies the steps: it resolves their texts, and gives each the message that arrives in it.
+// also resolves the texts of the steps.
 export function prepare(recording, say) {
   const { steps, logs, texts } = recording;
   for (const step of steps) {
@@ -45,13 +48,20 @@ export function prepare(recording, say) {
 
   const messages = recording.messages ?? [];
   const delivered = messages.filter(message => message.ended && !message.lost);
-  for (const message of delivered) steps[message.ended].arrival = message;
+  const everyNode = steps.flatMap(step => step.nodes);
+  const states = new Map(everyNode.filter(n => n.state).map(n => [n.applied, texts[n.state]]));
 
   return {
     ...recording,
     messages,
     // longest is the highest index that any log reaches.
     longest: logs.reduce((max, log) => Math.max(max, log.at(-1)?.index ?? 0), 0),
+    // states maps an index to the state that results from applying the log up to that index.
+    states,
+    longestState: Math.max(0, ...[...states.values()].map(state => state.length)),
+    hasClient: steps.some(step => step.requests),
+    // A run that comes from a file may lack the votes and the contents of the messages.
+    isDetailed: !recording.fixed || (everyNode.some(n => n.vote) && messages.some(m => m.reply)),
     // breaks is the first step that violates an invariant, or -1.
     breaks: steps.findIndex(step => step.broken),
     // The rest is for the time strip.
@@ -93,38 +103,117 @@ function laneOf(steps, i) {
 
 const roleOf = (node, say) => (node.role === "down" ? say("down") : node.role);
 
-// ringAt returns the props of Ring for a step. The message that this step delivers is drawn at its
-// destination. During an animation, the arriving message of the next step is drawn there instead.
-export function ringAt(run, step, arriving, mark, say) {
-  const { nodes, cuts = [], arrival } = run.steps[step];
+// isShown reports whether a message is in flight at a step, or arrives or is lost in that step.
+const isShown = (message, step) => message.sent <= step && step <= (message.ended ?? Infinity);
+
+// electionsAt returns the elections that are under way at a step, or have just been won, with the
+// latest term first. Each lists the IDs of the nodes whose yes or no has reached the candidate.
+export function electionsAt(run, step) {
+  if (!run.isDetailed) return [];
+  const ballots = run.messages.filter(({ kind, sent }) => kind.includes("Vote") && sent <= step);
+
+  const elections = run.steps[step].nodes.flatMap((node, i) => {
+    const candidate = i + 1;
+    const isPreVote = node.role === "pre-candidate";
+    const { term } = node;
+
+    // A pre-candidate may ask several times for the same term, and only its last attempt counts.
+    const ofKind = ballots.filter(ballot => ballot.kind.includes("Pre") === isPreVote);
+    const asked = ofKind.findLast(m => !m.reply && m.from === candidate && m.term >= term);
+    const replies = ofKind.filter(m => m.reply && m.to === candidate && m.sent > asked?.sent);
+    const hasJustWon = node.role === "leader" && replies.some(reply => isShown(reply, step));
+    if (!node.role.includes("candidate") && !hasJustWon) return [];
+
+    const received = replies.filter(reply => reply.ended <= step && !reply.lost);
+    received.sort((a, b) => a.ended - b.ended);
+    const votersOf = messages => [...new Set(messages.map(message => message.from))];
+    const isGranted = reply => !reply.refusal && (isPreVote || reply.term === term);
+    const yes = [candidate, ...votersOf(received.filter(isGranted))];
+    const no = votersOf(received.filter(m => m.refusal && !yes.includes(m.from)));
+    return { candidate, term, isPreVote, yes, no };
+  });
+  return elections.sort((a, b) => b.term - a.term);
+}
+
+// requestsAt returns the client's latest requests. A request is news if it is sent in this step,
+// or gets its outcome.
+export function requestsAt(run, step, say) {
+  const { requests = [] } = run.steps[step];
+  return requests.map(request => {
+    const before = run.steps[step - 1]?.requests?.find(({ id }) => id === request.id);
+    const result = request.response ?? say(request.outcome) ?? "";
+    return { ...request, result, isNew: !before, isNews: before?.outcome !== request.outcome };
+  });
+}
+
+// ringAt returns the props of Ring for a step.
+export function ringAt(run, step, mark, showsClient, say) {
+  const { nodes } = run.steps[step];
+  const elections = electionsAt(run, step).filter(election => !election.isPreVote);
+
+  // A node's vote is shown for as long as the election in its term lasts, unless the ring is too
+  // crowded for that.
+  function tagOf({ vote, term, writing }) {
+    if (nodes.length > 5) return undefined;
+    if (!vote || !elections.some(election => election.term === term)) return undefined;
+    return { text: say("voted", nameOf(vote)), state: writing ? "memory" : "disk" };
+  }
+
+  const ofClient = showsClient ? clientMessagesAt(run, step, say) : [];
   return {
-    messages: messagesAt(run, step, arriving || arrival, say),
-    cuts: cuts.map(([from, to]) => [from - 1, to - 1]),
+    messages: [...messagesAt(run, step, say), ...ofClient],
+    cuts: cutsAt(run, step),
     nodes: nodes.map((node, i) => {
       const id = i + 1;
       const name = nameOf(id);
       const label = `${name} t${node.term}, ${roleOf(node, say)}`;
-      return { ...node, id, name, label, marked: mark === name };
+      return { ...node, id, name, label, marked: mark === name, tag: tagOf(node) };
     }),
   };
 }
 
-// messagesAt returns the messages to draw. Those on the same link form a queue, with the oldest
-// farthest along. Only the first three are drawn, and only the first shows what it carries.
-function messagesAt(run, step, arrived, say) {
+const cutsAt = (run, step) => (run.steps[step].cuts ?? []).map(([from, to]) => [from - 1, to - 1]);
+
+// clientMessagesAt returns the responses that the client gets in a step, and the requests that are
+// new or waiting. A request moves before the cluster does anything, and a response afterward.
+function clientMessagesAt(run, step, say) {
+  const { nodes } = run.steps[step];
+  const client = nodes.length;
+  const messages = [];
+
+  for (const request of requestsAt(run, step, say).reverse()) {
+    const { id, command, outcome, result } = request;
+    const node = request.node - 1;
+    if (!nodes[node]) continue;
+
+    const common = { at: 1, label: command, look: "plain" };
+    if (request.isNews && (outcome === "answered" || outcome === "refused")) {
+      const look = request.stale ? "plain wrong" : "plain";
+      const response = { key: `response ${id}`, load: result, look, reply: true, turn: 1 };
+      messages.push({ ...common, ...response, from: node, to: client });
+    }
+    const isNewestToNode = !messages.some(message => message.to === node);
+    if (isNewestToNode && (request.isNew || outcome === "waiting")) {
+      const sent = { key: `request ${id}`, load: command, turn: -1 };
+      messages.push({ ...common, ...sent, from: client, to: node });
+    }
+  }
+  return messages;
+}
+
+// messagesAt returns the messages between the nodes. Those on the same link form a queue, with the
+// oldest farthest along. Only the first three are drawn.
+function messagesAt(run, step, say) {
   const maxQueued = 3;
   const queueLengths = new Map();
   const messages = [];
 
-  for (const message of run.messages) {
-    const hasArrived = message === arrived;
-    const hasEnded = message.ended !== undefined && message.ended <= step;
-    if (!hasArrived && (message.sent > step || hasEnded)) continue;
-
+  for (const message of run.messages.filter(message => isShown(message, step))) {
+    const ended = message.ended === step;
     const link = `${nameOf(message.from)} → ${nameOf(message.to)}`;
     const position = queueLengths.get(link) ?? 0;
     queueLengths.set(link, position + 1);
-    if (!hasArrived && position >= maxQueued) continue;
+    if (!ended && position >= maxQueued) continue;
 
     messages.push({
       key: message.seq,
@@ -132,21 +221,47 @@ function messagesAt(run, step, arrived, say) {
       to: message.to - 1,
       term: message.term,
       reply: message.reply,
-      at: hasArrived ? 1 : 0.74 - 0.2 * position,
-      load: position === 0 ? loadOf(message, say) : undefined,
+      lost: message.lost,
+      ended,
+      at: 0.62 - 0.22 * position,
       label: `${link} ${message.kind}`,
+      ...loadOf(message, run, say),
     });
   }
-  return messages;
+
+  // If two loads overlap, Ring shows the first. Prefer the one that is still on its way.
+  return messages.sort((a, b) => a.ended - b.ended);
 }
 
-// loadOf summarizes what a message carries: a refusal, a snapshot, entries, or nothing.
-function loadOf({ refusal, snapshot, first, last, lastTerm }, say) {
-  if (refusal) return say("refusal");
-  if (snapshot) return "≤" + snapshot;
-  if (!last) return undefined;
-  if (first !== last) return `${first}–${last}`;
-  return lastTerm ? `${last}/t${lastTerm}` : String(last);
+// wordsOfKinds lists the kinds of message that are labeled with a word and a look. The first match
+// counts, and the patterns cover the names that both engines use.
+const wordsOfKinds = [
+  [/PreVote$/, "askPreVote", "ballot"],
+  [/Vote$/, "askVote", "ballot"],
+  [/Vote/, "consent", "ballot"],
+  [/ReadIndex$/, "askIndex", "plain"],
+  [/ReadIndex/, "readIndex", "plain"],
+  [/TimeoutNow/, "timeoutNow", "plain"],
+];
+
+// loadOf returns the load and the look of a message.
+function loadOf(message, run, say) {
+  const { kind, refusal, snapshot, first, last, lastTerm } = message;
+  if (refusal) return { load: say("refusal"), look: "plain" };
+  if (snapshot) return { load: say("snapshot"), look: "snapshot" };
+  if (last > first) return { load: say("entries", first, last) };
+  if (last) {
+    const log = run.logs[run.steps[message.sent].nodes[message.from - 1].log];
+    const entry = log.find(({ index, term }) => index === last && term === lastTerm);
+    return { load: entry?.text ?? say("entry", last) };
+  }
+
+  if (!run.isDetailed) return {};
+  const answered = message.reply && run.messages.find(other => other.ended === message.sent);
+  if (answered?.last) return { load: say("has", answered.last), look: "plain" };
+  if (kind === "AppendEntries" || kind === "MsgHeartbeat") return { look: "heartbeat" };
+  const [, word, look] = wordsOfKinds.find(([pattern]) => pattern.test(kind)) ?? [];
+  return { load: word && say(word), look };
 }
 
 function durabilityOf(entry, node) {
@@ -161,22 +276,31 @@ export function logsAt(run, step, mark, notes, say) {
   const deposed = deposedAt(run.steps[step]);
   const matchTerm = newestLeaderTerm(nodes);
   const remarks = notes?.split("\n") ?? [];
+  const sides = sidesOf(nodes.length, cutsAt(run, step));
 
   const rows = nodes.map((node, i) => {
     const id = i + 1;
     const name = nameOf(id);
     const role = node.role !== "follower" && roleOf(node, say);
+    const log = run.logs[node.log];
+    const lastWrite = log.findLast(entry => entry.text && entry.index <= node.applied);
+    const motion = { from: `node ${name}`, grows: "right" }; // It grows if the ring is not shown.
     return {
       name,
       note: deposed.includes(i) ? say("deposed") : role,
       down: node.role === "down",
       snapshot: node.snapshot,
+      snapshotText: `${say("snapshot")} ${run.states.get(node.snapshot) ?? ""}`,
       commit: node.commit,
       match: node.match,
       matchTerm,
       remark: remarks.find(line => line.startsWith(name))?.slice(`${name}: `.length),
       broken: step === run.breaks && subject === id,
-      entries: run.logs[node.log].map(entry => ({ ...entry, state: durabilityOf(entry, node) })),
+      entries: log.map(entry => ({ ...entry, motion, state: durabilityOf(entry, node) })),
+      // The rest is drawn around the logs.
+      state: run.texts[node.state],
+      stateSource: lastWrite ? entryName(name, lastWrite) : `snapshot ${name}`,
+      isBehindWall: i > 0 && !sides.some(side => side.includes(i - 1) && side.includes(i)),
     };
   });
 

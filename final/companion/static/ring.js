@@ -3,7 +3,7 @@
 import { html } from "./vendor/preact-htm.js";
 import { Cross, Drum, classes, hue, pressable, range, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
-import { distanceToWall, layoutWalls, separates } from "./walls.js";
+import { distanceToWall, layoutWalls, separates, sidesOf } from "./walls.js";
 
 /**
  * @typedef {object} RingNode
@@ -64,16 +64,25 @@ export function Ring(props) {
   const wallOf = (from, to) => isCut(from, to) && walls.find(wall => separates(wall, from, to));
   const links = cuts.filter(([from, to]) => !wallOf(from, to) && (from < to || !isCut(to, from)));
 
+  // A load is omitted if it would cover a node, a tag, or the load of an earlier message.
+  const tags = nodes.map((node, i) => node.tag && placeTag(circles[i], height));
   const arrows = [];
   for (const message of messages) {
     const { from, to } = message;
     const hasOncoming = messages.some(other => other.from === to && other.to === from);
-    const arrow = layoutArrow(message, ends[from], ends[to], wallOf(from, to), hasOncoming);
-    if (arrow.load && isCovered(arrow.load, circles, arrows)) delete arrow.load;
+    const swerves = hasOncoming && to < nodes.length; // There is no room to swerve at the client.
+    const arrow = layoutArrow(message, ends[from], ends[to], wallOf(from, to), swerves);
+    const labels = [...tags, ...arrows.map(earlier => earlier.load)].filter(Boolean);
+    if (arrow.load && isCovered(arrow.load, circles, labels)) delete arrow.load;
     arrows.push(arrow);
   }
 
-  function drawMessage(message, i) {
+  function drawCut([from, to]) {
+    return html`<${Cut} from=${circles[from]} to=${circles[to]} isOneWay=${!isCut(to, from)} />`;
+  }
+
+  function drawMessage(i) {
+    const message = messages[i];
     const isUnderWay = message.at < 1 && !message.ended;
     const onPress = onMessage && isUnderWay && (event => onMessage(message, event));
     return html`<${Message} key=${message.key} arrow=${arrows[i]} ...${{ message, onPress }} />`;
@@ -83,15 +92,20 @@ export function Ring(props) {
     const onPress = onNode && (event => onNode(node, event));
     return html`
       <${Node} node=${node} ...${circles[i]} onPress=${onPress} />
-      ${node.tag && html`<${Tag} node=${node} ...${placeTag(circles[i], width, height)} />`}
+      ${node.tag && html`<${Tag} node=${node} ...${tags[i]} />`}
     `;
   }
 
+  // Bare arrows are drawn first, so that they pass under the loads.
+  const hasLoad = i => Boolean(arrows[i].load);
+  const order = range(0, messages.length).sort((a, b) => hasLoad(a) - hasLoad(b));
+
   return html`
-    <g>${links.map(([from, to]) => html`<${Cut} from=${circles[from]} to=${circles[to]} />`)}</g>
+    ${walls.length > 0 && html`<${Sides} circles=${circles} cuts=${cuts} />`}
+    <g>${links.map(drawCut)}</g>
     <g>${messages.map((message, i) => html`<${Track} message=${message} ...${arrows[i]} />`)}</g>
     <g>${walls.map(wall => html`<${Wall} ...${wall} />`)}</g>
-    <g>${messages.map(drawMessage)}</g>
+    <g>${order.map(drawMessage)}</g>
     <g>${nodes.map(drawNode)}</g>
   `;
 }
@@ -136,7 +150,7 @@ function lineBetween(from, to, offset) {
 // layoutArrow returns the line that a message travels along, the position of its tip on that line,
 // the position at which its journey stops, and the box of its load, if it has one. Messages keep to
 // the right, like traffic, so that a reply can pass the next request.
-function layoutArrow(message, from, to, wall, hasOncoming) {
+function layoutArrow(message, from, to, wall, swerves) {
   const offset = 6;
   const line = lineBetween(from, to, offset);
 
@@ -145,11 +159,12 @@ function layoutArrow(message, from, to, wall, hasOncoming) {
   const cos = Math.cos((line.angle * Math.PI) / 180);
   const sin = Math.sin((line.angle * Math.PI) / 180);
   const padding = message.look === "snapshot" ? 16 : 7;
-  const halfWidth = padding + widthOf(message.load ?? "", 6.8) / 2;
+  const halfWidth = padding + widthOf(message.load ?? "", 7.2) / 2;
   const halfLength = Math.min(halfWidth / Math.abs(cos), loadHalfHeight / Math.abs(sin));
   const behind = 17 + halfLength;
   const sideways = halfWidth * Math.abs(sin) + loadHalfHeight * Math.abs(cos);
-  const outward = hasOncoming ? Math.min(14, Math.max(0, sideways - 9)) : 0;
+  const isSteep = Math.abs(sin) > 0.9;
+  const outward = swerves ? Math.min(isSteep ? 22 : 12, sideways - 5) : 0;
 
   // The tip is far enough along for the load to be clear of the sender, but never beyond a wall.
   const free = wall ? Math.max(9, distanceToWall(wall, from, to) - line.gap - 8) : line.length;
@@ -166,15 +181,14 @@ function layoutArrow(message, from, to, wall, hasOncoming) {
   return { ...arrow, load: { x, y, halfWidth, behind, outward } };
 }
 
-// isCovered reports whether a load overlaps a node or the load of an older message.
-function isCovered(load, circles, olderArrows) {
+// isCovered reports whether a load overlaps a node or one of the labels.
+function isCovered(load, circles, labels) {
   const overlaps = (center, halfWidth, halfHeight) =>
     Math.abs(load.x - center.x) < load.halfWidth + halfWidth &&
     Math.abs(load.y - center.y) < loadHalfHeight + halfHeight;
 
   if (circles.some(circle => overlaps(circle, circle.r - 8, circle.r - 6))) return true;
-  const olderLoads = olderArrows.map(arrow => arrow.load).filter(Boolean);
-  return olderLoads.some(older => overlaps(older, older.halfWidth, loadHalfHeight));
+  return labels.some(label => overlaps(label, label.halfWidth, loadHalfHeight));
 }
 
 // These roles have no shape of their own.
@@ -212,25 +226,37 @@ function Anchor({ name, x }) {
   return html`<circle class="anchor" cx=${x} r="1" ...${thing(name)} />`;
 }
 
-// placeTag returns the center of a node's tag. It is outside the ring, where no messages pass.
-function placeTag({ x, y, r }, width, height) {
-  const isAtTop = y < r + 28;
-  if (isAtTop) return { x: x + (x > width / 2 + 1 ? 1 : -1) * (r + 42), y: y - 14 };
-  return { x, y: y + (y < height / 2 - 1 ? -1 : 1) * (r + 17) };
+// placeTag returns the box of a node's tag. It is outside the ring, where few messages pass.
+function placeTag({ x, y, r }, height) {
+  const halfWidth = 33;
+  const outwardY = y < height / 2 - 1 ? -1 : 1;
+  const isAtTop = y < r + 12;
+  if (isAtTop) return { x: x - r - 11 - halfWidth, y: y - 14, halfWidth };
+  return { x, y: y + outwardY * (r + 17), halfWidth };
 }
 
-function Tag({ node, x, y }) {
+function Tag({ node, x, y, halfWidth }) {
   return html`
     <g class="${node.tag.state} ${hue(node.term)}" data-tag=${node.name}>
-      <rect x=${x - 33} y=${y - 9} width="66" height="18" rx="9" />
+      <rect x=${x - halfWidth} y=${y - 9} width=${2 * halfWidth} height="18" rx="9" />
       <text x=${x} y=${y + 4.5} class="mid">${node.tag.text}</text>
     </g>
   `;
 }
 
+const pathThrough = points => "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
+
+// Sides shades the area between the nodes that can still reach each other.
+function Sides({ circles, cuts }) {
+  return sidesOf(circles.length, cuts).map(side => {
+    const corners = circles.filter((_, i) => side.includes(i));
+    return html`<path class="reachable" d="${pathThrough(corners)}z" />`;
+  });
+}
+
 // Wall draws a partition as a row of bricks.
 function Wall({ side, points }) {
-  const path = "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
+  const path = pathThrough(points);
   const [start, , end] = points;
   const grows = Math.abs(end.x - start.x) > Math.abs(end.y - start.y) ? "right" : "down";
   return html`<path class="wall" d=${path} ...${thing(`wall ${side}`, { grows, turn: -1 })} />`;
@@ -242,12 +268,14 @@ function Timer({ r, remaining }) {
   return html`<circle r=${r} class="timer" ...${arc} />`;
 }
 
-// Cut draws a broken link as a line with a cross in the middle.
-function Cut({ from, to }) {
+// Cut draws a broken link as a line with a cross in the middle. If only one direction is broken, an
+// arrow in that direction runs into the cross.
+function Cut({ from, to, isOneWay }) {
   const { length, angle, transform } = lineBetween(from, to, 0);
   return html`
     <g transform=${transform}>
       <path class="ahead" d="M0 0H${length / 2 - 10}m20 0H${length}" />
+      ${isOneWay && html`<path class="thin" d="M0 0H${length / 2 - 10}m-8 -5l8 5l-8 5" />`}
       <g transform="translate(${length / 2}) rotate(${-angle})">
         <${Cross} x=${0} y=${0} />
       </g>

@@ -46,7 +46,7 @@ export function layoutWalls(circles, cuts) {
     const obstacle = circles.find(circle => distanceOf(circle, middle) < clearance);
     const bend = obstacle ? toward(obstacle, middle, clearance) : middle;
 
-    const overhang = 30;
+    const overhang = 1.4 * circles[0].r;
     const [start, end] = gates.map(gate => toward(gate, bend, -overhang));
     return { side, points: [start, bend, end] };
   });

@@ -18,7 +18,7 @@ function still(picture) {
     "font-family",
   ];
   // An element needs one of these only if its value differs from this default.
-  const defaults = { opacity: "1", transform: "none" };
+  const defaults = { opacity: "1", transform: "none", "writing-mode": "horizontal-tb" };
   const keptAttributes =
     /^(id|x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
   const omittedElements = "title, foreignObject, .pointer, .reach, .anchor";

@@ -1,0 +1,338 @@
+// This module draws one step of a run of Raft: the ring of nodes, the client, the count of the
+// votes, the logs, and the state that each node has reached by applying its log.
+
+import { html } from "./vendor/preact-htm.js";
+import { Sized, classes, fit, hue, range } from "./draw.js";
+import { Logs, logsHeadingHeight } from "./logs.js";
+import { thing } from "./motion.js";
+import { electionsAt, logsAt, nameOf, requestsAt, ringAt } from "./raftrun.js";
+import { Ring } from "./ring.js";
+
+const clientSize = { width: 236, height: 62 };
+const bandHeight = clientSize.height + 6; // The client and the votes share a band of this height.
+const tagRoom = 16; // The tags of the lowest nodes hang below the ring.
+
+// Stage takes the props of Pane.
+export function Stage(props) {
+  const { run, step, cue, say, on } = props;
+
+  // Without a cue, mark the node that the sentence is about.
+  const uncued = { mark: nameOf(run.steps[step].subject) };
+  const { mark, notes } = cue?.dataset ?? uncued;
+
+  function menuFor(kind) {
+    if (run.fixed) return undefined;
+    return (target, event) =>
+      on.menu({ [kind]: target, box: event.currentTarget.getBoundingClientRect() });
+  }
+
+  function draw(width, height) {
+    // A large stage magnifies the picture.
+    const scale = Math.max(1, Math.min(width / 900, height / 350, 1.5));
+    const { ring, client, votes, logs } = layout(width / scale, height / scale, props);
+
+    const ringProps = {
+      ...ringAt(run, step, mark, Boolean(client), say),
+      client: client?.port,
+      small: run.lanes.length > 3 && Math.min(ring?.width, ring?.height) < 320,
+      onNode: menuFor("node"),
+      onMessage: menuFor("message"),
+    };
+    // Until the first entry exists, the timers say more than the empty logs.
+    const showsTimers = !hasEntries(props) && ringProps.nodes.some(node => node.timer);
+
+    const place = (box, Component, values) =>
+      box &&
+      html`
+        <g transform="translate(${box.x} ${box.y})">
+          <${Component} width=${box.width} height=${box.height} say=${say} ...${values} />
+        </g>
+      `;
+
+    return html`
+      <svg class="picture" role="group" aria-label=${say("picture")} ...${{ width, height }}>
+        <g transform="scale(${scale})">
+          ${place(client, Client, { requests: requestsAt(run, step, say) })}
+          ${place(votes, Votes, { elections: electionsAt(run, step), count: run.lanes.length })}
+          ${showsTimers
+            ? place(logs, Timers, { nodes: ringProps.nodes })
+            : place(logs, LogsAndStates, { run, ...logsAt(run, step, mark, notes, say) })}
+          ${place(ring, Ring, ringProps)}
+        </g>
+      </svg>
+    `;
+  }
+
+  return html`<${Sized} class="stage">${draw}<//>`;
+}
+
+// ---------- Layout ----------
+
+// layout returns a box for each part that is shown. The client also has a port, which is the point
+// where its messages start, in the coordinates of the ring.
+function layout(width, height, props) {
+  const nodeCount = props.run.lanes.length;
+  if (width < 600) return layoutPhone(width, height, props);
+  if (!props.run.hasClient && !props.isPlayground) return layoutElection(width, height);
+
+  const isTall = width < 800 && height >= 200 + minLogsHeight(nodeCount);
+  const boxes = (isTall ? layoutTall : layoutWide)(width, height, nodeCount);
+  const { client, votes } = boxes;
+  client.port = { x: client.x - 24, y: client.y + 18 };
+
+  // The votes take the client's place if there is no room for both.
+  const hasRoom = votes.width >= 190;
+  const votesOnly = { ...boxes, client: null, votes: { ...client, width: width - client.x } };
+  if (!hasRoom && isAboutVotes(props)) return votesOnly;
+  return { ...boxes, votes: hasRoom && votes };
+}
+
+const minLogsHeight = nodeCount => logsHeadingHeight + 36 * nodeCount;
+
+// layoutElection is for a scene without a client. Its logs stay short, so the ring gets more room.
+function layoutElection(width, height) {
+  const x = width * 0.56;
+  const top = height * 0.36;
+  return {
+    ring: { x: 0, y: 0, width: x - 20, height: height - tagRoom },
+    votes: { x: x + 10, y: 8, width: width - x - 10, height: top - 12 },
+    logs: { x, y: top, width: width - x, height: height - top },
+  };
+}
+
+// layoutWide puts the ring on the left, and the client and the votes above the logs on the right.
+function layoutWide(width, height, nodeCount) {
+  const ringWidth = Math.min(width * 0.37, 420);
+  const votesX = ringWidth + 46 + clientSize.width + 14;
+  const top = bandHeight + (height > 340 ? 14 : 0);
+  const logsHeight = Math.min(height - top, logsHeadingHeight + 84 * nodeCount);
+  return {
+    ring: { x: 0, y: 0, width: ringWidth, height: Math.min(height - tagRoom, ringWidth * 1.1) },
+    client: { x: ringWidth + 46, y: 4, ...clientSize },
+    votes: { x: votesX, y: 4, width: width - votesX, height: clientSize.height },
+    logs: { x: ringWidth, y: top, width: width - ringWidth, height: logsHeight },
+  };
+}
+
+// layoutTall puts the client and the votes next to the ring, and the logs below all three.
+function layoutTall(width, height, nodeCount) {
+  const top = Math.min(height - minLogsHeight(nodeCount), height * 0.62);
+  const x = width - clientSize.width - 2;
+  const votesY = bandHeight + 40;
+  return {
+    ring: { x: 0, y: 0, width: x - 70, height: top - tagRoom },
+    client: { x, y: 8, ...clientSize },
+    votes: { x, y: votesY, width: clientSize.width, height: top - votesY },
+    logs: { x: 0, y: top, width, height: height - top },
+  };
+}
+
+// layoutPhone stacks the parts. It shows either the client or the votes. Next to a text, it also
+// has to choose between the ring and the logs.
+function layoutPhone(width, height, props) {
+  const band = { x: 0, y: 0, ...clientSize };
+  const below = y => ({ x: 0, y, width, height: height - y });
+  const ringAbove = bottom => ({ ...below(bandHeight), height: bottom - bandHeight - tagRoom });
+
+  const boxes = {};
+  if (isAboutVotes(props)) boxes.votes = { ...band, width };
+  else if (props.run.hasClient) boxes.client = { ...band, port: { x: 20, y: 8 } };
+
+  if (props.isPlayground) {
+    const top = height * 0.6;
+    return { ...boxes, ring: ringAbove(top), logs: below(top) };
+  }
+  if (!isAboutLogs(props)) return { ...boxes, ring: ringAbove(height) };
+
+  const hasRoom = height - bandHeight >= minLogsHeight(props.run.lanes.length);
+  return hasRoom ? { ...boxes, logs: below(bandHeight) } : { logs: below(0) };
+}
+
+// isAboutVotes reports whether an election is under way, and the client has no news.
+function isAboutVotes({ run, step, say }) {
+  const hasNews = requestsAt(run, step, say).some(request => request.isNews);
+  return electionsAt(run, step).length > 0 && !hasNews;
+}
+
+// isAboutLogs reports whether the cue that is being read is about an entry or a snapshot.
+function isAboutLogs({ run, step, cue, chosen }) {
+  const { nodes } = run.steps[step];
+  if (nodes.some(node => node.snapshot)) return true;
+
+  const marksEntry = (chosen ?? cue)?.dataset.mark?.includes("/");
+  return marksEntry && hasEntries({ run, step });
+}
+
+function hasEntries({ run, step }) {
+  return run.steps[step].nodes.some(node => node.snapshot || run.logs[node.log].length > 0);
+}
+
+// ---------- The client ----------
+
+// Client draws a terminal with the latest requests, each with its node and its response.
+function Client({ requests, width, height, say }) {
+  const titleWidth = 20;
+
+  function drawRequest({ id, node, command, result, stale, isNew, isNews, outcome }, i) {
+    const y = 17 + 18.5 * i;
+    const look = classes("request", !isNews && outcome !== "waiting" && "past", stale && "stale");
+    const arrival = isNews && !isNew && thing(`result ${id}`, { grows: "right", turn: 1 });
+    return html`
+      <g class=${look}>
+        <text x=${titleWidth + 7} y=${y}>${nameOf(node)} › ${fit(command, 110)}</text>
+        <g ...${arrival}>
+          <text x=${width - 8} y=${y} class="end strong">${stale && "✕ "}${fit(result, 88)}</text>
+        </g>
+      </g>
+    `;
+  }
+
+  return html`
+    <g class="raft-client">
+      <rect width=${width} height=${height} rx="6" />
+      <path class="thin" d="M${titleWidth} 6V${height - 6}" />
+      <text x=${titleWidth / 2 + 1} y=${height / 2} class="mid upright">${say("client")}</text>
+      ${requests.length === 0 && html`<text x=${titleWidth + 7} y="17">› _</text>`}
+      ${requests.map(drawRequest)}
+    </g>
+  `;
+}
+
+// ---------- The votes ----------
+
+// Votes draws a row for each election, with a slot for each of count nodes. The votes that have
+// reached the candidate fill the slots from the left, and the refusals from the right. A candidate
+// wins when its votes reach the line.
+function Votes({ elections, count, width, height, say }) {
+  if (elections.length === 0) return null;
+
+  const left = 50;
+  const top = 18;
+  const { isPreVote } = elections[0];
+  const ofSameKind = elections.filter(election => election.isPreVote === isPreVote);
+  const shown = ofSameKind.slice(0, Math.floor((height - top) / 22));
+  const rowHeight = Math.min(36, (height - top) / shown.length);
+  const pitch = Math.min(84, (width - left) / count);
+  const majority = Math.floor(count / 2) + 1;
+  const slotAt = i => ({ x: left + i * pitch, width: pitch - 6, height: rowHeight - 4, rx: 12 });
+
+  function drawElection({ candidate, term, yes, no }, row) {
+    const baseline = rowHeight / 2 + 3;
+
+    function drawBallot(voter, slot, look, symbol) {
+      const from = `node ${nameOf(candidate)}`;
+      return html`
+        <g class=${look} ...${thing(`vote of ${voter} for ${candidate} in ${term}`, { from })}>
+          <rect ...${slot} />
+          <text x=${slot.x + slot.width / 2} y=${baseline} class="mid strong">
+            ${nameOf(voter)}${slot.width > 38 && symbol}
+          </text>
+        </g>
+      `;
+    }
+
+    return html`
+      <g transform="translate(0 ${top + row * rowHeight})" class="votes ${hue(term)}">
+        <text y=${baseline} class="strong">${say("votesFor", nameOf(candidate))}</text>
+        ${range(0, count).map(i => html`<rect class="thin" ...${slotAt(i)} />`)}
+        ${yes.map((voter, i) => drawBallot(voter, slotAt(i), "ballot", " ✓"))}
+        ${no.map((voter, i) => drawBallot(voter, slotAt(count - 1 - i), "gone", " ✕"))}
+      </g>
+    `;
+  }
+
+  const heading = say(isPreVote ? "preVotes" : "votes", majority, count);
+  return html`
+    <text y="11" class="soft">${heading}</text>
+    ${shown.map(drawElection)}
+    <path class="drawn" d="M${slotAt(majority).x - 3} ${top - 2}v${shown.length * rowHeight}" />
+  `;
+}
+
+// Timers draws a bar for each node, which shrinks until the node starts an election.
+function Timers({ nodes, width, height, say }) {
+  const rowHeight = Math.min(56, (height - logsHeadingHeight) / nodes.length);
+  const left = 140;
+  const full = { x: left, y: -6, width: width - left - 6, height: 12, rx: 6 };
+
+  const drawRow = ({ name, role, timer = 0 }, i) => html`
+    <g transform="translate(0 ${logsHeadingHeight + (i + 0.5) * rowHeight})">
+      <text x="16" y="5" class="strong large">${name}</text>
+      <text x="44" y="5" class="soft">${role === "down" ? say("down") : role}</text>
+      <rect class="thin" ...${full} />
+      <rect class="faint" ...${full} width=${timer * full.width} ...${thing(`timer ${name}`)} />
+    </g>
+  `;
+  return html`<text x=${left} y="20" class="soft">${say("timer")}</text>${nodes.map(drawRow)}`;
+}
+
+// ---------- The logs and the states ----------
+
+// layoutColumns divides the width between the names, the entries, the remarks and the states.
+function layoutColumns({ run, rows, marked, width }) {
+  const hasPreVote = run.lanes.some(lane => lane.spans.some(span => span.role === "pre-candidate"));
+  const left = hasPreVote ? 100 : 80;
+
+  // In a narrow picture, the states give way if the marked entry would otherwise shrink to a tick,
+  // or if they are empty and a remark needs the room.
+  const hasRemarks = rows.some(row => row.remark);
+  const marksOldEntry = rows.some(row => row.entries.at(-1)?.index > marked?.index + 1);
+  const givesWay = width < 480 && (marksOldEntry || (hasRemarks && !rows.some(row => row.state)));
+  const wanted = Math.min(120, Math.max(52, 7 * run.longestState + 12));
+  const stateWidth = run.hasClient && !givesWay ? wanted : 0;
+  const room = width - left - stateWidth - 10;
+
+  // The width of a column suits the longest log of the run, so that entries stay in place. The
+  // columns that are still empty give way to the remarks.
+  const remarksWidth = 170;
+  const narrowest = run.longestState > "x=small".length ? 76 : 66;
+  const widest = Math.max(narrowest, Math.min(100, (room - remarksWidth) / (run.longest || 1)));
+  const maxColumns = Math.max(2, Math.floor(room / widest));
+  return {
+    logs: { left, narrowest, widest, width: left + room, atLeast: hasRemarks ? 2 : maxColumns },
+    stateWidth,
+    wallEnd: hasRemarks ? left + widest * Math.min(run.longest, maxColumns) : width,
+  };
+}
+
+// LogsAndStates draws the logs, with each node's key-value state at the end of its row.
+function LogsAndStates(props) {
+  const { rows, marked, width, height, say } = props;
+  const { logs, stateWidth, wallEnd } = layoutColumns(props);
+  const rowHeight = (height - logsHeadingHeight) / rows.length;
+
+  function drawRow(row, i) {
+    const top = logsHeadingHeight + i * rowHeight;
+    const box = { width: stateWidth, height: Math.min(28, rowHeight - 8) };
+    return html`
+      ${row.isBehindWall && html`<path class="wall low" d="M16 ${top + 2}H${wallEnd}" />`}
+      <g transform="translate(${width - stateWidth - 1} ${top + rowHeight / 2})">
+        ${stateWidth > 0 && html`<${State} row=${row} ...${box} />`}
+      </g>
+    `;
+  }
+
+  return html`
+    <${Logs} ...${logs} ...${{ rows, marked, height }} corner=${say("index")} />
+    ${stateWidth > 0 &&
+    html`<text x=${width - stateWidth / 2} y="16" class="mid faint">${say("state")}</text>`}
+    ${rows.map(drawRow)}
+  `;
+}
+
+// State draws what a node's state machine holds. A new value comes out of the entry that set it.
+function State({ row, width, height }) {
+  const box = { y: -height / 2, width, height, rx: height / 2 };
+  const motion = thing(`state ${row.name} ${row.state}`, { from: row.stateSource, turn: 1 });
+  if (row.down) return html`<g class="gone"><rect ...${box} /></g>`;
+  const slot = html`<rect class="slot" ...${box} />`;
+  if (!row.state) return slot;
+
+  return html`
+    ${slot}
+    <g data-state=${row.name} ...${motion}>
+      <rect class="record" ...${box} />
+      <text x=${width / 2} y="4.5" class="mid strong">${fit(row.state, width)}</text>
+    </g>
+  `;
+}
