@@ -92,7 +92,7 @@ func (p *painter) overviewOf(c *cluster) overview {
 			Lead:     s.Lead,
 			Voters:   s.Config.Voters.String(),
 		}
-		if slices.Contains(s.Config.ConfState().Learners, id) {
+		if slices.Contains(s.Config.ConfState().Learners, id) || leader.Progress[id].IsLearner {
 			r.Role = "learner"
 		}
 		if log.Unstable <= log.Last {

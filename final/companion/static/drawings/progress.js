@@ -99,17 +99,17 @@ function parseMark(mark, { rows }) {
 
 function layout(state, frames, marks, width, height) {
   const wide = width >= 600;
-  const prefersRing = marks.isAboutMessages || (state.topic === "votes" && !marks.isAboutLogs);
+  const prefersRing = !marks.isAboutLogs && (marks.isAboutMessages || state.topic === "votes");
   let ringWidth = (state.topic === "votes" ? 0.48 : 0.41) * width;
   if (!wide) ringWidth = prefersRing ? width : 0;
 
   // The votes need room below the ring.
   const ringHeight = Math.min(height - (state.topic === "votes" ? 18 : 0), 1.3 * ringWidth);
 
-  // If the logs do not all fit, those of the marked nodes and of the leaders stay.
+  // If the logs do not all fit, those of unmarked followers are the first to go.
   const logsHeight = height - 14;
   const rowCount = Math.floor((logsHeight - logsHeadingHeight) / minRowHeight);
-  const importance = row => 2 * marks.has(row.name) + (row.role === "leader");
+  const importance = row => marks.has(row.name) + 2 * (row.role !== "follower");
   const kept = state.rows.toSorted((a, b) => importance(b) - importance(a)).slice(0, rowCount);
 
   // Make room for the longest log of any frame, so that each index keeps its column.
@@ -327,18 +327,11 @@ function Progress({ row, state, grid, isMarked, say }) {
     `}
     ${paused && html`<${Caption} text=${say("paused")} />`}
     ${inflights && html`<${Inflights} marked=${isMarked("inflights")} ...${{ row, grid }} />`}
-    <${Label}
-      x=${matchX}
-      text=${matchText}
-      outline=${isMarked("match") && "marked"}
-      motion=${thing(`${row.name} Match`)}
-    />
+    <${Label} x=${matchX} text=${matchText} outline=${isMarked("match") && "marked"} />
     ${isFollower &&
     html`
-      <g ...${thing(`${row.name} Next`)}>
-        <path class="head t0" d=${pointer} />
-        <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
-      </g>
+      <path class="head t0" d=${pointer} ...${thing(`${row.name} Next`)} />
+      <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
     `}
   `;
 }
@@ -370,8 +363,8 @@ function Inflights({ row, grid, marked }) {
     <g ...${thing(`${row.name} Inflights`, { grows: "right" })}>
       <rect class="drawn" ...${box} rx="7" />
       ${hasRoomAbove && html`<text x=${x} y=${y - 6} class="soft">Inflights</text>`}
-      ${inflights.map(drawEntry)}
     </g>
+    ${inflights.map(drawEntry)}
   `;
 }
 
@@ -380,12 +373,13 @@ function Inflights({ row, grid, marked }) {
 function Votes(props) {
   const { row, state, isMarked, say } = props;
   const isNewest = state.rows.every(other => other.term <= row.term);
-  if (isNewest && !row.fault && ["candidate", "leader"].includes(row.role)) {
+  if (isNewest && ["candidate", "leader"].includes(row.role)) {
     return html`<${Ballots} marked=${isMarked("lead")} ...${props} />`;
   }
 
+  if (row.fault) return null;
   const text = row.lead ? say("follows", row.lead) : say("leaderless");
-  return html`<${Label} text=${text} outline=${isMarked("lead") ? "marked" : "blank"} />`;
+  return html`<${Label} text=${text} outline=${isMarked("lead") && "marked"} />`;
 }
 
 // Ballots counts the votes for a node, except for those that are still on their way to it.

@@ -312,7 +312,7 @@ function Snapshot({ state, view, isMarked, say }) {
 }
 
 // StorageCalls draws calls to the methods of Storage, each with its result and an arrow to the index
-// concerned. Neighboring calls are at different heights.
+// concerned. The calls form a staircase, so that no arrow crosses another call.
 function StorageCalls({ state: { storage, terms }, view, say }) {
   const firstIndex = storage[0][0] + 1;
   const lastIndex = storage.at(-1)[0];
@@ -326,24 +326,25 @@ function StorageCalls({ state: { storage, terms }, view, say }) {
   const top = view.readyY + (view.wide ? 16 : 6);
 
   function drawCall({ name, index, result }, i) {
-    const width = Math.max(widthOf(name), widthOf(String(result))) + 14;
+    const text = `${name} = ${result}`;
+    const width = widthOf(text) + 16;
     const x = view.centerX(index);
-    const center = Math.min(x, view.width - width / 2);
-    const y = top + (i % 2) * 40;
+    const center = Math.max(x + 20 - width / 2, width / 2);
+    const y = top + i * (view.wide ? 36 : 26);
     const isError = String(result).startsWith("Err");
     return html`
       <g class="t0" ...${thing(name, { grows: "up", turn: turns.ready })}>
         <path class="message" d="M${x} ${y}V${tip}" />
         <path class="head" d="M${x} ${tip}l-4 9h8z" />
-        <rect class="parcel" x=${center - width / 2} y=${y} width=${width} height="38" rx="4" />
-        <text x=${center} y=${y + 15} class="mid soft">${name}</text>
-        <text x=${center} y=${y + 32} class="mid ${isError ? "bad" : "strong"}">${result}</text>
+        <rect class="parcel" x=${center - width / 2} y=${y} width=${width} height="23" rx="4" />
+        <text x=${center} y=${y + 16} class=${classes("mid", isError && "bad")}>${text}</text>
       </g>
     `;
   }
 
   return html`
-    ${view.wide && html`<${Part} y=${top + 24} name=${say("asks")} />`} ${calls.map(drawCall)}
+    ${view.wide && html`<${Part} y=${top + 52} name=${say("asks")} />`}
+    ${calls.toSorted((a, b) => a.index - b.index).map(drawCall)}
   `;
 }
 
@@ -543,8 +544,18 @@ function Entries({ name, value, width, isDone, state }) {
   });
 }
 
-// Messages draws a value such as "MsgApp → S2 S3" as a card, with an arrow once it has been sent.
-function Messages({ name, value, width, isDone }) {
+// Messages draws a line for each type of message in a list.
+function Messages(props) {
+  return props.value
+    .split(/ (?=Msg)/)
+    .map(
+      (value, i) =>
+        html`<g transform="translate(0 ${26 * i})"><${Message} ...${props} value=${value} /></g>`,
+    );
+}
+
+// Message draws a value such as "MsgApp → S2 S3" as a card, with an arrow once it has been sent.
+function Message({ name, value, width, isDone }) {
   const [kind, receivers] = value.split(" → ");
   const [type, verdict] = kind.split(" ");
   const cardWidth = widthOf(type, 7.8) + 8;

@@ -72,7 +72,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const shared = { state, view, say };
   return html`
     <g class=${hue(state.term)} ...${thing(state.request, { grows: "right", turn: -1 })}>
-      <rect class="blank" width=${width} height=${height} />
+      <rect class="blank" width=${width + 1} height=${height} />
       ${(view.wide || !hasHandle) && html`<text y="19" class="mono strong">${state.request}</text>`}
       ${view.rows.map(row => html`<${Row} row=${row} ...${shared} />`)}
       <${Caption} ...${shared} />
@@ -88,8 +88,8 @@ function layout({ state, frames, width, height, isMarked, say }) {
   const { hops, term, response } = state;
   const wide = width >= 600;
   const left = wide ? 100 : 78;
-  const top = 32;
-  const captionHeight = wide || response ? 36 : 0;
+  const top = wide ? 32 : 40;
+  const captionHeight = wide || response ? 36 : 14;
 
   // A request that fails also gets the rows of the scene's first request, to show what it has
   // missed. A request with a term always gets the disk's row.
@@ -122,14 +122,17 @@ function layout({ state, frames, width, height, isMarked, say }) {
 }
 
 // layoutColumns returns the label, the width of the box and the pitch of each hop. If the labels do
-// not all fit, the marked hops keep theirs, and so do those nearest to the current hop.
+// not all fit, the marked hops come first, then the most recent ones, and then the future.
 function layoutColumns({ hops, at }, room, isMarked, say) {
   const minPitch = 9;
   const columns = hops.map(() => ({ pitch: minPitch }));
-  const distance = i => (isMarked(i) ? -1 : Math.abs(i - at));
+  const rank = i => {
+    if (isMarked(i)) return -1;
+    return i <= at ? at - i : i;
+  };
   let spare = room - hops.length * minPitch;
 
-  for (const i of range(0, hops.length).sort((a, b) => distance(a) - distance(b))) {
+  for (const i of range(0, hops.length).sort((a, b) => rank(a) - rank(b))) {
     const label = say(hops[i].step);
     const pitch = widthOf(label) + 12;
     if (pitch - minPitch > spare) break;
