@@ -42,8 +42,8 @@ linters:
       # A long message stays in one piece, so that people can search for it.
       - source: '"[^"]{50,}"|`[^`]{50,}`'
         linters: [lll]
-      # These files have not been converted to the current style, because they are going to be replaced.
-      - path: entries_picture\.go$|judge/schedules\.go$
+      # This file has not been converted to the current style, because it is going to be replaced.
+      - path: judge/schedules\.go$
         linters: [lll]
       # These strings have to match etcd's.
       - source: 'request cancelled|save_marshalling'

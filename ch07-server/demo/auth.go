@@ -48,7 +48,7 @@ func permissions(story lang.Story, m machine) error {
 		scene.Must(m.commit(r.MarshalVTStrict).Err)
 	}
 
-	m.table = authTable(story, m)
+	m.film = authFilm(story, m)
 	put := &pb.InternalRaftRequest{
 		Header: header("app"),
 		Put:    &pb.PutRequest{Key: []byte("a"), Value: []byte("secret")},
@@ -65,7 +65,8 @@ func permissions(story lang.Story, m machine) error {
 	story.Scene(peeking)
 	regrant := &pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}
 	scene.Must(m.commit(regrant.MarshalVTStrict).Err)
-	m.table.next("OK")
+	m.film.notes["header"] = regrant.Header
+	m.film.next("OK")
 
 	who := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}
 	peek := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
@@ -74,13 +75,14 @@ func permissions(story lang.Story, m machine) error {
 
 	txn := txnOf(peek)
 	txn.Header = header("app")
+	m.film.notes = facts{"header": txn.Header, "lacks": "READ a"}
 	if err := apply.Permitted(m.Accounts(), m.Lessor(), who, txn); err != nil {
 		story.Show("txn: put a, prev_kv: %s", err)
-		m.table.next(outcome(err))
+		m.film.next(outcome(err))
 	} else {
 		resp := m.commit(txn.MarshalVTStrict).Resp.(*apply.TxnResponse)
 		story.Show("txn: put a, prev_kv: OK, the value was %q", resp.Responses[0].Put.PrevKv.Value())
-		m.table.next(string(resp.Responses[0].Put.PrevKv.Value()))
+		m.film.next("OK, prev_kv=" + string(resp.Responses[0].Put.PrevKv.Value()))
 	}
 
 	story.Scene(replaying)
@@ -92,11 +94,12 @@ func permissions(story lang.Story, m machine) error {
 	put.Header = header("app") // the auth revision that the other members have after this entry
 	story.Show("crash in entry %d: consistent index=%d  auth revision=%d",
 		index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
-	m.table.next("")
+	m.film.notes["index"] = index
+	m.film.next("")
 
 	scene.Must(m.commit(entry.MarshalVTStrict).Err)
 	story.Show("after the replay: auth revision=%d", m.Accounts().Revision())
-	m.table.next("")
+	m.film.next("")
 	tellPut()
 	return nil
 }

@@ -14,7 +14,7 @@ var leasing = lang.Text{
 // compact runs the demo that applies lease and compaction entries, and shows which of them create a
 // new revision.
 func compact(story lang.Story, m machine) error {
-	m.table = compactTable(story, m)
+	m.film = revisionsFilm(story, m, compactCaptions)
 	story.Scene(leasing)
 	m.tell(story, "grant lease 7", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 7, TTL: 60}})
 	for _, key := range []string{"a", "b"} {

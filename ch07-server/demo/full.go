@@ -37,14 +37,14 @@ func full(story lang.Story, m *member) error {
 		return err
 	}
 
-	table := fullTable(story, m)
+	film := fullFilm(story, m)
 	tell := func(what, response string) {
 		var alarms []pb.AlarmType
 		for _, a := range m.Alarms() {
 			alarms = append(alarms, a.Alarm)
 		}
 		story.Show("%-14s %-27s size=%.0f MiB  alarms=%v", what, response, float64(m.Backend().Size())/mib, alarms)
-		table.next(response)
+		film.next(response)
 	}
 
 	story.Scene(filling, quotaBytes/mib)

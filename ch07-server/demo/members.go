@@ -32,10 +32,10 @@ func members(story lang.Story, m *member) error {
 	}
 	added := time.Unix(1_500_000_000, 0)
 	m2 := *membership.NewLearner("", servertest.PeerURLs("m2"), "", &added)
-	table := membersTable(story, m, m2.ID)
+	film := membersFilm(story, m)
 	tell := func(change string, err error) {
 		story.Show("%-12s  applied=%d  %s", change, m.AppliedIndex(), outcome(err))
-		table.next(outcome(err))
+		film.next(outcome(err))
 	}
 
 	story.Scene(adding)
@@ -48,7 +48,7 @@ func members(story lang.Story, m *member) error {
 	<-applying.reached
 	story.Show("committed=%d   applied=%d", m.CommittedIndex(), m.AppliedIndex())
 	showMembers(story, m)
-	table.next("")
+	film.next("")
 	close(applying.resume)
 	tell("add m2", <-response)
 	showMembers(story, m)

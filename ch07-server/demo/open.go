@@ -27,9 +27,9 @@ var (
 // open runs the demo that shows what NewServer does with three data directories: an empty one, one
 // that has been used before, and one that has lost its log.
 func open(story lang.Story, m *member) error {
-	table := openTable(story, m)
+	film := restartFilm(story, m, openCaptions)
 	story.Scene(emptyDir)
-	if err := showOpening(story, m, table); err != nil {
+	if err := showOpening(story, m, film); err != nil {
 		return err
 	}
 	if _, err := m.DoV2(ctx, &pb.Request{Method: "PUT", Path: "/1/color", Val: "red"}); err != nil {
@@ -39,11 +39,11 @@ func open(story lang.Story, m *member) error {
 		return err
 	}
 	showKeys(story, m)
-	table.next("OK")
+	film.next("OK")
 
 	story.Scene(usedDir)
 	m.cfg.InitialClusterToken = "another"
-	if err := showOpening(story, m, table); err != nil {
+	if err := showOpening(story, m, film); err != nil {
 		return err
 	}
 	showKeys(story, m)
@@ -59,11 +59,11 @@ func open(story lang.Story, m *member) error {
 }
 
 // showOpening opens and starts the member, and prints its state after each of the two steps.
-func showOpening(story lang.Story, m *member, table *table) error {
+func showOpening(story lang.Story, m *member, film *film) error {
 	tell := func(after string) {
 		story.Show("%-10s id=%s  members=%d  applied=%d  consistent index=%d",
 			after, m.ID(), len(m.Cluster().Members()), m.AppliedIndex(), m.Backend().ConsistentIndex())
-		table.next("OK")
+		film.next("")
 	}
 
 	if err := m.open(); err != nil {

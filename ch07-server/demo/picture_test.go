@@ -3,13 +3,13 @@ package demo
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	intro "insideetcd/ch01-intro/demo"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
 )
@@ -38,18 +38,44 @@ func TestTheWaterfallHasThePrintedHops(t *testing.T) {
 	require.Contains(t, printed, fmt.Sprintf("%s:%d  %s", w.Code.File, w.Code.Line, w.Code.Function))
 }
 
-func TestATableHasThePrintedEntries(t *testing.T) {
-	var sheet intro.Sheet
-	printed := lastFrame(t, withMachine(compact), &sheet)
-	cells := map[string][]string{}
-	for _, r := range sheet.Rows {
-		require.Empty(t, r.Broken, r.Name)
-		cells[r.Name] = r.Cells
-	}
-	lines := regexp.MustCompile(`(\d+)  .* revision=(\d+)  (.*)`).FindAllStringSubmatch(printed, -1)
-	require.Len(t, lines, len(sheet.Columns))
+func TestTheFramesHaveThePrintedEntries(t *testing.T) {
+	var out strings.Builder
+	var picture lang.Picture
+	require.NoError(t, withMachine(compact)(lang.Story{Out: &out, In: lang.English, Picture: &picture}))
+
+	lines := regexp.MustCompile(`(\d+)  .* revision=(\d+)  (.*)`).FindAllStringSubmatch(out.String(), -1)
+	frames := picture.Frames[1:] // the first frame comes before any request
+	require.Len(t, frames, len(lines))
 	for i, line := range lines {
-		require.Equal(t, line[1:3], []string{cells["index"][i], cells["revision"][i]})
-		require.Equal(t, line[3] == "OK", cells["result"][i] == "OK")
+		var state struct {
+			Index, Revision json.Number
+			Result          string
+		}
+		require.NoError(t, json.Unmarshal(frames[i].State, &state))
+		require.Equal(t, line[1:], []string{state.Index.String(), state.Revision.String(), state.Result})
 	}
+}
+
+func TestOnlyPlantedBugsContradictACaption(t *testing.T) {
+	for _, name := range []string{"auth", "full", "members", "open", "replace", "start", "v2"} {
+		recording, err := os.ReadFile("../book/recordings/" + name + ".json")
+		require.NoError(t, err)
+		require.NotContains(t, string(recording), differs.EN, name)
+	}
+}
+
+func TestAFrameFlagsTheFactThatContradictsItsCaption(t *testing.T) {
+	var picture lang.Picture
+	succeeds := caption{Request: "put", EN: "The put succeeds.", Expect: facts{"result": "OK"}}
+	f := newFilm(lang.Story{Picture: &picture}, "quota", nil, []caption{succeeds, succeeds})
+	f.observe = func() facts { return facts{} }
+
+	f.notes["index"] = 1
+	f.next("OK")
+	require.Equal(t, succeeds.EN, picture.Frames[0].Sentence.EN)
+	require.JSONEq(t, `{"request": "put", "result": "OK", "index": 1}`, string(picture.Frames[0].State))
+
+	f.next("no space")
+	require.Equal(t, differs, picture.Frames[1].Sentence)
+	require.JSONEq(t, `{"request": "put", "result": "no space", "wrong": "result"}`, string(picture.Frames[1].State))
 }

@@ -23,11 +23,11 @@ func replace(story lang.Story, g *group) error {
 	time.Sleep(5200 * time.Millisecond) // a member counts as healthy once it has been connected for 5 s
 
 	m1 := g.m["m1"]
-	table := replaceTable(story, g)
+	film := replaceFilm(story, g)
 	tell := func(change string, err error) {
 		voters := len(m1.Cluster().VotingMembers())
 		story.Show("%-19s voters=%d  majority=%d  %s", change, voters, voters/2+1, outcome(err))
-		table.next(outcome(err))
+		film.next(outcome(err))
 	}
 
 	m6 := membership.NewLearner("", servertest.PeerURLs("m6"), "", nil)

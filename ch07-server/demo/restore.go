@@ -31,13 +31,15 @@ var (
 // restore runs the demo that shows how a watcher can silently miss events after a backup is restored,
 // and how bumping the revision prevents that.
 func restore(story lang.Story, m *member) error {
+	film := restoreFilm(story, m)
 	tell := func(when string) {
 		story.Show("%-9s member=%s  cluster=%s  revision=%d", when, m.ID(), m.ClusterID(), m.KV().Rev())
+		film.next("")
 	}
 
 	story.Scene(backingUp)
 	scene.Must(m.start())
-	m.putAll("k", "1", "2")
+	m.putAll("k", "a", "b")
 	tell("backup")
 	saved := m.KV().Rev()
 	m.stop()
@@ -45,7 +47,7 @@ func restore(story lang.Story, m *member) error {
 	scene.Must(err)
 
 	scene.Must(m.start())
-	m.putAll("k", "3", "4", "5")
+	m.putAll("k", "c", "d", "e")
 	tell("later")
 	next := m.KV().Rev() + 1
 
@@ -56,9 +58,13 @@ func restore(story lang.Story, m *member) error {
 		defer stream.Close()
 		_, err := stream.Watch(interval.Point([]byte("k")), mvcc.WatchOptions{StartRev: next})
 		scene.Must(err)
-		m.putAll("k", "a", "b", "c", "d")
+		m.putAll("k", "w", "x", "y", "z")
 		<-stream.Chan()
-		return stream.Take()[0]
+		response := stream.Take()[0]
+
+		film.notes["watch"] = facts{"from": next, "events": len(response.Events), "canceled": response.CompactRevision}
+		film.next("")
+		return response
 	}
 
 	story.Scene(restoring)

@@ -2,8 +2,8 @@
 // and the tour that plays a few of them in sequence.
 //
 // The scenes are listed in scenes.go, and each has a file of its own. They get a single member or a
-// bare state machine from setup.go, or a whole cluster from group.go. The file entries_picture.go
-// draws the scenes for the browser.
+// bare state machine from setup.go, or a whole cluster from group.go. The file picture.go and those
+// that end in _picture.go draw the scenes for the browser.
 package demo
 
 import (

@@ -145,7 +145,7 @@ func (m *member) get(mayBeOld bool) string {
 // A machine is a state machine without Raft. The demo itself decides which entries are committed.
 type machine struct {
 	*statemachine.Machine
-	table *table // the table shown in the browser; the tell method adds one column per entry
+	film *film // the tell method adds one frame per entry
 }
 
 // withMachine wraps a demo function so that it receives an empty state machine.

@@ -32,6 +32,7 @@ func slowDisk(story lang.Story, g *group) error {
 	// The first heartbeat of a term never counts as late. A linearizable read triggers a heartbeat,
 	// which gets that first one out of the way.
 	scene.Must(m1.LinearizableReadNotify(ctx))
+	film := slowDiskFilm(story, m1, m2)
 
 	// stall pauses a put on m1 at the given step, and calls the meanwhile function, which must resume
 	// the put. If warning is not empty, stall then waits until m1 has logged that warning.
@@ -47,11 +48,19 @@ func slowDisk(story lang.Story, g *group) error {
 			until("m1 warns", func() bool { return m1.log.count(warning) > 0 })
 			story.Show("m1 logs: %s", warning)
 		}
+
+		film.notes["stalled"] = at
+		film.next(warning)
+	}
+
+	keepDiskBusy := func(d time.Duration) {
+		film.notes["millis"] = d.Milliseconds()
+		time.Sleep(d)
 	}
 
 	story.Scene(shortSync)
 	stall(hop.Saving, "failed to send out heartbeat on time", func(resume func()) {
-		time.Sleep(100 * time.Millisecond)
+		keepDiskBusy(100 * time.Millisecond)
 		resume()
 	})
 
@@ -61,7 +70,7 @@ func slowDisk(story lang.Story, g *group) error {
 		batch.Lock() // a commit holds this lock too
 		defer batch.Unlock()
 		resume()
-		time.Sleep(150 * time.Millisecond)
+		keepDiskBusy(150 * time.Millisecond)
 	})
 
 	story.Scene(longSync)

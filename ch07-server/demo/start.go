@@ -21,13 +21,13 @@ var (
 // start runs the demo that shows how a restarted member recovers a write from its log, and what reads
 // return in the meantime.
 func start(story lang.Story, m *member) error {
-	table := startTable(story, m)
+	film := restartFilm(story, m, startCaptions)
 	story.Scene(losing)
-	older, err := databaseAfterPut(story, m, table, "one")
+	older, err := databaseAfterPut(story, m, film, "one")
 	if err != nil {
 		return err
 	}
-	if _, err := databaseAfterPut(story, m, table, "two"); err != nil {
+	if _, err := databaseAfterPut(story, m, film, "two"); err != nil {
 		return err
 	}
 	if err := os.WriteFile(m.cfg.BackendPath(), older, 0o600); err != nil {
@@ -38,9 +38,9 @@ func start(story lang.Story, m *member) error {
 	if err := m.open(); err != nil {
 		return err
 	}
-	table.next("")
+	film.next("")
 	story.Show("serializable get k: %s", m.get(serializable))
-	table.next(m.get(serializable))
+	film.next(m.get(serializable))
 
 	waiting := m.pauseAt(hop.Waiting)
 	close(waiting.resume) // do not actually pause the read; just find out that it is waiting
@@ -49,11 +49,11 @@ func start(story lang.Story, m *member) error {
 	select {
 	case got := <-response:
 		story.Show("linearizable get k: %s", got)
-		table.next(got)
+		film.next(got)
 		return nil
 	case <-waiting.reached:
 		story.Show("linearizable get k waits; applied=%d", m.AppliedIndex())
-		table.next("waits")
+		film.next("")
 	}
 
 	m.Start()
@@ -63,19 +63,19 @@ func start(story lang.Story, m *member) error {
 	story.Show("started and ready; applied=%d", m.AppliedIndex())
 	got := <-response
 	story.Show("linearizable get k: %s", got)
-	table.next(got)
+	film.next(got)
 	return nil
 }
 
 // databaseAfterPut starts the member, writes value to the key "k", stops the member, and returns the
 // contents of its database file.
-func databaseAfterPut(story lang.Story, m *member, table *table, value string) ([]byte, error) {
+func databaseAfterPut(story lang.Story, m *member, film *film, value string) ([]byte, error) {
 	if err := m.start(); err != nil {
 		return nil, err
 	}
 	err := m.put("k", value)
 	story.Show("put k %s: %s; applied=%d", value, outcome(err), m.AppliedIndex())
-	table.next(outcome(err))
+	film.next(outcome(err))
 	m.stop()
 	return os.ReadFile(m.cfg.BackendPath())
 }

@@ -23,12 +23,13 @@ var (
 // applyV2 runs the demo that applies one v2 entry of each kind. It also shows that keys expire
 // according to the time recorded in the log, not the local clock.
 func applyV2(story lang.Story, m machine) error {
-	table := v2Table(story, m)
+	film := v2Film(story, m)
 	tell := func(what string, r pb.Request) {
 		res := m.commit(r.Marshal)
 		event, _ := res.Resp.(*v2store.Event)
 		story.Show("%2d  %-42s %s", m.Applied().Index, what, describeV2(event, res.Err))
-		table.next(outcome(res.Err))
+		film.notes["now"] = time.Unix(0, r.Time).UnixMilli()
+		film.next(describeV2(event, res.Err))
 	}
 
 	story.Scene(methods)

@@ -30,7 +30,7 @@ var (
 // succeed.
 func applyV3(story lang.Story, m machine) error {
 	a, b := &pb.PutRequest{Key: []byte("a")}, &pb.PutRequest{Key: []byte("b")}
-	m.table = v3Table(story, m)
+	m.film = revisionsFilm(story, m, v3Captions)
 	story.Scene(executing)
 	m.tell(story, "put a", &pb.InternalRaftRequest{Put: a})
 	m.tell(story, "txn: put a, put b", txnOf(a, b))
@@ -50,7 +50,7 @@ func applyV3(story lang.Story, m machine) error {
 	found, err := apply.Range(m.KV(), &pb.RangeRequest{Key: a.Key, RangeEnd: []byte{0}, Limit: 1})
 	scene.Must(err)
 	story.Show("range, limit 1: keys=%d  more=%t  count=%d", len(found.Kvs), found.More, found.Count)
-	m.table.next(outcome(err))
+	m.film.next(outcome(err))
 
 	story.Scene(readingThePast)
 	m.tell(story, "compact at 4", &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 4}})
@@ -63,8 +63,7 @@ func applyV3(story lang.Story, m machine) error {
 	return nil
 }
 
-// tell applies r as the next entry, prints a line with the result, and adds a column for the entry
-// to the demo's table.
+// tell applies r as the next entry, prints a line with the result, and draws a frame.
 func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) apply.Result {
 	res := m.commit(r.MarshalVTStrict)
 	result := outcome(res.Err)
@@ -72,7 +71,8 @@ func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) 
 		result += ", succeeded=false"
 	}
 	story.Show("%2d  %-32s revision=%d  %s", m.Applied().Index, what, m.KV().Rev(), result)
-	m.table.next(result)
+	m.film.notes["header"] = r.Header
+	m.film.next(result)
 	return res
 }
 

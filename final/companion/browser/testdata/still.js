@@ -20,7 +20,7 @@ function still(picture) {
   // An element needs one of these only if its value differs from this default.
   const defaults = { opacity: "1", transform: "none", "writing-mode": "horizontal-tb" };
   const keptAttributes =
-    /^(id|x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points)$/;
+    /^(id|x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points|writing-mode)$/;
   const omittedElements = "title, foreignObject, .pointer, .reach, .anchor";
   const margin = 20;
 

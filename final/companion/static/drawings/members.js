@@ -1,0 +1,191 @@
+// This drawing shows the members of a cluster twice: as the nodes that Raft knows, with a fence
+// around the voters, and as the records in RaftCluster. Above them is either the log of changes, or
+// the votes that are available for a majority. The first member is the leader.
+//
+// The marks are "node NAME", "card NAME", "majority", and those of requests.js.
+
+import { html } from "../vendor/preact-htm.js";
+import { Cross, hue } from "../draw.js";
+import { thing } from "../motion.js";
+import { Box, Exchange, Label, Log, Progress } from "../requests.js";
+import { arrowY, bottomOf, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
+
+/**
+ * A RequestState, plus the following, plus a LogState unless "running" is set. See
+ * ch07-server/demo/members_picture.go.
+ *
+ * @typedef {object} Membership
+ * @property {Object<string, {address: string, role: string, listed: string}>} members The role is
+ *   the one in Raft, and "listed" is the one in RaftCluster. Both are "voter" or "learner".
+ * @property {number} voters
+ * @property {number} majority
+ * @property {Object<string, boolean>} [running] Leaves out the members that have never started.
+ */
+
+/** @param {import("../pane.js").DrawingProps<Membership>} props */
+export function Drawing(props) {
+  const { state, frames, step } = props;
+  const view = layout(props);
+  const voters = view.names.filter(name => state.members[name]?.role === "voter");
+
+  function drawMember(name) {
+    const x = view.memberX(name);
+    if (state.members[name]) return html`<${Member} ...${{ name, x, state, view }} />`;
+
+    const wasMember = frames.slice(0, step).some(frame => frame.state.members[name]);
+    const text = `${name}\n${view.say("removed")}`;
+    return wasMember
+      ? html`<${Box} ...${view.card} ...${{ x, text }} look="gone" />`
+      : html`<circle class="ahead" cx=${x} cy=${view.nodeY} r=${view.r} />`;
+  }
+
+  return html`
+    <${state.running ? Votes : Changes} ...${{ state, frames, voters, view }} />
+    <${Fence} ...${{ voters, view }} />
+    ${view.wide &&
+    html`
+      <text x=${view.left} y=${view.nodeY + 5} class="strong">raft</text>
+      <text x=${view.left} y=${view.card.y + 5} class="strong">RaftCluster</text>
+    `}
+    ${view.names.map(drawMember)}
+  `;
+}
+
+function layout(props) {
+  const stage = layoutStage(props, "result");
+  const names = [...new Set(props.frames.flatMap(frame => Object.keys(frame.state.members)))];
+  const start = stage.left + (stage.wide ? 90 : 0);
+  const pitch = (stage.right - start) / names.length;
+
+  return {
+    ...stage,
+    ...{ names, start, pitch },
+    memberX: name => start + (names.indexOf(name) + 0.5) * pitch,
+    nodeY: stage.y(0.6),
+    r: stage.wide ? Math.min(stage.height / 14, pitch / 3) : 16,
+    card: {
+      y: stage.y(0.9),
+      width: Math.min(pitch - (stage.wide ? 12 : 2), 170),
+      height: stage.wide ? 46 : 37,
+    },
+  };
+}
+
+// Changes draws the log. A request that gets no entry turns back before it reaches the log.
+function Changes({ state, frames, view }) {
+  function withOutcome(entry) {
+    const { result } = frames[entry.step].state;
+    const outcome = result && result !== "OK" ? `\n(${view.say("refused")})` : "";
+    return { ...entry, label: entry.label.split("\n")[0] + outcome };
+  }
+
+  const boxes = layoutLog(entriesOf(frames).map(withOutcome), state.index, view.y(0.02) + 30, view);
+  const before = frames[view.step - 1]?.state;
+  const current = before?.applied < state.index && boxes.find(box => box.index === state.index);
+  const to = current ? topOf(current) : { x: view.width / 2, y: arrowY, isSide: true };
+  const applied = {
+    index: state.applied,
+    text: view.say("applied", state.applied),
+    y: bottomOf(boxes[0]).y + 10,
+  };
+
+  return html`
+    <${Exchange} ...${{ state, view, to }} />
+    ${view.wide && before && !current && html`<path class="commit" d="M${to.x} ${to.y - 12}v24" />`}
+    <${Log} ...${{ boxes, current, view }} />
+    ${view.wide && html`<${Progress} name="applied" ...${applied} ...${{ boxes, view }} />`}
+  `;
+}
+
+// Votes draws a box for each voter, with those that run first, and a bar at the majority.
+function Votes({ state, voters, view }) {
+  const y = view.y(0.03) + 36;
+  const size = { y, width: view.pitch - 8, height: view.wide ? 30 : 20 };
+  const ordered = voters.toSorted((a, b) => state.running[b] - state.running[a]);
+  const majorityX = view.start + state.majority * view.pitch;
+  const label = {
+    x: majorityX,
+    y: y - size.height / 2 - 18,
+    text: view.say("majority", state.majority, state.voters),
+  };
+  const beside = x => ({ x, y: view.nodeY - 24, isSide: true });
+
+  function drawVote(name, i) {
+    const look = state.running[name] ? "disk t0" : "gone";
+    const motion = thing(`vote ${name}`, { from: `node ${name}`, turn: turns.effect });
+    return html`<${Box}
+      x=${view.start + (i + 0.5) * view.pitch}
+      text=${name}
+      ...${size}
+      ...${{ look, motion }}
+    />`;
+  }
+
+  return html`
+    <${Exchange} ...${{ state, view }} to=${beside(view.start)} from=${beside(view.right)} />
+    ${view.wide && html`<text x=${view.left} y=${y + 5} class="strong">${view.say("votes")}</text>`}
+    ${ordered.map(drawVote)}
+    <g ...${thing("majority", { turn: turns.effect })}>
+      <path class="commit" d="M${majorityX} ${y - size.height / 2 - 6}v${size.height + 14}" />
+      <${Label} ...${label} look="strong" glow=${view.glow("majority")} />
+    </g>
+  `;
+}
+
+function Fence({ voters, view }) {
+  const { start, nodeY, r, wide } = view;
+  const width = view.memberX(voters.at(-1)) + view.pitch / 2 - start;
+  const top = nodeY - r - (wide ? 46 : 7);
+  const bottom = nodeY + r + (wide ? 26 : 7);
+
+  return html`
+    <rect
+      class="drawn"
+      x=${start}
+      y=${top}
+      width=${width}
+      height=${bottom - top}
+      rx="16"
+      ...${thing("fence", { turn: turns.effect })}
+    />
+    ${wide &&
+    html`<text x=${start + 12} y=${top + 18} class="soft"
+      >${view.say("voters", voters.length)}</text
+    >`}
+  `;
+}
+
+// Member draws a node with the leader's link to it, and its record below.
+function Member({ name, x, state, view }) {
+  const { nodeY: y, r, wide, say } = view;
+  const { address, role, listed } = state.members[name];
+  const isLeader = name === view.names[0];
+  const isRunning = state.running?.[name];
+  const shape = isLeader ? "leader" : isRunning === false ? "down" : "follower";
+  const note = state.running && isRunning === undefined ? "unstarted" : role === "learner" && role;
+
+  const leaderX = view.memberX(view.names[0]);
+  const rise = 30 + 9 * view.names.indexOf(name);
+  const link = `M${leaderX} ${y - r - 4}Q${(leaderX + x) / 2} ${y - r - rise} ${x} ${y - r}`;
+
+  const from = state.running ? [{ x: view.left, y: 14 }] : `entry ${state.index}`;
+  const arrives = part => thing(part, { from, turn: turns.effect });
+  const card = {
+    text: `${view.card.width > 70 ? address : name}\n${say(listed)}`,
+    glow: listed === role ? view.glow(`card ${name}`) : "harmed",
+    motion: arrives(`card ${address}`),
+  };
+
+  return html`
+    ${wide && !isLeader && html`<path class=${isRunning ? "thin" : "ahead"} d=${link} />`}
+    ${view.glow(`node ${name}`) && html`<circle class="marked" cx=${x} cy=${y} r=${r + 7} />`}
+    <g class="${shape} ${hue(state.term)}" ...${arrives(`node ${name}`)}>
+      <circle cx=${x} cy=${y} r=${r} />
+      ${isLeader && html`<circle class="halo" cx=${x} cy=${y} r=${r + 4} />`}
+      <text x=${x} y=${y + 5} class="mid strong large">${name}</text>
+      ${shape === "down" && html`<${Cross} x=${x + 0.74 * r} y=${y - 0.74 * r} />`}
+    </g>
+    ${wide && note && html`<text x=${x} y=${y + r + 22} class="mid soft">${say(note)}</text>`}
+    <${Box} ...${view.card} x=${x} ...${card} />
+  `;
+}

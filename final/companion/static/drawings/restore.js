@@ -1,0 +1,213 @@
+// This drawing compares the history of a key in the original cluster, in a cluster that was
+// restored from a backup, and in the eyes of a watcher that outlives the restore.
+//
+// The marks are "backup", "cluster", "watcher", "resumes" and "canceled".
+
+import { html } from "../vendor/preact-htm.js";
+import { thing } from "../motion.js";
+import { Arrow, Bead, Box, Label, boxAt, layoutStage, turns } from "../requests.js";
+
+/**
+ * The first frame is the moment of the backup, and the second is the end of the original cluster.
+ * All others show a restored cluster. See ch07-server/demo/restore_picture.go.
+ *
+ * @typedef {object} Restore
+ * @property {string} cluster The cluster ID.
+ * @property {{revision: number, value: string}[]} history
+ * @property {number} compacted
+ * @property {{from: number, events: number, canceled: number}} [watch] The resumed watch, with the
+ *   number of events that it received, or the compacted revision because of which it was canceled.
+ */
+
+/** @param {import("../pane.js").DrawingProps<Restore>} props */
+export function Drawing(props) {
+  const { state, frames, step, say } = props;
+  const view = layout(props);
+  const original = frames[Math.min(step, 1)].state;
+  const isRestored = step > 1;
+  const isSaved = put => put.revision <= view.saved;
+
+  // drawPut draws a put in a row. If it is new there, it comes from the row named source.
+  function drawPut(put, { row, source, look = "committed t0", glow }) {
+    const place = { x: view.revisionX(put.revision), y: view.rows[row], r: view.r };
+    const from = source && [{ x: place.x, y: view.rows[source] }];
+    const turn = row === "watcher" ? turns.response : turns.effect;
+    const motion = thing(`${row} ${put.revision}`, { from, grows: "right", turn });
+    return html`<${Bead}
+      text=${view.wide ? `k=${put.value}` : put.value}
+      ...${place}
+      ...${{ look, glow, motion }}
+    />`;
+  }
+
+  const seen = { row: "watcher", look: "disk t0" };
+  const fresh = isRestored ? state.history.filter(put => !isSaved(put)) : [];
+  const received = fresh.slice(fresh.length - (state.watch?.events ?? 0));
+  const missed = state.watch?.canceled ? [] : fresh.filter(put => !received.includes(put));
+
+  return html`
+    <${Axis} view=${view} />
+    <${Row} row="original" name=${say("original")} id=${original.cluster} view=${view} />
+    <${Row}
+      row="restored"
+      name=${say(state.compacted > 0 ? "bumped" : "restored")}
+      id=${isRestored && state.cluster}
+      view=${view}
+    />
+    <${Row} row="watcher" name=${say("watcher")} view=${view} />
+    <${Backup} view=${view} />
+    ${state.compacted > 0 && html`<${Compacted} revision=${state.compacted} view=${view} />`}
+    ${state.watch && html`<${Watch} watch=${state.watch} ...${{ missed, view }} />`}
+    ${original.history.map(put => [
+      drawPut(put, { row: "original", look: isRestored && !isSaved(put) ? "gone" : undefined }),
+      drawPut(put, { ...seen, source: "original", glow: !isSaved(put) && view.glow("watcher") }),
+    ])}
+    ${isRestored &&
+    state.history.filter(isSaved).map(put => drawPut(put, { row: "restored", source: "original" }))}
+    ${fresh.map(put => drawPut(put, { row: "restored", glow: missed.includes(put) && "harmed" }))}
+    ${received.map(put => drawPut(put, { ...seen, source: "restored" }))}
+  `;
+}
+
+// layout gives a column to each revision, but adds those after the bump only when it has happened.
+function layout(props) {
+  const { state, frames, height } = props;
+  const stage = layoutStage(props);
+  const states = frames
+    .map(frame => frame.state)
+    .filter(other => other.compacted <= state.compacted);
+  const used = states.flatMap(other => [
+    other.compacted,
+    ...other.history.map(put => put.revision),
+  ]);
+  const revisions = [...new Set(used)].filter(revision => revision > 0).sort((a, b) => a - b);
+  const start = stage.wide ? 165 : 0;
+  const pitch = (stage.width - start) / revisions.length;
+
+  return {
+    ...stage,
+    ...{ revisions, start, pitch },
+    saved: frames[0].state.history.at(-1).revision,
+    revisionX: revision => start + (revisions.indexOf(revision) + 0.5) * pitch,
+    rows: { original: 0.27 * height, restored: 0.54 * height, watcher: 0.81 * height },
+    r: stage.wide ? height / 20 : 11,
+  };
+}
+
+// Axis draws the revisions, with a break where they jump.
+function Axis({ view }) {
+  const { revisions, revisionX, pitch, wide } = view;
+
+  function drawRevision(revision, i) {
+    const x = revisionX(revision);
+    const hasJumped = revision > revisions[i - 1] + 1;
+    const hasLabel = wide || revision < 10 || i % 2 === 0;
+    return html`
+      ${hasLabel &&
+      html`<text
+        x=${x}
+        y="14"
+        class="mid strong"
+        ...${thing(`revision ${revision}`, { turn: turns.effect })}
+        >${revision}</text
+      >`}
+      ${hasJumped && html`<path class="drawn" d="M${x - pitch / 2 - 6} 29l5 -14m1 14l5 -14" />`}
+    `;
+  }
+
+  return html`
+    ${wide && html`<text y="14" class="soft">revision</text>`}
+    <path class="thin" d="M${view.start} 22H${view.width}" data-backdrop=${revisions.length} />
+    ${revisions.map(drawRevision)}
+  `;
+}
+
+// Row draws a line, with its name and cluster ID to the left of it, or above it on a phone.
+function Row({ row, name, id, view }) {
+  const y = view.rows[row];
+  const nameY = view.wide ? y + (id ? -8 : 5) : y - 22;
+  const idPlace = view.wide ? { x: 46, y: y + 13 } : { x: view.width - 52, y: y - 27 };
+
+  return html`
+    <path class="ahead" d="M${view.start} ${y}H${view.width}" />
+    <text y=${nameY} class="strong">${name}</text>
+    ${id &&
+    html`<${Label}
+      ...${idPlace}
+      text="ID ${id.slice(0, 8)}…"
+      look="soft"
+      glow=${view.glow("cluster")}
+    />`}
+  `;
+}
+
+// bandOf returns a rectangle around the beads of a row, from the start up to x.
+function bandOf(row, x, view) {
+  const half = view.r * 1.45;
+  return {
+    x: view.start + 1,
+    y: view.rows[row] - half,
+    width: x - view.start,
+    height: 2 * half,
+    rx: 8,
+  };
+}
+
+function Backup({ view }) {
+  const band = bandOf("original", view.revisionX(view.saved) + view.pitch / 2, view);
+  return html`
+    <rect class=${view.glow("backup") || "record"} ...${band} />
+    ${view.wide &&
+    html`<text x=${band.x + band.width / 2} y=${band.y - 8} class="mid soft"
+      >${view.say("backup")}</text
+    >`}
+  `;
+}
+
+function Compacted({ revision, view }) {
+  const band = bandOf("restored", view.revisionX(revision), view);
+  return html`
+    <g class="gone">
+      <rect ...${band} />
+      <text x=${band.x + band.width * 0.55} y=${view.rows.restored + 5} class="mid"
+        >${view.say("compacted")}</text
+      >
+    </g>
+  `;
+}
+
+// Watch draws where the watch resumes, and what becomes of it.
+function Watch({ watch, missed, view }) {
+  const { rows, r, say } = view;
+  const x = view.revisionX(watch.from);
+  const edge = x - view.pitch / 2;
+  const label = {
+    x: Math.min(edge, view.width - 92),
+    y: view.height - 14,
+    text: say("resumes", watch.from),
+  };
+  const notice = boxAt((x + view.width) / 2, rows.watcher, say("canceled", watch.canceled));
+  const origin = { x, y: rows.restored + r * 1.45 };
+  const onward = watch.canceled
+    ? [
+        { x, y: notice.y },
+        { x: notice.x - notice.width / 2 - 5, y: notice.y },
+      ]
+    : [{ x, y: rows.watcher - r - 3 }];
+  const motion = thing("notice", { from: [origin], turn: turns.response });
+
+  return html`
+    <path class="drawn" d="M${edge} ${rows.restored - r}V${label.y - 12}" />
+    <${Label} ...${label} glow=${view.glow("resumes")} />
+    <${Arrow} points=${[origin, ...onward]} isResponse />
+    ${watch.canceled > 0 &&
+    html`<${Box} ...${notice} glow=${view.glow("canceled")} motion=${motion} />`}
+    ${view.wide &&
+    missed.map(
+      put =>
+        html`<text x=${view.revisionX(put.revision)} y=${rows.restored + r + 24} class="mid bad"
+          >${say("missed")}</text
+        >`,
+    )}
+  `;
+}

@@ -1,0 +1,298 @@
+// This module holds the parts that the drawings of chapter 7 share: a request with its response,
+// and the log that the requests go through. See the type film in ch07-server/demo/picture.go.
+
+import { html } from "./vendor/preact-htm.js";
+import { Cross, classes, hue, widthOf } from "./draw.js";
+import { thing } from "./motion.js";
+
+/**
+ * @typedef {object} RequestState
+ * @property {string} [request] One or two lines. The frame before the first request has none.
+ * @property {string} [result] The response, if there is one.
+ * @property {string} [wrong] The name of a property whose value a planted bug has changed.
+ *
+ * @typedef {object} LogState
+ * @property {number} term
+ * @property {number} index The index of the last entry.
+ * @property {number} applied
+ */
+
+// A request arrives, then it has its effect, and then the response leaves.
+export const turns = { effect: 1, response: 2 };
+
+// arrowY is where the arrows of a request and its response run across the picture.
+export const arrowY = 48;
+
+const lineHeight = 16;
+
+// layoutStage returns the part of a view that all these drawings have. If the cue has no mark, the
+// part named by defaultMark is highlighted.
+export function layoutStage({ state, step, width, height, mark, say }, defaultMark = "") {
+  const wide = width >= 600;
+  const top = wide ? 58 : 46;
+  const margin = wide ? 34 : 4;
+  const marks = (mark || (state.wrong ? "" : defaultMark)).split(", ");
+
+  return {
+    ...{ width, height, wide, step, say },
+    left: margin,
+    right: width - margin,
+
+    // x and y turn a fraction of the area below the request into a coordinate.
+    x: share => margin + share * (width - 2 * margin),
+    y: share => top + share * (height - top),
+
+    // glow returns the CSS class for the Glow around a part of the picture, if it should have one.
+    glow: name => (state.wrong === name ? "harmed" : marks.includes(name) && "marked"),
+  };
+}
+
+// boxAt returns a box that is centered on x, y and large enough for a text.
+export function boxAt(x, y, text) {
+  const lines = text.split("\n");
+  const width = Math.max(...lines.map(line => widthOf(line, 7.4))) + 16;
+  return { x, y, text, width, height: lines.length * lineHeight + 9 };
+}
+
+// rectOf returns the attributes of the <rect> for a box that is centered on x, y.
+function rectOf({ x, y, width, height }) {
+  return { x: x - width / 2, y: y - height / 2, width, height };
+}
+
+export const topOf = box => ({ x: box.x, y: box.y - box.height / 2 });
+export const bottomOf = box => ({ x: box.x, y: box.y + box.height / 2 });
+
+// Glow draws a yellow or red area around a box.
+export function Glow({ glow, x, y, width, height, rx = 5 }) {
+  if (!glow) return null;
+
+  const area = rectOf({ x, y, width: width + 10, height: height + 10 });
+  return html`
+    <rect class=${glow} ...${area} rx=${rx + 4} />
+    ${glow === "harmed" && html`<${Cross} x=${area.x + area.width} y=${area.y} />`}
+  `;
+}
+
+// Box draws a text in a box that is centered on x, y. The optional motion is a result of thing.
+export function Box(props) {
+  const { x, y, text, look = "value", rx = 5, glow, motion } = props;
+  const lines = text.split("\n");
+  const lineY = i => y + 4.5 + (i - (lines.length - 1) / 2) * (lineHeight + 1);
+  const textLook = classes("mid", glow === "harmed" && !look.includes("committed") && "bad strong");
+
+  return html`
+    <g ...${motion}>
+      <rect class="blank" ...${rectOf(props)} rx=${rx} />
+      <${Glow} ...${props} />
+      <g class=${look}>
+        <rect ...${rectOf(props)} rx=${rx} />
+        ${lines.map((line, i) => html`<text x=${x} y=${lineY(i)} class=${textLook}>${line}</text>`)}
+      </g>
+    </g>
+  `;
+}
+
+// Bead is a round Box.
+export function Bead({ r, ...box }) {
+  return html`<${Box} width=${2 * r} height=${2 * r} rx=${r} ...${box} />`;
+}
+
+// Label draws a text that is centered on x, y, and has a box only while it glows.
+export function Label({ x, y, text, glow, look }) {
+  const textLook = classes("mid", glow === "harmed" ? "bad" : look, !glow && "clear");
+  return html`
+    ${glow && html`<rect class=${glow} ...${rectOf(boxAt(x, y, text))} rx="5" />`}
+    <text x=${x} y=${y + 4.5} class=${textLook}>${text}</text>
+  `;
+}
+
+// Arrow draws a line through the points, with a head at the last one.
+export function Arrow({ points, isResponse, motion }) {
+  const [before, tip] = points.slice(-2);
+  const angle = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
+  const atTip = `translate(${tip.x} ${tip.y}) rotate(${angle})`;
+
+  return html`
+    <g class="t0" ...${motion}>
+      <path class="message" d="M${points.map(({ x, y }) => `${x} ${y}`).join("L")}" />
+      <path class=${classes("head", isResponse && "reply")} d="M-1 0l-9 -4v8z" transform=${atTip} />
+    </g>
+  `;
+}
+
+// Link draws a curve from an entry to something above or below it that the entry has changed.
+export function Link({ name, from, to, look }) {
+  const middle = (from.y + to.y) / 2;
+  const curve = `M${from.x} ${from.y}C${from.x} ${middle} ${to.x} ${middle} ${to.x} ${to.y}`;
+  const motion = thing(`link ${name}`, {
+    grows: to.y > from.y ? "down" : "up",
+    turn: turns.effect,
+  });
+  return html`<path class=${look} d=${curve} ...${motion} />`;
+}
+
+// Store draws the v3 store as a drum that is centered on x, y.
+export function Store({ x, y, revision, view }) {
+  return html`
+    <${Glow} ...${{ x, y }} width=${88} height=${76} glow=${view.glow("revision")} />
+    <g class="disk t0" transform="translate(${x} ${y})">
+      <path d="M-44 -28a44 10 0 0 1 88 0v56a44 10 0 0 1 -88 0z" />
+      <path class="drawn" d="M-44 -28a44 10 0 0 0 88 0" />
+      <text y="4" class="mid strong">${view.say("store")}</text>
+      <text y="22" class="mid">revision ${revision}</text>
+    </g>
+  `;
+}
+
+// ---------- The request and its response ----------
+
+// Exchange draws the request in the upper left corner with an arrow to the point "to", and the
+// response in the upper right corner with an arrow from the point "from". An arrow reaches its
+// point from above, or along the edge of the picture if the point has isSide set. A phone has no arrows.
+export function Exchange({ state, view, to, from = to }) {
+  const request = boxAt(0, 18, state.request?.replace("\n", " ") ?? "");
+
+  // Each step is a new backdrop, so that the previous request is gone before this one travels.
+  return html`
+    <g data-backdrop=${view.step}>
+      ${state.request && html`<${Request} box=${request} ...${{ to, view }} />`}
+      ${state.result &&
+      html`<${Response}
+        result=${state.result}
+        room=${view.width - request.width}
+        ...${{ from, view }}
+      />`}
+    </g>
+  `;
+}
+
+function Request({ box, to, view }) {
+  const hasArrow = view.wide && to;
+  const motion = thing(`request ${view.step}`, { grows: "right" });
+
+  return html`
+    <${Box} ...${box} x=${box.width / 2 + 1} glow=${view.glow("request")} />
+    ${hasArrow &&
+    html`
+      <text x=${box.width + 12} y="23" class="faint">${view.say("request")}</text>
+      <${Arrow} points=${routeTo(to, 10, -7)} motion=${motion} />
+    `}
+  `;
+}
+
+function Response({ result, room, from, view }) {
+  const { width, step } = view;
+
+  // The prefixes of an error name the packages that it has passed, and are dropped to save room.
+  let box = boxAt(0, 18, result.replace(/^(\w+: )+/, ""));
+  if (box.width > room) {
+    const middle = box.text.indexOf(" ", box.text.length / 2 - 3);
+    box = boxAt(0, 26, box.text.slice(0, middle) + "\n" + box.text.slice(middle + 1));
+  }
+
+  const points = routeTo(from, width - 10, 7).reverse();
+  const motion = thing(`response ${step}`, { from: [from], turn: turns.response });
+
+  return html`
+    ${view.wide &&
+    html`
+      <g ...${thing(`way back ${step}`, { grows: "right", turn: turns.response })}>
+        <${Arrow} points=${points} isResponse />
+        <text x=${width - box.width - 12} y="23" class="end faint">${view.say("response")}</text>
+      </g>
+    `}
+    <${Box} ...${box} x=${width - box.width / 2 - 1} glow=${view.glow("result")} motion=${motion} />
+  `;
+}
+
+// routeTo returns the corners of an arrow between the top row, at edgeX, and a point. The offset
+// keeps the two arrows apart where they meet the same point.
+function routeTo(point, edgeX, offset) {
+  const start = { x: edgeX, y: 32 };
+  if (point.isSide) return [start, { x: edgeX, y: point.y }, point];
+
+  const x = point.x + offset;
+  return [start, { x: edgeX, y: arrowY }, { x, y: arrowY }, { x, y: point.y - 4 }];
+}
+
+// ---------- The log ----------
+
+// entriesOf returns an entry for each request that has made the log longer, with its frame's step.
+export function entriesOf(frames) {
+  return frames
+    .map(({ state }, step) => ({
+      index: state.index,
+      term: state.term,
+      label: state.request,
+      step,
+    }))
+    .filter(({ index, step }) => step > 0 && index > frames[step - 1].state.index);
+}
+
+// layoutLog returns a box for each of the entries that fit into a row at y. The row ends no earlier
+// than at lastIndex. Entries after that do not exist yet, but already have their place.
+export function layoutLog(entries, lastIndex, y, view) {
+  const room = view.right - view.left;
+  const lines = entries.flatMap(entry => entry.label.split("\n"));
+  const minPitch = Math.max(...lines.map(line => widthOf(line, 6.3))) + 19;
+  const count = Math.min(entries.length, Math.floor(room / minPitch));
+  const pitch = room / count;
+  const first = Math.max(0, lastIndex - entries[0].index + 1 - count);
+
+  return entries.slice(first, first + count).map((entry, i) => ({
+    ...entry,
+    exists: entry.index <= lastIndex,
+    x: view.left + (i + 0.5) * pitch,
+    y,
+    width: pitch - 6,
+    height: view.wide ? 46 : 38,
+  }));
+}
+
+// Log draws the boxes from layoutLog. The mark "entry" highlights the current one, and "log" all.
+export function Log({ boxes, current, view }) {
+  function drawEntry(box, i) {
+    const rect = rectOf(box);
+    if (!box.exists) return html`<rect class="slot" ...${rect} rx="5" />`;
+
+    const glow = view.glow("log") || (box === current && view.glow("entry"));
+    const showsTerm = view.wide && box.term !== boxes[i - 1]?.term;
+    const from =
+      box === current
+        ? [
+            { x: 50, y: arrowY },
+            { x: box.x, y: arrowY },
+          ]
+        : undefined;
+    const motion = thing(`entry ${box.index}`, { from, grows: "right" });
+
+    return html`
+      <g ...${motion}>
+        <${Box} ...${box} text=${box.label} glow=${glow} look="committed ${hue(box.term)}" />
+        <text x=${rect.x + 1} y=${rect.y - 7} class="axis"
+          >#${box.index}${showsTerm && ` t${box.term}`}</text
+        >
+      </g>
+    `;
+  }
+
+  const heading = { x: view.left - 10, y: boxes[0].y, "writing-mode": "tb" };
+  return html`
+    ${view.wide && html`<text ...${heading} class="mid strong">${view.say("log")}</text>`}
+    ${boxes.map(drawEntry)}
+  `;
+}
+
+// Progress draws a bar along the log up to an index. Its label is below it, or above if side is -1.
+export function Progress({ name, text, index, boxes, y, side = 1, view }) {
+  const last = boxes.findLast(box => box.index <= index);
+  const end = last ? last.x + last.width / 2 : view.left + 4;
+  const halfWidth = boxAt(0, 0, text).width / 2;
+  const label = { x: Math.max(end - halfWidth, view.left + halfWidth), y: y + 17 * side, text };
+  const moves = part => thing(`${name} ${part}`, { grows: "right", turn: turns.effect });
+
+  return html`
+    <rect x=${view.left} y=${y - 2} width=${end - view.left} height="4" ...${moves("bar")} />
+    <g ...${moves(index)}><${Label} ...${label} look="strong" glow=${view.glow(name)} /></g>
+  `;
+}
