@@ -19,7 +19,9 @@ const ruleTemplates = new Map(
 // chooseListing returns the Listing to show. In order of preference, that is the stop that the
 // reader has just reached, the planted bug, the code that the cue names, the rule that fired last,
 // or the stop that is being read.
-function chooseListing({ run, step, section, cue, planted, say }) {
+function chooseListing({ run, step, section, cue: reached, heading, planted, say }) {
+  // While the picture moves toward a cue, the code of that cue is already shown.
+  const cue = heading ?? reached;
   const stopSource = section && $(".source", section);
   if (stopSource) return { source: stopSource };
 
@@ -33,7 +35,7 @@ function chooseListing({ run, step, section, cue, planted, say }) {
 
   const cueSource = cue?.dataset.code && $(`#${cue.dataset.code} .source`);
   if (cueSource) {
-    const showsValues = "exact" in cue.dataset && firedAt === step;
+    const showsValues = reached && "exact" in cue.dataset && firedAt === step;
     return { source: cueSource, lines: cue.dataset, rule: showsValues && rule };
   }
 

@@ -380,7 +380,7 @@ function Follower(props) {
   const r = Math.min(17, seat.disk.width / 2);
   const arrival = { x: seat.node.x, y: network.y };
   const copy = { ...arrival, width: seat.disk.width - 16, text: write?.value, look: "memory" };
-  const motion = thing("copy " + name, { from: view.wires.network });
+  const motion = thing("copy " + name, { from: view.wires.network, fleeting: true });
 
   return html`
     <path

@@ -21,6 +21,8 @@
  * @param {Route} [options.to] Where the thing goes when it is missing from the next frame.
  * @param {"right"|"left"|"down"|"up"} [options.grows] The direction in which a new thing, such as
  *   a bar or an arrow, extends to its full length.
+ * @param {boolean} [options.fleeting] Whether the thing belongs to just one frame, as the arrow of a
+ *   message does. It then disappears as soon as the next motion begins.
  * @param {number} [options.turn] Things with a higher turn start when the others have arrived.
  *
  * @typedef {string|{x: number, y: number}[]} Route Either the name of another thing, or points in
@@ -196,7 +198,6 @@ function plan(before, after) {
   }
 
   const leaving = [];
-
   for (const [name, old] of before) {
     const destination = !after.has(name) && pointsOf(old.to);
     if (!destination) continue;
@@ -207,7 +208,6 @@ function plan(before, after) {
   const coming = [];
   for (const [name, current] of after) {
     const effects = effectsFor(name, current);
-
     if (effects.length > 0) coming.push({ name, effects, turn: current.turn ?? 0 });
   }
   return { leaving, coming };
@@ -254,12 +254,14 @@ function start(earlier, later, lifted) {
     return element.animate(keyframes, { delay, duration, endDelay, easing, fill: "both" });
   }
 
+  const vanishing = [...before].filter(([name, old]) => old.fleeting && !after.has(name));
   const startOf = journey => leavingEnd + turns.indexOf(journey.turn) * turnMillis;
   return [
     ...leaving.flatMap(journey => journey.effects.map(effect => play(effect, 0, trip))),
     ...coming.flatMap(journey =>
       journey.effects.map(effect => play(effect, startOf(journey), turnMillis)),
     ),
+    ...vanishing.map(([, old]) => play([old.element, { opacity: [1, 0] }], 0, millisOf("--quick"))),
     play([earlier, { opacity: [1, 0] }], fadeStart, millisOf("--step")),
   ];
 }

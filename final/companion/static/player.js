@@ -450,4 +450,8 @@ addEventListener("popstate", () => {
 });
 
 pane.replaceChildren();
-readAddress();
+
+// A page that is opened at its top plays its first cue, so that the reader sees that pictures move.
+const isAtTop = !location.search && !location.hash;
+if (isAtTop && cues.length > 0 && !prefersStill()) requestAnimationFrame(() => follow(cues[0]));
+else readAddress();

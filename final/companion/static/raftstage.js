@@ -27,9 +27,7 @@ export function Stage(props) {
   }
 
   function draw(width, height) {
-    // A large stage magnifies the picture.
-    const scale = Math.max(1, Math.min(width / 900, height / 350, 1.5));
-    const { ring, client, votes, logs } = layout(width / scale, height / scale, props);
+    const { ring, client, votes, logs } = layout(width, height, props);
 
     const ringProps = {
       ...ringAt(run, step, mark, Boolean(client), say),
@@ -51,14 +49,12 @@ export function Stage(props) {
 
     return html`
       <svg class="picture" role="group" aria-label=${say("picture")} ...${{ width, height }}>
-        <g transform="scale(${scale})">
-          ${place(client, Client, { requests: requestsAt(run, step, say) })}
-          ${place(votes, Votes, { elections: electionsAt(run, step), count: run.lanes.length })}
-          ${showsTimers
-            ? place(logs, Timers, { nodes: ringProps.nodes })
-            : place(logs, LogsAndStates, { run, ...logsAt(run, step, mark, notes, say) })}
-          ${place(ring, Ring, ringProps)}
-        </g>
+        ${place(client, Client, { requests: requestsAt(run, step, say) })}
+        ${place(votes, Votes, { elections: electionsAt(run, step), count: run.lanes.length })}
+        ${showsTimers
+          ? place(logs, Timers, { nodes: ringProps.nodes })
+          : place(logs, LogsAndStates, { run, ...logsAt(run, step, mark, notes, say) })}
+        ${place(ring, Ring, ringProps)}
       </svg>
     `;
   }

@@ -4,9 +4,6 @@
 import { html } from "../vendor/preact-htm.js";
 import { classes, widthOf } from "../draw.js";
 
-// zoomFor returns how much a picture is enlarged, so that it fills a large stage.
-export const zoomFor = (width, height) => Math.max(1, Math.min(width / 800, height / 400, 1.5));
-
 export const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
 
 // around returns the attributes of a rectangle with the given center and size.

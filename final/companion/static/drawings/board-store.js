@@ -35,7 +35,7 @@ export function Store({ state, i, view }) {
   // A new value enters at the top of the store, below the client that has sent it.
   const sender = view.clients[calls.find(call => call.request)?.client];
   const entranceX = sender && clamp(sender.x + sender.width / 2, box.x, box.x + box.width);
-  const arrival = { from: sender && view.routeFrom({ x: entranceX, y: box.y }), turn: 1 };
+  const arrival = { from: sender && [{ x: entranceX, y: box.y }], turn: 1 };
 
   return html`
     <rect class="behind" ...${box} rx="12" />

@@ -10,18 +10,15 @@ import { html } from "../vendor/preact-htm.js";
 import { Cross, classes, fit, hue, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Interval } from "./board-interval.js";
-import { Arrow, Bead, Tag, around, clamp, tagSize, zoomFor } from "./board-parts.js";
+import { Arrow, Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
 import { Store, idOf, survey } from "./board-store.js";
 
 /** @param {import("../pane.js").DrawingProps<object>} props */
 export function Drawing(props) {
-  const zoom = zoomFor(props.width, props.height);
-  const size = { zoom, width: props.width / zoom, height: props.height / zoom };
-  const Picture = props.state.stores ? Board : Interval;
-  return html`<g transform="scale(${zoom})"><${Picture} ...${props} ...${size} /></g>`;
+  return html`<${props.state.stores ? Board : Interval} ...${props} />`;
 }
 
-function Board({ state, frames, step, zoom, width, height, mark, say }) {
+function Board({ state, frames, step, width, height, mark, say }) {
   // A scene has several parts, each with a board of its own. Nothing moves from one to the next.
   const ofThisPart = list => list.map(frame => frame.state).filter(s => s.name === state.name);
   const earlier = ofThisPart(frames.slice(0, step));
@@ -32,7 +29,6 @@ function Board({ state, frames, step, zoom, width, height, mark, say }) {
     marks: mark ? mark.split(", ") : [],
     nameOf: name => `${state.name}: ${name}`,
     moving: (name, options) => thing(view.nameOf(name), earlier.length > 0 ? options : {}),
-    routeFrom: ({ x, y }) => [{ x: x * zoom, y: y * zoom }],
   };
   const calls = [...earlier, state].flatMap(board => board.calls ?? []);
   const latestCalls = view.clients.map((_, i) => calls.findLast(call => call.client === i) ?? {});
@@ -265,7 +261,7 @@ function Message({ message, name, view }) {
   const y = (from.y + to.y) / 2;
   const turn = reply ? 2 : 0;
   const growing = view.moving(`arrow ${name}`, { grows: reply ? "up" : "down", turn });
-  const riding = view.moving(`text ${name}`, { from: view.routeFrom(from), turn });
+  const riding = view.moving(`text ${name}`, { from: [from], turn });
   const bad = reply && (call.refused || call.offline);
 
   return html`

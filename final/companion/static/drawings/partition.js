@@ -5,15 +5,14 @@
 import { html } from "../vendor/preact-htm.js";
 import { Cross, classes, hue } from "../draw.js";
 import { thing } from "../motion.js";
-import { Arrow, Bead, Tag, around, zoomFor } from "./board-parts.js";
+import { Arrow, Bead, Tag, around } from "./board-parts.js";
 
 // These results mean that the member has sent nothing.
 const silences = ["nothing", "no response"];
 
 /** @param {import("../pane.js").DrawingProps<object>} props */
 export function Drawing({ state, frames, step, width, height, say }) {
-  const zoom = zoomFor(width, height);
-  const view = layout(width / zoom, height / zoom);
+  const view = layout(width, height);
   const soFar = frames.slice(0, step + 1).map(frame => frame.state);
   const allCalls = [...new Set(frames.map(frame => frame.state.call))].filter(Boolean);
   const calls = view.wide ? allCalls : [state.call || allCalls[0]];
@@ -29,17 +28,15 @@ export function Drawing({ state, frames, step, width, height, say }) {
   }
 
   return html`
-    <g transform="scale(${zoom})">
-      <${Links} ...${{ state, view }} />
-      ${state.members.map(
-        (member, i) => html`<${Member} ...${view.members[i]} ...${{ member, state, view, say }} />`,
-      )}
-      <rect class="thing" ...${view.client} rx="8" />
-      <text x=${view.call(0, 1).x} y=${view.client.y + 20} class="mid strong large"
-        >${say("client")}</text
-      >
-      ${calls.map(drawCall)}
-    </g>
+    <${Links} ...${{ state, view }} />
+    ${state.members.map(
+      (member, i) => html`<${Member} ...${view.members[i]} ...${{ member, state, view, say }} />`,
+    )}
+    <rect class="thing" ...${view.client} rx="8" />
+    <text x=${view.call(0, 1).x} y=${view.client.y + 20} class="mid strong large"
+      >${say("client")}</text
+    >
+    ${calls.map(drawCall)}
   `;
 }
 

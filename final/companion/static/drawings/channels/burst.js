@@ -44,7 +44,7 @@ function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
     const start = point(x + 4, senderY);
     const end = point(x + pitch / 2, receiverY);
     if (i === columns - 2)
-      return html`<${Label} x=${end.x} y=${middle} look="mid title" text="…" />`;
+      return html`<${Label} x=${end.x} y=${middle} look="mid headline" text="…" />`;
 
     const index = entry + (i === columns - 1 ? count - 1 : i);
     const route = [start, point(end.x, receiverY + 14)];
@@ -155,7 +155,7 @@ export function Race(props) {
     <${Label}
       x=${width / 2}
       y=${height / 2}
-      look="mid title"
+      look="mid headline"
       text="${state.seconds.toFixed(1)} s"
     />
     ${drawStream(large, appendY)} ${drawStream(heartbeat, heartbeatY)}

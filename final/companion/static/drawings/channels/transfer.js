@@ -59,7 +59,7 @@ export function Transfer(props) {
       text=${outcome}
     />
     ${state.seconds >= 1 &&
-    html`<${Label} x=${x} y=${postY + 58} look="mid title" text="${state.seconds} s" />`}
+    html`<${Label} x=${x} y=${postY + 58} look="mid headline" text="${state.seconds} s" />`}
     <${Files} ...${props} ...${{ view, snapshot }} />
     <${Calls} ...${props} view=${view} own=${state.to} x=${receiverX} turn=${sliceCount} />
     <${Calls} ...${props} view=${view} own=${state.from} x=${senderX} turn=${sliceCount + 1} />
