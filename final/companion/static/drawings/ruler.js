@@ -550,7 +550,7 @@ function Messages(props) {
     .split(/ (?=Msg)/)
     .map(
       (value, i) =>
-        html`<g transform="translate(0 ${26 * i})"><${Message} ...${props} value=${value} /></g>`,
+        html`<g transform="translate(0 ${46 * i})"><${Message} ...${props} value=${value} /></g>`,
     );
 }
 
