@@ -411,7 +411,11 @@ async function follow(cue) {
 
   const isLatest = beginMove();
   set({ heading: cue });
-  await new Promise(requestAnimationFrame); // A new stage is drawn once its size is known.
+
+  // The stage may be new, or the cue's code may have resized it. Measuring it takes one frame, and
+  // drawing it takes another.
+  await new Promise(requestAnimationFrame);
+  await new Promise(requestAnimationFrame);
 
   const steps = waypoints(state.run, state.step, Number(cue.dataset.step));
   const speed = Math.max(1, steps.length / unhurriedWaypoints);
