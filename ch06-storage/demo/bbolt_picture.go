@@ -145,8 +145,8 @@ var (
 
 var bboltWords = map[string]lang.Text{
 	"hint": {
-		EN: "Drag the handle from commit to commit. * was just written; hatched is on the free list.",
-		ZH: "拖動把手，查看每一次提交。*是剛寫入的頁，畫線的頁在free list中。",
+		EN: "Drag the handle from commit to commit. Hatched pages are on the free list.",
+		ZH: "拖動把手，查看每一次提交。畫線的頁在free list中。",
 	},
 	"step":    {EN: "Step", ZH: "步驟"},
 	"meta":    {EN: "Meta", ZH: "meta"},
@@ -157,7 +157,6 @@ var bboltWords = map[string]lang.Text{
 	"pages":   {EN: "{} pages", ZH: "{}頁"},
 	"page":    {EN: "page {}", ZH: "第{}頁"},
 	"records": {EN: "records {}", ZH: "記錄{}"},
-	"record":  {EN: "record {}", ZH: "記錄{}"},
 	"reader":  {EN: "reader", ZH: "讀取"},
 	"current": {EN: "tx {}, current", ZH: "tx {}，使用中"},
 	"torn":    {EN: "wrong checksum", ZH: "檢查碼不對"},

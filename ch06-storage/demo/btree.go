@@ -15,19 +15,27 @@ var btreeCost = lang.Text{
 // pages that bbolt writes for 100 changes.
 func playBtree(story lang.Story) error {
 	// cost makes 100 changes, spread over the given number of commits, and returns the pages written.
-	cost := func(order string, commits int, key func(clientKey int) []byte) (pages int64) {
+	cost := func(order string, commits int, key func(clientKey int) []byte) int64 {
 		f := openBoltFile()
 		defer f.remove()
 		f.commit(10_000, 200, key)
-		before := f.leaves()
+
+		frame := btreeFrame{Order: order}
+		f.trace(&frame.Root, 0)
+		draw := func(name string) { story.Draw(name, frame, btreeSentences[name].With(frame.Written)) }
+
 		for c := range commits {
-			pages += f.commit(100/commits, 200, func(i int) []byte { return key(100 * (c + i)) })
+			frame.Written += f.commit(100/commits, 200, func(i int) []byte { return key(100 * (c + i)) })
+			frame.Commits++
+			f.trace(&frame.Root, 1)
+			if c == 0 && commits > 1 {
+				draw("first")
+			}
 		}
 
-		story.Show("ordered by %-9s  commits %3d  pages written %3d", order, commits, pages)
-		name := fmt.Sprint(order, " ", commits)
-		story.Draw(name, btreeStrip(btreeLabels[name], before, f.leaves(), pages), btreeSentences[name].With(pages))
-		return pages
+		story.Show("ordered by %-9s  commits %3d  pages written %3d", order, commits, frame.Written)
+		draw(fmt.Sprint(order, " ", commits))
+		return frame.Written
 	}
 
 	rev := 0
@@ -37,7 +45,7 @@ func playBtree(story lang.Story) error {
 		return revisionKey(rev)
 	}
 
-	story.Drawing("strips", btreeWords)
+	story.Drawing("btree", btreeWords)
 	story.Scene(btreeCost)
 	each := cost("key", 100, byKey)
 	batched := cost("key", 1, byKey)

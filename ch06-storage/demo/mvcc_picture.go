@@ -178,6 +178,8 @@ var historyWords = map[string]lang.Text{
 	"refused":    {EN: "reads are refused", ZH: "不能再讀取"},
 	"generation": {EN: "a generation", ZH: "生命週期"},
 	"tombstone":  {EN: "a tombstone", ZH: "墓碑"},
+	"version":    {EN: "version {}", ZH: "版本{}"},
+	"created":    {EN: "created at {}", ZH: "建立於{}"},
 	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
 	"stays":      {EN: "Stays", ZH: "保留"},
 	"removed":    {EN: "Removed", ZH: "已清除"},

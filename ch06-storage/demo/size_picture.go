@@ -9,14 +9,13 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A pageStrip is one frame of the "strips" picture, which the size and btree demos share. It shows a
-// row of database pages, some of which are highlighted.
+// A pageStrip is one frame of the "strips" picture. It shows the pages of a file, and highlights
+// those that are in use.
 type pageStrip struct {
 	Label lang.Text `json:"label"`
 	Note  lang.Text `json:"note"`
 	Pages int       `json:"pages"`
-	Ink   [][2]int  `json:"ink"`            // the half-open ranges of highlighted pages
-	Free  bool      `json:"free,omitempty"` // whether to draw the other pages as free space
+	Ink   [][2]int  `json:"ink"` // the half-open ranges of highlighted pages
 }
 
 // add appends a page to the strip, and highlights the page if isInk is true.
@@ -46,7 +45,7 @@ func (m sizeMoment) draw(story lang.Story, s *storage, size, inUse float64) {
 	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, PreLoadFreelist: true})
 	must(err)
 
-	strip := pageStrip{Label: m.label, Note: sizeNote.With(size, inUse), Free: true}
+	strip := pageStrip{Label: m.label, Note: sizeNote.With(size, inUse)}
 	must(db.View(func(tx *bolt.Tx) error {
 		for id := range int(tx.Size()) / db.Info().PageSize {
 			page, err := tx.Page(id)

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -13,7 +14,7 @@ import (
 // A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last store
 // in the list has handled a request.
 type v2Frame struct {
-	Request  string       `json:"request,omitempty"`
+	Request  lang.Text    `json:"request"`
 	Response string       `json:"response,omitempty"`
 	Stores   []v2State    `json:"stores"`
 	Watchers []*v2Watcher `json:"watchers,omitempty"`
@@ -125,7 +126,8 @@ func (p *v2Picture) draw(frame, request, response string) {
 		return
 	}
 
-	f := v2Frame{Request: request, Response: response, Watchers: p.watchers, Broken: p.broken}
+	label := lang.Text{EN: request, ZH: cmp.Or(v2Requests[request], request)}
+	f := v2Frame{Request: label, Response: response, Watchers: p.watchers, Broken: p.broken}
 	for _, m := range p.members {
 		f.Stores = append(f.Stores, m.state(p.recent))
 	}
@@ -218,30 +220,43 @@ func (n savedNode) list() []v2Node {
 	return nodes
 }
 
+// v2Requests translates the requests that are described in words, rather than by a command.
+var v2Requests = map[string]string{
+	"A: swap if index is 2":    "A：索引是2才寫入",
+	"B: swap if index is 2":    "B：索引是2才寫入",
+	"set /app/host again":      "再次set /app/host",
+	"105 writes, client reads": "寫入105次之後，客戶端才讀取",
+	"2 writes, client reads":   "寫入2次之後，客戶端再讀取",
+	"create unique in /1/q":    "在/1/q中建立名稱唯一的檔案",
+}
+
 var v2Words = map[string]lang.Text{
 	"hint": {
 		EN: "Step through the requests, and see what each does to the store.",
 		ZH: "逐步播放，看每個請求帶來的改變。",
 	},
-	"request":  {EN: "Request", ZH: "請求"},
-	"response": {EN: "Result", ZH: "結果"},
-	"tree":     {EN: "Tree", ZH: "樹"},
-	"index":    {EN: "store index {}", ZH: "store索引{}"},
-	"clock":    {EN: "clock {} s", ZH: "時鐘{}秒"},
-	"expires":  {EN: "until {} s", ZH: "{}秒到期"},
-	"absent":   {EN: "not in the tree", ZH: "不在樹中"},
-	"hub":      {EN: "Watchers of each path. {} are still in the hub.", ZH: "各路徑的watcher。其中{}個還在hub中。"},
-	"once":     {EN: "once", ZH: "單次"},
-	"got":      {EN: "gets {}", ZH: "收到{}"},
-	"event":    {EN: "event {}", ZH: "事件{}"},
-	"closed":   {EN: "ended", ZH: "已結束"},
-	"history":  {EN: "History", ZH: "歷史"},
+	"request":   {EN: "Request", ZH: "請求"},
+	"response":  {EN: "Result", ZH: "結果"},
+	"tree":      {EN: "Tree", ZH: "樹"},
+	"index":     {EN: "store index {}", ZH: "store索引{}"},
+	"clock":     {EN: "clock {} s", ZH: "時鐘{}秒"},
+	"expires":   {EN: "until {} s", ZH: "{}秒到期"},
+	"absent":    {EN: "not in the tree", ZH: "不在樹中"},
+	"indexes":   {EN: "created {}, modified {}", ZH: "建立於{}，修改於{}"},
+	"hub":       {EN: "Watchers in the hub: {}", ZH: "hub中有{}個watcher"},
+	"recursive": {EN: "recursive", ZH: "遞迴"},
+	"once":      {EN: "once", ZH: "單次"},
+	"got":       {EN: "gets {}", ZH: "收到{}"},
+	"event":     {EN: "event {}", ZH: "事件{}"},
+	"closed":    {EN: "ended", ZH: "已結束"},
+	"history":   {EN: "History", ZH: "歷史"},
 	"ring": {
-		EN: "a ring of 1000 slots: after slot 999 comes slot 0",
-		ZH: "1000個槽位的環形佇列：槽位999之後是槽位0",
+		EN: "a ring of 1000 slots",
+		ZH: "1000個槽位的環形佇列",
 	},
-	"slot":      {EN: "slot {}", ZH: "槽位{}"},
-	"frontback": {EN: "Front: oldest event. Back: written next.", ZH: "Front：最舊的事件。Back：下一個寫入的位置。"},
+	"slot":  {EN: "slot {}", ZH: "槽位{}"},
+	"Front": {EN: "Front: oldest", ZH: "Front：最舊"},
+	"Back":  {EN: "Back: next", ZH: "Back：待寫入"},
 }
 
 var nodeFrames = map[string]lang.Text{

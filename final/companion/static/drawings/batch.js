@@ -7,6 +7,7 @@
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, Steps, classes } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See batchFrame in ch06-storage/demo/backend_picture.go.
@@ -31,7 +32,7 @@ const rowNames = Object.keys(looks);
 
 /** @param {import("../pane.js").DrawingProps<BatchFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const view = layout(frames, width, height);
+  const view = layout(frames, mark, width, height);
   const places = {
     read: { records: state.read },
     buffer: { records: state.buffer },
@@ -44,17 +45,17 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 
   return html`
     <${Steps} left=${view.left} ...${{ frames, step, width, say, go }} />
-    ${rows.includes(mark) && html`<${MarkedRow} row=${mark} view=${view} />`}
-    ${view.wide && mark === "meta" && html`<${MarkedIndex} view=${view} />`}
+    ${rows.map(row => html`<${Tray} row=${row} marked=${row === mark} view=${view} />`)}
+    ${mark === "meta" && html`<${MarkedIndex} view=${view} />`}
     ${view.roomy && html`<${BucketNames} ...${shared} />`}
     ${rows.map(row => html`<${RowName} row=${row} ...${shared} />`)}
     ${Object.keys(state.read).map(rev => html`<${ReadArrow} rev=${rev} ...${shared} />`)}
-    ${rows.map(row => html`<${Row} row=${row} place=${places[row]} ...${shared} />`)}
     <${AbsentFromFile} ...${shared} />
+    ${rows.toReversed().map(row => html`<${Row} row=${row} place=${places[row]} ...${shared} />`)}
   `;
 }
 
-function layout(frames, width, height) {
+function layout(frames, mark, width, height) {
   const wide = width >= 600;
   const roomy = wide && height >= 330;
   const left = wide ? 150 : 68;
@@ -65,7 +66,7 @@ function layout(frames, width, height) {
   const revsOf = ({ state }) => Object.keys({ ...state.buffer, ...state.file.records });
   const revs = [...new Set(frames.flatMap(revsOf))].sort();
   const columnWidth = (right - left) / revs.length;
-  const rowHeight = Math.min((height - top) / rowNames.length, 76);
+  const rowHeight = Math.min((height - top) / rowNames.length, 110);
 
   return {
     wide,
@@ -74,28 +75,40 @@ function layout(frames, width, height) {
     left,
     right,
     top,
-    indexX: right + 10,
+    // A phone shows the index only when it is marked, in place of the last columns.
+    showsIndex: wide || mark === "meta",
+    indexX: width - 156,
     rowHeight,
     boxWidth: columnWidth - (wide ? 14 : 6),
-    boxHeight: Math.min(38, rowHeight - 12),
+    boxHeight: Math.min(0.62 * rowHeight, 54),
     columnX: rev => left + revs.indexOf(rev) * columnWidth,
     rowY: row => top + (rowNames.indexOf(row) + 0.5) * rowHeight,
   };
 }
 
-function MarkedRow({ row, view }) {
+// Tray draws the place that holds the records of a row, so that it is visible even when empty.
+function Tray({ row, marked, view }) {
+  if (row === "read" && !marked) return null;
+
   const width = view.right - view.left + (view.wide ? -2 : 6);
-  return html`<${Highlight} x=${view.left - 6} ...${{ row, width, view }} />`;
+  const look = marked ? "marked" : "behind";
+  return html`<${Backdrop} x=${view.left - 6} ...${{ row, width, look, view }} />`;
 }
 
 function MarkedIndex({ view }) {
-  return html`<${Highlight} x=${view.indexX - 6} row="file" width=${162} view=${view} />`;
+  return html`<${Backdrop}
+    look="marked"
+    x=${view.indexX - 6}
+    row="file"
+    width=${162}
+    view=${view}
+  />`;
 }
 
-function Highlight({ x, row, width, view }) {
+function Backdrop({ x, row, width, look, view }) {
   const height = view.boxHeight + 10;
   const y = view.rowY(row) - height / 2;
-  return html`<rect class="marked" ...${{ x, y, width, height }} rx="8" />`;
+  return html`<rect class=${look} ...${{ x, y, width, height }} rx="8" />`;
 }
 
 function BucketNames({ view, say }) {
@@ -113,9 +126,28 @@ function RowName({ row, state, view, say }) {
   return html`<${Part} name=${say(row)} width=${view.width} ...${{ y, note, rule }} />`;
 }
 
+const sourceOf = (rev, state) => (rev in state.buffer ? "buffer" : "file");
+
+// motionOf names a record, and says where it comes from. A change enters the batch and is copied
+// to the buffer, where a reader finds it until a commit moves it to the file.
+function motionOf(row, rev, state) {
+  const source = sourceOf(rev, state);
+  if (row === "read") return thing(`read ${rev}`, { from: `${source} ${rev}`, turn: 2 });
+  if (row === "file" && rev in state.gone && rev in state.file.records) {
+    return thing(`revived ${rev}`, { from: `copy ${rev}` });
+  }
+
+  const routes = {
+    batch: { grows: "right", to: `file ${rev}` },
+    buffer: { from: `batch ${rev}`, turn: 1 },
+    copy: { from: `file ${rev}` },
+  };
+  return thing(`${row} ${rev}`, routes[row]);
+}
+
 // ReadArrow points up to a record that the reader sees, from the buffer or from the file.
 function ReadArrow({ rev, state, view }) {
-  const source = rev in state.buffer ? "buffer" : "file";
+  const source = sourceOf(rev, state);
   const x = view.columnX(rev) + view.boxWidth / 2;
   const from = view.rowY(source) - view.boxHeight / 2;
   const to = view.rowY("read") + view.boxHeight / 2;
@@ -130,7 +162,7 @@ function ReadArrow({ rev, state, view }) {
 function Row({ row, place, state, view, say }) {
   // The batch holds only changes, so its index is shown only if it differs from the file's.
   const isUnchanged = row === "batch" && state.batch.index === state.file.index;
-  const showsIndex = view.wide && "index" in place && !isUnchanged;
+  const showsIndex = view.showsIndex && "index" in place && !isUnchanged;
   const records = Object.entries(place.records);
 
   return html`
@@ -143,8 +175,9 @@ function ConsistentIndex({ row, index, view }) {
   const { indexX: x, boxHeight: height } = view;
   const y = view.rowY(row);
   const width = 150;
+  const motion = thing(`${row} index`, row === "batch" ? { to: "file index" } : {});
   return html`
-    <g class="${looks[row]} t0">
+    <g class="${looks[row]} t0" ...${motion}>
       <rect x=${x} y=${y - height / 2} width=${width} height=${height} rx="6" />
       <text x=${x + width / 2} y=${y + 5} class="mid">consistent index ${index}</text>
     </g>
@@ -165,7 +198,7 @@ function Record({ row, rev, text, look = looks[row], state, view, say }) {
     <g
       class="${look} t0"
       transform="translate(${view.columnX(rev)} ${view.rowY(row)})"
-      data-place=${row}
+      ...${motionOf(row, rev, state)}
     >
       <rect ...${box} />
       ${showsRev && html`<text x="9" y="5" class="axis">${rev}.0</text>`}

@@ -7,6 +7,7 @@
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Cross, Fields, Handle, Part, classes, pressable } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See history in ch06-storage/demo/mvcc_picture.go.
@@ -82,7 +83,7 @@ function layout(state, frames, width, height) {
 
   // Vertical distances are given for a nominal height, and scaled to the actual one.
   const compactHeight = wide ? 320 : 280;
-  const scale = Math.min(height / (roomy ? 400 : compactHeight), 1.15);
+  const scale = Math.min(height / (roomy ? 400 : compactHeight), 1.5);
   const axisY = 34;
   const keysY = axisY + 62 * scale;
 
@@ -103,7 +104,7 @@ function layout(state, frames, width, height) {
     keysRuleY: keysY - 34 * scale,
     laneY: key => keysY + Object.keys(state.keys).indexOf(key) * 48 * scale,
     recordsY: axisY + 152 * scale,
-    recordHeight: wide ? 72 : 50,
+    recordHeight: wide ? 84 : 50,
     bytesY: 338 * scale,
   };
 }
@@ -141,11 +142,18 @@ function Axis({ state, view, say }) {
   `;
 }
 
-// Pointer draws the line from a bead in the index down to its record.
-function Pointer({ record, view, isMarked }) {
+// Pointer draws the line from a bead in the index down to its record. It is an arrow if a read
+// follows it.
+function Pointer({ record, state, view, isMarked }) {
   if (record.gone) return null;
-  const path = `M${view.centerX(record.rev)} ${view.laneY(record.key)}V${view.recordsY}`;
-  return html`<path class=${isMarked(record) ? "pointer" : "thin"} d=${path} />`;
+
+  const path = `M${view.centerX(record.rev)} ${view.laneY(record.key) + 20}V${view.recordsY - 1}`;
+  if (!state.read || !record.found) {
+    return html`<path class=${isMarked(record) ? "pointer" : "thin"} d=${path} />`;
+  }
+
+  const motion = thing(`read ${state.read} ${record.rev}`, { grows: "down", turn: 1 });
+  return html`<path class="drawn" d="${path}m-5 -7l5 7l5 -7" ...${motion} />`;
 }
 
 // Generations draws the lane of one key. A generation ends at its tombstone, or else continues to
@@ -156,7 +164,11 @@ function Generations({ name, state, view, isMarked, say }) {
 
   function drawBead(rev) {
     const marked = state.records.some(record => record.rev === rev && isMarked(record));
-    return html`<${Bead} x=${view.centerX(rev)} ...${{ y, rev, marked }} />`;
+    return html`<${Bead}
+      x=${view.centerX(rev)}
+      recordY=${view.recordsY}
+      ...${{ y, rev, marked }}
+    />`;
   }
 
   return state.keys[name].map((revs, i) => {
@@ -166,7 +178,7 @@ function Generations({ name, state, view, isMarked, say }) {
     const hasCaption = view.wide && revs.length > 1;
     const captionX = (view.centerX(revs[0]) + view.centerX(revs[1])) / 2;
     return html`
-      <g data-generation=${name}>
+      <g ...${thing(`generation ${revs[0]}`, { grows: "right" })}>
         <rect class="record" x=${from} y=${y - 20} width=${to - from} height="40" rx="20" />
         ${i === 0 && html`<${KeyName} name=${name} capsuleX=${from} y=${y} />`}
         ${hasCaption &&
@@ -185,12 +197,15 @@ function KeyName({ name, capsuleX, y }) {
   return html`<text x=${capsuleX + 52} y=${y + 5} class="mono strong">${name}</text>`;
 }
 
-function Bead({ rev, x, y, marked }) {
+// Bead draws a revision in the index. A new one rises from its record.
+function Bead({ rev, x, y, recordY, marked }) {
   return html`
-    ${marked && html`<circle class="marked" cx=${x} cy=${y} r="22" />`}
-    <g class="${isTombstone(rev) ? "tombstone" : "committed"} t0">
-      <circle cx=${x} cy=${y} r="18" />
-      <text x=${x} y=${y + 4.5} class="mid mono strong">${rev}</text>
+    <g ...${thing(`bead ${rev}`, { from: [{ x, y: recordY }], turn: 1 })}>
+      <circle class=${marked ? "marked" : "anchor"} cx=${x} cy=${y} r="22" />
+      <g class="${isTombstone(rev) ? "tombstone" : "committed"} t0">
+        <circle cx=${x} cy=${y} r="18" />
+        <text x=${x} y=${y + 4.5} class="mid mono strong">${rev}</text>
+      </g>
     </g>
   `;
 }
@@ -199,6 +214,7 @@ function Bead({ rev, x, y, marked }) {
 function Record({ record, state, view, isMarked, say, onChoose }) {
   const width = view.columnWidth - 10;
   const height = view.recordHeight;
+  const halo = { x: -4, y: -4, width: width + 8, height: height + 8, rx: 9 };
   const isUnsaved = record.main > state.saved.rev;
   const isBroken = record.gone && record.needed;
 
@@ -212,19 +228,27 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   let details = say("tombstone");
   if (record.created) {
     content = view.wide ? `${record.key}=${record.value}` : record.value;
-    details = `created ${record.created}, ver. ${record.version}`;
+    details = say("created", record.created);
   }
+  const version = record.created > 0 && say("version", record.version);
 
+  const motion = thing(`record ${record.rev} ${record.gone}`, {
+    grows: record.gone ? "down" : "right",
+  });
   const transform = `translate(${view.columnX(record.rev) + 5} ${view.recordsY})`;
   const button = pressable(undefined, () => onChoose(record.rev));
   return html`
     <g transform=${transform} data-record=${record.rev} ...${button}>
-      <g class="${look} t0">
-        <rect class=${boxLook} width=${width} height=${height} rx="6" />
-        <text x="8" y="19" class="mono strong">${record.rev}</text>
-        <text x="8" y="39" class="mono">${content}</text>
-        ${view.wide && html`<text x="8" y="60" class="axis">${details}</text>`}
-      </g>
+      ${isUnsaved && isMarked(record) && html`<rect class="marked" ...${halo} />`}
+      <g ...${motion}
+        ><rect class="blank" width=${width} height=${height} rx="6" /><g class="${look} t0">
+          <rect class=${boxLook} width=${width} height=${height} rx="6" />
+          <text x="8" y="19" class="mono strong">${record.rev}</text>
+          <text x="8" y="39" class="mono">${content}</text>
+          ${view.wide && html`<text x="8" y="58" class="axis">${details}</text>`}
+          ${view.wide && version && html`<text x="8" y="75" class="axis">${version}</text>`}
+        </g></g
+      >
       ${isBroken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}
       <${RecordNote} ...${{ record, isUnsaved, isBroken, view, say }} />
     </g>

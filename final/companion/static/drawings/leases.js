@@ -6,6 +6,7 @@
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, range } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See leaseFrame in ch06-storage/demo/lessor_picture.go.
@@ -88,7 +89,7 @@ function layout(state, frames, width, height) {
   // The rows are placed on a grid that is 7.3 units high.
   const axisY = 34;
   const top = axisY + 14;
-  const unit = Math.min((height - top) / 7.3, 54);
+  const unit = Math.min((height - top) / 7.3, 80);
   const gridY = units => top + units * unit;
   const y = {
     client: gridY(0.6),
@@ -97,7 +98,7 @@ function layout(state, frames, width, height) {
     log: gridY(5.6),
     key: gridY(6.75),
   };
-  const barHeight = Math.min(30, unit - 6);
+  const barHeight = Math.min(Math.max(30, 0.55 * unit), unit - 6);
   const laneY = member => y[member] - barHeight / 2 - (roomy ? 11 : 7);
 
   return {
@@ -106,6 +107,8 @@ function layout(state, frames, width, height) {
     width,
     left,
     duration,
+    // Nothing moves from one run to the next, because they are about different leases.
+    motion: (name, options) => thing(`${state.run} ${name}`, options),
     ticks: range(0, tickCount).map(i => i * tickInterval),
     x: time => left + (time / duration) * (width - left),
     y,
@@ -147,19 +150,25 @@ function RowName({ row, note, rule, view, say }) {
 }
 
 // Bar draws a period of time in a row. Its text is right-aligned, inset pixels before its end.
-function Bar({ row, from, to, text, inMemory, markedRow, view, inset = view.textInset }) {
+function Bar({ row, from, to, text, inMemory, markedRow, view, children, inset = view.textInset }) {
   const width = view.x(to) - view.x(from);
   const height = view.barHeight;
   const marked = row === markedRow;
   const halo = { x: -4, y: -4, width: width + 8, height: height + 8, rx: 8 };
   const plainLook = marked ? "marked" : "record";
 
+  // The key ages along with the time. A deadline moves only after the request has arrived.
+  const turn = row === "key" ? 0 : 1;
+  const motion = view.motion(row, { grows: "right", turn });
+  const haloMotion = view.motion(`${row} halo`, { turn });
+
   return html`
     <g transform="translate(${view.x(from)} ${view.y[row] - height / 2})">
-      ${marked && inMemory && html`<rect class="marked" ...${halo} />`}
-      <g class=${inMemory ? "memory t0" : "t0"}>
+      ${marked && inMemory && html`<rect class="marked" ...${halo} ...${haloMotion} />`}
+      <g class=${inMemory ? "memory t0" : "t0"} ...${motion}>
         <rect class=${inMemory ? "" : plainLook} width=${width} height=${height} rx="5" />
         <text x=${width - inset} y=${height / 2 + 4.5} class="end">${text}</text>
+        ${children}
       </g>
     </g>
   `;
@@ -194,8 +203,9 @@ function Renewals({ renewals, state, view, say }) {
 function RenewalArrow({ renewal, view }) {
   const tipY = view.laneY("S1") - 6;
   const tailY = view.y.client + view.barHeight / 2;
+  const motion = view.motion(`renewal ${renewal.now}`, { grows: "down" });
   return html`
-    <g class="t0" transform="translate(${view.x(renewal.now)} ${tipY})">
+    <g class="t0" transform="translate(${view.x(renewal.now)} ${tipY})" ...${motion}>
       <path class="message" d="M0 ${tailY - tipY}V-4" />
       ${renewal.refused
         ? html`<${Cross} x=${0} y=${-5} r=${6} />`
@@ -238,7 +248,9 @@ function PrimaryPeriod({ i, y, state, past, view }) {
 
   const ended = past.find(moment => moment.now > began && !isPrimary(moment))?.now ?? state.now;
   const endX = view.x(ended) + (ended === began ? 3 : 0);
-  return html`<path class="lane leads t0" d="M${view.x(began) - 3} ${y}H${endX}" />`;
+  const x = view.x(began) - 3;
+  const motion = view.motion(`primary ${i}`, { grows: "right" });
+  return html`<rect x=${x} y=${y - 4} width=${endX - x} height="8" ...${motion} />`;
 }
 
 function ExpiryBar({ member, state: { fault }, markedRow, view, say }) {
@@ -285,14 +297,20 @@ function TimeHandle({ state, frames, step, view, say, go }) {
 function LogRow({ past, markedRow, view, say }) {
   const entries = past.filter(moment => changedRows[moment.step] === "log");
   return entries.map(entry => {
-    const marked = markedRow === "log" && entry === entries.at(-1);
-    const text = view.wide ? say(entry.step, entry.members[1].checkpoint ?? entry.ttl) : entry.step;
+    const isNewest = entry === entries.at(-1);
+    const marked = markedRow === "log" && isNewest;
+    const text = say(entry.step, entry.members[1].checkpoint ?? entry.ttl);
+    const leader = entry.members.findLast(member => member.primary);
+    const from = leader && [{ x: view.x(entry.now), y: view.laneY(leader.name) }];
+    const motion = view.motion(entry.step, { from, turn: 1 });
     const textPlace = entry.step === "revoke" ? { x: -16, class: "end" } : { x: 16 };
     return html`
       <g transform="translate(${view.x(entry.now)} ${view.y.log})">
         ${marked && html`<rect class="marked" x="-12" y="-14" width="24" height="28" rx="6" />`}
-        <g class="committed t0"><rect x="-6" y="-8" width="12" height="16" rx="2" /></g>
-        <text ...${textPlace} y="5">${text}</text>
+        <g class="committed t0" ...${motion}
+          ><rect x="-6" y="-8" width="12" height="16" rx="2"
+        /></g>
+        ${(view.wide || isNewest) && html`<text ...${textPlace} y="5">${text}</text>`}
       </g>
     `;
   });
@@ -303,8 +321,9 @@ function KeyRow({ state, past, markedRow, view }) {
   const y = view.y.key;
   const deletedAt = past.find(moment => !moment.lock)?.now;
   return html`
-    <${Bar} row="key" from=${0} to=${deletedAt ?? state.now} ...${{ markedRow, view }} />
-    <text x=${view.left + 16} y=${y + 5} class="mono">lock=${past[0].lock}</text>
+    <${Bar} row="key" from=${0} to=${deletedAt ?? state.now} ...${{ markedRow, view }}>
+      <text x="16" y=${view.barHeight / 2 + 5} class="mono">lock=${past[0].lock}</text>
+    <//>
     ${deletedAt &&
     html`
       <g class="tombstone">

@@ -1,159 +1,221 @@
-// The trees of a bbolt file, above its pages. The state is bboltFrame in ch06-storage/demo/bbolt_picture.go.
-// What the last commit wrote is yellow, unless a mark names pages: "4 5".
+// This drawing shows the trees in a bbolt file, and below them the same pages in the order of the
+// file. Each meta page has a column for its tree, and so does an open reader.
+//
+// A mark is a list of pages, such as "4 5". Without one, the pages just written are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, Steps } from "../draw.js";
+import { Cross, Part, Steps, classes, range } from "../draw.js";
+import { thing } from "../motion.js";
 
-export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const { trees, pages } = state,
-    wide = width >= 600,
-    roomy = wide && height >= 330,
-    left = wide ? 90 : 0;
-  const file = height - (roomy ? 76 : 44),
-    tall = roomy ? 30 : 22,
-    top = roomy ? 62 : 48,
-    last = file - (roomy ? 48 : 24);
-  const level = kind => top + { meta: 0, root: 0.25, branch: 0.5, leaf: 1 }[kind] * (last - top);
-  const below = id => pages[id].below ?? [],
-    reach = id => [id, ...below(id).flatMap(reach)];
-  const inTree = tree => (tree.torn ? [] : reach(tree.root)),
-    current = trees.find(t => t.current),
-    reader = trees.find(t => t.meta < 0);
+/**
+ * The state of a frame. See bboltFrame in ch06-storage/demo/bbolt_picture.go.
+ *
+ * @typedef {object} BboltFrame
+ * @property {{meta: number, tx: number, root: number, current?: boolean, torn?: boolean}[]} trees
+ *   The oldest comes first.
+ * @property {Page[]} pages
+ * @property {number} [pending] How many free pages a reader keeps from being reused.
+ *
+ * @typedef {object} Page
+ * @property {"meta"|"root"|"branch"|"leaf"} [kind]
+ * @property {boolean} [free]
+ * @property {boolean} [written]
+ * @property {number[]} [below]
+ * @property {number[]} [records]
+ */
 
-  // Leaves stand in the order of their records. Any other page stands below the newest meta that leads to it.
-  const ids = [...new Set(trees.flatMap(inTree))],
-    records = id => pages[id].records;
-  const leaves = ids
-    .filter(records)
-    .sort((a, b) => records(a)[0] - records(b)[0] || records(a).length - records(b).length);
-  const across = (width - left) / Math.max(leaves.length, 5),
-    column = tree =>
-      left + (width - left) * (0.76 - 0.29 * (trees.length - 1 - trees.indexOf(tree)));
-  const x = id =>
-    records(id)
-      ? width - (leaves.length - leaves.indexOf(id) - 0.5) * across
-      : column(trees.findLast(t => inTree(t).includes(id)));
-  const y = id => level(pages[id].kind),
-    box = wide ? 84 : 52,
-    leafTall = roomy ? 44 : tall,
-    half = id => (records(id) ? leafTall : tall) / 2;
+// A level has a depth from 0 to 1, and a turn in a commit, which works from the leaves up.
+const levels = {
+  meta: { depth: 0, turn: 4 },
+  root: { depth: 0.27, turn: 2 },
+  branch: { depth: 0.54, turn: 1 },
+  leaf: { depth: 1, turn: 0 },
+};
+const savingTurn = 3; // The other pages reach the file before the meta page is written.
 
-  const isMarked = id => (mark ? mark.split(" ").includes(String(id)) : pages[id].written);
-  const shape = (id, place) =>
-    html`<rect class=${isMarked(id) ? "marked" : ""} rx="4" ...${place} /> ${isMarked(id) &&
-      pages[id].free &&
-      html`<${Hatching} ...${place} />`}`;
-  const look = id => (isMarked(id) ? "" : pages[id].free ? "gone" : "disk t0");
-  const edges = tree =>
-    tree.torn
-      ? ""
-      : `M${column(tree)} ${top + tall / 2}L${x(tree.root)} ${y(tree.root) - tall / 2}` +
-        inTree(tree)
-          .flatMap(id =>
-            below(id).map(
-              child => `M${x(id)} ${y(id) + tall / 2}L${x(child)} ${y(child) - half(child)}`,
-            ),
-          )
-          .join("");
-  const span = all =>
-    all.length > 1 ? say("records", `${all[0]}–${all.at(-1)}`) : say("record", all[0]);
-  const name = id => (wide ? say("page", id) : `${letter(id)} ${id}`),
-    letter = id => pages[id].kind?.[0].toUpperCase();
-  const cell = (width - left) / Math.max(...frames.map(f => f.state.pages.length)),
-    free = pages.flatMap((page, id) => (page.free ? id : []));
+const isReader = tree => tree.meta < 0;
 
-  return html` <${Steps} ...${{ frames, step, width, say, go }} left=${wide ? left : 50} />
-    ${wide &&
-    ["meta", "root", "branch", "leaf"].map(
-      kind => html`<${Part} y=${level(kind) + 5} name=${say(kind)} />`,
-    )}
-    ${trees.map(
-      tree => html`<path class=${tree === current ? "drawn" : "thin"} d=${edges(tree)} />`,
-    )}
-    ${trees.map(
-      tree =>
-        html`<g transform="translate(${column(tree)} ${top})" data-tree=${tree.meta}>
-          <g class=${tree === reader ? "memory t0" : tree.torn ? "" : look(tree.meta)}>
-            ${tree === reader || tree.torn
-              ? html`<rect
-                  class=${tree.torn ? "broken" : ""}
-                  x=${-box / 2}
-                  y=${-tall / 2}
-                  width=${box}
-                  height=${tall}
-                  rx="4"
-                />`
-              : shape(tree.meta, { x: -box / 2, y: -tall / 2, width: box, height: tall })}
-            <text y="5" class="mid strong ${tree.torn ? "bad" : ""}"
-              >${tree === reader ? say("reader") : name(tree.meta)}</text
-            ></g
-          >
-          ${tree.torn && html`<${Cross} x=${0} y=${tall / 2 + 14} r=${6} />`}
-          ${wide &&
-          html`<text
-            x=${box / 2 + 8}
-            y="5"
-            class=${tree.torn ? "bad" : tree === current ? "" : "faint"}
-          >
-            ${tree.torn
-              ? say("torn")
-              : tree === current
-                ? say("current", tree.tx)
-                : "tx " + tree.tx}</text
-          >`}</g
-        >`,
-    )}
-    ${ids.map(id => {
-      const w = records(id) ? Math.min(across - 6, 112) : box,
-        isLong = roomy && records(id);
-      return html`<g class=${look(id)} transform="translate(${x(id)} ${y(id)})" data-page=${id}>
-        ${shape(id, { x: -w / 2, y: -half(id), width: w, height: 2 * half(id) })}
-        <text y=${isLong ? -3 : 5} class="mid strong">${name(id)}</text>${isLong &&
-        html`<text y="15" class="mid">${span(records(id))}</text>`}</g
-      >`;
-    })}
-    ${wide &&
-    html`<${Part}
-      y=${file + 12}
-      name=${say("file")}
-      note=${say("pages", pages.length)}
-      rule=${file - 12}
-      width=${width}
-    />`}
-    ${pages.map(
-      (page, id) =>
-        html`<g class=${look(id)} transform="translate(${left + id * cell} ${file})">
-            ${shape(id, { width: cell - (wide ? 4 : 2), height: tall })}
-            <text
-              x=${cell / 2 - (wide ? 2 : 1)}
-              y=${tall / 2 + 5}
-              class="mid mono ${trees.some(t => t.torn && t.meta === id) ? "bad" : ""}"
-              >${letter(id)}${page.written && "*"}</text
-            ></g
-          >
-          <text
-            x=${left + (id + 0.5) * cell - (wide ? 2 : 1)}
-            y=${file + tall + 16}
-            class="mid axis"
-            >${id}</text
-          >`,
-    )}
-    ${roomy &&
-    html`<text x=${left} y=${file + 70} class="soft">${say("free", free.join(", "))}</text>
-      ${reader &&
-      html`<text x=${width} y=${file + 70} class="end strong"
-        >${say("pending", state.pending)}</text
-      >`}`}`;
+// nameOf includes a page's contents, because a page that has been reused is a different thing.
+const nameOf = (id, pages) => `page ${id}: ${pages[id].records ?? pages[id].below}`;
+
+function pagesOf(tree, pages) {
+  const descend = id => [id, ...(pages[id].below ?? []).flatMap(descend)];
+  return tree.torn ? [] : descend(tree.root);
 }
 
-// Hatching lies over a free page that is yellow, where that of the class gone would be too pale.
-const Hatching = ({ x = 0, y = 0, width, height }) =>
-  html`<svg ...${{ x, y, width, height }}>
-    <path
-      class="marked"
-      d=${Array.from(
-        { length: (width + height) / 6 },
-        (_, i) => `M${6 * i} 0l${-height} ${height}`,
-      ).join("")}
-    />
-  </svg>`;
+/** @param {import("../pane.js").DrawingProps<BboltFrame>} props */
+export function Drawing({ state, frames, step, width, height, mark, say, go }) {
+  const { trees, pages } = state;
+  const ids = [...new Set(trees.flatMap(tree => pagesOf(tree, pages)))];
+  const view = layout(state, ids, frames, width, height);
+  const isMarked = id => (mark ? mark.split(" ").includes(String(id)) : pages[id].written);
+  const shared = { state, isMarked, view, say };
+
+  return html`
+    <${Steps} left=${view.left} ...${{ frames, step, width, say, go }} />
+    ${Object.keys(levels).map(kind => html`<${Part} y=${view.y(kind) + 5} name=${say(kind)} />`)}
+    ${trees.map(tree => !tree.torn && html`<${Edges} tree=${tree} ...${shared} />`)}
+    ${trees.map(tree => html`<${Meta} tree=${tree} ...${shared} />`)}
+    ${ids.map(id => html`<${TreePage} id=${id} ...${shared} />`)}
+    <${File} ...${shared} />
+  `;
+}
+
+function layout({ trees, pages }, ids, frames, width, height) {
+  const wide = width >= 600;
+  const roomy = wide && height >= 330;
+  const left = wide ? 76 : 52;
+  const room = width - left;
+  const boxHeight = roomy ? 30 : 22;
+  const fileY = height - (roomy ? 58 : 24);
+  const top = roomy ? 62 : 48;
+  const bottom = fileY - (roomy ? 48 : 28);
+
+  const columns = trees.some(isReader) ? [0.1, 0.42, 0.74] : [0, 0.3, 0.68];
+  const treeX = tree => left + room * columns[tree.meta + 1];
+
+  // Leaves are sorted by their records. Any other page is below the newest meta that leads to it.
+  const records = id => pages[id].records;
+  const leaves = ids.filter(records);
+  leaves.sort((a, b) => records(a)[0] - records(b)[0] || records(a).length - records(b).length);
+  const leafPitch = room / Math.max(leaves.length, 5);
+  function x(id) {
+    if (records(id)) return left + (leaves.indexOf(id) + 0.5) * leafPitch;
+    return treeX(trees.findLast(tree => pagesOf(tree, pages).includes(id)));
+  }
+
+  const leafSize = { width: Math.min(leafPitch - 6, 120), height: roomy ? 44 : boxHeight };
+  const innerSize = { width: wide ? 84 : 58, height: boxHeight };
+  const fileX = wide ? left : 0;
+  const cellPitch = (width - fileX) / Math.max(...frames.map(frame => frame.state.pages.length));
+
+  return {
+    wide,
+    roomy,
+    width,
+    left,
+    treeX,
+    x,
+    y: kind => top + levels[kind].depth * (bottom - top),
+    size: kind => (kind === "leaf" ? leafSize : innerSize),
+    fileY,
+    cell: id => ({
+      x: fileX + (id + 0.5) * cellPitch,
+      y: fileY + boxHeight / 2,
+      width: cellPitch - (wide ? 4 : 2),
+      height: boxHeight,
+    }),
+  };
+}
+
+function Edges({ tree, state: { pages }, view }) {
+  function edge(x, kind, child) {
+    const childKind = pages[child].kind;
+    const from = view.y(kind) + view.size(kind).height / 2;
+    const to = view.y(childKind) - view.size(childKind).height / 2;
+    return `M${x} ${from}L${view.x(child)} ${to}`;
+  }
+
+  const edgesBelow = id => pages[id].below?.map(child => edge(view.x(id), pages[id].kind, child));
+  const edges = [
+    edge(view.treeX(tree), "meta", tree.root),
+    ...pagesOf(tree, pages).flatMap(edgesBelow),
+  ];
+  return html`<path class=${tree.current ? "drawn" : "thin"} d=${edges.join("")} />`;
+}
+
+// Box draws page id, centered on x, y. The reader's copy of a meta page has a negative id.
+function Box({ id, x, y, width, height, label, note, motion, state, isMarked }) {
+  const box = { x: -width / 2, y: -height / 2, width, height };
+  const marked = id >= 0 && isMarked(id);
+
+  let look = "disk";
+  if (id < 0) look = "memory";
+  else if (state.trees.some(tree => tree.torn && tree.meta === id)) look = "missing";
+  else if (marked) look = "";
+  else if (state.pages[id].free) look = "gone";
+
+  return html`
+    <g class="${look} t0" transform="translate(${x} ${y})" ...${motion}>
+      <rect class=${classes(marked && "marked")} rx="4" ...${box} />
+      ${marked && state.pages[id].free && html`<${Hatching} ...${box} />`}
+      <text y=${note ? -3 : 5} class="mid strong">${label}</text>
+      ${note && html`<text y="15" class="mid">${note}</text>`}
+    </g>
+  `;
+}
+
+// Hatching covers a free page that is highlighted, on which the usual pattern would be too pale.
+function Hatching(box) {
+  const spacing = 7;
+  const count = (box.width + box.height) / spacing;
+  const lines = range(0, count).map(i => `M${i * spacing} 0l${-box.height} ${box.height}`);
+  return html`<svg ...${box}><path class="pointer" opacity="0.5" d=${lines.join("")} /></svg>`;
+}
+
+function Meta({ tree, ...shared }) {
+  const { view, say } = shared;
+  const place = { x: view.treeX(tree), y: view.y("meta"), ...view.size("meta") };
+  const label = isReader(tree) ? say("reader") : say("page", tree.meta);
+  const motion = isReader(tree)
+    ? thing("reader", { from: `meta ${tree.tx}` })
+    : thing(`meta ${tree.tx}`, { from: `meta ${tree.tx - 1}`, turn: levels.meta.turn });
+
+  let note = { text: `tx ${tree.tx}`, look: "faint" };
+  if (tree.torn) note = { text: view.wide && say("torn"), look: "bad" };
+  else if (tree.current && view.wide) note = { text: say("current", tree.tx), look: "strong" };
+
+  return html`
+    <${Box} id=${tree.meta} label=${label} motion=${motion} ...${place} ...${shared} />
+    <text x=${place.x + place.width / 2 + 6} y=${place.y + 5} class=${note.look}>${note.text}</text>
+    ${tree.torn && html`<${Cross} x=${place.x} y=${place.y + place.height} r=${6} />`}
+  `;
+}
+
+// TreePage draws a page of a tree. A new page emerges from the page that it replaces.
+function TreePage({ id, ...shared }) {
+  const { state, view, say } = shared;
+  const { trees, pages } = state;
+  const { kind, records, written } = pages[id];
+  const place = { x: view.x(id), y: view.y(kind), ...view.size(kind) };
+
+  const original = pagesOf(trees.at(-2), pages).findLast(old => pages[old].kind === kind);
+  const copying = written && original && { from: nameOf(original, pages), turn: levels[kind].turn };
+  const motion = thing(nameOf(id, pages), copying);
+
+  const label = place.width > 52 ? say("page", id) : id;
+  let note = view.roomy && records && `${records[0]}–${records.at(-1)}`;
+  if (note && place.width > 90) note = say("records", note);
+  return html`<${Box} ...${{ id, label, note, motion }} ...${place} ...${shared} />`;
+}
+
+// File draws all pages in a row. Those that were just written drop into it from the tree.
+function File(shared) {
+  const { state, view, say } = shared;
+  const { pages, pending } = state;
+  const { fileY: y, width } = view;
+  const free = pages.flatMap((page, id) => (page.free ? id : []));
+
+  function drawPage({ written }, id) {
+    const name = nameOf(id, pages);
+    const motion = written && thing(`saved ${name}`, { from: name, turn: savingTurn });
+    return html`<${Box} id=${id} label=${id} motion=${motion} ...${view.cell(id)} ...${shared} />`;
+  }
+
+  return html`
+    <path class="grid" d="M0 ${y - 10}H${width}" />
+    ${view.wide &&
+    html`<${Part}
+      y=${y + 14}
+      name=${say("file")}
+      note=${view.roomy && say("pages", pages.length)}
+    />`}
+    ${pages.map(drawPage)}
+    ${view.roomy &&
+    html`
+      <text x=${view.left} y=${y + 52} class=${pending ? "strong" : "soft"}>
+        ${pending ? say("pending", pending) : say("free", free.join(", "))}
+      </text>
+    `}
+  `;
+}

@@ -4,6 +4,7 @@
 
 import { html } from "../vendor/preact-htm.js";
 import { pressable } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See pageStrip in ch06-storage/demo/size_picture.go.
@@ -12,18 +13,16 @@ import { pressable } from "../draw.js";
  * @property {string} label The text at the left of the row.
  * @property {string} note The text at the right of the row.
  * @property {number} pages The length of the file in pages.
- * @property {?[number, number][]} ink The half-open ranges of pages to fill in.
- * @property {boolean} [free] Whether the remaining pages are free.
+ * @property {[number, number][]} ink The half-open ranges of pages to fill in.
  */
 
 /** @param {import("../pane.js").DrawingProps<PageStrip>} props */
-export function Drawing({ state, frames, step, width, height, say, go }) {
+export function Drawing({ frames, step, width, height, say, go }) {
   const view = layout(frames, width, height);
-  const restLook = state.free ? "gone" : "value";
 
   return html`
-    <${Legend} x=${view.left} look="committed" text=${say("ink")} />
-    <${Legend} x=${view.left + 160} look=${restLook} text=${say("rest")} />
+    <${Legend} x=${view.left} look="soft" text=${say("ink")} />
+    <${Legend} x=${view.left + 160} look="gone" text=${say("rest")} />
     ${frames.map((frame, i) => html`<${Row} strip=${frame.state} ...${{ i, step, view, go }} />`)}
   `;
 }
@@ -34,7 +33,7 @@ function layout(frames, width, height) {
   const wide = width >= 600;
   const top = wide ? 34 : 24;
   const left = wide ? 170 : 6;
-  const right = width - (wide ? 215 : 6);
+  const right = width - (wide ? 155 : 6);
   const rowHeight = Math.min((height - top) / frames.length, 96);
   const stripHeight = wide ? Math.min(rowHeight - 18, 48) : Math.min(rowHeight - 21, 28);
   const maxPages = Math.max(...frames.map(frame => frame.state.pages));
@@ -72,25 +71,40 @@ function Row({ strip, i, step, view, go }) {
       <rect class=${background} width=${view.width} height=${view.rowHeight} rx="6" />
       <text x=${view.labelX} y=${view.textY} class=${labelLook}>${strip.label}</text>
       ${isReached && html`<${Strip} strip=${strip} view=${view} />`}
+      ${i === step && html`<${MovingParts} strip=${strip} view=${view} />`}
     </g>
   `;
 }
 
-function Strip({ strip, view }) {
-  const { left, pageWidth, stripTop, stripHeight } = view;
-  const file = { x: left, y: stripTop, width: strip.pages * pageWidth, height: stripHeight };
-
+// boxOf returns the rectangle for a range of pages.
+function boxOf([from, to], view) {
   const minVisibleWidth = 0.6;
-  const rectangles = (strip.ink ?? []).map(([from, to]) => {
-    const x = left + from * pageWidth;
-    const width = Math.max((to - from) * pageWidth, minVisibleWidth);
-    return `M${x} ${stripTop}h${width}v${stripHeight}H${x}z`;
-  });
+  const width = Math.max((to - from) * view.pageWidth, minVisibleWidth);
+  return {
+    x: view.left + from * view.pageWidth,
+    y: view.stripTop,
+    width,
+    height: view.stripHeight,
+  };
+}
 
+function Strip({ strip, view }) {
+  const file = boxOf([0, strip.pages], view);
   return html`
     <text x=${view.noteX} y=${view.textY} class="end">${strip.note}</text>
     <g class="value"><rect ...${file} /></g>
-    ${strip.free && html`<g class="gone"><rect ...${file} /></g>`}
-    <path d=${rectangles.join("")} />
+    <g class="gone"><rect ...${file} /></g>
+    ${strip.ink.map(pages => html`<rect class="soft" ...${boxOf(pages, view)} />`)}
+  `;
+}
+
+// MovingParts repeats the outline of the current file and its longest range of pages in use. They
+// move from row to row, growing or shrinking on the way.
+function MovingParts({ strip, view }) {
+  const lengthOf = ([from, to]) => to - from;
+  const longest = strip.ink.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
+  return html`
+    <rect class="soft" ...${boxOf(longest, view)} ...${thing("in use")} />
+    <rect class="drawn" ...${boxOf([0, strip.pages], view)} ...${thing("file")} />
   `;
 }

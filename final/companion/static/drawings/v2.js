@@ -1,18 +1,19 @@
 // This drawing shows the v2 store. At the top are the last request and its response. Below them is
-// the tree, with one row per node and each watcher next to the path that it watches. At the bottom
+// the tree, which grows to the right, with each watcher tied to the path it watches. At the bottom
 // is the event history, which is a ring buffer. Several stores are drawn side by side.
 //
 // A mark is a comma-separated list such as "/app, event 2, C". Each item is a path, an event, a
 // watcher, "index" or "response".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, classes, fit } from "../draw.js";
+import { Cross, classes, fit, sum, widthOf } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See v2Frame in ch06-storage/demo/v2_picture.go.
  *
  * @typedef {object} V2Frame
- * @property {string} [request]
+ * @property {string} request
  * @property {string} [response]
  * @property {Store[]} stores
  * @property {WatcherState[]} [watchers]
@@ -61,13 +62,15 @@ const depthOf = path => (path === "/" ? 0 : path.split("/").length - 1);
 /** @param {import("../pane.js").DrawingProps<V2Frame>} props */
 export function Drawing({ state, width, height, mark, say }) {
   const { stores, watchers = [] } = state;
-  const trees = stores.map(store => rowsOf(store.nodes, watchers));
+  const trees = stores.map(store => nodesOf(store, watchers));
   const view = layout(stores, trees, width, height);
+  const requested = state.request.match(/\/[\w/]+/)?.[0];
   const marked = mark?.split(", ") ?? [];
 
   function drawStore(store, i) {
-    const broken = store === stores.at(-1) && state.broken;
-    const shared = { store, spots: { marked, broken }, view, say };
+    const isLast = store === stores.at(-1);
+    const spots = { marked, broken: isLast && state.broken, requested: isLast && requested };
+    const shared = { store, spots, view, say };
     if (view.showsOnlyHistories) {
       return html`
         <g transform="translate(0 ${view.stackedY(i)})">
@@ -77,9 +80,9 @@ export function Drawing({ state, width, height, mark, say }) {
     }
     return html`
       <g transform="translate(${view.storeX(i)} ${view.top})">
-        <${Tree} rows=${trees[i]} watchers=${watchers} ...${shared} />
+        <${Tree} nodes=${trees[i]} watchers=${watchers} ...${shared} />
         ${view.showsHistory &&
-        html`<g transform="translate(0 ${view.historyY})"><${History} ...${shared} /></g>`}
+        html`<g transform="translate(0 ${view.treeHeight})"><${History} ...${shared} /></g>`}
       </g>
     `;
   }
@@ -91,50 +94,44 @@ export function Drawing({ state, width, height, mark, say }) {
   `;
 }
 
-// rowsOf returns the rows of a tree in order. It adds a row for each watched path that does not
+// nodesOf returns the nodes of a tree in order. It adds one for each watched path that does not
 // exist, and for any of its parents that do not exist either.
-function rowsOf(nodes, watchers) {
-  const rows = [...nodes];
+function nodesOf(store, watchers) {
+  const nodes = [...store.nodes];
   for (const watcher of watchers) {
     let { path } = watcher;
-    while (!rows.some(row => row.path === path)) {
-      rows.push({ path, absent: true });
+    while (!nodes.some(node => node.path === path)) {
+      nodes.push({ path, absent: true });
       path = parentOf(path);
     }
   }
-  return rows.sort((a, b) => (a.path < b.path ? -1 : 1));
+  return nodes.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 function layout(stores, trees, width, height) {
-  const wide = width >= 600;
+  const wide = width >= 700;
   const top = wide ? 58 : 40;
   const room = height - top;
-  const maxRows = Math.max(...trees.map(rows => rows.length));
 
   // If several stores all have empty trees, their histories are stacked at full width instead.
-  const showsOnlyHistories = stores.length > 1 && maxRows === 1;
-  const gap = 16;
+  const showsOnlyHistories = stores.length > 1 && trees.every(nodes => nodes.length === 1);
+  const gap = wide ? 40 : 12;
   const storeWidth = showsOnlyHistories ? width : (width + gap) / stores.length - gap;
 
-  // A phone shows the history only if that leaves enough room for the tree.
+  const showsHistory = Boolean(stores[0].slots);
   const historyHeight = wide ? 116 : 74;
-  const minTreeHeight = 22 + 19 * maxRows;
-  const showsHistory = stores[0].slots && (wide || room - minTreeHeight >= historyHeight);
-  let treeHeight = room;
-  if (showsHistory)
-    treeHeight = wide ? Math.min(room - historyHeight - 14, 230) : room - historyHeight;
+  const treeHeight = showsHistory ? room - historyHeight : room;
 
   return {
     wide,
     width,
     top,
     showsOnlyHistories,
-    stackedY: i => top + i * Math.min(150, room / 2),
+    stackedY: i => top + (i * room) / 2,
     storeX: i => i * (storeWidth + gap),
     storeWidth,
-    rowHeight: Math.min(wide ? 36 : 26, (treeHeight - treeHeadingHeight) / maxRows),
     showsHistory,
-    historyY: treeHeight + (wide ? 10 : 0),
+    treeHeight,
   };
 }
 
@@ -156,7 +153,8 @@ function Exchange({ state, spots, view, say }) {
   const { request, response } = state;
   const x = wide ? 70 : 4;
   const room = view.width - x;
-  const responseBox = { x: x - 4, y: wide ? 24 : 17, width: room + 4, height: wide ? 23 : 20 };
+  const width = Math.min(room + 4, widthOf(response ?? "", 7.9) + 16);
+  const responseBox = { x: x - 4, y: wide ? 24 : 17, width, height: wide ? 23 : 20 };
 
   function drawLine(name, text, y, look) {
     if (!wide) return html`<text x=${x} y=${y} class=${look}>${fit(text, room * 1.1)}</text>`;
@@ -169,167 +167,221 @@ function Exchange({ state, spots, view, say }) {
   const responseText = wide ? response : "→ " + response;
   return html`
     <${Spot} name="response" spots=${spots} box=${responseBox} />
-    ${request && drawLine("request", request, wide ? 16 : 13, "strong")}
+    <circle class="anchor" cx=${x + 70} cy="12" r="1" ...${thing("request")} />
+    <g ...${thing(`request ${request}`, { grows: "right" })}>
+      <rect class="blank" width=${view.width} height=${responseBox.y - 1} />
+      ${drawLine("request", request, wide ? 16 : 13, "strong")}
+    </g>
     ${response && drawLine("response", responseText, wide ? 40 : 31, state.broken ? "bad" : "")}
   `;
 }
 
-// layoutTree divides the width of a store between its nodes and, to their right, the watchers.
-function layoutTree(rows, hasWatchers, { wide, storeWidth, rowHeight }) {
-  let nodesWidth = Math.min(storeWidth, 620);
-  if (hasWatchers) nodesWidth = wide ? storeWidth - 500 : 150;
+// These functions name the things that move. A write travels from the request to its node, from
+// there into the history, and from the history to the watchers.
+const nodeName = (store, node) => `${store.name} ${node.path} ${node.modified}`;
+const eventName = (store, index) => `${store.name} event ${index}`;
 
-  return {
-    wide,
-    hasWatchers,
-    nodesWidth,
-    indent: wide ? 24 : 12,
-    boxHeight: Math.min(26, rowHeight - 3),
-    rowY: path => treeHeadingHeight + (rows.findIndex(row => row.path === path) + 0.5) * rowHeight,
-    showsIndexes: nodesWidth > 300,
-    createdX: nodesWidth - 100,
-    modifiedX: nodesWidth - 36,
-    watchersX: nodesWidth + (wide ? 16 : 6),
-    watchersWidth: storeWidth - nodesWidth - (wide ? 30 : 16),
-  };
-}
+const grown = ({ x, y, width, height }, by) => ({
+  x: x - by,
+  y: y - by,
+  width: width + 2 * by,
+  height: height + 2 * by,
+});
 
-function Tree({ store, rows, watchers, spots, view, say }) {
-  const tree = layoutTree(rows, watchers.length > 0, view);
+// layoutTree returns a map from each path, and from the name of each watcher, to its box. There is
+// a column for each depth, and a last one for the watchers. Each leaf or watcher gets a row, and a
+// node is centered on the rows that it leads to.
+function layoutTree(nodes, watchers, { wide, storeWidth, treeHeight }) {
+  const rows = new Map();
+  let rowCount = 0;
+  function assignRows(path) {
+    const first = rowCount;
+    for (const watcher of watchers) {
+      if (watcher.path === path) rows.set(watcher.name, rowCount++);
+    }
+    for (const node of nodes.slice(1)) {
+      if (parentOf(node.path) === path) assignRows(node.path);
+    }
+    if (rowCount === first) rowCount++;
+    rows.set(path, (first + rowCount - 1) / 2);
+  }
+  assignRows("/");
 
-  function drawSpot({ path }) {
-    const height = view.rowHeight;
-    const box = { x: -4, y: tree.rowY(path) - height / 2, width: tree.nodesWidth + 2, height };
-    return html`<${Spot} name=${path} spots=${spots} box=${box} />`;
+  const columns = [];
+  for (const node of nodes) {
+    const depth = depthOf(node.path);
+    const labelWidth = widthOf(labelOf(node, wide), 7.9) + (wide ? 28 : 10);
+    const digits = String(node.modified ?? 0).length;
+    const noteWidth = wide && (node.created || node.absent) ? 128 + 15 * digits : 0;
+    columns[depth] = Math.max(columns[depth] ?? 0, labelWidth, noteWidth);
+  }
+  if (watchers.length > 0) columns.push(wide ? 270 : 150);
+
+  const gap = Math.min(160, (storeWidth - 8 - sum(columns)) / (columns.length - 1));
+  const rowHeight = (treeHeight - treeHeadingHeight - 4) / rowCount;
+  function place(name, column, height) {
+    const x = 4 + sum(columns.slice(0, column)) + column * gap;
+    const y = treeHeadingHeight + (rows.get(name) + 0.5) * rowHeight - height / 2;
+    return [name, { x, y, width: columns[column], height }];
   }
 
-  function drawRow(row) {
-    const y = tree.rowY(row.path);
-    const watchersHere = watchers.filter(watcher => watcher.path === row.path);
-    const width = Math.min(300, tree.watchersWidth / watchersHere.length);
-    const drawWatcher = (watcher, i) => {
-      const x = tree.watchersX + i * (width + (tree.wide ? 11 : 8));
-      return html`<${Watcher} ...${{ watcher, x, y, width, spots, tree, say }} />`;
-    };
+  const watcherHeight = Math.min(wide ? 34 : 26, 0.84 * rowHeight);
+  const nodeHeight = wide ? Math.min(52, Math.max(40, 0.7 * rowHeight)) : watcherHeight;
+  return new Map([
+    ...nodes.map(node => place(node.path, depthOf(node.path), nodeHeight)),
+    ...watchers.map(watcher => place(watcher.name, columns.length - 1, watcherHeight)),
+  ]);
+}
+
+// Tree draws the nodes and the watchers. The edges along the request's path are heavier.
+function Tree({ nodes, watchers, ...shared }) {
+  const boxes = layoutTree(nodes, watchers, shared.view);
+
+  function drawEdge({ path, absent }) {
+    const isRequested = !absent && `${shared.spots.requested}/`.startsWith(`${path}/`);
+    const look = isRequested ? "way t0" : "thin";
+    return html`<${Edge} from=${boxes.get(parentOf(path))} to=${boxes.get(path)} look=${look} />`;
+  }
+
+  function drawWatcher(watcher) {
+    const box = boxes.get(watcher.name);
+    const look = watcher.got ? "way asked t0" : "ahead";
     return html`
-      <g data-path=${row.path}>
-        <${Node} ...${{ row, y, tree, say }} />
-        ${tree.showsIndexes &&
-        !row.absent &&
-        html`<${NodeIndexes} ...${{ row, y, store, tree }} />`}
-        ${watchersHere.map(drawWatcher)}
-      </g>
+      <${Edge} from=${boxes.get(watcher.path)} to=${box} look=${look} />
+      <${Watcher} watcher=${watcher} box=${box} ...${shared} />
     `;
   }
 
   return html`
-    <${TreeHeading} ...${{ store, spots, tree, say }} />
-    ${rows.map(drawSpot)} ${rows.map(drawRow)}
+    <${TreeHeading} hasWatchers=${watchers.length > 0} ...${shared} />
+    ${nodes.slice(1).map(drawEdge)} ${watchers.map(drawWatcher)}
+    ${nodes.map(node => html`<${Node} node=${node} box=${boxes.get(node.path)} ...${shared} />`)}
   `;
 }
 
-// TreeHeading draws the store's name, index and clock, and the headings of the columns.
-function TreeHeading({ store, spots, tree, say }) {
-  const name = store.name ?? (tree.wide && say("tree"));
+// Edge connects two boxes. It bends early, so that it passes the columns in between on its own row.
+function Edge({ from, to, look }) {
+  const start = { x: from.x + from.width, y: from.y + from.height / 2 };
+  const rise = to.y + to.height / 2 - start.y;
+  const bend = Math.min(to.x - start.x, 70);
+  const path = `M${start.x} ${start.y}c${bend / 2} 0 ${bend / 2} ${rise} ${bend} ${rise}H${to.x}`;
+  return html`<path class=${look} d=${path} />`;
+}
+
+// TreeHeading draws the store's name, index and clock, and the number of its watchers.
+function TreeHeading({ store, hasWatchers, spots, view, say }) {
+  const name = store.name ?? (view.wide && say("tree"));
   const clock = store.clock !== undefined && say("clock", store.clock);
-  const index = (tree.showsIndexes || !clock) && say("index", store.index);
-  const hub = tree.wide && tree.hasWatchers && say("hub", store.inHub);
-  const indexBox = { x: -4, y: 0, width: Math.min(tree.nodesWidth, 180), height: 22 };
+  const index = (view.wide || !clock) && say("index", store.index);
+
+  // On a phone, the nodes have no room for their indexes, so those of the marked one go here.
+  const node = store.nodes.find(({ path }) => spots.marked.includes(path));
+  let note = !view.wide && !name && node && say("indexes", node.created, node.modified);
+  if (hasWatchers) note = say("hub", store.inHub);
 
   return html`
-    <${Spot} name="index" spots=${spots} box=${indexBox} />
+    <${Spot} name="index" spots=${spots} box=${{ x: -4, y: 0, width: 140, height: 22 }} />
     <text y="16">
       ${name && html`<tspan class="strong">${name}</tspan>`}
       ${index && html`<tspan dx=${name ? 10 : 0} class="soft">${index}</tspan>`}
       ${clock && html`<tspan dx="10" class="strong">${clock}</tspan>`}
     </text>
-    ${tree.showsIndexes && html`<text x=${tree.createdX} y="16" class="mid axis">created</text>`}
-    ${tree.showsIndexes && html`<text x=${tree.modifiedX} y="16" class="mid axis">modified</text>`}
-    ${hub && html`<text x=${tree.watchersX} y="16" class="soft">${hub}</text>`}
+    ${note && html`<text x=${view.storeWidth} y="16" class="end soft">${note}</text>`}
   `;
 }
 
-function labelOf(row, wide) {
-  const fullName = row.path.split("/").at(-1);
+function labelOf(node, wide) {
+  const fullName = node.path.split("/").at(-1);
   const name = wide ? fullName : fullName.replace(/^0{8,}/, "0…0");
-  if (row.dir) return name + "/";
-  if (row.absent) return name;
-  return `${name} = ${row.value ?? ""}`;
+  if (node.dir) return name + "/";
+  if (node.absent) return name;
+  return `${name}=${node.value ?? ""}`;
 }
 
-// Node draws a key or directory, the line that connects it to its parent, and a note after it.
-function Node({ row, y, tree, say }) {
-  const { wide, boxHeight: height } = tree;
-  const x = depthOf(row.path) * tree.indent;
-  const label = labelOf(row, wide);
-  const width = 14 + 7.9 * label.length;
-  const parentBottom = tree.rowY(parentOf(row.path)) + height / 2;
-  const branch = `M${x - tree.indent + 8} ${parentBottom}V${y}H${x}`;
+// Node draws a file or a directory, with the indexes at which it was created and modified.
+function Node({ node, box, store, spots, view, say }) {
+  const center = { x: box.x + box.width / 2, y: box.y + box.height / 2 };
+  const isNewest = node.modified > 0 && node.modified === store.index;
+  const motion = thing(nodeName(store, node), isNewest ? { from: "request" } : {});
 
-  let looks = { branch: "thin", group: "", box: row.dir ? "thin" : "record", note: "soft" };
-  let note = row.expires && (wide || !tree.hasWatchers) && say("expires", row.expires);
-  if (row.absent) {
-    looks = { branch: "ahead", group: "gone", box: "", note: "faint" };
-    note = wide && say("absent");
-  }
+  let note = "";
+  if (view.wide && node.absent) note = say("absent");
+  else if (view.wide && node.created) note = say("indexes", node.created, node.modified);
 
   return html`
-    ${x > 0 && html`<path class=${looks.branch} d=${branch} />`}
-    <g class=${looks.group}>
-      <rect class=${looks.box} x=${x} y=${y - height / 2} width=${width} height=${height} rx="4" />
-      <text x=${x + 7} y=${y + 4.5} class=${classes("mono", row.dir && "strong")}>${label}</text>
+    <g class=${classes(node.absent && "gone")} ...${motion}>
+      <rect class=${node.dir ? "thing" : "record"} rx="6" ...${box} />
+      <${Spot} name=${node.path} spots=${spots} box=${box} />
+      <text x=${center.x} y=${center.y + (note ? -3 : 4.5)} class="mid mono strong">
+        ${labelOf(node, view.wide)}
+      </text>
+      ${note && html`<text x=${center.x} y=${center.y + 14} class="mid axis">${note}</text>`}
     </g>
-    ${note && html`<text x=${x + width + 7} y=${y + 4.5} class=${looks.note}>${note}</text>`}
+    ${node.expires &&
+    store.clock !== undefined &&
+    html`<${Lifetime} ...${{ node, box, store, say }} />`}
   `;
 }
 
-// NodeIndexes draws when a node was created and modified, emphasizing the store's current index.
-function NodeIndexes({ row, y, store, tree }) {
-  function drawIndex(x, index) {
-    const look = index && index === store.index ? "strong" : "soft";
-    return html`<text x=${x} y=${y + 4.5} class="mid ${look}">${index}</text>`;
-  }
-  return [drawIndex(tree.createdX, row.created), drawIndex(tree.modifiedX, row.modified)];
+// Lifetime draws the store's clock as a bar above a node. It grows toward a tick for the node's
+// expiry, and may pass it.
+function Lifetime({ node, box, store, say }) {
+  const expiryX = 0.65 * box.width;
+  const elapsed = (expiryX * store.clock) / node.expires;
+  return html`
+    <g transform="translate(${box.x} ${box.y - 6})">
+      <path class="thin" d="M0 0H${box.width}" />
+      <rect
+        class="soft"
+        y="-2"
+        width=${elapsed + 1}
+        height="4"
+        ...${thing(`${store.name} clock`)}
+      />
+      <path class="drawn" d="M${expiryX} -6v10" />
+      <text x=${expiryX} y="-9" class="mid axis">${say("expires", node.expires)}</text>
+    </g>
+  `;
 }
 
-// newsOf says which events a watcher has just received, and whether it is closed.
-function newsOf({ got, closed }, width, wide, say) {
-  const news = [];
-  if (got) {
-    const [first, last] = got;
-    if (first < last) news.push(say("got", `${first}–${last}`));
-    else news.push(say("got", wide ? say("event", first) : first));
-  }
-  if (closed && (wide || !got || width > 150)) news.push(say("closed"));
-  return news.join(", ");
-}
-
-// Watcher draws a capsule that is filled if it has just received an event, and hatched if it was
-// closed earlier.
-function Watcher({ watcher, x, y, width, spots, tree, say }) {
-  const { wide, boxHeight: height } = tree;
-  const { name } = watcher;
-  const box = { x, y: y - height / 2, width, height, rx: height / 2 };
-  const halo = { x: x - 3, y: box.y - 3, width: width + 6, height: height + 6 };
-  const news = newsOf(watcher, width, wide, say);
-
-  const traits = [watcher.stream ? "stream" : say("once")];
-  if (watcher.recursive) traits.unshift("recursive");
-  const kind = wide ? traits.join(", ") : !news && traits[0];
-
-  let look = "memory";
-  if (watcher.got) look = "committed";
-  else if (watcher.closed) look = "gone";
+// Watcher draws a capsule, which holds the events just received. It is hatched once it is closed.
+function Watcher({ watcher, box, store, spots, view, say }) {
+  const { name, got, closed } = watcher;
+  const traits = [
+    watcher.recursive && say("recursive"),
+    watcher.stream ? "stream" : say("once"),
+    closed && say("closed"),
+  ].filter(Boolean);
+  const halo = { ...grown(box, 3), rx: box.height / 2 + 3 };
+  const description = view.wide ? traits.join(" · ") : traits.at(closed ? -1 : 0);
 
   return html`
     <${Spot} name=${name} spots=${spots} box=${halo} />
-    <g class="t0 ${look}" data-watcher=${name}>
-      <rect ...${box} />
-      <text x=${x + 10} y=${y + 4.5}>
+    <g class="t0 ${closed ? "gone" : "memory"}">
+      <rect rx=${box.height / 2} ...${box} />
+      <text x=${box.x + 10} y=${box.y + box.height / 2 + 4.5}>
         <tspan class="strong">${name}</tspan>
-        ${kind && html`<tspan dx="7">${kind}</tspan>`}
+        <tspan dx="7">${description}</tspan>
       </text>
-      <text x=${x + width - 10} y=${y + 4.5} class="end strong">${news}</text>
+    </g>
+    ${got && html`<${Delivery} box=${grown(box, -2)} ...${{ watcher, store, view, say }} />`}
+  `;
+}
+
+// Delivery draws the events that a watcher has received, at the right end of a box.
+function Delivery({ watcher, box, store, view, say }) {
+  const [first, last] = watcher.got;
+  const events = first < last ? `${first}–${last}` : String(first);
+  let label = events;
+  if (view.wide) label = say("got", first < last ? events : say("event", first));
+
+  const width = widthOf(label) + 16;
+  const x = box.x + box.width - width;
+  const motion = thing(`${watcher.name} ${events}`, { from: eventName(store, last), turn: 2 });
+  return html`
+    <g class="committed t0" ...${motion}>
+      <rect ...${{ ...box, x, width }} rx=${box.height / 2} />
+      <text x=${x + width / 2} y=${box.y + box.height / 2 + 4.5} class="mid">${label}</text>
     </g>
   `;
 }
@@ -352,77 +404,95 @@ function layoutSlots(slots, room, wide) {
     return layoutSlots(slots.slice(0, -1), room, wide);
   }
 
+  // The gaps, which stand for the skipped slots, share whatever room is left.
+  const gapWidth = ellipsisWidth + (room - fixedWidth - eventCount * eventWidth) / gapCount;
   const places = [];
   let x = 0;
   for (const [i, slot] of shown.entries()) {
-    if (followsGap(i)) x += ellipsisWidth;
+    const gap = followsGap(i) ? gapWidth : 0;
+    x += gap;
     const width = slot.index ? eventWidth : emptyWidth;
-    places.push({ slot, x, width: width - 4, followsGap: followsGap(i) });
+    places.push({ slot, x, width: width - 4, gap, isRoomy: wide && eventWidth > 105 });
     x += width;
   }
   return places;
 }
 
-// History draws as many slots of the ring buffer as fit, with an ellipsis where some are skipped.
+// History draws as many slots of the ring buffer as fit, with ticks where some are skipped.
 function History({ store, name, spots, view, say }) {
   const { wide, storeWidth: width } = view;
 
   // In very little room, show only the newest events.
   const events = store.slots.filter(slot => slot.index).sort((a, b) => b.index - a.index);
   const slots = width < 200 && events.length > 0 ? events : store.slots;
-  const places = layoutSlots(slots, width, wide);
+  const margin = wide ? 22 : 0;
+  const isMarked = slot => spots.marked.includes(`event ${slot.index}`);
+  const markedFirst = slots.toSorted((a, b) => isMarked(b) - isMarked(a));
+  const places = layoutSlots(markedFirst, width - 2 * margin, wide);
 
   let y = 4;
   if (wide) y = 42;
   else if (name) y = 20;
 
+  // The wire leads from the last slot back to the first.
+  const rightBend = "q14 0 14 -14V24q0 -14 -14 -14";
+  const leftBend = "q-14 0 -14 14V55q0 14 14 14";
+  const wire = `M${width - margin - 4} ${y + 27}h10${rightBend}H15${leftBend}h6`;
+  const titleWidth = widthOf(`${name ?? ""} ${say("history")} ${say("ring")}`) + 12;
   return html`
+    ${wide && html`<path class="capsule" d="${wire}m-7 -5l7 5l-7 5" />`}
     ${(wide || name) &&
     html`
-      <text y="14">
+      <rect class="blank" x=${margin} y="4" width=${titleWidth} height="12" />
+      <text x=${margin + 6} y="14">
         <tspan class="strong">${name} ${say("history")}</tspan>
         ${wide && html`<tspan dx="10" class="faint">${say("ring")}</tspan>`}
       </text>
     `}
-    ${width > 800 && html`<text x=${width} y="14" class="end faint">${say("frontback")}</text>`}
-    ${places.map(place => html`<${SlotBox} ...${place} ...${{ y, store, spots, wide, say }} />`)}
-  `;
-}
-
-// SlotBox draws one slot, and below it the ring's Front and Back if they point to it.
-function SlotBox({ slot, x, y, width, followsGap, store, spots, wide, say }) {
-  const height = wide ? 54 : 52;
-  const ellipsis = { x: -ellipsisWidth / 2 - 2, y: height / 2 + 3 };
-
-  const pointers = [];
-  if (slot.slot === store.front) pointers.push("Front");
-  if (slot.slot === store.back) pointers.push("Back");
-  const caption = (wide ? "↑ " : "") + pointers.join(", ");
-  // Centered below the leftmost slot, both words together would stick out of the picture.
-  const isLeftAligned = pointers.length === 2 && x === 0;
-  const captionPlace = isLeftAligned
-    ? { x: 0, class: "strong" }
-    : { x: width / 2, class: "mid strong" };
-
-  return html`
-    <g transform="translate(${x} ${y})" data-slot=${slot.slot}>
-      ${followsGap && html`<text ...${ellipsis} class="mid faint">…</text>`}
-      ${wide && html`<text x=${width / 2} y="-6" class="mid axis">${say("slot", slot.slot)}</text>`}
-      <rect class=${slot.index ? "record" : "slot"} width=${width} height=${height} rx="5" />
-      ${slot.index && html`<${SlotEvent} ...${{ slot, width, height, spots, say }} />`}
-      ${pointers.length > 0 && html`<text ...${captionPlace} y=${height + 16}>${caption}</text>`}
+    <g transform="translate(${margin} ${y})">
+      ${places.map(place => html`<${SlotBox} ...${place} ...${{ store, spots, wide, say }} />`)}
     </g>
   `;
 }
 
-function SlotEvent({ slot, width, height, spots, say }) {
-  const action = slot.refresh ? "refresh" : slot.action;
-  const value = slot.value && width > 74 ? ` "${slot.value}"` : "";
-  const path = fit(slot.path.replace(/0{8,}/, "0…0"), width + 6);
+// SlotBox draws one slot, and below it the ring's Front and Back if they point to it.
+function SlotBox({ slot, x, width, gap, isRoomy, store, spots, wide, say }) {
+  const height = wide ? 54 : 52;
+  const tickPitch = 6;
+  const ticks = "M0 14" + `m${-tickPitch} 0v26m0 -26`.repeat(gap / tickPitch);
+
+  const pointers = [];
+  if (slot.slot === store.front) pointers.push("Front");
+  if (slot.slot === store.back) pointers.push("Back");
+  const caption = pointers.map(name => (isRoomy ? `↑ ${say(name)}` : name)).join(" · ");
+  const motion = thing(`${store.name} ${pointers.at(-1)}`, { turn: 1 });
+
   return html`
-    <${Spot} name="event ${slot.index}" spots=${spots} box=${{ x: 0, y: 0, width, height }} />
-    <text x="5" y="15" class="strong">${width > 90 ? say("event", slot.index) : slot.index}</text>
-    <text x="5" y="31" class="soft">${action}${value}</text>
-    <text x="5" y="47">${path}</text>
+    <g transform="translate(${x} 0)">
+      ${gap > 0 && html`<path class="grid" d=${ticks} />`}
+      ${wide && html`<text x=${width / 2} y="-6" class="mid axis">${say("slot", slot.slot)}</text>`}
+      <rect class="thin" width=${width} height=${height} rx="5" />
+      ${slot.index && html`<${SlotEvent} ...${{ slot, width, height, store, spots, say }} />`}
+      ${pointers.length > 0 &&
+      html`<text y=${height + 16} class="soft" ...${motion}>${caption}</text>`}
+    </g>
+  `;
+}
+
+function SlotEvent({ slot, width, height, store, spots, say }) {
+  const action = slot.refresh ? "refresh" : slot.action;
+  const value = slot.value && width > 84 ? ` "${slot.value}"` : "";
+  const path = fit(slot.path.replace(/0{8,}/, "0…0"), width + 6);
+  const node = store.nodes.find(({ path }) => path === slot.path);
+  const from = node ? nodeName(store, node) : "request";
+
+  return html`
+    <g ...${thing(eventName(store, slot.index), { from, turn: 1 })}>
+      <rect class="record" width=${width} height=${height} rx="5" />
+      <${Spot} name="event ${slot.index}" spots=${spots} box=${{ x: 0, y: 0, width, height }} />
+      <text x="5" y="15" class="strong">${width > 90 ? say("event", slot.index) : slot.index}</text>
+      <text x="5" y="31" class="soft">${action}${value}</text>
+      <text x="5" y="47">${path}</text></g
+    >
   `;
 }

@@ -13,6 +13,7 @@
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, classes, range } from "../draw.js";
+import { thing } from "../motion.js";
 
 /**
  * The state of a frame. See watchFrame in ch06-storage/demo/watch_picture.go.
@@ -96,7 +97,7 @@ function layout(state, frames, width, height) {
   // The rows are placed on a grid that is 7.2 units high.
   const axisY = roomy ? 34 : 14;
   const top = axisY + 16;
-  const unit = Math.min((height - top) / 7.2, 54);
+  const unit = Math.min((height - top) / 7.2, 84);
   const gridY = units => top + (units + 0.5) * unit;
   const y = {
     history: gridY(0),
@@ -121,7 +122,7 @@ function layout(state, frames, width, height) {
     y,
     clientY: i => y.client + i * (wide ? 0.9 : 1) * unit,
     halfRow: 0.58 * unit,
-    eventHeight: Math.min(unit - 6, 38),
+    eventHeight: Math.min(unit - 6, 46),
     watcherRadius: Math.min(19, columnWidth / 2, unit / 2 - 1),
   };
 }
@@ -164,7 +165,8 @@ function HistoryRow({ state, before, isMarked, view, say }) {
     else if (isMarked(event, before?.history)) look = "marked";
 
     const note = event.outside ? say("outside") : event.mib && `${event.mib} MiB`;
-    return html`<${EventBox} ...${{ event, y, look, note, view, say }} />`;
+    const motion = thing(`history ${event.rev}`, { grows: "right" });
+    return html`<${EventBox} ...${{ event, y, look, note, motion, view, say }} />`;
   }
 
   return html`
@@ -196,8 +198,7 @@ function RevisionHandle({ state, frames, step, view, say, go }) {
   return html`<${Handle} ...${place} width=${view.width} ...${{ label, stops, step, go }} />`;
 }
 
-// Watchers draws the circles. Those that would be in the same place are drawn side by side. The key
-// lets a circle keep its element from frame to frame, so that the browser animates its move.
+// Watchers draws the circles. Those that would be in the same place are drawn side by side.
 function Watchers({ state, watchers, earlier, mark, view, say }) {
   const active = watchers.filter(watcher => watcher.state !== "gone");
   const r = view.watcherRadius;
@@ -214,12 +215,13 @@ function Watchers({ state, watchers, earlier, mark, view, say }) {
     const old = earlier(watcher);
     const changedGroup = old?.state !== watcher.state;
     const marked = mark ? mark === name : changedGroup;
+    const motion = thing(`${name} ${state.follower}`, { turn: 1 });
 
     return html`
-      <g key=${name + state.follower} data-watcher=${name}>
+      <g>
         ${old && changedGroup && html`<${MoveArrow} from=${homeOf(old)} to=${place} r=${r} />`}
-        <g class="travels" style=${{ transform: `translate(${place.x}px, ${place.y}px)` }}>
-          ${marked && html`<circle class="marked" r=${r + 5} />`}
+        <g transform="translate(${place.x} ${place.y})" ...${motion}>
+          <circle class=${marked ? "marked" : "anchor"} r=${r + 5} />
           <g class="follower t0">
             <circle r=${r - 1} />
             <text y="4.5" class="mid mono strong">${name}</text>
@@ -258,9 +260,12 @@ function StreamRow({ state, watchers, earlier, isMarked, view, say }) {
       const marked = isMarked(event, earlier(watcher)?.waiting);
       const fault = event.key && watcher.twice?.includes(event.rev) && "twice";
       const note = event.key && watcher.name;
+      const name = `${watcher.name} ${event.rev}`;
+      const from = event.key && `history ${event.rev}`;
+      const motion = thing(`waiting ${name}`, { from, to: `received ${name}`, turn: 1 });
       return html`<${EventBox}
         look="memory"
-        ...${{ event, y, watcher, marked, fault, note, view, say }}
+        ...${{ event, y, watcher, marked, fault, note, motion, view, say }}
       />`;
     });
   }
@@ -303,7 +308,12 @@ function ClientRow({ watcher, i, state, earlier, isMarked, view, say }) {
     if (event !== copies[0]) return null;
     const marked = isMarked(event, earlier(watcher)?.received);
     const fault = copies.length > 1 && "twice";
-    return html`<${EventBox} look="committed" ...${{ event, marked, fault }} ...${shared} />`;
+    const motion = thing(`received ${name} ${event.rev}`);
+    return html`<${EventBox}
+      look="committed"
+      ...${{ event, marked, fault, motion }}
+      ...${shared}
+    />`;
   }
 
   function drawLost(rev) {
@@ -327,7 +337,7 @@ function labelOf(event, watcher, wide, say) {
 // EventBox draws a put in the column of its revision, or a compaction error across the columns of
 // all the revisions that it replaces. Those begin at firstRev, where every watcher in the demo starts.
 // The look is the CSS class of the box, and marked adds a halo. A fault is either "lost" or "twice".
-function EventBox({ event, y, watcher, look, marked, fault, note, view, say }) {
+function EventBox({ event, y, watcher, look, marked, fault, note, motion, view, say }) {
   const { wide, eventHeight: height } = view;
   const x = view.x(event.key ? event.rev : firstRev) + 1.5;
   const columns = event.key ? 1 : event.rev - firstRev;
@@ -349,7 +359,7 @@ function EventBox({ event, y, watcher, look, marked, fault, note, view, say }) {
   return html`
     <g transform="translate(${x} ${y - height / 2})">
       ${marked && !fault && html`<rect class="marked" ...${halo} />`}
-      <g class=${classes(!rectClass && look, "t0")}>
+      <g class=${classes(!rectClass && look, "t0")} ...${motion}>
         <rect class=${classes(rectClass)} width=${width} height=${height} rx="5" />
         ${symbol === "lost"
           ? html`<${Cross} ...${center} />`
