@@ -85,6 +85,23 @@ export function Drum({ x, y }) {
   return html`<path class="drum t0" d=${path} />`;
 }
 
+export const pathThrough = points => "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
+
+// Arrow draws a message as a line through the points, with a head at the last one. The head of a
+// reply is hollow. The look is the CSS class that gives it its color.
+export function Arrow({ points, look = "t0", reply, ...attributes }) {
+  const [before, tip] = points.slice(-2);
+  const degrees = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
+  const atTip = `translate(${tip.x} ${tip.y}) rotate(${degrees})`;
+
+  return html`
+    <g class=${look} ...${attributes}>
+      <path class="message" d=${pathThrough(points)} />
+      <path class=${classes("head", reply && "reply")} d="M0 0l-9 -4v8z" transform=${atTip} />
+    </g>
+  `;
+}
+
 // Icon draws the path d as the icon of a button.
 export function Icon({ d, ...attributes }) {
   return html`

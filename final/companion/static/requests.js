@@ -2,7 +2,7 @@
 // and the log that the requests go through. See the type film in ch07-server/demo/picture.go.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, classes, hue, widthOf } from "./draw.js";
+import { Arrow, Cross, classes, hue, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
 
 /**
@@ -106,20 +106,6 @@ export function Label({ x, y, text, glow, look }) {
   `;
 }
 
-// Arrow draws a line through the points, with a head at the last one.
-export function Arrow({ points, isResponse, motion }) {
-  const [before, tip] = points.slice(-2);
-  const angle = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
-  const atTip = `translate(${tip.x} ${tip.y}) rotate(${angle})`;
-
-  return html`
-    <g class="t0" ...${motion}>
-      <path class="message" d="M${points.map(({ x, y }) => `${x} ${y}`).join("L")}" />
-      <path class=${classes("head", isResponse && "reply")} d="M-1 0l-9 -4v8z" transform=${atTip} />
-    </g>
-  `;
-}
-
 // Link draws a curve from an entry to something above or below it that the entry has changed.
 export function Link({ name, from, to, look }) {
   const middle = (from.y + to.y) / 2;
@@ -175,7 +161,7 @@ function Request({ box, to, view }) {
     ${hasArrow &&
     html`
       <text x=${box.width + 12} y="23" class="faint">${view.say("request")}</text>
-      <${Arrow} points=${routeTo(to, 10, -7)} motion=${motion} />
+      <${Arrow} points=${routeTo(to, 10, -7)} ...${motion} />
     `}
   `;
 }
@@ -197,7 +183,7 @@ function Response({ result, room, from, view }) {
     ${view.wide &&
     html`
       <g ...${thing(`way back ${step}`, { grows: "right", turn: turns.response })}>
-        <${Arrow} points=${points} isResponse />
+        <${Arrow} points=${points} reply />
         <text x=${width - box.width - 12} y="23" class="end faint">${view.say("response")}</text>
       </g>
     `}

@@ -1,7 +1,7 @@
 // This module draws the nodes of a cluster in a ring, with the messages between them.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Drum, classes, hue, pressable, range, widthOf } from "./draw.js";
+import { Cross, Drum, classes, hue, pathThrough, pressable, range, widthOf } from "./draw.js";
 import { thing } from "./motion.js";
 import { distanceToWall, layoutWalls, separates, sidesOf } from "./walls.js";
 
@@ -243,8 +243,6 @@ function Tag({ node, x, y, halfWidth }) {
     </g>
   `;
 }
-
-const pathThrough = points => "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
 
 // Sides shades the area between the nodes that can still reach each other.
 function Sides({ circles, cuts }) {

@@ -59,15 +59,3 @@ export function Tag({ text, x, y, look = "thing", marked, bad, ...attributes }) 
     </g>
   `;
 }
-
-// Arrow draws a message from one point to another. The head of a reply is hollow.
-export function Arrow({ from, to, reply, ...attributes }) {
-  const angle = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
-  const atTip = `translate(${to.x} ${to.y}) rotate(${angle})`;
-  return html`
-    <g class="t0" ...${attributes}>
-      <path class="message" d="M${from.x} ${from.y}L${to.x} ${to.y}" />
-      <path class=${classes("head", reply && "reply")} d="M0 0l-9 -4.5v9z" transform=${atTip} />
-    </g>
-  `;
-}

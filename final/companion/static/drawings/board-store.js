@@ -2,8 +2,8 @@
 // each of its lives is a capsule. A plain store has no history, so its rows hold only a value.
 
 import { html } from "../vendor/preact-htm.js";
-import { classes, widthOf } from "../draw.js";
-import { Arrow, Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
+import { Arrow, classes, widthOf } from "../draw.js";
+import { Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
 
 export const idOf = change => `${change.key} ${change.revision}`;
 
@@ -196,7 +196,7 @@ function Reach({ call, grid, view }) {
     const to = { x: x + direction * arrowLength, y };
     const look = classes(direction < 0 && "end", refused && "bad clear");
     return html`
-      ${view.wide && html`<${Arrow} ...${{ from, to }} />`}
+      ${view.wide && html`<${Arrow} points=${[from, to]} />`}
       <text x=${to.x + direction * 5} y=${y + 5} class=${look}>${text}</text>
     `;
   }

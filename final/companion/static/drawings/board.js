@@ -7,10 +7,10 @@
 // frame has written or delivered are highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, classes, fit, hue, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, classes, fit, hue, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Interval } from "./board-interval.js";
-import { Arrow, Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
+import { Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
 import { Store, idOf, survey } from "./board-store.js";
 
 /** @param {import("../pane.js").DrawingProps<object>} props */
@@ -272,7 +272,7 @@ function Message({ message, name, view }) {
             <${Cross} x=${x} y=${(y + to.y) / 2 - 6} r=${6} />
           </g>
         `
-      : html`<${Arrow} ...${{ from, to, reply }} ...${growing} />`}
+      : html`<${Arrow} points=${[from, to]} reply=${reply} ...${growing} />`}
     <${Tag} ...${{ text, x, y, bad }} ...${riding} />
   `;
 }

@@ -4,9 +4,9 @@
 // The marks are "current" and "permitted" for the gates, and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, hue } from "../draw.js";
+import { Arrow, Cross, hue } from "../draw.js";
 import { thing } from "../motion.js";
-import { Arrow, Box, Exchange, Glow, Label, Link, Log, Progress, Store } from "../requests.js";
+import { Box, Exchange, Glow, Label, Link, Log, Progress, Store } from "../requests.js";
 import { bottomOf, boxAt, entriesOf, layoutLog, layoutStage, topOf, turns } from "../requests.js";
 
 /**
@@ -175,7 +175,7 @@ function Accounts({ state, view }) {
     />
     ${[user, role, permission].map(box => html`<${Box} ...${box} look="disk t0" />`)}
     ${state.hasRole
-      ? html`<${Arrow} points=${tie(user, role)} motion=${grows} />`
+      ? html`<${Arrow} points=${tie(user, role)} ...${grows} />`
       : html`<${Cross} x=${role.x - pitch / 2 - 2} y=${y} />`}
     <${Arrow} points=${tie(role, permission)} />
     ${state.lacks &&

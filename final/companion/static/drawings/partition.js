@@ -3,9 +3,9 @@
 // state is a partition in ch08-client/demo/cutoff_picture.go.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, classes, hue } from "../draw.js";
+import { Arrow, Cross, classes, hue } from "../draw.js";
 import { thing } from "../motion.js";
-import { Arrow, Bead, Tag, around } from "./board-parts.js";
+import { Bead, Tag, around } from "./board-parts.js";
 
 // These results mean that the member has sent nothing.
 const silences = ["nothing", "no response"];
@@ -139,7 +139,7 @@ function Call({ call, result, marked, place, view, say }) {
 
   return html`
     ${hasArrived
-      ? html`<${Arrow} reply ...${{ from, to }} />`
+      ? html`<${Arrow} reply points=${[from, to]} />`
       : html`<path class="thin" d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
     <text x=${place.x} y=${place.y - 18} class=${classes("mid", !marked && "soft")}
       >${say(call) ?? call}</text

@@ -4,8 +4,9 @@
 // The marks are "backup", "cluster", "watcher", "resumes" and "canceled".
 
 import { html } from "../vendor/preact-htm.js";
+import { Arrow } from "../draw.js";
 import { thing } from "../motion.js";
-import { Arrow, Bead, Box, Label, boxAt, layoutStage, turns } from "../requests.js";
+import { Bead, Box, Label, boxAt, layoutStage, turns } from "../requests.js";
 
 /**
  * The first frame is the moment of the backup, and the second is the end of the original cluster.
@@ -199,7 +200,7 @@ function Watch({ watch, missed, view }) {
   return html`
     <path class="drawn" d="M${edge} ${rows.restored - r}V${label.y - 12}" />
     <${Label} ...${label} glow=${view.glow("resumes")} />
-    <${Arrow} points=${[origin, ...onward]} isResponse />
+    <${Arrow} points=${[origin, ...onward]} reply />
     ${watch.canceled > 0 &&
     html`<${Box} ...${notice} glow=${view.glow("canceled")} motion=${motion} />`}
     ${view.wide &&

@@ -3,9 +3,9 @@
 // long queue. The marks are the names of channels.
 
 import { html } from "../../vendor/preact-htm.js";
-import { hue, range } from "../../draw.js";
+import { Arrow, hue, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Chip, Label, Member, Message, Pipe, point } from "./parts.js";
 
 export function Burst(props) {
   return props.history.map(

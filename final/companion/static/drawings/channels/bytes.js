@@ -3,9 +3,9 @@
 // decoded message.
 
 import { html } from "../../vendor/preact-htm.js";
-import { hue, sum } from "../../draw.js";
+import { Arrow, hue, pathThrough, sum } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Chip, Label, Pipe, pathThrough, point } from "./parts.js";
+import { Chip, Label, Pipe, point } from "./parts.js";
 
 const sizeOf = write => sum(write.details.fields.map(field => field.size));
 

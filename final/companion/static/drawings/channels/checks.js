@@ -4,9 +4,9 @@
 // steps.
 
 import { html } from "../../vendor/preact-htm.js";
-import { Cross, fit, pressable, range, widthOf } from "../../draw.js";
+import { Arrow, Cross, fit, pressable, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Chip, Label, Message, Pipe, point } from "./parts.js";
+import { Chip, Label, Message, Pipe, point } from "./parts.js";
 
 const isWork = step => ["save", "raft", "writer"].includes(step);
 const isRefused = state => parseInt(state.response) >= 400;

@@ -3,9 +3,9 @@
 // signals in ch04-rafthttp/demo/streams_picture.go. The marks are "request" and "silence".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Cross } from "../../draw.js";
+import { Arrow, Cross, pathThrough } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Chip, Label, TimeAxis, pathThrough, point } from "./parts.js";
+import { Chip, Label, TimeAxis, point } from "./parts.js";
 
 const timeoutSeconds = 5;
 

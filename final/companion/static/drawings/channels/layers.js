@@ -3,9 +3,9 @@
 // The marks are the names of channels, "dropped", "member N" and "calls N".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Cross, classes, hue } from "../../draw.js";
+import { Arrow, Cross, classes, hue, pathThrough } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Call, Chip, Label, Member, Message, Pipe, pathThrough, point } from "./parts.js";
+import { Call, Chip, Label, Member, Message, Pipe, point } from "./parts.js";
 
 const streams = ["stream msgapp", "stream message"];
 

@@ -1,12 +1,10 @@
 // This module holds the parts that the views of the transport share.
 
 import { html } from "../../vendor/preact-htm.js";
-import { classes, hue, range, widthOf } from "../../draw.js";
+import { hue, range, widthOf } from "../../draw.js";
 import { thing } from "../../motion.js";
 
 export const point = (x, y) => ({ x, y });
-
-export const pathThrough = points => "M" + points.map(({ x, y }) => `${x} ${y}`).join("L");
 
 // Label draws a text that is vertically centered on y.
 export function Label({ x = 0, y, look, text }) {
@@ -18,19 +16,6 @@ export function Member({ id, x = 0, y = 0, width, height, down, say }) {
   return html`
     <g class=${down && "gone"}><rect class="member" rx="10" ...${{ x, y, width, height }} /></g>
     <${Label} x=${x + width / 2} y=${y + 16} look="mid strong large" text=${say("member", id)} />
-  `;
-}
-
-// Arrow draws a line through the points, with a head at the last one.
-export function Arrow({ points, look = "t0", reply }) {
-  const [before, tip] = points.slice(-2);
-  const degrees = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
-  const transform = `translate(${tip.x} ${tip.y}) rotate(${degrees})`;
-  return html`
-    <g class=${look}>
-      <path class="message" d=${pathThrough(points)} />
-      <path class=${classes("head", reply && "reply")} d="M0 0l-8 -3.5v7z" transform=${transform} />
-    </g>
   `;
 }
 

@@ -2,9 +2,9 @@
 // The details are the memberLogs in ch04-rafthttp/demo/raft_picture.go. The marks are indexes.
 
 import { html } from "../../vendor/preact-htm.js";
-import { hue } from "../../draw.js";
+import { Arrow, hue, pathThrough } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Chip, Label, pathThrough, point } from "./parts.js";
+import { Chip, Label, point } from "./parts.js";
 
 export function Repair(props) {
   const view = layout(props);

@@ -3,9 +3,9 @@
 // restore channels. The marks are the names of channels, and "dropped".
 
 import { html } from "../../vendor/preact-htm.js";
-import { Cross, hue, pressable, range } from "../../draw.js";
+import { Arrow, Cross, hue, pathThrough, pressable, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Call, Chip, Label, Member, Message, Pipe, pathThrough, point } from "./parts.js";
+import { Call, Chip, Label, Member, Message, Pipe, point } from "./parts.js";
 
 const channels = [
   {

@@ -2,9 +2,9 @@
 // The details hold a sample per tick for each member; see ch04-rafthttp/demo/raft_picture.go.
 
 import { html } from "../../vendor/preact-htm.js";
-import { classes, hue, range } from "../../draw.js";
+import { Arrow, classes, hue, pathThrough, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Label, TimeAxis, pathThrough, point } from "./parts.js";
+import { Label, TimeAxis, point } from "./parts.js";
 
 const ticksPerSecond = 10;
 const laneLooks = { leader: "leads", candidate: "asks" };

@@ -2,9 +2,9 @@
 // The details are the announced size. The marks are "snapshot", "stream message" and "calls N".
 
 import { html } from "../../vendor/preact-htm.js";
-import { hue, range } from "../../draw.js";
+import { Arrow, hue, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Chip, Label, Member, Message, Pipe, point } from "./parts.js";
+import { Chip, Label, Member, Message, Pipe, point } from "./parts.js";
 
 // A database is drawn as this many slices of equal size.
 const sliceCount = 10;

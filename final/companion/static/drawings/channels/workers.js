@@ -3,9 +3,9 @@
 // the URL, "dropped" and "calls 1".
 
 import { html } from "../../vendor/preact-htm.js";
-import { hue, range } from "../../draw.js";
+import { Arrow, hue, pathThrough, range } from "../../draw.js";
 import { thing } from "../../motion.js";
-import { Arrow, Call, Chip, Label, Member, Message, pathThrough, point } from "./parts.js";
+import { Call, Chip, Label, Member, Message, point } from "./parts.js";
 
 export function Workers(props) {
   const { state, messages, history, height, step, wide, isMarked, say } = props;
