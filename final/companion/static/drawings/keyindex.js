@@ -175,7 +175,7 @@ function Generations({ name, state, view, isMarked, say }) {
     const last = revs.at(-1);
     const from = view.centerX(revs[0]) - overhang;
     const to = isTombstone(last) ? view.centerX(last) + overhang : view.mainEnd(state.rev) - 6;
-    const hasCaption = view.wide && revs.length > 1;
+    const hasCaption = view.columnWidth > 125 && revs.length > 1;
     const captionX = (view.centerX(revs[0]) + view.centerX(revs[1])) / 2;
     return html`
       <g ...${thing(`generation ${revs[0]}`, { grows: "right" })}>
