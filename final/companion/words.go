@@ -13,6 +13,7 @@ var paneWords = map[string]lang.Text{
 	"holds":     {EN: "invariants hold", ZH: "不變量全部成立"},
 	"timer":     {EN: "election timer", ZH: "選舉計時器"},
 	"earlier":   {EN: "Earlier, at step {}:", ZH: "先前的第{}步："},
+	"later":     {EN: "Next, at step {}:", ZH: "接下來的第{}步："},
 	"values":    {EN: "values of {} as it decides", ZH: "{}做決定時的值"},
 
 	"client":     {EN: "client", ZH: "客戶端"},

@@ -13,7 +13,7 @@ const ruleTemplates = new Map(
  * @property {Node} [source] The code to show, if there is any.
  * @property {{first: string, last: string}} [lines] The line numbers to highlight.
  * @property {{node: number, values?: Object<string, string>}} [rule] The rule whose values to show.
- * @property {string} [earlier] A note saying that the rule fired at an earlier step.
+ * @property {string} [when] A note saying that the rule fires at another step.
  */
 
 // chooseListing returns the Listing to show. In order of preference, that is the stop that the
@@ -41,8 +41,16 @@ function chooseListing({ run, step, section, cue: reached, heading, planted, say
 
   if (rule) {
     const template = ruleTemplates.get(rule.name);
-    const earlier = firedAt < step && say("earlier", firedAt);
-    return { source: template.content, lines: template.dataset, rule, earlier };
+    const when = firedAt < step && say("earlier", firedAt);
+    return { source: template.content, lines: template.dataset, rule, when };
+  }
+
+  // Until a rule has fired, show the first one that will. An empty pane takes no room, so the
+  // picture would otherwise change its size in the middle of the run.
+  const firesAt = run.steps.findIndex(({ rule }) => ruleTemplates.has(rule?.name));
+  if (firesAt >= 0) {
+    const template = ruleTemplates.get(run.steps[firesAt].rule.name);
+    return { source: template.content, lines: template.dataset, when: say("later", firesAt) };
   }
 
   if (!run.drawing) return {};
@@ -54,16 +62,16 @@ let shown = {};
 // showCode updates the code for the pane's props. It does nothing if the listing is unchanged.
 export function showCode(props) {
   const listing = chooseListing(props);
-  if (["source", "lines", "rule", "earlier"].every(part => listing[part] === shown[part])) return;
+  if (["source", "lines", "rule", "when"].every(part => listing[part] === shown[part])) return;
   shown = listing;
-  const { source, lines, rule, earlier } = listing;
+  const { source, lines, rule, when } = listing;
 
   // In the single-column layout, the code is shown within the walk, so highlight it there too.
   for (const stop of $$(".walk .source")) highlight(stop, stop === source ? lines : null);
 
-  code.classList.toggle("earlier", Boolean(earlier));
+  code.classList.toggle("other-step", Boolean(when));
   code.replaceChildren(source?.cloneNode(true) ?? ""); // look.css hides the pane if it is empty.
-  if (earlier) $(".rule", code).prepend(earlier, " ");
+  if (when) $(".rule", code).prepend(when, " ");
   if (lines) highlight(code, lines);
   if (rule) annotate(rule, props.say);
   scrollToHighlight();
