@@ -68,7 +68,7 @@ var mapWords = map[string]lang.Text{
 
 	"disk":     {EN: "The disk", ZH: "磁碟"},
 	"diskDoes": {EN: "survives a power failure", ZH: "斷電也不會丟"},
-	"diskNow":  {EN: "Each server saves it to its own disk.", ZH: "每個節點把它寫入自己的磁碟。"},
+	"diskNow":  {EN: "The servers save it to their disks, each at its own pace.", ZH: "各節點把它寫入自己的磁碟，有快有慢。"},
 
 	"majority":     {EN: "Raft", ZH: "Raft協議"},
 	"majorityDoes": {EN: "waits for a majority", ZH: "等待多數節點確認"},
@@ -86,7 +86,7 @@ var mapWords = map[string]lang.Text{
 	"invite":   {EN: "Press Send to write to your cluster.", ZH: "點「發送」，向你的叢集寫入一個值。"},
 	"waiting":  {EN: "Waiting for the cluster…", ZH: "正在等待叢集……"},
 	"electing": {EN: "The leader is dead. The others will notice, and hold an election.", ZH: "Leader當機了。其餘節點很快會察覺，並發起選舉。"},
-	"elected":  {EN: "{leader} has won the election. Does it have the write?", ZH: "{leader}當選為新的Leader。它有剛才寫入的值嗎？"},
+	"elected":  {EN: "{leader} has won the election, and has its own copy.", ZH: "{leader}當選為新的Leader，它有自己的那份副本。"},
 	"reading":  {EN: "The client asks {leader} for the key.", ZH: "客戶端向{leader}讀取這個鍵。"},
 	"survived": {EN: "The write survived the crash. The lessons explain how.", ZH: "資料還在！這八課講的就是其中的原理。"},
 	"changed":  {EN: "Another client has changed the key in the meantime.", ZH: "在此期間，別的客戶端修改了這個鍵。"},
@@ -110,7 +110,8 @@ var mapWords = map[string]lang.Text{
 	"begin":     {EN: "Start lesson 1", ZH: "開始第1課"},
 	"revive":    {EN: "Bring {name} back", ZH: "恢復{name}"},
 	"continue":  {EN: "Continue with {title}", ZH: "繼續閱讀 {title}"},
-	"inside":    {EN: "inside the leader", ZH: "Leader內部"},
+	"inside":    {EN: "inside {name}, the leader", ZH: "Leader {name}的內部"},
+	"lesson":    {EN: "lesson {lesson}", ZH: "第{lesson}課"},
 	"vacant":    {EN: "no leader", ZH: "沒有Leader"},
 	"waits":     {EN: "waiting", ZH: "等待中"},
 	"answered":  {EN: "answered", ZH: "已回覆"},

@@ -19,7 +19,7 @@ const ruleTemplates = new Map(
 // chooseListing returns the Listing to show. In order of preference, that is the stop that the
 // reader has just reached, the planted bug, the code that the cue names, the rule that fired last,
 // or the stop that is being read.
-function chooseListing({ run, step, section, cue: reached, heading, planted, say }) {
+function chooseListing({ run, step, section, cue: reached, heading, chosen, planted, say }) {
   // While the picture moves toward a cue, the code of that cue is already shown.
   const cue = heading ?? reached;
   const stopSource = section && $(".source", section);
@@ -54,7 +54,10 @@ function chooseListing({ run, step, section, cue: reached, heading, planted, say
   }
 
   if (!run.drawing) return {};
-  return { source: $(".walk .here .source") ?? cue?.closest("section").querySelector(".source") };
+  return {
+    source:
+      $(".walk .here .source") ?? (cue ?? chosen)?.closest("section").querySelector(".source"),
+  };
 }
 
 let shown = {};

@@ -10,9 +10,10 @@ import { range } from "./draw.js";
  * @typedef {object} View
  * @property {boolean} wide
  * @property {Object<string, Box>} boxes The picture of each station.
- * @property {Object<string, Box>} labels The number and the title of each station.
+ * @property {Object<string, Box>} labels The title of each station.
  * @property {Box[]} outlines They surround the stations that are inside the leader.
  * @property {Point} badge The leader's circle.
+ * @property {Point[]} readWire The path of a get, which does not go through the log.
  * @property {Box} leaderDisk
  * @property {{node: Point, disk: Box, wire: Point[]}[]} followers Each wire carries the follower's
  *   acknowledgment.
@@ -92,14 +93,15 @@ function layoutLoop(width, height, followerCount) {
       server: label(1, above),
       log: label(2, above),
       network: label(3, above),
-      disk: label(1, middleRow),
+      disk: box(leaderDisk.left - 200, middleRow, 176, 58),
       majority: label(2, below),
       store: label(1, below),
       result: label(0, below),
     },
     legend: label(3, below),
     outlines: [between(server.left - 26, 22, log.right + 26, height - 4)],
-    badge: point(width / 2 - 66, 22),
+    readWire: [point(server.x, server.bottom), point(server.x, store.top)],
+    badge: point(width / 2 - 80, 22),
     leaderDisk,
     followers,
     wires: {
@@ -149,7 +151,7 @@ function layoutColumn(width, followerCount) {
     point(x, to.y),
     point(right, to.y),
   ];
-  const labels = Object.entries(boxes).map(([name, { y }]) => [name, box(8, y, left - 20, 38)]);
+  const labels = Object.entries(boxes).map(([name, { y }]) => [name, box(10, y, left - 26, 40)]);
 
   return {
     wide: false,
@@ -159,6 +161,7 @@ function layoutColumn(width, followerCount) {
       between(-6, server.top - 23, width - 5, disk.bottom + 8),
       between(-6, majority.top - 10, width - 5, store.bottom + 8),
     ],
+    readWire: around(server, store, width - 3),
     badge: point(16, server.top - 23),
     leaderDisk,
     followers,

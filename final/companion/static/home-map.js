@@ -63,9 +63,10 @@ function seatsOf({ status, write }) {
 }
 
 // markedStation returns the station that the sentence is about.
-function markedStation({ station, killed, read }) {
+function markedStation({ station, status, killed, read }) {
   if (read) return read.output === undefined ? "store" : "result";
-  return killed ? "majority" : station;
+  if (killed) return status.leader ? "disk" : "majority";
+  return station;
 }
 
 export function TheMap({ state, view, say, linkToLesson }) {
@@ -85,7 +86,6 @@ export function TheMap({ state, view, say, linkToLesson }) {
       <g class=${inside?.down ? "lifeless" : ""}>
         <${Server} box=${view.boxes.server} ...${props} />
         <${Log} box=${view.boxes.log} ...${props} />
-        <${Records} box=${view.boxes.disk} ...${props} />
         <${Majority} box=${view.boxes.majority} others=${others} ...${props} />
         <${Store} box=${view.boxes.store} ...${props} />
       </g>
@@ -179,25 +179,31 @@ function Wires({ others, view, killed, read, reached, wasCounted }) {
     return { points: view.followers[i].wire, isUsed: !killed && wasCounted(name) };
   });
 
+  if (read) wires.push({ points: view.readWire, look: "asked", isUsed: true });
+
   // These wires partly overlap, so the used ones are drawn last.
   acknowledgments.sort((a, b) => a.isUsed - b.isUsed);
   return [...wires, ...acknowledgments].map(wire => html`<${Wire} ...${wire} />`);
 }
 
-// Label draws the number and the title of a station, as a link to its lesson.
+// Label draws the title of a station and what it does, as a link to its lesson. A narrow map has
+// room only for the title.
 function Label({ name, isMarked, view, say, linkToLesson }) {
   const { lesson } = stations[name];
   const box = view.labels[name];
-  const background = { ...box, left: box.left - 8, width: box.width + 16 };
-  const titleX = box.left + (view.wide ? 34 : 20);
+  const background = { ...box, left: box.left - 10, width: box.width + 20 };
+  const place = offset => ({ x: box.left, y: box.y + offset });
 
   return html`
     <a href=${linkToLesson(lesson)} class=${classes("station", !view.wide && "compact")}>
       <${Rect} box=${background} class=${isMarked ? "marked" : "reach"} rx="10" />
-      <text x=${box.left} y=${box.y + (view.wide ? 15 : 9)} class="number">${lesson}</text>
-      <text x=${titleX} y=${box.y + (view.wide ? -3 : 5)} class="title">${say(name)}</text>
-      ${view.wide &&
-      html`<text x=${titleX} y=${box.y + 17} class="soft">${say(name + "Does")}</text>`}
+      <text ...${place(-3)}>
+        <tspan class="title">${say(name)}</tspan>
+        <tspan class="link faint" ...${view.wide ? { dx: 10 } : place(13)}>
+          ${say("lesson", { lesson })}
+        </tspan>
+      </text>
+      ${view.wide && html`<text ...${place(17)} class="soft large">${say(name + "Does")}</text>`}
     </a>
   `;
 }
@@ -276,7 +282,7 @@ function Server({ box, write, killed, read, reached, view, say }) {
   `;
 }
 
-// Earlier fills a box, up to the leader's disk, with the entries that came before the write.
+// Earlier draws the entries that came before the write.
 function Earlier({ box, write, view }) {
   const count = view.wide ? 3 : 2;
   const pitch = (view.leaderDisk.left - box.left) / count;
@@ -299,10 +305,6 @@ function Log({ box, write, reached, view }) {
     ${reached("log") &&
     html`<${Entry} text=${write.value} look=${look} ...${place} ...${motion} />`}
   `;
-}
-
-function Records({ box, write, view }) {
-  return html`<${Earlier} box=${{ ...box, y: box.y + 6 }} ...${{ write, view }} />`;
 }
 
 // Majority draws a place for each member, and fills those of the members that had saved the write
@@ -362,10 +364,10 @@ function Store({ box, write, reached, view }) {
 function Leader(props) {
   const { member, leads, view, say } = props;
   const { x, y } = view.badge;
-  const caption = say(leads ? "inside" : "vacant");
+  const caption = say(leads ? "inside" : "vacant", member);
 
   return html`
-    <rect class="member" x=${x - 21} y=${y - 21} width="174" height="42" rx="21" />
+    <rect class="member" x=${x - 21} y=${y - 21} width="200" height="42" rx="21" />
     <text x=${x + 30} y=${y + 5} class=${classes("strong", !leads && "bad")}>${caption}</text>
     <${Member} ...${{ member, leads, x, y }} />
     <${Disk} ...${props} box=${view.leaderDisk} name=${member.name} from="entry" />

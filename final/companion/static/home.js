@@ -54,7 +54,7 @@ function set(change) {
 async function show(change, pauseMillis = 550) {
   await move($(".stage"), () => {
     set(change);
-    if (state.busy && hasCluster) $(".stage .marked")?.scrollIntoView({ block: "nearest" });
+    if (state.busy) $(".stage .marked")?.scrollIntoView({ block: "nearest" });
   });
   if (!prefersStill()) await new Promise(resolve => setTimeout(resolve, pauseMillis));
 }
