@@ -186,7 +186,7 @@ func timeline(story lang.Story) {
 	story.Show("index  term  entry                         revision  mod_revision  version   index  modifiedIndex")
 
 	store, tree := model.New(), v2.New(0, time.Time{})
-	picture := board.New(story, "entry", nil, historyOf("v3", store), eventsOf(tree))
+	picture := board.New(story, "entry", nil, eventsOf(tree), historyOf("v3", store))
 	picture.Draw(areEmpty)
 	for i, e := range log {
 		rev, index := store.Rev(), tree.Index()

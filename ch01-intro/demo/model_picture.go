@@ -101,13 +101,13 @@ func drawWatch(picture *board.Board, store *model.Store, from int64, events []*m
 
 // drawEntry draws the next entry of the example log, after it has been applied.
 func drawEntry(picture *board.Board, e entry) {
-	applied := call{Client: len(picture.Log), Request: e.text}
+	applied := call{Client: len(picture.Log), Store: 1, Request: e.text}
 	text := lang.Text{EN: "v3 write", ZH: "v3寫入"}
 	switch e.request.(type) {
 	case nil:
 		applied.Request, text = "", noData
 	case setV2:
-		applied.Store, text = 1, lang.Text{EN: "v2 write", ZH: "v2寫入"}
+		applied.Store, text = 0, lang.Text{EN: "v2 write", ZH: "v2寫入"}
 	}
 
 	picture.Log = append(picture.Log, board.Entry{Term: e.term, Text: text})

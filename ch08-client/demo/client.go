@@ -114,7 +114,7 @@ type lossyWatch struct {
 func (w lossyWatch) SendMsg(m any) error {
 	if create := m.(*pb.WatchRequest).GetCreateRequest(); create != nil {
 		w.story.Show("  → Watch %s, StartRevision %d", create.Key, create.StartRevision)
-		w.picture.sent(create)
+		w.picture.messages <- watchMessage{create: create}
 	}
 	return w.ClientStream.SendMsg(m)
 }
@@ -124,6 +124,6 @@ func (w lossyWatch) RecvMsg(m any) error {
 		return err
 	}
 	err := w.received(nil)
-	w.picture.arrived(m.(*pb.WatchResponse), err != nil)
+	w.picture.messages <- watchMessage{response: m.(*pb.WatchResponse), lost: err != nil}
 	return err
 }

@@ -27,7 +27,7 @@ func playKeys(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"member"}}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
 		keys := clientv2.NewKeysAPI(c)
-		picture := newV2Picture(ctx, story, n)
+		picture := &keysPicture{historyPicture: newHistoryPicture(story)}
 		show := func(frame string) func(*clientv2.Response, error) {
 			return func(r *clientv2.Response, err error) {
 				picture.returned(frame, r, err)
@@ -40,7 +40,6 @@ func playKeys(story lang.Story) error {
 		}
 
 		story.Scene(callsScene)
-		picture.begin(aClient, aMember)
 		n.around = func(r *http.Request, send sender) (*http.Response, error) {
 			picture.sending(showRequest(story, r))
 			return send(r)
@@ -52,7 +51,7 @@ func playKeys(story lang.Story) error {
 		show("post")(keys.CreateInOrder(ctx, "/jobs", "x", nil))
 
 		story.Scene(watcherScene)
-		picture.begin(aClient, aMember, aWriter)
+		picture.Exchange = nil
 		n.around = (&writeDuringWatch{story: story, keys: keys, picture: picture}).around
 		watcher := keys.Watcher("/b", nil)
 		show("event 1")(watcher.Next(ctx))
@@ -79,7 +78,7 @@ func showRequest(story lang.Story, r *http.Request) string {
 type writeDuringWatch struct {
 	story   lang.Story
 	keys    clientv2.KeysAPI
-	picture *v2Picture
+	picture *keysPicture
 	watches int
 }
 
@@ -89,13 +88,13 @@ func (w *writeDuringWatch) around(r *http.Request, send sender) (*http.Response,
 		return response, err
 	}
 
-	w.picture.sending(showRequest(w.story, r))
+	showRequest(w.story, r)
 	w.watches++
 	if w.watches == 1 {
 		w.story.Show("  × cut after the header X-Etcd-Index: %s", response.Header.Get("X-Etcd-Index"))
 		cut(response)
 	}
-	w.picture.waiting(w.watches, response)
+	w.picture.waiting(r.URL.Query().Get("waitIndex"), response.Header.Get("X-Etcd-Index"))
 
 	written, err := w.keys.Set(r.Context(), "/b", strconv.Itoa(w.watches), nil)
 	if err != nil {

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -18,10 +19,9 @@ import (
 // the member has stored with what the caller has been told.
 type v2Picture struct {
 	*sequence.Diagram
-	story   lang.Story
-	stored  func() []sequence.Box // reads the keys that the member has now
-	told    []sequence.Box        // the results that the caller has received
-	request string                // the latest request, or "" once a watch request has been drawn
+	story  lang.Story
+	stored func() []sequence.Box // reads the keys that the member has now
+	told   []sequence.Box        // the results that the caller has received
 }
 
 // newV2Picture returns a picture that reads the store through a client of its own, so that those reads
@@ -73,57 +73,92 @@ func (p *v2Picture) begin(parties ...sequence.Party) {
 
 // The following declarations draw the "keys" scene.
 
+// keysPicture draws the calls of the KeysAPI below the history of the store.
+type keysPicture struct {
+	historyPicture
+	parts []string // the method, path and parameters of the latest request
+	poll  *band    // the latest watch request, if there has been one
+}
+
+// An exchange is a Go call, together with its HTTP request and its result.
+type exchange struct {
+	Code    []string `json:"code"`
+	Parts   []string `json:"parts"`
+	Sources []int    `json:"sources"` // for each part of the request, the line of Code that it comes from
+	Result  string   `json:"result"`
+	Failed  bool     `json:"failed"`
+}
+
+// exchanges holds the calls of playKeys in an abbreviated form, indexed by the step's name.
+var exchanges = map[string]exchange{
+	"create": createA,
+	"exists": createA,
+	"swap": {
+		Code:    []string{"Set(ctx,", `"/a",`, `"2",`, `{PrevValue: "1",`, "TTL: time.Hour})"},
+		Sources: []int{0, 1, 3, 4, 2},
+	},
+	"get":  {Code: []string{"Get(ctx,", `"/a",`, "nil)"}, Sources: []int{0, 1, 2}},
+	"post": {Code: []string{"CreateInOrder(ctx,", `"/jobs",`, `"x", nil)`}, Sources: []int{0, 1, 2}},
+}
+
+var createA = exchange{Code: []string{"Create(ctx,", `"/a",`, `"1")`}, Sources: []int{0, 1, 0, 2}}
+
 // sending saves an HTTP request line, to be drawn in the next step of the diagram. It shortens the line by
 // dropping the path prefix and the options that do not matter.
-func (p *v2Picture) sending(line string) {
+func (p *keysPicture) sending(line string) {
 	short := strings.NewReplacer("/v2/keys", "", "recursive=false", "", "sorted=false", "", "?", " ", "&", " ")
-	p.request = strings.Join(strings.Fields(short.Replace(line)), " ")
+	p.parts = strings.Fields(short.Replace(line))
 }
 
 // returned draws the result of a KeysAPI call as the diagram step with the given name.
-func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
-	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
+func (p *keysPicture) returned(name string, r *clientv2.Response, err error) {
 	sentence := keysSentences[name]
-	switch {
-	case err != nil:
-		code, _, _ := strings.Cut(err.Error(), ":")
-		c.Reply = "error " + code
-		p.told = []sequence.Box{{Text: c.Reply}}
-	case p.request == "": // a watch, whose request has already been drawn
-		p.told = append(p.told, keyBox(r.Node))
-		c.Reply = keyBox(r.Node).Text
-		c.Wrong = r.Node.Value != strconv.Itoa(len(p.told)) // the nth event should have the value n
-		if c.Wrong {
+	if p.poll != nil {
+		p.poll.deliver(int64(scene.Get(r, err).Node.ModifiedIndex))
+		if needed := p.Bands[len(p.Bands)-2].Next; needed < p.poll.From {
+			p.poll.Fates[needed] = "missed"
 			sentence = missesChange
 		}
-	default:
-		c.Reply = r.Action
-		p.told = []sequence.Box{keyBox(r.Node)}
-	}
-	p.Draw(name, c, sentence)
-}
-
-// waiting draws a watch request. For the first attempt, it also draws the response headers and the loss
-// of the connection.
-func (p *v2Picture) waiting(attempt int, response *http.Response) {
-	name := fmt.Sprint("wait ", attempt)
-	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
-	p.request = ""
-	if attempt > 1 {
-		p.Draw(name, c, keysSentences[name])
+		p.draw(name, sentence)
 		return
 	}
 
-	c.Reply = "X-Etcd-Index: " + response.Header.Get("X-Etcd-Index")
-	p.Draw(name, c, keysSentences[name])
-	broken := sequence.Call{From: aClient, Note: lang.Text{EN: "cut", ZH: "中斷"}, Lost: "party"}
-	p.Draw("cut", broken, keysSentences["cut"])
+	call := exchanges[name]
+	call.Parts = p.parts
+	if err != nil {
+		call.Result, _, _ = strings.Cut(err.Error(), " (")
+		call.Failed = true
+	} else {
+		box := keyBox(r.Node)
+		p.Changes[box.Rev] = box.Text
+		call.Result = r.Action + " " + box.Text
+	}
+	p.Exchange = &call
+	p.draw(name, sentence)
+}
+
+// waiting draws a watch request, given the store's index in the response headers. For the first request,
+// it also draws the loss of the connection.
+func (p *keysPicture) waiting(waitIndex, storeIndex string) {
+	from := cmp.Or(scene.Get(strconv.Atoi(waitIndex)), scene.Get(strconv.Atoi(storeIndex))+1)
+	p.poll = p.open("request", "waitIndex="+waitIndex, int64(from))
+	if waitIndex == "0" {
+		p.poll.Header = "X-Etcd-Index: " + storeIndex
+	}
+	name := fmt.Sprint("wait ", len(p.Bands))
+	p.draw(name, keysSentences[name])
+
+	if len(p.Bands) == 1 {
+		p.poll.Broken = true
+		p.draw("cut", keysSentences["cut"])
+	}
 }
 
 // written draws the step in which another client writes node.
-func (p *v2Picture) written(node *clientv2.Node) {
-	c := sequence.Call{From: aWriter, To: aMember, Ask: keyBox(node).Text}
-	p.Draw("write "+node.Value, c, getsIndex.With(node.Value, node.ModifiedIndex))
+func (p *keysPicture) written(node *clientv2.Node) {
+	box := keyBox(node)
+	p.Changes[box.Rev] = box.Text
+	p.draw("write "+node.Value, getsIndex.With(node.Value, box.Rev))
 }
 
 // keysSentences holds the caption for each step of the "keys" diagram, indexed by the step's name.

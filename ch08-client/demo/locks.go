@@ -118,18 +118,18 @@ func playSTM(c *cluster, client *clientv3.Client) {
 		value := stm.Get("v")
 		attempts++
 		c.Show("attempt %d reads v=%s, mod_revision %d", attempts, value, stm.Rev("v"))
-		found := fmt.Sprintf("v=%s at %d", value, stm.Rev("v"))
+		found := fmt.Sprintf("v=%s, revision\u00a0%d", value, stm.Rev("v"))
 		if attempts == 1 {
 			d.Draw("read", sequence.Call{From: theSTM, To: theCluster, Ask: "Get v", Reply: found}, remembersRead)
 			c.Show("another client puts v=b, revision %d", c.put(client, "v", "b"))
 			d.Draw("between", sequence.Call{From: aWriter, To: theCluster, Ask: "Put v=b"}, writesBetween)
 		} else {
-			d.Draw("conflict", commitOf(read, "refused; "+found), conflicts)
+			d.Draw("conflict", commitOf(read, conflictReply.With(found)), conflicts)
 		}
 		read = sequence.Box{Text: value, Rev: stm.Rev("v")}
 		stm.Put("v", value+"x")
 		return nil
 	}))
-	d.Draw("commit", commitOf(read, fmt.Sprint("OK at ", done.Header.Revision)), commits)
+	d.Draw("commit", commitOf(read, fmt.Sprint("OK, revision\u00a0", done.Header.Revision)), commits)
 	c.expect("result:", c.get(client, "v"), "v=bx")
 }

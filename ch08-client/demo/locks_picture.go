@@ -110,7 +110,7 @@ func (l *contenders) returned(name, result string) string {
 // wrote draws a write that was conditional on holding the lock.
 func (l *contenders) wrote(name string, token int64, succeeded bool) {
 	ask := fmt.Sprintf("%s: put if IsOwner, token\u00a0%d", name, token)
-	c := sequence.Call{From: contender(name), To: theCluster, Ask: ask, Reply: "refused"}
+	c := sequence.Call{From: contender(name), To: theCluster, Ask: ask, Reply: refusedReply}
 	sentence := isFenced
 	if succeeded {
 		c.Reply = "OK"
@@ -127,13 +127,13 @@ func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	l.wrote("D", owner.FencingToken(), r.Succeeded)
 
 	l.cluster.put(l.client, "data", "A")
-	c := sequence.Call{From: contender("A"), To: theCluster, Ask: "A: plain put", Reply: "OK", Wrong: true}
+	c := sequence.Call{From: contender("A"), To: theCluster, Ask: "A: put data=A", Reply: "OK", Wrong: true}
 	l.Draw("no token", c, overwrites)
 }
 
 // commitOf returns the diagram arrow for one attempt to commit an STM transaction. The read argument
 // holds the value and revision that the attempt saw for the key "v".
-func commitOf(read sequence.Box, reply string) sequence.Call {
+func commitOf(read sequence.Box, reply any) sequence.Call {
 	ask := fmt.Sprintf("if mod_revision=%d: put v=%sx", read.Rev, read.Text)
 	return sequence.Call{From: theSTM, To: theCluster, Ask: ask, Reply: reply}
 }
@@ -157,6 +157,7 @@ var (
 	hasTwoOwners   = lang.Text{EN: "D finds the queue empty. C and D both have the lock.", ZH: "D看到佇列是空的，C和D都得到了鎖。"}
 	overwrites     = lang.Text{EN: "Without the token, nothing stops A from overwriting the owner's data.", ZH: "不帶token，就沒有什麼擋得住A：它覆寫了持有者的資料。"}
 
+	conflictReply = lang.Text{EN: "refused; %s", ZH: "被拒絕 %s"}
 	remembersRead = lang.Text{EN: "The STM reads v, and remembers its mod_revision.", ZH: "STM讀取v，並記下它的mod_revision。"}
 	writesBetween = lang.Text{EN: "There is no lock, so another client is free to write v.", ZH: "沒有鎖，另一個客戶端照樣能寫入v。"}
 	conflicts     = lang.Text{EN: "The condition fails. Nothing is written, and the function runs again.", ZH: "條件不成立，什麼都沒有寫入，函式再執行一次。"}

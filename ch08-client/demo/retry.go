@@ -14,6 +14,9 @@ var (
 	plainRetryScene = lang.Text{EN: "1. A's put times out, B changes the key, and A tries again:", ZH: "1. A的put逾時，B修改了這個鍵，接著A重試："}
 	safeRetryScene  = lang.Text{EN: "2. The same story, but A's put has a condition:", ZH: "2. 過程相同，但A的put帶有條件："}
 
+	timeoutReply = lang.Text{EN: "timed out", ZH: "逾時"}
+	refusedReply = lang.Text{EN: "refused", ZH: "被拒絕"}
+
 	timesOut      = lang.Text{EN: "A's write takes effect, but A gets only a timeout.", ZH: "A的寫入生效了，A卻只等到逾時。"}
 	replacesValue = lang.Text{EN: "B has read a=1, and replaces it with a=2.", ZH: "B讀到a=1之後，把它改成a=2。"}
 	undoesWrite   = lang.Text{EN: "A's second copy overwrites the value that B wrote.", ZH: "A重送的請求覆蓋了B寫入的值。"}
@@ -52,18 +55,20 @@ func retryWrite(c *cluster, conditional bool) {
 	c.Scene(title)
 	c.slowM3.Store(true)
 	c.expect(request, errorOf(send()), "timed out")
-	d.Draw(kind+" first", sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: "timed out"}, timesOut)
+	d.Draw(kind+" first", sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: timeoutReply}, timesOut)
 
 	c.expect("B: get a", c.get(b, "a"), "a=1")
 	c.expect("B: put a=2", errorOf(b.Put(c.ctx, "a", "2")), "OK")
 	d.Draw(kind+" between", sequence.Call{From: laneB, To: theCluster, Ask: "B: put a=2", Reply: "OK"}, replacesValue)
 
-	again := sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: "refused"}
+	again := sequence.Call{From: laneA, To: theCluster, Ask: request, Reply: refusedReply}
+	result := "refused"
 	sentence := hasNoEffect
 	if scene.Get(send()).Succeeded {
 		again.Reply, again.Wrong, sentence = "OK", true, undoesWrite
+		result = "OK"
 	}
-	c.Show("%-29s %s", request, again.Reply)
+	c.Show("%-29s %s", request, result)
 	d.Draw(kind+" again", again, sentence)
 	c.expect("B: get a", c.get(b, "a"), wantFinal)
 }

@@ -7,7 +7,6 @@ import (
 	"insideetcd/ch01-intro/demo/board"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch08-client/clientv3"
 )
 
@@ -32,31 +31,45 @@ func playProgress(c *cluster) {
 	client := c.client("client", "m1")
 	plain := client.Watch(c.ctx, "q")
 	notified := client.Watch(c.ctx, "q", clientv3.WithProgressNotify())
-	observer := c.client("observer", "m1")
-	rows := func() []sequence.Row { return c.history(observer) }
-	d := sequence.New(c.Story, watchHint, rows, plainWatch, notifiedWatch, aMember)
-	d.Draw("watch", sequence.Call{From: aMember, Note: watchQ}, beginAtOne)
+	picture := newHistoryPicture(c.Story)
+	first := picture.open("watch", "", 2) // a new store is at revision 1
+	second := picture.open("watch", "ProgressNotify", 2)
+	picture.draw("watch", beginAtOne)
 
 	var last int64
 	for range 5 {
 		last = c.put(client, "other", "1")
+		picture.Changes[last] = "other=1"
 	}
-	d.Draw("puts", sequence.Call{From: aMember, Note: fivePuts}, movesOn.With(last))
+	picture.draw("puts", movesOn.With(last))
 	time.Sleep(11 * time.Minute)
 
 	c.Scene(quietScene)
 	c.expect("plain watch:", report(plain), "nothing")
-	c.reportOf(d, "progress", notifiedWatch, "WithProgressNotify:", report(notified), "no events", isNotified)
+	c.expect("WithProgressNotify:", report(notified), fmt.Sprint("no events up to revision ", last))
+	second.Next = last + 1
+	picture.draw("progress", isNotified)
 
 	c.Scene(brokenScene, last)
 	scene.Get(client.Compact(c.ctx, last))
-	d.Draw("compact", sequence.Call{From: aMember, Note: compactsAt.With(last)}, losesPast.With(last))
+	picture.Oldest = last
+	picture.draw("compact", losesPast.With(last))
+
 	c.Network().Reset("client", "m1")
 	time.Sleep(5 * time.Second)
-	c.put(client, "q", "1")
-	d.Draw("break", sequence.Call{From: aMember, Note: breaks, Lost: "party"}, bothResume)
-	c.reportOf(d, "compacted", plainWatch, "plain watch:", report(plain), "compacted", isTooOld)
-	c.reportOf(d, "event", notifiedWatch, "WithProgressNotify:", report(notified), "q=1", isRecent)
+	written := c.put(client, "q", "1")
+	picture.Changes[written] = "q=1"
+	first.Broken, second.Broken = true, true
+	picture.draw("break", bothResume)
+
+	c.expect("plain watch:", report(plain), "compacted")
+	first.Broken, second.Broken = false, false
+	first.Fates[first.Next] = "refused"
+	picture.draw("compacted", isTooOld)
+
+	c.expect("WithProgressNotify:", report(notified), "q=1")
+	second.deliver(written)
+	picture.draw("event", isRecent)
 }
 
 // playCutOff shows what reads and watches return on a member that is partitioned from the others.

@@ -10,21 +10,21 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch03-etcdraft/demo/sequence"
 )
 
 func TestThePictureShowsTheEventsThatTheCallerGets(t *testing.T) {
 	var printed strings.Builder
 	var picture lang.Picture
 	require.NoError(t, playClient(lang.Story{Out: &printed, Picture: &picture}))
-	var last sequence.Frame
+	var last historyPicture
 	require.NoError(t, json.Unmarshal(picture.Frames[len(picture.Frames)-1].State, &last))
-	written, got := last.Rows[0].Boxes, last.Rows[1].Boxes
-	require.Equal(t, written, got)
+	require.Len(t, last.Bands, 2)
+	require.Equal(t, map[int64]string{2: "delivered", 3: "lost"}, last.Bands[0].Fates)
+	require.Equal(t, map[int64]string{3: "delivered"}, last.Bands[1].Fates)
 
 	var drawn []string
-	for _, box := range got {
-		drawn = append(drawn, fmt.Sprintf("event %s, revision %d", box.Text, box.Rev))
+	for _, stream := range last.Bands {
+		drawn = append(drawn, fmt.Sprintf("event %s, revision %d", last.Changes[stream.From], stream.From))
 	}
 	require.Equal(t, regexp.MustCompile(`event b=.*`).FindAllString(printed.String(), -1), drawn)
 }

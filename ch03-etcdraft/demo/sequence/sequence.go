@@ -28,8 +28,8 @@ type Call struct {
 	From  Party     `json:"-"`
 	To    Party     `json:"-"`
 	Ask   string    `json:"ask,omitempty"`
-	Via   string    `json:"via,omitempty"` // what carries the request, such as a channel
-	Reply string    `json:"reply,omitempty"`
+	Via   string    `json:"via,omitempty"`   // what carries the request, such as a channel
+	Reply any       `json:"reply,omitempty"` // a string or a lang.Text
 	Note  lang.Text `json:"note,omitzero"`
 
 	// Lost is "ask" if the request does not arrive, "reply" if the reply does not arrive, and "party"

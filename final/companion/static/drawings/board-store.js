@@ -157,27 +157,32 @@ function History(props) {
   `;
 }
 
-// Counter draws the store's revision above the newest column.
+// Counter draws the store's revision in its upper right corner.
 function Counter({ store, grid, view }) {
   const name = store.kind === "v2" ? "index" : "revision";
   const text = `${name} ${store.revision ?? 0}`;
   const half = tagSize(text).width / 2;
-  const titleEnd = grid.keyX + widthOf(store.kind, 18);
-  const x = Math.min(Math.max(grid.x(store.revision), titleEnd + half), grid.right - half);
+  const x = grid.right - half;
   const marked = view.marks.includes(name);
   return html`<${Tag} y=${grid.titleY} look="member" ...${{ text, x, marked }} />`;
 }
 
-// Discarded hatches the footer below the revisions that can no longer be read or watched.
+// Discarded hatches the columns of the revisions that can no longer be read or watched.
 function Discarded({ store, calls, i, grid, view }) {
   const end = grid.edge(store.oldest) - 3;
-  const strip = { x: grid.keyX, y: grid.footerY - 8, width: end - grid.keyX, height: 16 };
+  const top = grid.titleY + 13;
+  const area = {
+    x: grid.left - 6,
+    y: top,
+    width: end - grid.left + 6,
+    height: grid.footerY + 9 - top,
+  };
   const isCovered = calls.some(call => call.readAt) && !view.wide;
 
   return html`
     <g class="gone" ...${view.moving(`discarded ${i}`, { grows: "right", turn: 1 })}>
-      <rect ...${strip} rx="3" />
-      ${!isCovered && html`<text x=${strip.x + 6} y=${grid.footerY + 5}>${view.say("gone")}</text>`}
+      <rect ...${area} rx="3" />
+      ${!isCovered && html`<text x=${area.x + 6} y=${grid.footerY + 5}>${view.say("gone")}</text>`}
     </g>
   `;
 }
@@ -230,9 +235,13 @@ function Row(props) {
     />`;
   }
 
+  // A key of v2 keeps its value even when the event that set it has been discarded.
+  const { gone, deleted, value } = row.at(-1);
+  const current = { text: `= ${value}`, x: grid.right - 38, y: grid.y(key), look: "reach" };
+
   return html`
     <${KeyName} name=${key} ...${{ i, grid, view }} />
-    ${births.map(drawCapsule)}
+    ${births.map(drawCapsule)} ${gone && !deleted && html`<${Tag} ...${current} />`}
     ${row.map(change => html`<${Change} change=${change} ...${props} />`)}
     ${key === state.key && html`<${Fields} birth=${births.at(-1)} ...${props} />`}
     ${row.at(-1).ttl && html`<${Lease} change=${row.at(-1)} ...${props} />`}

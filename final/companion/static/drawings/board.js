@@ -10,7 +10,7 @@ import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, classes, fit, hue, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
 import { Interval } from "./board-interval.js";
-import { Bead, Tag, around, clamp, tagSize } from "./board-parts.js";
+import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
 import { Store, idOf, survey } from "./board-store.js";
 
 /** @param {import("../pane.js").DrawingProps<object>} props */
@@ -28,7 +28,8 @@ function Board({ state, frames, step, width, height, mark, say }) {
     say,
     marks: mark ? mark.split(", ") : [],
     nameOf: name => `${state.name}: ${name}`,
-    moving: (name, options) => thing(view.nameOf(name), earlier.length > 0 ? options : {}),
+    moving: (name, options) =>
+      thing(view.nameOf(name), earlier.length > 0 ? options : { fleeting: options.fleeting }),
   };
   const calls = [...earlier, state].flatMap(board => board.calls ?? []);
   const latestCalls = view.clients.map((_, i) => calls.findLast(call => call.client === i) ?? {});
@@ -53,7 +54,7 @@ function layout(boards, width, height) {
   const rows = Math.max(...surveys.map(({ keys }) => keys.length));
 
   const clientHeight = wide ? clamp(0.19 * height, 68, 88) : 48;
-  const gap = wide ? Math.min((rows > 2 ? 0.2 : 0.28) * height, 150) : 58;
+  const gap = wide ? Math.min((rows > 2 ? 0.2 : 0.28) * height, 150) : 65;
   const storeHeight = Math.min(height - clientHeight - gap - (wide ? 10 : 2), 150 + 70 * rows);
   const top = (height - clientHeight - gap - storeHeight) / 2;
   const storeTop = top + clientHeight + gap;
@@ -96,27 +97,23 @@ function Client({ name, call, i, calls, view }) {
     .filter(other => other.client === i && other.request)
     .map(other => other.request);
 
-  // The screen is opaque and named after its contents, so new contents wipe away the old ones.
-  const screen = around(middleOf(box), y, box.width - 8, box.height - barHeight - 4);
+  // The screen is named after its contents, so new contents replace the old ones.
+  const typing = { grows: "right", turn: call.note ? 2 : 0, fleeting: true };
   const contents = call.note ?? call.holds?.map(idOf) ?? requests.length;
 
   return html`
     <rect class="thing" ...${box} rx="8" />
     <path class="grid" d="M${box.x} ${box.y + barHeight}h${box.width}" />
     ${view.wide && [1, 2, 3].map(drawDot)}
-    <g ...${view.moving(`screen ${i} ${contents}`, { grows: "right", turn: call.note ? 2 : 0 })}>
-      <rect fill="var(--stage)" ...${screen} />
+    <g ...${view.moving(`screen ${i} ${contents}`, typing)}>
       ${call.note &&
       html`<text x=${middleOf(box)} y=${y + 5} class=${noteLook}>${call.note}</text>`}
       ${!call.note && !call.holds && html`<${Terminal} ...${{ requests, box, y, view }} />`}
     </g>
     <text x=${middleOf(box)} y=${barY + 5} class="mid strong large">${name}</text>
     ${call.holds && html`<${Holdings} ...${{ call, box, y, view }} />`}
-    ${call.wrong &&
-    html`
-      <rect class="broken" ...${box} rx="8" />
-      <${Cross} x=${box.x + box.width - 14} y=${barY} />
-    `}
+    ${call.wrong && html`<rect class="broken" ...${box} rx="8" />`}
+    ${call.offline && html`<${Cross} x=${box.x + box.width - 14} y=${barY} />`}
   `;
 }
 
@@ -144,10 +141,10 @@ function Holdings({ call, box, y, view }) {
   return call.holds.map((change, n) => {
     const x = left + sum(widths.slice(0, n)) + 1.5 * r;
     const journey = { from: view.nameOf(`${call.store} ${idOf(change)}`), turn: 2 + n };
-    const motion = view.moving(
-      `${call.client} holds ${idOf(change)}`,
-      change.missed ? {} : journey,
-    );
+    const motion = view.moving(`${call.client} holds ${idOf(change)}`, {
+      ...(!change.missed && journey),
+      fleeting: true,
+    });
     return html`
       <${Bead} ...${{ change, x, y, r }} ...${motion}>
         <text x=${x + 1.6 * r} y=${y + 5} class=${classes(change.missed && "bad")}
@@ -161,7 +158,9 @@ function Holdings({ call, box, y, view }) {
 // Log draws the entries of the Raft log, and an empty slot for each one that is still to come.
 function Log({ entries, view }) {
   const title = view.say("log", entries.length, entries.at(-1)?.term);
-  const place = { x: tagSize(title).width / 2, y: view.clients[0].y + 10 };
+  const half = tagSize(title).width / 2;
+  const newest = view.clients.at(entries.length - 1);
+  const place = { x: clamp(middleOf(newest), half, view.width - half), y: view.clients[0].y + 10 };
 
   function drawEntry(slot, i) {
     const box = { ...slot, y: slot.y + 26, height: slot.height - 26, rx: 5 };
@@ -193,8 +192,7 @@ function Log({ entries, view }) {
 
 // ---------- The messages ----------
 
-// Messages draws the space between the clients and the stores. It is a new, opaque thing in every
-// frame, so that it wipes away the messages of the frame before.
+// Messages draws the space between the clients and the stores.
 function Messages({ state, step, latestCalls, view }) {
   const { between } = view;
   const messages = layoutMessages(state.calls ?? [], view);
@@ -209,10 +207,7 @@ function Messages({ state, step, latestCalls, view }) {
   }
 
   return html`
-    <g ...${view.moving(`messages ${step}`, { grows: "down" })}>
-      <rect fill="var(--stage)" ...${between} />
-      ${state.clients && latestCalls.map(drawIdleLink)}
-    </g>
+    ${state.clients && latestCalls.map(drawIdleLink)}
     ${messages.map(
       (message, i) => html`<${Message} name="${step}.${i}" ...${{ message, view }} />`,
     )}
@@ -220,7 +215,7 @@ function Messages({ state, step, latestCalls, view }) {
 }
 
 // layoutMessages returns the requests and responses of the calls. Those of one call are side by side,
-// between its client and its store.
+// between its client and its store. If they would reach below another client, they are stacked.
 function layoutMessages(calls, view) {
   const spacing = view.wide ? 16 : 3;
 
@@ -238,13 +233,18 @@ function layoutMessages(calls, view) {
     const widths = messages.map(({ text }) => tagSize(text).width + spacing);
     const start = clamp((left + right - sum(widths)) / 2, 0, view.width - sum(widths));
 
+    const isStacked = !view.wide && messages.length > 1 && sum(widths) > client.width;
+
     return messages.map((message, i) => {
+      if (isStacked) return stacked(message, client, view.between);
+
       const x = start + sum(widths.slice(0, i)) + widths[i] / 2;
       const upper = { x: within(client, x), y: view.between.y + 2 };
       const lower = { x: within(store, 2 * x - upper.x), y: store.y - 4 };
       return {
         ...message,
         x,
+        y: (upper.y + lower.y) / 2,
         from: message.reply ? lower : upper,
         to: message.reply ? upper : lower,
       };
@@ -252,16 +252,31 @@ function layoutMessages(calls, view) {
   });
 }
 
+// stacked places a request above its response, with their arrows at the two sides of the client.
+function stacked(message, client, between) {
+  const { width, height } = tagSize(message.text);
+  const arrowX = client.x + (message.reply ? client.width - 6 : 6);
+  const upper = { x: arrowX, y: between.y };
+  const lower = { x: arrowX, y: between.y + between.height };
+
+  return message.reply
+    ? { ...message, x: arrowX - width / 2 - 4, y: lower.y - height / 2, from: lower, to: upper }
+    : { ...message, x: arrowX + width / 2 + 4, y: upper.y + height / 2, from: upper, to: lower };
+}
+
 // wrap breaks a long text into two lines.
 const wrap = text => (text.length > 22 ? text.replace(/^(.{1,20}) /, "$1\n") : text);
 
 // Message draws an arrow and the text that rides on it. A message to an offline client is lost.
 function Message({ message, name, view }) {
-  const { call, text, reply, x, from, to } = message;
-  const y = (from.y + to.y) / 2;
+  const { call, text, reply, x, y, from, to } = message;
   const turn = reply ? 2 : 0;
-  const growing = view.moving(`arrow ${name}`, { grows: reply ? "up" : "down", turn });
-  const riding = view.moving(`text ${name}`, { from: [from], turn });
+  const growing = view.moving(`arrow ${name}`, {
+    grows: reply ? "up" : "down",
+    turn,
+    fleeting: true,
+  });
+  const riding = view.moving(`text ${name}`, { from: [from], turn, fleeting: true });
   const bad = reply && (call.refused || call.offline);
 
   return html`

@@ -169,7 +169,13 @@ function Box({
   const halo = { x: x - 5, y: y - 5, width: width + 10, height: height + 10 };
 
   return html`
-    ${isMarked && html`<rect class="marked" ...${halo} rx="8" />`}
+    ${isMarked &&
+    html`<rect
+      class="marked"
+      ...${halo}
+      rx="8"
+      ...${thing(`halo ${labels[0]}`, { fleeting: true })}
+    />`}
     <g class=${look} ...${rest}>
       <rect ...${{ x, y, width, height }} rx="4" />
       <text x=${x + width / 2} y=${y + height / 2 + 4.5} class="mid ${font}">${label}</text>
@@ -515,11 +521,19 @@ function Possibility({ text, y, state, view, say }) {
   const x = stops[0].x - view.callWidth + 2;
   const width = stops.at(-1).x - x - 2;
 
-  const current = outcomeIn(state);
   const label = describe(text, say);
-  let style = { look: "neutral", font: "soft", labels: [label] };
-  if (current?.wrong)
-    style = { look: "missing", labels: ["✕ " + say("forgets", label), "✕ " + label] };
-  else if (current) style = { look: "disk t0", labels: [label] };
-  return html`<${Bar} ...${{ x, y, width, view }} ...${style} />`;
+  const style = outcomeIn(state) ? { look: "disk t0" } : { look: "neutral", font: "soft" };
+  const firstWrong = stops.find(stop => outcomeIn(stop).wrong);
+  if (!firstWrong)
+    return html`<${Bar} labels=${[label]} ...${{ x, y, width, view }} ...${style} />`;
+
+  // The outcome is harmless until Save returns, so only the end of its bar is red.
+  const harmX = firstWrong.x - view.callWidth + 2;
+  const row = { y, height: view.boxHeight };
+  const harm = { x: harmX, width: x + width - harmX, labels: ["✕"] };
+  const labels = outcomeIn(state)?.wrong ? [say("forgets", label) + " →", label] : [label];
+  return html`
+    <${Box} x=${x} width=${harmX - x} labels=${labels} ...${row} ...${style} />
+    <${Box} look="missing" ...${harm} ...${row} />
+  `;
 }

@@ -68,8 +68,7 @@ function layout(width, height) {
   };
 }
 
-// Links draws the connections between the members, and the wall that cuts two of them. The wall
-// "leaves" for its own place, so that it begins to fade before anything crosses it.
+// Links draws the connections between the members, and the wall that cuts two of them.
 function Links({ state, view }) {
   const [first, second, lonely] = view.members;
   const x = view.wallX;
@@ -81,7 +80,7 @@ function Links({ state, view }) {
     <path class=${state.isCut ? "ahead" : "drawn"} d=${toLonely} />
     ${state.isCut &&
     html`
-      <g ...${thing("wall", { grows: "down", to: "wall" })}>
+      <g ...${thing("wall", { grows: "down", fleeting: true })}>
         <path class="broken" d="M${x} 8V${view.height - 8}" />
         ${[first, second].map(from => html`<${Cross} x=${x} y=${crossingY(from)} r=${7} />`)}
       </g>
@@ -124,7 +123,7 @@ function Member({ member, x, y, side, state, view, say }) {
   `;
 }
 
-// Call draws one of the client's calls. Its line becomes an arrow when the member sends a result.
+// Call draws one of the client's calls. Its line is an arrow only while the member sends a result.
 function Call({ call, result, marked, place, view, say }) {
   const member = view.members.at(-1);
   const from = view.wide
@@ -138,17 +137,12 @@ function Call({ call, result, marked, place, view, say }) {
   const motion = hasArrived && thing(result, { from: "m3", turn: 1 });
 
   return html`
-    ${hasArrived
+    ${hasArrived && marked
       ? html`<${Arrow} reply points=${[from, to]} />`
-      : html`<path class="thin" d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
+      : html`<path class=${marked ? "thin" : "grid"} d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
     <text x=${place.x} y=${place.y - 18} class=${classes("mid", !marked && "soft")}
       >${say(call) ?? call}</text
     >
-    <${Tag}
-      look=${hasArrived ? "record" : "reach"}
-      ...${{ text, marked }}
-      ...${place}
-      ...${motion}
-    />
+    <${Tag} look="reach" ...${{ text, marked }} ...${place} ...${motion} />
   `;
 }

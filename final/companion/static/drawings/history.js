@@ -1,0 +1,153 @@
+// This drawing shows the history of a store on an axis. Below it, each watch request is a band over
+// the revisions that it covers, and a cursor shows how far its caller has got. The state is a
+// historyPicture in ch08-client/demo/history_picture.go.
+//
+// A mark is the text of a change, a header or a part of an exchange. Without a mark, the event
+// that has just arrived is highlighted, or else the cursor that has just moved.
+
+import { html } from "../vendor/preact-htm.js";
+import { Arrow, Cross, Part, classes, range } from "../draw.js";
+import { thing } from "../motion.js";
+import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
+import { Exchange } from "./history-exchange.js";
+
+/** @param {import("../pane.js").DrawingProps<object>} props */
+export function Drawing({ state, frames, step, width, height, mark, say }) {
+  const last = frames.findLast(frame => !frame.state.bands === !state.bands).state;
+  const view = layout(last, width, height);
+  const previous = frames[step - 1]?.state;
+  const shared = { state, previous, view, mark, say };
+
+  return html`
+    <${History} ...${shared} />
+    ${state.bands
+      ? state.bands.map((band, i) => html`<${Band} ...${{ band, i }} ...${shared} />`)
+      : html`<${Exchange} step=${step} ...${shared} />`}
+  `;
+}
+
+// layout takes the last state of this part of the scene. It gives a column to each revision, starting
+// with the one at which the first watch was created, and a row to each band.
+function layout({ changes, bands }, width, height) {
+  const wide = width >= 600;
+  const written = Object.keys(changes).map(Number);
+  const first = bands ? bands[0].from - 1 : written[0];
+  const revisions = range(first, written.at(-1) - first + 1);
+
+  const left = wide ? 130 : 62;
+  const pitch = (width - left) / (revisions.length + 0.3);
+  const top = wide ? 88 : 52;
+  const rowHeight = (height - top) / (bands?.length ?? 1);
+
+  return {
+    ...{ wide, width, height, revisions, left, pitch, top },
+    r: wide ? 16 : 9,
+    axisY: 0.64 * top,
+    edge: revision => left + (revision - first) * pitch,
+    x: revision => left + (revision - first + 0.5) * pitch,
+    y: i => top + (i + 0.55) * rowHeight,
+  };
+}
+
+// History draws the changes. Whatever has been compacted is hatched, all the way down through the bands.
+function History({ state, view, mark, say }) {
+  const { axisY: y, r, left } = view;
+
+  function drawChange(revision) {
+    const x = view.x(revision);
+    const text = state.changes[revision];
+    if (!text) return html`<text x=${x} y=${y + 5} class="mid axis clear">${revision}</text>`;
+
+    const change = { revision, gone: revision < state.oldest };
+    const motion = thing(`change ${revision}`, { from: "request", grows: "right", turn: 2 });
+    const label = view.pitch < 56 ? text.split("=")[0] : text;
+    return html`
+      ${state.bands && html`<path class="grid" d="M${x} ${y}V${view.height}" />`}
+      <${Bead} ...${{ change, x, y, r }} marked=${text === mark} ...${motion}>
+        <text x=${x} y=${y - 1.4 * r - 5} class="mid">${label}</text>
+      <//>
+    `;
+  }
+
+  const end = view.edge(state.oldest);
+  return html`
+    <rect class="behind" x="1" y="1" width=${view.width - 2} height=${view.top - 2} rx="10" />
+    ${state.oldest > 0 &&
+    html`
+      <g class="gone" ...${thing("compacted", { grows: "right" })}>
+        <rect x=${left} y=${view.top} width=${end - left} height=${view.height - view.top - 1} />
+        <text x=${end - 6} y=${view.top + 15} class="end">${say("compacted")}</text>
+      </g>
+    `}
+    <text x="7" y=${y + 5} class="strong">${say("history")}</text>
+    <path class="thin" d="M${left} ${y}H${view.width - 8}" />
+    ${view.revisions.map(drawChange)}
+  `;
+}
+
+// Band draws a watch request. It is solid as far as the caller has got, and continues as an arrow
+// while it is waiting for more. A stream or a request replaces the one before it, and takes over
+// its cursor.
+function Band(props) {
+  const { band, i, state, view, mark, say } = props;
+  const y = view.y(i);
+  const half = 1.4 * view.r;
+  const start = view.edge(band.from);
+  const x = view.edge(band.next);
+  const covered = { x: start, y: y - half, width: x - start + 1, height: 2 * half };
+  const ahead = [x, view.width - 2].map(x => ({ x, y }));
+  const isCurrent = band.kind === "watch" || i === state.bands.length - 1;
+  const hasEnded = band.broken || band.fates[band.kind === "request" ? band.from : band.next];
+  const isQuiet = band.next > band.from && !band.fates[band.from];
+
+  const header = band.header && {
+    text: band.header,
+    x: Math.max(start - 4 - tagSize(band.header).width / 2, tagSize(band.header).width / 2),
+    y: y - half - 12,
+    marked: band.header === mark,
+  };
+
+  return html`
+    <${Part} y=${y + 2} name=${say(band.kind, i + 1)} />
+    <text y=${y + (view.wide ? 22 : 25)} class="soft clear">${band.option}</text>
+    ${header && html`<${Tag} look="reach" ...${header} />`}
+    <rect class="record" ...${covered} rx="4" ...${thing(`band ${i}`, { turn: 1 })} />
+    ${isQuiet && html`<text x=${start + view.r} y=${y + 5}>${say("quiet")}</text>`}
+    ${isCurrent && !hasEnded && html`<${Arrow} points=${ahead} reply />`}
+    ${band.broken && html`<${Cross} x=${x + view.r} y=${y} r=${view.r / 2} />`}
+    ${Object.entries(band.fates).map(
+      ([revision, fate]) => html`<${Event} ...${{ revision, fate }} ...${props} />`,
+    )}
+    ${isCurrent && html`<${Cursor} ...${{ x, y, half }} ...${props} />`}
+  `;
+}
+
+// Cursor draws a flag just before the first revision that the caller still needs.
+function Cursor({ x, y, half, band, i, previous, view, mark, say }) {
+  const text = say("needs", band.next);
+  const { width } = tagSize(text);
+  const flag = { x: clamp(x + width / 2, 0, view.width - width / 2 - 1), y: y - half - 13 };
+  const marked = !mark && !band.fates[band.next - 1] && previous?.bands?.[i]?.next !== band.next;
+
+  return html`
+    <g ...${thing(band.kind === "watch" ? `cursor ${i}` : "cursor", { turn: 1 })}>
+      <path class="drawn" d="M${x} ${flag.y}V${y + half}" />
+      <${Tag} ...${{ text, marked }} ...${flag} />
+    </g>
+  `;
+}
+
+// Event draws what became of a change. If the member has sent it, it comes down from the history.
+function Event({ revision, fate, i, previous, view, mark, say }) {
+  const place = { x: view.x(revision), y: view.y(i), r: view.r };
+  const missed = fate !== "delivered";
+  const marked = !mark && !missed && !previous.bands[i].fates[revision];
+  const wasSent = fate !== "missed" && fate !== "refused";
+  const motion = wasSent && thing(`event ${i} ${revision}`, { from: `change ${revision}` });
+  const look = classes("mid clear", missed ? "bad" : "soft");
+
+  return html`
+    <${Bead} change=${{ revision, missed }} marked=${marked} ...${place} ...${motion} />
+    <text x=${place.x} y=${place.y + 1.4 * view.r + 15} class=${look}>${say(fate)}</text>
+  `;
+}
