@@ -97,6 +97,7 @@ var mapWords = map[string]lang.Text{
 	"yours":     {EN: "These are real servers, running on your machine.", ZH: "圖中的節點都是真實的，就跑在你的機器上。"},
 	"recorded":  {EN: "This is a recording. For a cluster of your own: go run ./final/cmd/cluster", ZH: "這是真實叢集的重播。啟動自己的叢集：go run ./final/cmd/cluster"},
 	"untraced":  {EN: "The steps inside {names} could not be traced, so they are not measured.", ZH: "無法追蹤{names}內部的步驟，所以這一部分不是實測的。"},
+	"newColor":  {EN: "The servers change their color with each election.", ZH: "每經過一次選舉，節點就換一種顏色。"},
 	"restarted": {EN: "The server that you killed has been restarted.", ZH: "剛才殺掉的節點已經重新啟動。"},
 	"onlyPut":   {EN: "Type put, a key and a value. The page “Live cluster” accepts more commands.", ZH: "請輸入put、鍵和值。其他命令可以在「執行中的叢集」頁面使用。"},
 	"gone":      {EN: "The cluster is not responding. Start it again with go run ./final/cmd/cluster", ZH: "叢集沒有回應。請重新啟動它：go run ./final/cmd/cluster"},

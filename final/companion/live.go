@@ -114,7 +114,7 @@ var liveWords = map[string]lang.Text{
 		ZH: "結果與預期不同，可能是剛好發生了選舉。請重試這一步，或重新開始實驗。",
 	},
 
-	"forward": {EN: "Write to a follower", ZH: "向Follower寫入"},
+	"forward": {EN: "Try a follower", ZH: "試試Follower"},
 	"forwardQuestion": {
 		EN: "Only the leader decides the order of writes. What if you ask another member?",
 		ZH: "寫入的順序只能由Leader決定。把put送給別的成員會怎樣？",
@@ -128,7 +128,7 @@ var liveWords = map[string]lang.Text{
 		ZH: "寫入成功了。%s把put轉給Leader，等條目提交之後再回應你。",
 	},
 
-	"isolate": {EN: "Cut off the leader", ZH: "讓Leader斷線"},
+	"isolate": {EN: "Try a cut-off leader", ZH: "試試斷線的Leader"},
 	"isolateQuestion": {
 		EN: "A leader does not notice right away that it is cut off. Can it still write?",
 		ZH: "Leader不會立刻發現自己斷線了。這時它還能寫入嗎？",
@@ -138,8 +138,8 @@ var liveWords = map[string]lang.Text{
 		ZH: "中斷Leader（%s）的連線，在它發現之前送一個put給它。等待時請留意它的日誌。",
 	},
 	"isolate1": {
-		EN: "The put failed. %s has the entry in its log, but cannot commit it without a majority. See what happens to that entry when you reconnect it.",
-		ZH: "put失敗了。條目已寫進%s的日誌，但沒有多數成員確認，無法提交。恢復連線，看看這個條目會怎樣。",
+		EN: "The put got no OK. %s has the entry in its log, but cannot commit it without a majority. See what happens to that entry when you reconnect it.",
+		ZH: "put沒有得到OK。條目已寫進%s的日誌，但沒有多數成員確認，無法提交。恢復連線，看看這個條目會怎樣。",
 	},
 	"isolate2": {
 		EN: "As %s catches up, the new leader's entries replace its uncommitted one. Now ask it for the key.",
@@ -150,7 +150,7 @@ var liveWords = map[string]lang.Text{
 		ZH: "這個鍵不存在。叢集從未告訴你寫入成功，所以可以丟棄它。",
 	},
 
-	"stale": {EN: "Read a stale value", ZH: "讀到舊值"},
+	"stale": {EN: "Try a stale read", ZH: "試試讀到舊值"},
 	"staleQuestion": {
 		EN: "A member that is cut off misses new writes. What does it tell its readers?",
 		ZH: "斷線的成員收不到新的寫入。向它讀取，會得到什麼？",

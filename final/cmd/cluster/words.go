@@ -114,8 +114,8 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		ZH: "請求沒有送出：不支援%q。用法：%s %s",
 	}
 	badArguments = lang.Text{
-		EN: "Not sent: an argument is missing, extra or invalid. Usage: %s %s",
-		ZH: "請求沒有送出：參數的數量或格式不對。用法：%s %s",
+		EN: "Not sent: an argument is missing, extra or invalid. Put quotes around text with spaces. Usage: %s %s",
+		ZH: "請求沒有送出：參數的數量或格式不對，含空格的文字要加引號。用法：%s %s",
 	}
 	notSent = lang.Text{
 		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected, so restart or reconnect one.",

@@ -95,13 +95,12 @@ async function put() {
   const line = ($("#tour input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
   if (!line.startsWith("put ")) throw new Refusal(say("onlyPut"));
 
-  set({ ...beginning, sentence: "waiting" });
   const write = await cluster.put(line, state.status.leader);
   const status = { ...(latestStatus ?? state.status), leader: write.member };
 
   for (const station of Object.keys(stations)) {
     if (station === "network" && status.members.length === 1) continue;
-    await show({ write, status, station, sentence: station + "Now" });
+    await show({ ...beginning, write, status, station, sentence: station + "Now" });
   }
 }
 
@@ -117,11 +116,12 @@ async function readBack() {
   const { write, status, killed } = state;
   const output = await cluster.get(write.key, status.leader);
   const isIntact = output.endsWith(`\n${write.value}\n`);
-  await show({ read: {}, sentence: "reading" });
 
   // Leave the cluster whole for whatever the reader tries next.
   const isStillDown = absentMembers().some(({ name }) => name === killed.name);
   if (isStillDown) await cluster.act(killed.name, "restart");
+
+  await show({ read: {}, sentence: "reading" });
   await show({ read: { output }, sentence: isIntact ? "survived" : "changed" });
 }
 
@@ -155,7 +155,7 @@ function currentSentence() {
   const expectsLeader = sentence !== "electing" || nextAction();
   if (!status.leader && !busy && expectsLeader) return say("noLeader");
   if (problem) return say("failed");
-  return say(sentence === "waiting" && !busy ? "invite" : sentence, status);
+  return say(sentence === "invite" && busy ? "waiting" : sentence, status);
 }
 
 function Note() {
@@ -166,6 +166,7 @@ function Note() {
   let note = say("yours");
   if (!hasCluster) note = say("recorded");
   else if (read?.output !== undefined) note = say("restarted");
+  else if (state.sentence === "elected") note = say("newColor");
   else if (write?.untraced.length) note = say("untraced", { names: write.untraced.join(", ") });
   return html`<p>${note}</p>`;
 }
@@ -191,7 +192,7 @@ function Terminal({ box }) {
 
   const style = { left: box.left, top: box.top, width: box.width, height: box.height };
   return html`
-    <form style=${style} hidden=${state.read && state.busy} onsubmit=${submit}>
+    <form style=${style} hidden=${state.sentence === "reading"} onsubmit=${submit}>
       <span>$ etcdctl</span>
       <input
         aria-label=${say("command")}

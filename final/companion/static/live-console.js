@@ -17,7 +17,7 @@ const maxLines = 300;
 const examples = [
   "put /config/color red",
   "get /config/ --prefix",
-  "get /config/color --rev=2",
+  "get /config/color --consistency=s",
   "watch /config/ --prefix",
   "del /config/color",
   "lease grant 60",

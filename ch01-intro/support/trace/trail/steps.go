@@ -223,7 +223,7 @@ var steps = map[hop.Step]description{
 			ZH: "多數成員已確認它仍然是Leader。raft迴圈從Ready得到答案，經由channel交給讀取迴圈。",
 		},
 		label:  identifier("Ready"),
-		result: lang.Text{EN: "still the leader", ZH: "仍是Leader"},
+		result: lang.Text{EN: "leader confirmed", ZH: "Leader已確認"},
 		layer:  "raft",
 		walk:   "3.1.5d",
 	},
