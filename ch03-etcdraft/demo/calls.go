@@ -49,7 +49,7 @@ func playCalls(s lang.Story) error {
 	handleReady("committed", showsCommit)
 
 	s.Scene(reading)
-	g = goroutinesOf(s, n)
+	clear(g.Calls)
 	s.Show("ReadIndex r1: %v", n.ReadIndex(background, []byte("r1")))
 	g.call("read", "ReadIndex r1", "recvc", asksForIndex)
 	rd := <-n.Ready()
@@ -64,7 +64,7 @@ func playCalls(s lang.Story) error {
 	g.finish("index", rd, showsIndex)
 
 	s.Scene(handingOver)
-	g = goroutinesOf(s, n)
+	clear(g.Calls)
 	n.TransferLeadership(background, 1, 2)
 	g.call("transfer", "TransferLeadership", "recvc", handsOver)
 	err = n.Propose(background, []byte("b"))

@@ -17,6 +17,7 @@ type cluster struct {
 	members     map[uint64]*raftexample.Server
 	queues      map[uint64]chan pb.Message // each member's incoming messages
 	cutOff      atomic.Uint64              // the ID of a member that can neither send nor receive, or 0
+	sent        chan pb.Message            // copies of the messages sent, for as long as there is room
 	lostRequest chan struct{}              // signaled when a proposal or a read is lost on its way to the leader
 }
 
@@ -25,6 +26,7 @@ func startCluster(configs ...raftexample.Config) *cluster {
 	c := &cluster{
 		members:     map[uint64]*raftexample.Server{},
 		queues:      map[uint64]chan pb.Message{},
+		sent:        make(chan pb.Message, 1000),
 		lostRequest: make(chan struct{}, 1),
 	}
 	peers := map[uint64]string{}
@@ -104,6 +106,11 @@ func (t *transport) Start(member raftexample.Raft) {
 func (t *transport) Send(messages []pb.Message) {
 	cutOff := t.cluster.cutOff.Load()
 	for _, m := range messages {
+		select {
+		case t.cluster.sent <- m:
+		default:
+		}
+
 		switch queue := t.cluster.queues[m.To]; {
 		case queue != nil && t.id != cutOff && m.To != cutOff:
 			queue <- m

@@ -31,7 +31,9 @@ func playHTTP(s lang.Story) error {
 	empty := func() raftexample.Config { return raftexample.Config{Log: raftexample.NewMemoryLog()} }
 	c := startCluster(empty(), empty(), empty())
 	defer c.stop()
-	drawn := &requests{cluster: c}
+
+	s.Drawing("relay", relayWords)
+	drawn := exchange{Writes: map[uint64]string{}}
 	ask := func(name string, id uint64, method, target, body string, sentence lang.Text) (status int) {
 		w := c.serve(id, httptest.NewRequest(method, target, strings.NewReader(body)))
 		answer := http.StatusText(w.Code)
@@ -40,27 +42,34 @@ func playHTTP(s lang.Story) error {
 		}
 		s.Show("S%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
 
-		// The extra space lets the drawing wrap the label before the query.
-		label := strings.TrimSpace(method + " " + strings.Replace(target, "?", " ?", 1) + " " + body)
-		drawn.draw(name, id, label, w.Code, answer, sentence)
+		drawn.observe(c)
+		if w.Code == http.StatusOK && method == http.MethodPut {
+			drawn.Writes[drawn.Applied[0]] = body
+			answer = "OK" // the body is the previous value, which would look like the result of the PUT
+		}
+		drawn.Asked = id
+		drawn.Request = method + " " + target + " " + body
+		drawn.Response = fmt.Sprint(w.Code, " ", answer)
+		drawn.Wrong = id == drawn.CutOff && w.Code == http.StatusOK
+		if drawn.Wrong {
+			sentence = answersAlone
+		}
+		s.Draw(name, drawn, sentence)
 		return w.Code
 	}
 
 	s.Scene(beforeElection)
-	drawn.begin(s)
 	ask("no leader", 1, "PUT", "/kv/x", "old", isNotTaken)
 
 	s.Scene(anyMember)
 	c.elect()
+	drawn.skipElection(c)
 	ask("put", 2, "PUT", "/kv/x", "old", isForwarded)
 	ask("refused", 2, "PUT", "/kv/x?prev=other", "new", isEntryAnyway)
-	c.catchUp(3, 2)
 	ask("get", 3, "GET", "/kv/x", "", readsAnywhere)
 
 	s.Scene(memberCutOff)
 	c.cutOff.Store(3)
-	drawn.begin(s)
-	drawn.drawCut()
 	ask("put new", 1, "PUT", "/kv/x", "new", leavesBehind)
 	status := ask("get cut off", 3, "GET", "/kv/x", "", getsNoIndex)
 	ask("put cut off", 3, "PUT", "/kv/x", "newer", isUnknown)

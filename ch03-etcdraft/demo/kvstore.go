@@ -5,7 +5,6 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch03-etcdraft/raftexample"
 )
 
@@ -29,24 +28,28 @@ func playKVStore(s lang.Story) error {
 	config := raftexample.Config{Log: disk, SnapCount: 5}
 	c := startCluster(config)
 	member := c.elect()
-	rows := func() []sequence.Row { return storeRows(member, disk) }
-	d := sequence.New(s, exampleHint, rows, clients, raftNode, theDisk)
+	s.Drawing("kvstore", storeWords)
 
 	s.Scene(twoOwners)
 	for _, name := range []string{"c1", "c2"} {
 		r := scene.Get(member.CompareAndSwap(background, "owner", "", name))
 		s.Show("entry %d: owner=%s, found %q, refused %t", statusOf(member).Applied, name, r.Value, r.Refused)
-		drawClaim(d, name, r.Refused)
+		sentence := claimSucceeds
+		if r.Refused {
+			sentence = claimFails
+		}
+		s.Draw(name, disk.frame(member), sentence)
 	}
 
 	s.Scene(snapshotting)
 	must(member.AddMember(background, 2, address(2), true))
-	d.Draw("learner", sequence.Call{From: clients, To: raftNode, Ask: "AddMember 2", Reply: "OK"}, addsLearner)
-	d.Draw("snapshot", sequence.Call{From: raftNode, To: theDisk, Ask: "SaveSnapshot"}, makesSnapshot)
+	s.Draw("learner", disk.frame(member), addsLearner)
+	s.Draw("snapshot", disk.frame(member), makesSnapshot)
 	scene.Get(member.Put(background, "x", "1"))
-	d.Draw("put", sequence.Call{From: clients, To: raftNode, Ask: "Put x=1", Reply: "OK"}, followsIt)
+	s.Draw("put", disk.frame(member), followsIt)
 
 	c.stop()
+	s.Draw("stopped", disk.frame(nil), losesMemory)
 	saved := scene.Get(config.Log.Load())
 	s.Show("snapshot at %d, then entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
 	for _, part := range strings.SplitAfter(string(saved.Snapshot.Data), "],") {
@@ -63,6 +66,10 @@ func playKVStore(s lang.Story) error {
 
 	status := statusOf(member)
 	s.Show("learners %v, address of 2: %q", status.Learners, status.Members[2])
-	drawRecovery(d, saved, status.Members[2] == address(2))
+	sentence := recovers
+	if status.Members[2] == "" {
+		sentence = forgetsAddress
+	}
+	s.Draw("restarted", disk.frame(member), sentence)
 	return expect(status.Members[2] == address(2), "a restart keeps the addresses")
 }

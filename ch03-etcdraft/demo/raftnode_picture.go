@@ -2,9 +2,7 @@ package demo
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
-	"strings"
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
@@ -41,6 +39,17 @@ func onDisk(log raftexample.Log) sequence.Row {
 	}
 	row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint("Commit ", commit), Wrong: commit > last})
 	return row
+}
+
+// entryBoxes returns a box for each saved entry, and marks those up to commit as committed.
+func entryBoxes(saved []pb.Entry, commit uint64) (boxes []sequence.Box) {
+	for i, text := range positions(saved) {
+		boxes = append(boxes, sequence.Box{Text: text, Term: saved[i].Term, Look: "disk"})
+		if saved[i].Index <= commit {
+			boxes[i].Look = "committed"
+		}
+	}
+	return boxes
 }
 
 // ---------- raftnode ----------
@@ -95,138 +104,10 @@ func (l *lastWriteLog) drawPowerCut() {
 	l.Draw("power cut", c, sentence)
 }
 
-// ---------- http ----------
-
-// requests is a sequence diagram of the HTTP requests that clients make to three members.
-type requests struct {
-	*sequence.Diagram
-	cluster *cluster
-	asked   uint64 // the member that received the latest request
-}
-
-func memberParty(id uint64) sequence.Party {
-	p := sequence.Named(fmt.Sprint("S", id), lang.Text{})
-	p.Thick = aLeader.Name
-	return p
-}
-
-func (r *requests) begin(s lang.Story) {
-	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))
-}
-
-// rows returns diagram rows with the applied entries of member 1 and of the member that responded last. The
-// other members are left out, because their progress depends on the scheduler and would differ between runs.
-func (r *requests) rows() (rows []sequence.Row) {
-	for _, id := range slices.Compact([]uint64{1, r.asked}) {
-		row := sequence.Row{Name: lang.Text{EN: "S%d applied", ZH: "S%d已套用"}.With(id)}
-		for i := range statusOf(r.cluster.members[id]).Applied {
-			row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint(i + 1), Look: "committed"})
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// draw adds a client's request and the response of member id to the diagram. If the request succeeded even though
-// the member is cut off, the call is marked as wrong.
-func (r *requests) draw(name string, id uint64, request string, status int, answer string, sentence lang.Text) {
-	c := sequence.Call{From: clients, To: memberParty(id), Ask: request, Reply: fmt.Sprint(status, " ", answer)}
-	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
-		c.Reply = "200 OK" // the body is the previous value, which would look like the result of the PUT
-	}
-	c.Wrong = id == r.cluster.cutOff.Load() && status == http.StatusOK
-	if c.Wrong {
-		sentence = answersAlone
-	}
-
-	r.asked = id
-	if statusOf(r.cluster.members[1]).Lead == 1 {
-		r.Thick = []sequence.Party{memberParty(1)}
-	}
-	r.Draw(name, c, sentence)
-}
-
-func (r *requests) drawCut() {
-	r.Thick = []sequence.Party{memberParty(1)}
-	c := sequence.Call{From: memberParty(3), Note: lang.Text{EN: "S3 is cut off", ZH: "S3斷線"}, Lost: "party"}
-	r.Draw("cut", c, isCutOff)
-}
-
-// ---------- kvstore ----------
-
-// A snapshotLog is a Log that remembers what it held just before a snapshot was saved. This lets the scene draw
-// the log as it was before the snapshot, even though the member has already taken the snapshot by then.
-type snapshotLog struct {
-	raftexample.Log
-	before *sequence.Row
-}
-
-func (l *snapshotLog) SaveSnapshot(snapshot pb.Snapshot) error {
-	l.before = new(onDisk(l.Log))
-	return l.Log.SaveSnapshot(snapshot)
-}
-
-// row returns a diagram row that shows the contents of the disk. The first call after a snapshot has been
-// saved shows the contents as they were just before that snapshot.
-func (l *snapshotLog) row() sequence.Row {
-	row := onDisk(l.Log)
-	if l.before != nil {
-		row, l.before = *l.before, nil
-	}
-	return row
-}
-
-// storeRows returns diagram rows that show a member's key-value pairs, the member addresses that it knows, and
-// its log.
-func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
-	pairs := sequence.Row{Name: lang.Text{EN: "Pairs", ZH: "鍵與值"}}
-	for _, key := range []string{"owner", "x"} {
-		if r := scene.Get(member.Get(background, key)); r.Found {
-			pairs.Boxes = append(pairs.Boxes, sequence.Box{Text: key + "=" + r.Value, Look: "memory"})
-		}
-	}
-
-	members := sequence.Row{Name: lang.Text{EN: "Addresses", ZH: "成員位址"}}
-	status := statusOf(member)
-	for _, id := range slices.Concat(status.Voters, status.Learners) {
-		addr := status.Members[id]
-		box := sequence.Box{Text: fmt.Sprintf("%d: %q", id, addr), Look: "memory", Wrong: addr == ""}
-		members.Boxes = append(members.Boxes, box)
-	}
-	return []sequence.Row{pairs, members, log.row()}
-}
-
-// drawClaim draws a client's attempt to set the key "owner" to its own name.
-func drawClaim(d *sequence.Diagram, client string, refused bool) {
-	c := sequence.Call{From: clients, To: raftNode, Ask: "CompareAndSwap owner=" + client, Reply: "OK"}
-	sentence := claimSucceeds
-	if refused {
-		c.Reply = "Refused"
-		sentence = claimFails
-	}
-	d.Draw(client, c, sentence)
-}
-
-// drawRecovery draws a member loading its log after a restart. The call is marked as wrong if hasAddress is
-// false, which means that the member has lost the address of the learner that the scene added earlier.
-func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
-	found := fmt.Sprintf("Snapshot %d, Entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
-	c := sequence.Call{From: raftNode, To: theDisk, Ask: "Start: Load", Reply: found, Wrong: !hasAddress}
-	sentence := recovers
-	if c.Wrong {
-		sentence = forgetsAddress
-	}
-	d.Draw("restarted", c, sentence)
-}
-
 var (
 	exampleHint = lang.Text{
 		EN: "Time runs to the right. The rows show the state after the latest step.",
 		ZH: "時間由左向右。下方各列是最新一步之後的狀態。",
-	}
-	httpHint = lang.Text{
-		EN: "Time runs to the right. The leader's lane is thick; messages between members are not shown.",
-		ZH: "時間由左向右。Leader的線是粗的；成員之間的訊息沒有畫出。",
 	}
 
 	becomesEntry = lang.Text{EN: "x=%d becomes entry %s, in memory. The client waits.", ZH: "x=%d成為記憶體中的條目%s，客戶端繼續等待。"}
@@ -256,52 +137,4 @@ var (
 		EN: "The disk says that 100 entries are committed, but holds only one.",
 		ZH: "磁碟上的Commit是100，日誌卻只有一個條目。",
 	}
-
-	isNotTaken = lang.Text{
-		EN: "There is no leader. 503 means that raft did not accept the write.",
-		ZH: "還沒有Leader。503表示raft沒有接受這次寫入。",
-	}
-	isForwarded = lang.Text{
-		EN: "The follower S2 responds once it has applied the entry.",
-		ZH: "Follower S2套用了條目之後才回覆。",
-	}
-	isEntryAnyway = lang.Text{
-		EN: "The condition fails when the entry is applied, but the request still used up an entry.",
-		ZH: "條件在套用時不成立，但仍然佔了一個條目。",
-	}
-	readsAnywhere = lang.Text{
-		EN: "S3 gets an index from the leader, and then reads its own map.",
-		ZH: "S3先向Leader取得索引，再讀取自己的map。",
-	}
-	isCutOff = lang.Text{
-		EN: "S3 can no longer reach the other members, but clients can still reach it.",
-		ZH: "S3連不上其他成員了，但客戶端仍然連得上它。",
-	}
-	leavesBehind = lang.Text{EN: "S1 and S2 are a majority, and x becomes new.", ZH: "S1和S2構成多數派，x變成new。"}
-	getsNoIndex  = lang.Text{
-		EN: "S3 is behind and cannot get a read index, so the GET times out.",
-		ZH: "S3落後了，也拿不到read index：GET逾時。",
-	}
-	isUnknown    = lang.Text{EN: "504 means that the outcome of the write is unknown.", ZH: "504表示這次寫入的結果未知。"}
-	answersAlone = lang.Text{EN: "S3 is cut off, and yet responds with 200.", ZH: "S3已經斷線，卻仍然回覆200。"}
-
-	claimSucceeds = lang.Text{
-		EN: "The key is empty when entry 3 is applied, so c1 gets it.",
-		ZH: "套用條目3時鍵還沒有值，所以c1得到它。",
-	}
-	claimFails = lang.Text{
-		EN: "c2 is refused when its request is applied, but the request is still entry 4.",
-		ZH: "c2的請求在套用時被拒絕，但它仍然是條目4。",
-	}
-	addsLearner   = lang.Text{EN: "Entry 5 adds a learner.", ZH: "條目5加入一個Learner。"}
-	makesSnapshot = lang.Text{EN: "A snapshot is saved, and replaces the five entries.", ZH: "快照保存之後，取代了這五個條目。"}
-	followsIt     = lang.Text{
-		EN: "x=1 is entry 6. It is in the log, and not in the snapshot.",
-		ZH: "x=1是條目6。它在日誌裡，不在快照裡。",
-	}
-	recovers = lang.Text{
-		EN: "The snapshot restores owner and the addresses, and entry 6 restores x.",
-		ZH: "快照還原了owner和成員位址，條目6還原了x。",
-	}
-	forgetsAddress = lang.Text{EN: "Raft knows S2, but its address is lost.", ZH: "raft知道有S2，它的位址卻遺失了。"}
 )

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch03-etcdraft/demo/sequence"
 )
 
 var (
@@ -40,11 +39,12 @@ func playRun(s lang.Story) error {
 
 	s.Scene(offered)
 	must(n.Campaign(background))
+	g.Fate = "offered"
 	g.call("campaign", "Campaign", "recvc", campaigns)
 	role := n.Status().RaftState
 	s.Show("Status: %s", role)
-	call := sequence.Call{From: callers, To: loop, Ask: "Status", Via: "status", Reply: role.String()}
-	g.Draw("status", call, statusWins)
+	g.Fate = "discarded"
+	g.call("status", "Status", "status", statusWins)
 
 	rd := <-n.Ready()
 	s.Show("Ready: %d vote requests", len(rd.Messages))
@@ -83,11 +83,12 @@ func proposeWhileWriting(s lang.Story) error {
 
 	early := <-n.EarlyReady()
 	showMessages(s, "EarlyReady", early.Messages)
-	g.Draw("early", sequence.Call{From: loop, To: application, Ask: "EarlyReady: " + contents(early)}, sendsEarly)
+	g.Early = contents(early)
+	g.draw("early", "earlyReadyc", sendsEarly)
 
 	n.finish(rd)
-	g.Thick = nil
-	g.Draw("advance", sequence.Call{From: application, To: loop, Ask: "Advance", Via: "advancec"}, advances)
+	g.Ready = nil
+	g.draw("advance", "advancec", advances)
 	rd = <-n.Ready()
 	s.Show("Ready after Advance: entries %v", positions(rd.Entries))
 	g.taken("batch", rd, isBatched)

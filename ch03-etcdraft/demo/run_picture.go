@@ -2,166 +2,168 @@ package demo
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch03-etcdraft/raft"
-	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// These are the goroutines that use or run a Node, as they appear in the diagrams of the "run" and "calls" scenes.
-var (
-	callers = sequence.Party{
-		Name: lang.Text{EN: "Callers", ZH: "呼叫者"},
-		Note: lang.Text{EN: "any goroutine", ZH: "任何goroutine"},
-	}
-	loop        = sequence.Named("node.run", lang.Text{EN: "owns raft's state", ZH: "獨佔raft的狀態"})
-	application = sequence.Party{
-		Name:  lang.Text{EN: "Application", ZH: "應用程式"},
-		Note:  lang.Text{EN: "saves and sends", ZH: "負責保存與送出"},
-		Thick: lang.Text{EN: "has a Ready", ZH: "正在處理Ready"},
-	}
-)
-
-// goroutines is a sequence diagram of the values that pass through a Node's channels.
+// goroutines is the state of the drawing "loop", which shows what passes through a Node's channels.
 type goroutines struct {
-	*sequence.Diagram
-	node node
+	story lang.Story
+	node  node
+
+	Via   string              `json:"via"`   // the channel that the frame is about
+	On    map[string]bool     `json:"on"`    // the state of the channels that the loop can turn off
+	Calls map[string][]string `json:"calls"` // the latest call on each channel, followed by its result if any
+	Ready []string            `json:"ready"` // the contents of the Ready that the application is handling
+	Early []string            `json:"early"`
+
+	// Fate is "untaken" or "dropped" for a proposal, and "offered" or "discarded" for a Ready.
+	Fate  string `json:"fate"`
+	Wrong bool   `json:"wrong"`
+
+	Role   string            `json:"role"` // empty once the node has stopped
+	Term   uint64            `json:"term"`
+	Log    map[uint64]string `json:"log"` // the proposal in each entry
+	Saved  uint64            `json:"saved"`
+	Commit uint64            `json:"commit"`
+	Match  uint64            `json:"match"`
 }
 
-func goroutinesOf(s lang.Story, n node) goroutines {
-	return goroutines{sequence.New(s, channelsHint, n.rows, callers, loop, application), n}
+func goroutinesOf(s lang.Story, n node) *goroutines {
+	s.Drawing("loop", loopWords)
+	return &goroutines{story: s, node: n, Calls: map[string][]string{}, Log: map[uint64]string{}}
 }
 
-// rows returns the state shown below the diagram: the node's status, and the entries on its disk.
-func (n node) rows() []sequence.Row {
-	status := n.Status()
-	inRaft := sequence.Row{Name: lang.Text{EN: "In raft", ZH: "raft的狀態"}}
+// draw adds a frame about a channel, and then resets the fields that describe only that frame.
+func (g *goroutines) draw(name, channel string, sentence lang.Text) {
+	g.Via = channel
+	g.Saved = scene.Get(g.node.disk.LastIndex())
+
+	status := g.node.Status()
 	if status.ID != raft.None { // a stopped node returns the zero Status
-		inRaft.Boxes = []sequence.Box{{Text: status.RaftState.String()}, {Text: fmt.Sprint("commit ", status.Commit)}}
-	}
-	if own, leads := status.Progress[status.ID]; leads {
-		inRaft.Boxes = append(inRaft.Boxes, sequence.Box{Text: fmt.Sprint("Match[S1] ", own.Match)})
-	}
+		g.Role = status.RaftState.String()
+		g.Term, g.Commit = status.Term, status.Commit
+		g.Match = status.Progress[status.ID].Match
 
-	saved, _, err := n.disk.InitialState()
-	must(err)
-	entries := scene.Get(n.disk.EntriesAfter(1))
-	onDisk := sequence.Row{
-		Name:  lang.Text{EN: "Saved", ZH: "已保存"},
-		Boxes: entryBoxes(entries, max(status.Commit, saved.Commit)),
-	}
-	return []sequence.Row{inRaft, onDisk}
-}
-
-// entryBoxes returns a box for each saved entry, and marks those up to commit as committed.
-func entryBoxes(saved []pb.Entry, commit uint64) (boxes []sequence.Box) {
-	for i, text := range positions(saved) {
-		boxes = append(boxes, sequence.Box{Text: text, Term: saved[i].Term, Look: "disk"})
-		if saved[i].Index <= commit {
-			boxes[i].Look = "committed"
+		// The channel that the select has just chosen is still shown as on. In these scenes, every
+		// call that the loop takes gives it a Ready to offer.
+		out := channel == "advancec" || g.Ready != nil && channel != "readyc"
+		g.On = map[string]bool{
+			"propc":    status.Lead != raft.None,
+			"readyc":   !out && g.Fate != "untaken",
+			"advancec": out,
 		}
 	}
-	return boxes
+	g.story.Draw(name, g, sentence)
+
+	g.Role, g.Fate = "", ""
+	g.On, g.Early = nil, nil
+	g.Wrong = false
 }
 
-// call draws a call to a Node method, as an arrow labeled with the channel that the method sends on.
-func (g goroutines) call(name, method, channel string, sentence lang.Text) {
-	g.Draw(name, sequence.Call{From: callers, To: loop, Ask: method, Via: channel}, sentence)
-}
-
-// proposeCall returns the arrow for a call to Propose that returned err.
-func proposeCall(word string, err error) sequence.Call {
-	return sequence.Call{From: callers, To: loop, Ask: "Propose " + word, Via: "propc", Reply: fmt.Sprint(err)}
+// call draws a call to a Node method that sends on the given channel.
+func (g *goroutines) call(name, method, channel string, sentence lang.Text) {
+	g.Calls[channel] = []string{method}
+	g.draw(name, channel, sentence)
 }
 
 // proposed draws a call to Propose and its result.
-func (g goroutines) proposed(name, word string, err error, sentence lang.Text) {
-	g.Draw(name, proposeCall(word, err), sentence)
+func (g *goroutines) proposed(name, word string, err error, sentence lang.Text) {
+	// A Node does not reveal its unsaved entries, but the leader sends each new one to S2 immediately.
+	next := g.node.Status().Progress[2].Next
+	if next > 0 && g.Log[next-1] == "" {
+		g.Log[next-1] = word
+	}
+
+	g.Calls["propc"] = []string{"Propose " + word, fmt.Sprint(err)}
+	g.draw(name, "propc", sentence)
 }
 
 // notTaken draws a call to Propose whose proposal never reached the node's goroutine.
-func (g goroutines) notTaken(name, word string, err error, sentence lang.Text) {
-	c := proposeCall(word, err)
-	c.Via = ""
-	c.Lost = "ask"
-	g.Draw(name, c, sentence)
+func (g *goroutines) notTaken(name, word string, err error, sentence lang.Text) {
+	g.Fate = "untaken"
+	g.proposed(name, word, err, sentence)
+	clear(g.Calls)
 }
 
-// taken draws the application receiving rd. To show that the application is now busy, its line in the diagram
-// stays thick until the scene clears g.Thick.
-func (g goroutines) taken(name string, rd raft.Ready, sentence lang.Text) {
-	g.Thick = []sequence.Party{application}
-	g.Draw(name, sequence.Call{From: loop, To: application, Ask: "Ready: " + contents(rd), Via: "readyc"}, sentence)
+// taken draws the application receiving rd. It stays in the picture until the scene clears g.Ready.
+func (g *goroutines) taken(name string, rd raft.Ready, sentence lang.Text) {
+	g.Ready = contents(rd)
+	g.draw(name, "readyc", sentence)
 }
 
-// finish handles rd, and draws the Ready and the matching call to Advance as one request and reply.
-func (g goroutines) finish(name string, rd raft.Ready, sentence lang.Text) {
-	c := sequence.Call{From: loop, To: application, Ask: "Ready: " + contents(rd), Reply: "Advance"}
-	g.node.finish(rd) // must follow contents(rd), because Advance lets raft reuse rd.Messages
-	g.Thick = []sequence.Party{application}
-	g.Draw(name, c, sentence)
-	g.Thick = nil
+// finish handles rd, and draws the moment just before Advance.
+func (g *goroutines) finish(name string, rd raft.Ready, sentence lang.Text) {
+	must(g.node.disk.Save(rd))
+	g.taken(name, rd, sentence)
+	g.node.Advance()
+	g.Ready = nil
 }
 
-// votesTaken draws the application receiving a candidate's Ready. If the Ready contains no vote requests, the
-// arrow in the diagram is marked as wrong.
-func (g goroutines) votesTaken(rd raft.Ready) {
-	c := sequence.Call{
-		From:  loop,
-		To:    application,
-		Ask:   fmt.Sprintf("Ready: %d\u00a0MsgVote", len(rd.Messages)),
-		Via:   "readyc",
-		Wrong: len(rd.Messages) == 0,
-	}
+// votesTaken draws the application receiving a candidate's Ready, which is wrong if it has no vote requests.
+func (g *goroutines) votesTaken(rd raft.Ready) {
+	g.Wrong = len(rd.Messages) == 0
 	sentence := keepsVotes
-	if c.Wrong {
+	if g.Wrong {
 		sentence = losesVotes
 	}
-	g.Thick = []sequence.Party{application}
-	g.Draw("votes", c, sentence)
+	g.taken("votes", rd, sentence)
 }
 
 // dropped draws a call to Propose whose proposal raft has dropped. The err argument is what Propose returned. If
 // it is nil, the caller was not told about the drop, so the call is marked as wrong.
-func (g goroutines) dropped(err error) {
-	c := proposeCall("b", err)
-	c.Wrong = err == nil
+func (g *goroutines) dropped(err error) {
+	g.Fate = "dropped"
+	g.Wrong = err == nil
 	sentence := isDropped
-	if c.Wrong {
+	if g.Wrong {
 		sentence = looksAccepted
 	}
-	g.Draw("dropped", c, sentence)
+	g.proposed("dropped", "b", err, sentence)
 }
 
-// contents returns a short label for rd. The label describes only the first of these fields that is not empty:
-// Entries, CommittedEntries, ReadStates and Messages.
-func contents(rd raft.Ready) string {
+// contents returns the name of a field of rd, followed by a label for each of its elements. It describes only the
+// first of these fields that is not empty: Entries, CommittedEntries, ReadStates and Messages.
+func contents(rd raft.Ready) []string {
 	switch {
 	case len(rd.Entries) > 0:
-		return "Entries " + strings.Join(positions(rd.Entries), " ")
+		return append([]string{"Entries"}, positions(rd.Entries)...)
 	case len(rd.CommittedEntries) > 0:
-		return "Committed " + strings.Join(positions(rd.CommittedEntries), " ")
+		return append([]string{"Committed"}, positions(rd.CommittedEntries)...)
 	case len(rd.ReadStates) > 0:
-		return fmt.Sprintf("ReadStates %s, index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)
+		return []string{"ReadStates", fmt.Sprintf("%s: index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)}
 	}
 
-	var types []string
+	labels := []string{"Messages"}
 	for _, m := range rd.Messages {
-		types = append(types, m.Type.String())
+		labels = append(labels, fmt.Sprintf("%s → S%d", m.Type, m.To))
 	}
-	return strings.Join(slices.Compact(types), " ")
+	return labels
+}
+
+var loopWords = map[string]lang.Text{
+	"hint": {
+		EN: "Each wire is a channel. An open switch is a channel that the loop has set to nil.",
+		ZH: "每條線是一個channel。開關斷開，表示迴圈把它設成了nil。",
+	},
+	"callers":     {EN: "Callers", ZH: "呼叫者"},
+	"application": {EN: "Application", ZH: "上層"},
+	"log":         {EN: "Raft's log", ZH: "raft的日誌"},
+	"memory":      {EN: "in memory", ZH: "在記憶體中"},
+	"disk":        {EN: "saved", ZH: "已保存"},
+	"committed":   {EN: "committed", ZH: "已提交"},
+	"this":        {EN: "in this Ready", ZH: "本次Ready"},
+	"next":        {EN: "next Ready", ZH: "下一個Ready"},
+	"offered":     {EN: "on offer", ZH: "等待取走"},
+	"discarded":   {EN: "discarded", ZH: "已丟棄"},
+	"dropped":     {EN: "no entry", ZH: "沒有條目"},
+	"exited":      {EN: "exited", ZH: "已結束"},
+	"empty":       {EN: "empty", ZH: "空"},
 }
 
 var (
-	channelsHint = lang.Text{
-		EN: "Each lane is a goroutine, each arrow a channel. The application's lane is thick from a Ready to its Advance.",
-		ZH: "每條線是一個goroutine，每個箭頭是一個channel。從Ready到Advance，應用程式的線是粗的。",
-	}
-
 	waitsForLeader = lang.Text{
 		EN: "Without a leader the loop does not read propc. The caller waits, and gives up.",
 		ZH: "沒有Leader時，迴圈不讀取propc。呼叫者等不到，只好放棄。",
@@ -188,7 +190,7 @@ var (
 	}
 	beginsToWrite = lang.Text{
 		EN: "The application takes the Ready, and begins to save entry 3.",
-		ZH: "應用程式取走Ready，開始保存條目3。",
+		ZH: "上層取走Ready，開始保存條目3。",
 	}
 	takesMore  = lang.Text{EN: "The loop accepts %s without waiting for the disk.", ZH: "迴圈不等磁碟，照樣接受%s。"}
 	sendsEarly = lang.Text{
@@ -211,7 +213,7 @@ var (
 	}
 	showsCommit = lang.Text{
 		EN: "Only this Ready tells the application that entry 3 is committed.",
-		ZH: "應用程式從這個Ready才得知條目3已經提交。",
+		ZH: "上層從這個Ready才得知條目3已經提交。",
 	}
 	asksForIndex = lang.Text{EN: "ReadIndex returns immediately, without an index.", ZH: "ReadIndex立刻返回，沒有給出索引。"}
 	asksMajority = lang.Text{

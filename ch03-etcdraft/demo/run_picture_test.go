@@ -2,13 +2,13 @@ package demo
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch03-etcdraft/demo/sequence"
 )
 
 func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
@@ -16,17 +16,25 @@ func TestTheDrawnReadiesMatchTheNodes(t *testing.T) {
 	require.NoError(t, playCalls(lang.Story{Out: io.Discard, Picture: &picture}))
 	var readies []string
 	for _, frame := range picture.Frames {
-		var f sequence.Frame
+		var f goroutines
 		require.NoError(t, json.Unmarshal(frame.State, &f))
-		if f.Reply == "Advance" {
-			readies = append(readies, f.Ask+"; "+f.Rows[0].Boxes[1].Text)
+		if f.Via == "readyc" {
+			readies = append(readies, fmt.Sprint(f.Ready, f.Log, " commit ", f.Commit))
 		}
 	}
 	require.Equal(t, []string{
-		"Ready: Entries 3/t2; commit 2",
-		"Ready: Committed 3/t2; commit 3",
-		"Ready: MsgHeartbeat; commit 3",
-		"Ready: ReadStates r1, index 3; commit 3",
-		"Ready: MsgTimeoutNow; commit 3",
+		"[Entries 3/t2] map[3:a] commit 2",
+		"[Committed 3/t2] map[3:a] commit 3",
+		"[Messages MsgHeartbeat → S2 MsgHeartbeat → S3] map[3:a] commit 3",
+		"[ReadStates r1: index 3] map[3:a] commit 3",
+		"[Messages MsgTimeoutNow → S2] map[3:a] commit 3",
 	}, readies)
+}
+
+func TestTheDrawnMessagesDoNotDependOnTheScheduler(t *testing.T) {
+	var first, second lang.Picture
+	require.NoError(t, playHTTP(lang.Story{Out: io.Discard, Picture: &first}))
+	require.NoError(t, playHTTP(lang.Story{Out: io.Discard, Picture: &second}))
+	require.Equal(t, first, second)
+	require.Contains(t, string(first.Frames[3].State), `"MsgReadIndexResp":{"S1 S3":true}`)
 }

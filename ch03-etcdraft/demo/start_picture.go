@@ -1,8 +1,6 @@
 package demo
 
 import (
-	"fmt"
-
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch03-etcdraft/demo/script"
 	"insideetcd/ch03-etcdraft/raft"
@@ -12,19 +10,20 @@ import (
 // state of the scene's counter before rd is applied, and value is the counter's value afterward.
 func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
+	first := rd.CommittedEntries[0].Index
+	var count map[string]any
 	if value != before.value {
-		change := fmt.Sprintf("%d → %d", before.value, value)
-		apply := &r.Ready[2]
-		apply.Fields = append(apply.Fields, [2]string{"counter", change})
+		count = map[string]any{"before": before.value, "counted": before.applied, "first": first, "after": value}
 	}
-	if first := rd.CommittedEntries[0].Index; first <= before.applied {
-		r.Broken = "apply"
+	r.Counter = count
+	if first <= before.applied {
 		sentence = appliesTwice.With(first, before.applied)
 	}
 	s.Draw(name, r, sentence)
 
 	n.finish(rd)
 	r = n.handling(raft.Ready{}, r.Ready, len(r.Ready))
+	r.Counter = count
 	r.MustSync = rd.MustSync
 	s.Draw(name+" done", r, isHandled.With(r.Applied))
 }

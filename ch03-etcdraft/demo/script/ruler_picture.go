@@ -31,6 +31,9 @@ type Ruler struct {
 	MustSync bool   `json:"mustSync,omitempty"`
 	Broken   string `json:"broken,omitempty"` // what to mark as wrong: an entry ("storage 3") or a Part's name
 
+	// Counter describes a state machine that counts entries. It is drawn in place of the Ready.
+	Counter map[string]any `json:"counter,omitempty"`
+
 	// Votes says, for each candidate in an election, whether the node has sent its vote to that candidate.
 	Votes map[string]bool `json:"votes,omitempty"`
 }
@@ -299,21 +302,25 @@ var RulerWords = map[string]lang.Text{
 		EN: "Step through it. A dashed entry is only in memory, a tinted one is saved, a solid one is committed too.",
 		ZH: "逐步查看。虛線的條目只在記憶體中，淺色的已保存，實心的也已提交。",
 	},
-	"index":    {EN: "Index", ZH: "索引"},
-	"of":       {EN: "at {}", ZH: "節點{}"},
-	"memory":   {EN: "in memory", ZH: "在記憶體中"},
-	"saved":    {EN: "copy of the disk", ZH: "磁碟內容的副本"},
-	"asks":     {EN: "Raft asks", ZH: "raft的查詢"},
-	"voted":    {EN: "vote sent", ZH: "選票已送出"},
-	"unsent":   {EN: "no vote", ZH: "沒有選票"},
-	"snapshot": {EN: "Snapshot", ZH: "快照"},
-	"upTo":     {EN: "the state up to {}", ZH: "到{}為止的狀態"},
-	"none":     {EN: "none outstanding", ZH: "目前沒有交出Ready"},
-	"down":     {EN: "lost with the power", ZH: "因斷電而遺失"},
-	"nothing":  {EN: "nothing", ZH: "沒有"},
-	"now":      {EN: "Right away", ZH: "立刻"},
-	"save":     {EN: "Save", ZH: "保存"},
-	"after":    {EN: "After the save", ZH: "保存之後"},
-	"send":     {EN: "Send", ZH: "送出"},
-	"apply":    {EN: "Apply", ZH: "套用"},
+	"index":     {EN: "Index", ZH: "索引"},
+	"of":        {EN: "at {}", ZH: "節點{}"},
+	"memory":    {EN: "in memory", ZH: "在記憶體中"},
+	"saved":     {EN: "copy of the disk", ZH: "磁碟內容的副本"},
+	"counted":   {EN: "Counted", ZH: "已經計入"},
+	"delivered": {EN: "Delivered", ZH: "本次交付"},
+	"counter":   {EN: "counter = {}", ZH: "計數器 = {}"},
+	"twice":     {EN: "twice", ZH: "兩次"},
+	"asks":      {EN: "Raft asks", ZH: "raft的查詢"},
+	"voted":     {EN: "vote sent", ZH: "選票已送出"},
+	"unsent":    {EN: "no vote", ZH: "沒有選票"},
+	"snapshot":  {EN: "Snapshot", ZH: "快照"},
+	"upTo":      {EN: "the state up to {}", ZH: "到{}為止的狀態"},
+	"none":      {EN: "none outstanding", ZH: "目前沒有交出Ready"},
+	"down":      {EN: "lost with the power", ZH: "因斷電而遺失"},
+	"nothing":   {EN: "nothing", ZH: "沒有"},
+	"now":       {EN: "Right away", ZH: "立刻"},
+	"save":      {EN: "Save", ZH: "保存"},
+	"after":     {EN: "After the save", ZH: "保存之後"},
+	"send":      {EN: "Send", ZH: "送出"},
+	"apply":     {EN: "Apply", ZH: "套用"},
 }

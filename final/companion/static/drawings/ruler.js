@@ -10,6 +10,7 @@
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, classes, fit, hue, range, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
+import { Bead } from "../requests.js";
 
 /**
  * The state of a frame. See Ruler in ch03-etcdraft/demo/script/ruler_picture.go.
@@ -28,6 +29,8 @@ import { thing } from "../motion.js";
  * @property {ReadyPart[]} [ready] The four parts of the Ready, in the order they are handled.
  * @property {number} [done] How many of those parts have been handled.
  * @property {boolean} [mustSync]
+ * @property {{before: number, counted: number, first: number, after: number}} [counter] A counter's
+ *   value and last entry at the start, the first entry of the Ready, and the value after that Ready.
  * @property {Object<string, boolean>} [votes] Whether each candidate has got the node's vote.
  * @property {string} [broken] An entry such as "storage 3", or the name of a part.
  *
@@ -46,6 +49,7 @@ export function Drawing({ state, frames, width, height, mark, say }) {
   const isMarked = name => marks.includes(name);
   const view = layout(state, frames, width, height, isMarked);
   const shared = { state, view, isMarked, say };
+  const ReadyRow = view.wide ? Ready : PhoneReady;
 
   return html`
     <${RowNames} ...${shared} />
@@ -55,7 +59,7 @@ export function Drawing({ state, frames, width, height, mark, say }) {
     ${(state.ready || view.hasNode) &&
     html`
       <g transform="translate(0 ${view.readyY})">
-        <${view.wide ? Ready : PhoneReady} ...${shared} />
+        <${state.counter ? Counter : ReadyRow} ...${shared} />
       </g>
     `}
   `;
@@ -579,6 +583,71 @@ function Message({ name, value, width, isDone }) {
   `;
 }
 
+// Counter draws two bars along the ruler: the entries that the counter already included when the
+// node started, and those that the Ready delivers. An increment that is in both is flagged.
+function Counter({ state, view, isMarked, say }) {
+  const { before, counted, first, after } = state.counter;
+  const { wide, x, centerX } = view;
+  const height = wide ? 44 : 26;
+  const pitch = wide ? 68 : 42;
+  const entries = [...state.storage, ...(state.unstable ?? [])];
+  const increments = entries.filter(([, , text]) => text === "+1").map(([index]) => index);
+  const repeated = increments.filter(index => index >= first && index <= counted);
+  const isWrong = repeated.length > 0;
+
+  function drawBar({ name, y, from, to, value, marked, bad }) {
+    const middle = y + height / 2;
+    const bar = { x: x(from), y, width: x(to + 1) - x(from), height, rx: 6 };
+    const total = wide ? { x: view.hardStateX, y: middle + 7 } : { y: middle + 13 };
+
+    function drawIncrement(index) {
+      const origin = name === "delivered" && [{ x: centerX(index), y: view.storageY }];
+      const motion = thing(`${name} ${counted} ${index}`, { from: origin, turn: index });
+      const bead = { x: centerX(index), y: middle, r: wide ? 16 : 11, text: "+1", motion };
+      return html`<${Bead} ...${bead} look=${repeated.includes(index) ? "missing" : "disk t0"} />`;
+    }
+
+    return html`
+      <${Part} y=${middle + (wide ? 5 : -4)} name=${say(name)} />
+      ${to >= from
+        ? html`<rect class=${marked ? "marked" : "record"} ...${bar} />`
+        : html`<text x=${x(first)} y=${middle + 5} class="faint">${say("nothing")}</text>`}
+      ${increments.filter(index => index >= from && index <= to).map(drawIncrement)}
+      <text ...${total} class=${classes(wide && "headline", bad && "bad")}
+        >${say("counter", value)}</text
+      >
+    `;
+  }
+
+  const drawRepeat = index => html`
+    <rect
+      class="harmed"
+      x=${x(index) + 3}
+      y="-4"
+      width=${view.columnWidth - 6}
+      height=${pitch + height + 8}
+      rx="6"
+    />
+    <text x=${centerX(index)} y=${(pitch + height) / 2 + 5} class="mid strong bad"
+      >${say("twice")}</text
+    >
+  `;
+
+  return html`
+    <g data-backdrop=${counted}>${repeated.map(drawRepeat)}</g>
+    ${drawBar({ name: "counted", y: 0, from: 1, to: counted, value: before })}
+    ${drawBar({
+      name: "delivered",
+      y: pitch,
+      from: first,
+      to: state.committed,
+      value: after,
+      marked: isMarked("apply"),
+      bad: isWrong,
+    })}
+  `;
+}
+
 // PhoneReady draws one line for each part of the Ready.
 function PhoneReady({ state, view: { width }, isMarked, say }) {
   const lineHeight = 21;
@@ -586,7 +655,7 @@ function PhoneReady({ state, view: { width }, isMarked, say }) {
   function drawPart({ name, fields = [] }, i) {
     const look = state.broken === name ? "broken" : isMarked(name) && "marked";
     const values = fields.map(([field, value]) =>
-      ["stableTo", "counter"].includes(field) ? `${field} ${value}` : value,
+      field === "stableTo" ? `${field} ${value}` : value,
     );
     // The entries to apply are mostly digits, which are narrower than fit assumes.
     const room = width - (name === "apply" ? 88 : 110);
