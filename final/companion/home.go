@@ -99,12 +99,15 @@ var mapWords = map[string]lang.Text{
 	"untraced":  {EN: "The steps inside {names} could not be traced, so they are not measured.", ZH: "無法追蹤{names}內部的步驟，所以這一部分不是實測的。"},
 	"newColor":  {EN: "The servers change their color with each election.", ZH: "每經過一次選舉，節點就換一種顏色。"},
 	"restarted": {EN: "The server that you killed has been restarted.", ZH: "剛才殺掉的節點已經重新啟動。"},
-	"onlyPut":   {EN: "Type put, a key and a value. The page “Live cluster” accepts more commands.", ZH: "請輸入put、鍵和值。其他命令可以在「執行中的叢集」頁面使用。"},
+	"onlyPut":   {EN: "Type put KEY VALUE or get KEY. The page “Live cluster” accepts more commands.", ZH: "請輸入「put 鍵 值」或「get 鍵」。其他命令可以在「執行中的叢集」頁面使用。"},
 	"gone":      {EN: "The cluster is not responding. Start it again with go run ./final/cmd/cluster", ZH: "叢集沒有回應。請重新啟動它：go run ./final/cmd/cluster"},
 
 	// These are the buttons and the labels.
 	"command":   {EN: "Command", ZH: "命令"},
 	"send":      {EN: "Send", ZH: "發送"},
+	"back":      {EN: "‹ Step back", ZH: "‹ 上一步"},
+	"forward":   {EN: "Next ›", ZH: "下一步 ›"},
+	"notFound":  {EN: "no such key", ZH: "沒有這個鍵"},
 	"replay":    {EN: "Replay", ZH: "重播"},
 	"kill":      {EN: "Kill the leader", ZH: "殺掉Leader"},
 	"read":      {EN: "Read the key back", ZH: "讀取這個鍵"},

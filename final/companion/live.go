@@ -48,7 +48,7 @@ var liveWords = map[string]lang.Text{
 		EN: "This is a recording of three real members, in which the leader is killed and comes back. To break a cluster of your own, run go run ./final/cmd/cluster",
 		ZH: "這是三個真實成員的重播：Leader被強制結束，之後再重新啟動。想自己製造故障，請執行go run ./final/cmd/cluster",
 	},
-	"explains": {EN: "§%s explains it", ZH: "§%s有說明"},
+	"explains": {EN: "§%s explains it", ZH: "詳見%s節"},
 
 	// The members.
 	"ring":          {EN: "The members, and who follows whom", ZH: "各成員，以及誰追隨誰"},
@@ -74,14 +74,14 @@ var liveWords = map[string]lang.Text{
 	"kill":      {EN: "Kill", ZH: "強制結束"},
 	"stop":      {EN: "Shut down", ZH: "正常停止"},
 	"restart":   {EN: "Start", ZH: "啟動"},
-	"partition": {EN: "Cut off", ZH: "中斷連線"},
+	"partition": {EN: "Cut off", ZH: "斷開"},
 	"heal":      {EN: "Reconnect", ZH: "恢復連線"},
 
 	// The logs.
 	"committed":    {EN: "committed", ZH: "已提交"},
 	"replicated":   {EN: "known to be replicated", ZH: "已確認複製"},
 	"entryMembers": {EN: "members", ZH: "成員變更"},
-	"entryElected": {EN: "elected", ZH: "當選"},
+	"entryElected": {EN: "elected", ZH: "新任期"},
 	"entryStarted": {EN: "started", ZH: "成員啟動"},
 	"entryVersion": {EN: "version", ZH: "叢集版本"},
 	"unused": {

@@ -82,7 +82,7 @@ var paneWords = map[string]lang.Text{
 		ZH: "這次執行已經達到上限，但仍然可以從較早的步驟改寫。",
 	},
 	"bad":      {EN: "This run cannot be played: {}", ZH: "無法執行：{}"},
-	"recorded": {EN: "a recorded run of the real code", ZH: "重播真實程式碼的一次執行"},
+	"recorded": {EN: "a recorded run of the real code", ZH: "真實程式碼的執行回放"},
 	"noWasm": {
 		EN: "This needs WebAssembly, which this browser does not support or has disabled. Use another browser, or run go run ./final/cmd/companion. The scenes in the walks play without it.",
 		ZH: "這需要WebAssembly，但這個瀏覽器不支援或禁止使用。請換一個瀏覽器，或執行go run ./final/cmd/companion。導讀中的場景不需要它也能播放。",

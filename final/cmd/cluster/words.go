@@ -60,10 +60,10 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   lease ...  租約：lease grant 60、lease timetolive ID、lease revoke ID
   m2 get a   把請求送給成員2，而不是Leader
   k          強制結束Leader，就像當機一樣；k1強制結束成員1
-  s, s1      正常停止Leader、成員1
-  r, r1      重新啟動已停止的成員、成員1
-  p, p1      中斷Leader、成員1與其他成員的連線
-  h, h1      恢復已斷線的成員、成員1的連線
+  s, s1      正常停止Leader；s1停止成員1
+  r, r1      重新啟動已停止的成員；r1指定成員1
+  p, p1      斷開Leader與其他成員的連線；p1指定成員1
+  h, h1      恢復已斷線成員的連線；h1指定成員1
   status     每個成員的狀態
   log m1     成員1最後輸出的幾行；log m1 50顯示50行
   trace ...  顯示請求的每一步：trace put a 1、trace m2 get a

@@ -71,8 +71,8 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 	t.Run("the put fails", func(t *testing.T) {
 		b := openFrontDoor(t, cluster)
 		for line, message := range map[string]string{
-			"del a":                 "Type put, a key and a value",
-			"put a":                 "KEY VALUE",
+			"del a":                 "Type put KEY VALUE or",
+			"put a":                 "Usage: put",
 			"put a 1 --lease=12345": "lease not found",
 		} {
 			b.typeIntoTheMap(line)
@@ -81,6 +81,8 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 		}
 		b.typeIntoTheMap("etcdctl put a 1")
 		b.pressUntil("#tour form button", "#kill")
+		b.typeIntoTheMap("get a")
+		b.waitFor(`$(".sentence").textContent === "get a → 1" || $("#tour form button").click()`)
 	})
 
 	t.Run("the server goes away", func(t *testing.T) {
@@ -137,6 +139,9 @@ func TestTheFrontDoorPlaysARecording(t *testing.T) {
 	b.resize(390, 844)
 	b.open("/en/")
 	assert.Contains(t, b.text(".narration p"), "This is a recording")
+	b.click("#back")
+	b.waitFor(`$("[data-thing=value]") && !$("[data-thing=response]")`)
+	b.click("#forward")
 	b.finishTour("hello")
 }
 

@@ -137,6 +137,6 @@ func TestRecordTheFrontDoor(t *testing.T) {
 	eval[any](b, `cluster.put("put greeting hello", latest.leader).then(write => window.recording = {before: latest, write})`)
 	eval[any](b, `cluster.act(latest.leader, "kill")`)
 	b.waitFor(`latest.leader && latest.term > recording.before.term`)
-	recording := eval[string](b, `cluster.get("greeting", latest.leader).then(output => JSON.stringify({...recording, after: latest, output}))`)
+	recording := eval[string](b, `cluster.get("get greeting", latest.leader).then(output => JSON.stringify({...recording, after: latest, output}))`)
 	write(t, "final/companion/static/home-recording.json", []byte(recording+"\n"))
 }

@@ -56,9 +56,9 @@ export const runningCluster = {
     return { ...write, index, term, revision, hops, untraced: trace.untraced ?? [] };
   },
 
-  // get returns what etcdctl prints for a key.
-  async get(key, leader) {
-    const { output } = await run(`get -- ${JSON.stringify(key)}`, leader);
+  // get sends a command to the leader, and returns what etcdctl would print.
+  async get(line, leader) {
+    const { output } = await run(line, leader);
     return output;
   },
 

@@ -28,6 +28,8 @@ const beginning = {
   killed: null,
   // read is the get, once it has been sent. It gains an output when the response arrives.
   read: null,
+  // reply is the response to a get that the reader has typed.
+  reply: "",
   problem: "",
 };
 
@@ -81,7 +83,7 @@ function catchUp() {
 async function perform(action) {
   if (state.busy) return;
 
-  set({ busy: true, problem: "" });
+  set({ busy: true, reply: "", problem: "" });
   try {
     await action();
   } catch (error) {
@@ -91,15 +93,28 @@ async function perform(action) {
   catchUp();
 }
 
-async function put() {
+// send runs the command in the terminal.
+async function send() {
   const line = ($("#tour input")?.value ?? suggestedLine).trim().replace(/^etcdctl +/, "");
-  if (!line.startsWith("put ")) throw new Refusal(say("onlyPut"));
+  if (line.startsWith("put ")) return put(line);
+  if (!line.startsWith("get ")) throw new Refusal(say("onlyPut"));
 
+  const output = await cluster.get(line, state.status.leader);
+  const value = output ? output.split("\n")[1] : say("notFound");
+  set({ reply: `${line} → ${value}` });
+}
+
+// route returns the stations that a write passes. A lone member has no use for the network.
+function route() {
+  const isAlone = state.status.members.length === 1;
+  return Object.keys(stations).filter(station => station !== "network" || !isAlone);
+}
+
+async function put(line) {
   const write = await cluster.put(line, state.status.leader);
   const status = { ...(latestStatus ?? state.status), leader: write.member };
 
-  for (const station of Object.keys(stations)) {
-    if (station === "network" && status.members.length === 1) continue;
+  for (const station of route()) {
     await show({ ...beginning, write, status, station, sentence: station + "Now" });
   }
 }
@@ -114,7 +129,7 @@ async function killLeader() {
 
 async function readBack() {
   const { write, status, killed } = state;
-  const output = await cluster.get(write.key, status.leader);
+  const output = await cluster.get(`get -- ${JSON.stringify(write.key)}`, status.leader);
   const isIntact = output.endsWith(`\n${write.value}\n`);
 
   // Leave the cluster whole for whatever the reader tries next.
@@ -155,6 +170,7 @@ function currentSentence() {
   const expectsLeader = sentence !== "electing" || nextAction();
   if (!status.leader && !busy && expectsLeader) return say("noLeader");
   if (problem) return say("failed");
+  if (state.reply) return state.reply;
   return say(sentence === "invite" && busy ? "waiting" : sentence, status);
 }
 
@@ -184,10 +200,23 @@ function Prompt() {
   return href && html`<a id="begin" class="button primary" href=${href}>${say("begin")}</a>`;
 }
 
+// Stepper lets readers go through the write again at their own pace.
+function Stepper() {
+  if (state.busy || !state.write || state.killed) return null;
+
+  function drawButton(id, direction) {
+    const station = route()[route().indexOf(state.station) + direction];
+    const change = { station, sentence: station + "Now", reply: "", problem: "" };
+    const press = () => move($(".stage"), () => set(change), direction);
+    return html`<button id=${id} disabled=${!station} onclick=${press}>${say(id)}</button>`;
+  }
+  return html`<div class="stepper push">${drawButton("back", -1)}${drawButton("forward", 1)}</div>`;
+}
+
 function Terminal({ box }) {
   function submit(event) {
     event.preventDefault();
-    perform(put);
+    perform(send);
   }
 
   const style = { left: box.left, top: box.top, width: box.width, height: box.height };
@@ -229,6 +258,7 @@ function Tour() {
         <${Note} />
       </div>
       <${Prompt} />
+      <${Stepper} />
     </div>
     <${Sized} class="stage">${draw}<//>
   `;
@@ -255,4 +285,4 @@ cluster.watch(status => {
   latestStatus = status;
   catchUp();
 });
-if (!hasCluster) perform(put);
+if (!hasCluster) perform(send);
