@@ -83,7 +83,7 @@ var btreeWords = map[string]lang.Text{
 	"root":       {EN: "Root", ZH: "根"},
 	"branches":   {EN: "Branches", ZH: "分支"},
 	"leaves":     {EN: "{} leaves", ZH: "{}個葉子"},
-	"key":        {EN: "by key →", ZH: "依鍵 →"},
+	"key":        {EN: "by key →", ZH: "依鍵排序 →"},
 	"revision":   {EN: "by revision →", ZH: "依revision →"},
 	"writes":     {EN: "written {}×", ZH: "寫入{}次"},
 	"pages":      {EN: "{} pages", ZH: "{}頁"},

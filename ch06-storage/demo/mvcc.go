@@ -61,10 +61,15 @@ func playMVCC(story lang.Story) error {
 
 	story.Scene(mvccCrash)
 	showState(story, s, "before")
+	story.Draw("before crash", historyOf(s, saved, 0), isAhead)
 	s.restart()
+	fileOnly := historyOf(s, saved, 0)
+	fileOnly.Keys = nil
+	story.Draw("crashed", fileOnly, hasCrashed)
+
 	showState(story, s, "restarted")
 	showKeyIndex(story, s)
-	story.Draw("restarted", historyOf(s, saved, 0), hasCrashed)
+	story.Draw("restarted", historyOf(s, saved, 0), isRebuilt)
 	applySizes(s, 4)
 	story.Draw("replayed", historyOf(s, saved, 0), isReplayed)
 	showState(story, s, "replayed")

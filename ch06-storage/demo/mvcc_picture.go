@@ -14,6 +14,7 @@ import (
 // index points to.
 type history struct {
 	Rev       int64  `json:"rev"`
+	Applied   uint64 `json:"applied"` // the index of the last applied log entry
 	Saved     commit `json:"saved"`
 	Compacted int64  `json:"compacted,omitempty"` // the compact revision, if the frame shows a compaction
 	Read      int64  `json:"read,omitempty"`      // the revision being read, if the frame shows a read
@@ -50,7 +51,7 @@ type record struct {
 // historyOf returns a frame for the store's current state. The read argument is a revision, or 0 for
 // none. The frame marks the records that a read at that revision returns.
 func historyOf(s *storage, saved commit, read int64) history {
-	h := history{Rev: s.Rev(), Saved: saved, Read: read, Keys: map[string][][]string{}}
+	h := history{Rev: s.Rev(), Applied: s.ConsistentIndex(), Saved: saved, Read: read, Keys: map[string][][]string{}}
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: read})
 	must(err)
 
@@ -138,10 +139,12 @@ var (
 		ZH: "再次寫入size：新的generation開始，version是1。",
 	}
 	reads      = lang.Text{EN: "A read at revision %d returns %s.", ZH: "在revision %d讀取，得到%s。"}
+	isAhead    = lang.Text{EN: "The log is two entries ahead of the file.", ZH: "日誌比檔案多出兩個條目。"}
 	hasCrashed = lang.Text{
-		EN: "After a crash only the committed records are left. The key index is built from them.",
-		ZH: "當機後只剩下已提交的記錄，鍵索引由它們重建。",
+		EN: "After a crash, only the log and the committed records are left.",
+		ZH: "當機後只剩下日誌和已提交的記錄。",
 	}
+	isRebuilt  = lang.Text{EN: "The key index is rebuilt from the records.", ZH: "鍵索引由記錄重建。"}
 	isReplayed = lang.Text{
 		EN: "The entries after the consistent index are applied again, and get the same revisions.",
 		ZH: "consistent index之後的條目再套用一次，得到同樣的revision。",
@@ -159,7 +162,7 @@ var (
 	isNewer    = lang.Text{EN: "newer than %d", ZH: "比%d新"}
 	isWatched  = lang.Text{EN: "a watch needs it", ZH: "watch需要它"}
 	isTheValue = lang.Text{EN: "the value at %d", ZH: "是%d的值"}
-	isUnneeded = lang.Text{EN: "not the value at %d", ZH: "不是%d的值"}
+	isUnneeded = lang.Text{EN: "outdated at %d", ZH: "在%d已過時"}
 )
 
 var historyWords = map[string]lang.Text{
@@ -181,6 +184,8 @@ var historyWords = map[string]lang.Text{
 	"version":    {EN: "version {}", ZH: "版本{}"},
 	"created":    {EN: "created at {}", ZH: "建立於{}"},
 	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
+	"entry":      {EN: "entry {}", ZH: "條目{}"},
+	"crash":      {EN: "lost in the crash", ZH: "當機時遺失"},
 	"stays":      {EN: "Stays", ZH: "保留"},
 	"removed":    {EN: "Removed", ZH: "已清除"},
 	"key":        {EN: "Key of {}", ZH: "{}的鍵"},

@@ -2,7 +2,6 @@ package demo
 
 import (
 	"fmt"
-	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/v2store"
@@ -38,13 +37,16 @@ func playNode(story lang.Story) error {
 	if err != nil {
 		return err
 	}
-	p.draw("list", "get /app, recursive", strings.Join(showTree(story, listing.Node, ""), "  "))
+	p.Listed = showTree(story, listing.Node, "")
+	p.draw("list", "get /app, recursive", "")
 	p.show("get note", "get /app/_note", outcome(s.Get("/app/_note", exact)))
+	p.Missing = "/app/owner/x"
 	p.show("below", "get /app/owner/x", outcome(s.Get("/app/owner/x", exact)))
 
 	story.Scene(nodeSwap)
 	for _, client := range []string{"A", "B"} {
 		e, err := s.CompareAndSwap("/app/owner", "", 2, client, permanent)
+		p.Client = v2Client{Name: client, Path: "/app/owner", Expected: 2, Won: err == nil}
 		p.expect(client == "A" || err != nil, "/app/owner")
 		p.show("swap "+client, client+": swap if index is 2", outcome(e, err))
 	}

@@ -33,6 +33,7 @@ func playStore(story lang.Story) error {
 	story.Scene(storeWrites)
 	s := v2store.New("/0", "/1")
 	p := newV2Picture(story, storeFrames, 12)
+	p.Drawing("v2log", v2Words)
 	p.members = []v2Member{{store: s}}
 	p.show("create", "create /1/k", outcome(s.Create("/1/k", file, "a", named, permanent)))
 	p.show("exists", "create /1/k", outcome(s.Create("/1/k", file, "b", named, permanent)))
@@ -79,7 +80,7 @@ func showEqualExpiries(p *v2Picture) {
 	show(p.Story, "S4 events 13 to 24", order4)
 	show(p.Story, "S5 events 13 to 24", order5)
 	p.members = []v2Member{{name: "S4", store: s4}, {name: "S5", store: s5}}
-	p.draw("equal ends", "S4, S5 SYNC 5s", "")
+	p.draw("equal ends", "SYNC 5s", "")
 	check(order4 == order5, "both members have the same events")
 }
 
@@ -115,5 +116,6 @@ func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 
 func applySync(p *v2Picture, member string, s v2store.Store, leaderTime float64) {
 	s.DeleteExpiredKeys(second(leaderTime))
+	p.SyncTime = leaderTime
 	p.show(member+" SYNC", fmt.Sprintf("%s SYNC %vs", member, leaderTime), fmt.Sprint("store index ", s.Index()))
 }

@@ -11,14 +11,32 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last store
-// in the list has handled a request.
+// A v2Frame is one frame of the "v2" or "v2log" picture. It shows one or more stores, just after the
+// last store in the list has handled a request.
 type v2Frame struct {
 	Request  lang.Text    `json:"request"`
 	Response string       `json:"response,omitempty"`
 	Stores   []v2State    `json:"stores"`
 	Watchers []*v2Watcher `json:"watchers,omitempty"`
 	Broken   string       `json:"broken,omitempty"` // the part to mark as wrong; see v2Picture.expect
+
+	v2Details
+}
+
+// v2Details holds the facts about a request that cannot be seen in the store itself.
+type v2Details struct {
+	Listed   []string `json:"listed,omitempty"`  // the paths in a listing
+	Missing  string   `json:"missing,omitempty"` // a path that could not be read
+	Client   v2Client `json:"client,omitzero"`
+	SyncTime float64  `json:"syncTime,omitempty"` // the leader's time in a SYNC entry
+}
+
+// A v2Client describes a client that has attempted a compare-and-swap.
+type v2Client struct {
+	Name     string `json:"name"`
+	Path     string `json:"path"`
+	Expected uint64 `json:"expected"`
+	Won      bool   `json:"won"`
 }
 
 // A v2State describes one store.
@@ -88,6 +106,7 @@ type v2Picture struct {
 	sentences map[string]lang.Text // the caption for each frame, by name
 	members   []v2Member
 	watchers  []*v2Watcher
+	v2Details        // drawn in the next frame only
 	recent    int    // how many of the newest events to draw, or 0 to leave out the history
 	broken    string // what to mark as wrong, after a check by [v2Picture.expect] has failed
 	ended     bool   // whether such a failure has been drawn; drawing then stops, as later captions would be wrong
@@ -127,7 +146,8 @@ func (p *v2Picture) draw(frame, request, response string) {
 	}
 
 	label := lang.Text{EN: request, ZH: cmp.Or(v2Requests[request], request)}
-	f := v2Frame{Request: label, Response: response, Watchers: p.watchers, Broken: p.broken}
+	f := v2Frame{Request: label, Response: response, Watchers: p.watchers, Broken: p.broken, v2Details: p.v2Details}
+	p.v2Details = v2Details{}
 	for _, m := range p.members {
 		f.Stores = append(f.Stores, m.state(p.recent))
 	}
@@ -227,7 +247,6 @@ var v2Requests = map[string]string{
 	"set /app/host again":      "再次set /app/host",
 	"105 writes, client reads": "寫入105次之後，客戶端才讀取",
 	"2 writes, client reads":   "寫入2次之後，客戶端再讀取",
-	"create unique in /1/q":    "在/1/q中建立名稱唯一的檔案",
 }
 
 var v2Words = map[string]lang.Text{
@@ -257,6 +276,14 @@ var v2Words = map[string]lang.Text{
 	"slot":  {EN: "slot {}", ZH: "槽位{}"},
 	"Front": {EN: "Front: oldest", ZH: "Front：最舊"},
 	"Back":  {EN: "Back: next", ZH: "Back：待寫入"},
+
+	"listed":  {EN: "in the listing", ZH: "列出的節點"},
+	"compare": {EN: "expects {}, finds {}", ZH: "條件是{}，實際是{}"},
+	"won":     {EN: "“I own it”", ZH: "「歸我了」"},
+	"refused": {EN: "refused", ZH: "被拒絕"},
+	"log":     {EN: "Log", ZH: "日誌"},
+	"events":  {EN: "Events", ZH: "事件"},
+	"created": {EN: "created {}", ZH: "建立於{}"},
 }
 
 var nodeFrames = map[string]lang.Text{

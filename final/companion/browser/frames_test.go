@@ -72,8 +72,8 @@ func (b *tab) showFrame(step int, width int64) {
 
 func TestTheHandleDragsACompaction(t *testing.T) {
 	b := newTab(t, pages)
-	b.open("/en/ch06-storage/book/en/6.2.1d.md?scene=ch06-storage/mvcc&step=12")
-	b.waitStep(12)
+	b.open("/en/ch06-storage/book/en/6.2.1d.md?scene=ch06-storage/mvcc&step=14")
+	b.waitStep(14)
 	assert.Equal(t, 2, eval[int](b, `$$("[data-record] .gone").length`))
 
 	at := eval[[2]float64](b, `(box => [box.x + box.width / 2, box.y + box.height / 2])($(".grip").getBoundingClientRect())`)

@@ -1,12 +1,12 @@
 // This drawing shows the in-memory key index above the records in the file. The revisions run from
 // left to right, with one column per record. Each key has a lane, in which a capsule is a
 // generation and a bead is a revision. A line leads from each bead down to its record. The last row
-// shows the bbolt key of one record, byte by byte.
+// shows the bbolt key of one record byte by byte or, around the crash, the entries of the WAL.
 //
-// A mark is the revision of a record.
+// A mark is a comma-separated list of the revisions of records.
 
 import { html, useState } from "../vendor/preact-htm.js";
-import { Cross, Fields, Handle, Part, classes, pressable } from "../draw.js";
+import { Arrow, Cross, Fields, Handle, Part, classes, pressable } from "../draw.js";
 import { thing } from "../motion.js";
 
 /**
@@ -14,10 +14,12 @@ import { thing } from "../motion.js";
  *
  * @typedef {object} History
  * @property {number} rev The store's current revision.
+ * @property {number} applied The index of the last applied log entry.
  * @property {{rev: number, index: number}} saved The revision and consistent index last committed.
  * @property {number} [compacted] The revision of the compaction, in a frame that shows one.
  * @property {number} [read] The revision being read, in a frame that shows a read.
- * @property {Object<string, string[][]>} keys The generations of each key, as lists of revisions.
+ * @property {?Object<string, string[][]>} keys The generations of each key, as lists of revisions.
+ *   It is null while the member is down.
  * @property {StoredRecord[]} records
  *
  * @typedef {object} StoredRecord
@@ -34,44 +36,47 @@ import { thing } from "../motion.js";
  * @property {string} [why] Why the compaction kept or removed it.
  */
 
+const framesWithLog = ["before crash", "crashed", "restarted", "replayed"];
+
 const isTombstone = rev => rev.endsWith("†");
 
 /** @param {import("../pane.js").DrawingProps<History>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const [clicked, setClicked] = useState();
-  const view = layout(state, frames, width, height);
+  const view = layout(state, frames, step, width, height);
   const { records } = state;
 
   // The chosen record is the one whose key is spelled out in the last row.
-  const chosen =
-    records.find(record => record.rev === (mark || clicked)) ??
-    records.find(record => record.found || (record.gone && record.needed)) ??
-    records.at(-1);
+  const chosen = records.find(record => record.rev === (mark || clicked));
 
   // Without a mark, highlight what the read found or what the last write added.
   function isMarked(record) {
-    if (mark) return record.rev === mark;
+    if (mark) return mark.split(", ").includes(record.rev);
     if (state.read) return record.found;
     return !state.compacted && record.main === state.rev;
   }
+
+  const lost = view.showsLog ? view.allRecords.slice(records.length) : [];
+  const columns = [...records, ...lost.map(record => ({ ...record, gone: true }))];
 
   const shared = { state, view, isMarked, say };
   return html`
     ${view.wide && html`<${RowNames} ...${shared} />`}
     <${Axis} ...${shared} />
-    ${records.map(record => html`<${Pointer} record=${record} ...${shared} />`)}
-    ${Object.keys(state.keys).map(name => html`<${Generations} name=${name} ...${shared} />`)}
-    ${records.map(
+    <${state.keys ? KeyIndex : LostIndex} ...${shared} />
+    ${columns.map(
       record => html`<${Record} record=${record} onChoose=${setClicked} ...${shared} />`,
     )}
-    ${view.showsBytes && html`<${KeyBytes} record=${chosen} ...${shared} />`}
-    <${RevisionHandle} ...${{ state, frames, step, view, say, go }} />
+    ${view.showsLog && html`<${Log} frames=${frames} ...${shared} />`}
+    ${view.showsBytes && chosen && html`<${KeyBytes} record=${chosen} ...${shared} />`}
+    ${state.keys && html`<${RevisionHandle} ...${{ state, frames, step, view, say, go }} />`}
   `;
 }
 
-function layout(state, frames, width, height) {
+function layout(state, frames, step, width, height) {
   const wide = width >= 600;
   const roomy = height >= 380;
+  const showsLog = framesWithLog.includes(frames[step].name);
   const left = wide ? 124 : 0;
 
   // The columns come from the frame with the most records, so that no record ever moves.
@@ -82,14 +87,17 @@ function layout(state, frames, width, height) {
   const columnX = rev => left + allRecords.findIndex(record => record.rev === rev) * columnWidth;
 
   // Vertical distances are given for a nominal height, and scaled to the actual one.
-  const compactHeight = wide ? 320 : 280;
+  const compactHeight = wide ? 320 : 300;
   const scale = Math.min(height / (roomy ? 400 : compactHeight), 1.5);
   const axisY = 34;
   const keysY = axisY + 62 * scale;
 
   return {
     wide,
-    showsBytes: wide && roomy,
+    showsLog,
+    isReplay: frames[step].name === "replayed",
+    showsBytes: wide && roomy && !showsLog,
+    allRecords,
     width,
     left,
     mains: [...new Set(allRecords.map(record => record.main))],
@@ -105,11 +113,11 @@ function layout(state, frames, width, height) {
     laneY: key => keysY + Object.keys(state.keys).indexOf(key) * 48 * scale,
     recordsY: axisY + 152 * scale,
     recordHeight: wide ? 84 : 50,
-    bytesY: 338 * scale,
+    lastRowY: Math.min(338 * scale, height - 26),
   };
 }
 
-function RowNames({ state, view, say }) {
+function RowNames({ view, say }) {
   const { width, axisY, keysY, keysRuleY, recordsY } = view;
   const index = { y: keysY - 4, name: say("index"), note: say("memory"), rule: keysRuleY };
   const file = { y: recordsY + 14, name: say("records"), note: say("bucket"), rule: recordsY - 14 };
@@ -117,8 +125,6 @@ function RowNames({ state, view, say }) {
     <${Part} y=${axisY + 5} name=${say("revision")} />
     <${Part} ...${index} width=${width} />
     <${Part} ...${file} width=${width} />
-    <text y=${recordsY + 56} class="faint">consistent</text>
-    <text y=${recordsY + 73} class="faint">index ${state.saved.index}</text>
   `;
 }
 
@@ -142,6 +148,69 @@ function Axis({ state, view, say }) {
   `;
 }
 
+function KeyIndex(shared) {
+  const { records, keys } = shared.state;
+  return html`
+    ${records.map(record => html`<${Pointer} record=${record} ...${shared} />`)}
+    ${Object.keys(keys).map(name => html`<${Generations} name=${name} ...${shared} />`)}
+  `;
+}
+
+function LostIndex({ view, say }) {
+  const y = view.keysRuleY + 8;
+  const box = {
+    x: view.left + 5,
+    y,
+    width: view.width - view.left - 10,
+    height: view.recordsY - 22 - y,
+  };
+  return html`
+    <g data-backdrop="crash">
+      <rect class="harmed" rx="6" ...${box} />
+      <text x=${box.x + box.width / 2} y=${y + box.height / 2 + 5} class="mid strong bad"
+        >✕ ${say("crash")}</text
+      >
+    </g>
+  `;
+}
+
+// Log draws each entry of the WAL below the records that it makes, and a bar at the consistent index
+// in the file. The entries that have been applied again after the crash get an arrow.
+function Log({ frames, state, view, say }) {
+  const y = view.lastRowY;
+  const height = 24;
+  const barX = view.mainEnd(state.saved.rev);
+  const writes = frames.filter(frame => frame.name.startsWith("write"));
+
+  function drawEntry({ state: { rev, applied } }) {
+    const x = view.mainStart(rev) + 5;
+    const width = view.mainEnd(rev) - 5 - x;
+    const arrowX = x + width - 12;
+    const points = [
+      { x: arrowX, y },
+      { x: arrowX, y: view.recordsY + view.recordHeight + 4 },
+    ];
+    const isReplayed = view.isReplay && applied > state.saved.index;
+    return html`
+      <g class="disk t0">
+        <rect ...${{ x, y, width, height }} rx="4" />
+        <text x=${x + width / 2} y=${y + 17} class="mid">${say("entry", applied)}</text>
+      </g>
+      ${isReplayed &&
+      html`<${Arrow} points=${points} ...${thing(`replay ${rev}`, { grows: "up", turn: -1 })} />`}
+    `;
+  }
+
+  return html`
+    ${view.wide && html`<${Part} y=${y + 17} name="WAL" />`} ${writes.map(drawEntry)}
+    <path class="commit" d="M${barX} ${view.recordsY}V${y + height}" />
+    ${view.wide &&
+    html`<text x=${barX - 8} y=${y - 10} class="end strong"
+      >consistent index ${state.saved.index}</text
+    >`}
+  `;
+}
+
 // Pointer draws the line from a bead in the index down to its record. It is an arrow if a read
 // follows it.
 function Pointer({ record, state, view, isMarked }) {
@@ -152,7 +221,11 @@ function Pointer({ record, state, view, isMarked }) {
     return html`<path class=${isMarked(record) ? "pointer" : "thin"} d=${path} />`;
   }
 
-  const motion = thing(`read ${state.read} ${record.rev}`, { grows: "down", turn: 1 });
+  const motion = thing(`read ${state.read} ${record.rev}`, {
+    grows: "down",
+    turn: 1,
+    fleeting: true,
+  });
   return html`<path class="drawn" d="${path}m-5 -7l5 7l5 -7" ...${motion} />`;
 }
 
@@ -175,12 +248,13 @@ function Generations({ name, state, view, isMarked, say }) {
     const last = revs.at(-1);
     const from = view.centerX(revs[0]) - overhang;
     const to = isTombstone(last) ? view.centerX(last) + overhang : view.mainEnd(state.rev) - 6;
+    const nameX = view.wide && state.compacted ? view.columnX(revs[0]) : from; // Avoid the handle.
     const hasCaption = view.columnWidth > 125 && revs.length > 1;
     const captionX = (view.centerX(revs[0]) + view.centerX(revs[1])) / 2;
     return html`
       <g ...${thing(`generation ${revs[0]}`, { grows: "right" })}>
         <rect class="record" x=${from} y=${y - 20} width=${to - from} height="40" rx="20" />
-        ${i === 0 && html`<${KeyName} name=${name} capsuleX=${from} y=${y} />`}
+        ${i === 0 && html`<${KeyName} name=${name} capsuleX=${nameX} y=${y} />`}
         ${hasCaption &&
         html`<text x=${captionX} y=${y + 5} class="mid faint">${say("generation")}</text>`}
         ${revs.map(drawBead)}
@@ -258,10 +332,12 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
 // RecordNote explains below a record what the compaction did with it, or that it is not saved yet.
 function RecordNote({ record, isUnsaved, isBroken, view, say }) {
   const y = view.recordHeight + 20;
-  const reasonLook = isBroken ? "bad" : "soft";
+  const reasonLook = isBroken || (isUnsaved && record.gone) ? "bad" : "soft";
   if (!record.why) {
     return (
-      view.wide && isUnsaved && html`<text y=${y} class=${reasonLook}>${say("unsaved")}</text>`
+      view.wide &&
+      isUnsaved &&
+      html`<text y=${y} class=${reasonLook}>${say(record.gone ? "crash" : "unsaved")}</text>`
     );
   }
 
@@ -283,7 +359,7 @@ function KeyBytes({ record, view, say }) {
     { name: "t", bytes: bytes.slice(17, 18) },
   ].filter(field => field.bytes.length > 0);
 
-  const y = view.bytesY;
+  const y = view.lastRowY;
   return html`
     <${Part} y=${y + 20} name=${say("key", record.rev)} rule=${y - 14} width=${view.width} />
     <${Fields} x=${view.left + 5} y=${y} fields=${fields} />

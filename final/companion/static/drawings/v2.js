@@ -1,13 +1,14 @@
 // This drawing shows the v2 store. At the top are the last request and its response. Below them is
 // the tree, which grows to the right, with each watcher tied to the path it watches. At the bottom
-// is the event history, which is a ring buffer. Several stores are drawn side by side.
+// is the event history, which is a ring buffer.
 //
 // A mark is a comma-separated list such as "/app, event 2, C". Each item is a path, an event, a
 // watcher, "index" or "response".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, classes, fit, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, classes, fit, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
+import { Tag } from "./board-parts.js";
 
 /**
  * The state of a frame. See v2Frame in ch06-storage/demo/v2_picture.go.
@@ -18,6 +19,10 @@ import { thing } from "../motion.js";
  * @property {Store[]} stores
  * @property {WatcherState[]} [watchers]
  * @property {string} [broken] What is wrong in the last store, named as in a mark.
+ * @property {string[]} [listed] The paths in a listing.
+ * @property {string} [missing] A path that could not be read.
+ * @property {{name: string, path: string, expected: number, won: boolean}} [client] Who tried a swap.
+ * @property {number} [syncTime] The leader's time in a SYNC entry.
  *
  * @typedef {object} Store
  * @property {string} [name]
@@ -60,46 +65,48 @@ const parentOf = path => path.slice(0, path.lastIndexOf("/")) || "/";
 const depthOf = path => (path === "/" ? 0 : path.split("/").length - 1);
 
 /** @param {import("../pane.js").DrawingProps<V2Frame>} props */
-export function Drawing({ state, width, height, mark, say }) {
-  const { stores, watchers = [] } = state;
-  const trees = stores.map(store => nodesOf(store, watchers));
-  const view = layout(stores, trees, width, height);
+export function Drawing({ state, frames, step, width, height, mark, say }) {
+  const { watchers = [], broken } = state;
+  const [store] = state.stores;
+  const clients = state.client ? clientsOf(frames.slice(0, step + 1)) : [];
+  const view = layout(store, width, height);
   const requested = state.request.match(/\/[\w/]+/)?.[0];
-  const marked = mark?.split(", ") ?? [];
 
-  function drawStore(store, i) {
-    const isLast = store === stores.at(-1);
-    const spots = { marked, broken: isLast && state.broken, requested: isLast && requested };
-    const shared = { store, spots, view, say };
-    if (view.showsOnlyHistories) {
-      return html`
-        <g transform="translate(0 ${view.stackedY(i)})">
-          <${History} name=${store.name} ...${shared} />
-        </g>
-      `;
-    }
-    return html`
-      <g transform="translate(${view.storeX(i)} ${view.top})">
-        <${Tree} nodes=${trees[i]} watchers=${watchers} ...${shared} />
-        ${view.showsHistory &&
-        html`<g transform="translate(0 ${view.treeHeight})"><${History} ...${shared} /></g>`}
-      </g>
-    `;
-  }
+  // If a watcher is broken, it has missed all events after the last one that it got.
+  const missedAfter = watchers.find(watcher => watcher.name === broken)?.got?.[1];
+  const spots = {
+    marked: mark?.split(", ") ?? [],
+    broken: broken ?? state.missing,
+    requested,
+    missedAfter,
+  };
 
+  const shared = { store, spots, view, say };
   return html`
-    <${Exchange} spots=${{ marked }} ...${{ state, view, say }} />
+    <${Exchange} state=${state} ...${shared} />
     ${view.wide && html`<path class="grid" d="M0 ${view.top - 6}H${width}" />`}
-    ${stores.map(drawStore)}
+    <g transform="translate(0 ${view.top})" data-backdrop=${state.client?.name}>
+      <${Tree} state=${state} clients=${clients} ...${shared} />
+      ${store.slots &&
+      html`<g transform="translate(0 ${view.treeHeight})"><${History} ...${shared} /></g>`}
+    </g>
   `;
 }
 
-// nodesOf returns the nodes of a tree in order. It adds one for each watched path that does not
+// clientsOf returns the clients in the frames, each with the modified index that its request found.
+function clientsOf(frames) {
+  return frames.flatMap(({ state: { client } }, i) => {
+    if (!client) return [];
+    const [before] = frames[i - 1].state.stores;
+    return { ...client, found: before.nodes.find(node => node.path === client.path).modified };
+  });
+}
+
+// nodesOf returns the nodes of a tree in order. It adds one for each of the paths that does not
 // exist, and for any of its parents that do not exist either.
-function nodesOf(store, watchers) {
+function nodesOf(store, paths) {
   const nodes = [...store.nodes];
-  for (const watcher of watchers) {
-    let { path } = watcher;
+  for (let path of paths) {
     while (!nodes.some(node => node.path === path)) {
       nodes.push({ path, absent: true });
       path = parentOf(path);
@@ -108,31 +115,12 @@ function nodesOf(store, watchers) {
   return nodes.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-function layout(stores, trees, width, height) {
+function layout(store, width, height) {
   const wide = width >= 700;
   const top = wide ? 58 : 40;
-  const room = height - top;
-
-  // If several stores all have empty trees, their histories are stacked at full width instead.
-  const showsOnlyHistories = stores.length > 1 && trees.every(nodes => nodes.length === 1);
-  const gap = wide ? 40 : 12;
-  const storeWidth = showsOnlyHistories ? width : (width + gap) / stores.length - gap;
-
-  const showsHistory = Boolean(stores[0].slots);
   const historyHeight = wide ? 116 : 74;
-  const treeHeight = showsHistory ? room - historyHeight : room;
-
-  return {
-    wide,
-    width,
-    top,
-    showsOnlyHistories,
-    stackedY: i => top + (i * room) / 2,
-    storeX: i => i * (storeWidth + gap),
-    storeWidth,
-    showsHistory,
-    treeHeight,
-  };
+  const treeHeight = height - top - (store.slots ? historyHeight : 0);
+  return { wide, width, top, treeHeight };
 }
 
 // Spot is a named area that a frame can point at. It is red if spots.broken names it, highlighted
@@ -168,18 +156,20 @@ function Exchange({ state, spots, view, say }) {
   return html`
     <${Spot} name="response" spots=${spots} box=${responseBox} />
     <circle class="anchor" cx=${x + 70} cy="12" r="1" ...${thing("request")} />
-    <g ...${thing(`request ${request}`, { grows: "right" })}>
-      <rect class="blank" width=${view.width} height=${responseBox.y - 1} />
+    <g ...${thing(`request ${request}`, { grows: "right", fleeting: true })}>
       ${drawLine("request", request, wide ? 16 : 13, "strong")}
     </g>
-    ${response && drawLine("response", responseText, wide ? 40 : 31, state.broken ? "bad" : "")}
+    <g ...${thing(`response ${response}`, { fleeting: true })}
+      >${response &&
+      drawLine("response", responseText, wide ? 40 : 31, state.broken ? "bad" : "")}</g
+    >
   `;
 }
 
 // These functions name the things that move. A write travels from the request to its node, from
 // there into the history, and from the history to the watchers.
-const nodeName = (store, node) => `${store.name} ${node.path} ${node.modified}`;
-const eventName = (store, index) => `${store.name} event ${index}`;
+const nodeName = node => `${node.path} ${node.modified}`;
+const eventName = index => `event ${index}`;
 
 const grown = ({ x, y, width, height }, by) => ({
   x: x - by,
@@ -188,16 +178,17 @@ const grown = ({ x, y, width, height }, by) => ({
   height: height + 2 * by,
 });
 
-// layoutTree returns a map from each path, and from the name of each watcher, to its box. There is
-// a column for each depth, and a last one for the watchers. Each leaf or watcher gets a row, and a
-// node is centered on the rows that it leads to.
-function layoutTree(nodes, watchers, { wide, storeWidth, treeHeight }) {
+// layoutTree returns a map from each path, and from the name of each watcher or client, to its box.
+// There is a column for each depth, and a last one for the watchers and clients. Each of those gets
+// a row, as does each leaf, and a node is centered on the rows that it leads to.
+function layoutTree(nodes, watchers, clients, { wide, width, treeHeight }) {
+  const visitors = [...watchers, ...clients];
   const rows = new Map();
   let rowCount = 0;
   function assignRows(path) {
     const first = rowCount;
-    for (const watcher of watchers) {
-      if (watcher.path === path) rows.set(watcher.name, rowCount++);
+    for (const visitor of visitors) {
+      if (visitor.path === path) rows.set(visitor.name, rowCount++);
     }
     for (const node of nodes.slice(1)) {
       if (parentOf(node.path) === path) assignRows(node.path);
@@ -216,8 +207,9 @@ function layoutTree(nodes, watchers, { wide, storeWidth, treeHeight }) {
     columns[depth] = Math.max(columns[depth] ?? 0, labelWidth, noteWidth);
   }
   if (watchers.length > 0) columns.push(wide ? 270 : 150);
+  if (clients.length > 0) columns.push(96);
 
-  const gap = Math.min(160, (storeWidth - 8 - sum(columns)) / (columns.length - 1));
+  const gap = Math.min(160, (width - 8 - sum(columns)) / (columns.length - 1));
   const rowHeight = (treeHeight - treeHeadingHeight - 4) / rowCount;
   function place(name, column, height) {
     const x = 4 + sum(columns.slice(0, column)) + column * gap;
@@ -229,33 +221,83 @@ function layoutTree(nodes, watchers, { wide, storeWidth, treeHeight }) {
   const nodeHeight = wide ? Math.min(52, Math.max(40, 0.7 * rowHeight)) : watcherHeight;
   return new Map([
     ...nodes.map(node => place(node.path, depthOf(node.path), nodeHeight)),
-    ...watchers.map(watcher => place(watcher.name, columns.length - 1, watcherHeight)),
+    ...visitors.map(visitor => place(visitor.name, columns.length - 1, watcherHeight)),
   ]);
 }
 
 // Tree draws the nodes and the watchers. The edges along the request's path are heavier.
-function Tree({ nodes, watchers, ...shared }) {
-  const boxes = layoutTree(nodes, watchers, shared.view);
+function Tree({ state, clients, ...shared }) {
+  const { watchers = [], listed, missing } = state;
+  const nodes = nodesOf(shared.store, missing ? [missing] : watchers.map(watcher => watcher.path));
+  const boxes = layoutTree(nodes, watchers, clients, shared.view);
 
   function drawEdge({ path, absent }) {
     const isRequested = !absent && `${shared.spots.requested}/`.startsWith(`${path}/`);
-    const look = isRequested ? "way t0" : "thin";
+    const look = isRequested || listed?.includes(path) ? "way t0" : "thin";
     return html`<${Edge} from=${boxes.get(parentOf(path))} to=${boxes.get(path)} look=${look} />`;
   }
 
   function drawWatcher(watcher) {
     const box = boxes.get(watcher.name);
     const look = watcher.got ? "way asked t0" : "ahead";
+    const isCutOff = watcher.name === shared.spots.broken;
     return html`
-      <${Edge} from=${boxes.get(watcher.path)} to=${box} look=${look} />
+      ${!isCutOff && html`<${Edge} from=${boxes.get(watcher.path)} to=${box} look=${look} />`}
       <${Watcher} watcher=${watcher} box=${box} ...${shared} />
     `;
   }
 
   return html`
     <${TreeHeading} hasWatchers=${watchers.length > 0} ...${shared} />
+    ${listed && html`<${Listing} boxes=${listed.map(path => boxes.get(path))} ...${shared} />`}
+    ${clients.map(client => html`<${Client} client=${client} boxes=${boxes} ...${shared} />`)}
     ${nodes.slice(1).map(drawEdge)} ${watchers.map(drawWatcher)}
     ${nodes.map(node => html`<${Node} node=${node} box=${boxes.get(node.path)} ...${shared} />`)}
+  `;
+}
+
+// Listing draws an outline around the boxes of the listed nodes.
+function Listing({ boxes, view, say }) {
+  const x = boxes[0].x - 10;
+  const y = Math.min(...boxes.map(box => box.y)) - 12;
+  const bottom = Math.max(...boxes.map(box => box.y + box.height)) + 12;
+  return html`
+    <rect
+      class="drawn"
+      x=${x}
+      y=${y}
+      width=${view.width - x}
+      height=${bottom - y}
+      rx="12"
+      ...${thing("listing", { grows: "right", fleeting: true })}
+    />
+    <text x=${view.width - 10} y=${bottom - 10} class="end strong">${say("listed")}</text>
+  `;
+}
+
+// Client draws what a client believes, and its compare-and-swap as an arrow. The arrow of a refused
+// request stops short of the file.
+function Client({ client, boxes, spots, view, say }) {
+  const { name, expected, found, won } = client;
+  const box = boxes.get(name);
+  const file = boxes.get(client.path);
+  const y = box.y + box.height / 2;
+  const target = { x: file.x + file.width + 2, y: (y + 3 * (file.y + file.height / 2)) / 4 };
+  const bend = { x: target.x + (view.wide ? 50 : 24), y };
+  const center = { x: box.x + box.width / 2, y };
+  const points = won ? [{ x: box.x, y }, bend, target] : [{ x: box.x, y }, bend];
+
+  const matches = expected === found;
+  const formula = `${expected} ${matches ? "=" : "≠"} ${found}`;
+  const comparison = view.wide ? say("compare", expected, found) : formula;
+  const belief = `${name}\n${say(won ? "won" : "refused")}`;
+  return html`
+    <${Arrow} points=${points} ...${thing(`swap ${name}`, { grows: "left" })} />
+    ${!won && html`<${Cross} x=${bend.x - 10} y=${y} r=${6} />`}
+    <text x=${(bend.x + box.x) / 2} y=${y - 9} class=${classes("mid strong", !matches && "bad")}
+      >${comparison}</text
+    >
+    <${Tag} text=${belief} bad=${spots.broken} ...${center} />
   `;
 }
 
@@ -268,25 +310,22 @@ function Edge({ from, to, look }) {
   return html`<path class=${look} d=${path} />`;
 }
 
-// TreeHeading draws the store's name, index and clock, and the number of its watchers.
+// TreeHeading draws the store's index, and the number of its watchers.
 function TreeHeading({ store, hasWatchers, spots, view, say }) {
-  const name = store.name ?? (view.wide && say("tree"));
-  const clock = store.clock !== undefined && say("clock", store.clock);
-  const index = (view.wide || !clock) && say("index", store.index);
+  const name = view.wide && say("tree");
 
   // On a phone, the nodes have no room for their indexes, so those of the marked one go here.
   const node = store.nodes.find(({ path }) => spots.marked.includes(path));
-  let note = !view.wide && !name && node && say("indexes", node.created, node.modified);
+  let note = !view.wide && node && say("indexes", node.created, node.modified);
   if (hasWatchers) note = say("hub", store.inHub);
 
   return html`
     <${Spot} name="index" spots=${spots} box=${{ x: -4, y: 0, width: 140, height: 22 }} />
     <text y="16">
       ${name && html`<tspan class="strong">${name}</tspan>`}
-      ${index && html`<tspan dx=${name ? 10 : 0} class="soft">${index}</tspan>`}
-      ${clock && html`<tspan dx="10" class="strong">${clock}</tspan>`}
+      <tspan dx=${name ? 10 : 0} class="soft">${say("index", store.index)}</tspan>
     </text>
-    ${note && html`<text x=${view.storeWidth} y="16" class="end soft">${note}</text>`}
+    ${note && html`<text x=${view.width} y="16" class="end soft">${note}</text>`}
   `;
 }
 
@@ -302,7 +341,7 @@ function labelOf(node, wide) {
 function Node({ node, box, store, spots, view, say }) {
   const center = { x: box.x + box.width / 2, y: box.y + box.height / 2 };
   const isNewest = node.modified > 0 && node.modified === store.index;
-  const motion = thing(nodeName(store, node), isNewest ? { from: "request" } : {});
+  const motion = thing(nodeName(node), isNewest ? { from: "request" } : {});
 
   let note = "";
   if (view.wide && node.absent) note = say("absent");
@@ -319,33 +358,39 @@ function Node({ node, box, store, spots, view, say }) {
     </g>
     ${node.expires &&
     store.clock !== undefined &&
-    html`<${Lifetime} ...${{ node, box, store, say }} />`}
+    html`<${Lifetime} ...${{ node, box, store, view, say }} />`}
   `;
 }
 
-// Lifetime draws the store's clock as a bar above a node. It grows toward a tick for the node's
-// expiry, and may pass it.
-function Lifetime({ node, box, store, say }) {
-  const expiryX = 0.65 * box.width;
-  const elapsed = (expiryX * store.clock) / node.expires;
+// secondsShown is the length of a time axis.
+export const secondsShown = 8;
+
+// Lifetime draws a time axis next to a node, with a bar up to its expiry, and the store's clock.
+function Lifetime({ node, box, store, view, say }) {
+  const left = box.x + box.width + 40;
+  const second = (view.width - left - 16) / secondsShown;
+  const y = box.y + box.height / 2 + 8;
   return html`
-    <g transform="translate(${box.x} ${box.y - 6})">
-      <path class="thin" d="M0 0H${box.width}" />
-      <rect
-        class="soft"
-        y="-2"
-        width=${elapsed + 1}
-        height="4"
-        ...${thing(`${store.name} clock`)}
-      />
-      <path class="drawn" d="M${expiryX} -6v10" />
-      <text x=${expiryX} y="-9" class="mid axis">${say("expires", node.expires)}</text>
+    <path class="thin" d="M${left} ${y}${`h${second}v4v-4`.repeat(secondsShown)}" />
+    <rect class="record" x=${left} y=${y - 22} width=${node.expires * second} height="22" rx="4" />
+    <text x=${left + 14} y=${y - 6}>${say("expires", node.expires)}</text>
+    <${Clock} x=${left + store.clock * second} y=${y - 11} ...${{ store, say }} />
+  `;
+}
+
+// Clock draws a store's own clock as a dial that is centered on x, y, with the time below it.
+export function Clock({ store, x, y, say }) {
+  return html`
+    <g ...${thing(`clock ${store.name}`)}>
+      <circle class="thing" cx=${x} cy=${y} r="10" />
+      <path class="drawn" d="M${x} ${y - 6}v6h5" />
+      <text x=${x} y=${y + 27} class="mid strong">${say("clock", store.clock)}</text>
     </g>
   `;
 }
 
 // Watcher draws a capsule, which holds the events just received. It is hatched once it is closed.
-function Watcher({ watcher, box, store, spots, view, say }) {
+function Watcher({ watcher, box, spots, view, say }) {
   const { name, got, closed } = watcher;
   const traits = [
     watcher.recursive && say("recursive"),
@@ -364,12 +409,12 @@ function Watcher({ watcher, box, store, spots, view, say }) {
         <tspan dx="7">${description}</tspan>
       </text>
     </g>
-    ${got && html`<${Delivery} box=${grown(box, -2)} ...${{ watcher, store, view, say }} />`}
+    ${got && html`<${Delivery} box=${grown(box, -2)} ...${{ watcher, view, say }} />`}
   `;
 }
 
 // Delivery draws the events that a watcher has received, at the right end of a box.
-function Delivery({ watcher, box, store, view, say }) {
+function Delivery({ watcher, box, view, say }) {
   const [first, last] = watcher.got;
   const events = first < last ? `${first}–${last}` : String(first);
   let label = events;
@@ -377,7 +422,7 @@ function Delivery({ watcher, box, store, view, say }) {
 
   const width = widthOf(label) + 16;
   const x = box.x + box.width - width;
-  const motion = thing(`${watcher.name} ${events}`, { from: eventName(store, last), turn: 2 });
+  const motion = thing(`${watcher.name} ${events}`, { from: eventName(last), turn: 2 });
   return html`
     <g class="committed t0" ...${motion}>
       <rect ...${{ ...box, x, width }} rx=${box.height / 2} />
@@ -419,34 +464,29 @@ function layoutSlots(slots, room, wide) {
 }
 
 // History draws as many slots of the ring buffer as fit, with ticks where some are skipped.
-function History({ store, name, spots, view, say }) {
-  const { wide, storeWidth: width } = view;
+function History({ store, spots, view, say }) {
+  const { wide, width } = view;
 
-  // In very little room, show only the newest events.
-  const events = store.slots.filter(slot => slot.index).sort((a, b) => b.index - a.index);
-  const slots = width < 200 && events.length > 0 ? events : store.slots;
   const margin = wide ? 22 : 0;
   const isMarked = slot => spots.marked.includes(`event ${slot.index}`);
-  const markedFirst = slots.toSorted((a, b) => isMarked(b) - isMarked(a));
+  const markedFirst = store.slots.toSorted((a, b) => isMarked(b) - isMarked(a));
   const places = layoutSlots(markedFirst, width - 2 * margin, wide);
 
-  let y = 4;
-  if (wide) y = 42;
-  else if (name) y = 20;
+  const y = wide ? 42 : 4;
 
   // The wire leads from the last slot back to the first.
   const rightBend = "q14 0 14 -14V24q0 -14 -14 -14";
   const leftBend = "q-14 0 -14 14V55q0 14 14 14";
   const wire = `M${width - margin - 4} ${y + 27}h10${rightBend}H15${leftBend}h6`;
-  const titleWidth = widthOf(`${name ?? ""} ${say("history")} ${say("ring")}`) + 12;
+  const titleWidth = widthOf(`${say("history")} ${say("ring")}`) + 12;
   return html`
     ${wide && html`<path class="capsule" d="${wire}m-7 -5l7 5l-7 5" />`}
-    ${(wide || name) &&
+    ${wide &&
     html`
       <rect class="blank" x=${margin} y="4" width=${titleWidth} height="12" />
       <text x=${margin + 6} y="14">
-        <tspan class="strong">${name} ${say("history")}</tspan>
-        ${wide && html`<tspan dx="10" class="faint">${say("ring")}</tspan>`}
+        <tspan class="strong">${say("history")}</tspan>
+        <tspan dx="10" class="faint">${say("ring")}</tspan>
       </text>
     `}
     <g transform="translate(${margin} ${y})">
@@ -464,8 +504,8 @@ function SlotBox({ slot, x, width, gap, isRoomy, store, spots, wide, say }) {
   const pointers = [];
   if (slot.slot === store.front) pointers.push("Front");
   if (slot.slot === store.back) pointers.push("Back");
-  const caption = pointers.map(name => (isRoomy ? `↑ ${say(name)}` : name)).join(" · ");
-  const motion = thing(`${store.name} ${pointers.at(-1)}`, { turn: 1 });
+  const caption = isRoomy && pointers.length === 1 ? say(pointers[0]) : pointers.join(" = ");
+  const motion = thing(pointers.at(-1), { turn: 1, fleeting: true });
 
   return html`
     <g transform="translate(${x} 0)">
@@ -474,7 +514,7 @@ function SlotBox({ slot, x, width, gap, isRoomy, store, spots, wide, say }) {
       <rect class="thin" width=${width} height=${height} rx="5" />
       ${slot.index && html`<${SlotEvent} ...${{ slot, width, height, store, spots, say }} />`}
       ${pointers.length > 0 &&
-      html`<text y=${height + 16} class="soft" ...${motion}>${caption}</text>`}
+      html`<text y=${height + 16} class="soft" ...${motion}>${isRoomy && "↑ "}${caption}</text>`}
     </g>
   `;
 }
@@ -484,11 +524,16 @@ function SlotEvent({ slot, width, height, store, spots, say }) {
   const value = slot.value && width > 84 ? ` "${slot.value}"` : "";
   const path = fit(slot.path.replace(/0{8,}/, "0…0"), width + 6);
   const node = store.nodes.find(({ path }) => path === slot.path);
-  const from = node ? nodeName(store, node) : "request";
+  const from = node ? nodeName(node) : "request";
 
   return html`
-    <g ...${thing(eventName(store, slot.index), { from, turn: 1 })}>
-      <rect class="record" width=${width} height=${height} rx="5" />
+    <g ...${thing(eventName(slot.index), { from, turn: 1 })}>
+      <rect
+        class=${slot.index > spots.missedAfter ? "harmed" : "record"}
+        width=${width}
+        height=${height}
+        rx="5"
+      />
       <${Spot} name="event ${slot.index}" spots=${spots} box=${{ x: 0, y: 0, width, height }} />
       <text x="5" y="15" class="strong">${width > 90 ? say("event", slot.index) : slot.index}</text>
       <text x="5" y="31" class="soft">${action}${value}</text>
