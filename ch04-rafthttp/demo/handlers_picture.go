@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
 )
 
 // These are the steps of each handler, in the order of its code. The checks come first, and then the handler's work.
@@ -32,8 +34,15 @@ var stepByResponse = map[string]string{
 	"500 failed to process": "raft",
 }
 
+// requestInChinese translates the description of a request, such as "MsgVote from 1 to 2".
+var requestInChinese = strings.NewReplacer(
+	" from ", "，來自成員", " to ", "，送往成員", " index ", "，索引",
+	"version ", "版本", "cluster ", "叢集", "body ", "內容",
+)
+
 // An inspection describes how far a request has gotten in a handler, for the view "checks".
 type inspection struct {
+	Title   lang.Text      `json:"title"`
 	Steps   []string       `json:"steps"`
 	Reached int            `json:"reached"` // the step that has responded, or that is still running
 	Values  map[string]any `json:"values"`  // the part of the request that each check examines
@@ -66,8 +75,9 @@ func (m *stubMember) drawRequest(steps []string, name string) {
 	}
 
 	f.View = "checks"
-	f.Details = inspection{steps, slices.Index(steps, step), values, m.syncing.Load()}
 	f.Request = cmp.Or(f.Request, w.askedFor)
+	title := lang.Text{EN: f.Request, ZH: requestInChinese.Replace(f.Request)}
+	f.Details = inspection{title, steps, slices.Index(steps, step), values, m.syncing.Load()}
 	w.addFrame(name, f)
 	w.flights = nil
 }

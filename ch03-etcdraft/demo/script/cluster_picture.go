@@ -22,6 +22,10 @@ type overview struct {
 	Waiting []string `json:"waiting,omitempty"` // the messages still in the network
 	Arrived []string `json:"arrived,omitempty"` // the messages delivered since the previous frame
 	Lost    []string `json:"lost,omitempty"`    // the messages dropped since the previous frame
+
+	Input  string `json:"input,omitempty"` // the message that caused this frame, which may be a local one
+	Before row    `json:"before,omitzero"` // the member that got the input, as it was before
+	Ticks  uint64 `json:"ticks,omitempty"` // how many ticks that member got
 }
 
 // A row describes one member in an overview.
@@ -38,11 +42,16 @@ type row struct {
 	Voters   string   `json:"voters"`
 	Acked    []uint64 `json:"acked,omitempty"` // at a leader, the members that have acknowledged its whole log
 	Progress progress `json:"progress,omitzero"`
-	Reads    []string `json:"reads,omitempty"`    // the names of the unanswered reads
-	Answered []any    `json:"answered,omitempty"` // the name and index of a read that was just answered
-	Cut      bool     `json:"cut,omitempty"`      // whether the member is isolated
-	Broken   bool     `json:"broken,omitempty"`   // whether the member has violated a rule
-	Fault    string   `json:"fault,omitempty"`    // the overviewWords key of the violation, if it needs a label
+	Reads    []string `json:"reads,omitempty"`  // the names of the unanswered reads
+	Cut      bool     `json:"cut,omitempty"`    // whether the member is isolated
+	Broken   bool     `json:"broken,omitempty"` // whether the member has violated a rule
+	Fault    string   `json:"fault,omitempty"`  // the overviewWords key of the violation, if it needs a label
+
+	Answered map[string]uint64 `json:"answered,omitempty"` // the index of each read that was just answered
+
+	// These fields are set only with CheckQuorum.
+	Lease int `json:"lease,omitempty"` // for how many more ticks the member ignores candidates
+	Heard int `json:"heard,omitempty"` // how many members a leader has heard from since its last check
 }
 
 // A progress is what the leader with the highest term knows about a member.
@@ -110,6 +119,14 @@ func (p *painter) overviewOf(c *cluster) overview {
 		if pr, known := leader.Progress[id]; known && p.topic == "progress" {
 			r.Progress = progress{pr.State.String(), pr.IsPaused(), pr.Match, pr.Next, pr.Inflights.Indexes()}
 		}
+		if p.topic == "leases" && slices.Contains(c.options, "checkquorum") && s.Lead != raft.None {
+			r.Lease = s.ElectionTimeout - s.ElectionElapsed // scripts do not randomize the timeout
+			for _, pr := range s.Progress {
+				if pr.RecentActive {
+					r.Heard++
+				}
+			}
+		}
 		o.Rows = append(o.Rows, r)
 	}
 	return o
@@ -140,7 +157,8 @@ func (p *painter) paintCluster(c *cluster, err error) {
 	verb := p.command[0]
 	events := c.events
 	c.events = happened{}
-	if verb == "elect" || verb == "settle" && slices.Contains(p.command, "quietly") {
+	isQuietSettle := verb == "settle" && slices.Contains(p.command, "quietly")
+	if verb == "elect" || isQuietSettle && p.topic != "leases" { // that timeline must show which responses arrived
 		events.arrived, events.lost = nil, nil
 	}
 	answer, stale := p.followReads(c, events.answers)
@@ -155,8 +173,13 @@ func (p *painter) paintCluster(c *cluster, err error) {
 	// Annotate a copy of the rows, so that the annotations do not count as a change in the next frame.
 	o.Rows = slices.Clone(o.Rows)
 	o.Arrived, o.Lost = lines(events.arrived), lines(events.lost)
+	indexes := map[string]uint64{}
 	for _, a := range events.answers {
-		o.Rows[slices.Index(c.ids, a.id)].Answered = []any{string(a.RequestCtx), a.Index}
+		indexes[string(a.RequestCtx)] = a.Index
+		o.Rows[slices.Index(c.ids, a.id)].Answered = indexes
+	}
+	if p.topic == "inputs" || p.topic == "leases" && verb == "tick" {
+		p.addInput(&o, before, events.arrived)
 	}
 	fault := o.findFault(c, events.arrived)
 	switch {
@@ -173,6 +196,27 @@ func (p *painter) paintCluster(c *cluster, err error) {
 	caption := cmp.Or(fault, answer,
 		p.commandCaption(), o.changeCaption(before), messageCaption(events), networkCaption(c.network))
 	p.draw(verb, o, caption)
+}
+
+// addInput records which message has caused the frame o, if the script shows it.
+func (p *painter) addInput(o *overview, before overview, inputs []pb.Message) {
+	if verb := p.command[0]; verb == "tick" || verb == "propose" {
+		id := p.command.Number(1)
+		local := pb.Message{From: id, To: id, Type: pb.MsgProp}
+		if verb == "tick" {
+			o.Ticks = p.command.Number(2)
+			local.Type = pb.MsgHup
+			if before.Rows[id-1].Role == "leader" {
+				local.Type = pb.MsgBeat
+			}
+		}
+		inputs = append(inputs, local)
+	}
+
+	if inputs != nil {
+		o.Input = lines(inputs)[0]
+		o.Before = before.Rows[inputs[0].To-1]
+	}
 }
 
 // followReads updates each member's list of unanswered reads. If a read has just been answered, followReads
@@ -358,8 +402,8 @@ var (
 // overviewWords holds the labels of the "progress" drawing.
 var overviewWords = map[string]lang.Text{
 	"hint": {
-		EN: "Step through the script. A vertical bar marks a commit index. Point at a message to see its fields.",
-		ZH: "逐步查看腳本。直線是提交索引。指向訊息可以查看它的內容。",
+		EN: "Step through the script. Each term has its own color. Point at a message to see its fields.",
+		ZH: "逐步查看腳本。每個任期各有一種顏色。指向訊息可以查看它的內容。",
 	},
 	"index":      {EN: "Index", ZH: "索引"},
 	"snapshot":   {EN: "snapshot", ZH: "快照"},
@@ -374,10 +418,18 @@ var overviewWords = map[string]lang.Text{
 	"acked":      {EN: "has entry {}", ZH: "已有條目{}"},
 	"majority":   {EN: "majority", ZH: "已過半"},
 	"minority":   {EN: "no majority", ZH: "未過半"},
-	"round":      {EN: "round {}", ZH: "第{}輪"},
-	"reads":      {EN: "reads", ZH: "讀取"},
-	"waits":      {EN: `"{}" waits`, ZH: "{}等待中"},
-	"answered":   {EN: `"{}" gets index {}`, ZH: "{}得到索引{}"},
-	"silent":     {EN: "does not respond", ZH: "沒有回覆"},
+	"round":      {EN: "round {}", ZH: "第{}輪心跳"},
+	"waits":      {EN: "waits", ZH: "等待中"},
+	"answered":   {EN: "gets index {}", ZH: "得到索引{}"},
+	"lease":      {EN: "lease: {}", ZH: "租約剩{}"},
+	"heard":      {EN: "heard {}/{}", ZH: "活躍{}/{}"},
+	"input":      {EN: "input of {}", ZH: "{}的輸入"},
+	"sends":      {EN: "{} sends", ZH: "{}送出"},
+	"nothing":    {EN: "no message", ZH: "沒有訊息"},
+	"timeout":    {EN: "timeout", ZH: "逾時"},
+	"higher":     {EN: "become follower", ZH: "成為Follower"},
+	"same":       {EN: "pass", ZH: "放行"},
+	"lower":      {EN: "reach no rule", ZH: "不進入任何規則"},
+	"silent":     {EN: "no reply", ZH: "沒有回覆"},
 	"loses":      {EN: "is not elected", ZH: "沒有當選"},
 }

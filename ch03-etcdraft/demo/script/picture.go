@@ -16,7 +16,7 @@ import (
 type view struct {
 	member uint64 // the member to show in detail, or 0 for the overview
 
-	// topic selects what the overview shows below each log: "progress", "votes", "voters" or "reads".
+	// topic selects what the overview is about: "progress", "votes", "voters", "reads", "leases" or "inputs".
 	topic string
 }
 
@@ -27,9 +27,9 @@ var views = map[string]view{
 	"log_conflict":          {topic: "progress"},
 	"lost_messages":         {topic: "progress"},
 	"snapshot_catch_up":     {topic: "progress"},
-	"roles":                 {topic: "votes"},
+	"roles":                 {topic: "inputs"},
 	"election":              {topic: "votes"},
-	"election_prevote":      {topic: "votes"},
+	"election_prevote":      {topic: "leases"},
 	"read_index_rounds":     {topic: "reads"},
 	"late_response":         {topic: "reads"},
 	"two_changes":           {topic: "voters"},

@@ -51,5 +51,5 @@ export function Drawing(props) {
     history: states.filter(earlier => earlier.view === state.view),
     isMarked: name => mark.split(", ").includes(name),
   });
-  return html`<g data-backdrop=${state.view}>${content}</g>`;
+  return html`<g key=${state.view} data-backdrop=${state.view}>${content}</g>`;
 }

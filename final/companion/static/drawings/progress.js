@@ -1,29 +1,35 @@
 // This drawing shows a cluster that runs on the raft library. On the left is the ring of nodes with
 // their messages, and on the right are their logs. The line below each log depends on the topic of
-// the scene: the leader's Progress, the votes, the voters, or the reads. A phone shows either the
-// ring or the logs, whichever the mark is about.
+// the scene: the leader's Progress, the votes, or the voters. A phone shows either the ring or the
+// logs, whichever the mark is about. The other topics have their own views in the folder progress.
 //
 // A mark is a list of words, each of which is a node ("S3"), an index ("4"), a detail ("next"), or
 // the messages that have "arrived" or are "waiting". Together with an index or a detail, the nodes
-// select the rows to highlight.
+// select the rows to highlight. The word "timeline" asks for that view, whatever the topic.
 
 import { html } from "../vendor/preact-htm.js";
-import { classes, hue, range, sum, widthOf } from "../draw.js";
+import { classes, hue, range, widthOf } from "../draw.js";
 import { Logs, entryName, layoutLogs, logsHeadingHeight } from "../logs.js";
 import { thing } from "../motion.js";
 import { Ring } from "../ring.js";
+import { Dispatch } from "./progress/dispatch.js";
+import { headerOf, roleNames } from "./progress/parts.js";
+import { Timeline } from "./progress/timeline.js";
 
 /**
  * The state of a frame. See overview in ch03-etcdraft/demo/script/cluster_picture.go. A message is
  * a line such as "S1 → S2 MsgApp Term:2 Log:2/t2 Entries:[3]".
  *
  * @typedef {object} Overview
- * @property {"progress"|"votes"|"voters"|"reads"} topic
+ * @property {"progress"|"votes"|"voters"|"reads"|"leases"|"inputs"} topic
  * @property {NodeRow[]} rows
  * @property {number} leader The row of the newest leader, or -1 if there is none.
  * @property {string[]} [waiting] The messages in the network.
  * @property {string[]} [arrived] The messages delivered since the previous frame.
  * @property {string[]} [lost]
+ * @property {string} [input] The message that caused this frame, which may be a local one.
+ * @property {NodeRow} [before] The node that got the input, as it was before.
+ * @property {number} [ticks] How many ticks that node got.
  *
  * @typedef {object} NodeRow
  * @property {string} name "S" followed by the node's ID.
@@ -39,7 +45,9 @@ import { Ring } from "../ring.js";
  * @property {number[]} [acked] At a leader, the nodes that have acknowledged its whole log.
  * @property {Progress} [progress]
  * @property {string[]} [reads] The reads that are waiting.
- * @property {[string, number]} [answered] The last read answered in this step, and its index.
+ * @property {Object<string, number>} [answered] The index of each read answered in this step.
+ * @property {number} [lease] For how many more ticks the node ignores candidates.
+ * @property {number} [heard] How many nodes a leader has heard from since its last check.
  * @property {boolean} [cut] Whether the node is cut off from the others.
  * @property {boolean} [broken]
  * @property {string} [fault] A key for say that explains what is broken.
@@ -52,17 +60,9 @@ import { Ring } from "../ring.js";
  * @property {number[]} [inflights] The last index of each unacknowledged message.
  */
 
-// These are names from the code, so they are not translated.
-const roleNames = {
-  leader: "Leader",
-  follower: "Follower",
-  candidate: "Candidate",
-  "pre-candidate": "PreCandidate",
-  learner: "Learner",
-};
-
-const details = ["state", "match", "next", "inflights", "lead", "voters", "reads"];
-const topics = { progress: Progress, votes: Votes, voters: Voters, reads: Reads };
+const details = ["state", "match", "next", "inflights", "lead", "voters"];
+const topics = { progress: Progress, votes: Votes, voters: Voters };
+const views = { reads: Timeline, leases: Timeline, inputs: Dispatch };
 
 const detailY = 37; // The distance from the middle of a log to the middle of the line below it.
 const minRowHeight = 68;
@@ -70,10 +70,15 @@ const minRowHeight = 68;
 const lastIndexOf = row => row.snapshot + row.log.length;
 
 /** @param {import("../pane.js").DrawingProps<Overview>} props */
-export function Drawing({ state, frames, step, width, height, mark, say }) {
+export function Drawing(props) {
+  const { state, frames, step, mark } = props;
   const marks = parseMark(mark, state);
+  const View = marks.has("timeline") ? Timeline : (views[state.topic] ?? RingAndLogs);
+  return html`<${View} ...${props} marks=${marks} previous=${frames[step - 1]?.state} />`;
+}
+
+function RingAndLogs({ state, previous, frames, width, height, marks, say }) {
   const view = layout(state, frames, marks, width, height);
-  const previous = frames[step - 1]?.state;
   const shared = { state, previous, view, marks, say };
 
   return html`
@@ -135,21 +140,9 @@ function layout(state, frames, marks, width, height) {
 
 // parseMessage turns a line into a RingMessage, except for its position.
 function parseMessage(line, rows, marked, say) {
-  const [sender, , receiver, type] = line.split(" ");
-  const [from, to] = [sender, receiver].map(name => rows.findIndex(row => row.name === name));
-  const term = Number(line.match(/Term:(\d+)/)[1]);
-  const { load, look } = loadOf(line, type, marked, say);
-  const reply = type.endsWith("Resp");
-  return {
-    key: line,
-    label: line,
-    from,
-    to,
-    term,
-    reply,
-    load,
-    look: classes(look, marked && "noticed"),
-  };
+  const header = headerOf(line, rows);
+  const { load, look } = loadOf(line, header.type, marked, say);
+  return { ...header, key: line, label: line, load, look: classes(look, marked && "noticed") };
 }
 
 // loadOf returns the few words that ride on the arrow of a message, and their look.
@@ -158,16 +151,14 @@ function loadOf(line, type, marked, say) {
   const isRejected = line.includes("Rejected");
   const verdict = isRejected ? "✕" : "✓";
   const entries = line.match(/Entries:(.*)/)?.[1];
-  const round = valueAfter("round ");
 
   switch (type) {
     case "MsgApp":
       return { load: `${type} ${entries ?? "[ ]"}`, look: entries ? "memory" : "plain" };
     case "MsgAppResp":
-    case "MsgReadIndexResp":
       return { load: `${verdict} ${say("index")} ${valueAfter("Index:") ?? 0}`, look: "plain" };
     case "MsgVote":
-      return { load: `${type} ${valueAfter("Log:")}`, look: "ballot" };
+      return { load: `${type} t${valueAfter("Term:")}`, look: "ballot" };
     case "MsgVoteResp":
       return { load: `${verdict} ${say(isRejected ? "no" : "vote")}`, look: "ballot" };
     case "MsgPreVoteResp":
@@ -176,7 +167,6 @@ function loadOf(line, type, marked, say) {
       return { load: `${type} ${valueAfter("Index:")}`, look: "snapshot" };
     case "MsgHeartbeat":
     case "MsgHeartbeatResp":
-      if (round) return { load: say("round", round), look: "plain" };
       if (!marked) return { look: "heartbeat" };
   }
   return { load: type, look: "plain" };
@@ -466,30 +456,4 @@ function Seats({ row, caption, backers, marked, grid, say }) {
   }
 
   return html`<${Caption} text=${caption} />${sets.map(drawSet)}`;
-}
-
-// Reads draws the read that has just been answered, followed by the queue of those that wait.
-function Reads({ row, grid, isMarked, say }) {
-  const reads = (row.reads ?? []).map(name => ({
-    name,
-    text: say("waits", name),
-    outline: "thin",
-  }));
-  if (row.answered) {
-    const outline = row.broken ? "broken" : "record";
-    reads.unshift({ name: row.answered[0], text: say("answered", ...row.answered), outline });
-  }
-  if (reads.length === 0) return null;
-
-  function drawRead({ name, text, outline }, i) {
-    const x = sum(reads.slice(0, i).map(read => labelWidth(read.text) + 4));
-    if (x + labelWidth(text) > grid.room + 8) return null;
-    const motion = thing(`read ${name}`, { from: `node ${row.name}`, grows: "right" });
-    return html`<${Label}
-      outline=${isMarked("reads") ? "marked" : outline}
-      ...${{ x, text, motion }}
-    />`;
-  }
-
-  return html`<${Caption} text=${say("reads")} />${reads.map(drawRead)}`;
 }

@@ -122,7 +122,8 @@ function Exchange({ state, history, view, step, width, wide, say }) {
   const { steps, reached, values } = state.details;
   const { sender, radius, responseY } = view;
   const stepX = view.x(reached);
-  const x = isWork(steps[reached]) ? stepX : stepX - 19;
+  let x = stepX - 19;
+  if (isWork(steps[reached])) x = isRefused(state) ? stepX - view.pitch / 2 - 12 : stepX;
   const look = isRefused(state) ? "failing" : "t0";
   const back = [
     point(stepX, view.gateBottom),
@@ -147,7 +148,7 @@ function Exchange({ state, history, view, step, width, wide, say }) {
     <${Label}
       y=${10}
       look="strong"
-      text="${wide ? say("handles", state.to.id) : ""}${state.request}"
+      text="${wide ? say("handles", state.to.id) : ""}${state.details.title}"
     />
     <g ...${thing(`trail ${step}`, { grows: !running && "right" })}>
       <path class="drawn" d="M${sender.x + radius} ${sender.y}H${x}" />
@@ -178,7 +179,8 @@ function Requests({ state, frames, view, width, height, wide, go }) {
   const hasLabels = wide && pitch >= 16;
 
   return all.map((frame, i) => {
-    const { request, response, details } = frame.state;
+    const { response, details } = frame.state;
+    const request = details.title;
     const y = view.belowTop + (i + 0.5) * pitch;
     const x = view.x(details.reached);
     const isCurrent = frame.state === state;
