@@ -298,6 +298,26 @@ func (s *Server) TicksLeft() int {
 	return max(0, s.election.timeout-s.election.elapsed)
 }
 
+// Lease returns the server's clock and the period of its lease, in ticks. For any server but the
+// leader, that is the period in which it has promised not to vote.
+func (s *Server) Lease() (now, from, until int64) {
+	if s.role != Leader {
+		from = s.clock - int64(s.sinceLeader)
+		return s.clock, from, from + int64(s.ElectionTicks)
+	}
+
+	from = reachedByMajority(s, func(p *peer) int64 {
+		if p.id == s.ID {
+			return s.clock
+		}
+		return p.acked.SentAt
+	})
+	if s.reading.noLease {
+		return s.clock, from, from
+	}
+	return s.clock, from, from + s.leaseTicks()
+}
+
 // EachPeer calls f with the nextIndex and matchIndex of every other server. It does nothing unless s
 // is the leader.
 func (s *Server) EachPeer(f func(id, nextIndex, matchIndex uint64)) {

@@ -257,4 +257,7 @@ type Status struct {
 	// Timer is the time left until the node campaigns, as a fraction of the longest election timeout.
 	// It is 0 if the time is not known.
 	Timer float64
+
+	// Lease is nil unless the node uses lease reads and Config.Explain is true.
+	Lease *Lease
 }

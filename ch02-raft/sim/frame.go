@@ -38,6 +38,15 @@ type ServerFrame struct {
 	Writing  int               `json:"writing,omitempty"`
 	NextTick int64             `json:"nextTick,omitempty"` // time of the server's next tick
 	Timer    float64           `json:"timer,omitempty"`    // time until the server campaigns; see Status.Timer
+	Lease    *Lease            `json:"lease,omitempty"`
+}
+
+// A Lease is the period in which a leader may answer reads alone, or in which another server does not
+// vote. All three times are in ticks of the server's own clock.
+type Lease struct {
+	Now   int64 `json:"now"`
+	From  int64 `json:"from"`
+	Until int64 `json:"until"`
 }
 
 // Down is the role shown for a server that is not running.
@@ -166,6 +175,7 @@ func (m *member) frame() ServerFrame {
 		Next:     st.Next,
 		Writing:  len(m.disk.writing),
 		Timer:    st.Timer,
+		Lease:    st.Lease,
 	}
 	for i := st.First; i <= st.Last; i++ {
 		if e, ok := m.node.EntryAt(i); ok {

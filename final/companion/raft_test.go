@@ -44,7 +44,8 @@ func TestEveryCueIsPlayed(t *testing.T) {
 			}
 			run, err := c.run(url.Values{"scene": {found.Scene}})
 			require.NoError(t, err, at)
-			require.Contains(t, marks(run, found.Step), written.Mark, at)
+			withoutView := strings.TrimRight(written.Mark, " abcdefghijklmnopqrstuvwxyz")
+			require.Contains(t, marks(run, found.Step), withoutView, at)
 		}
 		for _, l := range []lang.Language{lang.English, lang.Traditional}[:min(len(w.Cues), 2)] {
 			page := visit(thesePages(), "/"+l.String()+"/"+w.FileIn(l)).Body.String()

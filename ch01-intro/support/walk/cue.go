@@ -41,7 +41,8 @@ type Cue struct {
 	Event string
 
 	// Mark is the thing to highlight. For a script it is a node, such as S1, or a log entry, such as
-	// 2/t1 (index 2, term 1). For any other scene, its meaning depends on the animation.
+	// 2/t1 (index 2, term 1). The name of a view may follow, as in "S1 lease"; the companion's
+	// raftstage.js lists the views. For any other scene, the meaning depends on the animation.
 	Mark string
 
 	Code Span // lines of code to highlight; see Walk.LinesOf
@@ -58,7 +59,7 @@ var (
 
 	cueMoment = regexp.MustCompile(`^([\w-]+)(?: ([1-9]\d?))?( without)?$`)
 	cueNote   = regexp.MustCompile(`^S\d: \S`)
-	cueMark   = regexp.MustCompile(`^(S\d|\d+/t\d+|)$`)
+	cueMark   = regexp.MustCompile(`^(S\d|\d+/t\d+|)((^| )[a-z]+)?$`)
 )
 
 // cue parses the contents of one cue comment.

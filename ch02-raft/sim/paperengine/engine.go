@@ -166,6 +166,10 @@ func (n *node) Status() sim.Status {
 	if n.explain {
 		status.Timer = float64(n.server.TicksLeft()) / float64(2*n.server.ElectionTicks)
 	}
+	if n.explain && n.server.LeaseRead {
+		now, from, until := n.server.Lease()
+		status.Lease = &sim.Lease{Now: now, From: from, Until: until}
+	}
 	if n.explain && s.Role == paper.Leader {
 		status.Match, status.Next = map[uint64]uint64{}, map[uint64]uint64{}
 		n.server.EachPeer(func(id, next, match uint64) { status.Next[id], status.Match[id] = next, match })

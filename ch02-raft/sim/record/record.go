@@ -74,6 +74,8 @@ type Node struct {
 	Match    uint64  `json:"match,omitempty"` // this node's matchIndex on the leader with the highest term
 	Timer    float32 `json:"timer,omitempty"`
 	Writing  bool    `json:"writing,omitempty"`
+
+	Lease *sim.Lease `json:"lease,omitempty"`
 }
 
 // A Request is a client's request to a node, and what has become of it so far.
@@ -217,6 +219,7 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 			Match:    leader.Match[s.ID],
 			Timer:    float32(s.Timer),
 			Writing:  s.Writing > 0,
+			Lease:    s.Lease,
 		})
 	}
 	return nodes

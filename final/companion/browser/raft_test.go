@@ -188,6 +188,33 @@ func TestTheRaftPictureShowsWhatIsTaught(t *testing.T) {
 	assert.Equal(t, []string{"old"}, b.onStage(".load.wrong"))
 }
 
+func TestACueChoosesAViewOfRaft(t *testing.T) {
+	b := newTab(t, pages)
+	b.resize(1280, 720)
+
+	b.openRaftCue("2.1-odd", "Two nodes of four")
+	assert.Equal(t, []string{"1 left: stops", "2 left: stops", "3 left: works"}, b.onStage("[data-cluster] .end.strong"))
+
+	b.openRaftCue("2.2", "S2 has confirmed entry 2")
+	assert.Equal(t, []string{"S1 ✓", "S2 ✓"}, b.onStage(".votes .ballot"), "the reply of S3 is still on its way")
+
+	b.openRaftCue("2.2", "S5 is elected, and lacks")
+	assert.Len(t, b.onStage("[data-log=S1] .committed"), 2, "S1 committed x=1 before it crashed")
+
+	b.openRaftCue("2.2-paxos", "S3 lacks entry 4")
+	assert.Len(t, b.onStage(".missing"), 2, "only the sketch has holes")
+
+	b.openRaftCue("2.5.2", "S1 trusts an old round")
+	assert.Equal(t, []string{"S1 ✓"}, b.onStage(".votes .ballot"))
+
+	b.openRaftCue("2.5.2", "The clock of S1 stood still")
+	assert.Equal(t, []string{"lease until 35"}, b.onStage("[data-lease=S1] .committed"))
+	assert.Equal(t, []string{"expired at 36"}, b.onStage("[data-lease=S3] .gone"))
+
+	b.openRaftCue("2.5.3", "After 60 ticks alone")
+	b.waitFor(`$(".stage").textContent.includes("Without PreVote")`)
+}
+
 func TestPreVotesAreCountedWithBothEngines(t *testing.T) {
 	b := newTab(t, pages)
 	for _, engine := range []string{"paper", "raft"} {

@@ -7,6 +7,7 @@ import { thing } from "./motion.js";
 /**
  * @typedef {object} LogRow
  * @property {string} name
+ * @property {string} [id] Replaces the name in entryName, if a picture shows a node twice.
  * @property {LogEntry[]} entries Entries with consecutive indexes.
  * @property {string} [note] A word to show below the name.
  * @property {boolean} [down]
@@ -213,7 +214,10 @@ function Log({ row, y, grid, onEntry }) {
   function drawColumn(index) {
     const entry = row.entries[index - row.entries[0]?.index];
     if (entry) {
-      const motion = thing(entryName(row.name, entry), entry.motion ?? { grows: "right" });
+      const motion = thing(
+        entryName(row.id ?? row.name, entry),
+        entry.motion ?? { grows: "right" },
+      );
       return html`<g key=${index} ...${motion}><${Entry} ...${{ entry, grid, onEntry }} /></g>`;
     }
     if (grid.isTick(index) || index <= compacted) return null;

@@ -94,6 +94,7 @@ function set(change) {
     say,
     on,
     planted: plantedBug(),
+    hasBugVariant: bugs.some(bug => state.place.scene?.startsWith(bug.with)),
     isPlayground: !firstCue,
   };
   render(html`<${Pane} ...${props} />`, pane);

@@ -8,6 +8,8 @@ import { sidesOf } from "./walls.js";
 
 export const nameOf = id => "S" + id;
 
+export const majorityOf = count => Math.floor(count / 2) + 1;
+
 // actsOf parses what the reader has done at a place. For example, "80 crash 1,95 restart 1" means
 // that S1 crashes after 80 moves of the simulation and restarts after 95.
 export function actsOf(place) {
@@ -130,9 +132,40 @@ export function electionsAt(run, step) {
     const isGranted = reply => !reply.refusal && (isPreVote || reply.term === term);
     const yes = [candidate, ...votersOf(received.filter(isGranted))];
     const no = votersOf(received.filter(m => m.refusal && !yes.includes(m.from)));
-    return { candidate, term, isPreVote, yes, no };
+    return { candidate, term, isPreVote, yes, no, heading: isPreVote ? "preVotes" : "votes" };
   });
   return elections.sort((a, b) => b.term - a.term);
+}
+
+// copiesAt returns a tally, in the form of an election, of the nodes that the leader knows to have
+// saved the entry at an index.
+export function copiesAt(run, step, index) {
+  const { nodes } = run.steps[step];
+  const term = newestLeaderTerm(nodes);
+  const leader = nodes.find(node => node.role === "leader" && node.term === term);
+  const entry = run.logs[leader?.log]?.find(entry => entry.index === index);
+  if (!entry) return undefined;
+
+  const hasSaved = node => (node === leader ? entry.synced : node.match >= index);
+  const yes = nodes.flatMap((node, i) => (hasSaved(node) ? [i + 1] : []));
+  return { candidate: nodes.indexOf(leader) + 1, term, yes, no: [], heading: "copies" };
+}
+
+// roundAt returns a tally of the nodes that have replied to a message that the leader sent after
+// it received the client's latest read. There is no tally until the leader has that read.
+export function roundAt(run, step) {
+  const latestAt = at => run.steps[at].requests?.at(-1);
+  const start = run.steps.findLastIndex(
+    ({ rule }, at) => at <= step && rule?.name === "ReadIndex 2",
+  );
+  if (start < 0 || latestAt(start).id !== latestAt(step).id) return undefined;
+
+  const leader = run.steps[start].rule.node;
+  const arrived = run.messages.filter(m => m.sent >= start && m.ended <= step && !m.lost);
+  const replies = arrived.filter(m => m.to === leader && arrived.some(a => a.ended === m.sent));
+  const yes = [leader, ...new Set(replies.map(reply => reply.from))];
+  const { term } = run.steps[start].nodes[leader - 1];
+  return { candidate: leader, term, yes, no: [], heading: "round", read: latestAt(step) };
 }
 
 // requestsAt returns the client's latest requests. A request is news if it is sent in this step,
@@ -285,8 +318,15 @@ export function logsAt(run, step, mark, notes, say) {
     const log = run.logs[node.log];
     const lastWrite = log.findLast(entry => entry.text && entry.index <= node.applied);
     const motion = { from: `node ${name}`, grows: "right" }; // It grows if the ring is not shown.
+
+    // A crash erases the node's commit index, but the entries that it had saved remain committed.
+    const lastUp = run.steps.findLast((s, at) => at <= step && s.nodes[i].role !== "down");
+    const before = lastUp?.nodes[i] ?? node;
+    const hadSavedAll = run.logs[before.log].every(e => e.synced || e.index > before.commit);
+    const stateOf = entry => durabilityOf(entry, hadSavedAll ? before : node);
     return {
       name,
+      term: node.term,
       note: deposed.includes(i) ? say("deposed") : role,
       down: node.role === "down",
       snapshot: node.snapshot,
@@ -296,7 +336,7 @@ export function logsAt(run, step, mark, notes, say) {
       matchTerm,
       remark: remarks.find(line => line.startsWith(name))?.slice(`${name}: `.length),
       broken: step === run.breaks && subject === id,
-      entries: log.map(entry => ({ ...entry, motion, state: durabilityOf(entry, node) })),
+      entries: log.map(entry => ({ ...entry, motion, state: stateOf(entry) })),
       // The rest is drawn around the logs.
       state: run.texts[node.state],
       stateSource: lastWrite ? entryName(name, lastWrite) : `snapshot ${name}`,

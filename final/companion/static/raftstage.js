@@ -3,14 +3,58 @@
 
 import { html } from "./vendor/preact-htm.js";
 import { Sized, classes, fit, hue, range } from "./draw.js";
-import { Logs, logsHeadingHeight } from "./logs.js";
+import { Logs, layoutLogs, logsHeadingHeight } from "./logs.js";
 import { thing } from "./motion.js";
-import { electionsAt, logsAt, nameOf, requestsAt, ringAt } from "./raftrun.js";
+import { Failover, Leases, PreVote, Terms } from "./raftpanels.js";
+import {
+  copiesAt,
+  electionsAt,
+  logsAt,
+  majorityOf,
+  nameOf,
+  requestsAt,
+  ringAt,
+  roundAt,
+} from "./raftrun.js";
+import { Paxos, Sites, Sizes } from "./raftsketches.js";
 import { Ring } from "./ring.js";
 
 const clientSize = { width: 236, height: 62 };
 const bandHeight = clientSize.height + 6; // The client and the votes share a band of this height.
 const tagRoom = 16; // The tags of the lowest nodes hang below the ring.
+const ringGap = 28; // This keeps the names of the logs from being read as labels of the ring.
+
+// A cue's mark may end with the name of a view, as in "S1 lease". A view's Panel takes the place of
+// the logs, or of everything if isAlone is set. Its tallyAt counts something other than votes.
+const views = {
+  copies: { tallyAt: copiesAt },
+  read: { tallyAt: roundAt },
+  lease: { Panel: Leases },
+  terms: { Panel: Terms },
+  prevote: { Panel: PreVote },
+  failover: { Panel: Failover },
+  sizes: { Panel: Sizes },
+  sites: { Panel: Sites },
+  catchup: { Panel: Paxos, isAlone: true },
+  holes: { Panel: Paxos, isAlone: true },
+  renumber: { Panel: Paxos, isAlone: true },
+};
+
+// viewOf returns the view of the cue that is being read. The view stays while the reader steps
+// through the cue's scene. If it hides the ring, it stays only for the step that leads to the cue.
+function viewOf({ run, step, place, heading, cue, chosen }) {
+  const { scene, step: cueStep, mark = "" } = (heading ?? cue ?? chosen)?.dataset ?? {};
+  const name = mark.split(" ").at(-1);
+  const view = views[name];
+  if (!view || scene !== place.scene || place.do) return {};
+  if (view.isAlone && !heading && !cue && step !== cueStep - 1) return {};
+
+  // A tally is about the marked entry, and later paragraphs of the script are about other entries.
+  if (view.tallyAt && run.steps[step].paragraph > run.steps[cueStep].paragraph) return {};
+
+  const index = parseInt(mark);
+  return { ...view, name, index, tally: view.tallyAt?.(run, step, index) };
+}
 
 // Stage takes the props of Pane.
 export function Stage(props) {
@@ -18,7 +62,10 @@ export function Stage(props) {
 
   // Without a cue, mark the node that the sentence is about.
   const uncued = { mark: nameOf(run.steps[step].subject) };
-  const { mark, notes } = cue?.dataset ?? uncued;
+  const { mark: words, notes } = cue?.dataset ?? uncued;
+  const [mark] = words.split(" ");
+  const view = viewOf(props);
+  const elections = view.tally ? [view.tally] : electionsAt(run, step);
 
   function menuFor(kind) {
     if (run.fixed) return undefined;
@@ -27,7 +74,7 @@ export function Stage(props) {
   }
 
   function draw(width, height) {
-    const { ring, client, votes, logs } = layout(width, height, props);
+    const { ring, client, votes, logs } = layout(width, height, { ...props, view });
 
     const ringProps = {
       ...ringAt(run, step, mark, Boolean(client), say),
@@ -47,14 +94,27 @@ export function Stage(props) {
         </g>
       `;
 
+    function drawPanel() {
+      if (view.Panel) return place(logs, view.Panel, { run, step, cue, mark, name: view.name });
+      if (showsTimers) return place(logs, Timers, { nodes: ringProps.nodes });
+
+      const values = { run, ...logsAt(run, step, mark, notes, say) };
+      const read = view.tally?.read;
+      if (!read) return place(logs, LogsAndStates, values);
+
+      const { applied = 0 } = run.steps[step].nodes[read.node - 1];
+      values.rows[read.node - 1].remark ??= say("mustApply", view.index, applied);
+      const belowFlag = logs && { ...logs, y: logs.y + 20, height: logs.height - 20 };
+      return place(belowFlag, LogsAndStates, { ...values, readIndex: view.index });
+    }
+
+    const isBeside = ring && logs?.x > 0;
     return html`
       <svg class="picture" role="group" aria-label=${say("picture")} ...${{ width, height }}>
         ${place(client, Client, { requests: requestsAt(run, step, say) })}
-        ${place(votes, Votes, { elections: electionsAt(run, step), count: run.lanes.length })}
-        ${showsTimers
-          ? place(logs, Timers, { nodes: ringProps.nodes })
-          : place(logs, LogsAndStates, { run, ...logsAt(run, step, mark, notes, say) })}
-        ${place(ring, Ring, ringProps)}
+        ${place(votes, Votes, { elections, count: run.lanes.length })}
+        ${isBeside && html`<path class="grid" d="M${logs.x - 10} ${logs.y}v${logs.height}" />`}
+        ${drawPanel()} ${place(ring, Ring, ringProps)}
       </svg>
     `;
   }
@@ -68,10 +128,16 @@ export function Stage(props) {
 // where its messages start, in the coordinates of the ring.
 function layout(width, height, props) {
   const nodeCount = props.run.lanes.length;
+  const { Panel, isAlone } = props.view;
+  if (isAlone || (Panel && width < 600)) return { logs: { x: 0, y: 0, width, height } };
   if (width < 600) return layoutPhone(width, height, props);
+  if (Panel && !props.run.hasClient) return layoutPanel(width, height);
   if (!props.run.hasClient && !props.isPlayground) return layoutElection(width, height);
 
-  const isTall = width < 800 && height >= 200 + minLogsHeight(nodeCount);
+  // The code of a planted bug leaves too little height for the tall layout. The scene without the
+  // bug does not use it either, so that the two are easy to compare.
+  const isCompared = props.planted || props.hasBugVariant;
+  const isTall = !isCompared && width < 800 && height >= 200 + minLogsHeight(nodeCount);
   const boxes = (isTall ? layoutTall : layoutWide)(width, height, nodeCount);
   const { client, votes } = boxes;
   client.port = { x: client.x - 24, y: client.y + 18 };
@@ -96,14 +162,26 @@ function layoutElection(width, height) {
   };
 }
 
+// layoutPanel gives a panel the full height, and puts the votes below the ring.
+function layoutPanel(width, height) {
+  const x = width * 0.42;
+  const votes = { x: 0, y: height - 46, width: x - ringGap, height: 46 };
+  return {
+    ring: { x: 0, y: 0, width: x - ringGap, height: votes.y - tagRoom - 6 },
+    votes,
+    logs: { x, y: 0, width: width - x, height },
+  };
+}
+
 // layoutWide puts the ring on the left, and the client and the votes above the logs on the right.
 function layoutWide(width, height, nodeCount) {
   const ringWidth = Math.min(width * 0.37, 420);
+  const ringHeight = Math.min(height - tagRoom, ringWidth * 1.35);
   const votesX = ringWidth + 46 + clientSize.width + 14;
   const top = bandHeight + (height > 340 ? 14 : 0);
   const logsHeight = Math.min(height - top, logsHeadingHeight + 84 * nodeCount);
   return {
-    ring: { x: 0, y: 0, width: ringWidth, height: Math.min(height - tagRoom, ringWidth * 1.1) },
+    ring: { x: 0, y: 0, width: ringWidth - ringGap, height: ringHeight },
     client: { x: ringWidth + 46, y: 4, ...clientSize },
     votes: { x: votesX, y: 4, width: width - votesX, height: clientSize.height },
     logs: { x: ringWidth, y: top, width: width - ringWidth, height: logsHeight },
@@ -144,8 +222,11 @@ function layoutPhone(width, height, props) {
   return hasRoom ? { ...boxes, logs: below(bandHeight) } : { logs: below(0) };
 }
 
-// isAboutVotes reports whether an election is under way, and the client has no news.
-function isAboutVotes({ run, step, say }) {
+// isAboutVotes reports whether the cue asks for a tally, or else whether an election is under way
+// and the client has no news.
+function isAboutVotes({ run, step, view, say }) {
+  if (view.tally) return true;
+
   const hasNews = requestsAt(run, step, say).some(request => request.isNews);
   return electionsAt(run, step).length > 0 && !hasNews;
 }
@@ -198,21 +279,22 @@ function Client({ requests, width, height, say }) {
 
 // Votes draws a row for each election, with a slot for each of count nodes. The votes that have
 // reached the candidate fill the slots from the left, and the refusals from the right. A candidate
-// wins when its votes reach the line.
+// wins when its votes reach the line. A leader's tally of confirmations is drawn in the same way.
 function Votes({ elections, count, width, height, say }) {
   if (elections.length === 0) return null;
 
   const left = 50;
   const top = 18;
-  const { isPreVote } = elections[0];
-  const ofSameKind = elections.filter(election => election.isPreVote === isPreVote);
+  const { heading } = elections[0];
+  const ofSameKind = elections.filter(election => election.heading === heading);
   const shown = ofSameKind.slice(0, Math.floor((height - top) / 22));
   const rowHeight = Math.min(36, (height - top) / shown.length);
   const pitch = Math.min(84, (width - left) / count);
-  const majority = Math.floor(count / 2) + 1;
+  const majority = majorityOf(count);
   const slotAt = i => ({ x: left + i * pitch, width: pitch - 6, height: rowHeight - 4, rx: 12 });
 
-  function drawElection({ candidate, term, yes, no }, row) {
+  function drawElection({ candidate, term, yes, no, read }, row) {
+    const lookOf = slot => (read?.stale && slot < majority ? "harmed" : "thin");
     const baseline = rowHeight / 2 + 3;
 
     function drawBallot(voter, slot, look, symbol) {
@@ -230,16 +312,15 @@ function Votes({ elections, count, width, height, say }) {
     return html`
       <g transform="translate(0 ${top + row * rowHeight})" class="votes ${hue(term)}">
         <text y=${baseline} class="strong">${say("votesFor", nameOf(candidate))}</text>
-        ${range(0, count).map(i => html`<rect class="thin" ...${slotAt(i)} />`)}
+        ${range(0, count).map(i => html`<rect class=${lookOf(i)} ...${slotAt(i)} />`)}
         ${yes.map((voter, i) => drawBallot(voter, slotAt(i), "ballot", " ✓"))}
         ${no.map((voter, i) => drawBallot(voter, slotAt(count - 1 - i), "gone", " ✕"))}
       </g>
     `;
   }
 
-  const heading = say(isPreVote ? "preVotes" : "votes", majority, count);
   return html`
-    <text y="11" class="soft">${heading}</text>
+    <text y="11" class="soft">${say(heading, majority, count)}</text>
     ${shown.map(drawElection)}
     <path class="drawn" d="M${slotAt(majority).x - 3} ${top - 2}v${shown.length * rowHeight}" />
   `;
@@ -270,10 +351,11 @@ function layoutColumns({ run, rows, marked, width }) {
   const left = hasPreVote ? 100 : 80;
 
   // In a narrow picture, the states give way if the marked entry would otherwise shrink to a tick,
-  // or if they are empty and a remark needs the room.
+  // or if there is a remark and they are empty or the logs are long.
   const hasRemarks = rows.some(row => row.remark);
   const marksOldEntry = rows.some(row => row.entries.at(-1)?.index > marked?.index + 1);
-  const givesWay = width < 480 && (marksOldEntry || (hasRemarks && !rows.some(row => row.state)));
+  const yieldsToRemarks = marked?.index > 2 || !rows.some(row => row.state);
+  const givesWay = width < 480 && (marksOldEntry || (hasRemarks && yieldsToRemarks));
   const wanted = Math.min(120, Math.max(52, 7 * run.longestState + 12));
   const stateWidth = run.hasClient && !givesWay ? wanted : 0;
   const room = width - left - stateWidth - 10;
@@ -293,7 +375,7 @@ function layoutColumns({ run, rows, marked, width }) {
 
 // LogsAndStates draws the logs, with each node's key-value state at the end of its row.
 function LogsAndStates(props) {
-  const { rows, marked, width, height, say } = props;
+  const { rows, marked, readIndex, width, height, say } = props;
   const { logs, stateWidth, wallEnd } = layoutColumns(props);
   const rowHeight = (height - logsHeadingHeight) / rows.length;
 
@@ -308,11 +390,25 @@ function LogsAndStates(props) {
     `;
   }
 
+  // The read index is a flag, whose pole crosses all the logs after that entry.
+  function drawReadIndex() {
+    const x = logs.left + layoutLogs({ ...logs, rows, height }).x(readIndex + 1) - 5;
+    return html`
+      <g transform="translate(${x})" ...${thing("read index", { grows: "down" })}>
+        <path class="way asked t0" d="M0 4V${height}" />
+        <g class="committed t0">
+          <rect x="-88" y="-17" width="89" height="20" rx="3" />
+          <text x="-44" y="-2.5" class="mid strong">${say("readIndex")}</text>
+        </g>
+      </g>
+    `;
+  }
+
   return html`
     <${Logs} ...${logs} ...${{ rows, marked, height }} corner=${say("index")} />
     ${stateWidth > 0 &&
     html`<text x=${width - stateWidth / 2} y="16" class="mid faint">${say("state")}</text>`}
-    ${rows.map(drawRow)}
+    ${rows.map(drawRow)} ${readIndex && drawReadIndex()}
   `;
 }
 

@@ -1,0 +1,186 @@
+// This module draws the panels that show a run of Raft over time. A cue can put one of them in the
+// place of the logs; see views in raftstage.js.
+
+import { html, useLayoutEffect, useState } from "./vendor/preact-htm.js";
+import { classes, hue, range, sum } from "./draw.js";
+import { thing } from "./motion.js";
+import { nameOf, prepare } from "./raftrun.js";
+import { request, top } from "./server.js";
+
+// ---------- Terms ----------
+
+// periodsOf returns the stretches of a run, between two steps, in which a condition holds.
+function periodsOf(run, first, last, holds) {
+  const periods = [];
+  for (let at = first; at < last; at++) {
+    if (!holds(run.steps[at])) continue;
+    if (periods.at(-1)?.to === at) periods.at(-1).to++;
+    else periods.push({ from: at, to: at + 1 });
+  }
+  return periods;
+}
+
+const hasLeader = ({ nodes }) => nodes.some(node => node.role === "leader");
+
+// layoutTerms returns the axes of Terms. Nodes that are in the same term get parallel lines.
+// Steps without a leader get more room, because they would otherwise vanish among the heartbeats.
+function layoutTerms(run, first, last, width, height) {
+  const plot = { left: 28, right: width - 24, top: 20, bottom: height - 18 };
+  const highest = Math.max(...run.steps[last].nodes.map(node => node.term));
+  const termHeight = (plot.bottom - plot.top) / highest;
+  const weights = run.steps.slice(first, last).map(moment => (hasLeader(moment) ? 1 : 8));
+  const unit = (plot.right - plot.left) / sum(weights);
+  const laneGap = Math.min(16, termHeight / (run.lanes.length + 0.5));
+  const middle = (run.lanes.length - 1) / 2;
+  return {
+    ...plot,
+    terms: range(1, highest).filter(term => termHeight >= 16 || term % 2 === 1),
+    x: step => plot.left + unit * sum(weights.slice(0, Math.max(0, step - first))),
+    y: (term, lane = middle) => plot.bottom - (term - 0.5) * termHeight + (middle - lane) * laneGap,
+  };
+}
+
+// Terms plots the term of each node against the steps of the run, by default from the first
+// election on. As in the time strip, a leader's line is thick and a candidate's is dashed.
+export function Terms(props) {
+  const { run, step, width, height, say, title = say("terms") } = props;
+  const { first = run.steps.findIndex(hasLeader), last = run.steps.length - 1 } = props;
+  const { x, y, ...plot } = layoutTerms(run, first, last, width, height);
+  const cuts = periodsOf(run, first, last, ({ cuts }) => cuts);
+  const outages = periodsOf(run, first, last, moment => !hasLeader(moment));
+
+  const band = { y: plot.top, height: plot.bottom - plot.top };
+  const boxOf = ({ from, to }) => ({ ...band, x: x(from), width: x(to) - x(from) });
+
+  const drawCut = cut => html`
+    <rect class="blocked" ...${boxOf(cut)} />
+    <text x=${x(cut.from)} y=${height - 3} class="soft">${say("networkCut")}</text>
+  `;
+  const drawOutage = outage => html`
+    <rect class="harmed" ...${boxOf(outage)} />
+    <text x=${x(outage.to)} y="13" class="mid strong bad">${say("noLeader")}</text>
+  `;
+
+  function drawLane({ name, spans }, lane) {
+    const shown = spans.filter(span => span.to > first && span.from <= last);
+    const lines = shown.map(({ from, to, role, term }, i) => {
+      const manner = { leader: "leads", down: "off", follower: "" }[role] ?? "asks";
+      const before = shown[i - 1]?.term ?? term;
+      return html`
+        <path class="thin" d="M${x(from)} ${y(before, lane)}V${y(term, lane)}" />
+        <path class="lane ${manner} ${hue(term)}" d="M${x(from)} ${y(term, lane)}H${x(to)}" />
+      `;
+    });
+    const labelY = y(shown.at(-1).term) + ((run.lanes.length - 1) / 2 - lane) * 16 + 4.5;
+    return html`${lines}<text x=${width} y=${labelY} class="end axis">${name}</text>`;
+  }
+
+  function drawNow() {
+    const future = boxOf({ from: step, to: last });
+    return html`
+      <rect class="future" ...${future} ...${thing("future")} />
+      <path class="drawn" d="M${x(step)} ${plot.top}V${plot.bottom}" ...${thing("now")} />
+    `;
+  }
+
+  return html`
+    <text y="13" class="strong">${title}</text>
+    ${cuts.map(drawCut)} ${outages.map(drawOutage)}
+    ${plot.terms.map(term => html`<text y=${y(term) + 4.5} class="axis">t${term}</text>`)}
+    <path class="thin" d="M${plot.left} ${plot.top}V${plot.bottom}H${plot.right}" />
+    <text x=${plot.right} y=${height - 3} class="end axis">${say("steps")}</text>
+    ${run.lanes.map(drawLane)} ${step >= first && drawNow()}
+  `;
+}
+
+const firstCrash = run => Math.min(...run.lanes.flatMap(lane => lane.faults));
+
+// Failover plots the terms from shortly before the first crash.
+export function Failover(props) {
+  return html`<${Terms} ...${props} first=${firstCrash(props.run) - 40} />`;
+}
+
+// PreVote plots the terms of this run, up to its first crash, below those of the scene that runs
+// without PreVote. If that scene cannot be loaded, its place stays empty.
+export function PreVote(props) {
+  const { width, height, say } = props;
+  const [without, setWithout] = useState();
+  useLayoutEffect(() => {
+    request(top + "run.json", { scene: "prevote" })
+      .then(response => response.json())
+      .then(recording => setWithout(prepare(recording, say)), console.warn);
+  }, []);
+
+  const upper = { run: without, title: say("noPreVote"), width, height: height * 0.64, say };
+  const lower = { title: say("withPreVote"), last: firstCrash(props.run) - 1 };
+  return html`
+    ${without && html`<${Terms} ...${upper} />`}
+    <g transform="translate(0 ${upper.height + 4})">
+      <${Terms} ...${props} ...${lower} height=${height - upper.height - 4} />
+    </g>
+  `;
+}
+
+// ---------- Leases ----------
+
+// leasesOf returns the latest lease that node i has held or granted in each term so far.
+function leasesOf(run, step, i) {
+  const history = run.steps.slice(0, step + 1).map(({ nodes }) => nodes[i]);
+  const valid = history.filter(({ term, lease }) => term > 0 && lease?.now < lease?.until);
+  const byTerm = new Map(valid.map(({ term, role, lease }) => [term, { term, role, ...lease }]));
+  return [...byTerm.values()];
+}
+
+// Leases draws the leader's lease and the followers' promises as bars on an axis of ticks. A hand
+// in each row shows the time on that node's own clock.
+export function Leases({ run, step, width, height, say }) {
+  const { nodes, subject } = run.steps[step];
+  const leases = nodes.map((_, i) => leasesOf(run, step, i));
+  if (leases.flat().length === 0) return null;
+
+  const left = 34;
+  const first = Math.min(...leases.flat().map(lease => lease.from));
+  const last = Math.max(...leases.flat().map(lease => lease.until));
+  const x = tick => left + ((Math.min(tick, last) - first) / (last - first)) * (width - left - 10);
+  const rowHeight = Math.min(84, (height - 20) / nodes.length);
+  const axisY = rowHeight * nodes.length + 2;
+
+  function drawRow({ lease: { now = 0 } = {} }, i) {
+    const isWrong = step === run.breaks && subject === i + 1;
+    const label = x(now) > width - 80 ? { x: -7, "text-anchor": "end" } : { x: 7 };
+    const reading = isWrong ? say("clockStopped", now) : say("clock", now);
+
+    function drawLease({ term, role, from, until }) {
+      const [look, word] = role === "leader" ? ["committed", "lease"] : ["disk", "promise"];
+      const motion = thing(`lease ${i} ${term}`, { grows: "right" });
+      return html`
+        <g class="${now < until ? look : "gone"} ${hue(term)}" ...${motion}>
+          <rect x=${x(from)} y="-13" width=${x(until) - x(from)} height="26" rx="4" />
+          <text x=${x(from) + 9} y="4.5">${say(now < until ? word : "expired", until)}</text>
+        </g>
+      `;
+    }
+
+    return html`
+      <g transform="translate(0 ${(i + 1) * rowHeight - 20})" data-lease=${nameOf(i + 1)}>
+        <text y="5" class="strong large">${nameOf(i + 1)}</text>
+        ${leases[i].map(drawLease)}
+        <g transform="translate(${x(now)})" ...${thing(`clock ${i}`)}>
+          <path class=${isWrong ? "broken" : "commit"} d="M0 -30V16" />
+          <text ...${label} y="-19" class=${classes("strong clear", isWrong && "bad")}
+            >${reading}</text
+          >
+        </g>
+      </g>
+    `;
+  }
+
+  const drawTick = tick => html`
+    <path class="grid" d="M${x(tick)} 8V${axisY}" />
+    ${tick % 5 === 0 && html`<text x=${x(tick)} y=${axisY + 14} class="mid axis">${tick}</text>`}
+  `;
+  return html`
+    <text y=${axisY + 14} class="axis">tick</text>
+    ${range(first, last - first + 1).map(drawTick)} ${nodes.map(drawRow)}
+  `;
+}

@@ -1,0 +1,189 @@
+// This module draws the panels that compare a run of Raft with something that is not run: another
+// cluster, or Multi-Paxos. Each labels those parts as a sketch. See views in raftstage.js.
+
+import { html } from "./vendor/preact-htm.js";
+import { Arrow, Cross, classes, range } from "./draw.js";
+import { Logs, entryName, layoutLogs } from "./logs.js";
+import { logsAt, majorityOf, nameOf } from "./raftrun.js";
+
+// ---------- Other clusters ----------
+
+const downAt = ({ run, step }) => run.steps[step].nodes.filter(node => node.role === "down").length;
+
+// Sizes draws clusters of three, four and five nodes, each with as many crashes as the run has.
+export function Sizes(props) {
+  const { nodes } = props.run.steps[props.step];
+  const isDown = id => nodes[id - 1].role === "down";
+  const realIds = range(1, nodes.length).sort((a, b) => isDown(a) - isDown(b));
+
+  const clusters = [3, 4, 5].map(size => ({
+    name: props.say("count", size),
+    sites: [size === nodes.length ? realIds : range(1, size)],
+    down: downAt(props),
+    isReal: size === nodes.length,
+  }));
+  return html`<${Clusters} ...${props} clusters=${clusters} />`;
+}
+
+// Sites draws five nodes in two data centers and in three. The data center of S1 fails.
+export function Sites(props) {
+  const placements = [
+    [
+      [5, 4],
+      [3, 2, 1],
+    ],
+    [[5], [4, 3], [2, 1]],
+  ];
+  const clusters = placements.map((sites, i) => ({
+    name: props.say("sites", sites.length),
+    sites,
+    down: Math.min(downAt(props), sites.at(-1).length),
+    isReal: i === 0,
+  }));
+  return html`<${Clusters} ...${props} clusters=${clusters} />`;
+}
+
+// Clusters draws a row of seats for each cluster, with the crashed nodes last. A cluster works if
+// its running nodes reach the line.
+function Clusters({ clusters, width, height, say }) {
+  const rowHeight = Math.min(120, height / clusters.length);
+  const pitch = Math.min(68, (width - 110) / 5);
+  const r = Math.min(pitch / 2 - 9, rowHeight / 2 - 18);
+  const seatX = i => 8 + (i + 0.5) * pitch;
+  const y = rowHeight / 2 + 8;
+
+  function drawCluster({ name, sites, down, isReal }, row) {
+    const ids = sites.flat();
+    const running = ids.length - down;
+    const majority = majorityOf(ids.length);
+    const works = running >= majority;
+
+    function drawSite(site) {
+      const first = ids.indexOf(site[0]);
+      const box = { x: seatX(first - 0.5) + 4, y: y - r - 6, width: site.length * pitch - 8 };
+      const look = first >= running ? "harmed" : "thing";
+      return html`<rect class=${look} ...${box} height=${2 * r + 12} rx="5" />`;
+    }
+
+    const drawSeat = (id, i) => html`
+      <g transform="translate(${seatX(i)} ${y})" class=${i < running ? "follower t0" : "down"}>
+        <circle r=${r} />
+        <text y="4.5" class="mid strong">${nameOf(id)}</text>
+        ${i >= running && html`<${Cross} x=${0.74 * r} y=${-0.74 * r} />`}
+      </g>
+    `;
+
+    const lineX = seatX(majority - 0.5);
+    return html`
+      <g transform="translate(0 ${row * rowHeight})" data-cluster=${name}>
+        ${isReal && html`<rect class="marked" width=${width} height=${rowHeight - 3} rx="8" />`}
+        <text x="10" y="17" class="strong">${name}</text>
+        <text x=${width - 10} y="17" class="end soft">${say(isReal ? "thisRun" : "sketch")}</text>
+        ${sites.length > 1 && sites.map(drawSite)} ${ids.map(drawSeat)}
+        <path class="drawn" d="M${lineX} 6V${rowHeight - 8}" />
+        <text x=${lineX + 6} y="17" class="soft">${say("majority", majority)}</text>
+        <text x=${width - 10} y=${y + 5} class=${classes("end strong", !works && "bad")}>
+          ${say(works ? "works" : "stops", running)}
+        </text>
+      </g>
+    `;
+  }
+  return clusters.map(drawCluster);
+}
+
+// ---------- Multi-Paxos ----------
+
+// Each sketch changes a copy of Raft's logs into what Multi-Paxos could have in the same situation.
+// It is given the index that the cue marks, and may return the rows between which that entry flows.
+const sketches = {
+  // S3 is elected, learns the entry from S2, and proposes it under its own number.
+  catchup([, voter, winner], index) {
+    const entry = voter.entries[index - 1];
+    const motion = { from: entryName(voter.id, entry) };
+    winner.note = "leader";
+    winner.entries.push({ ...entry, term: winner.term, motion });
+    return { from: 1, to: 2 };
+  },
+
+  // The next entry is committed, although only S1 has this one.
+  holes(rows, index) {
+    const { term } = rows[0];
+    for (const row of rows) {
+      row.entries[index - 1] ??= { index, state: "missing", plain: "?", term, text: "" };
+      row.entries.push({ index: index + 1, term, text: "y=1", state: "committed" });
+    }
+  },
+
+  // S1 has proposed its old entry again, under its own number.
+  renumber(rows, index) {
+    const [leader] = rows;
+    const old = leader.entries[index - 1];
+    for (const row of rows.filter(row => row.entries[index - 1]?.term === old.term)) {
+      row.entries[index - 1] = { ...old, term: leader.term, state: "committed" };
+    }
+  },
+};
+
+// Paxos draws the logs of the run next to the sketch that the cue names. A narrow picture has room
+// only for the sketch.
+export function Paxos({ run, step, cue, mark, name, width, height, say }) {
+  const logs = logsAt(run, step, mark, undefined, say);
+  const { marked } = logs;
+  const real = logs.rows.map(row => ({ ...row, match: 0, commit: 0 }));
+  const sketched = real.map(row => ({
+    ...row,
+    id: "Paxos " + row.name,
+    entries: [...row.entries],
+  }));
+  const flow = cue && sketches[name](sketched, marked.index);
+
+  const gap = 32;
+  const sideWidth = width < 600 ? width : (width - gap) / 2;
+  const titleHeight = 44;
+  const box = { width: sideWidth, height: Math.min(340, height - titleHeight - 6) };
+  const columns = { ...box, narrowest: 54, widest: 110, atLeast: sketched[0].entries.length };
+
+  function drawFlow() {
+    const grid = layoutLogs({ ...columns, rows: sketched });
+    const x = grid.left + grid.end;
+    const [from, to] = [flow.from, flow.to].map(grid.rowY);
+    const points = [
+      { x, y: from },
+      { x: x + 34, y: from },
+      { x: x + 34, y: to },
+      { x, y: to },
+    ];
+    return html`<${Arrow} points=${points} />`;
+  }
+
+  const drawSide = (x, algorithm, source, rows, outcome, arrow) => html`
+    <g transform="translate(${x})">
+      <text y="15" class="strong large">${algorithm} · ${say(source)}</text>
+      <text y="35">${cue && say(outcome)}</text>
+      <g transform="translate(0 ${titleHeight})">
+        <${Logs}
+          ...${columns}
+          rows=${rows}
+          marked=${marked && { index: marked.index }}
+          corner=${say("index")}
+        />
+        ${arrow}
+      </g>
+    </g>
+  `;
+
+  return html`
+    ${sideWidth < width && [
+      drawSide(0, "Raft", "thisRun", real, name + "Raft"),
+      html`<path class="grid" d="M${width / 2} 0V${height}" />`,
+    ]}
+    ${drawSide(
+      width - sideWidth,
+      "Multi-Paxos",
+      "sketch",
+      sketched,
+      name + "Paxos",
+      flow && drawFlow(),
+    )}
+  `;
+}
