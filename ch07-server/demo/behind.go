@@ -2,6 +2,7 @@ package demo
 
 import (
 	"fmt"
+	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
@@ -20,18 +21,30 @@ func behind(story lang.Story, g *group) error {
 	for _, m := range g.m {
 		m.cfg.SnapshotCount = every
 		m.cfg.SnapshotCatchUpEntries = kept
+		m.cfg.InitialElectionTickAdvance = false
 	}
+
+	// The indexes are the same in every run, because m1 wins the first election, and because each pause
+	// in virtual time lets the members finish applying entries and saving snapshots.
+	m1, m3 := g.m["m1"], g.m["m3"]
+	m1.cfg.ElectionTicks = 10
 	g.run(g.names...)
 
-	m1, m3 := g.m["m1"], g.m["m3"]
+	story.Drawing("behind", behindWords)
 	for _, puts := range []int{5, 100} {
+		time.Sleep(time.Second)
 		g.Stop("m3")
 		for i := range puts {
 			scene.Must(m1.put("k", fmt.Sprint(i+1)))
+			time.Sleep(time.Millisecond)
 		}
+		lag := lagOf(m1, m3)
+		story.Draw(fmt.Sprint("misses ", puts), lag, missesPuts)
 		g.run("m3")
 
 		installed := m3.log.count("applying a snapshot")
+		lag["installed"] = installed
+		story.Draw(fmt.Sprint("receives ", puts), lag, catchesUp)
 		story.Show("m3 misses %3d puts: snapshots installed=%d  get k=%s", puts, installed, m3.get(serializable))
 		scene.Check((installed > 0) == (puts > kept), "only a member behind the kept entries needs a snapshot")
 	}

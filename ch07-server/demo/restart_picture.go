@@ -34,6 +34,11 @@ func restartFilm(story lang.Story, m *member, captions []caption) *film {
 			"held":       held,
 			"members":    len(m.Cluster().Members()),
 		}
+		select {
+		case <-m.ReadyNotify():
+			state["ready"] = true
+		default:
+		}
 		if m.KV().Rev() > 1 {
 			state["v3"] = "k = " + m.get(serializable)
 		}
@@ -60,8 +65,10 @@ func describeEntry(e raftpb.Entry) (label any, target string) {
 	switch {
 	case v2 == nil:
 		return fmt.Sprintf("put %s\n%s", v3.Put.Key, v3.Put.Value), "v3"
+	case strings.HasSuffix(v2.Path, "/attributes") && e.Term > 2: // the first start is in term 2
+		return "publish", "ready"
 	case strings.HasPrefix(v2.Path, "/0/"):
-		// The member's attributes and the cluster version share a label, because their order can vary.
+		// At the first start, the attributes and the cluster version share a label, as their order varies.
 		return lang.Text{EN: "cluster\ninfo", ZH: "叢集\n資訊"}, ""
 	}
 	return v2.Method + "\n" + v2.Path, "v2"
@@ -73,8 +80,9 @@ var restartWords = map[string]lang.Text{
 	"members":  {EN: "members: {}", ZH: "成員數：{}"},
 	"v2":       {EN: "no v2 key", ZH: "沒有v2的鍵"},
 	"v3":       {EN: "no v3 key", ZH: "沒有v3的鍵"},
-	"held":     {EN: "skipped: the consistent index was already {}", ZH: "跳過：consistent index當時已是{}"},
-	"waits":    {EN: "the read waits", ZH: "讀取在等待"},
+	"held":     {EN: "{} at restart", ZH: "重啟時是{}"},
+	"waits":    {EN: "needs at least #{}", ZH: "至少要等到#{}"},
+	"ready":    {EN: "ready", ZH: "就緒"},
 	"empty":    {EN: "The log is empty.", ZH: "日誌是空的。"},
 }
 

@@ -36,7 +36,7 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "HTTP requests of peers, clients and probes", ZH: "來自peer、客戶端和健康檢查的HTTP請求"}},
 	{Name: "start", Section: "7.3.3", Play: withMember(start),
 		About: lang.Text{EN: "a member catches up with its own log", ZH: "成員啟動後補上日誌中的寫入"}},
-	{Name: "behind", Section: "7.3.3", Play: withGroup(3, behind),
+	{Name: "behind", Section: "7.3.3", Play: withGroup(3, behind), Virtual: true,
 		About: lang.Text{EN: "a member catches up by entries, or by a snapshot", ZH: "落後的成員靠條目或快照追上"}},
 	{Name: "v2", Section: "7.4.1", Play: withMachine(applyV2),
 		About: lang.Text{EN: "v2 entries, and the time in the log", ZH: "v2的條目，以及日誌中的時間"}},

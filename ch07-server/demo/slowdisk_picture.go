@@ -29,7 +29,7 @@ var slowDiskWords = map[string]lang.Text{
 	"applying": {EN: "database commit, {} ms", ZH: "資料庫提交，{}毫秒"},
 	"millis":   {EN: "{} ms", ZH: "{}毫秒"},
 	"waits":    {EN: "waits", ZH: "等待"},
-	"beats":    {EN: "a heartbeat every {} ms", ZH: "每{}毫秒一次心跳"},
+	"beats":    {EN: "heartbeats, {} ms", ZH: "心跳，每{}毫秒"},
 	"silence":  {EN: "no heartbeats", ZH: "沒有心跳"},
 	"timeout":  {EN: "election timeout, {} ms or more", ZH: "選舉逾時，至少{}毫秒"},
 	"elected":  {EN: "new\nleader", ZH: "新\nLeader"},

@@ -23,6 +23,8 @@
  *   a bar or an arrow, extends to its full length.
  * @param {boolean} [options.fleeting] Whether the thing belongs to just one frame, as the arrow of a
  *   message does. It then disappears as soon as the next motion begins.
+ * @param {boolean} [options.concludes] Whether the thing reports a change, as a response does. The
+ *   rest of the picture then changes when the thing sets out, instead of when it has arrived.
  * @param {number} [options.turn] Things with a higher turn start when the others have arrived.
  *
  * @typedef {string|{x: number, y: number}[]} Route Either the name of another thing, or points in
@@ -245,7 +247,10 @@ function start(earlier, later, lifted) {
   const turnMillis = trip * Math.min(1, maxTrips / turns.length);
   const leavingEnd = leaving.length > 0 ? trip : 0;
   const comingEnd = leavingEnd + turns.length * turnMillis;
-  const fadeStart = backdropOf(earlier) === backdropOf(later) ? leavingEnd || comingEnd : 0;
+  const startOf = journey => leavingEnd + turns.indexOf(journey.turn) * turnMillis;
+  const conclusions = coming.filter(({ name }) => after.get(name).concludes);
+  const causesEnd = Math.min(comingEnd, ...conclusions.map(startOf));
+  const fadeStart = backdropOf(earlier) === backdropOf(later) ? leavingEnd || causesEnd : 0;
   const end = Math.max(comingEnd, fadeStart + millisOf("--step"));
 
   const easing = getComputedStyle(earlier).getPropertyValue("--ease");
@@ -255,7 +260,6 @@ function start(earlier, later, lifted) {
   }
 
   const vanishing = [...before].filter(([name, old]) => old.fleeting && !after.has(name));
-  const startOf = journey => leavingEnd + turns.indexOf(journey.turn) * turnMillis;
   return [
     ...leaving.flatMap(journey => journey.effects.map(effect => play(effect, 0, trip))),
     ...coming.flatMap(journey =>

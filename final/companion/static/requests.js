@@ -17,8 +17,9 @@ import { thing } from "./motion.js";
  * @property {number} applied
  */
 
-// A request arrives, then it has its effect, and then the response leaves.
-export const turns = { effect: 1, response: 2 };
+// A request arrives, then it has its effect, which may have a further one, and then the response
+// leaves.
+export const turns = { effect: 1, consequence: 2, response: 3 };
 
 // arrowY is where the arrows of a request and its response run across the picture.
 export const arrowY = 48;
@@ -112,6 +113,7 @@ export function Link({ name, from, to, look }) {
   const curve = `M${from.x} ${from.y}C${from.x} ${middle} ${to.x} ${middle} ${to.x} ${to.y}`;
   const motion = thing(`link ${name}`, {
     grows: to.y > from.y ? "down" : "up",
+    fleeting: true,
     turn: turns.effect,
   });
   return html`<path class=${look} d=${curve} ...${motion} />`;
@@ -138,9 +140,8 @@ export function Store({ x, y, revision, view }) {
 export function Exchange({ state, view, to, from = to }) {
   const request = boxAt(0, 18, state.request?.replace("\n", " ") ?? "");
 
-  // Each step is a new backdrop, so that the previous request is gone before this one travels.
   return html`
-    <g data-backdrop=${view.step}>
+    <g ...${thing(`exchange ${view.step}`, { fleeting: true })}>
       ${state.request && html`<${Request} box=${request} ...${{ to, view }} />`}
       ${state.result &&
       html`<${Response}
@@ -157,12 +158,13 @@ function Request({ box, to, view }) {
   const motion = thing(`request ${view.step}`, { grows: "right" });
 
   return html`
-    <${Box} ...${box} x=${box.width / 2 + 1} glow=${view.glow("request")} />
-    ${hasArrow &&
-    html`
-      <text x=${box.width + 12} y="23" class="faint">${view.say("request")}</text>
-      <${Arrow} points=${routeTo(to, 10, -7)} ...${motion} />
-    `}
+    <g ...${motion}
+      ><${Box} ...${box} x=${box.width / 2 + 1} glow=${view.glow("request")} /> ${hasArrow &&
+      html`
+        <text x=${box.width + 12} y="23" class="faint">${view.say("request")}</text>
+        <${Arrow} points=${routeTo(to, 10, -7)} />
+      `}</g
+    >
   `;
 }
 
@@ -177,7 +179,7 @@ function Response({ result, room, from, view }) {
   }
 
   const points = routeTo(from, width - 10, 7).reverse();
-  const motion = thing(`response ${step}`, { from: [from], turn: turns.response });
+  const motion = thing(`response ${step}`, { from: [from], turn: turns.response, concludes: true });
 
   return html`
     ${view.wide &&
@@ -242,7 +244,8 @@ export function Log({ boxes, current, view }) {
     if (!box.exists) return html`<rect class="slot" ...${rect} rx="5" />`;
 
     const glow = view.glow("log") || (box === current && view.glow("entry"));
-    const showsTerm = view.wide && box.term !== boxes[i - 1]?.term;
+    const look = box.isMuted ? "value" : `committed ${hue(box.term)}`;
+    const showsTerm = box.width > 40 && box.term !== boxes[i - 1]?.term;
     const from =
       box === current
         ? [
@@ -254,7 +257,7 @@ export function Log({ boxes, current, view }) {
 
     return html`
       <g ...${motion}>
-        <${Box} ...${box} text=${box.label} glow=${glow} look="committed ${hue(box.term)}" />
+        <${Box} ...${box} text=${box.label} glow=${glow} look=${look} />
         <text x=${rect.x + 1} y=${rect.y - 7} class="axis"
           >#${box.index}${showsTerm && ` t${box.term}`}</text
         >
@@ -275,10 +278,10 @@ export function Progress({ name, text, index, boxes, y, side = 1, view }) {
   const end = last ? last.x + last.width / 2 : view.left + 4;
   const halfWidth = boxAt(0, 0, text).width / 2;
   const label = { x: Math.max(end - halfWidth, view.left + halfWidth), y: y + 17 * side, text };
-  const moves = part => thing(`${name} ${part}`, { grows: "right", turn: turns.effect });
+  const motion = thing(`${name} bar`, { grows: "right", turn: turns.effect });
 
   return html`
-    <rect x=${view.left} y=${y - 2} width=${end - view.left} height="4" ...${moves("bar")} />
-    <g ...${moves(index)}><${Label} ...${label} look="strong" glow=${view.glow(name)} /></g>
+    <rect x=${view.left} y=${y - 2} width=${end - view.left} height="4" ...${motion} />
+    <${Label} ...${label} look="strong" glow=${view.glow(name)} />
   `;
 }

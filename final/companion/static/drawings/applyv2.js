@@ -81,7 +81,7 @@ function Node({ node, past, view }) {
   if (node.children.length === 0) {
     const text = state[path] ? `${name} = ${state[path]}` : view.say("removed", name);
     const look = state[path] ? "memory t0" : "gone";
-    const motion = thing(text, { from: `entry ${state.index}`, turn: turns.effect });
+    const motion = state[path] && thing(text, { from: `entry ${state.index}`, turn: turns.effect });
     return html`<${Box}
       ...${boxAt(x, y, text)}
       height=${view.wide ? 34 : 22}

@@ -45,9 +45,11 @@ export function Drawing(props) {
   return html`
     <${Exchange} ...${{ state, view }} ...${route} />
     ${(view.wide || isRecovery) && html`<${Log} boxes=${view.boxes} ...${{ current, view }} />`}
-    ${isRecovery
-      ? html`<${Recovery} before=${frames[step - 1].state} ...${{ state, current, view }} />`
-      : html`<${Track} ...${{ state, current, view }} />`}
+    <g data-backdrop=${String(isRecovery)}
+      >${isRecovery
+        ? html`<${Recovery} before=${frames[step - 1].state} ...${{ state, current, view }} />`
+        : html`<${Track} ...${{ state, current, view }} />`}</g
+    >
     <${Accounts} ...${{ state, view }} />
   `;
 }
@@ -89,7 +91,7 @@ function Track({ state, current, view }) {
   function drawHeader({ username, auth_revision }) {
     const box = boxAt(0, y, `${username}\n${wide ? "auth " : ""}revision ${auth_revision}`);
     box.x = (gateXs[stoppedAt] ?? end - 6) - box.width / 2 - 12;
-    const motion = thing(`header ${view.step}`, { from, turn: turns.effect });
+    const motion = thing(`header ${view.step}`, { from, turn: turns.effect, fleeting: true });
     return html`<${Box} ...${box} look="disk ${hue(current?.term)}" motion=${motion} />`;
   }
 
@@ -101,7 +103,10 @@ function Track({ state, current, view }) {
     )}
     ${state.header &&
     html`
-      <${Arrow} points=${[...from, { x: gateXs[stoppedAt] ?? end, y }]} />
+      <${Arrow}
+        points=${[...from, { x: gateXs[stoppedAt] ?? end, y }]}
+        ...${thing(`way ${view.step}`, { fleeting: true })}
+      />
       ${drawHeader(state.header)}
     `}
     ${wide &&

@@ -42,11 +42,8 @@ export function Drawing(props) {
   return html`
     <${state.running ? Votes : Changes} ...${{ state, frames, voters, view }} />
     <${Fence} ...${{ voters, view }} />
-    ${view.wide &&
-    html`
-      <text x=${view.left} y=${view.nodeY + 5} class="strong">raft</text>
-      <text x=${view.left} y=${view.card.y + 5} class="strong">RaftCluster</text>
-    `}
+    <text x=${view.left} y=${view.nodeY + view.headingOffset} class="strong">raft</text>
+    <text x=${view.left} y=${view.card.y + view.headingOffset} class="strong">RaftCluster</text>
     ${view.names.map(drawMember)}
   `;
 }
@@ -61,11 +58,12 @@ function layout(props) {
     ...stage,
     ...{ names, start, pitch },
     memberX: name => start + (names.indexOf(name) + 0.5) * pitch,
-    nodeY: stage.y(0.6),
-    r: stage.wide ? Math.min(stage.height / 14, pitch / 3) : 16,
+    headingOffset: stage.wide ? 5 : -25,
+    nodeY: stage.y(stage.wide ? 0.6 : 0.56),
+    r: stage.wide ? Math.min(stage.height / 14, pitch / 3) : 14,
     card: {
       y: stage.y(0.9),
-      width: Math.min(pitch - (stage.wide ? 12 : 2), 170),
+      width: Math.min(pitch - (stage.wide ? 12 : 6), 170),
       height: stage.wide ? 46 : 37,
     },
   };
@@ -125,10 +123,12 @@ function Votes({ state, voters, view }) {
     <${Exchange} ...${{ state, view }} to=${beside(view.start)} from=${beside(view.right)} />
     ${view.wide && html`<text x=${view.left} y=${y + 5} class="strong">${view.say("votes")}</text>`}
     ${ordered.map(drawVote)}
-    <g ...${thing("majority", { turn: turns.effect })}>
-      <path class="commit" d="M${majorityX} ${y - size.height / 2 - 6}v${size.height + 14}" />
-      <${Label} ...${label} look="strong" glow=${view.glow("majority")} />
-    </g>
+    <path
+      class="commit"
+      d="M${majorityX} ${y - size.height / 2 - 6}v${size.height + 14}"
+      ...${thing("majority", { turn: turns.effect })}
+    />
+    <${Label} ...${label} look="strong" glow=${view.glow("majority")} />
   `;
 }
 
@@ -137,6 +137,7 @@ function Fence({ voters, view }) {
   const width = view.memberX(voters.at(-1)) + view.pitch / 2 - start;
   const top = nodeY - r - (wide ? 46 : 7);
   const bottom = nodeY + r + (wide ? 26 : 7);
+  const label = wide ? { x: start + 12, y: top + 18 } : { x: start + 36, y: top - 4 };
 
   return html`
     <rect
@@ -148,10 +149,7 @@ function Fence({ voters, view }) {
       rx="16"
       ...${thing("fence", { turn: turns.effect })}
     />
-    ${wide &&
-    html`<text x=${start + 12} y=${top + 18} class="soft"
-      >${view.say("voters", voters.length)}</text
-    >`}
+    <text ...${label} class="soft">${view.say("voters", voters.length)}</text>
   `;
 }
 
@@ -170,8 +168,9 @@ function Member({ name, x, state, view }) {
 
   const from = state.running ? [{ x: view.left, y: 14 }] : `entry ${state.index}`;
   const arrives = part => thing(part, { from, turn: turns.effect });
+  const shortText = listed === "learner" ? `${name}\n${say(listed)}` : name;
   const card = {
-    text: `${view.card.width > 70 ? address : name}\n${say(listed)}`,
+    text: view.card.width > 70 ? `${address}\n${say(listed)}` : shortText,
     glow: listed === role ? view.glow(`card ${name}`) : "harmed",
     motion: arrives(`card ${address}`),
   };
@@ -185,7 +184,10 @@ function Member({ name, x, state, view }) {
       <text x=${x} y=${y + 5} class="mid strong large">${name}</text>
       ${shape === "down" && html`<${Cross} x=${x + 0.74 * r} y=${y - 0.74 * r} />`}
     </g>
-    ${wide && note && html`<text x=${x} y=${y + r + 22} class="mid soft">${say(note)}</text>`}
+    ${note &&
+    html`<text x=${Math.min(x, view.width - 36)} y=${y + r + 22} class="mid soft"
+      >${say(note)}</text
+    >`}
     <${Box} ...${view.card} x=${x} ...${card} />
   `;
 }

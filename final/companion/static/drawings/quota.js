@@ -103,13 +103,16 @@ function Barrier({ barrier, x, lane, state, view }) {
 function Command({ state, stop, view }) {
   const box = { ...boxAt(0, stop.y, commandOf(state)), height: 22 };
   box.x = stop.x - box.width / 2 - 2;
-  const motion = thing(`command ${view.step}`, { from: [{ x: view.left, y: stop.y }] });
+  const motion = thing(`command ${view.step}`, {
+    from: [{ x: view.left, y: stop.y }],
+    fleeting: true,
+  });
 
   return html`
     <path
       class="drawn"
       d="M${view.left} ${stop.y}H${box.x}"
-      ...${thing(`trail ${view.step}`, { grows: "right" })}
+      ...${thing(`trail ${view.step}`, { grows: "right", fleeting: true })}
     />
     <${Box}
       ...${box}

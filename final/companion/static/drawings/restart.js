@@ -1,11 +1,11 @@
 // This drawing shows a member's log between its memory and its database. The bar above the log is
-// the applied index, which a restart resets. The bar below is the consistent index, which the
-// database keeps. A curve leads from each applied entry to what it has changed.
+// the applied index, which a restart resets. The bracket below covers the entries that the database
+// already had at the restart. A curve leads from each applied entry to what it has changed.
 //
 // The marks are the names of the properties below, "skipped", "waits", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { hue } from "../draw.js";
+import { Arrow, hue } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Label, Link, Log, Progress } from "../requests.js";
 import { bottomOf, boxAt, layoutLog, layoutStage, topOf, turns } from "../requests.js";
@@ -20,6 +20,7 @@ import { bottomOf, boxAt, layoutLog, layoutStage, topOf, turns } from "../reques
  * @property {number} applied
  * @property {number} consistent
  * @property {number} members
+ * @property {boolean} [ready]
  * @property {string} [v2] The v2 key and its value.
  * @property {string} [v3] The v3 key and its value.
  */
@@ -28,23 +29,29 @@ import { bottomOf, boxAt, layoutLog, layoutStage, topOf, turns } from "../reques
 export function Drawing(props) {
   const { state, say } = props;
   const view = layout(props);
-  const { boxes, logY, wide } = view;
-  const applied = boxes.filter(box => box.target && box.index <= state.applied);
+  const { boxes, logY } = view;
+  const applied = boxes.filter(box => !box.isMuted && box.index <= state.applied);
 
   const isRead = state.request.startsWith("get");
-  const isWaiting = isRead && !state.result;
-  const beside = x => ({
-    x,
-    y: isWaiting ? view.memoryY : isRead ? view.databaseY : logY,
-    isSide: true,
-  });
-  const route = (isRead || state.result) && { to: beside(view.left), from: beside(view.right) };
-  const waiting = boxAt(view.x(0.76), view.memoryY, say("waits"));
+  const beside = x => ({ x, y: isRead ? view.databaseY : logY, isSide: true });
+  const route = state.result && { to: !view.gate && beside(view.left), from: beside(view.right) };
 
   return html`
     <${Exchange} ...${{ state, view }} ...${route} />
-    <${Panel} y=${view.memoryY} name=${say("memory")} look="memory" view=${view} />
-    <${Panel} y=${view.databaseY} name=${say("database")} look="disk" view=${view} />
+    <${Panel}
+      y=${view.memoryY}
+      height=${view.memoryHeight}
+      name=${say("memory")}
+      look="memory"
+      view=${view}
+    />
+    <${Panel}
+      y=${view.databaseY}
+      height=${view.databaseHeight}
+      name=${say("database")}
+      look="disk"
+      view=${view}
+    />
     ${applied.map(box => html`<${Effect} ...${{ box, state, view }} />`)}
     <${Log} ...${{ boxes, view }} />
     ${state.entries.length === 0 &&
@@ -53,17 +60,11 @@ export function Drawing(props) {
       name="applied"
       text=${say("applied", state.applied)}
       index=${state.applied}
-      y=${logY - (wide ? 48 : 32)}
+      y=${view.appliedY}
       side=${-1}
       ...${{ boxes, view }}
     />
-    <${Progress}
-      name="consistent"
-      text="consistent index ${state.consistent}"
-      index=${state.consistent}
-      y=${bottomOf(boxes[0]).y + 7}
-      ...${{ boxes, view }}
-    />
+    ${state.held > 0 && html`<${Held} index=${state.held} view=${view} />`}
     ${Object.keys(view.targets).map(
       name =>
         html`<${Target}
@@ -71,27 +72,30 @@ export function Drawing(props) {
           ...${{ name, state, view }}
         />`,
     )}
-    ${isWaiting &&
-    html`<${Box}
-      ...${waiting}
-      glow=${view.glow("waits")}
-      motion=${thing("read", { from: [beside(view.left)], turn: turns.effect })}
-    />`}
+    ${view.gate && html`<${WaitingRead} isReleased=${Boolean(state.result)} view=${view} />`}
   `;
 }
 
 function layout(props) {
-  const { state, frames, say } = props;
+  const { state, frames, step, say } = props;
   const stage = layoutStage(props, "applied");
-  const panelHeight = stage.wide ? stage.height / 7 : 31;
-  const memoryY = stage.y(0) + panelHeight / 2;
-  const databaseY = stage.height - panelHeight / 2 - 2;
-  const logY = (memoryY + databaseY) / 2 + (stage.wide ? 2 : 7);
+  const memoryHeight = stage.wide ? stage.height / 7 : 31;
+  const databaseHeight = Math.max(memoryHeight, 47);
+  const memoryY = stage.y(0) + memoryHeight / 2 - (stage.wide ? 0 : 8);
+  const databaseY = stage.height - databaseHeight / 2 - 2;
+  const logY = (memoryY + databaseY) / 2 + (stage.wide ? 14 : 7);
+  const appliedY = logY - (stage.wide ? 48 : 32);
+
+  // Entries that change nothing in the picture are muted, as is the publish of an earlier start.
+  const term = state.applied > 0 && state.entries.at(-1).term;
+  const isMuted = entry => !entry.target || (entry.target === "ready" && entry.term !== term);
 
   // On a phone, the whole log fits only if the entries are flat and say no more than "v2" or "v3".
   const last = frames.at(-1).state;
   const shorten = entry => ({ ...entry, label: entry.target.startsWith("v") ? entry.target : "" });
-  const entries = last.entries.map((entry, i) => state.entries[i] ?? entry);
+  const entries = last.entries
+    .map((entry, i) => state.entries[i] ?? entry)
+    .map(entry => ({ ...entry, isMuted: isMuted(entry) }));
   const boxes = stage.wide
     ? layoutLog(entries, state.entries.length, logY, stage)
     : layoutLog(entries.map(shorten), state.entries.length, logY, stage).map(box => ({
@@ -99,27 +103,68 @@ function layout(props) {
         height: 20,
       }));
 
+  const at = (wideShare, narrowShare) => stage.x(stage.wide ? wideShare : narrowShare);
+  const space = stage.wide ? " " : "\n";
   const targets = {
-    members: boxAt(stage.x(stage.wide ? 0.24 : 0.37), memoryY, say("members", state.members)),
-    v3: boxAt(stage.x(0.6), databaseY, state.v3 ?? say("v3")),
+    members: boxAt(at(0.24, 0.33), memoryY, say("members", state.members)),
+    ready: boxAt(at(0.93, 0.91), memoryY, say("ready")),
+    consistent: boxAt(at(0.29, 0.35), databaseY, `consistent${space}index ${state.consistent}`),
+    v3: boxAt(at(0.6, 0.64), databaseY, state.v3?.replace(" (", space + "(") ?? say("v3")),
   };
-  if (last.v2)
-    targets.v2 = boxAt(stage.x(stage.wide ? 0.56 : 0.78), memoryY, state.v2 ?? say("v2"));
+  if (last.v2) targets.v2 = boxAt(at(0.56, 0.645), memoryY, state.v2 ?? say("v2"));
 
-  return { ...stage, panelHeight, memoryY, databaseY, logY, boxes, targets };
+  // The gate is at the entry that was the last one when a read began to wait.
+  const isWaiting = frame => frame.state.request.startsWith("get") && !frame.state.result;
+  const waiting = frames.slice(0, step + 1).find(isWaiting);
+  const gate = waiting && boxes.find(box => box.index === waiting.state.entries.length);
+
+  return {
+    ...stage,
+    ...{ memoryY, memoryHeight, databaseY, databaseHeight, logY, appliedY },
+    ...{ boxes, targets, gate },
+  };
 }
 
-function Panel({ y, name, look, view }) {
-  const { left, right, panelHeight } = view;
+// WaitingRead draws a read at a gate in the way of the applied bar. When the bar has passed the
+// gate, the read continues to the database.
+function WaitingRead({ isReleased, view }) {
+  const { gate, appliedY, databaseY } = view;
+  const x = gate.x + gate.width / 2 + 3;
+  const read = boxAt(x + 32, isReleased ? databaseY : appliedY - 17, "get k");
+  const motion = thing("read", {
+    from: [{ x: view.left, y: 18 }],
+    turn: turns.consequence,
+    concludes: true,
+  });
+  const onward = [{ x, y: appliedY }, { x, y: bottomOf(gate).y + 8 }, topOf(read)];
+
+  return html`
+    <path class="commit" d="M${x} ${appliedY - 7}v14" />
+    ${isReleased
+      ? html`<${Arrow} points=${onward} />`
+      : html`<path class="ahead" d="M${view.left} ${appliedY}H${x}" />`}
+    ${(view.wide || !isReleased) &&
+    html`<text x=${x - 16} y=${appliedY - 12} class="end">${view.say("waits", gate.index)}</text>`}
+    <${Box} ...${read} glow=${view.glow("waits")} motion=${motion} />
+  `;
+}
+
+// Held draws a bracket below the entries that the database had at the restart.
+function Held({ index, view }) {
+  const box = view.boxes.find(box => box.index === index);
+  const y = bottomOf(box).y + 3;
+  const text = (view.wide ? "consistent index " : "") + view.say("held", index);
+
+  return html`
+    <path class="drawn" d="M${view.left} ${y}v5H${box.x + box.width / 2}v-5" />
+    <text x=${view.left} y=${y + 22} class="strong">${text}</text>
+  `;
+}
+
+function Panel({ y, height, name, look, view: { left, right } }) {
   return html`
     <g class="${look} t0">
-      <rect
-        x=${left}
-        y=${y - panelHeight / 2}
-        width=${right - left}
-        height=${panelHeight}
-        rx="10"
-      />
+      <rect x=${left} y=${y - height / 2} width=${right - left} height=${height} rx="10" />
       <text x=${left + 10} y=${y + 5} class="strong">${name}</text>
     </g>
   `;
@@ -135,7 +180,7 @@ function Effect({ box, state, view }) {
   const from = bottomOf(box);
   if (box.index > state.held) return html`<${Link} ...${link} from=${from} to=${topOf(target)} />`;
 
-  const y = view.wide ? (from.y + target.y) / 2 - 4 : from.y + 24;
+  const y = view.wide ? (from.y + target.y) / 2 - 4 : from.y + 22;
   if (state.wrong === box.target) {
     return html`
       <${Link} ...${link} look="broken" from=${from} to=${topOf(target)} />
@@ -143,8 +188,8 @@ function Effect({ box, state, view }) {
     `;
   }
 
-  const reason = boxAt(0, y, view.say(view.wide ? "held" : "skipped", state.held));
-  reason.x = from.x - reason.width / 2 - (view.wide ? 16 : 40);
+  const reason = boxAt(0, y, view.say("skipped"));
+  reason.x = from.x - reason.width / 2 - 14;
 
   return html`
     <${Link} ...${link} from=${from} to=${{ x: from.x, y }} />
@@ -156,7 +201,10 @@ function Effect({ box, state, view }) {
 // Target draws a part of the member's state. A new value comes out of the entry that has set it.
 function Target({ name, source, state, view }) {
   const box = view.targets[name];
-  const motion = thing(box.text, { from: source && `entry ${source.index}`, turn: turns.effect });
+  const motion = thing(`${name} ${state[name]}`, {
+    from: source && `entry ${source.index}`,
+    turn: turns.effect,
+  });
   return html`<${Box}
     ...${box}
     look=${state[name] ? "value" : "gone"}

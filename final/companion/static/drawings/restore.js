@@ -6,7 +6,7 @@
 import { html } from "../vendor/preact-htm.js";
 import { Arrow } from "../draw.js";
 import { thing } from "../motion.js";
-import { Bead, Box, Label, boxAt, layoutStage, turns } from "../requests.js";
+import { Bead, Box, Glow, Label, boxAt, layoutStage, turns } from "../requests.js";
 
 /**
  * The first frame is the moment of the backup, and the second is the end of the original cluster.
@@ -65,7 +65,7 @@ export function Drawing(props) {
     ])}
     ${isRestored &&
     state.history.filter(isSaved).map(put => drawPut(put, { row: "restored", source: "original" }))}
-    ${fresh.map(put => drawPut(put, { row: "restored", glow: missed.includes(put) && "harmed" }))}
+    ${fresh.map(put => drawPut(put, { row: "restored" }))}
     ${received.map(put => drawPut(put, { ...seen, source: "restored" }))}
   `;
 }
@@ -188,6 +188,7 @@ function Watch({ watch, missed, view }) {
     text: say("resumes", watch.from),
   };
   const notice = boxAt((x + view.width) / 2, rows.watcher, say("canceled", watch.canceled));
+  const bead = { y: rows.restored, width: 2 * r, height: 2 * r, rx: r };
   const origin = { x, y: rows.restored + r * 1.45 };
   const onward = watch.canceled
     ? [
@@ -198,8 +199,13 @@ function Watch({ watch, missed, view }) {
   const motion = thing("notice", { from: [origin], turn: turns.response });
 
   return html`
-    <path class="drawn" d="M${edge} ${rows.restored - r}V${label.y - 12}" />
-    <${Label} ...${label} glow=${view.glow("resumes")} />
+    <g ...${thing("watch", { grows: "up", turn: turns.consequence })}
+      ><path class="drawn" d="M${edge} ${rows.restored - r}V${label.y - 12}" />
+      <${Label} ...${label} glow=${view.glow("resumes")}
+    /></g>
+    ${missed.map(
+      put => html`<${Glow} glow="harmed" x=${view.revisionX(put.revision)} ...${bead} />`,
+    )}
     <${Arrow} points=${[origin, ...onward]} reply />
     ${watch.canceled > 0 &&
     html`<${Box} ...${notice} glow=${view.glow("canceled")} motion=${motion} />`}

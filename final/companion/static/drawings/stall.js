@@ -6,7 +6,7 @@
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, range } from "../draw.js";
 import { thing } from "../motion.js";
-import { Bead, Box, boxAt, layoutStage, turns } from "../requests.js";
+import { Box, boxAt, layoutStage, turns } from "../requests.js";
 
 /**
  * See ch07-server/demo/slowdisk_picture.go.
@@ -31,6 +31,7 @@ export function Drawing(props) {
     ${["disk", "apply", "raft"].map(
       name => html`<text y=${rows[name] + 5} class="strong">${say(name)}</text>`,
     )}
+    <text y=${rows.raft + 26} class="faint">${say("beats", state.heartbeat)}</text>
     <${Part} y=${(rows.timeout + rows.zero) / 2} name=${say("follower")} note=${say("timer")} />
     <g data-backdrop=${step} ...${thing(`time line ${step}`, { grows: "right" })}>
       <path class="thin" d="M${start} ${rows.disk}H${width}M${start} ${rows.apply}H${width}" />
@@ -50,11 +51,11 @@ function layout(props) {
   const total = state.leads ? 15 : length + 20;
   const begin = Math.floor((total - length) / 2);
   const end = begin + length;
-  const start = stage.wide ? 125 : 108;
+  const start = stage.wide ? 125 : 118;
   const rows = {
-    disk: 0.17 * height,
-    apply: 0.29 * height,
-    raft: 0.41 * height,
+    disk: (stage.wide ? 0.17 : 0.23) * height,
+    apply: (stage.wide ? 0.29 : 0.33) * height,
+    raft: (stage.wide ? 0.41 : 0.43) * height,
     timeout: 0.63 * height,
     zero: height - 24,
   };
@@ -81,11 +82,8 @@ function Heartbeats({ state, view }) {
     <path class="lane t0" d="M${view.start} ${rows.raft}H${view.width}" />
     <path class="lane leads t0" d="M${view.start} ${rows.raft}H${lastX}" />
     <path class="head t0" d=${arrows.join("")} />
-    ${view.wide &&
-    html`<text x=${view.start} y=${tipY + 18} class="soft">${say("beats", state.heartbeat)}</text>`}
-    ${view.wide &&
-    view.isSilent &&
-    html`<text x=${tickX((view.begin + view.end) / 2)} y=${tipY - 8} class="mid bad"
+    ${view.isSilent &&
+    html`<text x=${tickX((view.begin + view.end) / 2)} y=${tipY - 8} class="mid bad clear"
       >${say("silence")}</text
     >`}
   `;
@@ -96,14 +94,12 @@ function Wait({ state, view }) {
   const { rows, tickX, waitY, say } = view;
   const [left, right] = [tickX(view.begin), tickX(view.end)];
   const bar = { x: (left + right) / 2, width: right - left, height: view.wide ? 28 : 18 };
-  const work = say(
-    view.wide ? state.stalled : "millis",
-    state.millis ?? `> ${state.electionTicks * state.heartbeat}`,
-  );
+  const work = say(state.stalled, state.millis ?? `> ${state.electionTicks * state.heartbeat}`);
 
   return html`
     <path class="ahead" d="M${left} ${rows.disk}V${waitY}M${right} ${rows.disk}V${waitY}" />
-    <${Box} ...${bar} y=${rows.disk} text=${work} look="committed t0" />
+    <${Box} ...${bar} y=${rows.disk} text=${view.wide ? work : ""} look="disk t0" />
+    ${!view.wide && html`<text x=${bar.x} y=${rows.disk - 13} class="mid">${work}</text>`}
     <${Box} ...${bar} y=${waitY} text=${say("waits")} glow=${view.glow("waits")} />
   `;
 }
@@ -119,11 +115,8 @@ function Timer({ state, view }) {
   const teeth = beats.slice(1).map((tick, i) => tooth(beats[i], tick));
   const endX = tickX(view.end);
   const times = state.stalled ? [view.begin, view.end] : [];
-  const leader = {
-    x: (endX + view.width) / 2,
-    y: (rows.timeout + rows.zero) / 2,
-    r: view.wide ? 32 : 12,
-  };
+  const leader = boxAt(0, rows.zero - 22, say("elected"));
+  leader.x = Math.min((endX + view.width) / 2, view.width - leader.width / 2);
 
   return html`
     <path class="thin" d="M${view.start} ${rows.timeout}V${rows.zero}" />
@@ -133,7 +126,7 @@ function Timer({ state, view }) {
     ${view.isSilent &&
     html`<path class=${view.glow("timer") || "record"} d=${tooth(view.begin, view.end)} />`}
     <path class="lane asks t0" d="M${view.start} ${rows.timeout}H${view.width}" />
-    <text x=${view.start + 8} y=${rows.timeout + (view.wide ? 16 : -7)} class="soft"
+    <text x=${view.start + 8} y=${rows.timeout + 16} class="soft clear"
       >${say("timeout", state.electionTicks * state.heartbeat)}</text
     >
     ${times.map(
@@ -145,8 +138,7 @@ function Timer({ state, view }) {
     ${!state.leads &&
     html`
       <${Cross} x=${endX} y=${rows.timeout} r=${7} />
-      <circle class="drawn" cx=${leader.x} cy=${leader.y} r=${leader.r + 4} />
-      <${Bead} ...${leader} text=${view.wide ? say("elected") : ""} look="committed t0" />
+      <${Box} ...${leader} look="committed t0" />
     `}
   `;
 }

@@ -2,12 +2,13 @@
 // request are boxes in order from left to right. An arrow shows the request passing to another
 // goroutine, and a bar shows a caller waiting. The caption links to the current hop's code.
 //
-// A mark is a list of steps, such as "proposed applied". Without a mark, the current hop is
-// highlighted.
+// A mark is a list of steps, such as "proposed applied". It can also name the "list", the "queue"
+// and the "database". Without a mark, the current hop is highlighted.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, classes, fit, hue, range, sum, widthOf } from "../draw.js";
+import { Arrow, Cross, Handle, Part, classes, fit, hue, range, sum, widthOf } from "../draw.js";
 import { thing } from "../motion.js";
+import { Box, boxAt } from "../requests.js";
 import * as Server from "../server.js";
 
 /**
@@ -28,15 +29,18 @@ import * as Server from "../server.js";
  * @property {boolean} [broken]
  */
 
-// goroutines lists the rows from top to bottom, each with the code that runs in it.
+// goroutines lists the rows from top to bottom, each with the code that runs in it. The wait
+// list and the database are not goroutines, but data that the goroutines share.
 const goroutines = {
   client: "clientv3",
   call: "EtcdServer",
+  list: "callers",
   reads: "readers",
   node: "node.run",
   loop: "raftNode.run",
   disk: "raftNode.save",
   apply: "applyLoop",
+  database: "backend",
 };
 
 // At these steps the entry becomes more durable, so they are drawn like entries in a log.
@@ -68,19 +72,18 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     label: say("now"),
   };
 
-  // The blank rectangle wipes away the previous request before the hops of a new one appear.
   const shared = { state, view, say };
   return html`
-    <g class=${hue(state.term)} ...${thing(state.request, { grows: "right", turn: -1 })}>
-      <rect class="blank" width=${width + 1} height=${height} />
+    ${hasHandle && html`<${Handle} ...${handle} ...${{ stops, width, step, go }} />`}
+    <g class=${hue(state.term)} data-backdrop=${state.request}>
       ${(view.wide || !hasHandle) && html`<text y="19" class="mono strong">${state.request}</text>`}
       ${view.rows.map(row => html`<${Row} row=${row} ...${shared} />`)}
       <${Caption} ...${shared} />
       ${happened.map(i => html`<${Wait} i=${i} ...${shared} />`)}
       ${range(1, hops.length - 1).map(i => html`<${Link} i=${i} ...${shared} />`)}
+      ${view.showsData && html`<${Data} marks=${mark?.split(" ") ?? []} ...${shared} />`}
       ${hops.map((_, i) => html`<${HopBox} i=${i} marked=${isMarked(i)} ...${shared} />`)}
     </g>
-    ${hasHandle && html`<${Handle} ...${handle} ...${{ stops, width, step, go }} />`}
   `;
 }
 
@@ -88,7 +91,7 @@ function layout({ state, frames, width, height, isMarked, say }) {
   const { hops, term, response } = state;
   const wide = width >= 600;
   const left = wide ? 100 : 78;
-  const top = wide ? 32 : 40;
+  const top = wide ? 36 : 40;
   const captionHeight = wide || response ? 36 : 14;
 
   // A request that fails also gets the rows of the scene's first request, to show what it has
@@ -96,6 +99,12 @@ function layout({ state, frames, width, height, isMarked, say }) {
   const fails = hops.some(hop => hop.broken || hop.step === "refused");
   const usedRows = [...hops, ...(fails ? frames[0].state.hops : [])].map(hop => hop.row);
   if (term) usedRows.push("disk");
+
+  // The shared data is drawn in a scene that follows a single write inside a member.
+  const isAlone = frames.every(frame => frame.state.request === state.request);
+  const showsData = isAlone && Boolean(term) && !usedRows.includes("client");
+  if (showsData) usedRows.push("list", "database");
+
   const rows = Object.keys(goroutines).filter(row => usedRows.includes(row));
   const rowHeight = (height - captionHeight - top) / rows.length;
   const rowY = row => top + (rows.indexOf(row) + 0.5) * rowHeight;
@@ -105,6 +114,7 @@ function layout({ state, frames, width, height, isMarked, say }) {
 
   return {
     wide,
+    showsData,
     roomy: wide && rowHeight >= 42,
     width,
     left,
@@ -155,7 +165,7 @@ function Row({ row, state: { hops, at }, view, say }) {
   const y = view.rowY(row);
   const place = { y: y + (view.roomy ? -3 : 4.5), rule: y - view.rowHeight / 2, width };
   const name = html`<${Part} name=${say(row)} note=${view.roomy && goroutines[row]} ...${place} />`;
-  if (at < hops.length - 1 || hops.some(hop => hop.row === row)) return name;
+  if (view.showsData || at < hops.length - 1 || hops.some(hop => hop.row === row)) return name;
 
   const isFault = hops.at(-1).broken;
   return html`
@@ -166,6 +176,60 @@ function Row({ row, state: { hops, at }, view, say }) {
         >${say("unreached")}</text
       >
     </g>
+  `;
+}
+
+// Data draws what a write leaves in the wait list, in the apply loop's queue and in the database.
+function Data({ marks, state: { hops, at }, view, say }) {
+  const indexOf = step => hops.findIndex(hop => hop.step === step);
+  const [proposed, queued, stored, applied] = ["proposed", "committed", "stored", "applied"].map(
+    indexOf,
+  );
+  const revision = hops[stored].value;
+  const id = hops[proposed].value;
+  const height = view.boxHeight;
+
+  // item draws a box that comes out of hop i.
+  function item(name, i, box, look) {
+    const motion = thing(name, { from: [view.place(i)], turn: 1, fleeting: true });
+    const glow = marks.includes(name) && "marked";
+    return at >= i && html`<${Box} ...${box} ...${{ height, look, glow, motion }} />`;
+  }
+
+  // The wait list leads from the ID to the channel, through which the result returns.
+  const key = boxAt(view.place(proposed).x, view.rowY("list"), id);
+  key.x = Math.max(key.x, view.left + key.width / 2);
+  const content = at === applied && view.wide ? `: ${revision}` : "";
+  const channel = boxAt(0, key.y, "channel" + content);
+  channel.x =
+    at < applied ? key.x + 110 : Math.min(view.place(applied).x, view.width - channel.width / 2);
+  const mapping = [key.x, channel.x - channel.width / 2].map(x => ({ x, y: key.y }));
+
+  const entry = boxAt(view.place(queued).x, view.rowY("apply"), id);
+  const slots = range(0, 3).map(i => ({ ...entry, x: entry.x - i * (entry.width + 2), height }));
+  const write = boxAt(
+    0,
+    view.rowY("database"),
+    (view.wide ? `${revision}: ` : "") + say("pending"),
+  );
+  write.x = Math.max(view.afterX(stored) - write.width / 2 - 4, view.left + write.width / 2);
+
+  return html`
+    ${at >= proposed &&
+    html`
+      <${Arrow} points=${mapping} />
+      ${item("list", proposed, key, at > applied ? "gone" : "value")}
+      <${Box} ...${channel} height=${height} />
+    `}
+    ${view.wide &&
+    html`
+      <text x=${slots[2].x - entry.width / 2 - 8} y=${entry.y + 4.5} class="end faint"
+        >applyQueue</text
+      >
+      ${slots.map(slot => html`<${Box} ...${slot} text="" />`)}
+    `}
+    ${at === queued && item("queue", queued, entry, "committed")}
+    ${item("database", stored, write, "memory")}
   `;
 }
 
@@ -239,7 +303,8 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   const nextIsAbove = hops[i + 1] && view.place(i + 1).y < y;
   const valueY = 4.5 + (nextIsAbove ? 1 : -1) * (height / 2 + 11);
   const valueLook = classes("mid strong clear", isBroken && "bad");
-  const value = happened && label && (view.roomy || marked || isBroken) && hop.value;
+  const value =
+    happened && label && (view.roomy || (marked && !view.showsData) || isBroken) && hop.value;
 
   const previous = view.place(Math.max(0, i - 1));
   const route = [previous.y, y].map(y => ({ x: previous.x, y }));
