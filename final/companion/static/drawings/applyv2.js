@@ -51,8 +51,9 @@ function layout(props) {
   paths.sort((a, b) => topDirectory(a) - topDirectory(b));
 
   const firstRow = stage.wide ? 0.35 : 0.39;
+  const lastRow = stage.wide ? 0.87 : 0.82;
   const rowY = path =>
-    stage.y(firstRow + ((0.87 - firstRow) * paths.indexOf(path)) / (paths.length - 1));
+    stage.y(firstRow + ((lastRow - firstRow) * paths.indexOf(path)) / (paths.length - 1));
   const columns = stage.wide ? [0.05, 0.2, 0.4, 0.62] : [0.03, 0.15, 0.41, 0.8];
 
   function nodeAt(path, depth) {
