@@ -131,23 +131,27 @@ function leasesOf(run, step, i) {
   return [...byTerm.values()];
 }
 
-// Leases draws the leader's lease and the followers' promises as bars on an axis of ticks. A hand
-// in each row shows the time on that node's own clock.
+// Leases draws the leader's lease and the followers' promises as bars. Each node counts ticks on its
+// own clock, so the rows are shifted to line up at the present, and the axis counts from there.
 export function Leases({ run, step, width, height, say }) {
   const { nodes, subject } = run.steps[step];
   const leases = nodes.map((_, i) => leasesOf(run, step, i));
   if (leases.flat().length === 0) return null;
 
   const left = 34;
-  const first = Math.min(...leases.flat().map(lease => lease.from));
-  const last = Math.max(...leases.flat().map(lease => lease.until));
-  const x = tick => left + ((Math.min(tick, last) - first) / (last - first)) * (width - left - 10);
+  const offsets = leases.flatMap((own, i) => {
+    const ticks = own.flatMap(({ from, until }) => [from, until]);
+    return ticks.map(tick => tick - (nodes[i].lease?.now ?? 0));
+  });
+  const first = Math.min(0, ...offsets);
+  const last = Math.max(0, ...offsets);
+  const x = offset => left + ((offset - first) / (last - first)) * (width - left - 10);
   const rowHeight = Math.min(84, (height - 20) / nodes.length);
   const axisY = rowHeight * nodes.length + 2;
 
   function drawRow({ lease: { now = 0 } = {} }, i) {
     const isWrong = step === run.breaks && subject === i + 1;
-    const label = x(now) > width - 80 ? { x: -7, "text-anchor": "end" } : { x: 7 };
+    const label = x(0) > width / 2 ? { x: -7, "text-anchor": "end" } : { x: 7 };
     const reading = isWrong ? say("clockStopped", now) : say("clock", now);
 
     function drawLease({ term, role, from, until }) {
@@ -155,8 +159,8 @@ export function Leases({ run, step, width, height, say }) {
       const motion = thing(`lease ${i} ${term}`, { grows: "right" });
       return html`
         <g class="${now < until ? look : "gone"} ${hue(term)}" ...${motion}>
-          <rect x=${x(from)} y="-13" width=${x(until) - x(from)} height="26" rx="4" />
-          <text x=${x(from) + 9} y="4.5">${say(now < until ? word : "expired", until)}</text>
+          <rect x=${x(from - now)} y="-13" width=${x(until) - x(from)} height="26" rx="4" />
+          <text x=${x(from - now) + 9} y="4.5">${say(now < until ? word : "expired", until)}</text>
         </g>
       `;
     }
@@ -165,7 +169,7 @@ export function Leases({ run, step, width, height, say }) {
       <g transform="translate(0 ${(i + 1) * rowHeight - 20})" data-lease=${nameOf(i + 1)}>
         <text y="5" class="strong large">${nameOf(i + 1)}</text>
         ${leases[i].map(drawLease)}
-        <g transform="translate(${x(now)})" ...${thing(`clock ${i}`)}>
+        <g transform="translate(${x(0)})" ...${thing(`clock ${i}`)}>
           <path class=${isWrong ? "broken" : "commit"} d="M0 -30V16" />
           <text ...${label} y="-19" class=${classes("strong clear", isWrong && "bad")}
             >${reading}</text
@@ -175,9 +179,11 @@ export function Leases({ run, step, width, height, say }) {
     `;
   }
 
+  const signed = tick => (tick > 0 ? `+${tick}` : tick);
   const drawTick = tick => html`
     <path class="grid" d="M${x(tick)} 8V${axisY}" />
-    ${tick % 5 === 0 && html`<text x=${x(tick)} y=${axisY + 14} class="mid axis">${tick}</text>`}
+    ${tick % 5 === 0 &&
+    html`<text x=${x(tick)} y=${axisY + 14} class="mid axis">${signed(tick)}</text>`}
   `;
   return html`
     <text y=${axisY + 14} class="axis">tick</text>

@@ -1,59 +1,85 @@
-// This module draws a call of the v2 client for history.js. The lines of the Go call are on the left,
-// and arrows lead to the parts of the HTTP request that they turn into. The request goes up to the
-// store, and the result comes back down.
+// This module draws the calls of the v2 client for history.js. Each row has a Go call above the parts
+// of its HTTP request. The request's arrow ends below the change that it has made, or else below the
+// latest change, which it has read or which has made it fail.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, widthOf } from "../draw.js";
+import { Arrow, Cross, classes, sum } from "../draw.js";
 import { thing } from "../motion.js";
-import { Tag, tagSize } from "./board-parts.js";
+import { Bead, Tag, tagSize } from "./board-parts.js";
 
-export function Exchange({ state, step, view, mark }) {
-  const { code, sources, parts, result, failed } = state.exchange;
-  const { call, request, lineY, padding, gapY } = layout(parts.length, view);
-  const codeX = i => call.x + padding * (i > 0 ? 2 : 1);
-  const moving = (name, options) => thing(`${name} ${step}`, options);
+const letterWidth = 7.8;
+const latestOf = state => Number(Object.keys(state.changes).at(-1));
 
-  function drawPart(text, i) {
-    const line = sources[i];
-    const from = { x: codeX(line) + widthOf(code[line], 8) + 6, y: lineY(line) };
-    const to = { x: request.x + padding, y: lineY(i) };
-    const points = [from, { ...from, x: call.x + call.width }, { ...to, x: request.x - 6 }, to];
-    const tag = { text, x: to.x + tagSize(text).width / 2 + 2, y: to.y, marked: text === mark };
+// Exchanges draws the calls so far, and the code of those to come. A phone shows only the current one.
+export function Exchanges({ frames, step, view, mark }) {
+  const states = frames.map(frame => frame.state).filter(state => state.exchange);
+
+  return states.map((state, i) => {
+    if (!view.wide && i !== step) return null;
+
+    const row = layout(state, i, states.length, view);
+    const wrote = i === 0 || latestOf(state) > latestOf(states[i - 1]);
+    const look = classes("mono clear", i > step && "faint", i === step && "strong");
+    const drawCode = ({ text, ...place }) => html`<text ...${place} class=${look}>${text}</text>`;
+
     return html`
-      <${Arrow} points=${points} ...${moving(`link ${i}`, { grows: "right" })} />
-      <${Tag} look="record" ...${tag} ...${moving(`part ${i}`, { from: [from] })} />
+      <g data-backdrop=${view.wide ? undefined : step}>
+        ${view.wide && i > 0 && html`<path class="grid" d="M0 ${row.top}H${view.width}" />`}
+        ${row.code.map(drawCode)}
+        ${i <= step &&
+        html`<${Request} ...${{ state, i, row, wrote, view }} mark=${i === step && mark} />`}
+      </g>
     `;
-  }
-
-  const up = [request.y, view.top].map(y => ({ x: request.x + 0.85 * request.width, y }));
-  const down = [view.top, call.y].map(y => ({ x: call.x + call.width / 2, y }));
-  const reply = { text: result, x: down[0].x, y: gapY, bad: failed };
-
-  return html`
-    <g data-backdrop=${step}>
-      <rect class="thing" ...${call} rx="8" />
-      <rect class="thing" ...${request} rx="8" ...${thing("request")} />
-      <text x=${call.x} y=${call.y - 5} class="strong large">Go</text>
-      <text x=${request.x} y=${call.y - 5} class="strong large">HTTP</text>
-      ${code.map(
-        (line, i) => html`<text x=${codeX(i)} y=${lineY(i) + 5} class="mono">${line}</text>`,
-      )}
-      ${parts.map(drawPart)}
-      <${Arrow} points=${up} ...${moving("up", { grows: "up", turn: 1 })} />
-      <${Arrow} points=${down} reply ...${moving("down", { grows: "down", turn: 3 })} />
-      <${Tag} ...${reply} ...${moving("result", { from: [down[0]], turn: 3 })} />
-    </g>
-  `;
+  });
 }
 
-function layout(lineCount, { wide, width, height, top }) {
-  const y = top + 0.26 * (height - top);
-  const box = { y, height: height - y - 2 };
+// layout places the pieces of a call and of its request. On a phone, the call has several lines,
+// and the arrow runs above them.
+function layout(state, i, count, view) {
+  const { code, parts } = state.exchange;
+  const rowHeight = (view.height - view.top) / count;
+  const top = view.top + i * rowHeight;
+  const y = view.wide ? top + rowHeight / 2 + 11 : view.top + 76;
+  const widths = parts.map(text => tagSize(text).width + 3);
+  const end = { x: view.x(latestOf(state)), y: view.wide ? y : y - 32 };
+  const tip = { ...end, x: end.x - 13 };
+  const corner = { x: 18, y: end.y };
+
+  function placeCode(text, n) {
+    const column = sum(code.slice(0, n).map(piece => piece.length + 1));
+    if (view.wide) return { text, x: 2 + column * letterWidth, y: y - 19 };
+    return { text, x: n > 0 ? 18 : 2, y: y + 34 + 18 * n };
+  }
+
   return {
-    call: { ...box, x: 1, width: (wide ? 0.4 : 0.5) * width },
-    request: { ...box, x: 0.6 * width, width: 0.4 * width - 1 },
-    padding: wide ? 24 : 7,
-    gapY: (top + y) / 2 - 6,
-    lineY: i => y + ((i + 0.6) * box.height) / (lineCount + 0.2),
+    ...{ top, end },
+    code: code.map(placeCode),
+    parts: parts.map((text, n) => ({ text, x: sum(widths.slice(0, n)) + widths[n] / 2, y })),
+    points: view.wide ? [{ x: sum(widths), y }, tip] : [{ ...corner, y: y - 11 }, corner, tip],
   };
+}
+
+// Request draws an HTTP request and its result. Each part comes out of the code that it stands for.
+function Request({ state, i, row, wrote, view, mark }) {
+  const { sources, result, failed } = state.exchange;
+  const { x, y } = row.end;
+  const revision = latestOf(state);
+
+  function drawPart(part, n) {
+    const motion = thing(`part ${i} ${n}`, { from: [row.code[sources[n]]] });
+    return html`<${Tag} look="record" ...${part} marked=${part.text === mark} ...${motion} />`;
+  }
+
+  let outcome = html`<circle class="thing" cx=${x} cy=${y} r="7" />`;
+  if (wrote) outcome = html`<${Bead} change=${{ revision }} ...${row.end} r=${11} />`;
+  if (failed) outcome = html`<${Cross} ...${row.end} r=${7} />`;
+
+  return html`
+    ${row.parts.map(drawPart)}
+    <${Arrow} points=${row.points} ...${thing(`request ${i}`, { grows: "right", turn: 1 })} />
+    <g ...${thing(`result ${i}`, { from: [{ x, y: view.axisY }], turn: 3 })}>
+      ${outcome}
+      <text x=${x} y=${y - 18} class=${classes("mid clear", failed && "bad")}>${result}</text>
+    </g>
+  `;
 }

@@ -9,7 +9,7 @@ import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Part, classes, range } from "../draw.js";
 import { thing } from "../motion.js";
 import { Bead, Tag, clamp, tagSize } from "./board-parts.js";
-import { Exchange } from "./history-exchange.js";
+import { Exchanges } from "./history-exchange.js";
 
 /** @param {import("../pane.js").DrawingProps<object>} props */
 export function Drawing({ state, frames, step, width, height, mark, say }) {
@@ -22,7 +22,7 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
     <${History} ...${shared} />
     ${state.bands
       ? state.bands.map((band, i) => html`<${Band} ...${{ band, i }} ...${shared} />`)
-      : html`<${Exchange} step=${step} ...${shared} />`}
+      : html`<${Exchanges} ...${{ frames, step }} ...${shared} />`}
   `;
 }
 
@@ -34,7 +34,8 @@ function layout({ changes, bands }, width, height) {
   const first = bands ? bands[0].from - 1 : written[0];
   const revisions = range(first, written.at(-1) - first + 1);
 
-  const left = wide ? 130 : 62;
+  const headingWidth = bands ? 130 : 0.5 * width;
+  const left = wide ? headingWidth : 62;
   const pitch = (width - left) / (revisions.length + 0.3);
   const top = wide ? 88 : 52;
   const rowHeight = (height - top) / (bands?.length ?? 1);
@@ -59,10 +60,10 @@ function History({ state, view, mark, say }) {
     if (!text) return html`<text x=${x} y=${y + 5} class="mid axis clear">${revision}</text>`;
 
     const change = { revision, gone: revision < state.oldest };
-    const motion = thing(`change ${revision}`, { from: "request", grows: "right", turn: 2 });
+    const motion = thing(`change ${revision}`, { grows: "right", turn: 2 });
     const label = view.pitch < 56 ? text.split("=")[0] : text;
     return html`
-      ${state.bands && html`<path class="grid" d="M${x} ${y}V${view.height}" />`}
+      <path class=${state.bands ? "grid" : "ahead"} d="M${x} ${y}V${view.height}" />
       <${Bead} ...${{ change, x, y, r }} marked=${text === mark} ...${motion}>
         <text x=${x} y=${y - 1.4 * r - 5} class="mid">${label}</text>
       <//>

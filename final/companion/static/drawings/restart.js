@@ -2,13 +2,14 @@
 // the applied index, which a restart resets. The bracket below covers the entries that the database
 // already had at the restart. A curve leads from each applied entry to what it has changed.
 //
-// The marks are the names of the properties below, "skipped", "waits", and those of requests.js.
+// The marks are the names of the properties below, "skipped", and those of requests.js.
 
 import { html } from "../vendor/preact-htm.js";
-import { Arrow, hue } from "../draw.js";
+import { hue } from "../draw.js";
 import { thing } from "../motion.js";
 import { Box, Exchange, Label, Link, Log, Progress } from "../requests.js";
 import { bottomOf, boxAt, layoutLog, layoutStage, topOf, turns } from "../requests.js";
+import { Reads } from "./restart-reads.js";
 
 /**
  * A RequestState, plus the following. See ch07-server/demo/restart_picture.go.
@@ -27,6 +28,9 @@ import { bottomOf, boxAt, layoutLog, layoutStage, topOf, turns } from "../reques
 
 /** @param {import("../pane.js").DrawingProps<Restart>} props */
 export function Drawing(props) {
+  const comparesReads = props.frames.some(frame => frame.state.request.includes("linearizable"));
+  if (comparesReads) return html`<${Reads} ...${props} />`;
+
   const { state, say } = props;
   const view = layout(props);
   const { boxes, logY } = view;
@@ -34,7 +38,7 @@ export function Drawing(props) {
 
   const isRead = state.request.startsWith("get");
   const beside = x => ({ x, y: isRead ? view.databaseY : logY, isSide: true });
-  const route = state.result && { to: !view.gate && beside(view.left), from: beside(view.right) };
+  const route = state.result && { to: beside(view.left), from: beside(view.right) };
 
   return html`
     <${Exchange} ...${{ state, view }} ...${route} />
@@ -72,12 +76,11 @@ export function Drawing(props) {
           ...${{ name, state, view }}
         />`,
     )}
-    ${view.gate && html`<${WaitingRead} isReleased=${Boolean(state.result)} view=${view} />`}
   `;
 }
 
 function layout(props) {
-  const { state, frames, step, say } = props;
+  const { state, frames, say } = props;
   const stage = layoutStage(props, "applied");
   const memoryHeight = stage.wide ? stage.height / 7 : 31;
   const databaseHeight = Math.max(memoryHeight, 47);
@@ -113,40 +116,11 @@ function layout(props) {
   };
   if (last.v2) targets.v2 = boxAt(at(0.56, 0.645), memoryY, state.v2 ?? say("v2"));
 
-  // The gate is at the entry that was the last one when a read began to wait.
-  const isWaiting = frame => frame.state.request.startsWith("get") && !frame.state.result;
-  const waiting = frames.slice(0, step + 1).find(isWaiting);
-  const gate = waiting && boxes.find(box => box.index === waiting.state.entries.length);
-
   return {
     ...stage,
     ...{ memoryY, memoryHeight, databaseY, databaseHeight, logY, appliedY },
-    ...{ boxes, targets, gate },
+    ...{ boxes, targets },
   };
-}
-
-// WaitingRead draws a read at a gate in the way of the applied bar. When the bar has passed the
-// gate, the read continues to the database.
-function WaitingRead({ isReleased, view }) {
-  const { gate, appliedY, databaseY } = view;
-  const x = gate.x + gate.width / 2 + 3;
-  const read = boxAt(x + 32, isReleased ? databaseY : appliedY - 17, "get k");
-  const motion = thing("read", {
-    from: [{ x: view.left, y: 18 }],
-    turn: turns.consequence,
-    concludes: true,
-  });
-  const onward = [{ x, y: appliedY }, { x, y: bottomOf(gate).y + 8 }, topOf(read)];
-
-  return html`
-    <path class="commit" d="M${x} ${appliedY - 7}v14" />
-    ${isReleased
-      ? html`<${Arrow} points=${onward} />`
-      : html`<path class="ahead" d="M${view.left} ${appliedY}H${x}" />`}
-    ${(view.wide || !isReleased) &&
-    html`<text x=${x - 16} y=${appliedY - 12} class="end">${view.say("waits", gate.index)}</text>`}
-    <${Box} ...${read} glow=${view.glow("waits")} motion=${motion} />
-  `;
 }
 
 // Held draws a bracket below the entries that the database had at the restart.
