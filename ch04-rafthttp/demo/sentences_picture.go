@@ -409,7 +409,7 @@ var labels = map[string]lang.Text{
 	"arrived":    {EN: "arrived", ZH: "已送達"},
 	"lost":       {EN: "lost", ZH: "遺失"},
 	"dropped":    {EN: "dropped", ZH: "被丟棄"},
-	"cut":        {EN: "Cut it", ZH: "切斷"},
+	"cut":        {EN: "Cut", ZH: "切斷"},
 	"restore":    {EN: "Restore", ZH: "恢復"},
 	"idle":       {EN: "idle", ZH: "空閒"},
 	"post":       {EN: "one POST per message", ZH: "每個訊息一個POST"},

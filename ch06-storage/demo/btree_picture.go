@@ -73,7 +73,7 @@ var btreeSentences = map[string]lang.Text{
 var btreeWords = map[string]lang.Text{
 	"hint": {
 		EN: "Each box is a page of a real tree with 10,000 values. The yellow pages were written.",
-		ZH: "這棵樹存有10,000個值，每個方塊是一頁。黃色的是寫入過的頁。",
+		ZH: "這棵樹存有10,000個值，每個方塊是一頁。標出顏色的是寫入過的頁。",
 	},
 	"first":      {EN: "a single change", ZH: "只改一個值"},
 	"key 100":    {EN: "by key, 100 commits", ZH: "依鍵排序，提交100次"},

@@ -58,6 +58,6 @@ var historyWords = map[string]lang.Text{
 	"lost":      {EN: "lost", ZH: "遺失"},
 	"twice":     {EN: "delivered again", ZH: "重複送達"},
 	"missed":    {EN: "missed", ZH: "漏掉了"},
-	"refused":   {EN: "ErrCompacted", ZH: "ErrCompacted"},
+	"refused":   {EN: "ErrCompacted", ZH: "已被壓縮"},
 	"compacted": {EN: "compacted", ZH: "已壓縮"},
 }

@@ -47,7 +47,8 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 
 	discard := newScreen(io.Discard, o) // a storm causes too many changes to announce each one
 	err = withCluster(ctx, o, s, discard, newReadOnlyWeb, func(c *controller, page string, _ bool) {
-		fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, page, strings.Join(c.cluster.Endpoints(), ","))
+		livePage := page + s.in.String() + "/live"
+		fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, livePage, strings.Join(c.cluster.Endpoints(), ","))
 		v := storm.Run(ctx, c.cluster, cfg)
 
 		interrupted := ctx.Err() != nil

@@ -26,7 +26,7 @@ func TestAStorm(t *testing.T) {
 	testenv.Long(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	c, status := startStorm(t, ctx, "-for", "1h", "-faults", "kill,partition,compact")
-	page := c.await(`(http\S+)`)[1]
+	page := c.await(`(http\S+)en/live`)[1]
 	response, err := http.Post(page+"members/m1/kill", "", nil)
 	require.NoError(t, err)
 	response.Body.Close()

@@ -80,6 +80,8 @@ func TestTheLivePageWorksWithoutSources(t *testing.T) {
 	_, versions := call(t, "http://"+c.endpoint()+"/version", "")
 	require.Contains(t, versions, `"etcdserver":"`+emulatedVersion+`"`)
 	_, html := call(t, page, "")
+	require.Contains(t, html, "/static/home.js")
+	_, html = call(t, page+"en/live", "")
 	require.Contains(t, html, "/static/live.js")
 
 	var f waterfall

@@ -72,10 +72,12 @@ func TestEveryDrawingMoves(t *testing.T) {
 	for _, w := range walksWithPictures(t) {
 		b.open("/en/" + w.File())
 		eval[any](b, watchMotion)
-		for n := range w.Cues {
-			b.showCue(n)
-			if !w.IsLesson() && eval[bool](b, `Object.keys(underWay).length > 0`) {
-				break // only a lesson has several drawings
+		for n, cue := range w.Cues {
+			// Once something has moved, only a cue that begins another scene can show another drawing.
+			beginsScene := n == 0 || cue.Script != w.Cues[n-1].Script
+			hasMoved := eval[bool](b, `($(".stage > svg")?.dataset.drawing ?? "own") in underWay`)
+			if beginsScene || !hasMoved {
+				b.showCue(n)
 			}
 		}
 		drawings := eval[[]string](b, `Object.keys(underWay)`)

@@ -281,7 +281,7 @@ func TestEveryCueHasItsPicture(t *testing.T) {
 			cue := "$$('.cue')[" + strconv.Itoa(i) + "]"
 			b.waitSentence(eval[string](b, cue+".click() ?? "+cue+".textContent"))
 			assert.Empty(t, b.overlaps(".stage text"), "%s, cue %d", id, i+1)
-			assert.True(t, eval[bool](b, `!`+cue+`.dataset.mark || !!$(".stage .marked, .stage .broken")`), "%s, cue %d marks nothing", id, i+1)
+			assert.True(t, eval[bool](b, `!`+cue+`.dataset.mark || !!$(".stage :is(.marked, .noticed, .broken)")`), "%s, cue %d marks nothing", id, i+1)
 			assert.True(t, eval[bool](b, "!"+cue+`.dataset.code || $("#code .now").checkVisibility()`), "%s, cue %d", id, i+1)
 		}
 	}

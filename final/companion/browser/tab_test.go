@@ -181,7 +181,16 @@ func (b *tab) open(path string) {
 	if eval[bool](b, fmt.Sprintf(`new URL(%q).pathname === location.pathname`, b.server.URL+path)) {
 		run(b, chromedp.Navigate("about:blank"))
 	}
+	eval[bool](b, `window.isPreviousPage = true`)
 	run(b, chromedp.Navigate(b.server.URL+path))
+
+	// Navigate can return before the new page has loaded. waitFor is of no use here, because it needs a page
+	// that may run scripts.
+	hasLoaded := chromedp.Evaluate[bool](`!window.isPreviousPage && document.readyState === "complete"`)
+	require.Eventually(b.t, func() bool {
+		loaded, _ := chromedp.Run(b.ctx, hasLoaded) // fails while one page replaces the other
+		return loaded
+	}, patience, 10*time.Millisecond, path)
 }
 
 // address returns what open takes.

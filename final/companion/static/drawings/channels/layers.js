@@ -141,7 +141,12 @@ function Network({ state, view, width, wide, isMarked, say }) {
       <g ...${motion}>
         <${Pipe} ...${view.gap} y=${y} closed=${closed} marked=${isMarked(name)} />
       </g>
-      <${Label} x=${x} y=${y - 19} look=${closed ? "mid faint" : "mid"} text=${text} />
+      <${Label}
+        x=${x}
+        y=${y - (wide ? 19 : 16)}
+        look=${closed ? "mid faint" : "mid"}
+        text=${text}
+      />
     `;
   }
 
