@@ -74,6 +74,12 @@ func scheduled(name string, points int, schedule func(*director), nodes []int, t
 	return c
 }
 
+// central marks c as the central check of its stage (see [track.Check]).
+func central(c check) check {
+	c.Central = true
+	return c
+}
+
 // The following functions are options for [scheduled]. A check uses manyRuns if the bug that it looks
 // for shows up only when a power failure happens to lose particular data.
 
@@ -86,7 +92,7 @@ func snapshots(c *check) { c.snapshotEntries = 12 }
 // except in stage 1, where the second argument selects the kinds of requests.
 var checks = map[int][]check{
 	1: {
-		singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"}),
+		central(singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"})),
 		singleNode("ranges", ranges, lang.Text{EN: "intervals, limits and deletions", ZH: "區間、limit和刪除"}),
 		singleNode("txn", txns, lang.Text{EN: "transactions", ZH: "交易"}),
 		singleNode("past", past, lang.Text{EN: "past revisions and compaction", ZH: "過去的revision與壓縮"}),
@@ -95,8 +101,8 @@ var checks = map[int][]check{
 	2: {
 		scheduled("calm", 20, calm, anySize,
 			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader，而且不再更換"}),
-		scheduled("failover", 20, failover, threeOrFive,
-			lang.Text{EN: "leaders crash", ZH: "Leader當機"}),
+		central(scheduled("failover", 20, failover, threeOrFive,
+			lang.Text{EN: "leaders crash", ZH: "Leader當機"})),
 		scheduled("split", 15, twoCandidates, three,
 			lang.Text{EN: "two candidates in one term", ZH: "同一個任期有兩個Candidate"}),
 		scheduled("late-votes", 15, lateVotes, three,
@@ -104,8 +110,8 @@ var checks = map[int][]check{
 		chaos(0, puts),
 	},
 	3: {
-		faultless("agree", 15, locks,
-			lang.Text{EN: "five clients, no faults", ZH: "五個客戶端，沒有故障"}),
+		central(faultless("agree", 15, locks,
+			lang.Text{EN: "five clients, no faults", ZH: "五個客戶端，沒有故障"})),
 		faultless("retry", 15, retries,
 			lang.Text{EN: "requests arrive twice", ZH: "請求重複送達"}),
 		scheduled("failover", 10, failover, threeOrFive,
@@ -119,8 +125,8 @@ var checks = map[int][]check{
 		chaos(5, retries),
 	},
 	4: {
-		scheduled("restart", 15, restarts(false), three,
-			lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}, fewRuns),
+		central(scheduled("restart", 15, restarts(false), three,
+			lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}, fewRuns)),
 		scheduled("vote", 10, twoCandidates, three,
 			lang.Text{EN: "a voter restarts", ZH: "投票的節點重新啟動"}),
 		scheduled("unsynced", 15, unsynced, three,
@@ -132,8 +138,8 @@ var checks = map[int][]check{
 		chaos(5, retries),
 	},
 	5: {
-		scheduled("bounded", 25, boundedDisk, three,
-			lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}, snapshots, fewRuns),
+		central(scheduled("bounded", 25, boundedDisk, three,
+			lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}, snapshots, fewRuns)),
 		scheduled("behind", 25, farBehind, three,
 			lang.Text{
 				EN: "a node that is far behind catches up and leads",
@@ -144,8 +150,8 @@ var checks = map[int][]check{
 		chaos(5, retries),
 	},
 	6: {
-		scheduled("cheap", 20, cheapReads, three,
-			lang.Text{EN: "reads write nothing", ZH: "讀取不寫入任何東西"}, fewRuns),
+		central(scheduled("cheap", 20, cheapReads, three,
+			lang.Text{EN: "reads write nothing", ZH: "讀取不寫入任何東西"}, fewRuns)),
 		scheduled("deposed", 15, deposedLeader, three,
 			lang.Text{EN: "a read at a deposed leader", ZH: "向已經被取代的Leader讀取"}),
 		scheduled("new-leader", 15, newLeader, three,
@@ -155,8 +161,8 @@ var checks = map[int][]check{
 		chaos(5, serializable),
 	},
 	7: {
-		faultless("watch", 20, watches,
-			lang.Text{EN: "watches, no faults", ZH: "watch，沒有故障"}),
+		central(faultless("watch", 20, watches,
+			lang.Text{EN: "watches, no faults", ZH: "watch，沒有故障"})),
 		faultless("lease", 15, leases,
 			lang.Text{EN: "leases, no faults", ZH: "租約，沒有故障"}),
 		scheduled("renewals", 20, renewals, three,

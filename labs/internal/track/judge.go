@@ -27,6 +27,10 @@ type Check struct {
 	Points int // the points of a stage's checks add up to 100
 	Runs   int // the number of seeds, unless the student asks for a thorough check
 	Title  lang.Text
+
+	// Central marks the check that shows whether the stage's work has been done. A node that fails it
+	// gets no points for the stage, because it may pass the other checks without that work.
+	Central bool
 }
 
 // Thorough is the factor by which the -thorough flag multiplies the number of runs of each check.
