@@ -95,9 +95,11 @@ func TestACourse(t *testing.T) {
 	dir := t.TempDir()
 	workspace, inbox, key := filepath.Join(dir, "my etcd"), filepath.Join(dir, "inbox"), filepath.Join(dir, "key")
 	run(t, clone, "go", "run", "./labs", "start", "own", workspace, "-in", "python")
-	labs := func(args ...string) string { return run(t, workspace, filepath.Join(workspace, "labs"), args...) }
+	labs := func(args ...string) string {
+		return run(t, workspace, "go", append([]string{"run", "./labs"}, args...)...)
+	}
 	red := func() string {
-		check := exec.Command(filepath.Join(workspace, "labs"), "check")
+		check := exec.Command("go", "run", "./labs", "check")
 		check.Dir = workspace
 		said, err := check.CombinedOutput()
 		require.Error(t, err)
@@ -107,7 +109,7 @@ func TestACourse(t *testing.T) {
 	require.Contains(t, labs("next"), "own.1  The store")
 	require.Contains(t, red(), "│ no idea what to do with")
 	write(t, workspace, map[string]string{"main.py": firstGreen})
-	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*\./labs check own.1/ranges -seed 1`, red())
+	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*\go run ./labs check own.1/ranges -seed 1`, red())
 	labs("trace", "-o", "failure.html")
 	require.Contains(t, read(t, workspace, "failure.html"), "the data model")
 	labs("pack", "-student", "honest")
@@ -131,7 +133,7 @@ func TestACourse(t *testing.T) {
 	} {
 		write(t, filepath.Join(inbox, student), files)
 	}
-	table := run(t, clone, filepath.Join(workspace, "labs"), "grade", "-all", inbox, "-lab", "own.1", "-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
+	table := run(t, clone, "go", "run", "./labs", "grade", "-all", inbox, "-lab", "own.1", "-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
 	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
 	require.NoError(t, err)
 	for i, want := range []string{

@@ -1,6 +1,6 @@
 // Command own is the labs program together with the judge that tests students' nodes in "Build your own
-// etcd" (see README.md). Running `go run ./labs start own DIR` builds this command in the new workspace,
-// where students run it as ./labs.
+// etcd" (see labs/own/README.md). `go run ./labs start own DIR` copies this file into the new workspace,
+// so that `go run ./labs` works there too.
 package main
 
 import (

@@ -37,7 +37,7 @@ type program struct {
 	in   lang.Language // the user's language
 
 	commands []command // the commands that are available under root
-	isTrack  bool      // whether root is a "Build your own etcd" workspace, where the program is ./labs
+	isTrack  bool      // whether root is a "Build your own etcd" workspace
 	langFlag string    // the value of the -lang flag, or "" if it was not given
 }
 
@@ -303,13 +303,7 @@ func (p *program) sprintf(text lang.Text, args ...any) string {
 }
 
 // say prints a message in the user's language.
-func (p *program) say(text lang.Text, args ...any) {
-	format := text.In(p.in)
-	if p.isTrack {
-		format = strings.ReplaceAll(format, "go run ./labs", "./labs")
-	}
-	p.show(fmt.Sprintf(format, args...))
-}
+func (p *program) say(text lang.Text, args ...any) { p.show(p.sprintf(text, args...)) }
 
 // show prints text that needs no translation, wrapped to the width of the page.
 func (p *program) show(text string) { fmt.Fprintln(p.out, texts.Page(text)) }

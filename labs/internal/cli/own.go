@@ -72,7 +72,6 @@ func inTrack(run func(*own, context.Context, []string) error) func(context.Conte
 // startTrack creates a "Build your own etcd" workspace in dir, with starter code in the given programming
 // language.
 func (p *program) startTrack(ctx context.Context, clone, dir, language string) error {
-	p.say(texts.BuildingJudge)
 	if err := track.Start(ctx, dir, language, lab.State{Clone: clone, Lang: p.langFlag}); err != nil {
 		return err
 	}
@@ -128,7 +127,7 @@ func (o *own) next(_ context.Context, args []string) error {
 		reading[i] = filepath.Join(o.state.Clone, file)
 	}
 	o.typed(texts.Read, reading...)
-	o.typed(texts.Then, "./labs check")
+	o.typed(texts.Then, "go run ./labs check")
 	return nil
 }
 
@@ -219,9 +218,9 @@ func (o *own) check(ctx context.Context, args []string) error {
 		}
 		o.say(texts.StagePassed, t.ID)
 		if !*thorough {
-			o.show("  ./labs check " + t.ID + " -thorough")
+			o.show("  go run ./labs check " + t.ID + " -thorough")
 		}
-		o.show("  ./labs next")
+		o.show("  go run ./labs next")
 	}
 	return o.state.Write(o.root)
 }
@@ -249,11 +248,11 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 		o.show(v.Differs + "\n")
 	}
 	o.typed(texts.Replay, track.Replay(stage, check, f.Seed))
-	o.typed(texts.Steps, "./labs trace", "./labs trace -o failure.html")
+	o.typed(texts.Steps, "go run ./labs trace", "go run ./labs trace -o failure.html")
 	if f.Recording != nil && f.Nodes > 1 {
-		o.typed(texts.Watch, "./labs trace -open")
+		o.typed(texts.Watch, "go run ./labs trace -open")
 	}
-	o.typed(texts.Help, "./labs hint")
+	o.typed(texts.Help, "go run ./labs hint")
 	return errReported
 }
 

@@ -22,18 +22,17 @@ var (
 		ZH: "用於own：說明各種語言如何建置的`檔案`，由教師提供",
 	}
 
-	BuildingJudge = lang.Text{EN: "Building the judge…", ZH: "正在建置評測程式…"}
-	TrackStarted  = lang.Text{
-		EN: "Your workspace is ready. Next:\n\n  cd %s\n  ./labs next\n\nThe guide:\n  %s",
-		ZH: "工作區已經建立。接下來：\n\n  cd %s\n  ./labs next\n\n指南：\n  %s",
+	TrackStarted = lang.Text{
+		EN: "Your workspace is ready. Next:\n\n  cd %s\n  go run ./labs next\n\nThe guide:\n  %s",
+		ZH: "工作區已經建立。接下來：\n\n  cd %s\n  go run ./labs next\n\n指南：\n  %s",
 	}
 	TrackListed = lang.Text{
 		EN: "Or build your own etcd from scratch: go run ./labs start own DIR",
 		ZH: "或是從空白檔案寫出自己的etcd：go run ./labs start own 目錄",
 	}
 	TrackPacked = lang.Text{
-		EN: "`./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s",
-		ZH: "`./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s",
+		EN: "`go run ./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s",
+		ZH: "`go run ./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s",
 	}
 	RunsPassed  = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d次，%.1f秒"}
 	StagePassed = lang.Text{

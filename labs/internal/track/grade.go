@@ -138,7 +138,7 @@ func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *r
 
 // Replay returns the shell command that a student can use to rerun a check with the given seed.
 func Replay(stage, check string, seed uint64) string {
-	return fmt.Sprintf("./labs check %s/%s -seed %d", stage, check, seed)
+	return fmt.Sprintf("go run ./labs check %s/%s -seed %d", stage, check, seed)
 }
 
 // prepare builds a submission. If the submission cannot be graded, refusal explains why to the student.

@@ -16,7 +16,6 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -96,9 +95,8 @@ func writeGoModule(dir, clone string) error {
 	return write(dir, similar.Files{"go.mod": mod, "go.sum": sums})
 }
 
-// Start creates a workspace in dir, and builds the labs executable there. If dir is already a workspace,
-// Start keeps the student's files and progress. Git ignores the executable, so this is how students get
-// the executable back after cloning their workspace on another machine.
+// Start creates a workspace in dir. If dir is already a workspace, Start keeps the student's files and
+// progress, and only connects the workspace to the clone again, as is necessary on another machine.
 func Start(ctx context.Context, dir, language string, s lab.State) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -110,13 +108,8 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 		}
 	}
 
-	program := filepath.Join(dir, "labs")
-	if runtime.GOOS == "windows" {
-		program += ".exe"
-	}
-	build := exec.CommandContext(ctx, "go", "build", "-C", s.Clone, "-o", program, "./"+Folder)
-	if output, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("labs: %w\n%s", err, output)
+	if err := addCommand(dir, s.Clone); err != nil {
+		return err
 	}
 
 	old, _ := lab.ReadState(os.DirFS(dir)) // a new workspace has no state yet
@@ -124,6 +117,30 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 	s.Commit = module.Commit(s.Clone)
 	s.Done, s.Hints = old.Done, old.Hints
 	return s.Write(dir)
+}
+
+// commandFolder is the folder of a workspace that holds the labs command. It is not part of the node.
+const commandFolder = "labs"
+
+// addCommand makes `go run ./labs` work in the workspace dir, as it does in the clone and in a lab's
+// workspace. The command is a module of its own, whose path allows it to import our internal packages,
+// and a go.work file tells Go to find those packages in the clone.
+func addCommand(dir, clone string) error {
+	main, err := os.ReadFile(filepath.Join(clone, Folder, "main.go"))
+	if err != nil {
+		return err
+	}
+	work := fmt.Sprintf("go 1.26.0\n\nuse %q\nuse ./labs\n", filepath.ToSlash(clone))
+	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+		work += "use .\n"
+	}
+
+	_ = os.Remove(filepath.Join(dir, commandFolder)) // older workspaces have an executable with this name
+	return write(dir, similar.Files{
+		"go.work":      []byte(work),
+		"labs/go.mod":  []byte("module insideetcd/labs/workspace\n\ngo 1.26.0\n"),
+		"labs/main.go": main,
+	})
 }
 
 // create writes the starter code to a new workspace, and makes the workspace a git repository if possible.
@@ -136,7 +153,7 @@ func create(ctx context.Context, dir, language, clone string) error {
 		return err
 	}
 	files[NodeFile] = []byte(language + "\n")
-	files[".gitignore"] = []byte("/labs\n/labs.exe\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n__pycache__/\n")
+	files[".gitignore"] = []byte("/labs\n/go.work*\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n__pycache__/\n")
 
 	if language == "go" {
 		if err := writeGoModule(dir, clone); err != nil {
@@ -186,7 +203,7 @@ func sources(tree fs.FS, suffix string) (similar.Files, error) {
 		}
 
 		base := path.Base(name)
-		isHidden := strings.HasPrefix(base, ".") || base == "vendor"
+		isHidden := strings.HasPrefix(base, ".") || base == "vendor" || name == commandFolder
 		if d.IsDir() && (isHidden || strings.HasPrefix(base, "__")) {
 			return fs.SkipDir
 		}
