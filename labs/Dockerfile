@@ -1,4 +1,4 @@
-# The grader with its sandbox. TEACHERS.md has the commands that build and run it.
+# The grader with its sandbox. REFERENCE.md has the commands that build and run it.
 # BASE is a Debian with Go in /usr/local/go.
 ARG BASE=docker.io/library/golang:1.26-bookworm
 FROM $BASE

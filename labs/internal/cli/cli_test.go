@@ -300,7 +300,7 @@ func TestTheGuidesListEveryLab(t *testing.T) {
 		for _, l := range labs {
 			link := regexp.QuoteMeta(fmt.Sprintf("[%s %s](%s)", l.ID, l.Title.In(in), strings.TrimPrefix(l.ReadmeFile(in), "labs/")))
 			require.Regexp(t, link, string(read(t, "../..", "README"+ending)))
-			require.Regexp(t, fmt.Sprintf(`%s.*\| %d \|`, link, l.Hours), string(read(t, "../..", "TEACHERS"+ending)))
+			require.Regexp(t, `\b`+l.ID+`\b`, string(read(t, "../..", "TEACHERS"+ending)))
 		}
 	}
 }

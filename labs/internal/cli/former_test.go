@@ -45,9 +45,9 @@ func TestTheGradebookExplainsAFormerNumber(t *testing.T) {
 	dir, _, class := desk(t)
 	points := t.TempDir()
 	write(t, points, "2.1.csv", []byte("ann,100"))
-	write(t, points, "2b.csv", []byte("ann,100"))
+	write(t, points, "3a.csv", []byte("ann,100"))
 
-	said := newLearner(t).runs("gradebook -timetable labs" + class + " -o " + filepath.Join(dir, "book") + " " + points)
+	said := newLearner(t).runs("gradebook" + class + " -o " + filepath.Join(dir, "book") + " " + points)
 	require.Contains(t, said, "Lab 2.1 is now called 2A.")
-	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,7.0,", "only 2b.csv counts, for lab 2B")
+	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,5.0,", "only 3a.csv counts, for lab 3A")
 }

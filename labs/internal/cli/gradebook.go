@@ -11,33 +11,25 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// runGradebook implements the gradebook command. It reads the weight of each assignment from the course
-// timetables in TEACHERS.md, so that the teachers' guide and the program cannot disagree.
+// runGradebook implements the gradebook command. By default, it reads the weight of each assignment from
+// the timetable in TEACHERS.md, so that the teachers' guide and the program cannot disagree.
 func runGradebook(_ context.Context, p *program, args []string) error {
 	set := p.flags("gradebook")
 	class := set.String("class", "", texts.FlagClass.In(p.in))
-	name := set.String("timetable", "", texts.FlagTimetable.In(p.in))
+	file := set.String("timetable", filepath.Join(p.root, "labs", "TEACHERS.md"), texts.FlagTimetable.In(p.in))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	if *class == "" || *name == "" || *output == "" || set.NArg() != 1 {
+	if *class == "" || *output == "" || set.NArg() != 1 {
 		return texts.Errorf(texts.GradebookUsage)
 	}
 
-	guide, err := os.ReadFile(filepath.Join(p.root, "labs", "TEACHERS.md"))
+	timetable, err := os.ReadFile(*file)
 	if err != nil {
-		return err
+		return texts.Errorf(texts.NoTimetable, err)
 	}
-	timetable := course.Timetable(string(bytes.ReplaceAll(guide, []byte("\r"), nil)), *name)
-	if timetable == "" { // the flag may name a file with the teacher's own timetable
-		custom, err := os.ReadFile(*name)
-		if err != nil {
-			return texts.Errorf(texts.GradebookUsage)
-		}
-		timetable = string(custom)
-	}
-	weights, err := course.Weights(timetable)
+	weights, err := course.Weights(string(timetable))
 	if err != nil {
 		return err
 	}

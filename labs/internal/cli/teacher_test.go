@@ -38,7 +38,7 @@ func TestEveryLabHasASceneFaultsAndAnswers(t *testing.T) {
 			folder, _, _ := strings.Cut(scenes[l.ID], " ")
 			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the scene of lab %s", l.ID)
 			faults, _ := grade.Grader{Root: clone, Lab: l}.Faults()
-			require.GreaterOrEqual(t, len(faults), 4, "TEACHERS.md promises that for lab %s", l.ID)
+			require.GreaterOrEqual(t, len(faults), 4, "REFERENCE.md promises that for lab %s", l.ID)
 		}
 		for _, in := range []lang.Language{lang.English, lang.Traditional} {
 			_, answers, _ := strings.Cut(string(read(t, clone, in.Document("labs/ANSWERS"))), "\n## ["+l.ID+" ")
@@ -56,11 +56,11 @@ func TestEveryLabHasASceneFaultsAndAnswers(t *testing.T) {
 	}
 }
 
-func TestTheTimetablesAgreeAndNameWalksWithPictures(t *testing.T) {
+func TestTheTimetableIsTranslatedAndNamesWalksWithPictures(t *testing.T) {
 	clone := newLearner(t).clone
-	rows := regexp.MustCompile(`(?m)^\| \d.*%`)
+	rows := regexp.MustCompile(`(?m)^\| \d.*`)
 	english, chinese := string(read(t, clone, "labs/TEACHERS.md")), string(read(t, clone, "labs/TEACHERS.zh-TW.md"))
-	require.Equal(t, rows.FindAllString(english, -1), rows.FindAllString(strings.NewReplacer("、", ", ", "%", " %").Replace(chinese), -1))
+	require.Equal(t, rows.FindAllString(english, -1), rows.FindAllString(strings.ReplaceAll(chinese, "、", ", "), -1))
 	for _, row := range rows.FindAllString(english, -1) {
 		for _, walk := range regexp.MustCompile(`\d[\w.]+`).FindAllString(strings.Split(row, "|")[2], -1) {
 			files, _ := filepath.Glob(filepath.Join(clone, "ch*", "book", "en", walk+".md"))
@@ -68,14 +68,24 @@ func TestTheTimetablesAgreeAndNameWalksWithPictures(t *testing.T) {
 			require.Contains(t, string(read(t, "", files[0])), "<!-- cue: ", walk)
 		}
 	}
+}
+
+func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	dir, _, class := desk(t)
 	points := t.TempDir()
 	write(t, points, "exam.csv", []byte("ann,50"))
 	write(t, points, "own.3.csv", []byte("ann,100"))
-	for name, grade := range map[string]string{"track": "20.0", "labs": "10.0", "both": "18.5"} {
-		require.Contains(t, newLearner(t).runs("gradebook -timetable "+name+class+" -o "+filepath.Join(dir, "book")+" "+points), "The report is in")
-		require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,"+grade+",")
-	}
+	write(t, dir, "mine.md", []byte("| own.3 | 60% |\r\n| exam | 40% |\r\n"))
+	teacher := newLearner(t)
+	args := class + " -o " + filepath.Join(dir, "book") + " " + points
+
+	teacher.runs("gradebook" + args)
+	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,19.5,")
+
+	teacher.runs("gradebook -timetable " + filepath.Join(dir, "mine.md") + args)
+	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,80.0,")
+
+	require.Contains(t, teacher.runs("gradebook -timetable missing.md"+args), "or leave out the flag")
 }
 
 func TestAnAssignmentCanBeAddedLater(t *testing.T) {

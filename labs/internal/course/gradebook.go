@@ -37,14 +37,6 @@ func Weights(timetable string) (weights []Weight, err error) {
 	return weights, nil
 }
 
-// Timetable finds the named course timetable in guide, which is the text of TEACHERS.md. It returns the
-// section whose heading ends with the name in backquotes, or "" if there is no such section.
-func Timetable(guide, name string) string {
-	_, section, _ := strings.Cut(guide, " `"+name+"`\n\n|")
-	section, _, _ = strings.Cut(section, "\n#")
-	return section
-}
-
 // Gradebook combines all the points of a course into one table, with a heading row and a row for each
 // student. It also returns notes about anything that the teacher should check.
 //

@@ -109,12 +109,16 @@ var (
 // These texts are used by the gradebook command.
 var (
 	FlagTimetable = lang.Text{
-		EN: "track, labs or both (see labs/TEACHERS.md), or a `file` with a table in the same format",
-		ZH: "track、labs或both，見labs/TEACHERS.md；或是含有同樣表格的`檔案`",
+		EN: "the `file` with the timetable that gives the weights",
+		ZH: "課表所在的`檔案`，各項比重取自這份課表",
+	}
+	NoTimetable = lang.Text{
+		EN: "The timetable cannot be read: %v\nPass an edited copy of labs/TEACHERS.md to -timetable, or leave out the flag.",
+		ZH: "無法讀取課表：%v\n請複製並修改labs/TEACHERS.md，再用-timetable指定這個檔案；或者省略-timetable。",
 	}
 	GradebookUsage = lang.Text{
-		EN: "usage: go run ./labs gradebook -class CSV -timetable NAME -o FILE DIR\nNAME is track, labs, both, or a file with a timetable.",
-		ZH: "用法：go run ./labs gradebook -class 名單 -timetable 課表 -o 檔案 目錄\n課表是track、labs、both，或是含有課表的檔案。",
+		EN: "usage: go run ./labs gradebook -class CSV [-timetable FILE] -o FILE DIR",
+		ZH: "用法：go run ./labs gradebook -class 名單 [-timetable 課表] -o 檔案 目錄",
 	}
 	GradebookColumns = lang.Text{EN: "student|name|grade", ZH: "學號|姓名|總成績"}
 	WrongWeights     = lang.Text{

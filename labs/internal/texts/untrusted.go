@@ -9,8 +9,8 @@ var (
 		ZH: "隔離學生程式碼的`程度`：full、user或none",
 	}
 	NoSandbox = lang.Text{
-		EN: "Nothing was graded, because the sandbox %q failed to start:\n%s\nIt requires Linux and bubblewrap (apt-get install bubblewrap). Alternatively, use the container described in labs/TEACHERS.md. With -sandbox none, submitted code runs with all of your permissions.",
-		ZH: "沙箱%q無法啟動，所以沒有評分：\n%s\n沙箱需要Linux和bubblewrap（apt-get install bubblewrap），也可以照labs/TEACHERS.md的說明使用容器。加上-sandbox none，學生的程式碼就會以你的全部權限執行。",
+		EN: "Nothing was graded, because the sandbox %q failed to start:\n%s\nIt requires Linux and bubblewrap (apt-get install bubblewrap). Alternatively, use the container described in labs/REFERENCE.md. With -sandbox none, submitted code runs with all of your permissions.",
+		ZH: "沙箱%q無法啟動，所以沒有評分：\n%s\n沙箱需要Linux和bubblewrap（apt-get install bubblewrap），也可以照labs/REFERENCE.md的說明使用容器。加上-sandbox none，學生的程式碼就會以你的全部權限執行。",
 	}
 	WeakSandbox = map[string]lang.Text{
 		"none": {EN: "Graded without a sandbox.", ZH: "評分時沒有使用沙箱。"},
