@@ -102,3 +102,8 @@ func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
 	}
 	return sources, err
 }
+
+// Oral returns questions about a submission for an oral exam.
+func (l *Lab) Oral(ctx context.Context, files fs.FS, student string) ([]report.ExamQuestion, error) {
+	return l.Grader.Oral(ctx, l.Grader.Submission(files, student, l.Key))
+}

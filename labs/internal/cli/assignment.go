@@ -13,6 +13,9 @@ import (
 // addAssignment applies an assignment file from the teacher to an existing workspace, as if the file had
 // been passed to the start command. It does not touch the student's own files.
 func (p *program) addAssignment(file string) error {
+	if p.isTrack {
+		return texts.Errorf(texts.OnlyForLabs, "-assignment")
+	}
 	l, state, err := p.workspace()
 	if err != nil {
 		return err

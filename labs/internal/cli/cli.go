@@ -5,8 +5,8 @@
 // trace), run.go, reveal.go and grade.go (grade, question). The commands for running a course are in
 // course.go, exams.go and gradebook.go, and those for lab authors in verify.go and bugs.go.
 //
-// A workspace for "Build your own etcd", which the code calls the track, has its own set of commands.
-// They are in own.go.
+// The same commands serve "Build your own etcd", which the code calls the track. Those that work
+// differently in its workspaces are in own.go.
 package cli
 
 import (
@@ -36,41 +36,44 @@ type program struct {
 	out  io.Writer     // receives the command's output
 	in   lang.Language // the user's language
 
-	commands []command // the commands that are available under root
-	isTrack  bool      // whether root is a "Build your own etcd" workspace
-	langFlag string    // the value of the -lang flag, or "" if it was not given
+	isTrack  bool   // whether root is a "Build your own etcd" workspace
+	langFlag string // the value of the -lang flag, or "" if it was not given
 }
 
 // A command is a subcommand of labs. Its description is in texts.Commands.
 type command struct {
 	name      string
 	arguments string // what follows the name in the usage message
-	run       func(ctx context.Context, p *program, args []string) error
+	run       action
 }
+
+// An action executes a command with the arguments that follow its name.
+type action func(ctx context.Context, p *program, args []string) error
 
 func commands() []command {
 	return []command{
 		{"list", "", withoutArguments(runList)},
-		{"doctor", " [LAB]", runDoctor},
+		{"doctor", " [LAB]", onlyForLabs(runDoctor)},
 		{"start", " LAB DIR", runStart},
-		{"next", "", withoutArguments(runNext)},
-		{"check", "", runCheck},
-		{"hint", " [TASK]", runHint},
-		{"trace", "", withoutArguments(runTrace)},
-		{"run", "", withoutArguments(runRun)},
-		{"grade", "", runGrade},
-		{"question", "", runQuestion},
-		{"reveal", "", withoutArguments(runReveal)},
-		{"pack", "", runPack},
+		{"next", " [STAGE]", byWorkspace(withoutArguments(runNext), (*own).next)},
+		{"check", " [STAGE]", byWorkspace(runCheck, (*own).check)},
+		{"hint", " [TASK]", byWorkspace(runHint, (*own).hint)},
+		{"trace", "", byWorkspace(withoutArguments(runTrace), (*own).trace)},
+		{"run", "", onlyForLabs(withoutArguments(runRun))},
+		{"cluster", " [storm]", byWorkspace(nil, (*own).cluster)},
+		{"grade", " [STAGE]", runGrade},
+		{"question", "", onlyForLabs(runQuestion)},
+		{"reveal", "", onlyForLabs(withoutArguments(runReveal))},
+		{"pack", "", byWorkspace(runPack, (*own).pack)},
 		{"without", " [BUG [./PROG…]]", runWithout},
 		{"key", " FILE", runKey},
 		{"assign", " DIR", runAssign},
-		{"fault", " LAB DIR", runFault},
+		{"fault", " LAB DIR", onlyForLabs(runFault)},
 		{"exam", " LAB… DIR", runExam},
 		{"oral", " ZIP", runOral},
 		{"gradebook", " DIR", runGradebook},
 		{"export", " TO LAB", runExport},
-		{"verify", " LAB…", runVerify},
+		{"verify", " LAB…", onlyForLabs(runVerify)},
 		{"bugs", " [ID…]", runBugs},
 	}
 }
@@ -84,7 +87,7 @@ func commandNames() (names []string) {
 
 // withoutArguments adapts a function that takes no command-line arguments into a command. If the command
 // is given any arguments, even -h, it prints the list of commands instead of calling run.
-func withoutArguments(run func(context.Context, *program) error) func(context.Context, *program, []string) error {
+func withoutArguments(run func(context.Context, *program) error) action {
 	return func(ctx context.Context, p *program, args []string) error {
 		if len(args) > 0 {
 			p.usage()
@@ -154,15 +157,6 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 
 // run finds the command named by args[0] and executes it.
 func (p *program) run(ctx context.Context, dir string, args []string) (err error) {
-	p.commands = commands()
-	if judge != nil {
-		p.root = track.Find(dir)
-		p.isTrack = p.root != ""
-	}
-	if p.isTrack {
-		p.commands = trackCommands()
-	}
-
 	if len(args) == 0 || slices.Contains([]string{"help", "-h", "--help"}, args[0]) {
 		p.usage()
 		return nil
@@ -176,6 +170,8 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 		return texts.Errorf(texts.NoCommand, args[0])
 	}
 
+	p.root = track.Find(dir)
+	p.isTrack = p.root != ""
 	if !p.isTrack {
 		if p.root, err = module.Find(dir); err != nil {
 			return err
@@ -187,6 +183,12 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	}
 
 	err = c.run(ctx, p, args[1:])
+	if errors.Is(err, errNeedsJudge) {
+		return p.runWithJudge(ctx, args)
+	}
+	if errors.Is(err, errOnlyForLabs) {
+		return texts.Errorf(texts.OnlyForLabs, c.name)
+	}
 	if texts.Is(err, texts.FileMissing) && state.FromOtherCommit(state.Clone) {
 		// The file may have been renamed in the clone since the workspace was created.
 		return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + p.sprintf(texts.Renamed, state.Commit)))
@@ -194,9 +196,9 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	return err
 }
 
-// command returns the available command with the given name.
+// command returns the command with the given name.
 func (p *program) command(name string) (command, bool) {
-	for _, c := range p.commands {
+	for _, c := range commands() {
 		if c.name == name {
 			return c, true
 		}
@@ -209,7 +211,7 @@ func (p *program) command(name string) (command, bool) {
 // and prints its help in only one language.
 func (p *program) nearest(typed string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
-	for _, c := range p.commands {
+	for _, c := range commands() {
 		known.AddCommand(&cobra.Command{Use: c.name, Run: func(*cobra.Command, []string) {}})
 	}
 	return known.SuggestionsFor(typed)
@@ -217,7 +219,7 @@ func (p *program) nearest(typed string) []string {
 
 func (p *program) usage() {
 	p.say(texts.Usage)
-	for _, c := range p.commands {
+	for _, c := range commands() {
 		fmt.Fprintf(p.out, "  %-15s %s\n", c.name+c.arguments, texts.Commands[c.name].In(p.in))
 	}
 	p.show("")

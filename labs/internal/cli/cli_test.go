@@ -227,10 +227,22 @@ func TestAnUnknownCommandSuggestsTheNearest(t *testing.T) {
 	require.Contains(t, l.runs("chekc -lang zh-TW"), "你要找的是check嗎？")
 }
 
-func TestOnlyAvailableCommandsAreSuggested(t *testing.T) {
-	p := &program{commands: trackCommands()}
-	require.Equal(t, []string{"cluster"}, p.nearest("clustr"))
-	require.Empty(t, p.nearest("reveal"), "only the workspace of a lab has this command")
+func TestTheCommandsKnowTheTrack(t *testing.T) {
+	l := newLearner(t)
+	require.Contains(t, l.runs("list"), "own.3  Replication")
+	for _, id := range []string{" own", " own.3"} {
+		for _, name := range []string{"doctor", "fault", "verify", "run", "question", "reveal"} {
+			require.Contains(t, l.runs(name+id), "`"+name+"` is only for the labs")
+		}
+		for _, name := range []string{"next", "check", "hint", "trace", "cluster", "grade", "pack"} {
+			require.Contains(t, l.runs(name+id), "go run ./labs start own DIR", name)
+		}
+	}
+
+	dir := t.TempDir()
+	require.Contains(t, l.runs("start own.3 "+dir), "is ready")
+	l.workspace = dir
+	require.Contains(t, l.runs("reveal"), "only for the labs")
 }
 
 func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {

@@ -101,7 +101,7 @@ func runPack(_ context.Context, p *program, args []string) error {
 	return p.warnOfImports(l, state)
 }
 
-// runExport implements the export command, which writes a lab's autograder for Gradescope.
+// runExport implements the export command, which writes Gradescope's autograder for a lab or a stage.
 func runExport(ctx context.Context, p *program, args []string) error {
 	set := p.flags("export")
 	output := set.String("o", "", texts.FlagZip.In(p.in))
@@ -112,18 +112,24 @@ func runExport(ctx context.Context, p *program, args []string) error {
 		return texts.Errorf(texts.ExportUsage)
 	}
 
-	g, err := p.grader(set.Arg(1), grading{})
+	subject, err := p.subject(grading{lab: set.Arg(1)})
 	if err != nil {
 		return err
 	}
-	packed, err := gradescopeZip(ctx, g.Root, g.Lab.ID)
+	defer subject.Close()
+	clone, err := p.clone()
 	if err != nil {
 		return err
 	}
-	file := cmp.Or(*output, "autograder-"+g.Lab.ID+".zip")
+
+	packed, err := gradescopeZip(ctx, clone, subject.ID())
+	if err != nil {
+		return err
+	}
+	file := cmp.Or(*output, "autograder-"+subject.ID()+".zip")
 	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return fmt.Errorf("labs: %w", err)
 	}
-	p.say(texts.Exported, module.Commit(g.Root), file)
+	p.say(texts.Exported, module.Commit(clone), file)
 	return nil
 }

@@ -4,16 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"insideetcd/labs/internal/class"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/grade"
-	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/texts"
+	"insideetcd/labs/internal/track"
 )
 
 // This file contains the commands with which a teacher tests what students have understood: fault, exam
@@ -94,30 +96,21 @@ func runExam(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	clone, err := p.clone()
-	if err != nil {
-		return err
-	}
-	labs, err := namedLabs(clone, ids)
-	if err != nil {
-		return err
-	}
 
 	name := filepath.Base(dir)
 	sheet := p.sprintf(texts.ExamHead, name)
 	solutions := p.sprintf(texts.SolutionsHead, name)
-	for _, l := range labs {
-		trace, answers, err := grade.Ask(ctx, clone, l, fmt.Sprint(key.Secret(l.ID, name, "exam")), p.in)
+	for _, id := range ids {
+		section := p.labExam
+		if track.IsID(id) {
+			section = p.stageExam
+		}
+		asked, answers, err := section(ctx, grading{lab: id, key: key, in: p.in}, name)
 		if err != nil {
 			return err
 		}
-		heading := fmt.Sprintf("\n## %s %s\n\n", l.ID, l.Title.In(p.in))
-		sheet += heading + fenced(trace) + "\n"
-		solutions += heading
-		for i, asked := range l.Questions.Asked {
-			sheet += fmt.Sprintf("%d. %s ________\n", i+1, asked.In(p.in))
-			solutions += fmt.Sprintf("%d. %s **%s**\n", i+1, asked.In(p.in), answers[i])
-		}
+		sheet += asked
+		solutions += answers
 	}
 
 	if err := writeSheet(dir, "exam", sheet); err != nil {
@@ -130,10 +123,50 @@ func runExam(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
+// labExam returns the section of the named exam that is about a lab, and its solutions.
+func (p *program) labExam(ctx context.Context, g grading, name string) (sheet, solutions string, _ error) {
+	grader, err := p.grader(g.lab, g)
+	if err != nil {
+		return "", "", err
+	}
+	l := grader.Lab
+	trace, answers, err := grade.Ask(ctx, grader.Root, l, fmt.Sprint(g.key.Secret(l.ID, name, "exam")), p.in)
+	if err != nil {
+		return "", "", err
+	}
+
+	for i, asked := range l.Questions.Asked {
+		sheet += fmt.Sprintf("%d. %s ________\n", i+1, asked.In(p.in))
+		solutions += fmt.Sprintf("%d. %s **%s**\n", i+1, asked.In(p.in), answers[i])
+	}
+	heading := fmt.Sprintf("\n## %s %s\n\n", l.ID, l.Title.In(p.in))
+	return heading + fenced(trace) + "\n" + sheet, heading + solutions, nil
+}
+
+// stageExam is like labExam, but for a stage. Its questions are about runs of the reference node.
+func (p *program) stageExam(ctx context.Context, g grading, name string) (sheet, solutions string, _ error) {
+	grader, err := p.stageGrader(g)
+	if err != nil {
+		return "", "", err
+	}
+	defer grader.Close()
+	reference, err := p.goBuild(ctx, track.Folder+"/reference")
+	if err != nil {
+		return "", "", err
+	}
+
+	early := fmt.Sprint("-early=", grader.Stage < 6) // students learn about PreVote in stage 6
+	questions, err := grader.Questions(ctx, track.Program{Command: []string{reference, early}}, name)
+	sheet, solutions = formatQuestions(questions)
+	heading := "\n## " + p.title(grader.Task) + "\n"
+	return heading + sheet, heading + solutions, err
+}
+
 // runOral implements the oral command, which prints questions about one submission, and their answers.
 func runOral(ctx context.Context, p *program, args []string) error {
 	set := p.flags("oral")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
+	id := set.String("lab", "", texts.FlagLab.In(p.in))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
@@ -146,39 +179,28 @@ func runOral(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	files, closer, err := lab.Open(set.Arg(0))
-	if err != nil {
-		return err
-	}
-	defer closer.Close()
-	state, err := lab.ReadState(files)
-	if err != nil {
-		return texts.Errorf(texts.OralUsage)
-	}
-	if err := state.CheckLab(); err != nil {
-		return err
-	}
+	g := grading{submission: set.Arg(0), lab: *id, key: key, in: p.in}
+	g.sandbox = cmp.Or(sandbox.Level(*level), sandbox.Full)
 
-	g, err := p.grader(state.Lab, grading{in: p.in, sandbox: cmp.Or(sandbox.Level(*level), sandbox.Full)})
-	if err != nil {
+	return p.examine(ctx, g, func(subject class.Subject, files fs.FS, student string) error {
+		questions, err := subject.Oral(ctx, files, student)
+		if err != nil {
+			return err
+		}
+		sheet, answers := formatQuestions(questions)
+		text := fmt.Sprintf("# %s: %s\n", subject.ID(), student) + sheet + texts.OralAnswers.In(p.in) + answers
+		_, err = fmt.Fprint(p.out, report.Printable(text))
 		return err
-	}
-	if err := g.Sandbox.Check(ctx); err != nil {
-		return err
-	}
-	questions, err := g.Oral(ctx, g.Submission(files, "", key))
-	if err != nil {
-		return err
-	}
+	})
+}
 
-	sheet := fmt.Sprintf("# %s %s: %s\n", g.Lab.ID, g.Lab.Title.In(p.in), state.Student)
-	answers := texts.OralAnswers.In(p.in)
+// formatQuestions returns the questions and their answers as two numbered lists.
+func formatQuestions(questions []report.ExamQuestion) (sheet, answers string) {
 	for i, q := range questions {
 		sheet += fmt.Sprintf("\n%d. %s\n\n%s", i+1, q.Asked, fenced(q.Shown))
 		answers += fmt.Sprintf("\n%d.\n\n%s", i+1, fenced(q.Answer))
 	}
-	_, err = fmt.Fprint(p.out, report.Printable(sheet+answers))
-	return err
+	return sheet, answers
 }
 
 // fenced returns text as a Markdown code block, or "" if text is empty.

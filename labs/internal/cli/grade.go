@@ -6,8 +6,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
-	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
@@ -60,11 +60,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		return err
 	}
 
-	// Only the program labs/own can grade a stage of "Build your own etcd", so hand the command over.
-	if g.isStage() && judge == nil {
-		command := []string{"run", "insideetcd/" + track.Folder, "grade", "-lang", p.in.String()}
-		return p.attach(exec.Command("go", append(command, args...)...))
-	}
+	g.lab = cmp.Or(g.lab, set.Arg(0))
 
 	// In a "Build your own etcd" workspace, the default is the highest stage that has passed.
 	if p.isTrack && g.lab == "" {
@@ -75,6 +71,9 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		return texts.Errorf(texts.NoFormat, g.format, strings.Join(report.Formats, ", "))
 	}
 	if g.submission == "" && g.all == "" {
+		if track.IsID(g.lab) && !p.isTrack {
+			return texts.Errorf(texts.NoTrackWorkspace)
+		}
 		g.submission = p.root // the user's own code, which needs no sandbox
 	} else {
 		g.sandbox = cmp.Or(sandbox.Level(*level), sandbox.Full)
@@ -131,14 +130,22 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox, Fault: g.fault}, err
 }
 
-// isStage reports whether g names a stage of "Build your own etcd" rather than a lab.
-func (g grading) isStage() bool { return strings.HasPrefix(g.lab, track.ID) }
-
 // subject returns a grader for the lab or stage that g names. The caller must close the grader.
 func (p *program) subject(g grading) (class.Subject, error) {
-	if !g.isStage() {
+	if !track.IsID(g.lab) {
 		grader, err := p.grader(g.lab, g)
 		return &class.Lab{Grader: grader, Key: g.key}, err
+	}
+	return p.stageGrader(g)
+}
+
+// stageGrader returns a grader for the stage that g names. The caller must close the grader.
+func (p *program) stageGrader(g grading) (*track.Grader, error) {
+	if g.fault {
+		return nil, texts.Errorf(texts.OnlyForLabs, "-fault")
+	}
+	if judge == nil {
+		return nil, errNeedsJudge
 	}
 
 	clone, err := p.clone()
@@ -178,6 +185,17 @@ func (p *program) subject(g grading) (class.Subject, error) {
 
 // gradeOne grades a single submission and writes the report to w.
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
+	return p.examine(ctx, g, func(subject class.Subject, files fs.FS, student string) error {
+		r, err := subject.Grade(ctx, files, student)
+		if err != nil {
+			return err
+		}
+		return report.Write(w, g.format, r, g.in)
+	})
+}
+
+// examine opens a single submission, and calls use with its grader, its files and the student's ID.
+func (p *program) examine(ctx context.Context, g grading, use func(class.Subject, fs.FS, string) error) error {
 	files, closer, err := lab.Open(g.submission)
 	if err != nil {
 		return err
@@ -205,11 +223,7 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	if err := g.sandbox.Check(ctx); err != nil {
 		return err
 	}
-	r, err := subject.Grade(ctx, files, g.student)
-	if err != nil {
-		return err
-	}
-	return report.Write(w, g.format, r, g.in)
+	return use(subject, files, g.student)
 }
 
 // gradeClass grades the submissions of a whole class and writes the table of results to w.

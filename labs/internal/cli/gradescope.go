@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"insideetcd/labs/internal/module"
+	"insideetcd/labs/internal/track"
 )
 
 //go:embed gradescope
@@ -42,7 +43,7 @@ func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 
 // addScripts adds the scripts that Gradescope runs to archive, filling in the lab's ID and the Go version.
 func addScripts(archive *zip.Writer, labID string) error {
-	values := map[string]string{"Lab": labID, "Go": strings.Fields(runtime.Version())[0]}
+	values := map[string]any{"Lab": labID, "IsStage": track.IsID(labID), "Go": strings.Fields(runtime.Version())[0]}
 	for _, script := range template.Must(template.ParseFS(gradescopeScripts, "gradescope/*")).Templates() {
 		header := &zip.FileHeader{Name: script.Name(), Modified: time.Now()}
 		header.SetMode(0o755)

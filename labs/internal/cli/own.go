@@ -26,16 +26,28 @@ import (
 // except in the program labs/own.
 var judge track.Judge
 
-// trackCommands returns the commands that ./labs offers in a workspace of "Build your own etcd".
-func trackCommands() []command {
-	return []command{
-		{"next", " [STAGE]", inTrack((*own).next)},
-		{"check", " [STAGE]", inTrack((*own).check)},
-		{"hint", " [STAGE]", inTrack((*own).hint)},
-		{"trace", "", inTrack((*own).trace)},
-		{"cluster", " [storm]", inTrack((*own).cluster)},
-		{"grade", "", runGrade},
-		{"pack", "", inTrack((*own).pack)},
+// A command returns one of these errors for [program.run] to handle.
+var (
+	errNeedsJudge  = errors.New("the command needs the judge")
+	errOnlyForLabs = errors.New("the command is only for the labs")
+)
+
+// runWithJudge hands a command over to the program labs/own, which includes the judge.
+func (p *program) runWithJudge(ctx context.Context, args []string) error {
+	built, err := p.goBuild(ctx, track.Folder)
+	if err != nil {
+		return err
+	}
+	return p.attach(exec.Command(built, append(args, "-lang", p.in.String())...))
+}
+
+// onlyForLabs returns an action that refuses to run for the track.
+func onlyForLabs(run action) action {
+	return func(ctx context.Context, p *program, args []string) error {
+		if p.isTrack || slices.ContainsFunc(args, track.IsID) {
+			return errOnlyForLabs
+		}
+		return run(ctx, p, args)
 	}
 }
 
@@ -47,10 +59,20 @@ type own struct {
 	languages track.Languages
 }
 
-// inTrack turns a method of type [own] into a command. Before it calls the method, the command loads the
-// workspace's state and the description of "Build your own etcd".
-func inTrack(run func(*own, context.Context, []string) error) func(context.Context, *program, []string) error {
+// byWorkspace returns an action that calls onTrack in a workspace of the track, and inLab anywhere else.
+// If inLab is nil, the command is only for the track.
+func byWorkspace(inLab action, onTrack func(*own, context.Context, []string) error) action {
 	return func(ctx context.Context, p *program, args []string) error {
+		if !p.isTrack {
+			if inLab == nil || slices.ContainsFunc(args, track.IsID) {
+				return texts.Errorf(texts.NoTrackWorkspace)
+			}
+			return inLab(ctx, p, args)
+		}
+		if judge == nil {
+			return errNeedsJudge
+		}
+
 		o := &own{program: p}
 		clone, err := p.clone()
 		if err != nil {
@@ -65,7 +87,7 @@ func inTrack(run func(*own, context.Context, []string) error) func(context.Conte
 		if o.languages, err = track.ReadLanguages(clone, ""); err != nil {
 			return err
 		}
-		return run(o, ctx, args)
+		return onTrack(o, ctx, args)
 	}
 }
 
@@ -80,9 +102,9 @@ func (p *program) startTrack(ctx context.Context, clone, dir, language string) e
 }
 
 // stage returns the number of the stage with the given ID, which may be written as "own.3" or "3". If
-// id is empty, the result is the first stage that has not passed, or the last stage if all have passed.
+// id is "" or "own", the result is the first stage that has not passed, or the last stage if all have passed.
 func (o *own) stage(id string) (int, error) {
-	if id != "" {
+	if id != "" && id != track.ID {
 		return track.Stage(o.track, track.ID+"."+strings.TrimPrefix(id, track.ID+"."))
 	}
 	for i, t := range o.track.Tasks {
@@ -278,7 +300,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		if err := os.WriteFile(file, f.Recording, 0o644); err != nil {
 			return err
 		}
-		return o.goRun(ctx, "./final/cmd/companion", "-lang", o.in.String(), "-open", file)
+		return o.goRun(ctx, "final/cmd/companion", "-lang", o.in.String(), "-open", file)
 	case *output != "":
 		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
 	default:
@@ -287,14 +309,24 @@ func (o *own) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
+// goBuild builds the program in the given folder of the clone, and returns the path of the executable.
+func (p *program) goBuild(ctx context.Context, folder string) (string, error) {
+	clone, err := p.clone()
+	if err != nil {
+		return "", err
+	}
+	built := p.cache(filepath.Base(folder) + ".exe")
+	_, err = commandOutput(ctx, clone, "go", "build", "-o", built, "./"+folder)
+	return built, err
+}
+
 // goRun builds one of the project's programs and runs it in the current directory. The program's -root
 // flag is set to the root of the project's clone.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	o.say(texts.Compiling)
-	built := o.cache(filepath.Base(program) + ".exe")
-	out, err := exec.CommandContext(ctx, "go", "build", "-C", o.state.Clone, "-o", built, program).CombinedOutput()
+	built, err := o.goBuild(ctx, program)
 	if err != nil {
-		return fmt.Errorf("labs: %w\n%s", err, out)
+		return err
 	}
 
 	at := 0
@@ -323,7 +355,7 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 		return err
 	}
 	node := `"` + strings.Join(program.Command, `" "`) + `"`
-	return o.goRun(ctx, "./final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", node)...)
+	return o.goRun(ctx, "final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", node)...)
 }
 
 // pack implements the pack command, which writes the zip file that a student hands in.

@@ -20,9 +20,13 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// runList implements the list command, which shows all labs and their steps.
+// runList implements the list command, which shows all labs with their steps, and the track's stages.
 func runList(_ context.Context, p *program) error {
-	_, labs, err := p.labs()
+	clone, labs, err := p.labs()
+	if err != nil {
+		return err
+	}
+	stages, err := track.Load(clone)
 	if err != nil {
 		return err
 	}
@@ -31,14 +35,10 @@ func runList(_ context.Context, p *program) error {
 	inWorkspace := err == nil
 	for _, l := range labs {
 		p.say(texts.Lab, l.ID, l.Title.In(p.in), strings.Join(l.Book, texts.Comma.In(p.in)), l.Hours)
-		for _, t := range l.Steps() {
-			mark := " "
-			if inWorkspace && state.Lab == l.ID && slices.Contains(state.Done, t.ID) {
-				mark = "✓"
-			}
-			p.show("    " + mark + " " + p.title(t))
-		}
+		p.listSteps(l.Steps(), state)
 	}
+	p.say(texts.Track, stages.ID, stages.Title.In(p.in), stages.Hours)
+	p.listSteps(stages.Tasks, state)
 
 	if !inWorkspace && len(labs) > 0 {
 		p.show("")
@@ -46,6 +46,17 @@ func runList(_ context.Context, p *program) error {
 		p.say(texts.TrackListed)
 	}
 	return nil
+}
+
+// listSteps prints a line for each step, and marks those that have passed.
+func (p *program) listSteps(steps []lab.Task, state lab.State) {
+	for _, t := range steps {
+		mark := " "
+		if slices.Contains(state.Done, t.ID) {
+			mark = "✓"
+		}
+		p.show("    " + mark + " " + p.title(t))
+	}
 }
 
 // runDoctor implements the doctor command. It checks the machine, and runs the tests of the named labs
@@ -151,7 +162,7 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	if id == track.ID {
+	if track.IsID(id) {
 		return p.startTrack(ctx, clone, dir, *language)
 	}
 	l, err := lab.Find(clone, id)

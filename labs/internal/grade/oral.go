@@ -13,16 +13,10 @@ import (
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"
 )
-
-// Question is a question for an oral exam.
-type Question struct {
-	Asked  string // what the teacher asks
-	Shown  string // the code or trace that the student looks at
-	Answer string // the expected answer, for the teacher
-}
 
 // oralQuestions is the number of questions in an oral exam.
 const oralQuestions = 5
@@ -31,7 +25,7 @@ const oralQuestions = 5
 // functions, three are about what their code does if a statement or condition is left out, and one is
 // about their execution trace (see [Ask]). If the code is unfinished, there are fewer questions about
 // the code and more about the trace.
-func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
+func (g Grader) Oral(ctx context.Context, s Submission) ([]report.ExamQuestion, error) {
 	random := rand.New(rand.NewPCG(s.Key.Secret(g.Lab.ID, s.Student, "oral"), 0))
 	questions, err := g.aboutCode(ctx, s, random)
 	if err != nil {
@@ -50,7 +44,7 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 
 	needed := min(oralQuestions-len(questions), len(right))
 	for _, i := range random.Perm(len(right))[:needed] {
-		questions = append(questions, Question{
+		questions = append(questions, report.ExamQuestion{
 			Asked:  g.say(texts.OralTrace, i+1),
 			Shown:  trace,
 			Answer: g.say(texts.OralGiven, right[i], given[i]),
@@ -63,7 +57,9 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 // aboutCode returns up to four oral exam questions about the student's code. To find the questions, it
 // runs the tests with one statement or condition left out at a time, in random order, until it has
 // found three omissions that break different rules.
-func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) (questions []Question, err error) {
+func (g Grader) aboutCode(
+	ctx context.Context, s Submission, random *rand.Rand,
+) (questions []report.ExamQuestion, err error) {
 	o, refusal := g.addFiles(s.Files)
 	written := o.Clone()
 	if err := g.Lab.Assign(o, s.Values); err != nil {
@@ -98,7 +94,7 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 		switch len(rules) {
 		case 1: // start by having the student explain the whole function
 			function, _, _ := strings.Cut(part.Name, ":")
-			questions = append(questions, Question{
+			questions = append(questions, report.ExamQuestion{
 				Asked:  g.say(texts.OralExplain, function),
 				Shown:  g.source(written, function),
 				Answer: part.Task.Text.In(g.In),
@@ -106,9 +102,11 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 		case 3: // finish with the reverse question: show the failure, and ask what was left out
 			answer := part.Name + "\n" + c.Rule
 			c.Rule = ""
-			return append(questions, Question{g.say(texts.OralWhich), g.FormatCase(c), answer}), nil
+			q := report.ExamQuestion{Asked: g.say(texts.OralWhich), Shown: g.FormatCase(c), Answer: answer}
+			return append(questions, q), nil
 		}
-		questions = append(questions, Question{g.say(texts.OralWithout), part.Name, g.FormatCase(c)})
+		q := report.ExamQuestion{Asked: g.say(texts.OralWithout), Shown: part.Name, Answer: g.FormatCase(c)}
+		questions = append(questions, q)
 	}
 	return questions, nil
 }

@@ -83,8 +83,8 @@ var (
 	ExamWritten   = lang.Text{EN: "exam.md and solutions.md are in %s.", ZH: "exam.md和solutions.md已寫入%s。"}
 
 	OralUsage = lang.Text{
-		EN: "usage: go run ./labs oral -key FILE ZIP, where ZIP was created by `pack`",
-		ZH: "用法：go run ./labs oral -key 金鑰檔 作業，作業是 `pack` 產生的檔案",
+		EN: "usage: go run ./labs oral -key FILE [-lab STAGE] ZIP, where ZIP was created by `pack`",
+		ZH: "用法：go run ./labs oral -key 金鑰檔 [-lab 階段] 作業，作業是 `pack` 產生的檔案",
 	}
 	OralExplain = lang.Text{
 		EN: "Explain your %s. When is it called, and what must be true when it returns?",
@@ -102,8 +102,9 @@ var (
 		EN: "Show where the answer to question %d appears in your trace.",
 		ZH: "請在你的執行記錄裡指出第%d題的答案。",
 	}
-	OralGiven   = lang.Text{EN: "%s (the student answered %.40q)", ZH: "%s（繳交的答案：%.40q）"}
-	OralAnswers = lang.Text{EN: "\n# Answers (for the teacher)\n", ZH: "\n# 解答（給教師）\n"}
+	OralShowCode = lang.Text{EN: " Show where your code handles this.", ZH: "請指出你的程式碼在哪裡處理這種情況。"}
+	OralGiven    = lang.Text{EN: "%s (the student answered %.40q)", ZH: "%s（繳交的答案：%.40q）"}
+	OralAnswers  = lang.Text{EN: "\n# Answers (for the teacher)\n", ZH: "\n# 解答（給教師）\n"}
 )
 
 // These texts are used by the gradebook command.

@@ -71,7 +71,7 @@ var (
 	Commands = map[string]lang.Text{
 		"list":   {EN: "list the labs and your progress", ZH: "所有實驗，以及你的進度"},
 		"doctor": {EN: "check this machine and the reference code", ZH: "檢查這台電腦和參考程式碼"},
-		"start":  {EN: "create a workspace for a lab", ZH: "為一個實驗建立工作區"},
+		"start":  {EN: "create a workspace for a lab, or for the track (own)", ZH: "為一個實驗或own建立工作區"},
 		"next":   {EN: "show the next task and what to read for it", ZH: "下一個任務，以及該先讀什麼"},
 		"check":  {EN: "run the tests and explain the first failure", ZH: "執行測試，說明第一個沒有通過的測試"},
 		"hint":   {EN: "get a hint for the task; repeat for more", ZH: "這個任務的提示；每次多說一點"},
@@ -90,7 +90,7 @@ var (
 		"assign":    {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
 		"fault":     {EN: "for teachers: give each student a fault to find", ZH: "給教師：為每位學生產生一段出錯的執行記錄"},
 		"exam":      {EN: "for teachers: write an exam sheet and its solutions", ZH: "給教師：產生試題和解答"},
-		"oral":      {EN: "for teachers: ask five questions about a student's code", ZH: "給教師：針對學生的程式碼出五道口試題"},
+		"oral":      {EN: "for teachers: ask questions about a student's code", ZH: "給教師：針對學生的程式碼出口試題"},
 		"gradebook": {EN: "for teachers: combine all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
 		"export":    {EN: "for teachers: create the autograder zip for Gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
 		"verify":    {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},
@@ -101,8 +101,8 @@ var (
 	FlagRun        = lang.Text{EN: "run only this `test`", ZH: "只執行這個`測試`"}
 	FlagSubmission = lang.Text{EN: "directory or zip `file` that contains the student's work", ZH: "學生繳交的目錄或zip`檔案`"}
 	FlagLab        = lang.Text{
-		EN: "`name` of the lab, needed if the submission has no .lab.json",
-		ZH: "實驗的`名稱`；繳交的目錄沒有.lab.json時需要",
+		EN: "`name` of the stage, such as own.3, or of the lab if the submission has no .lab.json",
+		ZH: "階段的`名稱`，例如own.3；作業沒有.lab.json時，也用它指定實驗",
 	}
 	FlagStudent = lang.Text{EN: "`ID` of the student", ZH: "學生的`學號`"}
 	FlagKey     = lang.Text{EN: "`file` that contains the teacher's secret key", ZH: "存放教師金鑰的`檔案`"}

@@ -26,6 +26,7 @@ var (
 		EN: "Your workspace is ready. Next:\n\n  cd %s\n  go run ./labs next\n\nThe guide:\n  %s",
 		ZH: "工作區已經建立。接下來：\n\n  cd %s\n  go run ./labs next\n\n指南：\n  %s",
 	}
+	Track       = lang.Text{EN: "%s  %s (about %d hours)", ZH: "%s  %s（約%d小時）"}
 	TrackListed = lang.Text{
 		EN: "Or build your own etcd from scratch: go run ./labs start own DIR",
 		ZH: "或是從空白檔案寫出自己的etcd：go run ./labs start own 目錄",
@@ -51,8 +52,16 @@ var (
 	ShowRoutine = lang.Text{EN: "also show events that changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
 
 	NoStage = lang.Text{
-		EN: "There is no stage %q. The stages are own.1 to own.%d.",
-		ZH: "沒有%q這個階段；可以使用own.1到own.%d。",
+		EN: "Specify one of the stages own.1 to own.%d. For grade and oral, use the flag -lab.",
+		ZH: "請指定own.1到own.%d中的一個階段。grade和oral用-lab指定。",
+	}
+	OnlyForLabs = lang.Text{
+		EN: "`%s` is only for the labs. On the track, students test their node and their machine with `check`, and teachers ask questions with `oral` and `exam`.",
+		ZH: "`%s` 只適用於實驗。對於own的各個階段，學生請用 `check` 檢查節點和電腦，教師請用 `oral` 和 `exam` 出題。",
+	}
+	NoTrackWorkspace = lang.Text{
+		EN: "Run this command in your workspace for the track. To create one:\n  go run ./labs start own DIR",
+		ZH: "請在own的工作區裡執行這個命令。建立工作區的方法：\n  go run ./labs start own 目錄",
 	}
 	NoCheck   = lang.Text{EN: "Stage %s has no check %q.", ZH: "階段%s沒有%q這項檢查。"}
 	NoStarter = lang.Text{

@@ -41,11 +41,14 @@ const (
 // whose tasks are the stages.
 func Load(clone string) (lab.Lab, error) { return lab.Read(clone, Folder+"/track.json") }
 
+// IsID reports whether id refers to "Build your own etcd" or to one of its stages, rather than to a lab.
+func IsID(id string) bool { return id == ID || strings.HasPrefix(id, ID+".") }
+
 // Stage returns the number of the stage with the given ID, starting at 1.
 func Stage(l lab.Lab, id string) (int, error) {
 	i := slices.IndexFunc(l.Tasks, func(t lab.Task) bool { return t.ID == id })
 	if i < 0 {
-		return 0, texts.Errorf(texts.NoStage, id, len(l.Tasks))
+		return 0, texts.Errorf(texts.NoStage, len(l.Tasks))
 	}
 	return i + 1, nil
 }

@@ -13,6 +13,11 @@ fi
 go version
 
 cd /autograder/source
-go build -o /usr/local/bin/labs ./labs
+go build -o /usr/local/bin/labs ./labs/own
+{{- if .IsStage}}
+# Students may write their node in any language of labs/own/languages.json.
+apt-get install -y --no-install-recommends python3 nodejs default-jdk-headless rustc g++
+{{- else}}
 # Grading the reference fills Go's cache, so that only a student's files remain to be compiled.
 labs grade -lab {{.Lab}}
+{{- end}}
