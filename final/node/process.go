@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/node/watchdog"
 )
 
 // Version is the version of the protocol.
@@ -42,7 +43,7 @@ type Effect struct {
 
 // Limits restricts what a node may do in response to one event.
 type Limits struct {
-	Time    time.Duration // how long the node may take
+	Time    time.Duration // how long the node may compute or sleep; see package watchdog
 	Bytes   int           // how much output the node may write
 	Effects int           // how many effects the node may write
 }
@@ -71,8 +72,7 @@ type Process struct {
 	out    io.ReadCloser
 	lines  *bufio.Reader // reads from out
 
-	watchdog *time.Timer // kills the node if a call to Turn takes too long; stopped between calls
-	timedOut atomic.Bool // whether the watchdog has fired
+	timedOut atomic.Bool // whether the node was killed because a call to Turn took too long
 }
 
 // Launch starts a node. The caller must set cmd.Stderr if it wants the node's log, and must call
@@ -96,13 +96,7 @@ func Launch(cmd *exec.Cmd, limits Limits) (*Process, error) {
 		return nil, fmt.Errorf("starting the node: %w", err)
 	}
 
-	p := &Process{cmd: cmd, limits: limits, in: in, out: out, lines: bufio.NewReader(out)}
-	p.watchdog = time.AfterFunc(time.Hour, func() {
-		p.timedOut.Store(true)
-		p.Kill()
-	})
-	p.watchdog.Stop()
-	return p, nil
+	return &Process{cmd: cmd, limits: limits, in: in, out: out, lines: bufio.NewReader(out)}, nil
 }
 
 // Kill kills the node and, on Unix, any processes that the node has started. Kill also unblocks a call
@@ -128,8 +122,11 @@ func (p *Process) Turn(e Event) (effects []Effect, _ *Mistake) {
 	if e.Start != nil {
 		p.peers = e.Start.Peers
 	}
-	p.watchdog.Reset(p.limits.Time)
-	defer p.watchdog.Stop()
+	stop := watchdog.Start(p.cmd.Process, p.limits.Time, func() {
+		p.timedOut.Store(true)
+		p.Kill()
+	})
+	defer stop()
 
 	// If the write fails, the node has probably exited, and the read below gives a better explanation.
 	_, _ = p.in.Write(append(encode(e), '\n'))

@@ -82,12 +82,20 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
 		return nil, err
 	}
-	return table, c.compare(table.graded())
+	if err := c.compare(table.graded()); err != nil {
+		return nil, err
+	}
+
+	for _, row := range table {
+		if row.held() {
+			fmt.Fprintf(c.Progress, "%s  %s\n", row.Student, c.say(texts.Held))
+		}
+	}
+	return table, nil
 }
 
-// gradeAll grades the submission of each row and stores the report in that row. It grades two
-// submissions concurrently only if each can have its own CPU core, because an endless loop in one
-// submission must not cause a timeout in the other.
+// gradeAll grades the submission of each row and stores the report in that row. It grades up to two
+// submissions concurrently.
 func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	version, err := module.Digest(c.Root)
 	if err != nil {
@@ -102,6 +110,12 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	for _, row := range rows {
 		group.Go(func() error {
 			resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
+			if texts.Is(err, texts.StageTooSlow) {
+				// The journal does not save errors, so the next run grades this submission again.
+				row.unfinished = true
+				row.Report = report.Report{Took: row.Report.Took, Notes: []string{texts.Of(err, c.In)}}
+				err = nil
+			}
 			if err != nil {
 				return fmt.Errorf("%s: %w", row.File, err)
 			}
@@ -114,7 +128,7 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 			progress.Lock()
 			defer progress.Unlock()
 			done++
-			fmt.Fprintf(c.Progress, "%d/%d  %s  %d (%s)\n", done, len(rows), row.Student, row.Report.Points(), took)
+			fmt.Fprintf(c.Progress, "%d/%d  %s  %s (%s)\n", done, len(rows), row.Student, row.points(), took)
 			return nil
 		})
 	}

@@ -1,6 +1,9 @@
 package class
 
 import (
+	"context"
+	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"testing"
@@ -10,6 +13,8 @@ import (
 	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/similar"
+	"insideetcd/labs/internal/texts"
 
 	"github.com/stretchr/testify/require"
 )
@@ -54,4 +59,40 @@ func TestASubmissionCannotSendEscapeSequences(t *testing.T) {
 	var written strings.Builder
 	require.NoError(t, Table{{File: "\x1b[2J.zip", Problem: "\x1b[A"}}.Text(&written, lang.English))
 	require.NotContains(t, written.String(), "\x1b")
+}
+
+func TestAFlaggedSubmissionIsHeld(t *testing.T) {
+	full := report.Report{Items: []report.Item{{Points: 100}}}
+	flagged := similar.Share{Percent: notablePercent}
+	table := Table{{Report: full, InReference: flagged}, {Report: full, InClosest: flagged}, {InClosest: flagged}}
+	for i, want := range []string{"100?", "100?", "0"} {
+		require.Equal(t, want, table[i].cells()[1])
+	}
+
+	var written strings.Builder
+	require.NoError(t, table.Write(&written, "gradescope", lang.English))
+	require.NotContains(t, written.String(), "100")
+}
+
+// slowOnce is a subject that runs out of time when it first grades a submission.
+type slowOnce struct {
+	Lab
+	tried bool
+}
+
+func (s *slowOnce) Grade(context.Context, fs.FS, string) (r report.Report, err error) {
+	if !s.tried {
+		err = texts.Errorf(texts.StageTooSlow, "a while")
+	}
+	s.tried = true
+	return report.Report{Items: []report.Item{{Points: 40}}}, err
+}
+
+func TestAnUnfinishedSubmissionIsHeldAndGradedAgain(t *testing.T) {
+	c := Class{Subject: &slowOnce{}, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
+	for _, want := range []string{"?", "40"} {
+		row := &Row{Student: "ann"}
+		require.NoError(t, c.gradeAll(t.Context(), t.TempDir(), Table{row}))
+		require.Equal(t, want, row.points())
+	}
 }

@@ -3,7 +3,7 @@ package class
 import "insideetcd/labs/internal/similar"
 
 // notablePercent is the threshold for flagging possible copying. If two solutions share at least this
-// percentage of their code, the table of results lists the shared lines.
+// percentage of their code, the table of results lists the shared lines, and the points are held.
 const notablePercent = 70
 
 // compare records in each row how much code the submission shares with the reference solution, and how

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
@@ -29,6 +30,24 @@ type Row struct {
 
 	submissions int           // the number of submissions attributed to this student
 	files       similar.Files // the source files to compare
+	unfinished  bool          // whether grading was abandoned because it took too long
+}
+
+// held reports whether the row needs the teacher's attention before its points can count.
+func (r *Row) held() bool {
+	flagged := max(r.InReference.Percent, r.InClosest.Percent) >= notablePercent
+	return r.unfinished || flagged && r.Report.Points() > 0
+}
+
+// points returns the text of the column with the row's total points.
+func (r *Row) points() string {
+	switch {
+	case r.unfinished:
+		return course.HeldMark
+	case r.held():
+		return strconv.Itoa(r.Report.Points()) + course.HeldMark
+	}
+	return strconv.Itoa(r.Report.Points())
 }
 
 // graded returns the rows that have a submission to grade.
@@ -43,7 +62,7 @@ func (r *Row) name() string { return strings.TrimSpace(r.Student + "  " + r.File
 // cells returns the text of each of the row's columns. A row that was not graded has empty cells
 // rather than zeros.
 func (r *Row) cells() []string {
-	cells := []string{r.Student, strconv.Itoa(r.Report.Points())}
+	cells := []string{r.Student, r.points()}
 	for _, part := range report.Parts {
 		cells = append(cells, strconv.Itoa(r.Report.Part(part).Points()))
 	}
@@ -85,7 +104,7 @@ func (r *Row) notes(in lang.Language) []string {
 }
 
 // Write writes the table in one of the [report.Formats]. Only the text and CSV formats include the
-// similarity scores. The other formats are for teaching platforms, where students would see the scores.
+// similarity scores and the held rows. The other formats are for teaching platforms, which students can see.
 func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	switch format {
 	case "text":
@@ -95,7 +114,7 @@ func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	}
 
 	var reports []report.Report
-	for _, row := range t.graded() {
+	for _, row := range slices.DeleteFunc(t.graded(), (*Row).held) {
 		reports = append(reports, row.Report)
 	}
 	if format == "junit" {

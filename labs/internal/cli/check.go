@@ -253,13 +253,23 @@ func runSteps(
 func (p *program) progress(l lab.Lab, state lab.State, now string) {
 	for _, t := range l.Steps() {
 		mark := "·"
-		if slices.Contains(state.Done, t.ID) {
-			mark = "✓"
-		} else if t.ID == now {
+		if t.ID == now {
 			mark = "▶"
 		}
-		fmt.Fprintf(p.out, "%s %s\n", mark, p.title(t))
+		fmt.Fprintln(p.out, p.stepLine(l, state, t, mark))
 	}
+}
+
+// stepLine returns the title of a step, preceded by a check mark if the step is finished, and by mark if it is
+// not. Without an assignment, the variant gets no check mark, because its tests then pass without any work.
+func (p *program) stepLine(l lab.Lab, state lab.State, t lab.Task, mark string) string {
+	switch {
+	case !slices.Contains(state.Done, t.ID):
+		return mark + " " + p.title(t)
+	case t.ID == l.Variant.ID && len(state.Values) == 0:
+		return "– " + p.title(t) + texts.Unassigned.In(p.in)
+	}
+	return "✓ " + p.title(t)
 }
 
 // failing returns the full name of the first subtest that failed, or test itself if the output shows no

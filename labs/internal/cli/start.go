@@ -35,10 +35,10 @@ func runList(_ context.Context, p *program) error {
 	inWorkspace := err == nil
 	for _, l := range labs {
 		p.say(texts.Lab, l.ID, l.Title.In(p.in), strings.Join(l.Book, texts.Comma.In(p.in)), l.Hours)
-		p.listSteps(l.Steps(), state)
+		p.listSteps(l, l.Steps(), state)
 	}
 	p.say(texts.Track, stages.ID, stages.Title.In(p.in), stages.Hours)
-	p.listSteps(stages.Tasks, state)
+	p.listSteps(stages, stages.Tasks, state)
 
 	if !inWorkspace && len(labs) > 0 {
 		p.show("")
@@ -49,13 +49,9 @@ func runList(_ context.Context, p *program) error {
 }
 
 // listSteps prints a line for each step, and marks those that have passed.
-func (p *program) listSteps(steps []lab.Task, state lab.State) {
+func (p *program) listSteps(l lab.Lab, steps []lab.Task, state lab.State) {
 	for _, t := range steps {
-		mark := " "
-		if slices.Contains(state.Done, t.ID) {
-			mark = "✓"
-		}
-		p.show("    " + mark + " " + p.title(t))
+		p.show("    " + p.stepLine(l, state, t, " "))
 	}
 }
 

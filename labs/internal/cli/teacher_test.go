@@ -94,6 +94,7 @@ func TestAnAssignmentCanBeAddedLater(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(l.workspace, "labs", "2a-election"), 0o755))
 	write(t, l.workspace, "go.mod", read(t, l.clone, "go.mod"))
 	require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Done: []string{"2A.1", "2A.2", "2A.3", "2A.v", "2A.c"}}.Write(l.workspace))
+	require.Regexp(t, `– 2A\.v.*not assigned`, l.runs("list"))
 	write(t, l.workspace, "ann.json", []byte(`{"student": "ann", "labs": {"2A": {"longer": 3, "shorter": 5}}}`))
 	require.Contains(t, l.runs("start -assignment "+filepath.Join(l.workspace, "ann.json")), "assignment for ann")
 	require.Regexp(t, `(?s)task      2A\.v.*longer = 3, shorter = 5`, l.runs("next"))

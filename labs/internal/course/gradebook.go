@@ -2,6 +2,7 @@ package course
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -36,6 +37,10 @@ func Weights(timetable string) (weights []Weight, err error) {
 	}
 	return weights, nil
 }
+
+// HeldMark follows points that must not count until the teacher has decided on them, as in "85?". The teacher
+// decides by replacing the cell with a plain number. Until then, the student has no grade.
+const HeldMark = "?"
 
 // Gradebook combines all the points of a course into one table, with a heading row and a row for each
 // student. It also returns notes about anything that the teacher should check.
@@ -90,22 +95,32 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		for i := range students {
 			cell := ""
 			if p, ok := points[i]; ok {
-				cell = fmt.Sprint(p)
-				grades[i] += p * w.Percent / 100
+				cell = formatPoints("%g", p, in)
+			}
+			if w.Percent > 0 { // held points that do not count must not hold the grade
+				grades[i] += points[i] * w.Percent / 100
 			}
 			rows[1+i] = append(rows[1+i], cell)
 		}
 	}
 
 	for i, grade := range grades {
-		rows[1+i][2] = fmt.Sprintf("%.1f", grade)
+		rows[1+i][2] = formatPoints("%.1f", grade, in)
 	}
 	return rows, notes, nil
 }
 
+// formatPoints formats points or a grade for the gradebook. NaN stands for points that are held.
+func formatPoints(format string, points float64, in lang.Language) string {
+	if math.IsNaN(points) {
+		return texts.Held.In(in)
+	}
+	return fmt.Sprintf(format, points)
+}
+
 // readPoints reads a CSV file with student IDs in the first column and points in the second. It returns
 // the points keyed by the student's index in students. It does not interpret the headings, so they can
-// be in any language.
+// be in any language. Held points are returned as NaN, so that any sum or maximum of them is held too.
 func readPoints(file string, students []string, note func(lang.Text, ...any)) (map[int]float64, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -126,6 +141,9 @@ func readPoints(file string, students []string, note func(lang.Text, ...any)) (m
 		switch {
 		case row[1] == "": // the student handed in nothing
 		case n == 0 && at < 0 && err != nil: // the heading row
+		case strings.HasSuffix(row[1], HeldMark):
+			note(texts.Decide, file, row[0], row[1])
+			points[at] = math.NaN()
 		case err != nil || !(0 <= p && p <= 100): // written this way to reject NaN
 			return nil, texts.Errorf(texts.NoPoints, file, row[0]+" "+row[1])
 		case at < 0:

@@ -44,3 +44,19 @@ func TestAGradebook(t *testing.T) {
 	_, err = Weights("| 2A | 99 % |")
 	require.ErrorContains(t, err, "add up to 99")
 }
+
+func TestHeldPointsCountOnlyAfterTheTeacherDecides(t *testing.T) {
+	dir := t.TempDir()
+	class := filepath.Join(dir, "class")
+	require.NoError(t, os.WriteFile(class, []byte("id\nb01\n"), 0o644))
+
+	for points, want := range map[string]string{
+		"b01,100?": "held", "b01,?": "held", "b01,100?\nb01,20": "held", "b01,100": "100.0",
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "2A.csv"), []byte(points), 0o644))
+		rows, notes, err := Gradebook(class, dir, []Weight{{Name: "2A", Percent: 100}}, lang.English)
+		require.NoError(t, err)
+		require.Equal(t, want, rows[1][2], points)
+		require.Equal(t, want == "held", len(notes) > 0, points)
+	}
+}

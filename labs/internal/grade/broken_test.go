@@ -143,6 +143,15 @@ func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 	require.NotContains(t, fmt.Sprint(r), fmt.Sprint(key.Seed(g.Lab.ID, "ann", 0)))
 }
 
+func TestTheVariantEarnsNothingWithoutAnAssignment(t *testing.T) {
+	t.Parallel()
+	g := smallLab(t, "Do")
+	g.Lab.Variant.Task = g.Lab.Tasks[0]
+	r := graded(t, g, files{"code/do.go": solution}, nil)
+	require.Equal(t, 1, r.Part(report.Public).Points())
+	require.Zero(t, r.Part(report.Variant).Points())
+}
+
 func TestAnEndlessLoopIsStopped(t *testing.T) {
 	t.Parallel()
 	g := smallLab(t, "Do")

@@ -77,6 +77,9 @@ type Submission struct {
 	Key course.Key
 }
 
+// unassigned reports whether the student has no variant to solve, and therefore cannot earn its points.
+func (s Submission) unassigned() bool { return s.Key == nil && len(s.Values) == 0 }
+
 // Submission prepares a student's files for grading. If student is empty, the method uses the ID
 // recorded in the files. If key is not nil, the student's parameter values are derived from the key,
 // and any values recorded in the files are ignored.
@@ -160,6 +163,8 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 		if binary == nil {
 			t.Status = statusRefused
 			t.Output = refusal + "\n" + g.say(texts.PackAgain)
+		} else if s.unassigned() && slices.Contains(t.Tags, report.Variant) {
+			t.Status = "skipped"
 		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err
 		}

@@ -15,14 +15,13 @@ import (
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/report"
-	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/texts"
 )
 
 // notes returns the remarks about a submission that accompany the points in its report.
 func (g Grader) notes(s Submission) []string {
 	notes := g.differences(s)
-	if len(s.Values) == 0 && g.Sandbox != sandbox.Trusted {
+	if s.unassigned() {
 		notes = append(notes, g.say(texts.NoVariant))
 	}
 

@@ -30,6 +30,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/final/node/watchdog"
 	"insideetcd/labs/internal/sandbox"
 )
 
@@ -212,7 +213,7 @@ const noSkips = "INSIDEETCD_ALL=1"
 func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...string) (Result, error) {
 	limits.Time = cmp.Or(limits.Time, b.TimeLimit())
 	limits = limits.orDefault()
-	inner, cancel := context.WithTimeout(ctx, limits.Time)
+	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
 
 	output := &limitedBuffer{limit: limits.Output, full: cancel}
@@ -224,7 +225,8 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	cmd.WaitDelay = time.Second // a process that the test started may still have the pipe open
 
 	start := time.Now()
-	runErr := b.sandbox.RunWith(b.tools, cmd, b.variables()...)
+	run := func() error { return watchdog.Run(cmd, limits.Time, cancel) }
+	runErr := b.sandbox.RunWith(b.tools, cmd, run, b.variables()...)
 	late := inner.Err() != nil
 	result := Result{Elapsed: time.Since(start)}
 	if ctx.Err() != nil {

@@ -90,15 +90,16 @@ func (l Level) Check(ctx context.Context) error {
 // Run is like cmd.Run, but restricts the program to level l and adds the given variables to its
 // environment. It modifies cmd.
 func (l Level) Run(cmd *exec.Cmd, variables ...string) error {
-	return l.RunWith(nil, cmd, variables...)
+	return l.RunWith(nil, cmd, cmd.Run, variables...)
 }
 
-// RunWith is like [Level.Run], but also allows the program to start the given trusted programs.
-func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string) error {
+// RunWith is like [Level.Run], but also allows the program to start the given trusted programs. Once cmd
+// is prepared, RunWith calls run, which must start cmd and wait for it.
+func (l Level) RunWith(companions Companions, cmd *exec.Cmd, run func() error, variables ...string) error {
 	variables = append(companions.variables(l), variables...)
 	if !l.restricts() || cmd.Err != nil {
 		cmd.Env = append(os.Environ(), variables...)
-		return cmd.Run()
+		return run()
 	}
 	line, err := l.commandLine()
 	if err != nil {
@@ -130,7 +131,7 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 	cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
 	cmd.Dir = "/"
 	cmd.Env = slices.Concat(environment, variables)
-	return cmd.Run()
+	return run()
 }
 
 // commandLine returns the command line that runs a program at level l, where the executable is passed as

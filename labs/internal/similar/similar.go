@@ -23,8 +23,8 @@ const (
 	runTokens = 16
 
 	// fewTokens is the smallest denominator for a percentage. Without this minimum, a tiny solution would be
-	// reported as a complete copy because of a line or two.
-	fewTokens = 64
+	// reported as a complete copy because of one short function that has only one natural solution.
+	fewTokens = 200
 )
 
 // Files maps paths to the contents of source files. The files do not have to be syntactically valid.
@@ -189,6 +189,8 @@ func (c Code) In(other Code) (share Share) {
 		}
 	}
 
-	share.Percent = min(100, 100*shared/max(fewTokens, min(c.own, other.own)))
+	// An idiom that c repeats many times must not count for more than all of the other solution.
+	shared = min(shared, other.own)
+	share.Percent = 100 * shared / max(fewTokens, min(c.own, other.own))
 	return share
 }

@@ -8,13 +8,13 @@ import (
 )
 
 func TestWhatCountsAsShared(t *testing.T) {
-	const (
+	var (
 		given   = "func (s *Server) tick() { s.elapsed++; if s.elapsed > s.timeout { s.campaign() } }\n"
 		obvious = "func (s *Server) follow() { s.role, s.leader, s.votes = s.follower, m.From, nil }\n"
 		votes   = `{
 			for _, p := range s.peers { if p.granted { n += 1 } else if p.refused { m += 1 } }
 			if n > len(s.peers)/2 { s.becomeLeader(); s.broadcast(s.log.last()) }
-			if m > len(s.peers)/2 { s.becomeFollower(s.term); s.resetTimer() }
+			if m > len(s.peers)/2 { s.becomeFollower(s.term); s.resetTimer() }` + strings.Repeat(" s.a(s.b[i])", 15) + `
 		}`
 		original = "func count() " + votes
 	)
@@ -26,13 +26,18 @@ func TestWhatCountsAsShared(t *testing.T) {
 		want      Share
 	}{
 		{"other names, numbers, comments and layout", strings.NewReplacer("s.p", "me.p", "1", "2", "; ", " // mine\n").Replace(original), Share{100, []string{"x.go:1-7"}}},
-		{"a function in a variable", "var count = func() " + votes, Share{97, []string{"x.go:1-5"}}},
+		{"a function in a variable", "var count = func() " + votes, Share{99, []string{"x.go:1-5"}}},
 		{"padding", original + strings.Repeat("\nvar _ = a.b + c.d", 100), Share{100, []string{"x.go:1-5"}}},
 		{"false line numbers", "//line y.go:70\n" + original, Share{100, []string{"x.go:2-6"}}},
-		{"little code", "func few() {" + strings.Split(votes, "\n")[1], Share{53, []string{"x.go:1-1"}}},
+		{"little code", "func few() {" + strings.Split(votes, "\n")[1], Share{17, []string{"x.go:1-1"}}},
 		{"code that all students were given", given, Share{}},
 		{"code that any solution has", obvious, Share{}},
 	} {
 		require.Equal(t, c.want, baseline.Read(files(c.src)).In(reference), c.name)
 	}
+
+	idiom := strings.Split(votes, "\n")[1]
+	barelyStarted := baseline.Read(files("func f() {" + idiom))
+	finished := baseline.Read(files("func f() {" + strings.Repeat(idiom, 20)))
+	require.Less(t, finished.In(barelyStarted).Percent, 20, "a tiny solution does not make others look like copies")
 }

@@ -132,5 +132,10 @@ var (
 		ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s",
 	}
 	NotInClass = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}
+	Held       = lang.Text{EN: "held", ZH: "待定"}
+	Decide     = lang.Text{
+		EN: "%s: the points of %s are held. Read the notes in that row, replace %q with the points that you award, and run this command again.",
+		ZH: "%s：%s的成績待定。請閱讀這位學生的備註，把%q改成你決定給的分數，再執行一次這個命令。",
+	}
 	BestCounts = lang.Text{EN: "%s: %s has several rows, so the best one counts.", ZH: "%s：%s有好幾列，以最高分計算。"}
 )

@@ -219,8 +219,9 @@ var (
 		EN: "This lab has no task %q. Run `go run ./labs list` to see its tasks.",
 		ZH: "這個實驗沒有任務%q；`go run ./labs list` 會列出所有任務。",
 	}
-	Yours    = lang.Text{EN: "numbers", ZH: "你的數字"}
-	NoValues = lang.Text{EN: "none, because this workspace has no assignment", ZH: "沒有：這個工作區沒有使用作業檔"}
+	Yours      = lang.Text{EN: "numbers", ZH: "你的數字"}
+	Unassigned = lang.Text{EN: " (not assigned)", ZH: "（沒有作業檔）"}
+	NoValues   = lang.Text{EN: "none, because this workspace has no assignment", ZH: "沒有：這個工作區沒有使用作業檔"}
 )
 
 // These texts are used by the check and trace commands.
@@ -255,6 +256,7 @@ var (
 		"tampered": {EN: "tampered", ZH: "遭到竄改"},
 		"unsafe":   {EN: "unsafe", ZH: "違反安全性"},
 		"refused":  {EN: "refused", ZH: "拒絕執行"},
+		"skipped":  {EN: "skipped", ZH: "未執行"},
 		"survived": {EN: "survived", ZH: "沒有發現"},
 	}
 	TaskIs   = lang.Text{EN: "task", ZH: "任務"}

@@ -91,7 +91,14 @@ var (
 		EN: "A node that imports %.100s gets no points for this stage.",
 		ZH: "匯入%.100s的節點，在這個階段沒有分數。",
 	}
-	StageTooSlow     = lang.Text{EN: "The checks for this stage did not finish within %v.", ZH: "這個階段的檢查沒有在%v之內結束。"}
+	CentralFailed = lang.Text{
+		EN: "The stage earns no points until its central check, %q, passes.",
+		ZH: "%q是這個階段的核心檢查。它沒有通過，整個階段就沒有分數。",
+	}
+	StageTooSlow = lang.Text{
+		EN: "Not graded: the checks did not finish within %v. Grade it again when the machine is less busy. If that does not help, find out why the node is so slow.",
+		ZH: "尚未評分：檢查沒有在%v之內結束。請等電腦比較空閒時重新評分；如果仍然如此，請查明節點為什麼這麼慢。",
+	}
 	NotDeterministic = lang.Text{
 		EN: "Two runs with the same seed behaved differently, so failures may not be reproducible. This costs no points.",
 		ZH: "同一個種子的兩次執行不一樣，所以失敗不一定能重現。這不會扣分。",

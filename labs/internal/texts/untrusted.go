@@ -26,8 +26,8 @@ var (
 		ZH: "參考解答沒有這類程式碼，請教師過目：%.300s",
 	}
 	NoVariant = lang.Text{
-		EN: "This submission has no assignment, so the variant was not tested. Your teacher will test it, so run `go run ./labs start -assignment FILE` in your workspace.",
-		ZH: "這份作業沒有使用作業檔，所以沒有測試變化題。教師評分時會測試，請在工作區執行 `go run ./labs start -assignment 作業檔`。",
+		EN: "This submission has no assignment, so the variant earns no points. If you are taking a course, run `go run ./labs start -assignment FILE` in your workspace.",
+		ZH: "這份作業沒有使用作業檔，所以變化題沒有分數。如果你正在修課，請在工作區執行 `go run ./labs start -assignment 作業檔`。",
 	}
 	PackAgain = lang.Text{
 		EN: "Fix this, run `go run ./labs check`, and then hand in the file that `go run ./labs pack` creates.",

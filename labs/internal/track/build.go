@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"insideetcd/final/node/cmdline"
+	"insideetcd/final/node/watchdog"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/similar"
@@ -153,7 +154,7 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	if home != "" {
 		box.Env = []string{"HOME=" + home, "TMPDIR=" + home}
 	}
-	limited, cancel := context.WithTimeout(ctx, buildTimeout)
+	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
 	cmd, err := command(limited, level, box, expand(l.Build))
 	if err != nil {
@@ -163,7 +164,7 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	var output limitedBuffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.WaitDelay = time.Second
-	err = cmd.Run()
+	err = watchdog.Run(cmd, buildTimeout, cancel)
 	if errors.As(err, new(*exec.ExitError)) && ctx.Err() == nil {
 		reason := cmp.Or(strings.TrimSpace(string(output)), err.Error())
 		return Program{}, texts.Errorf(texts.DoesNotBuild, strings.ReplaceAll("\n"+reason, "\n", "\n  "))

@@ -1,8 +1,8 @@
 package track
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"go/parser"
 	"go/token"
@@ -26,9 +26,9 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// stageTimeout limits the total time for checking one submission. A node that is written in Python needs
-// about a fifth of this time.
-const stageTimeout = 10 * time.Minute
+// stageTimeout keeps one slow submission from blocking a whole class. It is wall-clock time, which depends on
+// the machine's load, so a submission that exceeds it is left ungraded instead of losing points.
+const stageTimeout = 30 * time.Minute
 
 // A Grader grades submissions for one stage of "Build your own etcd". It implements class.Subject. Call
 // Close when the Grader is no longer needed.
@@ -38,7 +38,7 @@ type Grader struct {
 	Stage     int
 	Judge     Judge
 	Languages Languages
-	Key       course.Key // the source of secret seeds; if nil, the seeds of `check -thorough` are used
+	Key       course.Key // the source of secret seeds; if nil, the seeds of `labs check` are used
 	Sandbox   sandbox.Level
 	Workspace string // the folder to build in place, without copying it, if Sandbox is Trusted
 	Workers   int    // the number of runs to execute in parallel
@@ -58,7 +58,8 @@ func (g *Grader) ID() string { return g.Task.ID }
 func (g *Grader) Close() { os.RemoveAll(g.scratch) }
 
 // Grade builds a submission and runs all checks of the stage. Problems with the submission go into the
-// report. An error means that the grading itself failed.
+// report. An error means that the grading itself failed. If it took too long, the error matches
+// texts.StageTooSlow (see [texts.Is]).
 func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.Report, error) {
 	began := time.Now()
 	r := report.Report{Lab: g.Task.ID, Title: g.Task.Title.In(g.In), Student: student}
@@ -66,9 +67,19 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 		r.Notes = append(r.Notes, warning.In(g.In))
 	}
 	program, refusal, err := g.prepare(ctx, tree, &r)
+	if err == nil {
+		err = g.runChecks(ctx, program, refusal, &r)
+	}
+	r.Took = time.Since(began)
+	return r, err
+}
 
-	limited, cancel := context.WithTimeout(ctx, stageTimeout)
+// runChecks adds an item to the report for each check. If refusal is not empty, no check is run.
+func (g *Grader) runChecks(ctx context.Context, program Program, refusal string, r *report.Report) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, stageTimeout, texts.Errorf(texts.StageTooSlow, stageTimeout))
 	defer cancel()
+
+	forfeited := false // whether a failure has cost all the points of the stage
 	for _, c := range g.Judge.Checks(g.Stage) {
 		item := report.Item{
 			Number: g.Task.ID,
@@ -78,25 +89,27 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 			Output: refusal,
 			Tags:   []string{report.Public},
 		}
-		if err == nil && refusal == "" {
-			err = g.runCheck(limited, program, c, &item, &r)
-		}
-		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			item.Status = "timeout"
-			item.Output = fmt.Sprintf(texts.StageTooSlow.In(g.In), stageTimeout)
-			err = nil // running out of time is the submission's fault
+		if forfeited {
+			item.Status = "skipped"
+		} else if refusal == "" {
+			if err := g.runCheck(ctx, program, c, &item, r); err != nil {
+				return cmp.Or(context.Cause(ctx), err)
+			}
+			forfeited = item.Status == "unsafe"
+			if c.Central && item.Status == "failed" {
+				forfeited = true
+				r.Notes = append(r.Notes, fmt.Sprintf(texts.CentralFailed.In(g.In), c.Name))
+			}
 		}
 		r.Items = append(r.Items, item)
 	}
 
-	// Breaking a safety rule in any check costs all the points of the stage.
-	if slices.ContainsFunc(r.Items, func(i report.Item) bool { return i.Status == "unsafe" }) {
+	if forfeited {
 		for i := range r.Items {
 			r.Items[i].Points = 0
 		}
 	}
-	r.Took = time.Since(began)
-	return r, err
+	return nil
 }
 
 // runCheck runs one check, and records the result in item. It may also add a note to the report.
@@ -105,14 +118,13 @@ func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *r
 		Stage:   g.Stage,
 		Check:   c.Name,
 		Seed:    1,
-		Runs:    c.Runs * Thorough,
+		Runs:    c.Runs,
 		Workers: g.Workers,
 		Launch:  program.Launch,
 		In:      g.In,
 	}
 	if g.Key != nil {
 		t.Seed = g.Key.Seed(g.Task.ID+"/"+c.Name, r.Student, 0)
-		t.Runs /= 2 // to keep the time for a whole class reasonable
 		item.Hidden = true
 		item.Tags = []string{report.Hidden}
 	}

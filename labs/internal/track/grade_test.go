@@ -1,0 +1,50 @@
+package track
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/texts"
+)
+
+// A scriptedJudge maps the names of checks to their failures. A nil scriptedJudge never finishes a check.
+type scriptedJudge map[string]*Failure
+
+func (scriptedJudge) Checks(int) []Check {
+	return []Check{{Name: "first", Points: 20}, {Name: "central", Points: 30, Central: true}, {Name: "last", Points: 50}}
+}
+
+func (j scriptedJudge) Try(ctx context.Context, t Trial) (Verdict, error) {
+	if j == nil {
+		<-ctx.Done()
+	}
+	return Verdict{Failure: j[t.Check]}, ctx.Err()
+}
+
+func TestWhatAFailureCosts(t *testing.T) {
+	grade := func(j scriptedJudge) (r report.Report) {
+		g := Grader{Judge: j}
+		require.NoError(t, g.runChecks(t.Context(), Program{}, "", &r))
+		require.Equal(t, 100, r.Max())
+		return r
+	}
+	require.Equal(t, 80, grade(scriptedJudge{"first": {}}).Points())
+	require.Zero(t, grade(scriptedJudge{"last": {Safety: true}}).Points())
+
+	r := grade(scriptedJudge{"central": {}})
+	require.Zero(t, r.Points())
+	require.Contains(t, r.Notes[0], "central check")
+	require.Equal(t, "skipped", r.Items[2].Status)
+}
+
+func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := Grader{Judge: scriptedJudge(nil)}
+		err := g.runChecks(t.Context(), Program{}, "", &report.Report{})
+		require.True(t, texts.Is(err, texts.StageTooSlow), err)
+	})
+}
