@@ -154,7 +154,7 @@ func TestACourse(t *testing.T) {
 	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
 	require.NoError(t, err)
 	for i, want := range []string{
-		"^honest,20,", "^spy,20,", "^copy,20,.*Shares code .100%", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
+		"^honest,20[?],", "^spy,20[?],", "^copy,20[?],.*Shares code", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
 		"^command,0,.*only these languages can be graded", "^importer,0,.*gets no points for this stage", "^folder,0,.*does not build",
 		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper$", // it builds, and does nothing
 	} {

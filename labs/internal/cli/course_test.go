@@ -40,7 +40,7 @@ func TestACourse(t *testing.T) {
 	teacher.workspace = ann.workspace // the results are kept there, and not in the clone
 	flags += " -sandbox none"         // this test runs on every system
 	table := teacher.runs("grade -lab 2A -all " + inbox + flags)
-	require.Regexp(t, `\nann +85 +45 +20 +20 +0 +0 +\d+ +100 +bob\nbob +45 +45 +0 +0 +0 +0 +\d+ +100 +ann\ncy\n`, table)
+	require.Regexp(t, `\nann +85\? +45 +20 +20 +0 +0 +\d+ +100 +bob\nbob +45\? +45 +0 +0 +0 +0 +\d+ +100 +ann\ncy\n`, table)
 	require.Regexp(t, `Shares code \(100%\) with ann: election.go:\d+-\d+`, table)
 
 	write(t, bob.workspace, election, []byte("package other"))
@@ -51,10 +51,11 @@ func TestACourse(t *testing.T) {
 
 	t.Setenv("PATH", "")
 	require.Equal(t, table, teacher.runs("grade -lab 2A -format csv -all "+inbox+flags), "kept results need no compiler")
+	// Ann copied the reference solution, so her points are held, and do not reach a teaching platform.
 	for format, want := range map[string]string{
-		"gradescope":  `"ann": {\s+"score": 85,.*"bob": {\s+"score": 0,`,
-		"classroom50": `"ann": {\s+"schema": "classroom50/result/v1",\s+"score": 85,.*"bob": {`,
-		"junit":       `<testsuite name="ann lab 2A.*<testsuite name="bob lab 2A`,
+		"gradescope":  `^{\s+"bob": {\s+"score": 0,`,
+		"classroom50": `^{\s+"bob": {\s+"schema": "classroom50/result/v1",\s+"score": 0,`,
+		"junit":       `<testsuite name="bob lab 2A`,
 	} {
 		require.Regexp(t, "(?s)"+want, teacher.runs("grade -lab 2A -format "+format+" -all "+inbox+flags))
 	}

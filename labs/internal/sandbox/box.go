@@ -52,6 +52,10 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 	if b.Compiler {
 		limits = limitCompiler + " --nproc=512"
 	}
+	if l == User {
+		// Without namespaces, all the nodes that are running count toward the same limit on threads.
+		limits = strings.Replace(limits, limitThreads, "--nproc=4096", 1)
+	}
 	if l == Full {
 		line = append(line, b.isolate()...)
 		limits = "/" + limits // bwrap mounts prlimit in the root directory
