@@ -5,6 +5,7 @@ FROM $BASE
 ENV PATH=/usr/local/go/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin CGO_ENABLED=0
 WORKDIR /insideetcd
 COPY . .
-RUN apt-get update && apt-get install -y --no-install-recommends bubblewrap python3 && rm -rf /var/lib/apt/lists/* && \
+RUN apt-get update && apt-get install -y --no-install-recommends bubblewrap python3 nodejs default-jdk-headless rustc g++ && \
+    rm -rf /var/lib/apt/lists/* && \
     go mod download && go build -buildvcs=false -o /usr/local/bin/labs ./labs/own
 ENTRYPOINT ["labs"]

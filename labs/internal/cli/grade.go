@@ -31,7 +31,6 @@ type grading struct {
 	lab        string // the ID of a lab, or of a stage of "Build your own etcd"
 	student    string
 	format     string // one of report.Formats
-	languages  string // the file that describes how to build a student's node in each programming language
 	fault      bool   // whether to grade the "find the fault" exercise instead of the lab
 
 	key     course.Key
@@ -52,7 +51,6 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.format, "format", "text", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
 	set.BoolVar(&g.fault, "fault", false, texts.FlagFault.In(p.in))
 	private := set.String("private", "", texts.FlagPrivate.In(p.in))
-	set.StringVar(&g.languages, "languages", "", texts.FlagLanguages.In(p.in))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
@@ -160,7 +158,7 @@ func (p *program) stageGrader(g grading) (*track.Grader, error) {
 	if err != nil {
 		return nil, err
 	}
-	languages, err := track.ReadLanguages(clone, g.languages)
+	languages, err := track.ReadLanguages(clone)
 	if err != nil {
 		return nil, err
 	}

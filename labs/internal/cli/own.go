@@ -84,7 +84,7 @@ func byWorkspace(inLab action, onTrack func(*own, context.Context, []string) err
 		if o.track, err = track.Load(clone); err != nil {
 			return err
 		}
-		if o.languages, err = track.ReadLanguages(clone, ""); err != nil {
+		if o.languages, err = track.ReadLanguages(clone); err != nil {
 			return err
 		}
 		return onTrack(o, ctx, args)
@@ -362,7 +362,6 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 func (o *own) pack(_ context.Context, args []string) error {
 	set := o.flags("pack")
 	student := set.String("student", o.state.Student, texts.FlagStudent.In(o.in))
-	languages := set.String("languages", "", texts.FlagLanguages.In(o.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
@@ -374,11 +373,7 @@ func (o *own) pack(_ context.Context, args []string) error {
 	}
 	o.state.Student = *student
 
-	all, err := track.ReadLanguages(o.state.Clone, *languages)
-	if err != nil {
-		return err
-	}
-	language, files, err := all.Sources(os.DirFS(o.root))
+	language, files, err := o.languages.Sources(os.DirFS(o.root))
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Box describes the sandbox for a node that a student wrote for "Build your own etcd" (labs/own), or
@@ -23,12 +25,18 @@ type Box struct {
 const nobody = 65534
 
 // Lend gives programs that run at sandbox level l access to dir. If those programs run as a different
-// user, Lend makes that user the owner of dir. The parent directories must be accessible to all users.
+// user, Lend makes that user the owner of dir and its contents. The parent directories must be
+// accessible to all users.
 func (l Level) Lend(dir string) error {
 	if !l.restricts() || os.Geteuid() != 0 {
 		return nil
 	}
-	return os.Chown(dir, nobody, nobody)
+	return filepath.WalkDir(dir, func(path string, _ os.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		return os.Lchown(path, nobody, nobody)
+	})
 }
 
 // Command returns a command that runs inside the sandbox b at level l. The caller must close the command's
@@ -57,7 +65,7 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 		limits = strings.Replace(limits, limitThreads, "--nproc=4096", 1)
 	}
 	if l == Full {
-		line = append(line, b.isolate()...)
+		line = append(line, b.isolate(command[0])...)
 		limits = "/" + limits // bwrap mounts prlimit in the root directory
 	}
 	line = slices.Concat(line, strings.Fields(limits), command)
@@ -79,7 +87,7 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 
 // isolate returns the bwrap (bubblewrap) command line for the sandbox. Unless the program is a compiler,
 // bwrap reads a system call filter from file descriptor 3.
-func (b Box) isolate() []string {
+func (b Box) isolate(program string) []string {
 	line := strings.Fields(namespaces)
 	for _, dir := range b.ReadOnly {
 		line = append(line, "--ro-bind", dir, dir)
@@ -87,8 +95,22 @@ func (b Box) isolate() []string {
 	for _, dir := range b.Writable {
 		line = append(line, "--bind", dir, dir)
 	}
-	if !b.Compiler {
+
+	// Compilers and linkers find their installation through /proc/self/exe. Where /proc cannot be mounted,
+	// a link takes its place. That is enough for Debian's compilers, but not for the linker of rustup.
+	switch {
+	case !b.Compiler:
 		line = append(line, "--seccomp", "3")
+	case canMountProc():
+		line = append(line, "--proc", "/proc")
+	default:
+		line = append(line, "--symlink", program, "/proc/self/exe")
 	}
 	return append(line, "--remount-ro", "/")
 }
+
+// canMountProc reports whether a sandbox can have a /proc of its own, which most containers forbid.
+var canMountProc = sync.OnceValue(func() bool {
+	line := strings.Fields(namespaces + "--proc /proc /prlimit --version")
+	return exec.Command(line[0], line[1:]...).Run() == nil
+})

@@ -6,21 +6,17 @@ import "insideetcd/ch01-intro/support/lang"
 // student's node, and how a node broke them, are in package judge.
 var (
 	FlagIn = lang.Text{
-		EN: "for own: the programming `language` of the starter code, go or python",
-		ZH: "用於own：起始程式的`語言`，go或python",
+		EN: "for own: the programming `language` of the starter code: go, python, javascript, java, rust, cpp or none",
+		ZH: "用於own：起始程式的`語言`：go、python、javascript、java、rust、cpp或none",
 	}
 	FlagThorough = lang.Text{EN: "run each check eight times as often", ZH: "執行八倍的次數"}
 	FlagSeed     = lang.Text{
 		EN: "start at this `seed`; with STAGE/CHECK, run only this seed",
 		ZH: "從這個`種子`開始；指定「階段/檢查」時，只執行這一個",
 	}
-	FlagRuns      = lang.Text{EN: "`number` of times to run each check", ZH: "每項檢查的執行`次數`"}
-	FlagOpen      = lang.Text{EN: "replay the failure in your browser", ZH: "在瀏覽器裡逐步播放這次失敗"}
-	FlagHTML      = lang.Text{EN: "write the failure to a self-contained HTML `file`", ZH: "把這次失敗寫成一個HTML`檔案`"}
-	FlagLanguages = lang.Text{
-		EN: "for own: the teacher's `file` that describes how to build each language",
-		ZH: "用於own：說明各種語言如何建置的`檔案`，由教師提供",
-	}
+	FlagRuns = lang.Text{EN: "`number` of times to run each check", ZH: "每項檢查的執行`次數`"}
+	FlagOpen = lang.Text{EN: "replay the failure in your browser", ZH: "在瀏覽器裡逐步播放這次失敗"}
+	FlagHTML = lang.Text{EN: "write the failure to a self-contained HTML `file`", ZH: "把這次失敗寫成一個HTML`檔案`"}
 
 	TrackStarted = lang.Text{
 		EN: "Your workspace is ready. Next:\n\n  cd %s\n  go run ./labs next\n\nThe guide:\n  %s",
@@ -65,19 +61,22 @@ var (
 	}
 	NoCheck   = lang.Text{EN: "Stage %s has no check %q.", ZH: "階段%s沒有%q這項檢查。"}
 	NoStarter = lang.Text{
-		EN: "There is no starter code in %q. Start with go or python. The guide explains how to switch to any other language.",
-		ZH: "沒有%q的起始程式。請先用go或python開始；指南說明了如何改用任何語言。",
+		EN: "There is no language %q. Choose one of %s, or none for an empty workspace.",
+		ZH: "沒有%q這個語言。請從%s之中選擇，或用none建立空的工作區。",
 	}
 	NoNodeLine = lang.Text{
-		EN: "%s must contain a single line: go, python, or the command that starts your node.",
-		ZH: "%s必須有一行：go、python，或是啟動你的節點的命令。",
+		EN: "Write one line in %s: either your language (%s), or the command that starts your node.",
+		ZH: "請在%s裡寫一行：你使用的語言（%s），或是啟動節點的命令。",
 	}
 	NoLanguage = lang.Text{
-		EN: "%s says %.60q, but only these languages can be graded: %s.",
-		ZH: "%s的內容是%.60q，但是只有這些可以評分：%s。",
+		EN: "%s says %.60q, but only these languages can be graded: %s. Name one of them there, or ask your teacher to add yours.",
+		ZH: "%s的內容是%.60q，但是只有這些可以評分：%s。請改用其中一種，或請教師加入你的語言。",
 	}
-	NoRuntime = lang.Text{EN: "Cannot run %s: %v. Please install it.", ZH: "無法執行%s：%v。請先安裝它。"}
-	TooLarge  = lang.Text{
+	NoRuntime = lang.Text{
+		EN: "Cannot run %s: %v.\nInstall the following, and try again in a new terminal:\n  %s",
+		ZH: "無法執行%s：%v。\n請安裝下列軟體，然後在新的終端機裡重試：\n  %s",
+	}
+	TooLarge = lang.Text{
 		EN: "A node may have at most %d source files, with a total of %d MiB.",
 		ZH: "節點最多可以有%d個原始檔，總共%d MiB。",
 	}

@@ -3,6 +3,7 @@ package track
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,16 +27,24 @@ import (
 // A Language describes how to build and start nodes that are written in one programming language.
 //
 // As in a shell, Build and Run may begin with environment variables. In both, {dir} stands for the
-// folder with the source files, and {runtime} for the output of the Runtime command.
+// folder with the source files, {runtime} for the path that Runtime finds, and {bin} for the folder that
+// contains that path. The word {sources} stands for all the files that have the first suffix in Files.
 type Language struct {
-	// Files is the suffix of the language's source files, such as ".py".
-	Files string `json:"files"`
+	// Files lists the suffixes of the files that a student hands in, such as ".cpp" and ".h".
+	Files []string `json:"files"`
+
+	// Install tells the user what to install if the language is missing.
+	Install string `json:"install"`
 
 	// Runtime is a command that prints where the language is installed. The command may print either
-	// the folder itself, or the path of a program in that folder's bin directory.
+	// the folder itself, or the path of a program in that folder's bin directory. A program without
+	// arguments is not run, and its own path is used instead.
 	Runtime []string `json:"runtime"`
 
-	// Build is the command that builds the node. It runs in {dir}.
+	// Reads holds patterns for the folders that must be visible in the sandbox, besides the installation.
+	Reads []string `json:"reads"`
+
+	// Build is the command that builds the node. It runs in {dir}, and should write to {dir}/.cache.
 	Build []string `json:"build"`
 
 	// Run is the command that starts the node.
@@ -49,10 +58,9 @@ type Language struct {
 // Languages maps the name of each supported language to its description.
 type Languages map[string]Language
 
-// ReadLanguages reads the supported languages from a JSON file. If file is "", ReadLanguages reads the
-// default list in the given clone of this project.
-func ReadLanguages(clone, file string) (all Languages, err error) {
-	file = cmp.Or(file, filepath.Join(clone, Folder, "languages.json"))
+// ReadLanguages reads the supported languages from a clone of this project.
+func ReadLanguages(clone string) (all Languages, err error) {
+	file := filepath.Join(clone, Folder, "languages.json")
 	text, err := os.ReadFile(file)
 	if err == nil {
 		err = json.Unmarshal(text, &all)
@@ -62,12 +70,15 @@ func ReadLanguages(clone, file string) (all Languages, err error) {
 	}
 
 	for name, l := range all {
-		if len(l.Runtime) == 0 || len(l.Build) == 0 || len(l.Run) == 0 {
-			return nil, fmt.Errorf("labs: %s: the language %s must set runtime, build and run", file, name)
+		if len(l.Files) == 0 || len(l.Runtime) == 0 || len(l.Build) == 0 || len(l.Run) == 0 {
+			return nil, fmt.Errorf("labs: %s: the language %s must set files, runtime, build and run", file, name)
 		}
 	}
 	return all, nil
 }
+
+// names lists the languages for an error message.
+func (all Languages) names() string { return strings.Join(slices.Sorted(maps.Keys(all)), ", ") }
 
 // nodeLine returns the first line of a workspace's [NodeFile], or "" if the file cannot be read.
 func nodeLine(tree fs.FS) string {
@@ -84,10 +95,9 @@ func (all Languages) Sources(tree fs.FS) (name string, _ similar.Files, _ error)
 	name = nodeLine(tree)
 	l, known := all[name]
 	if !known {
-		supported := strings.Join(slices.Sorted(maps.Keys(all)), ", ")
-		return name, nil, texts.Errorf(texts.NoLanguage, NodeFile, name, supported)
+		return name, nil, texts.Errorf(texts.NoLanguage, NodeFile, name, all.names())
 	}
-	files, err := sources(tree, l.Files)
+	files, err := sources(tree, l.Files...)
 	return name, files, err
 }
 
@@ -128,37 +138,90 @@ func (all Languages) Local(ctx context.Context, workspace string) (Program, erro
 	}
 
 	command, err := cmdline.Split(line)
-	if err != nil {
-		return Program{}, texts.Errorf(texts.NoNodeLine, NodeFile)
+	if err != nil || line == noLanguage {
+		return Program{}, texts.Errorf(texts.NoNodeLine, NodeFile, all.names())
 	}
 	return Program{Command: command, box: sandbox.Box{Dir: workspace}}, nil
 }
 
 const buildTimeout = 3 * time.Minute
 
+// builtFile is the file in a workspace that holds a hash of the inputs of the last successful build.
+const builtFile = ".cache/built"
+
 // build builds the sources in dir. If home is not empty, it becomes the compiler's home directory.
 func (l Language) build(ctx context.Context, level sandbox.Level, dir, home string) (Program, error) {
 	runtime, installDir, err := l.findRuntime(ctx, level)
 	if err != nil {
+		return Program{}, texts.Errorf(texts.NoRuntime, l.Runtime[0], err, cmp.Or(l.Install, l.Runtime[0]))
+	}
+	files, err := sources(os.DirFS(dir), l.Files...)
+	if err != nil {
 		return Program{}, err
 	}
-	placeholders := strings.NewReplacer("{dir}", dir, "{runtime}", runtime)
-	expand := func(words []string) (expanded []string) {
-		for _, word := range words {
-			expanded = append(expanded, placeholders.Replace(word))
-		}
-		return expanded
+
+	visible := []string{installDir}
+	for _, pattern := range l.Reads {
+		matches, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
+		visible = append(visible, matches...)
+	}
+	program := Program{
+		Command: l.expand(l.Run, dir, runtime, files),
+		box:     sandbox.Box{ReadOnly: append(visible, dir)},
+		level:   level,
 	}
 
-	box := sandbox.Box{Dir: dir, ReadOnly: []string{installDir}, Writable: []string{dir, home}, Compiler: true}
+	// Skip the build if nothing has changed since the last one. A compiler that has a cache decides
+	// this for itself, because it also knows about imports from outside the workspace.
+	words := l.expand(l.Build, dir, runtime, files)
+	inputs := sha256.Sum256(fmt.Appendf(nil, "%q %q", words, files))
+	built, _ := os.ReadFile(filepath.Join(dir, builtFile))
+	if !l.SharedCache && slices.Equal(built, inputs[:]) {
+		return program, nil
+	}
+
+	// A build that fails may damage the previous result, so forget that result first.
+	if err := write(dir, similar.Files{builtFile: nil}); err != nil {
+		return Program{}, err
+	}
+	box := sandbox.Box{Dir: dir, ReadOnly: visible, Writable: []string{dir, home}, Compiler: true}
 	if home != "" {
 		box.Env = []string{"HOME=" + home, "TMPDIR=" + home}
 	}
+	err = compile(ctx, level, box, words)
+	if err == nil && level == sandbox.Trusted {
+		err = write(dir, similar.Files{builtFile: inputs[:]})
+	}
+	return program, err
+}
+
+// expand replaces the placeholders in a command.
+func (l Language) expand(words []string, dir, runtime string, files similar.Files) (expanded []string) {
+	placeholders := strings.NewReplacer("{dir}", dir, "{runtime}", runtime, "{bin}", filepath.Dir(runtime))
+	for _, word := range words {
+		if word != "{sources}" {
+			expanded = append(expanded, placeholders.Replace(word))
+			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			if strings.HasSuffix(name, l.Files[0]) {
+				expanded = append(expanded, "./"+name) // so that no file can pose as a flag
+			}
+		}
+	}
+	return expanded
+}
+
+// compile runs a compiler, which may write to all folders in box.Dir.
+func compile(ctx context.Context, level sandbox.Level, box sandbox.Box, words []string) error {
+	if err := level.Lend(box.Dir); err != nil {
+		return err
+	}
 	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd, err := command(limited, level, box, expand(l.Build))
+	cmd, err := command(limited, level, box, words)
 	if err != nil {
-		return Program{}, err
+		return err
 	}
 
 	var output limitedBuffer
@@ -167,16 +230,12 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	err = watchdog.Run(cmd, buildTimeout, cancel)
 	if errors.As(err, new(*exec.ExitError)) && ctx.Err() == nil {
 		reason := cmp.Or(strings.TrimSpace(string(output)), err.Error())
-		return Program{}, texts.Errorf(texts.DoesNotBuild, strings.ReplaceAll("\n"+reason, "\n", "\n  "))
+		return texts.Errorf(texts.DoesNotBuild, strings.ReplaceAll("\n"+reason, "\n", "\n  "))
 	}
-	if err != nil {
-		return Program{}, fmt.Errorf("labs: %w", err)
-	}
-	return Program{Command: expand(l.Run), box: sandbox.Box{ReadOnly: []string{installDir, dir}}, level: level}, nil
+	return err
 }
 
-// findRuntime runs the language's Runtime command. It returns the command's output, and the folder in
-// which the language is installed.
+// findRuntime returns the path that l.Runtime finds, and the folder in which the language is installed.
 func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime, installDir string, err error) {
 	// The sandbox cannot reach an installation in somebody's home directory, so prefer the one in
 	// /usr/bin. Go is an exception, because Debian's version of Go is too old.
@@ -187,17 +246,25 @@ func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime
 		}
 	}
 
-	output, err := exec.CommandContext(ctx, program, l.Runtime[1:]...).Output()
+	runtime, err = exec.LookPath(program)
 	if err != nil {
-		return "", "", texts.Errorf(texts.NoRuntime, l.Runtime[0], err)
+		return "", "", err
 	}
-	runtime = strings.TrimSpace(string(output))
-	info, err := os.Stat(runtime)
-	if err != nil {
-		return "", "", texts.Errorf(texts.NoRuntime, l.Runtime[0], err)
+	if len(l.Runtime) > 1 {
+		output, err := exec.CommandContext(ctx, program, l.Runtime[1:]...).Output()
+		if err != nil {
+			return "", "", err
+		}
+		runtime = strings.TrimSpace(string(output))
 	}
 
-	if info.IsDir() {
+	// A link such as /usr/bin/javac leads through folders that the sandbox hides.
+	if level != sandbox.Trusted {
+		if runtime, err = filepath.EvalSymlinks(runtime); err != nil {
+			return "", "", err
+		}
+	}
+	if info, err := os.Stat(runtime); err == nil && info.IsDir() {
 		return runtime, runtime, nil
 	}
 	return runtime, filepath.Dir(filepath.Dir(runtime)), nil

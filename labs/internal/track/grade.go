@@ -251,7 +251,7 @@ func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	}
 
 	// A language that the teacher has added may have no starter code.
-	if files, err := starter(g.Root, language); err == nil {
+	if files, _ := starter(g.Root, language); len(files) > 0 {
 		if _, err := g.build(ctx, language, files); err != nil {
 			return texts.Errorf(texts.StarterFails, language, err)
 		}
@@ -292,9 +292,6 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 	if err != nil {
 		// The same steps worked for the starter code, so a file name or an import must be to blame.
 		return Program{}, texts.Errorf(texts.DoesNotBuild, fmt.Sprintf(" %.2000v", err))
-	}
-	if err := g.Sandbox.Lend(dir); err != nil {
-		return Program{}, err
 	}
 
 	l := g.Languages[language]

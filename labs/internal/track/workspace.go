@@ -35,6 +35,9 @@ const (
 	// NodeFile is the file in a workspace that says how to run the node. It holds a single line, which is
 	// either the name of a language or a command.
 	NodeFile = "node.txt"
+
+	// noLanguage takes the place of the language in a workspace that starts out empty.
+	noLanguage = "none"
 )
 
 // Load reads the description of "Build your own etcd" from a clone of this project. The result is a lab
@@ -66,11 +69,9 @@ func Find(dir string) string {
 }
 
 // starter returns the starter code that a student receives for the given programming language.
+// A language that a teacher has added may have no starter code.
 func starter(clone, language string) (similar.Files, error) {
 	files, _ := sources(os.DirFS(filepath.Join(clone, Folder, "starter", language)), "")
-	if len(files) == 0 {
-		return nil, texts.Errorf(texts.NoStarter, language)
-	}
 	if language != "go" {
 		return files, nil
 	}
@@ -151,12 +152,20 @@ func create(ctx context.Context, dir, language, clone string) error {
 	if err := lab.CheckNewDir(clone, dir); err != nil {
 		return err
 	}
+	all, err := ReadLanguages(clone)
+	if err != nil {
+		return err
+	}
+	if _, known := all[language]; !known && language != noLanguage {
+		return texts.Errorf(texts.NoStarter, language, all.names())
+	}
+
 	files, err := starter(clone, language)
 	if err != nil {
 		return err
 	}
 	files[NodeFile] = []byte(language + "\n")
-	files[".gitignore"] = []byte("/labs\n/go.work*\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n__pycache__/\n")
+	files[".gitignore"] = []byte("/labs\n/go.work*\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n/target/\n__pycache__/\n")
 
 	if language == "go" {
 		if err := writeGoModule(dir, clone); err != nil {
@@ -195,9 +204,12 @@ const (
 	maxBytes = 2 << 20
 )
 
-// sources returns the files in a tree whose names end with suffix. It skips hidden files and folders,
-// vendored code, and generated folders such as __pycache__.
-func sources(tree fs.FS, suffix string) (similar.Files, error) {
+// toolFolders lists the folders that package managers and build tools fill with code.
+var toolFolders = []string{"vendor", "venv", "node_modules", "CMakeFiles"}
+
+// sources returns the files in a tree whose names end with one of the suffixes. It skips hidden files
+// and folders, installed libraries, and generated folders such as __pycache__.
+func sources(tree fs.FS, suffixes ...string) (similar.Files, error) {
 	files := similar.Files{}
 	size := 0
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
@@ -206,11 +218,12 @@ func sources(tree fs.FS, suffix string) (similar.Files, error) {
 		}
 
 		base := path.Base(name)
-		isHidden := strings.HasPrefix(base, ".") || base == "vendor" || name == commandFolder
+		isHidden := strings.HasPrefix(base, ".") || slices.Contains(toolFolders, base) || name == commandFolder
 		if d.IsDir() && (isHidden || strings.HasPrefix(base, "__")) {
 			return fs.SkipDir
 		}
-		if d.IsDir() || isHidden || !strings.HasSuffix(name, suffix) {
+		isSource := slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
+		if d.IsDir() || isHidden || !isSource {
 			return nil
 		}
 

@@ -20,6 +20,7 @@ func TestStartCreatesNoWorkspaceFromAnIncompleteClone(t *testing.T) {
 	clone := t.TempDir()
 	withoutGoSum := fstest.MapFS{
 		"labs/own/starter/go/main.go": {Data: []byte("package main\n")},
+		"labs/own/languages.json":     {Data: []byte(`{"go": {"files": [".go"], "runtime": ["go"], "build": ["go"], "run": ["go"]}}`)},
 		"final/node/protocol.go":      {Data: []byte("package node\n")},
 	}
 	require.NoError(t, os.CopyFS(clone, withoutGoSum))

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Gradescope runs this once, as root, to build the image. Choose a base image with Ubuntu or Debian.
+# Gradescope runs this once, as root, to build the image. Choose a base image with Ubuntu 24.04 or Debian 12.
 # Go comes from go.dev, unless the image has one in /usr/local/go. All modules are in vendor/.
 set -euo pipefail
 export PATH=/usr/local/go/bin:$PATH HOME=/root CGO_ENABLED=0 DEBIAN_FRONTEND=noninteractive
@@ -16,7 +16,7 @@ cd /autograder/source
 go build -o /usr/local/bin/labs ./labs/own
 {{- if .IsStage}}
 # Students may write their node in any language of labs/own/languages.json.
-apt-get install -y --no-install-recommends python3 nodejs default-jdk-headless rustc g++
+apt-get install -y --no-install-recommends python3 nodejs openjdk-17-jdk-headless rustc g++
 {{- else}}
 # Grading the reference fills Go's cache, so that only a student's files remain to be compiled.
 labs grade -lab {{.Lab}}

@@ -1,0 +1,61 @@
+package track
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/labs/internal/similar"
+)
+
+func TestAMissingCompilerSaysWhatToInstall(t *testing.T) {
+	all, err := ReadLanguages("../../..")
+	require.NoError(t, err)
+	dir := t.TempDir()
+	require.NoError(t, write(dir, similar.Files{NodeFile: []byte("java")}))
+	t.Setenv("PATH", dir)
+
+	_, err = all.Local(t.Context(), dir)
+	require.ErrorContains(t, err, "apt install default-jdk-headless")
+}
+
+func TestAnEmptyWorkspaceAsksForALanguage(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "myetcd")
+	require.ErrorContains(t, create(t.Context(), dir, "c++", "../../.."), "Choose one of cpp, go,")
+	require.NoError(t, create(t.Context(), dir, "none", "../../.."))
+
+	files, err := sources(os.DirFS(dir), "")
+	require.NoError(t, err)
+	require.Equal(t, similar.Files{NodeFile: []byte("none\n")}, files)
+	_, err = Languages{}.Local(t.Context(), dir)
+	require.ErrorContains(t, err, "Write one line in node.txt")
+}
+
+func TestOnlyAChangeCausesANewBuild(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip(err)
+	}
+	all := Languages{"shell": {
+		Files:   []string{".sh", ".h"},
+		Runtime: []string{"sh"},
+		Build:   []string{"sh", "{sources}"},
+	}}
+	dir := t.TempDir()
+	require.NoError(t, write(dir, similar.Files{NodeFile: []byte("shell"), "main.sh": []byte("echo >>builds; . ./a.h")}))
+
+	for _, step := range []struct {
+		header string
+		builds int
+	}{{"true", 1}, {"true", 1}, {"false", 2}, {"false", 3}, {"true", 4}} {
+		require.NoError(t, write(dir, similar.Files{"a.h": []byte(step.header)}))
+		_, err := all.Local(t.Context(), dir)
+		require.Equal(t, step.header == "true", err == nil, err)
+
+		builds, err := os.ReadFile(filepath.Join(dir, "builds"))
+		require.NoError(t, err)
+		require.Len(t, builds, step.builds)
+	}
+}
