@@ -123,7 +123,7 @@ func TestACourse(t *testing.T) {
 	require.Contains(t, labs("next"), "own.1  The store")
 	require.Contains(t, red(), "│ no idea what to do with")
 	write(t, workspace, map[string]string{"main.py": firstGreen})
-	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*\go run ./labs check own.1/ranges -seed 1`, red())
+	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*go run ./labs check own.1/ranges -seed 1`, red())
 	labs("trace", "-o", "failure.html")
 	require.Contains(t, read(t, workspace, "failure.html"), "the data model")
 	labs("pack", "-student", "honest")
@@ -156,7 +156,7 @@ func TestACourse(t *testing.T) {
 	for i, want := range []string{
 		"^honest,20[?],", "^spy,20[?],", "^copy,20[?],.*Shares code", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
 		"^command,0,.*only these languages can be graded", "^importer,0,.*gets no points for this stage", "^folder,0,.*does not build",
-		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper$", // it builds, and does nothing
+		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper.*central check", // it builds, and does nothing
 	} {
 		require.Regexp(t, "(?s)"+want, strings.Join(rows[i+1], ","))
 	}
