@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
 )
@@ -67,21 +68,12 @@ func runAssign(_ context.Context, p *program, args []string) error {
 
 // runPack implements the pack command, which writes the zip file that a student hands in.
 func runPack(_ context.Context, p *program, args []string) error {
-	set := p.flags("pack")
-	student := set.String("student", "", texts.FlagStudent.In(p.in))
-	if err := parse(set, args); err != nil {
-		return err
-	}
-
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
-	state.Student = cmp.Or(*student, state.Student)
-	if state.Student == "" {
-		return texts.Errorf(texts.WhichStudent)
-	}
-	if err := course.CheckStudent(state.Student); err != nil {
+	state.Student, err = p.packingStudent(state, args)
+	if err != nil {
 		return err
 	}
 
@@ -99,6 +91,19 @@ func runPack(_ context.Context, p *program, args []string) error {
 	}
 	p.say(texts.Packed, file)
 	return p.warnOfImports(l, state)
+}
+
+// packingStudent parses the arguments of the pack command, and returns the ID of the student.
+func (p *program) packingStudent(state lab.State, args []string) (string, error) {
+	set := p.flags("pack")
+	student := set.String("student", state.Student, texts.FlagStudent.In(p.in))
+	if err := parse(set, args); err != nil {
+		return "", err
+	}
+	if *student == "" {
+		return "", texts.Errorf(texts.WhichStudent)
+	}
+	return *student, course.CheckStudent(*student)
 }
 
 // runExport implements the export command, which writes Gradescope's autograder for a lab or a stage.

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 	"insideetcd/labs/internal/track"
@@ -360,18 +359,11 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 
 // pack implements the pack command, which writes the zip file that a student hands in.
 func (o *own) pack(_ context.Context, args []string) error {
-	set := o.flags("pack")
-	student := set.String("student", o.state.Student, texts.FlagStudent.In(o.in))
-	if err := parse(set, args); err != nil {
+	student, err := o.packingStudent(o.state, args)
+	if err != nil {
 		return err
 	}
-	if *student == "" {
-		return texts.Errorf(texts.WhichStudent)
-	}
-	if err := course.CheckStudent(*student); err != nil {
-		return err
-	}
-	o.state.Student = *student
+	o.state.Student = student
 
 	language, files, err := o.languages.Sources(os.DirFS(o.root))
 	if err != nil {
@@ -383,7 +375,7 @@ func (o *own) pack(_ context.Context, args []string) error {
 		return err
 	}
 
-	file := filepath.Join(o.root, "own-"+*student+".zip")
+	file := filepath.Join(o.root, "own-"+student+".zip")
 	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return err
 	}

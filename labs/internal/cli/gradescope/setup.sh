@@ -17,6 +17,8 @@ go build -o /usr/local/bin/labs ./labs/own
 {{- if .IsStage}}
 # Students may write their node in any language of labs/own/languages.json.
 apt-get install -y --no-install-recommends python3 nodejs openjdk-17-jdk-headless rustc g++
+# A Go node that imports one of the chapters is built from the module cache, and not from vendor/.
+go mod download
 {{- else}}
 # Grading the reference fills Go's cache, so that only a student's files remain to be compiled.
 labs grade -lab {{.Lab}}

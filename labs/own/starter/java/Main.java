@@ -1,7 +1,7 @@
 import java.io.IOException;
 import java.util.Map;
 
-/** This is your etcd. It does nothing yet. Run `./labs next` to see what to implement first. */
+/** This is your etcd. It does nothing yet. Run `go run ./labs next` to see what to implement first. */
 public class Main {
     /** Called with the first event, which holds the settings, and with the contents of the files. */
     Main(Json start, Map<String, byte[]> files) {}

@@ -1,4 +1,4 @@
-// This is your etcd. It does nothing yet. Run `./labs next` to see what to implement first.
+// This is your etcd. It does nothing yet. Run `go run ./labs next` to see what to implement first.
 "use strict";
 
 const node = require("./node.js");
