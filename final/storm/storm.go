@@ -83,7 +83,7 @@ type Config struct {
 }
 
 // A Verdict summarizes the rounds that have been checked. The cluster has passed if Violations is empty
-// and GaveUp is nil.
+// and GaveUp is nil, although that proves little if few requests were answered.
 type Verdict struct {
 	Rounds     int
 	Answered   int            // the number of requests that succeeded

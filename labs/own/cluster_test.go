@@ -44,7 +44,23 @@ func TestTheFinale(t *testing.T) {
 		lease := strings.Fields(etcdctl("lease", "grant", "600"))[1]
 		etcdctl("put", "--lease", lease, "leased", "1")
 		require.Contains(t, etcdctl("lease", "keep-alive", "--once", lease), "TTL(600)")
+
+		// Leases and client URLs are still known after all members have crashed, even if one stays down.
+		keyless := strings.Fields(etcdctl("lease", "grant", "600"))[1]
+		for _, m := range c.Members() {
+			m.Kill()
+		}
+		require.NoError(t, c.Member("m1").Start())
+		require.NoError(t, c.Member("m2").Start())
+		require.NoError(t, c.Member("m1").Healthy(t.Context()))
+		for _, m := range c.Members() {
+			require.Contains(t, etcdctl("member", "list"), m.PeerURL+", "+m.ClientURL)
+		}
+		require.Regexp(t, `TTL\(600s\), remaining\(5\d\ds\), attached keys\(\[leased\]\)`, etcdctl("lease", "timetolive", "--keys", lease))
+
 		etcdctl("lease", "revoke", lease)
+		require.Contains(t, etcdctl("lease", "timetolive", lease), "already expired")
+		require.Equal(t, "found 1 leases\n"+keyless+"\n", etcdctl("lease", "list"))
 		require.Empty(t, etcdctl("get", "leased"))
 		require.Equal(t, "mine\n", etcdctl("lock", "l", "echo", "mine"))
 	})

@@ -102,7 +102,7 @@ func execute(ctx context.Context, c *controller, s *screen, line string, request
 	switch {
 	case line == "":
 	case line == "help" || line == "?":
-		s.show(help.In(s.in))
+		s.show(s.help)
 	case line == "status":
 		s.show(status(ctx, c.cluster))
 	case line == "unwatch":

@@ -113,6 +113,7 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	fs.BoolVar(&o.verbose, "v", false, "show the members' logs")
 	fs.StringVar(&o.node, "node", "",
 		"run this `PROGRAM` as every member; it must speak the protocol of labs/own, and may include arguments")
+	fs.Bool("labs", false, "used by the labs program to separate the flags that you typed from those that it adds")
 	o.language = lang.Preferred()
 	fs.Var(&o.language, "lang", "language: en, zh-CN or zh-TW")
 	fs.Func("use", "`I=PROGRAM`: run another etcd as member I, for example 2=/usr/bin/etcd", func(s string) error {
@@ -217,7 +218,12 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 // greet prints the address of the web page and the list of commands.
 func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSources bool) {
 	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // to fit in 80 columns
-	s.show(fmt.Sprintf(welcome.In(s.in), help.In(s.in), endpoints, page))
+	goRun := "go run"
+	if o.root != "." { // the user is outside the project, for example in a workspace
+		goRun += ` -C "` + o.root + `"`
+	}
+
+	s.show(fmt.Sprintf(welcome.In(s.in), s.help, endpoints, page, goRun))
 	s.show("")
 	if o.node == "" && len(o.use) < o.members {
 		s.say(emulating, emulatedVersion)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -39,6 +40,7 @@ func nodeConfig(flags *embed.Config, program string) serve.Config {
 		Command:       nodeCommand(program),
 		Name:          flags.Name,
 		Dir:           flags.Dir,
+		SharedDir:     filepath.Join(filepath.Dir(flags.Dir), "shared"),
 		ClientAddr:    flags.ListenClientUrls[0].Host,
 		PeerAddr:      flags.ListenPeerUrls[0].Host,
 		Tick:          time.Duration(flags.TickMs) * time.Millisecond,

@@ -5,6 +5,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ type screen struct {
 	in    lang.Language
 	logs  bool // whether to print the members' logs as they arrive
 	color bool
+	help  string // the list of commands
 
 	mu    sync.Mutex
 	hint  string              // the prompt, or "" if there is none
@@ -44,7 +46,19 @@ const (
 
 func newScreen(out io.Writer, o options) *screen {
 	color := isTerminal(out) && os.Getenv("NO_COLOR") == ""
-	return &screen{out: out, in: o.language, logs: o.verbose, color: color, lines: map[string][]string{}}
+	commands := help.In(o.language)
+	if o.node != "" { // a student's node cannot be traced
+		commands = regexp.MustCompile(`  trace .*\n`).ReplaceAllString(commands, "")
+	}
+
+	return &screen{
+		out:   out,
+		in:    o.language,
+		logs:  o.verbose,
+		color: color,
+		help:  commands,
+		lines: map[string][]string{},
+	}
 }
 
 // isTerminal reports whether stream is a terminal that understands ANSI control sequences. It returns false for

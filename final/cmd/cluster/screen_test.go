@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/localcluster"
 )
 
 // terminal shows text as a terminal does that knows the control sequences of screen.
@@ -69,10 +70,19 @@ func TestTheLastLinesOfALogAreShown(t *testing.T) {
 
 func TestTheListOfCommandsFitsTheScreen(t *testing.T) {
 	for _, in := range []lang.Language{lang.English, lang.Traditional} {
-		banner := fmt.Sprintf(welcome.In(in), help.In(in), ":2379,:2479,:2579", "http://127.0.0.1:65535/")
+		banner := fmt.Sprintf(welcome.In(in), help.In(in), ":2379,:2479,:2579", "http://127.0.0.1:65535/", "go run")
 		for line := range strings.Lines(banner) {
 			require.LessOrEqual(t, lang.Width(strings.TrimRight(line, "\n")), screenWidth, line)
 		}
 		require.Less(t, lang.Width(hint.In(in)), screenWidth-len(" > log m1 1000"), "there is space to type")
 	}
+}
+
+func TestTheBannerInAWorkspaceNamesCommandsThatWorkThere(t *testing.T) {
+	var out strings.Builder
+	o := options{root: "/my clone", node: "./mynode"}
+	greet(newScreen(&out, o), o, new(localcluster.Cluster), "", true)
+
+	require.Contains(t, out.String(), `go run -C "/my clone" ./final/cmd/etcdctl`)
+	require.NotContains(t, out.String(), "trace")
 }

@@ -24,7 +24,7 @@ const (
 	noViolation = iota
 	violated
 	notStarted
-	undecided
+	inconclusive
 )
 
 // runStorm implements the storm command, which injects random faults into a cluster and checks every response.
@@ -71,6 +71,11 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 // repeatCommand returns a command line that runs the storm command again with the same arguments and seed.
 func repeatCommand(args []string, seed uint64) string {
 	words := []string{"go run ./final/cmd/cluster storm"}
+	if i := slices.Index(args, "-labs"); i >= 0 {
+		words[0] = "go run ./labs cluster storm"
+		args = args[:i]
+	}
+
 	hasSeed := false
 	for _, arg := range args {
 		name, _, _ := strings.Cut(arg, "=")
@@ -155,6 +160,11 @@ func newReadOnlyWeb(c *controller) http.Handler {
 	return mux
 }
 
+// maxFailedPercent is the largest share of requests that may fail in a storm that passes. A failed request
+// cannot break a rule, so a cluster that hardly ever responds would otherwise pass. The limit is high because
+// the faults make many requests fail even in a correct cluster.
+const maxFailedPercent = 90
+
 // reportVerdict prints the result of a storm, and returns the exit status. If the storm did not pass, it also
 // saves the members' logs and a picture of the first violation, if any.
 func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
@@ -169,13 +179,17 @@ func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 		fmt.Fprintf(s.out, "\n✕ %s: %s\n", strings.TrimSpace(violation.Rule+" "+violation.Member), violation.Detail)
 	}
 
+	failedPercent := 100 * v.Unanswered / max(v.Answered+v.Unanswered, 1)
 	switch {
 	case len(v.Violations) > 0:
 		s.say(stormViolated, len(v.Violations))
 		status = violated
 	case v.GaveUp != nil:
-		s.say(stormUndecided, v.GaveUp)
-		status = undecided
+		s.say(stormInconclusive, v.GaveUp)
+		status = inconclusive
+	case failedPercent > maxFailedPercent:
+		s.say(stormInconclusive, fmt.Sprintf(stormMostFailed.In(s.in), failedPercent))
+		status = inconclusive
 	default:
 		s.say(stormPassed)
 		return noViolation
@@ -221,15 +235,20 @@ var (
 		EN: "%d rounds: %d requests answered (%.0f per second), %d unanswered, %d events watched; checked in %.1f s. Faults: %s.",
 		ZH: "%d個回合：%d個請求得到回覆（每秒%.0f個），%d個沒有；watch收到%d個事件；檢查用了%.1f秒。故障：%s。",
 	}
-	stormPassed    = lang.Text{EN: "Verdict: no violation.", ZH: "結論：沒有違反任何規則。"}
-	stormViolated  = lang.Text{EN: "Verdict: VIOLATED (%d, see above).", ZH: "結論：違反規則（%d次，見上方）。"}
-	stormUndecided = lang.Text{
-		EN: "Verdict: UNDECIDED, which does not count as a pass: %v",
+	stormPassed       = lang.Text{EN: "Verdict: no violation.", ZH: "結論：沒有違反任何規則。"}
+	stormViolated     = lang.Text{EN: "Verdict: VIOLATED (%d, see above).", ZH: "結論：違反規則（%d次，見上方）。"}
+	stormInconclusive = lang.Text{
+		EN: "Verdict: INCONCLUSIVE, which does not count as a pass: %v",
 		ZH: "結論：無法判定，這不算通過：%v",
 	}
+	stormMostFailed = lang.Text{
+		EN: "%d%% of the requests failed, which leaves too little to check. Look for errors in the members' logs. " +
+			"If the members are just slow, try a lighter load, such as -clients put,get.",
+		ZH: "%d%%的請求失敗了，可供檢查的回覆太少。請查看各成員的日誌裡有沒有錯誤。如果成員只是太慢，可以減輕負載，例如加上-clients put,get。",
+	}
 	stormFiles = lang.Text{
-		EN: "The members' logs, and a picture of the first violation: %s",
-		ZH: "各成員的日誌，以及第一次違反的圖：%s",
+		EN: "The members' logs, and a picture of the first violation if there was one: %s",
+		ZH: "各成員的日誌，以及第一次違反的圖（如果有）：%s",
 	}
 	stormAgain = lang.Text{EN: "To repeat the same faults:", ZH: "重複同樣的故障："}
 )

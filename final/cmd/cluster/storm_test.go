@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/storm"
 )
 
 // startStorm runs the command in an empty folder, which is also that of temporary files.
@@ -74,5 +75,24 @@ func TestRepeatCommandKeepsTheSeedAndTheArguments(t *testing.T) {
 		`-faults "" -clients put -seed 7`: {"-faults", "", "-clients", "put"},
 	} {
 		require.Equal(t, "go run ./final/cmd/cluster storm "+want, repeatCommand(args, 7))
+	}
+
+	fromLabs := []string{"-for", "1m", "-labs", "-node", "./mynode"}
+	require.Equal(t, "go run ./labs cluster storm -for 1m -seed 7", repeatCommand(fromLabs, 7))
+}
+
+func TestAStormInWhichNearlyAllRequestsFailIsInconclusive(t *testing.T) {
+	for _, c := range []struct {
+		verdict storm.Verdict
+		status  int
+		want    string
+	}{
+		{storm.Verdict{Answered: 100, Unanswered: 900}, noViolation, "no violation"},
+		{storm.Verdict{Answered: 30, Unanswered: 970}, inconclusive, "INCONCLUSIVE.* 97% of"},
+		{storm.Verdict{Answered: 30, Unanswered: 970, Violations: []storm.Violation{{}}}, violated, "VIOLATED"},
+	} {
+		var out strings.Builder
+		require.Equal(t, c.status, reportVerdict(newScreen(&out, options{}), c.verdict, 1))
+		require.Regexp(t, c.want, out.String())
 	}
 }

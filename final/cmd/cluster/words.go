@@ -20,7 +20,7 @@ Or type a command here and press Enter:
 
 In another terminal, with this etcdctl or any other:
 
-  go run ./final/cmd/etcdctl --endpoints %[2]s put hello world
+  %[4]s ./final/cmd/etcdctl --endpoints %[2]s put hello world
 
 In scripts: curl -X POST %[3]smembers/m1/kill
 `,
@@ -35,7 +35,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 
 在另一個終端機使用這個etcdctl，或任何其他的etcdctl：
 
-  go run ./final/cmd/etcdctl --endpoints %[2]s put hello world
+  %[4]s ./final/cmd/etcdctl --endpoints %[2]s put hello world
 
 在腳本中使用：curl -X POST %[3]smembers/m1/kill
 `,

@@ -393,15 +393,6 @@ func (a *api) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, er
 	}, nil
 }
 
-func (a *api) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
-	list := &pb.MemberListResponse{Header: a.header(0)}
-	for _, m := range a.Members {
-		list.Members = append(list.Members, &pb.Member{ID: uint64(m.ID), Name: m.Name, PeerURLs: []string{m.PeerURL}})
-	}
-	list.Members[a.id-1].ClientURLs = []string{"http://" + a.ClientAddr} // a member knows only its own client URL
-	return list, nil
-}
-
 // clientHandler returns the handler for the plain HTTP endpoints on the client port. It serves only those
 // that package localcluster and the browser's live view of the cluster rely on.
 func (s *Server) clientHandler() http.Handler {

@@ -8,7 +8,7 @@
 // Everything that requires consensus is up to the node. Whatever can be derived from the node's
 // responses is done here, to spare the student the work. This package forwards requests to the leader,
 // implements the Lock service, computes hashes, handles keys-only reads, and applies the watch options
-// for filters and previous values.
+// for filters and previous values. It also reports on members and leases, as shared.go explains.
 package serve
 
 import (
@@ -36,6 +36,9 @@ type Config struct {
 	Command *exec.Cmd // starts the node
 	Name    string    // the name of this member in Members
 	Dir     string    // the directory for the node's files
+
+	// SharedDir is the directory in which all members record their client URLs and the leases.
+	SharedDir string
 
 	// ClientAddr and PeerAddr are the addresses to listen on, in the form host:port.
 	ClientAddr, PeerAddr string
@@ -121,6 +124,9 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	defer self.Close()
 
+	if err := s.publishURL(); err != nil {
+		return err
+	}
 	files, err := s.files.Load()
 	if err != nil {
 		return err
@@ -343,6 +349,7 @@ func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) 
 		r.Client, r.Serial = session.client, session.serial
 	}
 
+	sent := time.Now()
 	for ctx.Err() == nil {
 		response, err := s.Ask(ctx, r)
 		leader := s.NodeStatus().Leader
@@ -350,6 +357,7 @@ func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) 
 			response, err = s.forward(ctx, s.member(leader), r)
 		}
 		if err == nil && response.Error != node.NotLeader {
+			s.recordLease(r, response, sent)
 			return response, errorOf(response)
 		}
 		time.Sleep(s.Tick / 2)

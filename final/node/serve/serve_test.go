@@ -4,13 +4,40 @@ import (
 	"net"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/final/node"
 )
 
 // Clusters of real nodes are tested in labs/own.
+
+func TestALeaseHasTheTimeThatTheNodeHasPromised(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(Config{SharedDir: t.TempDir()})
+		for i, step := range []struct {
+			op, err   string
+			remaining time.Duration
+		}{
+			{"grant", "", 15 * time.Second},
+			{"grant", node.LeaseExists, 5 * time.Second},
+			{"put", "", 0},
+			{"keepalive", "", 15 * time.Second},
+			{"revoke", "", 0},
+			{"keepalive", "", 0}, // this response was overtaken by that of the revocation
+		} {
+			sent := time.Now()
+			time.Sleep(10 * time.Second)
+			s.recordLease(node.Request{Op: step.op, Lease: 7, TTL: 25}, node.Response{Error: step.err}, sent)
+
+			_, remaining := s.readLease(7)
+			require.Equal(t, step.remaining, remaining, "step %d", i)
+		}
+	})
+}
 
 func TestRunLeavesNothingBehindIfAPortIsTaken(t *testing.T) {
 	taken, err := loopback.Listen()

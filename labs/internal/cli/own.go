@@ -9,10 +9,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -299,7 +301,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		if err := os.WriteFile(file, f.Recording, 0o644); err != nil {
 			return err
 		}
-		return o.goRun(ctx, "final/cmd/companion", "-lang", o.in.String(), "-open", file)
+		return o.goRun(ctx, "final/cmd/companion", "-root", o.state.Clone, "-lang", o.in.String(), "-open", file)
 	case *output != "":
 		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
 	default:
@@ -319,24 +321,38 @@ func (p *program) goBuild(ctx context.Context, folder string) (string, error) {
 	return built, err
 }
 
-// goRun builds one of the project's programs and runs it in the current directory. The program's -root
-// flag is set to the root of the project's clone.
+// goRun builds one of the project's programs and runs it in the current directory. If this process
+// is told to stop, goRun interrupts the program and waits for it to clean up.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	o.say(texts.Compiling)
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	go stopWithParent(ctx, os.Getppid, stop)
+
 	built, err := o.goBuild(ctx, program)
 	if err != nil {
 		return err
 	}
 
-	at := 0
-	if len(args) > 0 && args[0] == "storm" { // flags have to come after a subcommand
-		at = 1
+	cmd := exec.CommandContext(ctx, built, args...)
+	cmd.Cancel = func() error {
+		_ = cmd.Process.Signal(os.Interrupt) // fails on Windows, where the console notifies the program itself
+		return os.ErrProcessDone             // so that the result depends only on the program's exit status
 	}
-	return o.attach(exec.Command(built, slices.Insert(args, at, "-root", o.state.Clone)...))
+	return o.attach(cmd)
 }
 
-// attach runs cmd with its input and output connected to the user's terminal. It needs no context for
-// cancellation, because the terminal sends Ctrl-C directly to the child process.
+// stopWithParent calls stop once the parent process has exited or ctx is canceled. The parent is usually
+// "go run", which does not pass on the signal that terminates it. Unix then gives this process a new parent.
+func stopWithParent(ctx context.Context, parentID func() int, stop func()) {
+	original := parentID()
+	for ctx.Err() == nil && parentID() == original {
+		time.Sleep(200 * time.Millisecond)
+	}
+	stop()
+}
+
+// attach runs cmd with its input and output connected to the user's terminal.
 func (p *program) attach(cmd *exec.Cmd) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, p.out, os.Stderr
 	err := cmd.Run()
@@ -354,7 +370,8 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 		return err
 	}
 	node := `"` + strings.Join(program.Command, `" "`) + `"`
-	return o.goRun(ctx, "final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", node)...)
+	args = append(args, "-labs", "-root", o.state.Clone, "-lang", o.in.String(), "-node", node)
+	return o.goRun(ctx, "final/cmd/cluster", args...)
 }
 
 // pack implements the pack command, which writes the zip file that a student hands in.
