@@ -179,7 +179,7 @@ func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 		fmt.Fprintf(s.out, "\n✕ %s: %s\n", strings.TrimSpace(violation.Rule+" "+violation.Member), violation.Detail)
 	}
 
-	failedPercent := 100 * v.Unanswered / max(v.Answered+v.Unanswered, 1)
+	total := v.Answered + v.Unanswered
 	switch {
 	case len(v.Violations) > 0:
 		s.say(stormViolated, len(v.Violations))
@@ -187,8 +187,8 @@ func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 	case v.GaveUp != nil:
 		s.say(stormInconclusive, v.GaveUp)
 		status = inconclusive
-	case failedPercent > maxFailedPercent:
-		s.say(stormInconclusive, fmt.Sprintf(stormMostFailed.In(s.in), failedPercent))
+	case 100*v.Unanswered > maxFailedPercent*total:
+		s.say(stormInconclusive, fmt.Sprintf(stormMostFailed.In(s.in), v.Unanswered, total))
 		status = inconclusive
 	default:
 		s.say(stormPassed)
@@ -242,9 +242,9 @@ var (
 		ZH: "結論：無法判定，這不算通過：%v",
 	}
 	stormMostFailed = lang.Text{
-		EN: "%d%% of the requests failed, which leaves too little to check. Look for errors in the members' logs. " +
+		EN: "%d of %d requests failed, which leaves too little to check. Look for errors in the members' logs. " +
 			"If the members are just slow, try a lighter load, such as -clients put,get.",
-		ZH: "%d%%的請求失敗了，可供檢查的回覆太少。請查看各成員的日誌裡有沒有錯誤。如果成員只是太慢，可以減輕負載，例如加上-clients put,get。",
+		ZH: "%d個請求（共%d個）失敗了，可供檢查的回覆太少。請查看各成員的日誌裡有沒有錯誤。如果成員只是太慢，可以減輕負載，例如加上-clients put,get。",
 	}
 	stormFiles = lang.Text{
 		EN: "The members' logs, and a picture of the first violation if there was one: %s",

@@ -88,7 +88,7 @@ func TestAStormInWhichNearlyAllRequestsFailIsInconclusive(t *testing.T) {
 		want    string
 	}{
 		{storm.Verdict{Answered: 100, Unanswered: 900}, noViolation, "no violation"},
-		{storm.Verdict{Answered: 30, Unanswered: 970}, inconclusive, "INCONCLUSIVE.* 97% of"},
+		{storm.Verdict{Answered: 30, Unanswered: 970}, inconclusive, "INCONCLUSIVE.* 970 of 1000"},
 		{storm.Verdict{Answered: 30, Unanswered: 970, Violations: []storm.Violation{{}}}, violated, "VIOLATED"},
 	} {
 		var out strings.Builder
