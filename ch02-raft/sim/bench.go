@@ -89,6 +89,12 @@ func (b *Bench) Deliver(seq uint64) {
 	}
 }
 
+// Redeliver delivers a message that has already been delivered or dropped, as a network may do at any time.
+func (b *Bench) Redeliver(f Flight) {
+	b.wire = append(b.wire, f)
+	b.Deliver(f.Seq)
+}
+
 // Drop discards the message in flight with the given Seq.
 func (b *Bench) Drop(seq uint64) {
 	if f, ok := b.remove(seq); ok {

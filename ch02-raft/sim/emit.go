@@ -62,7 +62,7 @@ func (c *Cluster) emitSave(m *member, s *Save) {
 }
 
 func saveText(s *Save) string {
-	text := s.Sync
+	text := ""
 	add := func(format string, args ...any) {
 		if text != "" {
 			text += ", "

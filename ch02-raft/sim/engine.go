@@ -26,7 +26,7 @@ type ConfigAdjuster interface {
 }
 
 // Opaque is implemented by engines whose disks and state machines the simulator cannot inspect, such
-// as students' programs. Such engines use only the Send and Save.Sync fields of a [Ready]. The simulator
+// as students' programs. Such engines use only the Send field of a [Ready], and run on a [Bench]. The simulator
 // checks invariants 1 to 6 (see [Invariant]), and leaves it to the caller to check the other invariants
 // and to end the run.
 type Opaque interface {
@@ -158,14 +158,11 @@ type Save struct {
 
 	// State is nil if it has not changed.
 	State *HardState
-
-	// Sync names the file that an [Opaque] engine is syncing. Such engines set no other field.
-	Sync string
 }
 
 // IsEmpty reports whether there is nothing to write.
 func (s Save) IsEmpty() bool {
-	return s.State == nil && len(s.Entries) == 0 && s.Snapshot == nil && s.Sync == ""
+	return s.State == nil && len(s.Entries) == 0 && s.Snapshot == nil
 }
 
 // HardState is the state, apart from the log, that must survive a crash ("persistent state" in Figure 2

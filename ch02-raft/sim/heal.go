@@ -51,7 +51,7 @@ func (s *Sim) stepHealing() {
 	switch {
 	case !h.on:
 		s.endFaults()
-	case s.failed != nil || s.opaque:
+	case s.failed != nil:
 	case h.stayFrom > 0:
 		s.checkLeaderStays()
 	case s.healed():

@@ -16,36 +16,28 @@ type check struct {
 	level   int  // selects the kinds of requests; see the constants in draw.go
 	faults  bool // whether there are random faults
 
-	// These fields are for checks with a schedule.
-	schedule        func(*director)
-	maxEntries      int    // the maximum number of entries in a message
-	snapshotEntries uint64 // the number of entries between snapshots, or 0 for no snapshots
+	schedule func(*director)
 }
 
-// maxEntriesFor returns the maximum number of entries in a message for the run with the given seed.
-// Unless the check sets its own limit, the result alternates between a high and a low limit. The result
+// maxEntriesFor returns the maximum number of entries in a message for the run with the given seed. It
 // changes every four seeds, so that each limit is combined with each cluster size.
 func (c check) maxEntriesFor(seed uint64) int {
-	switch {
-	case c.maxEntries != 0:
-		return c.maxEntries
-	case seed/4%2 == 0:
+	if c.schedule != nil {
 		return 64
 	}
-	return 3
+	return []int{64, 1, 2, 1, 3}[seed/4%5]
 }
 
 // These are the possible values of check.nodes. Each lists the cluster sizes that a check may run with.
 var (
 	three       = []int{3}
-	five        = []int{5}
 	threeOrFive = []int{3, 5}
 	anySize     = []int{3, 5, 3, 4}
 )
 
 // singleNode returns a check for stage 1, in which one client talks to one node.
 func singleNode(name string, level int, title lang.Text) check {
-	info := track.Check{Name: name, Points: 20, Runs: 12, Title: title}
+	info := track.Check{Name: name, Points: 20, Runs: 60, Title: title}
 	return check{Check: info, nodes: []int{1}, clients: 1, level: level}
 }
 
@@ -58,7 +50,7 @@ func faultless(name string, points, level int, title lang.Text) check {
 // chaos returns a check that injects random faults. Every stage that uses a cluster ends with such a check.
 func chaos(clients, level int) check {
 	title := lang.Text{EN: "random faults", ZH: "隨機的故障"}
-	info := track.Check{Name: "chaos", Points: 30, Runs: 32, Title: title}
+	info := track.Check{Name: "chaos", Points: 50, Runs: 200, Title: title}
 	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
 
@@ -67,7 +59,7 @@ func scheduled(name string, points int, schedule func(*director), nodes []int, t
 	options ...func(*check),
 ) check {
 	info := track.Check{Name: name, Points: points, Runs: 6, Title: title}
-	c := check{Check: info, nodes: nodes, schedule: schedule, maxEntries: 64}
+	c := check{Check: info, nodes: nodes, schedule: schedule}
 	for _, apply := range options {
 		apply(&c)
 	}
@@ -80,13 +72,8 @@ func central(c check) check {
 	return c
 }
 
-// The following functions are options for [scheduled]. A check uses manyRuns if the bug that it looks
-// for shows up only when a power failure happens to lose particular data.
-
-func fewRuns(c *check)   { c.Runs = 2 }
-func manyRuns(c *check)  { c.Runs = 18 }
-func oneEntry(c *check)  { c.maxEntries = 1 }
-func snapshots(c *check) { c.snapshotEntries = 12 }
+// fewRuns is an option for [scheduled].
+func fewRuns(c *check) { c.Runs = 2 }
 
 // checks lists the checks of each stage. The number after a check's name is how many points it is worth,
 // except in stage 1, where the second argument selects the kinds of requests.
@@ -99,76 +86,54 @@ var checks = map[int][]check{
 		singleNode("lock", locks, lang.Text{EN: "the ranges that a lock needs", ZH: "鎖需要的範圍查詢"}),
 	},
 	2: {
-		scheduled("calm", 20, calm, anySize,
+		scheduled("calm", 25, calm, anySize,
 			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader，而且不再更換"}),
-		central(scheduled("failover", 20, failover, threeOrFive,
+		central(scheduled("failover", 25, failover, threeOrFive,
 			lang.Text{EN: "leaders crash", ZH: "Leader當機"})),
-		scheduled("split", 15, twoCandidates, three,
-			lang.Text{EN: "two candidates in one term", ZH: "同一個任期有兩個Candidate"}),
-		scheduled("late-votes", 15, lateVotes, three,
-			lang.Text{EN: "votes arrive a term too late", ZH: "選票晚了一個任期才到"}),
 		chaos(0, puts),
 	},
 	3: {
-		central(faultless("agree", 15, locks,
+		central(faultless("agree", 20, locks,
 			lang.Text{EN: "five clients, no faults", ZH: "五個客戶端，沒有故障"})),
 		faultless("retry", 15, retries,
 			lang.Text{EN: "requests arrive twice", ZH: "請求重複送達"}),
-		scheduled("failover", 10, failover, threeOrFive,
+		scheduled("failover", 15, failover, threeOrFive,
 			lang.Text{EN: "leaders crash after a write", ZH: "Leader在寫入之後當機"}),
-		scheduled("deposed", 10, deposedLeader, three,
-			lang.Text{EN: "requests to a deposed leader", ZH: "向已經被取代的Leader送出請求"}),
-		scheduled("figure-8", 10, figure8, three,
-			lang.Text{EN: "Figure 8 of the paper", ZH: "論文的圖8"}, oneEntry),
-		scheduled("stale-reply", 10, staleReply, five,
-			lang.Text{EN: "replies arrive two terms too late", ZH: "回覆晚了兩個任期才到"}),
-		chaos(5, retries),
+		chaos(8, retries),
 	},
 	4: {
-		central(scheduled("restart", 15, restarts(false), three,
+		central(scheduled("restart", 30, restarts, three,
 			lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}, fewRuns)),
-		scheduled("vote", 10, twoCandidates, three,
-			lang.Text{EN: "a voter restarts", ZH: "投票的節點重新啟動"}),
-		scheduled("unsynced", 15, unsynced, three,
-			lang.Text{EN: "the power fails before a sync ends", ZH: "sync完成之前斷電"}, manyRuns),
-		scheduled("torn", 15, restarts(true), three,
-			lang.Text{EN: "records are torn", ZH: "記錄只寫了一部分"}),
-		scheduled("cost", 15, syncs, three,
+		scheduled("cost", 20, syncs, three,
 			lang.Text{EN: "syncs and bytes per write", ZH: "每次寫入的sync次數和位元組數"}, fewRuns),
-		chaos(5, retries),
+		chaos(8, retries),
 	},
 	5: {
 		central(scheduled("bounded", 25, boundedDisk, three,
-			lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}, snapshots, fewRuns)),
+			lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}, fewRuns)),
 		scheduled("behind", 25, farBehind, three,
 			lang.Text{
 				EN: "a node that is far behind catches up and leads",
 				ZH: "落後很多的節點追上，並且成為Leader",
-			}, snapshots),
-		scheduled("power-cut", 20, snapshotCut, three,
-			lang.Text{EN: "the power fails during a snapshot", ZH: "寫快照時斷電"}, snapshots, manyRuns),
-		chaos(5, retries),
+			}),
+		chaos(8, retries),
 	},
 	6: {
-		central(scheduled("cheap", 20, cheapReads, three,
+		central(scheduled("cheap", 30, cheapReads, three,
 			lang.Text{EN: "reads write nothing", ZH: "讀取不寫入任何東西"}, fewRuns)),
-		scheduled("deposed", 15, deposedLeader, three,
-			lang.Text{EN: "a read at a deposed leader", ZH: "向已經被取代的Leader讀取"}),
-		scheduled("new-leader", 15, newLeader, three,
-			lang.Text{EN: "a read at a new leader", ZH: "向剛當選的Leader讀取"}),
 		scheduled("returning", 20, returning, threeOrFive,
 			lang.Text{EN: "a returning node does not disturb the leader", ZH: "節點回來時不干擾Leader"}),
-		chaos(5, serializable),
+		chaos(8, serializable),
 	},
 	7: {
-		central(faultless("watch", 20, watches,
+		central(faultless("watch", 15, watches,
 			lang.Text{EN: "watches, no faults", ZH: "watch，沒有故障"})),
 		faultless("lease", 15, leases,
 			lang.Text{EN: "leases, no faults", ZH: "租約，沒有故障"}),
-		scheduled("renewals", 20, renewals, three,
-			lang.Text{EN: "a lease survives crashes and then expires", ZH: "租約撐過當機，之後到期"}, snapshots),
-		scheduled("late-renewal", 15, lateRenewal, three,
+		scheduled("renewals", 10, renewals, three,
+			lang.Text{EN: "a lease survives crashes and then expires", ZH: "租約撐過當機，之後到期"}),
+		scheduled("late-renewal", 10, lateRenewal, three,
 			lang.Text{EN: "a renewal races with the expiry", ZH: "續約和到期同時發生"}),
-		chaos(5, leases),
+		chaos(8, leases),
 	},
 }

@@ -18,7 +18,6 @@ const never = math.MaxInt64
 // after a crash, or after two election timeouts of silence. By the end of a run, the outcome of every
 // request is therefore known.
 type clients struct {
-	planned []sim.Action  // the times and seeds of the requests that have not begun yet
 	open    []*operation  // the operations that are in progress, including watches
 	calls   map[int]*call // the attempts that running nodes have received, by request ID
 	serials []int64       // the serial number of each client's last write
@@ -98,14 +97,8 @@ func (r *run) idleClient() int64 {
 	return client
 }
 
-// runClients begins the planned requests whose time has come, as long as a client is free. It then sends
-// or retries each open operation whose next attempt is due.
+// runClients sends or retries each open operation whose next attempt is due.
 func (r *run) runClients() {
-	for len(r.planned) > 0 && r.planned[0].At <= r.now() && r.busyClients() < r.check.clients {
-		r.draw(r.planned[0])
-		r.planned = r.planned[1:]
-	}
-
 	// One attempt can cause responses that end other operations, so r.open changes during the loop.
 	for _, op := range slices.Clone(r.open) {
 		if op.due <= r.now() && !r.hasFailed() && slices.Contains(r.open, op) {
@@ -114,14 +107,19 @@ func (r *run) runClients() {
 	}
 }
 
-// busyClients returns the number of open operations other than watches.
-func (r *run) busyClients() (n int) {
-	for _, op := range r.open {
-		if !op.isWatch() {
-			n++
-		}
+// pending returns the open operations other than watches, oldest first.
+func (r *run) pending() []*operation {
+	return slices.DeleteFunc(slices.Clone(r.open), (*operation).isWatch)
+}
+
+// repeatLastWrite sends a finished write again, if it is still its client's latest. The response must be the same.
+func (r *run) repeatLastWrite(op *operation, to *member) {
+	if op.request.Serial == r.serials[op.request.Client-1] && !slices.Contains(r.open, op) {
+		r.note(responseLost, op.request.Client)
+		op.to = to
+		op.due = r.now()
+		r.open = append(r.open, op)
 	}
-	return n
 }
 
 // unfinished returns the oldest open operation other than a watch, or nil if there is none.
@@ -159,7 +157,7 @@ func (r *run) attempt(op *operation) {
 
 	r.sending = op
 	summary := sim.Op{Kind: op.request.Op, Key: op.request.Key, New: op.request.Value}
-	if _, isUp := r.cluster.Request(uint64(op.to.id), summary); !isUp {
+	if _, isUp := r.bench.Request(uint64(op.to.id), summary); !isUp {
 		r.retryElsewhere(op)
 	}
 }
@@ -247,7 +245,9 @@ func (r *run) receive(m *member, response node.Response) {
 	case c.op.isWatch():
 		m.host.Answer(uint64(c.id), "", 0)
 		r.receiveWatch(c, response)
-	case response.Error == node.NotLeader && !c.op.request.Serializable:
+	case response.Error == node.NotLeader && c.op.request.Serializable:
+		r.fail(localReads, m.id, noReason, c.op, response.Error)
+	case response.Error == node.NotLeader:
 		c.answered = true
 		m.host.Refuse(uint64(c.id), errors.New(node.NotLeader))
 		r.retryElsewhere(c.op)

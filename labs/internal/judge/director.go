@@ -4,89 +4,123 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/final/node"
 )
 
-// maxInFlight limits the number of messages in the simulated network during a scripted run.
+// maxInFlight limits the number of messages in the simulated network.
 const maxInFlight = 2000
 
-// A director lets a schedule, which is a scripted test scenario, control a run. The judge cannot decode
-// the nodes' messages, so a schedule relies only on the statuses that the nodes report. The schedule
-// decides whose clock runs, which network links are open, and which nodes crash. Messages take no time,
-// and arrive one by one in the order in which they were sent.
+// A director controls the network, the clocks and the disks of a run, on behalf of either the search or a
+// schedule. The judge cannot decode the nodes' messages, so it relies only on the statuses that the nodes report.
 //
-// If a student's node has an unusual design, a schedule may not produce the situation that it aims for.
+// If a student's node has an unusual design, the director may not produce the situation that it aims for.
 // That is not a failure, and the run simply continues.
 type director struct {
-	*run
-	*rand.Rand
-	bench   *sim.Bench
+	generator
 	linked  func(from, to *member) bool // reports whether a link is open
-	holding func(from, to *member) bool // reports whether messages on a link are being delayed
-	held    []uint64                    // the sequence numbers of the delayed messages
 	ticking []*member                   // the members whose clocks are running
+	rates   sim.Rates                   // how unreliable the open links are
+	busy    int                         // the number of moves since the last tick
+
+	focus     *member // the node that the search is most likely to strike next
+	candidate *member // the node that the search nominated last
 }
 
-// direct injects faults as scripted by the check's schedule function. Afterward it reopens all network
-// links and restarts all clocks.
+// direct runs both phases of a run.
 func (r *run) direct() {
 	config := sim.Config{ElectionTicks: r.plan.Rates.ElectionTicks, HeartbeatTicks: r.plan.Rates.HeartbeatTicks}
+	var sink trace.Sink
+	if r.recorder != nil {
+		sink = r
+	}
 	// If the nodes' first statuses violate an invariant, the main loop will report it.
-	bench, _ := sim.NewBench(r, config, r.plan.Nodes, r.plan.Seed, r)
+	r.bench, _ = sim.NewBench(r, config, r.plan.Nodes, r.plan.Seed, sink)
 	if r.hasFailed() {
 		return
 	}
 
 	d := &director{
-		run:     r,
-		Rand:    rand.New(rand.NewPCG(r.plan.Seed, 2)),
-		bench:   bench,
-		linked:  allLinks,
-		holding: noLinks,
-		ticking: r.members,
+		generator: generator{r, rand.New(rand.NewPCG(r.plan.Seed, 2))},
+		linked:    allLinks,
+		ticking:   r.members,
+		rates:     r.plan.Rates,
+		focus:     r.members[0],
+		candidate: r.members[0],
 	}
-	r.cluster = bench.Cluster
-	r.move = d.next
-	r.frame = func() sim.Frame {
-		f := bench.Frame()
-		f.Cuts = d.cuts()
-		return f
-	}
+	r.director = d
 
-	r.check.schedule(d)
-	d.heal()
-	d.releaseMessages()
+	if r.check.schedule != nil {
+		r.check.schedule(d)
+	} else {
+		search(d)
+	}
+	r.collectViolation()
+	if !r.hasFailed() && !r.skipRecovery {
+		d.checkRecovery()
+	}
 }
 
 func allLinks(_, _ *member) bool { return true }
-func noLinks(_, _ *member) bool  { return false }
 
-// next advances the run by one step. It delivers the oldest message that can be delivered, and drops any
-// older messages whose link is cut. If no message can be delivered, next advances the time by one tick.
+// next makes one move: it completes a sync, delivers a message, or lets a tick pass. In an orderly run, it does
+// the first of these that is possible, and takes the oldest message. Otherwise it chooses at random.
 func (d *director) next() {
+	const maxMovesPerTick = 200 // Time has to pass even if the nodes never stop talking.
+
+	wire := d.openWire()
+	syncing := slices.DeleteFunc(d.running(), func(m *member) bool { return m.syncs == 0 || m.stalled })
+	choices := len(syncing) + len(wire)
+	choice := 0
+	if !d.rates.Ordered {
+		choice = d.IntN(10*choices+1) / 10 // A tick is a tenth as likely as each other move.
+	}
+
+	d.busy++
+	switch {
+	case choice == choices || d.busy > maxMovesPerTick:
+		d.busy = 0
+		d.bench.Advance(sim.Tick)
+		for _, m := range d.ticking {
+			d.bench.Tick(uint64(m.id))
+		}
+	case choice < len(syncing):
+		syncing[choice].endSync()
+	default:
+		d.transmit(wire[choice-len(syncing)], d.IntN(1000) < d.rates.Loss)
+	}
+}
+
+// openWire drops the messages whose links are cut, and returns the others.
+func (d *director) openWire() (open []sim.Flight) {
 	wire := d.bench.Wire()
 	if len(wire) > maxInFlight {
 		d.fail(bounds, 0, tooManyMessages, maxInFlight)
 	}
 
 	for _, f := range wire {
-		from, to := d.members[f.From-1], d.members[f.To-1]
-		switch {
-		case slices.Contains(d.held, f.Seq): // the message is delayed until releaseMessages is called
-		case d.holding(from, to):
-			d.held = append(d.held, f.Seq)
-		case d.linked(from, to):
-			d.bench.Deliver(f.Seq)
-			return
-		default:
-			d.bench.Drop(f.Seq)
+		if d.linked(d.members[f.From-1], d.members[f.To-1]) {
+			open = append(open, f)
+		} else {
+			d.transmit(f, true)
 		}
 	}
+	return open
+}
 
-	d.bench.Advance(sim.Tick)
-	for _, m := range d.ticking {
-		d.bench.Tick(uint64(m.id))
+// transmit delivers or loses a message, and keeps it for [director.haunt].
+func (d *director) transmit(f sim.Flight, isLost bool) {
+	to := d.members[f.To-1]
+	to.ghosts = append(to.ghosts, ghost{f, to.status.Role})
+	if isLost {
+		d.bench.Drop(f.Seq)
+		return
+	}
+
+	d.bench.Deliver(f.Seq)
+	if d.IntN(1000) < d.rates.Repeat {
+		d.bench.Redeliver(f)
 	}
 }
 
@@ -102,12 +136,10 @@ func (d *director) cuts() (cuts [][2]uint64) {
 	return cuts
 }
 
-// link opens the network links for which linked returns true, and cuts all others. It also stops
-// delaying new messages (see [director.hold]).
+// link opens the network links for which linked returns true, and cuts all others.
 func (d *director) link(linked func(from, to *member) bool) {
 	before := d.cuts()
 	d.linked = linked
-	d.holding = noLinks
 	if !slices.Equal(before, d.cuts()) {
 		d.noteCuts(d.cuts())
 	}
@@ -132,39 +164,24 @@ func (d *director) heal() {
 	d.clocks(d.members...)
 }
 
-// hold delays the messages that one group of members sends to another, until [director.releaseMessages]
-// is called. Messages that are sent after the next change to the network links are not delayed.
-func (d *director) hold(from, to []*member) {
-	d.note(messagesWait, names(from), names(to))
-	d.holding = func(a, b *member) bool { return slices.Contains(from, a) && slices.Contains(to, b) }
-}
-
-// releaseMessages delivers all delayed messages, even if their links have since been cut.
-func (d *director) releaseMessages() {
-	if len(d.held) > 0 {
-		d.note(messagesArrive)
-	}
-	for _, seq := range d.held {
-		d.bench.Deliver(seq)
-	}
-	d.held = nil
-	d.holding = noLinks
-}
-
 // slow keeps a node's disk syncs from completing, until the node crashes or [director.fast] is called.
 func (d *director) slow(m *member) {
 	d.noteAt(m, diskStalls)
-	d.bench.Slow(uint64(m.id))
+	m.stalled = true
 }
 
 // fast lets a node's disk syncs complete again after a call to [director.slow].
-func (d *director) fast(m *member) { d.bench.Fast(uint64(m.id)) }
+func (d *director) fast(m *member) {
+	if m.stalled {
+		d.noteAt(m, diskResumes)
+	}
+	m.stalled = false
+}
 
 // crash simulates a power failure on each of the given members.
 func (d *director) crash(group ...*member) {
 	for _, m := range group {
 		d.bench.Crash(uint64(m.id), 0)
-		d.fast(m)
 	}
 }
 
@@ -212,9 +229,12 @@ func (d *director) forget(voters ...*member) {
 // messages that the candidate sent when it took on the role are still in flight when campaign returns.
 func (d *director) campaign(role string, candidate *member, voters ...*member) bool {
 	term := candidate.status.Term
+	for _, voter := range voters {
+		term = max(term, voter.status.Term-d.IntN(2))
+	}
 	d.connect(append(voters, candidate)...)
 	d.clocks(candidate)
-	return d.until(d.timeouts(10), func() bool {
+	return d.until(d.timeouts(4), func() bool {
 		return candidate.status.Role == role && candidate.status.Term > term
 	})
 }

@@ -1,12 +1,11 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
-	"insideetcd/ch02-raft/sim"
 	"insideetcd/final/node"
 )
 
@@ -24,109 +23,17 @@ const (
 	leases
 )
 
-const (
-	maxFaultTicks = 400 // the maximum length of the part of a run in which faults are injected
-	maxCrashes    = 12  // the maximum number of crashes in a run, since restarting a process is slow
-)
-
-// drawPlan generates the settings, faults and requests for the run with the given seed. It starts with
-// the simulator's own plan for that seed, removes whatever does not apply to this check, and adds
-// requests at random times.
-func (t trial) drawPlan(seed uint64) sim.Case {
-	nodes := t.check.nodes[seed%uint64(len(t.check.nodes))]
-	c := sim.Draw("own", nodes, seed)
-	c.Rates = t.adjustRates(c.Rates)
-	c.Actions = t.adjustFaults(c.Actions, c.Rates.Ticks)
-
-	if t.check.clients > 0 {
-		random := rand.New(rand.NewPCG(seed, 1))
-		for range 30 + random.IntN(70) {
-			at := random.Int64N(c.Rates.Ticks * sim.Tick)
-			c.Actions = append(c.Actions, sim.Action{At: at, Kind: sim.Request, Arg: random.Uint64()})
-		}
-	}
-	slices.SortStableFunc(c.Actions, func(a, b sim.Action) int { return cmp.Compare(a.At, b.At) })
-	return c
-}
-
-// adjustRates adapts the simulator's randomly chosen settings to the check and its stage.
-func (t trial) adjustRates(r sim.Rates) sim.Rates {
-	if t.check.faults {
-		// These settings are up to the node, not the simulator.
-		r.PreVote, r.CheckQuorum, r.LeaseRead, r.LoseTail = false, false, false, false
-		r.KeepEvery, r.ApplyMax = 0, 0
-
-		r.ElectionTicks = max(10, r.ElectionTicks)
-		r.HeartbeatTicks = max(2, r.HeartbeatTicks)
-		r.Ticks = min(r.Ticks, maxFaultTicks)
-	} else {
-		r = sim.Rates{
-			Ticks:          100,
-			ElectionTicks:  10,
-			HeartbeatTicks: 2,
-			DelayMin:       200,
-			DelayMax:       2000,
-			Ordered:        true,
-			Torn:           r.Torn,
-		}
-	}
-
-	switch {
-	case t.check.schedule != nil:
-		r.CompactEvery = t.check.snapshotEntries
-	case t.Stage < 5: // the stage that introduces snapshots
-		r.CompactEvery = 0
-	default:
-		r.CompactEvery = max(5, r.CompactEvery)
-	}
-
-	if t.check.level >= leases {
-		r.DriftPercent = 0 // a fast clock would make even a correct node end leases early
-	}
-	return r
-}
-
-// insteadOfCrash maps each kind of crash to a fault that only disconnects the node.
-var insteadOfCrash = map[string]string{
-	sim.Crash:        sim.Isolate,
-	sim.CrashWriting: sim.Isolate,
-	sim.CrashElected: sim.IsolateElected,
-}
-
-// adjustFaults returns the faults in actions that begin within the given number of ticks. Before stage 4,
-// nodes do not persist their state, so each crash is replaced by a network partition.
-func (t trial) adjustFaults(actions []sim.Action, ticks int64) (faults []sim.Action) {
-	if !t.check.faults {
-		return nil
-	}
-
-	crashes := 0
-	for _, a := range actions {
-		if isolate, isCrash := insteadOfCrash[a.Kind]; isCrash {
-			crashes++
-			if t.Stage < 4 || crashes > maxCrashes {
-				a.Kind = isolate
-			}
-		}
-		if a.Kind == sim.SlowDisk {
-			a.Arg = min(a.Arg, 20)
-		}
-
-		isRequest := slices.Contains([]string{sim.Put, sim.Get, sim.CAS, sim.Transfer}, a.Kind)
-		if !isRequest && a.At < ticks*sim.Tick {
-			faults = append(faults, a)
-		}
-	}
-	return faults
-}
-
 // Clients use only a few keys, so that their requests often conflict.
 var (
 	keys       = []string{"a", "b", "b/1", "b/2", "c"}
-	intervals  = []interval{{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"}, {"b", "b/2"}, backward}
+	intervals  = []interval{{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"}, {"b", "b/2"}, {"b", "b"}, backward}
 	backward   = interval{"c", "a"} // contains no keys
 	everything = node.Request{Op: "range", Key: "\x00", End: "\x00"}
 )
+
+// oddTexts are keys and values that many languages sort, escape or measure differently from UTF-8 bytes, or mistake
+// for something other than text.
+var oddTexts = []string{"b/～", "b/😀", "b/é", "b/10", "B", "9", "10", "__proto__", "b \"\\\n"}
 
 type interval struct{ key, end string }
 
@@ -145,33 +52,43 @@ type generator struct {
 }
 
 // pick returns one of the choices at random. Repeating a choice makes it more likely.
-func pick[T any](g generator, choices ...T) T { return choices[g.IntN(len(choices))] }
+func pick[T any](g interface{ IntN(int) int }, choices ...T) T { return choices[g.IntN(len(choices))] }
+
+func (g generator) oneIn(n int) bool { return g.IntN(n) == 0 }
 
 // sometimes decides whether to use a kind of request that belongs to the given level (see check.level).
 // It returns true with probability 1/n if the current check includes that level, and false otherwise.
-func (g generator) sometimes(level, n int) bool { return g.IntN(n) == 0 && g.check.level >= level }
+func (g generator) sometimes(level, n int) bool { return g.oneIn(n) && g.check.level >= level }
 
-// draw makes the clients do something at random, which is usually to begin a new request. It uses a.Arg as
-// the seed for its random choices.
-func (r *run) draw(a sim.Action) {
-	g := generator{r, rand.New(rand.NewPCG(a.Arg, 0))}
-	to := pick(g, r.members...)
-	if r.check.level >= watches && !slices.ContainsFunc(r.open, (*operation).isWatch) {
-		r.observe()
+// sendRandom makes the clients do something at random, which is usually to send a new request to the given member.
+func (d *director) sendRandom(to *member) {
+	if d.check.level >= watches && d.history.observer == nil {
+		d.observe()
+	}
+	pending := d.pending()
+	if !d.check.faults && len(pending) >= d.check.clients {
+		d.finishRequests()
 	}
 
 	switch {
-	case g.sometimes(watches, 6):
-		g.changeWatches(to)
-	case g.sometimes(retries, 15) && len(r.written) > 0:
+	case d.check.faults && d.IntN(d.check.clients) < len(pending)-1:
+		op := pick(d, pending...)
+		d.cancel(op)
+		op.to = to
+		d.attempt(op)
+	case d.sometimes(watches, 6):
+		d.changeWatches(pick(d, d.members...))
+	case d.sometimes(retries, 12) && len(d.written) > 0:
 		// Deliver a late copy of a write that has already completed.
-		if old := pick(g, r.written...); !slices.Contains(r.open, old) {
-			r.note(lateCopy, old.request.Client)
-			r.attempt(&operation{request: old.request, to: r.leader()})
+		if old := pick(d, d.written...); !slices.Contains(d.open, old) {
+			d.note(lateCopy, old.request.Client)
+			d.attempt(&operation{request: old.request, to: to})
 		}
 	default:
-		op := r.begin(g.request(), to)
-		op.repeat = op.isWrite() && g.sometimes(retries, 6)
+		op := d.begin(d.request(), to)
+		op.repeat = op.isWrite() && d.sometimes(retries, 6)
+		op.pinned = d.check.faults // The search decides when and where to retry.
+		d.attempt(op)
 	}
 }
 
@@ -216,7 +133,7 @@ func (g generator) request() node.Request {
 	case g.sometimes(ranges, 7):
 		return g.onKeys("delete")
 	case g.IntN(2) == 0:
-		return g.write(pick(g, keys...))
+		return g.write(g.key())
 	}
 
 	r := g.read()
@@ -227,11 +144,21 @@ func (g generator) request() node.Request {
 	return r
 }
 
+// key returns a random key. A third of the runs use odd keys too, except in the very first check.
+func (g generator) key() string {
+	if g.isOdd() {
+		return pick(g, oddTexts...)
+	}
+	return pick(g, keys...)
+}
+
+func (g generator) isOdd() bool { return g.plan.Seed%3 == 0 && g.sometimes(ranges, 2) }
+
 // onKeys returns a request of the given kind for a random key or interval.
 func (g generator) onKeys(op string) node.Request {
-	r := node.Request{Op: op, Key: pick(g, keys...)}
+	r := node.Request{Op: op, Key: g.key()}
 	span := pick(g, intervals...)
-	if g.sometimes(ranges, 2) && (op != "watch" || span != backward) {
+	if g.sometimes(ranges, 2) && (op != "watch" || span != backward && span.key != span.end) {
 		r.Key, r.End = span.key, span.end
 	}
 	return r
@@ -241,6 +168,12 @@ func (g generator) onKeys(op string) node.Request {
 func (g generator) write(key string) node.Request {
 	r := g.put()
 	r.Key = key
+	switch {
+	case g.isOdd():
+		r.Value = pick(g, "", pick(g, oddTexts...), pick(g, oddTexts...))
+	case g.Stage >= 4 && g.check.faults && g.plan.Seed%5 < 2 && g.oneIn(3):
+		r.Value += strings.Repeat(".", 1100) // A power failure can lose a sector in the middle of this value.
+	}
 	return r
 }
 
@@ -251,7 +184,7 @@ func (g generator) read() node.Request {
 		r.Limit = 1 + g.Int64N(3)
 	}
 	if r.End != "" && g.sometimes(locks, 2) {
-		r.Sort = pick(g, "create", "-create")
+		r.Sort = pick(g, "create", "-create", "")
 		r.MaxCreate = pick(g, 0, g.revision())
 	}
 	return r
@@ -280,13 +213,13 @@ func (g generator) txn() node.Request {
 // state of the key, so that the condition has a good chance of being true.
 func (g generator) compare() node.Compare {
 	c := node.Compare{
-		Key:    pick(g, keys...),
+		Key:    g.key(),
 		Target: pick(g, node.Targets...),
 		Result: pick(g, "=", pick(g, node.Results...)),
 	}
 
 	var kv node.KV
-	source := pick(g, c.Key, c.Key, "a")
+	source := pick(g, c.Key, g.key())
 	if found := g.history.read(node.Request{Op: "range", Key: source}); len(found) > 0 {
 		kv = found[0]
 	}
@@ -299,6 +232,9 @@ func (g generator) compare() node.Compare {
 		c.Number = kv.Mod
 	case "value":
 		c.Value = kv.Value
+		if g.isOdd() {
+			c.Value = pick(g, oddTexts...)
+		}
 	}
 	return c
 }

@@ -86,6 +86,9 @@ type trial struct {
 	track.Trial
 	check check
 	ctx   context.Context
+
+	// skipRecovery saves time while a failure that occurred in the first phase is being minimized.
+	skipRecovery bool
 }
 
 // runSeeds runs the trial's seeds in parallel, and stops early if one of them fails. It returns the run
@@ -126,7 +129,7 @@ func (t trial) runSeeds() (first, failed *run) {
 // These constants limit the search for a smaller failure. They count work rather than time, so that
 // the result is the same on every machine.
 const (
-	maxShrinkEvents = 80_000
+	maxShrinkEvents = 150_000
 	maxShrinkRuns   = 1000
 )
 
@@ -134,6 +137,7 @@ const (
 // smallest such run that it finds, together with a recording that can be replayed in a browser. A run
 // that follows a script (see [director]) cannot be shrunk, so it is only recorded.
 func (t trial) shrink(failed *run) *run {
+	t.skipRecovery = !failed.recovering
 	budget := maxShrinkEvents
 	try := func(candidate sim.Case) *sim.Violation {
 		if budget <= 0 || candidate.Nodes < slices.Min(t.check.nodes) {
@@ -148,10 +152,10 @@ func (t trial) shrink(failed *run) *run {
 
 		r.seed = failed.seed
 		failed = r
-		return &sim.Violation{At: r.failure.at}
+		return &sim.Violation{At: r.action}
 	}
 	if t.check.schedule == nil {
-		sim.ShrinkWith(try, failed.plan, &sim.Violation{At: failed.failure.at}, maxShrinkRuns)
+		sim.ShrinkWith(try, failed.plan, &sim.Violation{At: failed.action}, maxShrinkRuns)
 	}
 
 	failed.recording = t.play(failed.plan, failed.moves).finishRecording()
@@ -161,7 +165,7 @@ func (t trial) shrink(failed *run) *run {
 // finishRecording adds the failure to the run's recording as its last step, and returns the
 // recording. It returns nil if the run was not recorded or did not fail.
 func (r *run) finishRecording() json.RawMessage {
-	if r.failure == nil || r.recorder == nil || r.frame == nil {
+	if r.failure == nil || r.recorder == nil || r.director == nil {
 		return nil
 	}
 	rec, f := r.recorder, r.failure

@@ -30,7 +30,7 @@ const startCost = 300
 var turnLimits = node.Limits{Time: 10 * time.Second, Bytes: 2 << 20, Effects: 1000}
 
 // A member connects one of the student's nodes to the simulator. It turns the simulator's calls into
-// events for the node's process, and hands the node's messages and disk syncs back to the simulator as
+// events for the node's process, and hands the node's messages back to the simulator as
 // sim.Ready values. A member outlives its process, so that the simulated disk survives a crash.
 type member struct {
 	sim.Node // always nil; embedded only to supply the methods that the simulator never calls on a member
@@ -43,12 +43,15 @@ type member struct {
 	dir     string        // a temporary directory for the process's log and working directory
 	log     *os.File      // the process's standard error
 	logRead int64         // the number of bytes of the log that have been copied to run.story
-	readies []sim.Ready   // messages and syncs that the simulator has not picked up yet
+	readies []sim.Ready   // messages that the simulator has not picked up yet
+	ghosts  []ghost       // all messages that were sent to the node and are no longer in flight
 
-	disk  *simdisk.Disk
-	files *node.Files
-	stall func() bool // if not nil, decides for each sync whether it hangs forever
-	usage usage
+	disk    *simdisk.Disk
+	files   *node.Files
+	syncs   int    // the number of syncs that have not completed
+	stalled bool   // whether they are being held up
+	diskOps string // the kinds of operation that the node requested most recently
+	usage   usage
 
 	// status is the last status that the node reported. It is not cleared when the node crashes.
 	status node.Status
@@ -75,6 +78,12 @@ func (m *member) leads() bool { return m.process != nil && m.status.Role == "lea
 
 // last returns the index of the last entry in the node's log.
 func (m *member) last() int { return lastIndex(m.status) }
+
+// isBehind reports whether the node's log is less up to date than another's (Raft §5.4.1).
+func (m *member) isBehind(other *member) bool {
+	byTerm := termAt(m.status, m.last()) - termAt(other.status, other.last())
+	return cmp.Or(byTerm, m.last()-other.last()) < 0
+}
 
 // start launches a new process for the node, and sends it the start event, which includes the files on
 // the node's simulated disk.
@@ -182,7 +191,8 @@ func (m *member) stop() {
 	m.dir = ""
 	m.process = nil
 	m.readies = nil
-	m.stall = nil
+	m.syncs = 0
+	m.stalled = false
 }
 
 // turn sends one event to the node, and carries out the effects that the node writes in response, such
@@ -218,12 +228,14 @@ func (m *member) turn(e node.Event) {
 		r.fail(bounds, m.id, tooManyEvents, maxEvents)
 	}
 
+	before := m.status
 	for _, effect := range effects {
 		if r.hasFailed() {
 			return
 		}
 		m.perform(effect, e)
 	}
+	m.noteMoment(before, e, effects)
 }
 
 // recipient returns the node to which an effect sends a message, or 0 for any other kind of effect.
@@ -317,16 +329,25 @@ func hasValidRevisions(response node.Response) bool {
 	return response.Revision >= 0 && response.Revision <= maxNumber
 }
 
-// useDisk queues a disk operation that the node requested. If the operation is a sync, the simulator
-// decides how long the sync takes, and calls [member.Saved] when that time has passed.
+// useDisk queues a disk operation that the node requested. If the operation is a sync, the director
+// decides when to complete it.
 func (m *member) useDisk(op node.FileOp) {
 	m.usage.operations++
 	m.usage.bytes += len(op.Data)
 	if op.Op == "sync" {
 		m.usage.syncs++
-		m.readies = append(m.readies, sim.Ready{Save: sim.Save{Sync: op.File}})
+		m.syncs++
 	}
 	m.checkDisk(m.files.Add(op))
+}
+
+// endSync completes the node's oldest sync, and notifies the node.
+func (m *member) endSync() {
+	m.syncs--
+	id, err := m.files.EndSync()
+	m.checkDisk(err)
+	m.turn(node.Event{Synced: &id})
+	m.run.bench.Sync(uint64(m.id)) // This makes the simulator collect the node's messages.
 }
 
 // checkDisk fails the run if err, the result of a disk operation, is not nil. It also counts any new holes
@@ -442,16 +463,11 @@ func kindOf(text []byte) string {
 // Tick implements [sim.Node].
 func (m *member) Tick() {
 	m.shown = m.status
-	if m != m.run.paused {
-		m.turn(node.Event{Tick: true})
-	}
+	m.turn(node.Event{Tick: true})
 }
 
-// Step implements [sim.Node]. A message to a paused node is lost.
+// Step implements [sim.Node].
 func (m *member) Step(message sim.Message) {
-	if m == m.run.paused {
-		return
-	}
 	from := int(message.From)
 	m.heard[from] = true
 	m.turn(node.Event{Message: &node.Message{From: from, Body: json.RawMessage(message.Body.(body))}})
@@ -467,19 +483,8 @@ func (m *member) Ready() (sim.Ready, bool) {
 	return rd, true
 }
 
-// Saved implements [sim.Node]. If rd represents a disk sync, Saved completes the sync and notifies the node.
-func (m *member) Saved(rd sim.Ready) {
-	if rd.Save.Sync == "" || m.run.hasFailed() {
-		return
-	}
-	if m.stall != nil && m.stall() {
-		return
-	}
-
-	id, err := m.files.EndSync()
-	m.checkDisk(err)
-	m.turn(node.Event{Synced: &id})
-}
+// Saved implements [sim.Node].
+func (m *member) Saved(sim.Ready) {}
 
 // Applied implements [sim.Node].
 func (m *member) Applied(sim.Ready) {}

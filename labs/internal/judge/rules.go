@@ -16,8 +16,7 @@ type rule struct {
 // A failure records how a rule was broken.
 type failure struct {
 	rule   *rule
-	at     int64 // the simulated time
-	node   int   // the node at fault, or 0 if no single node is to blame
+	node   int // the node at fault, or 0 if no single node is to blame
 	detail sentence
 }
 
@@ -42,7 +41,7 @@ func (s sentence) in(l lang.Language) string {
 // fail stops the run because a rule was broken. It does nothing if the run has already failed.
 func (r *run) fail(broken *rule, node int, text lang.Text, args ...any) {
 	if !r.hasFailed() {
-		r.failure = &failure{rule: broken, at: r.now(), node: node, detail: sentence{text, args}}
+		r.failure = &failure{rule: broken, node: node, detail: sentence{text, args}}
 	}
 }
 
@@ -87,6 +86,13 @@ var (
 		meaning: lang.Text{
 			EN: "A leader that can reach a majority keeps its term (Raft §5.2; dissertation §9.6).",
 			ZH: "連得上多數節點的Leader會保持它的任期（Raft §5.2；博士論文§9.6）。",
+		},
+	}
+	localReads = &rule{
+		name: lang.Text{EN: "serializable reads", ZH: "serializable讀取"},
+		meaning: lang.Text{
+			EN: "From stage 6 on, every node answers a serializable range from its own store, whether or not it is the leader.",
+			ZH: "從階段6開始，每個節點不論是不是Leader，都要用自己的資料回覆serializable的range請求。",
 		},
 	}
 	majority = &rule{
@@ -267,10 +273,6 @@ var (
 	notCaughtUp = lang.Text{
 		EN: "not all nodes have reached the highest commit index",
 		ZH: "還有節點沒有追上最高的提交索引",
-	}
-	noSuccessor = lang.Text{
-		EN: "no other node has replaced the paused leader",
-		ZH: "Leader暫停了，卻沒有其他節點取代它",
 	}
 	noSnapshot = lang.Text{
 		EN: "a log still holds more committed entries than three times snapshot_entries",

@@ -43,13 +43,17 @@ type run struct {
 	seed       uint64   // the seed that generated the plan, which may since have been minimized
 	maxEntries int      // the maximum number of entries in a message
 
-	// These three fields are set by [run.simulate] or [run.direct], whichever drives the run.
-	cluster *sim.Cluster
-	move    func()           // makes the next thing happen, such as a tick or the arrival of a message
-	frame   func() sim.Frame // returns the cluster's current state, for display
+	bench      *sim.Bench
+	director   *director
+	action     int64 // the position in the original plan of the action that is being performed
+	recovering bool  // whether the second phase has begun
+
+	moments     map[moment]int // how often each moment has occurred
+	latest      *member        // the node that has just been through a moment, or nil
+	familiarity int            // how often that moment has occurred
+	usesPreVote bool           // whether any node has been a pre-candidate
 
 	members []*member
-	paused  *member // a member that receives neither ticks nor messages, or nil
 	commit  entryID // the last entry that any node has committed
 	clients
 	history *history
@@ -58,7 +62,7 @@ type run struct {
 	failure *failure // the first rule that a node broke
 	err     error    // a problem that is not a node's fault, such as an interrupt
 
-	moves    int           // the number of calls to the move function so far
+	moves    int           // the number of moves so far
 	cost     int           // the work done so far, measured in events
 	bytes    int           // the total size of the nodes' output
 	lastTurn time.Duration // how long the most recent event took, in real time
@@ -79,6 +83,7 @@ type entryID struct{ index, term int }
 func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
 	r.history = newHistory(r)
+	r.moments = map[moment]int{}
 	r.calls = map[int]*call{}
 	if knownMoves > 0 {
 		r.recorder = record.NewRecorder()
@@ -93,48 +98,8 @@ func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 		}
 	}()
 
-	if t.check.schedule != nil {
-		r.direct()
-	} else {
-		r.simulate()
-	}
-	r.checkRecovery()
+	r.direct()
 	return r
-}
-
-// simulate runs the first phase of a run that is random rather than scripted. The simulator injects the
-// faults in the plan, while the judge's own clients send the requests in the plan.
-func (r *run) simulate() {
-	faults := r.plan
-	faults.Actions = nil
-	for _, a := range r.plan.Actions {
-		if a.Kind == sim.Request {
-			r.planned = append(r.planned, a)
-		} else {
-			faults.Actions = append(faults.Actions, a)
-		}
-	}
-
-	// The run is the simulator's engine, so the simulator calls the run's methods to create
-	// and start the nodes.
-	s, err := sim.New(r, faults, sim.To(r))
-	if err != nil {
-		r.err = err
-		return
-	}
-	var cuts [][2]uint64
-	r.cluster = s.Cluster
-	r.frame = s.Frame
-	r.move = func() {
-		s.Step()
-		if !slices.Equal(cuts, s.Cuts()) {
-			cuts = s.Cuts()
-			r.noteCuts(cuts)
-		}
-	}
-
-	// The simulator itself ends all faults after Rates.Ticks ticks, so wait until just past that time.
-	r.wait(int(r.plan.Rates.Ticks) + 1)
 }
 
 // now returns the simulated time. One tick is sim.Tick units long.
@@ -159,9 +124,9 @@ func (r *run) until(ticks int, done func() bool) bool {
 			return false
 		}
 
-		// Both move and runClients lead to member.turn, which passes the node's responses to r.history.
+		// Both next and runClients lead to member.turn, which passes the node's responses to r.history.
 		// A response is checked there as soon as the writes that it depends on are known.
-		r.move()
+		r.director.next()
 		r.runClients()
 		r.collectViolation()
 		r.err = cmp.Or(r.err, r.ctx.Err())
@@ -204,98 +169,6 @@ func (r *run) awaitResponse(op *operation) {
 	ticks := r.timeouts(recoveryTimeouts)
 	if !r.until(ticks, op.isAnswered) {
 		r.fail(liveness, 0, unanswered, op, ticks, r.statuses())
-	}
-}
-
-// checkRecovery runs the second phase of every run. The faults are over, so the cluster must now provide
-// everything that is required in the student's current stage.
-func (r *run) checkRecovery() {
-	if r.hasFailed() {
-		return
-	}
-	if r.Stage == 2 { // this stage has elections, but no clients
-		r.replaceLeader()
-		r.awaitStableLeader()
-		return
-	}
-
-	r.resumeRetries()
-	ticks := r.timeouts(2 * recoveryTimeouts)
-	allAnswered := func() bool { return r.unfinished() == nil && len(r.planned) == 0 }
-	if !r.until(ticks, allAnswered) {
-		r.fail(liveness, 0, unanswered, r.unfinished(), ticks, r.statuses())
-	}
-	if r.Stage == 1 { // this stage has a single node, without Raft
-		return
-	}
-
-	// A new leader must be able to commit a write, and must have all the data. The second argument of
-	// await is the complaint to report if the condition never holds.
-	r.replaceLeader()
-	committed := r.commit.index
-	r.ask(r.put())
-	r.await(recoveryTimeouts, noCommit, func() bool { return r.commit.index > committed })
-	r.await(recoveryTimeouts, leaseLives, r.history.isSettled)
-	r.ask(everything)
-
-	// The other nodes and the watches must catch up.
-	r.await(recoveryTimeouts, notCaughtUp, r.haveCaughtUp)
-	r.await(recoveryTimeouts, noSnapshot, r.haveCompacted)
-	if r.Stage >= 6 { // the stage that introduces serializable reads
-		for _, m := range r.running() {
-			r.readState(m)
-		}
-	}
-	r.await(recoveryTimeouts, eventsMissing, r.watchesAreComplete)
-}
-
-// replaceLeader stops the leader's clock and drops the messages addressed to the leader, until another
-// node has taken over. Otherwise a student's program could pass by having one node remain the leader
-// forever and never replicate its data. If a node is down, replaceLeader does nothing, because the
-// remaining nodes might not be a majority.
-func (r *run) replaceLeader() {
-	if len(r.running()) < len(r.members) {
-		return
-	}
-	r.await(recoveryTimeouts, noLeader, func() bool { return r.agreed() != nil })
-
-	r.paused = r.leader()
-	r.noteAt(r.paused, isPaused)
-	r.await(recoveryTimeouts, noSuccessor, func() bool { return r.leader() != r.paused && r.leader().leads() })
-	r.noteAt(r.paused, resumes)
-	r.paused = nil
-}
-
-// awaitStableLeader waits until the nodes have agreed on a leader for three election timeouts in a row.
-func (r *run) awaitStableLeader() {
-	since := r.now()
-	r.await(recoveryTimeouts, noLastingLeader, func() bool {
-		if r.agreed() == nil {
-			since = r.now()
-		}
-		return r.now()-since > int64(r.timeouts(3))*sim.Tick
-	})
-}
-
-// readState reads a node's whole store with a serializable range request, whose response is checked like
-// any other. readState retries until the store has reached the highest revision that clients have seen.
-func (r *run) readState(m *member) {
-	const maxRetries = 10
-	request := everything
-	request.Serializable = true
-
-	for retries := 0; !r.hasFailed(); retries++ {
-		op := r.begin(request, m)
-		op.pinned = true
-		r.awaitResponse(op)
-		if r.hasFailed() || op.response.Revision >= op.floor {
-			return
-		}
-
-		if retries == maxRetries {
-			r.fail(liveness, m.id, storeBehind, op.response.Revision, op.floor)
-		}
-		r.wait(r.timeouts(1))
 	}
 }
 
@@ -349,7 +222,7 @@ func (r *run) agreed() *member {
 
 // collectViolation fails the run if the simulator has found a violation of Raft's invariants.
 func (r *run) collectViolation() {
-	v, found := r.cluster.Err().(*sim.Violation)
+	v, found := r.bench.Err().(*sim.Violation)
 	if !found {
 		return
 	}

@@ -2,15 +2,12 @@ package judge
 
 import (
 	"slices"
-	"strings"
 
 	"insideetcd/final/node"
 )
 
-// The schedules reach in one run what chance needs thousands of seeds for. They check little themselves: invariants and
-// history do that after each event. a is the first leader, unless a schedule says otherwise.
-
-func one(m *member) []*member { return []*member{m} }
+// A schedule is a script for a requirement that the search cannot check, because it holds only under particular
+// conditions, or for the first thing that a student should get working in a stage.
 
 // calm: a leader that reaches a majority stays.
 func calm(d *director) {
@@ -48,142 +45,14 @@ func failover(d *director) {
 	d.wait(d.timeouts(5))
 }
 
-// twoCandidates: a and b ask c for its vote in the same term. From stage 4 on, c restarts between the two.
-func twoCandidates(d *director) {
-	all := d.shuffled()
-	a, b, c := all[0], all[1], all[2]
-	d.forget(c)
-	d.campaign("candidate", b, c)
-	d.hold(one(b), one(c))
-	d.wait(1)
-	d.campaign("candidate", a, c)
-	if d.Stage >= 4 && d.plan.Seed%2 == 0 {
-		d.slow(c)
+// restarts cuts the power of all nodes three times, while they are idle.
+func restarts(d *director) {
+	for range 3 {
+		all := d.settle()
+		d.write(2)
+		d.wait(1)
+		d.restart(all...)
 	}
-	if d.until(2, a.leads); d.Stage >= 4 {
-		d.restart(c)
-		d.forget(c)
-	}
-	d.connect(b, c)
-	d.releaseMessages()
-	d.wait(1)
-}
-
-// lateVotes: the votes for a arrive when it is a candidate in the next term, which b has won.
-func lateVotes(d *director) {
-	all := d.shuffled()
-	a, b, c := all[0], all[1], all[2]
-	d.forget(b, c)
-	d.campaign("candidate", a, b, c)
-	d.hold(all, one(a))
-	d.wait(1)
-	d.campaign("candidate", a, b, c)
-	d.campaign("leader", b, c)
-	d.releaseMessages()
-}
-
-// figure8 is Figure 8 of the paper, for three nodes: an entry of an old term reaches a majority, and is then replaced.
-func figure8(d *director) {
-	all := d.settle()
-	a, b, c := all[0], all[1], all[2]
-	d.connect()
-	d.send(a, d.put())
-	old := a.last()
-	d.elect(b, c)
-	d.connect()
-	d.send(b, d.put())
-	d.elect(a, c)
-	d.until(d.timeouts(1), func() bool { return c.last() >= old })
-	d.link(func(from, to *member) bool { return from == c && to == a })
-	d.wait(1)
-	d.elect(b, c)
-}
-
-// staleReply: b acknowledges entries that are then replaced. Its replies arrive when a leads again, with other entries.
-func staleReply(d *director) {
-	all := d.settle()
-	a, b, c, rest := all[0], all[1], all[2], all[3:]
-	writeAt := func(m *member, n int) {
-		for range n {
-			d.send(m, d.put())
-		}
-		d.wait(d.timeouts(1) / 2)
-	}
-	d.connect(a, b)
-	d.clocks(a)
-	d.hold(one(b), one(a))
-	writeAt(a, 4)
-	d.elect(c, rest...)
-	d.connect(c, a)
-	writeAt(c, 1)
-	d.elect(a, rest...)
-	d.connect(a, rest[0])
-	writeAt(a, 3)
-	d.releaseMessages()
-}
-
-// deposedLeader: a is paused while b is elected and writes. Then a is asked, and gets replies from before its pause.
-// At last it campaigns, with the longest log.
-func deposedLeader(d *director) {
-	all := d.settle()
-	a, b, c := all[0], all[1], all[2]
-	d.hold(all, one(a))
-	d.wait(d.plan.Rates.HeartbeatTicks + 1)
-	d.elect(b, c)
-	d.until(d.timeouts(1), d.send(b, d.put()).isAnswered)
-	d.send(a, everything)
-	d.releaseMessages()
-	for range 4 {
-		d.send(a, d.put())
-	}
-	d.elect(a, c)
-}
-
-// newLeader: b is asked to read before it can know what a has committed.
-func newLeader(d *director) {
-	all := d.settle()
-	b, c := all[1], all[2]
-	d.write(1)
-	d.forget(c)
-	d.campaign("candidate", b, c)
-	d.slow(b)
-	d.until(2, b.leads)
-	d.until(d.timeouts(1)/2, d.send(b, everything).isAnswered)
-	d.fast(b)
-}
-
-// restarts: the power fails for all nodes, while they are idle or while they write records of more than a sector.
-func restarts(writing bool) func(*director) {
-	return func(d *director) {
-		for range 3 {
-			all := d.settle()
-			d.write(2)
-			for _, m := range all {
-				if writing {
-					d.slow(m)
-				}
-			}
-			for i := 0; writing && i < 2; i++ {
-				long := d.put()
-				long.Value += strings.Repeat(".", 700)
-				d.send(all[0], long)
-			}
-			d.wait(1)
-			d.restart(all...)
-			d.resumeRetries()
-		}
-	}
-}
-
-// unsynced: only a and b are connected, and the sync of one of them does not end. That one loses power, and votes for c.
-func unsynced(d *director) {
-	all := d.settle()
-	a, victim, c := all[0], all[d.plan.Seed%2], all[2]
-	d.connect(a, all[1])
-	d.slow(victim)
-	d.until(d.timeouts(1)/2, d.send(a, d.put()).isAnswered)
-	d.restart(victim)
-	d.elect(c, victim)
 }
 
 // syncs: a write costs few syncs and bytes, however long the log is. An idle cluster costs none.
@@ -240,49 +109,23 @@ func boundedDisk(d *director) {
 	d.restart(all...)
 }
 
-// farBehind: c gets a snapshot, and then leads. It must know all that the entries would have told it.
+// farBehind lets a node miss so many entries that it needs a snapshot, and then checks what that node knows.
 func farBehind(d *director) {
-	all := d.settle()
-	a, b, c := all[0], all[1], all[2]
-	d.crash(c)
-	lost := d.begin(d.put(), a)
-	lost.repeat, lost.pinned = true, true
-	d.until(d.timeouts(1), lost.isAnswered)
+	straggler := d.settle()[2]
+	d.crash(straggler)
+
+	// These writes overlap, so the second comes from a client that will not write again.
+	d.begin(d.put(), d.leader())
 	d.write(5)
 	d.ask(node.Request{Op: "compact", Revision: 4})
-	d.write(3 * int(d.plan.Rates.CompactEvery))
-	d.restart(c)
-	if d.await(20, notCaughtUp, d.haveCaughtUp); d.plan.Seed%2 == 0 {
-		d.restart(c)
-	}
-	d.elect(c, b)
-	d.heal()
-	d.resumeRetries()
-	for _, revision := range []int64{3, 4, 9} {
-		old := everything
-		old.Revision = revision
-		d.ask(old)
-	}
-}
+	d.write(3 * d.snapshotEntries())
 
-// snapshotCut: the power of b fails at one of the first syncs of its second snapshot. Only a has all that b has.
-func snapshotCut(d *director) {
-	all := d.settle()
-	a, b, c := all[0], all[1], all[2]
-	d.connect(a, b)
-	d.clocks(a, b)
-	left := int(d.plan.Seed % 3)
-	b.stall = func() bool {
-		if b.status.Snapshot > int(d.plan.Rates.CompactEvery)*3/2 {
-			left--
-		}
-		return left < 0
+	d.restart(straggler)
+	d.await(20, notCaughtUp, d.haveCaughtUp)
+	if d.plan.Seed%2 == 0 {
+		d.restart(straggler)
 	}
-	for i := 0; i < 50 && left >= 0; i++ {
-		d.until(d.timeouts(1)/2, d.send(a, d.put()).isAnswered)
-	}
-	d.restart(b)
-	d.elect(c, b)
+	d.audit(straggler)
 }
 
 // cheapReads: reads change no log and no disk, and a serializable one needs no other node.
@@ -356,7 +199,7 @@ func lateRenewal(d *director) {
 		d.send(a, renewal)
 	case 1:
 		d.wait(leaseSeconds*ticksPerSecond - 3)
-		d.hold(one(a), all)
+		d.connect()
 		d.send(a, renewal)
 		d.wait(6)
 	default:

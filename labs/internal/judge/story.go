@@ -78,19 +78,17 @@ func (r *run) Event(e trace.Event) {
 		r.recorder.Event(e)
 		r.hasNews = true
 	}
-	if e.Kind == trace.Fault && e.Msg == "calm" && r.check.faults {
-		r.note(faultsEnd)
-	}
 }
 
 // picture returns the cluster's current state for replay in a browser. The simulator cannot tell which
 // entries a node has on disk. From stage 4 on, when nodes have disks, all entries are therefore drawn as
 // synced unless a sync is in progress.
 func (r *run) picture() sim.Frame {
-	f := r.frame()
-	for _, s := range f.Servers {
+	f := r.bench.Frame()
+	f.Cuts = r.director.cuts()
+	for n, s := range f.Servers {
 		for i := range s.Log {
-			s.Log[i].Synced = r.Stage >= 4 && s.Writing == 0
+			s.Log[i].Synced = r.Stage >= 4 && r.members[n].syncs == 0
 		}
 	}
 	return f
@@ -306,18 +304,16 @@ func difference(a, b *run) string {
 
 // These are the notes that the judge adds to a run's record of events.
 var (
-	allOpen        = lang.Text{EN: "All links are open.", ZH: "所有連線都通了。"}
-	allCut         = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}
-	someOpen       = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些連線是通的：%s"}
-	clocksRun      = lang.Text{EN: "Only these clocks are running: %s", ZH: "這些節點的時鐘在走：%s"}
-	messagesWait   = lang.Text{EN: "Messages from %s to %s are delayed.", ZH: "從%s到%s的訊息被延遲。"}
-	messagesArrive = lang.Text{EN: "The delayed messages arrive.", ZH: "被延遲的訊息送達。"}
-	faultsEnd      = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
-	isPaused       = lang.Text{EN: "paused until another node becomes the leader", ZH: "暫停，直到其他節點成為Leader"}
-	resumes        = lang.Text{EN: "resumes", ZH: "繼續執行"}
-	crashes        = lang.Text{EN: "power failure", ZH: "斷電"}
-	diskStalls     = lang.Text{EN: "from now on, its syncs do not complete", ZH: "從現在起sync不會完成"}
-	responseLost   = lang.Text{
+	allOpen      = lang.Text{EN: "All links are open.", ZH: "所有連線都通了。"}
+	allCut       = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}
+	someOpen     = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些連線是通的：%s"}
+	clocksRun    = lang.Text{EN: "Only these clocks are running: %s", ZH: "這些節點的時鐘在走：%s"}
+	ghostsArrive = lang.Text{EN: "delayed or duplicated messages arrive", ZH: "收到延遲或重複的訊息"}
+	faultsEnd    = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
+	diskResumes  = lang.Text{EN: "its syncs complete again", ZH: "sync恢復正常"}
+	crashes      = lang.Text{EN: "power failure", ZH: "斷電"}
+	diskStalls   = lang.Text{EN: "from now on, its syncs do not complete", ZH: "從現在起sync不會完成"}
+	responseLost = lang.Text{
 		EN: "Client %d will send its write again, as if the response had been lost.",
 		ZH: "客戶端%d會再送一次同樣的寫入，就像回覆遺失了一樣。",
 	}
