@@ -154,12 +154,16 @@ func (o *own) next(_ context.Context, args []string) error {
 	return nil
 }
 
-// hint implements the hint command. By default, it gives a hint for the stage that failed most recently.
+// hint implements the hint command. It gives a hint for the last failure, or for designing a stage if the student
+// names one or nothing has failed.
 func (o *own) hint(_ context.Context, args []string) error {
-	failed, _, _ := strings.Cut(o.state.Failed, "/")
-	if len(args) == 0 && failed != "" {
-		args = []string{failed}
+	if f, failed := o.lastFailure(); failed && len(args) == 0 {
+		err := o.showHint(lab.Task{ID: o.state.Failed, Title: lang.Text{EN: f.Rule, ZH: f.Rule}, Hints: f.Hints}, o.state)
+		stage, _, _ := strings.Cut(o.state.Failed, "/")
+		o.say(texts.StageHints, stage)
+		return err
 	}
+
 	t, err := o.task("hint", args)
 	if err != nil {
 		return err
@@ -260,6 +264,7 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 	}
 
 	o.state.Failed = stage + "/" + check
+	delete(o.state.Hints, o.state.Failed)
 	o.state.Done = slices.DeleteFunc(o.state.Done, func(id string) bool { return id == stage })
 	if err := o.state.Write(o.root); err != nil {
 		return err
@@ -279,6 +284,13 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 	return errReported
 }
 
+// lastFailure returns the failure that [own.failed] has saved, unless a check has passed since then.
+func (o *own) lastFailure() (f track.Failure, ok bool) {
+	text, _ := os.ReadFile(o.cache("failure.json")) // if the file is missing, Unmarshal fails
+	err := json.Unmarshal(text, &f)
+	return f, err == nil && o.state.Failed != ""
+}
+
 // trace implements the trace command, which shows the last failure as text, as HTML, or in the browser.
 func (o *own) trace(ctx context.Context, args []string) error {
 	set := o.flags("trace")
@@ -288,9 +300,8 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		return err
 	}
 
-	var f track.Failure
-	text, _ := os.ReadFile(o.cache("failure.json")) // if the file is missing, Unmarshal fails
-	if o.state.Failed == "" || json.Unmarshal(text, &f) != nil {
+	f, failed := o.lastFailure()
+	if !failed {
 		o.say(texts.NothingFailed)
 		return nil
 	}

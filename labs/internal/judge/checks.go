@@ -72,8 +72,10 @@ func central(c check) check {
 	return c
 }
 
-// fewRuns is an option for [scheduled].
-func fewRuns(c *check) { c.Runs = 2 }
+// fewRuns and manyRuns are options for [scheduled]. A check needs many runs if it relies on a coincidence, such as two
+// nodes that time out at the same tick.
+func manyRuns(c *check) { c.Runs = 40 }
+func fewRuns(c *check)  { c.Runs = 2 }
 
 // checks lists the checks of each stage. The number after a check's name is how many points it is worth,
 // except in stage 1, where the second argument selects the kinds of requests.
@@ -87,9 +89,9 @@ var checks = map[int][]check{
 	},
 	2: {
 		scheduled("calm", 25, calm, anySize,
-			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader，而且不再更換"}),
+			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader，而且不再更換"}, manyRuns),
 		central(scheduled("failover", 25, failover, threeOrFive,
-			lang.Text{EN: "leaders crash", ZH: "Leader當機"})),
+			lang.Text{EN: "leaders crash", ZH: "Leader當機"}, manyRuns)),
 		chaos(0, puts),
 	},
 	3: {

@@ -256,21 +256,23 @@ func (g generator) txnBranch() (ops []node.Request) {
 
 // leaseRequest returns a request that either grants a lease or uses one of the two most recent leases.
 func (g generator) leaseRequest() node.Request {
+	const missing = 999 // There is no lease with this ID.
 	granted := g.history.granted()
-	if len(granted) == 0 || g.IntN(8) == 0 {
+	if len(granted) == 0 || g.oneIn(6) {
 		return g.grant(2 + g.Int64N(4))
 	}
 	id := pick(g, granted[max(0, len(granted)-2):]...)
-	if g.IntN(20) == 0 {
-		id = 999 // there is no such lease
+	if g.oneIn(20) {
+		id = missing
 	}
 
-	put := g.write(pick(g, "c", fmt.Sprint("l/", g.IntN(4))))
+	put := g.write(pick(g, "c", "b", "b/1", "l/1", "l/2"))
 	put.Lease = id
 	txn := node.Request{Op: "txn", Success: []node.Request{g.write("a"), put}}
+	txn.Failure = []node.Request{{Op: "put", Key: "a", Lease: missing}} // This does no harm, because it does not run.
 	renew := node.Request{Op: "keepalive", Lease: id}
 	revoke := node.Request{Op: "revoke", Lease: id}
-	return pick(g, put, put, put, txn, renew, renew, renew, renew, renew, revoke)
+	return pick(g, put, put, put, put, txn, renew, renew, renew, revoke)
 }
 
 // grant returns a request to grant a lease with the given TTL, using the next unused lease ID.

@@ -107,6 +107,8 @@ func (h *history) expectedErrors(op *operation) (allowed []string, required stri
 	}
 
 	switch {
+	case r.Op == "grant" && h.lease(r).grant != op: // The judge repeats an ID only while its lease must be alive.
+		required = node.LeaseExists
 	case leaseIsGone:
 		required = node.LeaseNotFound
 	case r.Revision > 0 && needed < h.compacted(op.began) && !r.Serializable:
@@ -116,6 +118,9 @@ func (h *history) expectedErrors(op *operation) (allowed []string, required stri
 	}
 	return allowed, required
 }
+
+// storeErrors lists the errors that the protocol defines, apart from "not_leader".
+var storeErrors = []string{node.Compacted, node.FutureRevision, node.LeaseNotFound, node.LeaseExists}
 
 // answered checks the response to an operation other than a watch. Part of the check may have to wait
 // for other responses; see [history.advance].
@@ -127,6 +132,8 @@ func (h *history) answered(op *operation) {
 	leaseID := leaseOf(op.request)
 
 	switch {
+	case response.Error != "" && !slices.Contains(storeErrors, response.Error):
+		r.fail(protocol, op.from, unknownError, op, response.Error)
 	case required != "" && response.Error != required:
 		h.failResponse(op, node.Response{Error: required})
 	case isForbiddenError && response.Error == node.LeaseNotFound && leaseID != 0:
@@ -235,7 +242,9 @@ func (h *history) watched(c *call, response node.Response) {
 func (h *history) checkWatchError(c *call, response node.Response) {
 	next := c.op.request.Revision
 	switch {
-	case response.Error != node.Compacted || next == 0 || !h.mayBeCompacted(next, nil):
+	case response.Error != node.Compacted:
+		h.run.fail(protocol, c.at.id, unknownError, c.op, response.Error)
+	case next == 0 || !h.mayBeCompacted(next, nil):
 		h.run.fail(watchRule, c.at.id, noReason, c.op, response.Error)
 	case response.Revision <= next || !h.mayBeCompacted(response.Revision-1, nil):
 		h.run.fail(watchRule, c.at.id, noCompactRevision, c.op, toJSON(response))

@@ -8,15 +8,16 @@
 // node that lies about its status is therefore still caught if it gives a wrong response.
 //
 // Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.
-// One repetition is called a run (run.go), and has two phases. In the first, faults are injected,
-// either at random or by a schedule, which is a script that aims at one classic bug (director.go,
-// schedules.go). In the second, all faults end and the cluster has to recover. Both phases are driven
-// by the loop in run.until, which is the best place to start reading.
+// One repetition is called a run (run.go), and has two phases. In the first, a director (director.go)
+// injects faults. It either searches for bugs at random (search.go, moments.go), or follows a short script
+// (schedules.go). In the second, all faults end and the cluster has to recover (recovery.go). Both phases
+// are driven by the loop in run.until, which is the best place to start reading.
 //
-// Within a run, a member connects one node to the simulator (member.go). Clients make up requests
-// (draw.go) and retry them until they are answered (clients.go), and the history checks the responses
+// Within a run, a member connects one node to the simulator (member.go, process.go). Clients make up
+// requests (draw.go) and retry them until they are answered (clients.go), and the history checks the responses
 // (history.go, leases.go). The run stops as soon as a rule is broken (rules.go). The judge then looks
-// for a smaller run that breaks the same rule (judge.go), and reports that run's events (story.go).
+// for a smaller run that breaks the same rule (judge.go), and reports that run's events (story.go)
+// together with hints (hints.go).
 package judge
 
 import (
@@ -53,6 +54,8 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 		return track.Verdict{}, fmt.Errorf("judge: stage %d has no check %q", request.Stage, request.Check)
 	}
 	t := trial{Trial: request, check: stage[i], ctx: ctx}
+	stop := t.startSpares()
+	defer stop()
 
 	// The run to repeat is the one that failed or, if all passed, the first.
 	sample, failed := t.runSeeds()
@@ -84,8 +87,9 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 // A trial holds the settings that all runs in one call to [Judge.Try] have in common.
 type trial struct {
 	track.Trial
-	check check
-	ctx   context.Context
+	check  check
+	ctx    context.Context
+	spares <-chan *process // see [trial.startSpares]
 
 	// skipRecovery saves time while a failure that occurred in the first phase is being minimized.
 	skipRecovery bool

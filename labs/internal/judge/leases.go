@@ -7,9 +7,9 @@ import (
 	"insideetcd/final/node"
 )
 
-// A lease holds what clients have requested for one lease ID: its TTL, and any revocations.
+// A lease holds what clients have requested for one lease ID: its grant, and any revocations.
 type lease struct {
-	ttl     int64 // in seconds
+	grant   *operation
 	revokes []*operation
 }
 
@@ -43,9 +43,10 @@ func (h *history) granted() (ids []int64) {
 
 // beginLease records the beginning of a grant or a revocation. It ignores other operations.
 func (h *history) beginLease(op *operation) {
-	if op.request.Op == "grant" {
-		h.leases = append(h.leases, &lease{ttl: op.request.TTL})
-	} else if l := h.lease(op.request); l != nil && op.request.Op == "revoke" {
+	l := h.lease(op.request)
+	if l == nil && op.request.Op == "grant" {
+		h.leases = append(h.leases, &lease{grant: op})
+	} else if l != nil && op.request.Op == "revoke" {
 		l.revokes = append(l.revokes, op)
 		h.Revoking(op.request.Lease, time.Duration(op.sent))
 	}
@@ -81,15 +82,15 @@ func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 // can count only whole ticks. Other operations are ignored.
 func (h *history) acknowledgeLease(op *operation) {
 	if l := h.lease(op.request); l != nil && (op.request.Op == "grant" || op.request.Op == "keepalive") {
-		until := op.sent + (l.ttl*ticksPerSecond-1)*sim.Tick
+		until := op.sent + (l.grant.request.TTL*ticksPerSecond-1)*sim.Tick
 		h.Promise(op.request.Lease, time.Duration(until))
 	}
 }
 
 // checkRenewal checks that the response to a keepalive reports the TTL with which the lease was granted.
 func (h *history) checkRenewal(op *operation) {
-	if l := h.lease(op.request); op.response.TTL != l.ttl {
-		h.failResponse(op, node.Response{TTL: l.ttl})
+	if l := h.lease(op.request); op.response.TTL != l.grant.request.TTL {
+		h.failResponse(op, node.Response{TTL: l.grant.request.TTL})
 	}
 }
 

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -39,12 +36,9 @@ type member struct {
 	id   int
 	host sim.Server
 
-	process *node.Process // nil while the node is down
-	dir     string        // a temporary directory for the process's log and working directory
-	log     *os.File      // the process's standard error
-	logRead int64         // the number of bytes of the log that have been copied to run.story
-	readies []sim.Ready   // messages that the simulator has not picked up yet
-	ghosts  []ghost       // all messages that were sent to the node and are no longer in flight
+	process *process    // nil while the node is down
+	readies []sim.Ready // messages that the simulator has not picked up yet
+	ghosts  []ghost     // all messages that were sent to the node and are no longer in flight
 
 	disk    *simdisk.Disk
 	files   *node.Files
@@ -85,7 +79,7 @@ func (m *member) isBehind(other *member) bool {
 	return cmp.Or(byTerm, m.last()-other.last()) < 0
 }
 
-// start launches a new process for the node, and sends it the start event, which includes the files on
+// start takes a new process for the node, and sends it the start event, which includes the files on
 // the node's simulated disk.
 func (m *member) start(cfg sim.Config) {
 	r := m.run
@@ -97,7 +91,8 @@ func (m *member) start(cfg sim.Config) {
 		return
 	}
 	if err == nil {
-		err = m.launch()
+		m.process = <-r.spares
+		err = m.process.err
 	}
 	if err != nil {
 		r.err = err
@@ -129,66 +124,14 @@ func (m *member) start(cfg sim.Config) {
 	}
 }
 
-// launch starts the node's process in an empty directory. Standard error goes to a file rather than a
-// pipe. That way, everything that the node logs for an event can be read as soon as the node writes
-// "done", and a failure report can show each log line next to the right event.
-func (m *member) launch() (err error) {
-	m.dir, err = os.MkdirTemp("", "node-")
-	if err != nil {
-		return err
-	}
-	m.log, err = os.OpenFile(filepath.Join(m.dir, "log"), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
-	if err != nil {
-		return err
-	}
-	m.logRead = 0
-	if err := os.Mkdir(m.workDir(), 0o700); err != nil {
-		return err
-	}
-
-	cmd, err := m.run.Launch(m.workDir())
-	if err != nil {
-		return err
-	}
-	cmd.Stderr = m.log
-	m.process, err = node.Launch(cmd, turnLimits)
-	if err != nil {
-		return err
-	}
-	go limitLog(m.log, m.process)
-	return nil
-}
-
-func (m *member) workDir() string { return filepath.Join(m.dir, "empty") }
-
-// limitLog kills the process if its log grows too large, so that the log cannot fill the real disk.
-// It returns after killing the process, or when the log is closed.
-func limitLog(log *os.File, p *node.Process) {
-	for {
-		info, err := log.Stat()
-		if err != nil {
-			return
-		}
-		if info.Size() > maxBytes {
-			p.Kill()
-			return
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-}
-
 // stop kills the node's process, if there is one, and checks that the process did not create any real files.
 func (m *member) stop() {
 	if m.process != nil {
-		m.process.Close()
-		if left, _ := os.ReadDir(m.workDir()); len(left) > 0 {
-			m.run.fail(protocol, m.id, realFile, left[0].Name())
+		if created := m.process.remove(); len(created) > 0 {
+			m.run.fail(protocol, m.id, realFile, created[0].Name())
 		}
 	}
 
-	m.log.Close()
-	os.RemoveAll(m.dir)
-	m.dir = ""
 	m.process = nil
 	m.readies = nil
 	m.syncs = 0
@@ -211,13 +154,14 @@ func (m *member) turn(e node.Event) {
 	began := time.Now()
 	effects, mistake := m.process.Turn(e)
 	r.lastTurn = time.Since(began)
-	r.bytes += m.process.BytesWritten - bytesBefore
+	log, logSize := m.process.readLog()
+	r.bytes += m.process.BytesWritten - bytesBefore + logSize
 	r.cost++
 
 	// A node may send its messages in the iteration order of a map. Sort them by recipient, so that
 	// the run is repeatable anyway.
 	slices.SortStableFunc(effects, func(a, b node.Effect) int { return recipient(a) - recipient(b) })
-	r.story = append(r.story, turn{at: r.now(), node: m.id, event: e, effects: effects, log: m.readLog()})
+	r.story = append(r.story, turn{at: r.now(), node: m.id, term: m.status.Term, event: e, effects: effects, log: log})
 
 	switch {
 	case r.bytes > maxBytes:
@@ -244,27 +188,6 @@ func recipient(e node.Effect) int {
 		return 0
 	}
 	return e.Send.To
-}
-
-// readLog returns what the node has logged since the last call, and counts it toward maxBytes. If the
-// text is long, readLog returns only its beginning and its end.
-func (m *member) readLog() []byte {
-	const kept = 2000 // bytes at each end
-	read := func(from, to int64) []byte {
-		text := make([]byte, max(0, to-from))
-		n, _ := m.log.ReadAt(text, from)
-		return text[:n]
-	}
-
-	from := m.logRead
-	to, _ := m.log.Seek(0, io.SeekEnd)
-	m.logRead = to
-	m.run.bytes += int(max(0, to-from))
-
-	if to-from > 2*kept {
-		return slices.Concat(read(from, from+kept), []byte("\n…\n"), read(to-kept, to))
-	}
-	return read(from, to)
 }
 
 // perform carries out one effect, such as sending a message, that the node requested while handling an event.

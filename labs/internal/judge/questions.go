@@ -20,19 +20,19 @@ const (
 	shownRequests = 8 // the most requests that a question about stage 1 shows
 )
 
-// A moment is a turn, together with the node's status before and after it.
-type moment struct {
+// A situation is a turn, together with the node's status before and after it.
+type situation struct {
 	turn
 	before, after node.Status
 	request       node.Request // the request that arrived in this turn, if any
 }
 
-// is reports whether the moment is of the given kind. The kinds rely only on the protocol, so they apply
+// is reports whether the situation is of the given kind. The kinds rely only on the protocol, so they apply
 // to a node of any design, in any language.
-func (m moment) is(kind string) bool {
-	before, after := m.before, m.after
+func (s situation) is(kind string) bool {
+	before, after := s.before, s.after
 	leads := after.Role == "leader"
-	follows := after.Role == "follower" && m.event.Message != nil
+	follows := after.Role == "follower" && s.event.Message != nil
 	switch kind {
 	case "campaign":
 		return after.Role == "candidate" && after.Term > before.Term
@@ -51,22 +51,22 @@ func (m moment) is(kind string) bool {
 	case "snapshot received":
 		return follows && after.Snapshot > before.Snapshot+len(before.Terms)
 	case "restart with log":
-		return m.event.Start != nil && len(after.Terms) > 0
+		return s.event.Start != nil && len(after.Terms) > 0
 	case "restart with snapshot":
-		return m.event.Start != nil && after.Snapshot > 0
+		return s.event.Start != nil && after.Snapshot > 0
 	case "transaction":
-		return len(m.request.Compare) > 0
+		return len(s.request.Compare) > 0
 	case "serializable range":
-		return after.Role == "follower" && m.request.Serializable
-	case m.request.Op + " at leader":
-		return leads && !m.request.Serializable
+		return after.Role == "follower" && s.request.Serializable
+	case s.request.Op + " at leader":
+		return leads && !s.request.Serializable
 	}
-	return kind == m.request.Op
+	return kind == s.request.Op
 }
 
-// A topic is an exam question that can be asked about any moment of a certain kind.
+// A topic is an exam question that can be asked about any situation of a certain kind.
 type topic struct {
-	When          string // the kind of moment; see [moment.is]
+	When          string // the kind of situation; see [situation.is]
 	Asked, Answer lang.Text
 }
 
@@ -75,7 +75,7 @@ type topic struct {
 //go:embed topics.json
 var topicsJSON []byte
 
-// Questions runs the stage's checks until it has found a moment for each of the stage's topics, or has
+// Questions runs the stage's checks until it has found a situation for each of the stage's topics, or has
 // used up the trial's seeds. If a run fails before then, the last question is about that failure.
 func (Judge) Questions(ctx context.Context, request track.Trial) (questions []report.ExamQuestion, _ error) {
 	var topics map[int][]topic
@@ -85,8 +85,12 @@ func (Judge) Questions(ctx context.Context, request track.Trial) (questions []re
 
 	open := topics[request.Stage]
 	stage := checks[request.Stage]
+	t := trial{Trial: request, ctx: ctx}
+	stop := t.startSpares()
+	defer stop()
+
 	for i := 0; i < request.Runs*len(stage) && len(open) > 0; i++ {
-		t := trial{Trial: request, check: stage[i%len(stage)], ctx: ctx}
+		t.check = stage[i%len(stage)]
 		r := t.play(t.drawPlan(t.Seed+uint64(i)), 0)
 		if r.err != nil {
 			return nil, r.err
@@ -112,8 +116,8 @@ func (Judge) Questions(ctx context.Context, request track.Trial) (questions []re
 	return questions, nil
 }
 
-// question returns a question about the last moment of the run that fits the topic, if there is one. The
-// question shows what led up to that moment, and the answer shows what the node then did.
+// question returns a question about the last situation of the run that fits the topic, if there is one. The
+// question shows what led up to that situation, and the answer shows what the node then did.
 func (r *run) question(about topic) (q report.ExamQuestion, found bool) {
 	story, shown := r.story, shownSteps
 	if r.Stage == 1 { // to predict a response of the store, the student has to see all earlier requests
@@ -123,32 +127,32 @@ func (r *run) question(about topic) (q report.ExamQuestion, found bool) {
 	statuses := map[int]node.Status{}
 	steps := map[int][]track.Step{}
 	for _, t := range story {
-		m := moment{turn: t, before: statuses[t.node]}
+		s := situation{turn: t, before: statuses[t.node]}
 		for _, e := range t.effects {
 			if e.Status != nil {
 				statuses[t.node] = *e.Status
 			}
 		}
-		m.after = statuses[t.node]
+		s.after = statuses[t.node]
 		if t.event.Request != nil {
-			m.request = *t.event.Request
+			s.request = *t.event.Request
 		}
-		if t.isRoutine() && !m.is(about.When) {
+		if t.changesNothing() && !s.is(about.When) {
 			continue
 		}
 
 		earlier := steps[t.node]
 		steps[t.node] = append(earlier, r.step(t))
-		if !m.is(about.When) {
+		if !s.is(about.When) {
 			continue
 		}
 
-		m.effects = nil
-		excerpt := append(slices.Clone(earlier[max(0, len(earlier)-shown):]), r.step(m.turn))
+		s.effects = nil
+		excerpt := append(slices.Clone(earlier[max(0, len(earlier)-shown):]), r.step(s.turn))
 		q.Asked = about.Asked.In(r.In)
 		q.Shown = track.Tell(excerpt)
 		if r.Stage > 1 {
-			q.Shown += fmt.Sprintf(statusBefore.In(r.In), len(r.members), t.node, describe(m.before))
+			q.Shown += fmt.Sprintf(statusBefore.In(r.In), len(r.members), t.node, describe(s.before))
 		}
 		q.Answer = track.Tell(steps[t.node][len(earlier):]) + "\n" + texts.Page(about.Answer.In(r.In))
 		found = true

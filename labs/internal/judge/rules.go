@@ -313,6 +313,10 @@ var (
 		EN: "The node rejected %v with the error %.40q, but had no reason to.",
 		ZH: "它拒絕%v，錯誤是%.40q，但是沒有理由這麼做。",
 	}
+	unknownError = lang.Text{
+		EN: "The node rejected %v with %.40q, which is not one of the errors for that request. Have you implemented it yet?",
+		ZH: "它拒絕了%v，但%.40q不是這種請求可以有的錯誤。你實作這種請求了嗎？",
+	}
 	noRevision = lang.Text{
 		EN: "The response to %v does not include the store's revision: %s.",
 		ZH: "%v的回覆缺少目前的revision：%s。",

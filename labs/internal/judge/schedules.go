@@ -1,31 +1,31 @@
 package judge
 
-import (
-	"slices"
-
-	"insideetcd/final/node"
-)
+import "insideetcd/final/node"
 
 // A schedule is a script for a requirement that the search cannot check, because it holds only under particular
 // conditions, or for the first thing that a student should get working in a stage.
 
-// calm: a leader that reaches a majority stays.
+// calm checks that the first leader stays in office, even when a follower crashes.
 func calm(d *director) {
-	all := d.settle()
-	term := all[0].status.Term
-	d.wait(d.timeouts(10))
-	d.crash(all[1])
-	d.wait(d.timeouts(10))
-	d.keeps(all[0], term)
+	d.await(20, noLeader, func() bool { return d.leader().leads() })
+	leader := d.leader()
+	term := leader.status.Term
+
+	d.wait(d.timeouts(5))
+	d.crash(d.nextMember(leader))
+	d.wait(d.timeouts(5))
+	d.requireLeader(leader, term)
 }
 
-func (d *director) keeps(leader *member, term int) {
+// requireLeader fails the run unless the given node is still the leader of the given term.
+func (d *director) requireLeader(leader *member, term int) {
 	if !leader.leads() || leader.status.Term != term {
 		d.fail(stability, leader.id, deposed, term, d.statuses())
 	}
 }
 
-// failover: leaders crash as long as a majority is left, each just after it has acknowledged a write. The rest elects no one.
+// failover crashes leaders for as long as a majority remains, each just after it has acknowledged a write. It ends
+// with only a minority connected, which must not elect anyone.
 func failover(d *director) {
 	d.settle()
 	for range d.plan.Nodes / 2 {
@@ -33,14 +33,14 @@ func failover(d *director) {
 			d.write(2)
 		}
 		d.crash(d.leader())
-		if 2*len(d.running()) > d.plan.Nodes {
-			d.connect() // the followers do not learn of the last commit
-			d.wait(1)
-			d.heal()
-			d.await(20, noLeader, func() bool { return d.agreed() != nil })
-			d.await(20, notCaughtUp, d.haveCaughtUp)
-		}
+		d.connect() // The followers do not learn of the last commit.
+		d.wait(1)
+
+		d.heal()
+		d.await(20, noLeader, func() bool { return d.agreed() != nil })
+		d.await(20, notCaughtUp, d.haveCaughtUp)
 	}
+
 	d.connect(d.running()[:d.plan.Nodes/2]...)
 	d.wait(d.timeouts(5))
 }
@@ -55,16 +55,16 @@ func restarts(d *director) {
 	}
 }
 
-// syncs: a write costs few syncs and bytes, however long the log is. An idle cluster costs none.
+// syncs checks that a write costs few syncs and bytes, however long the log is, and that an idle cluster costs none.
 func syncs(d *director) {
-	const writes, mostSyncs, mostBytes = 20, 3, 1024
+	const writes, maxSyncs, maxBytes = 20, 3, 1024
 	all := d.settle()
 	d.write(60)
 	d.resetUsage()
 	d.write(writes)
 	for _, m := range all {
-		if m.usage.syncs > writes*mostSyncs || m.usage.bytes > writes*mostBytes {
-			d.fail(bounds, m.id, tooExpensive, writes, m.usage.syncs, m.usage.bytes, mostSyncs, mostBytes)
+		if m.usage.syncs > writes*maxSyncs || m.usage.bytes > writes*maxBytes {
+			d.fail(bounds, m.id, tooExpensive, writes, m.usage.syncs, m.usage.bytes, maxSyncs, maxBytes)
 		}
 	}
 	d.writesNothing(func() { d.wait(d.timeouts(3)) })
@@ -76,6 +76,7 @@ func (d *director) resetUsage() {
 	}
 }
 
+// writesNothing fails the run if a log grows or a disk is used while during runs.
 func (d *director) writesNothing(during func()) {
 	d.wait(d.timeouts(1))
 	d.resetUsage()
@@ -88,25 +89,37 @@ func (d *director) writesNothing(during func()) {
 	}
 }
 
-// boundedDisk: with the same keys and regular compactions, disk and log stop growing, also while a follower is down.
+// boundedDisk checks that the files and the log stop growing if clients reuse their keys and compact regularly, even
+// while a follower is down.
 func boundedDisk(d *director) {
 	all := d.settle()
 	d.crash(all[2])
-	var sizes [3][2]int64 // the greatest in each third, of the two nodes
-	for i := range 240 {
-		if d.write(1); i%10 == 0 {
-			d.ask(node.Request{Op: "compact", Revision: d.history.Head()})
-		}
-		for n, m := range all[:2] {
-			sizes[i/80][n] = max(sizes[i/80][n], m.files.Bytes())
-		}
-	}
-	for n, m := range all[:2] {
-		if most := 3 * int(d.plan.Rates.CompactEvery); 2*sizes[2][n] > 3*sizes[0][n] || len(m.status.Terms) > most {
-			d.fail(bounds, m.id, growing, sizes[0][n], sizes[2][n], len(m.status.Terms), most)
+
+	early := d.largestSizes()
+	d.largestSizes()
+	late := d.largestSizes()
+	maxEntries := 3 * d.snapshotEntries()
+	for _, m := range d.running() {
+		if 2*late[m] > 3*early[m] || len(m.status.Terms) > maxEntries {
+			d.fail(bounds, m.id, growing, early[m], late[m], len(m.status.Terms), maxEntries)
 		}
 	}
 	d.restart(all...)
+}
+
+// largestSizes performs 80 puts with regular compactions, and returns the largest size that each node's files reached.
+func (d *director) largestSizes() map[*member]int64 {
+	sizes := map[*member]int64{}
+	for i := range 80 {
+		d.write(1)
+		if i%10 == 0 {
+			d.ask(node.Request{Op: "compact", Revision: d.history.Head()})
+		}
+		for _, m := range d.running() {
+			sizes[m] = max(sizes[m], m.files.Bytes())
+		}
+	}
+	return sizes
 }
 
 // farBehind lets a node miss so many entries that it needs a snapshot, and then checks what that node knows.
@@ -128,7 +141,7 @@ func farBehind(d *director) {
 	d.audit(straggler)
 }
 
-// cheapReads: reads change no log and no disk, and a serializable one needs no other node.
+// cheapReads checks that reads change no log and no disk, and that a serializable one needs no other node.
 func cheapReads(d *director) {
 	all := d.settle()
 	d.writesNothing(func() {
@@ -142,17 +155,20 @@ func cheapReads(d *director) {
 	}
 }
 
-// returning: b is cut off for long, and then reaches the other follower before it reaches the leader.
+// returning cuts a follower off for a long time, and then lets it reach the other followers before it reaches the
+// leader. The leader must stay in office.
 func returning(d *director) {
 	all := d.settle()
-	a, b, term := all[0], all[1], all[0].status.Term
-	d.connect(slices.Delete(slices.Clone(all), 1, 2)...)
+	leader, outcast := all[0], all[len(all)-1]
+	term := leader.status.Term
+
+	d.connect(all[:len(all)-1]...)
 	d.wait(d.timeouts(6))
-	d.link(func(from, to *member) bool { return from != a && to != a || from != b && to != b })
+	d.link(func(from, to *member) bool { return from != leader && to != leader || from != outcast && to != outcast })
 	d.wait(d.timeouts(3))
 	d.heal()
 	d.wait(d.timeouts(3))
-	d.keeps(a, term)
+	d.requireLeader(leader, term)
 }
 
 const leaseSeconds = 5
@@ -170,7 +186,8 @@ func (d *director) leasedKeys() ([]*member, node.Request) {
 	return all, node.Request{Op: "keepalive", Lease: id}
 }
 
-// renewals: a lease lives while it is renewed. Then the leader or all nodes may crash. Otherwise it ends in time.
+// renewals checks that a lease lives while it is renewed, and then expires. Depending on the seed, the leader crashes
+// first, or all nodes restart from snapshots, or nothing happens and the lease has to expire on time.
 func renewals(d *director) {
 	all, renewal := d.leasedKeys()
 	for range 6 {
@@ -178,33 +195,35 @@ func renewals(d *director) {
 		d.write(3)
 		d.ask(renewal)
 	}
+	d.ask(node.Request{Op: "grant", Lease: renewal.Lease, TTL: 1}) // This must fail, and leave the lease as it is.
+
 	switch d.plan.Seed % 3 {
 	case 0:
 		d.crash(all[0])
 	case 1:
-		d.write(2 * int(d.plan.Rates.CompactEvery))
+		d.write(2 * d.snapshotEntries())
 		d.restart(all...)
 	default:
 		d.await(leaseSeconds*ticksPerSecond/d.timeouts(1)+2, leaseLives, d.history.isSettled)
 	}
 }
 
-// lateRenewal: a renewal meets the expiry: just after it, just before it, or at a leader that has been deposed.
+// lateRenewal sends a renewal just after the lease has expired, just before it expires, or to a deposed leader.
 func lateRenewal(d *director) {
 	all, renewal := d.leasedKeys()
-	a, last := all[0], all[0].last()
+	leader, last := all[0], all[0].last()
 	switch d.plan.Seed % 3 {
 	case 0:
-		d.until(2*leaseSeconds*ticksPerSecond, func() bool { return a.last() > last })
-		d.send(a, renewal)
+		d.until(2*leaseSeconds*ticksPerSecond, func() bool { return leader.last() > last })
+		d.send(leader, renewal)
 	case 1:
 		d.wait(leaseSeconds*ticksPerSecond - 3)
 		d.connect()
-		d.send(a, renewal)
+		d.send(leader, renewal)
 		d.wait(6)
 	default:
 		d.elect(all[1], all[2])
 		d.wait(leaseSeconds * ticksPerSecond / 2)
-		d.send(a, renewal)
+		d.send(leader, renewal)
 	}
 }

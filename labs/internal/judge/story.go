@@ -27,6 +27,7 @@ const (
 type turn struct {
 	at      int64
 	node    int // 0 for a note that is not about a single node
+	term    int // the node's term before the event
 	event   node.Event
 	effects []node.Effect
 	log     []byte
@@ -207,9 +208,9 @@ func (t turn) lines(in lang.Language) []string {
 
 func tail(file []byte) []byte { return file[max(0, len(file)-40):] }
 
-// isRoutine reports whether a turn can be left out of a short failure report. That is the case if the
-// node logged nothing, and did nothing other than send messages or reject a request with "not_leader".
-func (t turn) isRoutine() bool {
+// changesNothing reports whether the node logged nothing, and did nothing other than send messages or reject a
+// request with "not_leader".
+func (t turn) changesNothing() bool {
 	matters := func(e node.Effect) bool {
 		return e.Status != nil || e.Disk != nil || (e.Respond != nil && e.Respond.Error != node.NotLeader)
 	}
@@ -241,6 +242,7 @@ func (r *run) report() *track.Failure {
 		Meaning:   f.rule.meaning.In(r.In),
 		Safety:    f.rule.safety,
 		Detail:    detail,
+		Hints:     r.hints(),
 		Seed:      r.seed,
 		Nodes:     r.plan.Nodes,
 		Story:     r.steps(),
@@ -248,7 +250,8 @@ func (r *run) report() *track.Failure {
 	}
 }
 
-var numbers = regexp.MustCompile(`\d+`)
+// numbers matches all numbers except those in names such as S2.
+var numbers = regexp.MustCompile(`\b\d+|/t\d+`)
 
 // steps formats the last events of a failed run. It leaves out the ticks on which a node did nothing.
 func (r *run) steps() (steps []track.Step) {
@@ -269,14 +272,18 @@ func (r *run) steps() (steps []track.Step) {
 			lines[j] = truncate(line, maxLineBytes)
 		}
 
-		// Routine steps are hidden at first. The last step is normally the one that broke the rule, so it
-		// is not routine. After a liveness failure, however, the last step is nothing special, and the
-		// cluster may have gone around in circles for a long time, so recurring steps count as routine too.
-		routine := t.isRoutine() && !isLast
-		if r.failure.rule == liveness && t.note == nil {
-			shape := numbers.ReplaceAllString(strings.Join(lines, ""), "")
-			seen[shape]++
-			routine = t.isRoutine() || seen[shape] > 3
+		// A step in which a node only sends something may be a decisive vote, or just another heartbeat. It is
+		// routine if the node has already done the same in this term. Before a liveness failure, the cluster may have
+		// gone around in circles for a long time, so other steps that keep recurring are routine too.
+		shape := numbers.ReplaceAllString(strings.Join(lines, ""), "")
+		shapeInTerm := fmt.Sprint(t.node, t.term, shape)
+		seen[shape]++
+		seen[shapeInTerm]++
+		routine := t.changesNothing() && (len(t.effects) == 0 || seen[shapeInTerm] > 1)
+		if r.failure.rule == liveness {
+			routine = routine || t.note == nil && seen[shape] > 3
+		} else if isLast {
+			routine = false // This is the step that broke the rule.
 		}
 		steps = append(steps, track.Step{Tick: ticks(t.at), Node: t.node, Lines: lines, Routine: routine})
 	}

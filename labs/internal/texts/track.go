@@ -45,6 +45,10 @@ var (
 		EN: "This is a safety rule, so breaking it costs all the points for this stage.",
 		ZH: "這是安全性規則：違反它，整個階段都沒有分數。",
 	}
+	StageHints = lang.Text{
+		EN: "\nFor hints on how to design the whole stage:\n  go run ./labs hint %s",
+		ZH: "\n想看整個階段該怎樣設計的提示：\n  go run ./labs hint %s",
+	}
 	ShowRoutine = lang.Text{EN: "also show events that changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
 
 	NoStage = lang.Text{

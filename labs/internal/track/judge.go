@@ -63,10 +63,11 @@ type Verdict struct {
 
 // A Failure describes a run that broke a rule.
 type Failure struct {
-	Rule      string // the name of the rule
-	Meaning   string // what the rule requires
-	Safety    bool   // whether Rule is a safety rule; breaking one costs all the points of the stage
-	Detail    string // how the rule was broken
+	Rule      string      // the name of the rule
+	Meaning   string      // what the rule requires
+	Safety    bool        // whether Rule is a safety rule; breaking one costs all the points of the stage
+	Detail    string      // how the rule was broken
+	Hints     []lang.Text // questions that lead toward the cause
 	Seed      uint64
 	Nodes     int             // the size of the cluster
 	Story     []Step          // the steps that led to the failure

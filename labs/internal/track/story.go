@@ -34,12 +34,26 @@ func (f *Failure) Short() (steps []Step) {
 	return steps
 }
 
-// abbreviate removes the lines that describe messages sent by a node, and truncates the other lines.
+// abbreviate truncates lines. If a node sent the same message to several peers, it is shown once, as in "→ S2,S3 …".
 func abbreviate(lines []string) (short []string) {
+	previous := "" // the body of the message in the previous line
 	for _, line := range lines {
-		if !strings.HasPrefix(line, "→") {
-			short = append(short, strings.TrimRight(lang.Fit(line, shortColumns), " "))
+		message, isSent := strings.CutPrefix(line, "→ ")
+		peer, body, _ := strings.Cut(message, " ")
+		if last := len(short) - 1; isSent && body == previous {
+			short[last] = strings.TrimSuffix(short[last], " "+body) + "," + peer + " " + body
+			continue
 		}
+
+		short = append(short, line)
+		previous = ""
+		if isSent {
+			previous = body
+		}
+	}
+
+	for i, line := range short {
+		short[i] = strings.TrimRight(lang.Fit(line, shortColumns), " ")
 	}
 	return short
 }
