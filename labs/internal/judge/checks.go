@@ -20,19 +20,19 @@ type check struct {
 }
 
 // maxEntriesFor returns the maximum number of entries in a message for the run with the given seed. It
-// changes every four seeds, so that each limit is combined with each cluster size.
+// repeats every seven seeds, so that each limit is combined with each cluster size.
 func (c check) maxEntriesFor(seed uint64) int {
 	if c.schedule != nil {
 		return 64
 	}
-	return []int{64, 1, 2, 1, 3}[seed/4%5]
+	return []int{64, 1, 2, 1, 64, 1, 3}[seed%7]
 }
 
 // These are the possible values of check.nodes. Each lists the cluster sizes that a check may run with.
 var (
 	three       = []int{3}
 	threeOrFive = []int{3, 5}
-	anySize     = []int{3, 5, 3, 4}
+	anySize     = []int{3, 5, 3, 4, 3, 5, 3, 5}
 )
 
 // singleNode returns a check for stage 1, in which one client talks to one node.
@@ -43,7 +43,7 @@ func singleNode(name string, level int, title lang.Text) check {
 
 // faultless returns a check in which five clients use a healthy cluster.
 func faultless(name string, points, level int, title lang.Text) check {
-	info := track.Check{Name: name, Points: points, Runs: 6, Title: title}
+	info := track.Check{Name: name, Points: points, Runs: 20, Title: title}
 	return check{Check: info, nodes: three, clients: 5, level: level}
 }
 

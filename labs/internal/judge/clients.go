@@ -86,9 +86,12 @@ func (r *run) begin(request node.Request, to *member) *operation {
 }
 
 // idleClient returns the lowest-numbered client that has no write in progress, adding a client if necessary.
+// With faults, a client whose write has failed is not used again, so that it can repeat that write at the end.
 func (r *run) idleClient() int64 {
 	client := int64(1)
-	for slices.ContainsFunc(r.open, func(op *operation) bool { return op.request.Client == client }) {
+	isBusy := func(op *operation) bool { return op.request.Client == client }
+	hasFailed := func(op *operation) bool { return isBusy(op) && r.check.faults && !op.succeeded() }
+	for slices.ContainsFunc(r.open, isBusy) || slices.ContainsFunc(r.written, hasFailed) {
 		client++
 	}
 	if int(client) > len(r.serials) {

@@ -24,8 +24,8 @@ type director struct {
 	rates   sim.Rates                   // how unreliable the open links are
 	busy    int                         // the number of moves since the last tick
 
-	focus     *member // the node that the search is most likely to strike next
-	candidate *member // the node that the search nominated last
+	focus *member // the node that the search is most likely to strike next
+	election
 }
 
 // direct runs both phases of a run.
@@ -47,7 +47,6 @@ func (r *run) direct() {
 		ticking:   r.members,
 		rates:     r.plan.Rates,
 		focus:     r.members[0],
-		candidate: r.members[0],
 	}
 	r.director = d
 
@@ -109,10 +108,10 @@ func (d *director) openWire() (open []sim.Flight) {
 	return open
 }
 
-// transmit delivers or loses a message, and keeps it for [director.haunt].
+// transmit delivers or loses a message, and keeps it for [director.replay].
 func (d *director) transmit(f sim.Flight, isLost bool) {
 	to := d.members[f.To-1]
-	to.ghosts = append(to.ghosts, ghost{f, to.status.Role})
+	to.ghosts = append(to.ghosts, ghost{f, to.status.Role, isLost})
 	if isLost {
 		d.bench.Drop(f.Seq)
 		return
@@ -230,9 +229,9 @@ func (d *director) forget(voters ...*member) {
 func (d *director) campaign(role string, candidate *member, voters ...*member) bool {
 	term := candidate.status.Term
 	for _, voter := range voters {
-		term = max(term, voter.status.Term-d.IntN(2))
+		term = max(term, voter.status.Term)
 	}
-	d.connect(append(voters, candidate)...)
+	d.connect(append(slices.Clone(voters), candidate)...)
 	d.clocks(candidate)
 	return d.until(d.timeouts(4), func() bool {
 		return candidate.status.Role == role && candidate.status.Term > term

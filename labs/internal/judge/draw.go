@@ -119,15 +119,21 @@ func (g generator) changeWatches(to *member) {
 	g.begin(r, to)
 }
 
+// farFuture is a revision that no run reaches.
+const farFuture = 9999
+
 // request returns a random request other than a watch.
 func (g generator) request() node.Request {
 	switch {
 	case g.sometimes(leases, 2):
 		return g.leaseRequest()
 	case g.sometimes(past, 12):
-		const farFuture = 9999
 		head := g.history.Head()
-		return node.Request{Op: "compact", Revision: pick(g, min(g.revision(), head), head, head/2+1, farFuture)}
+		future := g.history.Highest() + 1 + g.Int64N(3)
+		if g.check.level >= watches { // The judge's own watch must not lose revisions that it has not seen yet.
+			future = farFuture
+		}
+		return node.Request{Op: "compact", Revision: pick(g, min(g.revision(), head), head, head/2+1, future)}
 	case g.sometimes(txns, 4):
 		return g.txn()
 	case g.sometimes(ranges, 7):

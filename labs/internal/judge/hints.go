@@ -11,17 +11,13 @@ import (
 // broken. The others are about what happened in the run, because whatever is left in a minimized run probably matters.
 func (r *run) hints() []lang.Text {
 	hints := []lang.Text{ruleHints[r.failure.rule]}
-	wasNoted := func(text lang.Text) bool {
-		return slices.ContainsFunc(r.story, func(t turn) bool { return t.note != nil && t.note.text == text })
-	}
-
 	if slices.ContainsFunc(r.members, func(m *member) bool { return m.status.Snapshot > 0 }) {
 		hints = append(hints, snapshotHint)
 	}
-	if r.Stage >= 4 && wasNoted(crashes) {
+	if slices.ContainsFunc(r.story, func(t turn) bool { return t.event.Start != nil && t.at > 0 }) {
 		hints = append(hints, crashHint)
 	}
-	if wasNoted(ghostsArrive) || r.plan.Rates.Repeat > 0 {
+	if slices.ContainsFunc(r.story, func(t turn) bool { return t.isLate && !t.changesNothing() }) || r.plan.Rates.Repeat > 0 {
 		hints = append(hints, ghostHint)
 	}
 	return hints

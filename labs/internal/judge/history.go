@@ -76,11 +76,10 @@ func (h *history) compacted(before int64) (revision int64) {
 }
 
 // mayBeCompacted reports whether any compaction other than except may have removed the given revision by
-// now. A compaction that is still waiting for a response counts if its target revision was known to exist
-// when the request was sent.
+// now. A compaction that is still waiting for a response counts, unless it is bound to fail.
 func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	return slices.ContainsFunc(h.compactions, func(c *operation) bool {
-		maySucceed := !c.isAnswered() && c.request.Revision <= c.floor
+		maySucceed := !c.isAnswered() && c.request.Revision != farFuture
 		return c != except && c.request.Revision > revision && (c.succeeded() || maySucceed)
 	})
 }

@@ -36,15 +36,16 @@ type member struct {
 	id   int
 	host sim.Server
 
-	process *process    // nil while the node is down
-	readies []sim.Ready // messages that the simulator has not picked up yet
-	ghosts  []ghost     // all messages that were sent to the node and are no longer in flight
+	process   *process    // nil while the node is down
+	readies   []sim.Ready // messages that the simulator has not picked up yet
+	ghosts    []ghost     // all messages that were sent to the node and are no longer in flight
+	isHaunted bool        // whether such messages are being delivered right now
 
 	disk    *simdisk.Disk
 	files   *node.Files
-	syncs   int    // the number of syncs that have not completed
-	stalled bool   // whether they are being held up
-	diskOps string // the kinds of operation that the node requested most recently
+	syncs   int      // the number of syncs that have not completed
+	stalled bool     // whether they are being held up
+	diskOps []string // the kinds of the operations that follow the last completed sync
 	usage   usage
 
 	// status is the last status that the node reported. It is not cleared when the node crashes.
@@ -73,11 +74,12 @@ func (m *member) leads() bool { return m.process != nil && m.status.Role == "lea
 // last returns the index of the last entry in the node's log.
 func (m *member) last() int { return lastIndex(m.status) }
 
-// isBehind reports whether the node's log is less up to date than another's (Raft §5.4.1).
-func (m *member) isBehind(other *member) bool {
-	byTerm := termAt(m.status, m.last()) - termAt(other.status, other.last())
-	return cmp.Or(byTerm, m.last()-other.last()) < 0
+// compareLogs orders nodes by how up to date their logs are (Raft §5.4.1).
+func compareLogs(a, b *member) int {
+	return cmp.Or(termAt(a.status, a.last())-termAt(b.status, b.last()), a.last()-b.last())
 }
+
+func (m *member) isBehind(other *member) bool { return compareLogs(m, other) < 0 }
 
 // start takes a new process for the node, and sends it the start event, which includes the files on
 // the node's simulated disk.
@@ -135,6 +137,7 @@ func (m *member) stop() {
 	m.process = nil
 	m.readies = nil
 	m.syncs = 0
+	m.diskOps = nil
 	m.stalled = false
 }
 
@@ -161,7 +164,15 @@ func (m *member) turn(e node.Event) {
 	// A node may send its messages in the iteration order of a map. Sort them by recipient, so that
 	// the run is repeatable anyway.
 	slices.SortStableFunc(effects, func(a, b node.Effect) int { return recipient(a) - recipient(b) })
-	r.story = append(r.story, turn{at: r.now(), node: m.id, term: m.status.Term, event: e, effects: effects, log: log})
+	r.story = append(r.story, turn{
+		at:      r.now(),
+		node:    m.id,
+		term:    m.status.Term,
+		event:   e,
+		isLate:  m.isHaunted,
+		effects: effects,
+		log:     log,
+	})
 
 	switch {
 	case r.bytes > maxBytes:
@@ -179,7 +190,7 @@ func (m *member) turn(e node.Event) {
 		}
 		m.perform(effect, e)
 	}
-	m.noteMoment(before, e, effects)
+	m.noteMoments(before, e, effects)
 }
 
 // recipient returns the node to which an effect sends a message, or 0 for any other kind of effect.
@@ -255,6 +266,7 @@ func hasValidRevisions(response node.Response) bool {
 // useDisk queues a disk operation that the node requested. If the operation is a sync, the director
 // decides when to complete it.
 func (m *member) useDisk(op node.FileOp) {
+	m.diskOps = append(m.diskOps, op.Op)
 	m.usage.operations++
 	m.usage.bytes += len(op.Data)
 	if op.Op == "sync" {
@@ -267,6 +279,7 @@ func (m *member) useDisk(op node.FileOp) {
 // endSync completes the node's oldest sync, and notifies the node.
 func (m *member) endSync() {
 	m.syncs--
+	m.diskOps = m.diskOps[slices.Index(m.diskOps, "sync")+1:]
 	id, err := m.files.EndSync()
 	m.checkDisk(err)
 	m.turn(node.Event{Synced: &id})

@@ -13,7 +13,15 @@ import (
 func (d *director) checkRecovery() {
 	d.recovering = true
 	d.Rand = rand.New(rand.NewPCG(d.plan.Seed, 3))
+	if d.check.faults {
+		// If a minority stays down, the cluster needs every remaining node, and cannot recover without one that is stuck.
+		if d.oneIn(3) {
+			d.crash(d.others(d.focus)[:(d.plan.Nodes-1)/2]...)
+		}
+		d.note(faultsEnd)
+	}
 	d.endFaults()
+
 	if d.Stage == 2 { // this stage has elections, but no clients
 		d.awaitStableLeader()
 		return
@@ -48,21 +56,21 @@ func (d *director) checkRecovery() {
 	d.await(recoveryTimeouts, eventsMissing, d.watchesAreComplete)
 }
 
-// endFaults repairs the network, the clocks and the disks. After a search, a minority may stay down permanently.
-// The cluster then needs every remaining node, so it cannot recover without one that is stuck.
+// endFaults repairs the network, the clocks and the disks.
 func (d *director) endFaults() {
-	if d.check.faults && d.oneIn(3) {
-		d.crash(d.groupOf(d.anyLeader(), (d.plan.Nodes-1)/2)...)
-	}
-
 	d.rates = sim.Rates{Ordered: true}
 	d.heal()
 	for _, m := range d.members {
 		d.fast(m)
 	}
-	if d.check.faults {
-		d.note(faultsEnd)
-	}
+}
+
+// recoverBriefly suspends the faults until all nodes have caught up. That finds a follower that its leader has given
+// up on, before the next election can rescue it.
+func (d *director) recoverBriefly() {
+	d.endFaults()
+	d.await(recoveryTimeouts, notCaughtUp, d.haveCaughtUp)
+	d.rates = d.plan.Rates
 }
 
 // finishRequests waits until every request other than a watch has been answered.

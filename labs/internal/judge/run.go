@@ -48,10 +48,9 @@ type run struct {
 	action     int64 // the position in the original plan of the action that is being performed
 	recovering bool  // whether the second phase has begun
 
-	moments     map[moment]int // how often each moment has occurred
+	moments     map[string]int // how often each moment has occurred; see moments.go
 	latest      *member        // the node that has just been through a moment, or nil
 	familiarity int            // how often that moment has occurred
-	usesPreVote bool           // whether any node has been a pre-candidate
 
 	members []*member
 	commit  entryID // the last entry that any node has committed
@@ -83,7 +82,7 @@ type entryID struct{ index, term int }
 func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: t.check.maxEntriesFor(plan.Seed)}
 	r.history = newHistory(r)
-	r.moments = map[moment]int{}
+	r.moments = map[string]int{}
 	r.calls = map[int]*call{}
 	if knownMoves > 0 {
 		r.recorder = record.NewRecorder()

@@ -19,21 +19,39 @@ import (
 // A plan is a list of actions. Each has its own seed and chooses its nodes only when its turn comes, so a plan still
 // makes sense after actions have been removed from it to minimize a failure.
 
-// These are the kinds of action, apart from sim.Request. See [director.act] for what they do.
-const (
-	nominate = "nominate"
-	elect    = "elect"
-	rewire   = "rewire"
-	proceed  = "proceed"
-	lurk     = "lurk"
-	load     = "load"
-	idle     = "idle"
-	probe    = "probe"
-	haunt    = "haunt"
-	stall    = "stall"
-	cutPower = "cut power"
-	blackout = "blackout"
-)
+// actions maps each kind of action to its implementation.
+var actions = map[string]func(*director){
+	"groom":    (*director).groom,
+	"nominate": (*director).nominate,
+	"contest":  (*director).contest,
+	"vote":     (*director).vote,
+
+	"request": func(d *director) { d.sendRandom(d.anyLeader()) },
+	"probe":   (*director).probe,
+	"commit":  (*director).commitWrite,
+	"load":    (*director).load,
+
+	"step":    (*director).step,
+	"proceed": func(d *director) { d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks)) },
+	"lurk":    (*director).lurk,
+	"recover": (*director).recoverBriefly,
+	"idle":    (*director).idle,
+
+	"rewire":   (*director).rewire,
+	"minority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2) },
+	"majority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2+1) },
+	"deafen":   (*director).deafen,
+	"haunt":    func(d *director) { d.haunt(d.victim()) },
+	"mislead":  func(d *director) { d.mislead(d.leader()) },
+
+	"stall":        func(d *director) { d.slow(d.victim()) },
+	"crash":        func(d *director) { d.restart(d.focus) },
+	"crash voters": func(d *director) { d.restart(d.voters...) },
+	"crash all":    func(d *director) { d.restart(d.members...) },
+}
+
+// planLength is the approximate number of actions in a run with faults.
+const planLength = 120
 
 // drawPlan generates the settings and the actions for the run with the given seed.
 func (t trial) drawPlan(seed uint64) sim.Case {
@@ -54,7 +72,7 @@ func (t trial) drawPlan(seed uint64) sim.Case {
 		kinds = g.faults(t.Stage)
 	case t.check.schedule == nil:
 		for range 40 + g.IntN(80) {
-			kinds = append(kinds, pick(g, sim.Request, sim.Request, sim.Request, proceed))
+			kinds = append(kinds, pick(g, "request", "request", "request", "proceed"))
 		}
 	}
 
@@ -75,48 +93,102 @@ func (g generator) disturb(rates *sim.Rates) {
 	}
 }
 
-// faults returns the kinds of the actions for a run with faults. They form episodes, in which a leader may be elected,
-// gets some work, and is disturbed while it does that work.
-func (g generator) faults(stage int) (kinds []string) {
-	possible := []string{haunt, haunt, rewire}
-	if stage >= 3 {
-		possible = append(possible, probe)
-	}
-	if stage >= 4 {
-		possible = append(possible, cutPower, cutPower, stall)
-	}
-	strikes := []string{pick(g, possible...), pick(g, possible...), pick(g, possible...), pick(g, possible...)}
-	calm := pick(g, 1, 1, 2, 4) // the average number of episodes for which a leader lasts
+// A planner builds the list of actions for a run with faults.
+type planner struct {
+	generator
+	kinds []string
+}
 
-	maybe := func(oneIn int, some ...string) {
-		if g.oneIn(oneIn) {
-			kinds = append(kinds, some...)
+func (p *planner) add(kinds ...string) { p.kinds = append(p.kinds, kinds...) }
+
+// maybe adds the given actions with a probability of 1/n.
+func (p *planner) maybe(n int, kinds ...string) {
+	if p.oneIn(n) {
+		p.add(kinds...)
+	}
+}
+
+// elect plans a change of leader.
+func (p *planner) elect() {
+	p.maybe(2, "groom")
+	p.add("nominate")
+	if p.oneIn(4) {
+		p.maybe(3, "stall")
+		p.add("contest")
+		for range 2 {
+			p.add("vote")
+			p.maybe(2, "step")
+			p.maybe(2, "crash voters")
 		}
 	}
-	for range 16 {
-		if len(kinds) == 0 || g.oneIn(calm) {
-			maybe(3, nominate) // a rival, whose requests for votes may turn up later
-			maybe(1, nominate)
-			maybe(4, pick(g, strikes...))
-			maybe(1, elect)
-			maybe(2, pick(g, strikes...))
-			maybe(4, pick(g, strikes...))
+
+	p.maybe(6, "haunt")
+	p.add("vote")
+	p.maybe(2, "mislead")
+	p.maybe(3, "probe")
+}
+
+// diverge plans a term in which the leader appends entries, but cannot finish replicating them.
+func (p *planner) diverge() {
+	requests := slices.Repeat([]string{"request"}, pick(p, 0, 0, 1, 3, 5))
+	if p.oneIn(4) {
+		p.add("majority")
+		p.add(requests...)
+		p.add("lurk")
+		return
+	}
+	p.add("minority")
+	p.add(requests...)
+	p.add("proceed")
+}
+
+// work plans a period in which the leader makes progress, and is then disturbed.
+func (p *planner) work() {
+	p.add("majority", pick(p, "commit", "commit", "load", "lurk"), "probe")
+	p.maybe(6, "crash")
+	for range p.IntN(3) {
+		p.maybe(2, "rewire")
+		p.add("lurk", pick(p, "crash", "crash", "haunt", "haunt", "rewire", "stall"))
+	}
+
+	p.maybe(8, "majority", "stall", "commit", "crash")
+	p.maybe(5, "recover", "haunt")
+	p.maybe(4, "deafen", pick(p, "probe", "request"), "proceed")
+	p.maybe(12, "idle")
+	p.maybe(24, "crash all")
+}
+
+// faults returns the kinds of the actions for a run with faults.
+func (g generator) faults(stage int) []string {
+	p := planner{generator: g}
+	tenure := pick(g, 1, 2, 4)           // the average number of periods of work for which a leader lasts
+	divergence := pick(g, 0, 25, 50, 90) // the percentage of periods in which the leader does not get that far
+	if stage <= 3 {
+		divergence = pick(g, divergence, 90)
+	}
+
+	p.elect()
+	for len(p.kinds) < planLength {
+		if g.IntN(100) < divergence {
+			p.diverge()
+			p.elect()
+			continue
 		}
-		maybe(2, rewire)
-		if stage >= 3 {
-			maybe(6, load)
-			maybe(1, slices.Repeat([]string{sim.Request}, g.IntN(4))...)
-		}
-		for range g.IntN(3) {
-			maybe(1, lurk, pick(g, strikes...))
-		}
-		maybe(2, pick(g, proceed, proceed, lurk))
-		maybe(16, idle)
-		if stage >= 4 {
-			maybe(32, blackout)
+		p.work()
+		if g.oneIn(tenure) {
+			p.elect()
 		}
 	}
-	return kinds
+
+	// A crash wipes out the stale state that other bugs depend on, so some runs have none.
+	var omitted []string
+	if stage < 4 || g.oneIn(4) {
+		omitted = append(omitted, "stall", "crash", "crash voters", "crash all")
+	}
+	if stage < 3 {
+		omitted = append(omitted, "request", "probe", "commit", "load")
+	}
+	return slices.DeleteFunc(p.kinds, func(kind string) bool { return slices.Contains(omitted, kind) })
 }
 
 // search performs the actions of the plan.
@@ -130,43 +202,34 @@ func search(d *director) {
 		}
 		d.action = action.At
 		d.Rand = rand.New(rand.NewPCG(action.Arg, 0))
-		d.act(action.Kind)
+		actions[action.Kind](d)
 	}
 }
 
-func (d *director) act(kind string) {
-	switch kind {
-	case sim.Request:
-		d.sendRandom(d.anyLeader())
-	case nominate:
-		d.nominate()
-	case elect: // Stop before the winner has told anyone.
-		d.until(2, d.candidate.leads)
-	case rewire:
-		d.rewire()
-	case proceed:
-		d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks))
-	case lurk:
-		d.lurk()
-	case load: // Leave the nodes that are cut off far behind.
-		for range 3 + d.IntN(8) {
-			d.sendRandom(d.leader())
-			d.wait(1)
-		}
-	case idle: // Let elections happen, and leases expire, on their own.
-		d.clocks(d.members...)
-		d.wait(d.timeouts(1 + d.IntN(3)))
-	case probe:
-		d.probe()
-	case haunt:
-		d.haunt(d.victim())
-	case stall:
-		d.slow(d.victim())
-	case cutPower:
-		d.restart(d.victim())
-	case blackout:
-		d.restart(d.members...)
+// commitWrite sends a put to the leader, and returns as soon as it is acknowledged, if that happens quickly.
+func (d *director) commitWrite() {
+	op := d.send(d.leader(), d.generator.write(d.key()))
+	d.until(2*d.plan.Rates.HeartbeatTicks, op.isAnswered)
+}
+
+// load sends a series of requests to the leader.
+func (d *director) load() {
+	for range 3 + d.IntN(8) {
+		d.sendRandom(d.leader())
+		d.wait(d.IntN(2))
 	}
+}
+
+// step makes a few moves.
+func (d *director) step() {
+	end := d.moves + 1 + d.IntN(d.plan.Nodes)
+	d.until(d.plan.Rates.HeartbeatTicks+1, func() bool { return d.moves >= end })
+}
+
+// idle lets elections happen, and leases expire, on their own.
+func (d *director) idle() {
+	d.clocks(d.members...)
+	d.wait(d.timeouts(1 + d.IntN(3)))
 }
 
 // victim returns the node to strike, which is usually the one that the search is focused on.
@@ -185,65 +248,34 @@ func (d *director) anyLeader() *member {
 	return d.leader()
 }
 
-// groupOf returns m together with other members, chosen at random.
-func (d *director) groupOf(m *member, size int) []*member {
-	others := slices.DeleteFunc(d.shuffled(), func(other *member) bool { return other == m })
-	return append(others[:size-1], m)
+// others returns all members except the given ones, in random order.
+func (d *director) others(except ...*member) []*member {
+	return slices.DeleteFunc(d.shuffled(), func(m *member) bool { return slices.Contains(except, m) })
 }
 
-// nominate makes a node campaign among a bare majority. It prefers nodes that ought to win, but also tries others.
-func (d *director) nominate() {
-	for _, m := range d.members {
-		if d.oneIn(2) {
-			d.fast(m)
-		}
-	}
-
-	var candidate *member
-	var voters []*member
-	for range pick(d, 1, 8, 8, 8) {
-		candidate = pick(d, d.members...)
-		voters = d.groupOf(candidate, d.plan.Nodes/2+1)[:d.plan.Nodes/2]
-		isInOffice := candidate.leads() && candidate == d.leader()
-		if !isInOffice && !slices.ContainsFunc(voters, candidate.isBehind) {
-			break
-		}
-	}
-
-	d.fast(candidate)
-	if d.Stage >= 6 || d.usesPreVote || d.oneIn(4) {
-		d.forget(voters...)
-	}
-	d.campaign("candidate", candidate, voters...)
-	d.candidate = candidate
-	d.focus = pick(d, candidate, voters[0])
-}
-
-// rewire changes which links are open and whose clocks run.
-func (d *director) rewire() {
-	leader := d.anyLeader()
+// surround connects a leader to a group of the given size, which counts the leader itself and usually includes the
+// node in focus. It stops all other clocks, so that nobody starts an election.
+func (d *director) surround(leader *member, size int) {
+	group := slices.Compact([]*member{leader, d.victim()})
+	group = append(group, d.others(group...)...)
+	d.connect(group[:size]...)
 	d.clocks(leader)
-	if d.oneIn(4) {
-		d.clocks(d.members...)
-	}
+}
 
+// deafen cuts the links that lead to the leader, so that it never learns what its messages have achieved.
+func (d *director) deafen() {
+	linked, leader := d.linked, d.leader()
+	d.link(func(from, to *member) bool { return to != leader && linked(from, to) })
+}
+
+// rewire changes which links are open, and may let a stalled disk continue.
+func (d *director) rewire() {
+	d.fast(d.focus)
+	d.focus = pick(d, d.members...)
 	if d.oneIn(6) {
 		open := d.Uint64() | d.Uint64() // one bit for each direction of each link
 		d.link(func(from, to *member) bool { return open>>(8*from.id+to.id)&1 == 1 })
 		return
 	}
-	half := d.plan.Nodes / 2
-	d.connect(d.groupOf(leader, pick(d, half, half, half+1, half+1, d.plan.Nodes))...)
-}
-
-// probe sends a read to every node that believes that it leads. It then tempts them to answer, with old replies.
-func (d *director) probe() {
-	for _, m := range d.members {
-		if m.leads() || m == d.focus {
-			d.send(m, everything)
-			if d.oneIn(2) {
-				d.haunt(m)
-			}
-		}
-	}
+	d.surround(d.anyLeader(), pick(d, d.plan.Nodes/2+1, d.plan.Nodes/2+1, d.plan.Nodes))
 }

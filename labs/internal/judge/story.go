@@ -29,6 +29,7 @@ type turn struct {
 	node    int // 0 for a note that is not about a single node
 	term    int // the node's term before the event
 	event   node.Event
+	isLate  bool // whether the event is the arrival of an old message
 	effects []node.Effect
 	log     []byte
 
@@ -177,6 +178,8 @@ func (t turn) lines(in lang.Language) []string {
 			file := e.Start.Files[name]
 			lines = append(lines, fmt.Sprintf("file %s: %d bytes, ending %q", name, len(file), tail(file)))
 		}
+	case e.Message != nil && t.isLate:
+		lines[0] = fmt.Sprintf(lateMessage.In(in), e.Message.From, e.Message.Body)
 	case e.Message != nil:
 		lines[0] = fmt.Sprintf("← S%d %s", e.Message.From, e.Message.Body)
 	case e.Request != nil:
@@ -315,7 +318,7 @@ var (
 	allCut       = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}
 	someOpen     = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些連線是通的：%s"}
 	clocksRun    = lang.Text{EN: "Only these clocks are running: %s", ZH: "這些節點的時鐘在走：%s"}
-	ghostsArrive = lang.Text{EN: "delayed or duplicated messages arrive", ZH: "收到延遲或重複的訊息"}
+	lateMessage  = lang.Text{EN: "← S%d (late) %s", ZH: "← S%d（遲到）%s"}
 	faultsEnd    = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
 	diskResumes  = lang.Text{EN: "its syncs complete again", ZH: "sync恢復正常"}
 	crashes      = lang.Text{EN: "power failure", ZH: "斷電"}

@@ -1,0 +1,110 @@
+package judge
+
+import "slices"
+
+// An election holds the nodes that the search has chosen for the next change of leader.
+type election struct {
+	candidates []*member // in the order in which they will reach the voters
+	voters     []*member // just enough for a majority, together with one candidate
+	favorite   *member   // the node that the search will try to nominate next, or nil
+}
+
+// groom lets a node catch up with the leader, so that it can win the next election. It prefers a node that has led
+// before, because that node may remember things that are no longer true.
+func (d *director) groom() {
+	d.favorite = d.victim()
+	for _, m := range d.shuffled() {
+		if m.leads() && m != d.leader() {
+			d.favorite = m
+		}
+	}
+
+	leader := d.leader()
+	d.fast(d.favorite)
+	d.connect(leader, d.favorite)
+	d.clocks(leader)
+	d.until(d.timeouts(1), func() bool { return !d.favorite.isBehind(leader) })
+}
+
+// nominate makes a node campaign among a bare majority. It prefers nodes that ought to win, but also tries others.
+func (d *director) nominate() {
+	var candidate *member
+	for attempt := range pick(d, 1, 12, 12, 12, 12) {
+		candidate = pick(d, d.members...)
+		if d.favorite != nil && attempt < 4 {
+			candidate = d.favorite
+		}
+		d.voters = d.others(candidate)[:d.plan.Nodes/2]
+
+		isInOffice := candidate.leads() && candidate == d.leader()
+		if !isInOffice && !slices.ContainsFunc(d.voters, candidate.isBehind) {
+			// Look a little longer for voters that leave the old leader in the dark.
+			if !slices.ContainsFunc(d.voters, (*member).leads) || d.oneIn(4) {
+				break
+			}
+		}
+	}
+	d.favorite = nil
+	d.candidates = []*member{candidate}
+	d.focus = d.voters[0]
+
+	d.fast(candidate)
+	if d.moments["pre-candidate"] > 0 || d.Stage >= 6 || d.oneIn(4) {
+		d.forget(d.voters...)
+	}
+	d.campaign("candidate", candidate, d.voters...)
+}
+
+// contest lets the nominee's campaign fail, and then makes every node other than the voters a candidate in the next
+// term. Their requests are delayed until [director.vote] delivers them.
+func (d *director) contest() {
+	if len(d.candidates) == 0 {
+		return
+	}
+	nominee := d.candidates[0]
+	d.candidates = d.others(d.voters...)
+
+	// The nominee's requests bring the rivals to its term, but it does not get their votes.
+	informed := pick(d, d.candidates, d.members)
+	d.connect()
+	d.wait(1)
+	for _, m := range informed {
+		d.replayLast(nominee, m)
+	}
+	d.wait(1)
+
+	for _, m := range d.candidates {
+		d.fast(m)
+		d.campaign("candidate", m, d.voters...)
+		d.connect()
+		d.wait(1)
+	}
+	if d.oneIn(2) { // Let the voters begin by rejecting someone.
+		slices.SortStableFunc(d.candidates, compareLogs)
+	}
+}
+
+// vote connects the next candidate to the voters. If it wins, vote returns before it has told anyone.
+func (d *director) vote() {
+	if len(d.candidates) == 0 {
+		return
+	}
+	candidate := d.candidates[0]
+	d.candidates = d.candidates[1:]
+
+	d.connect(append(slices.Clone(d.voters), candidate)...)
+	d.clocks(candidate)
+	for _, voter := range d.voters {
+		d.replayLast(voter, candidate)
+		d.replayLast(candidate, voter)
+		d.fast(voter)
+	}
+	d.until(2, candidate.leads)
+}
+
+// replayLast delivers the last messages that were lost between two nodes, if they are from the sender's current term.
+func (d *director) replayLast(from, to *member) {
+	d.replay(to, 2, func(g ghost) bool {
+		return g.isLost && int(g.From) == from.id && int(g.Term) == from.status.Term
+	})
+}
