@@ -124,6 +124,7 @@ func TestACourse(t *testing.T) {
 	require.Contains(t, red(), "│ no idea what to do with")
 	write(t, workspace, map[string]string{"main.py": firstGreen})
 	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*go run ./labs check own.1/ranges -seed 1`, red())
+	require.Contains(t, labs("hint"), "Find the first field")
 	labs("trace", "-o", "failure.html")
 	require.Contains(t, read(t, workspace, "failure.html"), "the data model")
 	labs("pack", "-student", "honest")

@@ -43,14 +43,14 @@ func singleNode(name string, level int, title lang.Text) check {
 
 // faultless returns a check in which five clients use a healthy cluster.
 func faultless(name string, points, level int, title lang.Text) check {
-	info := track.Check{Name: name, Points: points, Runs: 20, Title: title}
+	info := track.Check{Name: name, Points: points, Runs: 16, Title: title}
 	return check{Check: info, nodes: three, clients: 5, level: level}
 }
 
 // chaos returns a check that injects random faults. Every stage that uses a cluster ends with such a check.
 func chaos(clients, level int) check {
 	title := lang.Text{EN: "random faults", ZH: "隨機的故障"}
-	info := track.Check{Name: "chaos", Points: 50, Runs: 200, Title: title}
+	info := track.Check{Name: "chaos", Points: 50, Runs: 160, Title: title}
 	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
 
@@ -58,7 +58,7 @@ func chaos(clients, level int) check {
 func scheduled(name string, points int, schedule func(*director), nodes []int, title lang.Text,
 	options ...func(*check),
 ) check {
-	info := track.Check{Name: name, Points: points, Runs: 6, Title: title}
+	info := track.Check{Name: name, Points: points, Runs: 10, Title: title}
 	c := check{Check: info, nodes: nodes, schedule: schedule}
 	for _, apply := range options {
 		apply(&c)

@@ -24,7 +24,8 @@ type director struct {
 	rates   sim.Rates                   // how unreliable the open links are
 	busy    int                         // the number of moves since the last tick
 
-	focus *member // the node that the search is most likely to strike next
+	focus      *member // the node that the search is most likely to strike next
+	hasUsurped bool    // whether [director.usurp] has had its one attempt
 	election
 }
 
@@ -67,6 +68,10 @@ func allLinks(_, _ *member) bool { return true }
 // the first of these that is possible, and takes the oldest message. Otherwise it chooses at random.
 func (d *director) next() {
 	const maxMovesPerTick = 200 // Time has to pass even if the nodes never stop talking.
+
+	if d.check.faults && !d.hasUsurped {
+		d.usurp()
+	}
 
 	wire := d.openWire()
 	syncing := slices.DeleteFunc(d.running(), func(m *member) bool { return m.syncs == 0 || m.stalled })

@@ -108,3 +108,33 @@ func (d *director) replayLast(from, to *member) {
 		return g.isLost && int(g.From) == from.id && int(g.Term) == from.status.Term
 	})
 }
+
+// crashWinner restarts a new leader before anyone has heard from it, and lets it vote on the remaining candidates.
+func (d *director) crashWinner() {
+	winner := d.leader()
+	if slices.Contains(d.voters, winner) || slices.Contains(d.candidates, winner) {
+		return
+	}
+	d.restart(winner)
+	d.connect()
+	d.wait(1)
+	d.voters = append(d.voters, winner)
+}
+
+// usurp looks for a node that lacks the last committed entry but could still win an election, and elects it. A correct
+// cluster never has such a node. In an incorrect one, the chance may last only until the next message arrives, as in
+// Figure 8 of the Raft paper.
+func (d *director) usurp() {
+	for _, m := range d.running() {
+		if m.holds(d.commit) {
+			continue
+		}
+		voters := slices.DeleteFunc(d.running(), func(other *member) bool { return other == m || m.isBehind(other) })
+		if d.isMajority(len(voters) + 1) {
+			d.hasUsurped = true
+			d.elect(m, voters...)
+			d.heal()
+			return
+		}
+	}
+}

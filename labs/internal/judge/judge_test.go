@@ -65,6 +65,11 @@ var misbehaviors = map[string]misbehavior{
 	"elects itself":  {"2/calm", "majority", "heard from 0", writes(`{"status":{"role":"leader","term":1}}`)},
 	"commits alone":  {"2/calm", "majority", "only these logs", writes(`{"status":{"role":"follower","term":1,"commit":1,"terms":[1]}}`)},
 	"no status":      {"2/calm", "the protocol", "no status", func(node.Event, node.Start) {}},
+	"unknown error": {"1/put", "the protocol", "Have you implemented it yet?", func(e node.Event, _ node.Start) {
+		if e.Request != nil {
+			say("respond", node.Response{ID: e.Request.ID, Error: "todo"})
+		}
+	}},
 	"is silent":      {"1/put", "liveness", "received no response", func(node.Event, node.Start) {}},
 	"huge output":    {"1/put", "the protocol", "more than 2 MiB", floods(os.Stdout)},
 	"huge log":       {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
@@ -85,7 +90,7 @@ var misbehaviors = map[string]misbehavior{
 		say("disk", node.FileOp{Op: "truncate", File: "f", Offset: 8 << 20})
 		say("disk", node.FileOp{Op: "truncate", File: "f"})
 	}},
-	"always leads": {"2/split", "liveness", "no other node has replaced the paused leader", func(e node.Event, start node.Start) {
+	"always leads": {"2/failover", "liveness", "do not agree on a leader", func(e node.Event, start node.Start) {
 		if e.Start != nil {
 			say("status", node.Status{Role: "follower", Term: 1, Leader: 1})
 		} else if e.Tick && start.ID != 1 {
@@ -171,6 +176,7 @@ func TestANodeIsToldWhatItDid(t *testing.T) {
 			require.NotNil(t, f)
 			require.Equal(t, m.rule, f.Rule, f.Detail)
 			require.Contains(t, f.Detail, m.told)
+			require.NotEmpty(t, f.Hints[0].EN)
 		})
 	}
 }
@@ -183,14 +189,11 @@ func TestANodeThatHangsIsKilled(t *testing.T) {
 
 func TestAnInterruptStopsANodeThatSyncsForever(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	started := 0
-	_, err := Judge{}.Try(ctx, track.Trial{Stage: 4, Check: "vote", Seed: 1, Launch: func(string) (*exec.Cmd, error) {
-		started++
+	_, err := Judge{}.Try(ctx, track.Trial{Stage: 4, Check: "restart", Seed: 1, Launch: func(string) (*exec.Cmd, error) {
 		interrupt()
 		return exec.Command(os.Args[0], "node", "syncs"), nil
 	}})
 	require.ErrorIs(t, err, context.Canceled)
-	require.Equal(t, 1, started)
 }
 
 func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {

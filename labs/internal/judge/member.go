@@ -74,6 +74,11 @@ func (m *member) leads() bool { return m.process != nil && m.status.Role == "lea
 // last returns the index of the last entry in the node's log.
 func (m *member) last() int { return lastIndex(m.status) }
 
+// holds reports whether the node has an entry, either in its log or in a snapshot.
+func (m *member) holds(e entryID) bool {
+	return m.status.Snapshot >= e.index || termAt(m.status, e.index) == e.term
+}
+
 // compareLogs orders nodes by how up to date their logs are (Raft §5.4.1).
 func compareLogs(a, b *member) int {
 	return cmp.Or(termAt(a.status, a.last())-termAt(b.status, b.last()), a.last()-b.last())
@@ -355,7 +360,7 @@ func (m *member) checkReplication() {
 	r := m.run
 	var holders []*member
 	for _, other := range r.members {
-		if other.status.Snapshot >= r.commit.index || termAt(other.status, r.commit.index) == r.commit.term {
+		if other.holds(r.commit) {
 			holders = append(holders, other)
 		}
 	}

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"math/rand/v2"
-	"slices"
 
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/final/node"
@@ -14,7 +13,7 @@ func (d *director) checkRecovery() {
 	d.recovering = true
 	d.Rand = rand.New(rand.NewPCG(d.plan.Seed, 3))
 	if d.check.faults {
-		// If a minority stays down, the cluster needs every remaining node, and cannot recover without one that is stuck.
+		// If a minority stays down, the cluster needs every remaining node, which exposes any that is stuck.
 		if d.oneIn(3) {
 			d.crash(d.others(d.focus)[:(d.plan.Nodes-1)/2]...)
 		}
@@ -70,6 +69,7 @@ func (d *director) endFaults() {
 func (d *director) recoverBriefly() {
 	d.endFaults()
 	d.await(recoveryTimeouts, notCaughtUp, d.haveCaughtUp)
+	d.await(recoveryTimeouts, eventsMissing, d.watchesAreComplete)
 	d.rates = d.plan.Rates
 }
 
@@ -87,7 +87,7 @@ func (r *run) finishRequests() {
 func (d *director) audit(m *member) {
 	if m.process != nil && m != d.leader() {
 		d.await(recoveryTimeouts, notCaughtUp, d.haveCaughtUp)
-		d.elect(m, slices.DeleteFunc(d.running(), func(other *member) bool { return other == m })...)
+		d.elect(m, d.others(m)...)
 		d.heal()
 	}
 

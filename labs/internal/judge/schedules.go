@@ -1,6 +1,11 @@
 package judge
 
-import "insideetcd/final/node"
+import (
+	"slices"
+
+	"insideetcd/ch02-raft/sim"
+	"insideetcd/final/node"
+)
 
 // A schedule is a script for a requirement that the search cannot check, because it holds only under particular
 // conditions, or for the first thing that a student should get working in a stage.
@@ -166,6 +171,10 @@ func returning(d *director) {
 	d.wait(d.timeouts(6))
 	d.link(func(from, to *member) bool { return from != leader && to != leader || from != outcast && to != outcast })
 	d.wait(d.timeouts(3))
+
+	// Reconnect the follower just as it asks for votes, so that its request reaches the leader too.
+	isRequest := func(f sim.Flight) bool { return int(f.From) == outcast.id }
+	d.until(d.timeouts(2), func() bool { return slices.ContainsFunc(d.bench.Wire(), isRequest) })
 	d.heal()
 	d.wait(d.timeouts(3))
 	d.requireLeader(leader, term)
@@ -208,19 +217,33 @@ func renewals(d *director) {
 	}
 }
 
-// lateRenewal sends a renewal just after the lease has expired, just before it expires, or to a deposed leader.
+// lateRenewal sends a renewal just after the lease has expired, just before it expires, or to a deposed leader. In
+// other runs, a leader is deposed before it can commit the expiry, and later returns to office.
 func lateRenewal(d *director) {
 	all, renewal := d.leasedKeys()
 	leader, last := all[0], all[0].last()
-	switch d.plan.Seed % 3 {
+	hasProposedExpiry := func() bool { return leader.last() > last }
+	switch d.plan.Seed % 5 {
 	case 0:
-		d.until(2*leaseSeconds*ticksPerSecond, func() bool { return leader.last() > last })
+		d.until(2*leaseSeconds*ticksPerSecond, hasProposedExpiry)
 		d.send(leader, renewal)
 	case 1:
 		d.wait(leaseSeconds*ticksPerSecond - 3)
 		d.connect()
 		d.send(leader, renewal)
 		d.wait(6)
+	case 2, 3:
+		d.connect()
+		d.clocks(leader)
+		d.until(2*leaseSeconds*ticksPerSecond, hasProposedExpiry)
+		d.elect(all[1], all[2])
+		d.heal()
+		d.write(1)
+		if d.plan.Seed%5 == 2 {
+			d.ask(renewal)
+		}
+		d.await(20, notCaughtUp, d.haveCaughtUp)
+		d.elect(leader, all[1:]...)
 	default:
 		d.elect(all[1], all[2])
 		d.wait(leaseSeconds * ticksPerSecond / 2)

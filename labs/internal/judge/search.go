@@ -8,10 +8,11 @@ import (
 )
 
 // This file searches for bugs that nobody has anticipated. Faults at random times find few of them, because a cluster
-// spends nearly all of its time exchanging heartbeats. The search does four things instead:
+// spends nearly all of its time exchanging heartbeats. The search does five things instead:
 //
 //   - It changes leaders all the time, and lets each work with a bare majority or less, so that the logs diverge and
-//     no spare copy hides a mistake.
+//     no spare copy hides a mistake (elections.go).
+//   - It delivers old messages when they are most likely to be mistaken for new ones (ghosts.go).
 //   - It strikes just after a node has done something that is still rare in this run (moments.go).
 //   - It keeps returning to the node that it struck last, because many bugs need two accidents at the same node.
 //   - It uses a different mix of faults for each seed.
@@ -31,11 +32,12 @@ var actions = map[string]func(*director){
 	"commit":  (*director).commitWrite,
 	"load":    (*director).load,
 
-	"step":    (*director).step,
-	"proceed": func(d *director) { d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks)) },
-	"lurk":    (*director).lurk,
-	"recover": (*director).recoverBriefly,
-	"idle":    (*director).idle,
+	"focus on leader": func(d *director) { d.focus = d.leader() },
+	"step":            (*director).step,
+	"proceed":         func(d *director) { d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks)) },
+	"lurk":            (*director).lurk,
+	"recover":         (*director).recoverBriefly,
+	"idle":            (*director).idle,
 
 	"rewire":   (*director).rewire,
 	"minority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2) },
@@ -47,6 +49,7 @@ var actions = map[string]func(*director){
 	"stall":        func(d *director) { d.slow(d.victim()) },
 	"crash":        func(d *director) { d.restart(d.focus) },
 	"crash voters": func(d *director) { d.restart(d.voters...) },
+	"crash winner": (*director).crashWinner,
 	"crash all":    func(d *director) { d.restart(d.members...) },
 }
 
@@ -117,6 +120,7 @@ func (p *planner) elect() {
 		p.add("contest")
 		for range 2 {
 			p.add("vote")
+			p.maybe(5, "crash winner")
 			p.maybe(2, "step")
 			p.maybe(2, "crash voters")
 		}
@@ -126,6 +130,7 @@ func (p *planner) elect() {
 	p.add("vote")
 	p.maybe(2, "mislead")
 	p.maybe(3, "probe")
+	p.maybe(10, "majority", "focus on leader", "stall", "proceed", "crash")
 }
 
 // diverge plans a term in which the leader appends entries, but cannot finish replicating them.
@@ -145,7 +150,7 @@ func (p *planner) diverge() {
 // work plans a period in which the leader makes progress, and is then disturbed.
 func (p *planner) work() {
 	p.add("majority", pick(p, "commit", "commit", "load", "lurk"), "probe")
-	p.maybe(6, "crash")
+	p.maybe(6, "crash", "haunt")
 	for range p.IntN(3) {
 		p.maybe(2, "rewire")
 		p.add("lurk", pick(p, "crash", "crash", "haunt", "haunt", "rewire", "stall"))
@@ -162,7 +167,7 @@ func (p *planner) work() {
 func (g generator) faults(stage int) []string {
 	p := planner{generator: g}
 	tenure := pick(g, 1, 2, 4)           // the average number of periods of work for which a leader lasts
-	divergence := pick(g, 0, 25, 50, 90) // the percentage of periods in which the leader does not get that far
+	divergence := pick(g, 0, 25, 50, 90) // the percentage of periods in which the logs diverge instead
 	if stage <= 3 {
 		divergence = pick(g, divergence, 90)
 	}
@@ -183,7 +188,7 @@ func (g generator) faults(stage int) []string {
 	// A crash wipes out the stale state that other bugs depend on, so some runs have none.
 	var omitted []string
 	if stage < 4 || g.oneIn(4) {
-		omitted = append(omitted, "stall", "crash", "crash voters", "crash all")
+		omitted = append(omitted, "stall", "crash", "crash voters", "crash winner", "crash all")
 	}
 	if stage < 3 {
 		omitted = append(omitted, "request", "probe", "commit", "load")
@@ -194,7 +199,7 @@ func (g generator) faults(stage int) []string {
 // search performs the actions of the plan.
 func search(d *director) {
 	if !d.check.faults && d.Stage > 1 {
-		d.settle()
+		d.until(d.timeouts(20), func() bool { return d.agreed() != nil })
 	}
 	for _, action := range d.plan.Actions {
 		if d.hasFailed() {

@@ -91,6 +91,6 @@ var (
 	Shares      = lang.Text{EN: "Shares code (%d%%) with %s: %.300s", ZH: "有%d%%和%s相同：%.300s"}
 	AboutShares = lang.Text{
 		EN: "The last columns show what percentage of the student's code also appears in the reference solution, and in the most similar other submission. A question mark after the points means that they are held until you decide. Similar code is not proof of copying, so talk to the student first.",
-		ZH: "最後幾欄是學生的程式碼有百分之幾也出現在參考解答裡，以及最相似的另一份作業裡。分數後面的問號表示成績待定，要由你裁定。程式碼相似不等於抄襲，請先和學生談一談。",
+		ZH: "最後幾欄是學生的程式碼有百分之幾也出現在參考解答裡，以及最相似的另一份作業裡。分數後面的問號表示成績待定，要由你決定。程式碼相似不等於抄襲，請先向學生了解情況。",
 	}
 )

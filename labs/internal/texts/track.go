@@ -9,7 +9,7 @@ var (
 		EN: "for own: the programming `language` of the starter code: go, python, javascript, java, rust, cpp or none",
 		ZH: "用於own：起始程式的`語言`：go、python、javascript、java、rust、cpp或none",
 	}
-	FlagThorough = lang.Text{EN: "run each check eight times as often", ZH: "執行八倍的次數"}
+	FlagThorough = lang.Text{EN: "run each check six times as often", ZH: "執行六倍的次數"}
 	FlagSeed     = lang.Text{
 		EN: "start at this `seed`; with STAGE/CHECK, run only this seed",
 		ZH: "從這個`種子`開始；指定「階段/檢查」時，只執行這一個",
@@ -78,7 +78,7 @@ var (
 	}
 	NoRuntime = lang.Text{
 		EN: "Cannot run %s: %v.\nInstall the following, and try again in a new terminal:\n  %s",
-		ZH: "無法執行%s：%v。\n請安裝下列軟體，然後在新的終端機裡重試：\n  %s",
+		ZH: "無法執行%s：%v。\n請安裝下列程式，然後在新的終端機裡重試：\n  %s",
 	}
 	TooLarge = lang.Text{
 		EN: "A node may have at most %d source files, with a total of %d MiB.",

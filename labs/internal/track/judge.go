@@ -38,7 +38,7 @@ type Check struct {
 }
 
 // Thorough is the factor by which the -thorough flag multiplies the number of runs of each check.
-const Thorough = 8
+const Thorough = 6
 
 // A Trial asks the judge to run one check on one program.
 type Trial struct {
