@@ -158,7 +158,8 @@ func (o *own) next(_ context.Context, args []string) error {
 // names one or nothing has failed.
 func (o *own) hint(_ context.Context, args []string) error {
 	if f, failed := o.lastFailure(); failed && len(args) == 0 {
-		err := o.showHint(lab.Task{ID: o.state.Failed, Title: lang.Text{EN: f.Rule, ZH: f.Rule}, Hints: f.Hints}, o.state)
+		t := lab.Task{ID: o.state.Failed, Title: lang.Text{EN: f.Rule, ZH: f.Rule}, Hints: f.Hints}
+		err := o.showHint(t, o.state)
 		stage, _, _ := strings.Cut(o.state.Failed, "/")
 		o.say(texts.StageHints, stage)
 		return err

@@ -226,6 +226,7 @@ func (d *director) forget(voters ...*member) {
 	d.connect()
 	d.clocks(voters...)
 	d.wait(d.timeouts(1))
+	d.openWire() // Drop what they sent at the last tick, which may be a heartbeat.
 }
 
 // campaign tries to make the candidate take on the given role in a later term, and reports whether it

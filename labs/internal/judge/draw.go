@@ -25,8 +25,11 @@ const (
 
 // Clients use only a few keys, so that their requests often conflict.
 var (
-	keys       = []string{"a", "b", "b/1", "b/2", "c"}
-	intervals  = []interval{{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"}, {"b", "b/2"}, {"b", "b"}, backward}
+	keys      = []string{"a", "b", "b/1", "b/2", "c"}
+	intervals = []interval{
+		{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"},
+		{"b", "b/2"}, {"b", "b"}, backward,
+	}
 	backward   = interval{"c", "a"} // contains no keys
 	everything = node.Request{Op: "range", Key: "\x00", End: "\x00"}
 )

@@ -18,7 +18,9 @@ type ghost struct {
 func (d *director) replay(m *member, limit int, matches func(ghost) bool) {
 	var chosen []ghost
 	for _, g := range slices.Backward(m.ghosts) {
-		isSame := func(other ghost) bool { return other.From == g.From && bytes.Equal(other.Body.(body), g.Body.(body)) }
+		isSame := func(other ghost) bool {
+			return other.From == g.From && bytes.Equal(other.Body.(body), g.Body.(body))
+		}
 		if len(chosen) < limit && matches(g) && !slices.ContainsFunc(chosen, isSame) {
 			chosen = append(chosen, g)
 		}
@@ -30,6 +32,7 @@ func (d *director) replay(m *member, limit int, matches func(ghost) bool) {
 	m.isHaunted = true
 	for _, g := range chosen {
 		d.bench.Redeliver(g.Flight)
+		d.endMove()
 	}
 	m.isHaunted = false
 }

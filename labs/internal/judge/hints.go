@@ -17,7 +17,8 @@ func (r *run) hints() []lang.Text {
 	if slices.ContainsFunc(r.story, func(t turn) bool { return t.event.Start != nil && t.at > 0 }) {
 		hints = append(hints, crashHint)
 	}
-	if slices.ContainsFunc(r.story, func(t turn) bool { return t.isLate && !t.changesNothing() }) || r.plan.Rates.Repeat > 0 {
+	isMisled := func(t turn) bool { return t.isLate && len(t.effects) > 0 }
+	if slices.ContainsFunc(r.story, isMisled) || r.plan.Rates.Repeat > 0 {
 		hints = append(hints, ghostHint)
 	}
 	return hints

@@ -95,7 +95,7 @@ var misbehaviors = map[string]misbehavior{
 			say("status", node.Status{Role: "follower", Term: 1, Leader: 1})
 		} else if e.Tick && start.ID != 1 {
 			say("send", node.Message{To: 1, Body: json.RawMessage("1")})
-		} else if e.Message != nil {
+		} else if e.Message != nil && e.Message.From > len(start.Peers) {
 			say("status", node.Status{Role: "leader", Term: 1, Leader: 1})
 		}
 	}},

@@ -31,8 +31,8 @@ const (
 // A run is one simulation of a cluster. It lasts until the cluster has either recovered from all faults
 // or broken a rule.
 //
-// A run advances in moves, each of which is one iteration of the main loop, [run.until]. A move is the
-// only thing that advances the simulated time, and many moves take no time at all. A move causes any
+// A run advances in moves, each of which is an iteration of the main loop, [run.until], or an action of the
+// search. Only the main loop advances the simulated time, and many moves take no time at all. A move causes any
 // number of turns. In a turn, one node is sent one event and responds to it (see [member.turn]).
 //
 // A run keeps only its first failure. After that, the methods that wait for the cluster return
@@ -132,14 +132,18 @@ func (r *run) until(ticks int, done func() bool) bool {
 		if r.hasFailed() {
 			return false
 		}
-
-		if r.hasNews {
-			r.recorder.Moved("", r.picture())
-			r.hasNews = false
-		}
-		r.moves++
+		r.endMove()
 	}
 	return true
+}
+
+// endMove counts a move, and records it if necessary.
+func (r *run) endMove() {
+	if r.hasNews && !r.hasFailed() {
+		r.recorder.Moved("", r.picture())
+		r.hasNews = false
+	}
+	r.moves++
 }
 
 // wait runs the cluster and its clients for the given number of ticks.

@@ -233,6 +233,7 @@ func lateRenewal(d *director) {
 		d.send(leader, renewal)
 		d.wait(6)
 	case 2, 3:
+		d.await(20, notCaughtUp, d.haveCaughtUp)
 		d.connect()
 		d.clocks(leader)
 		d.until(2*leaseSeconds*ticksPerSecond, hasProposedExpiry)

@@ -208,6 +208,7 @@ func search(d *director) {
 		d.action = action.At
 		d.Rand = rand.New(rand.NewPCG(action.Arg, 0))
 		actions[action.Kind](d)
+		d.endMove()
 	}
 }
 
