@@ -26,22 +26,29 @@ func (d *director) groom() {
 	d.until(d.timeouts(1), func() bool { return !d.favorite.isBehind(leader) })
 }
 
-// nominate makes a node campaign among a bare majority. It prefers nodes that ought to win, but also tries others.
+// nominate makes a node campaign among a bare majority. It prefers nodes that ought to win, but sometimes judges them
+// only by the length of their logs. If it finds no such node, it takes any.
 func (d *director) nominate() {
 	var candidate *member
-	for attempt := range pick(d, 1, 12, 12, 12, 12) {
+	isObstacle := func(voter *member) bool { return candidate.isBehind(voter) }
+	if d.oneIn(4) {
+		isObstacle = func(voter *member) bool { return candidate.last() <= voter.last() }
+	}
+
+	for attempt := range 12 {
 		candidate = pick(d, d.members...)
 		if d.favorite != nil && attempt < 4 {
 			candidate = d.favorite
 		}
 		d.voters = d.others(candidate)[:d.plan.Nodes/2]
-
 		isInOffice := candidate.leads() && candidate == d.leader()
-		if !isInOffice && !slices.ContainsFunc(d.voters, candidate.isBehind) {
-			// Look a little longer for voters that leave the old leader in the dark.
-			if !slices.ContainsFunc(d.voters, (*member).leads) || d.oneIn(4) {
-				break
-			}
+		if isInOffice || slices.ContainsFunc(d.voters, isObstacle) {
+			continue
+		}
+
+		// Look a little longer for voters that leave the old leader in the dark.
+		if !slices.ContainsFunc(d.voters, (*member).leads) || d.oneIn(4) {
+			break
 		}
 	}
 	d.favorite = nil

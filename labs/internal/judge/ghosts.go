@@ -61,15 +61,19 @@ func (d *director) mislead(m *member) {
 	d.replay(m, 12, func(g ghost) bool { return g.role == "leader" && int(g.Term) < m.status.Term })
 }
 
-// probe sends a read to every node that believes that it leads. It then tempts those that have been deposed to
-// respond, with old replies from their own term.
+// probe sends a read to every node that believes that it leads, and to the node in focus. It then tempts all but the
+// real leader to respond, with old messages from their own term.
 func (d *director) probe() {
 	for _, m := range d.members {
-		if m.leads() {
-			d.send(m, everything)
+		if !m.leads() && m != d.focus {
+			continue
 		}
-		if m.leads() && m != d.leader() {
-			d.replay(m, 8, func(g ghost) bool { return int(g.Term) == m.status.Term })
+		op := d.send(m, everything)
+		switch {
+		case op.call == nil: // The node has responded or refused.
+			d.end(op)
+		case m != d.leader():
+			d.replay(m, 12, func(g ghost) bool { return int(g.Term) == m.status.Term })
 		}
 	}
 }

@@ -81,3 +81,15 @@ func (d *director) lurk() {
 		}
 	}
 }
+
+// awaitSnapshot keeps the cluster busy until the node in focus gets a new snapshot.
+func (d *director) awaitSnapshot() {
+	m := d.focus
+	old := m.status.Snapshot
+	for range 12 {
+		if d.until(1, func() bool { return m.status.Snapshot > old }) {
+			return
+		}
+		d.sendRandom(d.leader())
+	}
+}

@@ -33,6 +33,7 @@ var actions = map[string]func(*director){
 	"load":    (*director).load,
 
 	"focus on leader": func(d *director) { d.focus = d.leader() },
+	"snapshot":        (*director).awaitSnapshot,
 	"step":            (*director).step,
 	"proceed":         func(d *director) { d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks)) },
 	"lurk":            (*director).lurk,
@@ -99,7 +100,8 @@ func (g generator) disturb(rates *sim.Rates) {
 // A planner builds the list of actions for a run with faults.
 type planner struct {
 	generator
-	kinds []string
+	hasSnapshots bool
+	kinds        []string
 }
 
 func (p *planner) add(kinds ...string) { p.kinds = append(p.kinds, kinds...) }
@@ -150,13 +152,18 @@ func (p *planner) diverge() {
 // work plans a period in which the leader makes progress, and is then disturbed.
 func (p *planner) work() {
 	p.add("majority", pick(p, "commit", "commit", "load", "lurk"), "probe")
-	p.maybe(6, "crash", "haunt")
+	p.maybe(6, "crash", pick(p, "haunt", "probe"))
 	for range p.IntN(3) {
 		p.maybe(2, "rewire")
 		p.add("lurk", pick(p, "crash", "crash", "haunt", "haunt", "rewire", "stall"))
 	}
 
 	p.maybe(8, "majority", "stall", "commit", "crash")
+	if p.hasSnapshots && p.oneIn(6) { // The second snapshot has to cope with what is left of the first.
+		p.add("majority", "snapshot")
+		p.maybe(2, "step")
+		p.add("crash", "snapshot", "commit", "crash")
+	}
 	p.maybe(5, "recover", "haunt")
 	p.maybe(4, "deafen", pick(p, "probe", "request"), "proceed")
 	p.maybe(12, "idle")
@@ -165,7 +172,7 @@ func (p *planner) work() {
 
 // faults returns the kinds of the actions for a run with faults.
 func (g generator) faults(stage int) []string {
-	p := planner{generator: g}
+	p := planner{generator: g, hasSnapshots: stage >= 5}
 	tenure := pick(g, 1, 2, 4)           // the average number of periods of work for which a leader lasts
 	divergence := pick(g, 0, 25, 50, 90) // the percentage of periods in which the logs diverge instead
 	if stage <= 3 {
