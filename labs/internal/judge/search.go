@@ -22,16 +22,19 @@ import (
 
 // actions maps each kind of action to its implementation.
 var actions = map[string]func(*director){
+	// Elections.
 	"groom":    (*director).groom,
 	"nominate": (*director).nominate,
 	"contest":  (*director).contest,
 	"vote":     (*director).vote,
 
+	// Client requests.
 	"request": func(d *director) { d.sendRandom(d.anyLeader()) },
 	"probe":   (*director).probe,
 	"commit":  (*director).commitWrite,
 	"load":    (*director).load,
 
+	// Choosing when and where to strike.
 	"focus on leader": func(d *director) { d.focus = d.leader() },
 	"snapshot":        (*director).awaitSnapshot,
 	"step":            (*director).step,
@@ -40,6 +43,7 @@ var actions = map[string]func(*director){
 	"recover":         (*director).recoverBriefly,
 	"idle":            (*director).idle,
 
+	// Faults of the network.
 	"rewire":   (*director).rewire,
 	"minority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2) },
 	"majority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2+1) },
@@ -47,6 +51,7 @@ var actions = map[string]func(*director){
 	"haunt":    func(d *director) { d.haunt(d.victim()) },
 	"mislead":  func(d *director) { d.mislead(d.leader()) },
 
+	// Faults of disks and power. A crashed node restarts immediately.
 	"stall":        func(d *director) { d.slow(d.victim()) },
 	"crash":        func(d *director) { d.restart(d.focus) },
 	"crash voters": func(d *director) { d.restart(d.voters...) },
