@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -30,7 +29,6 @@ import (
 
 var (
 	expect = explain.Expect
-	quiet  = slog.New(slog.DiscardHandler)
 
 	// errWaiting is the result of a read that has not returned.
 	errWaiting = errors.New("waiting")
