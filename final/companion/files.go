@@ -88,7 +88,7 @@ func isSource(name string) bool {
 	case ".go", ".md", ".proto", ".svg", ".png":
 		return true
 	case ".yml", ".json", ".service":
-		return path.Dir(name) == "final/deploy"
+		return path.Dir(name) == "final/deploy" || name == "labs/own/languages.json"
 	}
 	return name == "final/deploy/Dockerfile"
 }
