@@ -107,12 +107,12 @@ func (s *Sim) Frame() Frame {
 			f.Wire = append(f.Wire, s.flight(e.msg, e.node, int64(e.arg), e.at))
 		}
 	}
-	f.Cuts = s.Cuts()
+	f.Cuts = s.cutLinks()
 	return f
 }
 
-// Cuts returns the links that are currently broken, each as a sender and a receiver.
-func (s *Sim) Cuts() (cuts [][2]uint64) {
+// cutLinks returns the links that are currently broken, each as a sender and a receiver.
+func (s *Sim) cutLinks() (cuts [][2]uint64) {
 	for _, from := range s.members {
 		for _, to := range s.members {
 			if s.link(from.id, to.id).cut {

@@ -231,8 +231,7 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 }
 
 // sync completes the oldest pending disk sync, and notifies the node. Before that, sync delivers the events
-// that are already queued, so that the node's next disk sync can cover the writes for all of those events
-// at once.
+// that are already queued, so that the node's next disk sync can cover the writes for all of them.
 func (s *Server) sync() error {
 	for range len(s.inbox) {
 		if err := s.turn(<-s.inbox); err != nil {

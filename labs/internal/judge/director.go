@@ -24,8 +24,8 @@ type director struct {
 	rates   sim.Rates                   // how unreliable the open links are
 	busy    int                         // the number of moves since the last tick
 
-	focus      *member // the node that the search is most likely to strike next
-	hasUsurped bool    // whether [director.usurp] has had its one attempt
+	focus          *member // the node that the search is most likely to strike next
+	triedStaleNode bool    // whether [director.electStaleNode] has had its one attempt
 	election
 }
 
@@ -69,8 +69,8 @@ func allLinks(_, _ *member) bool { return true }
 func (d *director) next() {
 	const maxMovesPerTick = 200 // Time has to pass even if the nodes never stop talking.
 
-	if d.check.faults && !d.hasUsurped {
-		d.usurp()
+	if d.check.faults && !d.triedStaleNode {
+		d.electStaleNode()
 	}
 
 	wire := d.openWire()
@@ -116,7 +116,7 @@ func (d *director) openWire() (open []sim.Flight) {
 // transmit delivers or loses a message, and keeps it for [director.replay].
 func (d *director) transmit(f sim.Flight, isLost bool) {
 	to := d.members[f.To-1]
-	to.ghosts = append(to.ghosts, ghost{f, to.status.Role, isLost})
+	to.oldMessages = append(to.oldMessages, oldMessage{f, to.status.Role, isLost})
 	if isLost {
 		d.bench.Drop(f.Seq)
 		return
@@ -168,14 +168,14 @@ func (d *director) heal() {
 	d.clocks(d.members...)
 }
 
-// slow keeps a node's disk syncs from completing, until the node crashes or [director.fast] is called.
-func (d *director) slow(m *member) {
+// stallDisk keeps a node's disk syncs from completing, until the node crashes or [director.resumeDisk] is called.
+func (d *director) stallDisk(m *member) {
 	d.noteAt(m, diskStalls)
 	m.stalled = true
 }
 
-// fast lets a node's disk syncs complete again after a call to [director.slow].
-func (d *director) fast(m *member) {
+// resumeDisk lets a node's disk syncs complete again after a call to [director.stallDisk].
+func (d *director) resumeDisk(m *member) {
 	if m.stalled {
 		d.noteAt(m, diskResumes)
 	}

@@ -9,9 +9,9 @@ type election struct {
 	favorite   *member   // the node that the search will try to nominate next, or nil
 }
 
-// groom lets a node catch up with the leader, so that it can win the next election. It prefers a node that has led
-// before, because that node may remember things that are no longer true.
-func (d *director) groom() {
+// prepareCandidate lets a node catch up with the leader, so that it can win the next election. It prefers a node
+// that has led before, because that node may remember things that are no longer true.
+func (d *director) prepareCandidate() {
 	d.favorite = d.victim()
 	for _, m := range d.shuffled() {
 		if m.leads() && m != d.leader() {
@@ -20,7 +20,7 @@ func (d *director) groom() {
 	}
 
 	leader := d.leader()
-	d.fast(d.favorite)
+	d.resumeDisk(d.favorite)
 	d.connect(leader, d.favorite)
 	d.clocks(leader)
 	d.until(d.timeouts(1), func() bool { return !d.favorite.isBehind(leader) })
@@ -46,7 +46,7 @@ func (d *director) nominate() {
 			continue
 		}
 
-		// Look a little longer for voters that leave the old leader in the dark.
+		// Look a little longer for voters other than the old leader, so that it does not learn of the election.
 		if !slices.ContainsFunc(d.voters, (*member).leads) || d.oneIn(4) {
 			break
 		}
@@ -55,16 +55,16 @@ func (d *director) nominate() {
 	d.candidates = []*member{candidate}
 	d.focus = d.voters[0]
 
-	d.fast(candidate)
+	d.resumeDisk(candidate)
 	if d.moments["pre-candidate"] > 0 || d.Stage >= 6 || d.oneIn(4) {
 		d.forget(d.voters...)
 	}
 	d.campaign("candidate", candidate, d.voters...)
 }
 
-// contest lets the nominee's campaign fail, and then makes every node other than the voters a candidate in the next
+// addRivals lets the nominee's campaign fail, and then makes every node other than the voters a candidate in the next
 // term. Their requests are delayed until [director.vote] delivers them.
-func (d *director) contest() {
+func (d *director) addRivals() {
 	if len(d.candidates) == 0 {
 		return
 	}
@@ -81,7 +81,7 @@ func (d *director) contest() {
 	d.wait(1)
 
 	for _, m := range d.candidates {
-		d.fast(m)
+		d.resumeDisk(m)
 		d.campaign("candidate", m, d.voters...)
 		d.connect()
 		d.wait(1)
@@ -104,16 +104,9 @@ func (d *director) vote() {
 	for _, voter := range d.voters {
 		d.replayLast(voter, candidate)
 		d.replayLast(candidate, voter)
-		d.fast(voter)
+		d.resumeDisk(voter)
 	}
 	d.until(2, candidate.leads)
-}
-
-// replayLast delivers the last messages that were lost between two nodes, if they are from the sender's current term.
-func (d *director) replayLast(from, to *member) {
-	d.replay(to, 2, func(g ghost) bool {
-		return g.isLost && int(g.From) == from.id && int(g.Term) == from.status.Term
-	})
 }
 
 // crashWinner restarts a new leader before anyone has heard from it, and lets it vote on the remaining candidates.
@@ -128,17 +121,17 @@ func (d *director) crashWinner() {
 	d.voters = append(d.voters, winner)
 }
 
-// usurp looks for a node that lacks the last committed entry but could still win an election, and elects it. A correct
-// cluster never has such a node. In an incorrect one, the chance may last only until the next message arrives, as in
-// Figure 8 of the Raft paper.
-func (d *director) usurp() {
+// electStaleNode looks for a node that lacks the last committed entry but could still win an election, and elects
+// it. A correct cluster never has such a node. In an incorrect one, the chance may last only until the next
+// message arrives, as in Figure 8 of the Raft paper.
+func (d *director) electStaleNode() {
 	for _, m := range d.running() {
 		if m.holds(d.commit) {
 			continue
 		}
 		voters := slices.DeleteFunc(d.running(), func(other *member) bool { return other == m || m.isBehind(other) })
 		if d.isMajority(len(voters) + 1) {
-			d.hasUsurped = true
+			d.triedStaleNode = true
 			d.elect(m, voters...)
 			d.heal()
 			return

@@ -17,9 +17,9 @@ func (r *run) hints() []lang.Text {
 	if slices.ContainsFunc(r.story, func(t turn) bool { return t.event.Start != nil && t.at > 0 }) {
 		hints = append(hints, crashHint)
 	}
-	isMisled := func(t turn) bool { return t.isLate && len(t.effects) > 0 }
-	if slices.ContainsFunc(r.story, isMisled) || r.plan.Rates.Repeat > 0 {
-		hints = append(hints, ghostHint)
+	reactsToLate := func(t turn) bool { return t.isLate && len(t.effects) > 0 }
+	if slices.ContainsFunc(r.story, reactsToLate) || r.plan.Rates.Repeat > 0 {
+		hints = append(hints, lateMessageHint)
 	}
 	return hints
 }
@@ -33,7 +33,7 @@ var (
 		EN: "The power fails in this run. Compare the node's status before and after. Had it sent anything that relied on an unfinished sync? What does it do with a record or a temporary file that a crash has left half written?",
 		ZH: "這次執行中發生了斷電。請比較節點斷電前後的status。它是否在sync完成之前，就送出了依賴這次sync的訊息？當機留下只寫了一半的記錄或暫存檔，它是怎樣處理的？",
 	}
-	ghostHint = lang.Text{
+	lateMessageHint = lang.Text{
 		EN: "Messages arrive late or twice in this run. Find the first one that changed its receiver. How could the receiver have known that it was out of date?",
 		ZH: "這次執行中有延遲或重複的訊息。請找出其中第一個改變了接收者狀態的訊息。接收者本來可以根據什麼判斷它已經過時？",
 	}

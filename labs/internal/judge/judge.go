@@ -9,7 +9,7 @@
 //
 // Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.
 // One repetition is called a run (run.go), and has two phases. In the first, a director (director.go)
-// injects faults. It either searches for bugs at random (search.go, moments.go), or follows a short script
+// injects faults. It either searches for bugs at random (search.go), or follows a short script
 // (schedules.go). In the second, all faults end and the cluster has to recover (recovery.go). Both phases
 // are driven by the loop in run.until, which is the best place to start reading.
 //

@@ -36,10 +36,10 @@ type member struct {
 	id   int
 	host sim.Server
 
-	process   *process    // nil while the node is down
-	readies   []sim.Ready // messages that the simulator has not picked up yet
-	ghosts    []ghost     // all messages that were sent to the node and are no longer in flight
-	isHaunted bool        // whether such messages are being delivered right now
+	process     *process     // nil while the node is down
+	readies     []sim.Ready  // messages that the simulator has not picked up yet
+	oldMessages []oldMessage // all messages that were sent to the node and are no longer in flight
+	isReplaying bool         // whether such messages are being delivered right now
 
 	disk    *simdisk.Disk
 	files   *node.Files
@@ -174,7 +174,7 @@ func (m *member) turn(e node.Event) {
 		node:    m.id,
 		term:    m.status.Term,
 		event:   e,
-		isLate:  m.isHaunted,
+		isLate:  m.isReplaying,
 		effects: effects,
 		log:     log,
 	})

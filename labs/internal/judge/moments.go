@@ -17,8 +17,8 @@ func (m *member) noteMoments(before node.Status, e node.Event, effects []node.Ef
 		}
 		name := fmt.Sprint(moment...)
 		r.moments[name]++
-		if r.latest == nil || r.moments[name] < r.familiarity {
-			r.latest, r.familiarity = m, r.moments[name]
+		if r.latest == nil || r.moments[name] < r.latestCount {
+			r.latest, r.latestCount = m, r.moments[name]
 		}
 	}
 
@@ -58,13 +58,13 @@ func (m *member) unsyncedOps() (kinds string) {
 	return kinds
 }
 
-// lurk keeps the cluster busy until a node goes through an interesting moment, and then focuses on that node. The less
-// often a moment has occurred in this run, the more likely it is to be chosen.
-func (d *director) lurk() {
+// awaitMoment keeps the cluster busy until a node goes through an interesting moment, and then focuses on that
+// node. The less often a moment has occurred in this run, the more likely it is to be chosen.
+func (d *director) awaitMoment() {
 	isChosen := func() bool {
 		m := d.latest
 		d.latest = nil
-		if m == nil || !d.oneIn(2+d.familiarity) {
+		if m == nil || !d.oneIn(2+d.latestCount) {
 			return false
 		}
 		d.focus = m

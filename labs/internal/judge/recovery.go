@@ -60,7 +60,7 @@ func (d *director) endFaults() {
 	d.rates = sim.Rates{Ordered: true}
 	d.heal()
 	for _, m := range d.members {
-		d.fast(m)
+		d.resumeDisk(m)
 	}
 }
 

@@ -50,7 +50,7 @@ type run struct {
 
 	moments     map[string]int // how often each moment has occurred; see moments.go
 	latest      *member        // the node that has just been through a moment, or nil
-	familiarity int            // how often that moment has occurred
+	latestCount int            // how often that moment has occurred
 
 	members []*member
 	commit  entryID // the last entry that any node has committed

@@ -164,16 +164,19 @@ func cheapReads(d *director) {
 // leader. The leader must stay in office.
 func returning(d *director) {
 	all := d.settle()
-	leader, outcast := all[0], all[len(all)-1]
+	leader, follower := all[0], all[len(all)-1]
 	term := leader.status.Term
 
 	d.connect(all[:len(all)-1]...)
 	d.wait(d.timeouts(6))
-	d.link(func(from, to *member) bool { return from != leader && to != leader || from != outcast && to != outcast })
+	d.link(func(from, to *member) bool {
+		isCut := (from == leader && to == follower) || (from == follower && to == leader)
+		return !isCut
+	})
 	d.wait(d.timeouts(3))
 
 	// Reconnect the follower just as it asks for votes, so that its request reaches the leader too.
-	isRequest := func(f sim.Flight) bool { return int(f.From) == outcast.id }
+	isRequest := func(f sim.Flight) bool { return int(f.From) == follower.id }
 	d.until(d.timeouts(2), func() bool { return slices.ContainsFunc(d.bench.Wire(), isRequest) })
 	d.heal()
 	d.wait(d.timeouts(3))

@@ -12,7 +12,7 @@ import (
 //
 //   - It changes leaders all the time, and lets each work with a bare majority or less, so that the logs diverge and
 //     no spare copy hides a mistake (elections.go).
-//   - It delivers old messages when they are most likely to be mistaken for new ones (ghosts.go).
+//   - It delivers old messages when they are most likely to be mistaken for new ones (replay.go).
 //   - It strikes just after a node has done something that is still rare in this run (moments.go).
 //   - It keeps returning to the node that it struck last, because many bugs need two accidents at the same node.
 //   - It uses a different mix of faults for each seed.
@@ -23,36 +23,36 @@ import (
 // actions maps each kind of action to its implementation.
 var actions = map[string]func(*director){
 	// Elections.
-	"groom":    (*director).groom,
-	"nominate": (*director).nominate,
-	"contest":  (*director).contest,
-	"vote":     (*director).vote,
+	"prepare candidate": (*director).prepareCandidate,
+	"nominate":          (*director).nominate,
+	"add rivals":        (*director).addRivals,
+	"vote":              (*director).vote,
 
 	// Client requests.
 	"request": func(d *director) { d.sendRandom(d.anyLeader()) },
-	"probe":   (*director).probe,
+	"read":    (*director).provokeStaleRead,
 	"commit":  (*director).commitWrite,
 	"load":    (*director).load,
 
 	// Choosing when and where to strike.
 	"focus on leader": func(d *director) { d.focus = d.leader() },
-	"snapshot":        (*director).awaitSnapshot,
+	"await snapshot":  (*director).awaitSnapshot,
 	"step":            (*director).step,
-	"proceed":         func(d *director) { d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks)) },
-	"lurk":            (*director).lurk,
+	"wait":            func(d *director) { d.wait(1 + d.IntN(2*d.plan.Rates.HeartbeatTicks)) },
+	"await moment":    (*director).awaitMoment,
 	"recover":         (*director).recoverBriefly,
 	"idle":            (*director).idle,
 
 	// Faults of the network.
-	"rewire":   (*director).rewire,
-	"minority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2) },
-	"majority": func(d *director) { d.surround(d.leader(), d.plan.Nodes/2+1) },
-	"deafen":   (*director).deafen,
-	"haunt":    func(d *director) { d.haunt(d.victim()) },
-	"mislead":  func(d *director) { d.mislead(d.leader()) },
+	"rewire":           (*director).rewire,
+	"connect minority": func(d *director) { d.connectLeader(d.leader(), d.plan.Nodes/2) },
+	"connect majority": func(d *director) { d.connectLeader(d.leader(), d.plan.Nodes/2+1) },
+	"block replies":    (*director).blockReplies,
+	"replay":           func(d *director) { d.replaySome(d.victim()) },
+	"replay to leader": (*director).replayToLeader,
 
 	// Faults of disks and power. A crashed node restarts immediately.
-	"stall":        func(d *director) { d.slow(d.victim()) },
+	"stall disk":   func(d *director) { d.stallDisk(d.victim()) },
 	"crash":        func(d *director) { d.restart(d.focus) },
 	"crash voters": func(d *director) { d.restart(d.voters...) },
 	"crash winner": (*director).crashWinner,
@@ -81,7 +81,7 @@ func (t trial) drawPlan(seed uint64) sim.Case {
 		kinds = g.faults(t.Stage)
 	case t.check.schedule == nil:
 		for range 40 + g.IntN(80) {
-			kinds = append(kinds, pick(g, "request", "request", "request", "proceed"))
+			kinds = append(kinds, pick(g, "request", "request", "request", "wait"))
 		}
 	}
 
@@ -118,13 +118,14 @@ func (p *planner) maybe(n int, kinds ...string) {
 	}
 }
 
-// elect plans a change of leader.
+// elect plans a change of leader. In some elections, several candidates ask the same voters, which may crash between
+// two requests and forget their vote.
 func (p *planner) elect() {
-	p.maybe(2, "groom")
+	p.maybe(2, "prepare candidate")
 	p.add("nominate")
 	if p.oneIn(4) {
-		p.maybe(3, "stall")
-		p.add("contest")
+		p.maybe(3, "stall disk")
+		p.add("add rivals")
 		for range 2 {
 			p.add("vote")
 			p.maybe(5, "crash winner")
@@ -133,44 +134,50 @@ func (p *planner) elect() {
 		}
 	}
 
-	p.maybe(6, "haunt")
+	p.maybe(6, "replay")
 	p.add("vote")
-	p.maybe(2, "mislead")
-	p.maybe(3, "probe")
-	p.maybe(10, "majority", "focus on leader", "stall", "proceed", "crash")
+	p.maybe(2, "replay to leader")
+	p.maybe(3, "read")
+
+	// The new leader may lose its first entries, which its followers already have.
+	p.maybe(10, "connect majority", "focus on leader", "stall disk", "wait", "crash")
 }
 
 // diverge plans a term in which the leader appends entries, but cannot finish replicating them.
 func (p *planner) diverge() {
 	requests := slices.Repeat([]string{"request"}, pick(p, 0, 0, 1, 3, 5))
 	if p.oneIn(4) {
-		p.add("majority")
+		p.add("connect majority")
 		p.add(requests...)
-		p.add("lurk")
+		p.add("await moment")
 		return
 	}
-	p.add("minority")
+	p.add("connect minority")
 	p.add(requests...)
-	p.add("proceed")
+	p.add("wait")
 }
 
 // work plans a period in which the leader makes progress, and is then disturbed.
 func (p *planner) work() {
-	p.add("majority", pick(p, "commit", "commit", "load", "lurk"), "probe")
-	p.maybe(6, "crash", pick(p, "haunt", "probe"))
+	p.add("connect majority", pick(p, "commit", "commit", "load", "await moment"), "read")
+	p.maybe(6, "crash", pick(p, "replay", "read"))
 	for range p.IntN(3) {
 		p.maybe(2, "rewire")
-		p.add("lurk", pick(p, "crash", "crash", "haunt", "haunt", "rewire", "stall"))
+		p.add("await moment", pick(p, "crash", "crash", "replay", "replay", "rewire", "stall disk"))
 	}
 
-	p.maybe(8, "majority", "stall", "commit", "crash")
-	if p.hasSnapshots && p.oneIn(6) { // The second snapshot has to cope with what is left of the first.
-		p.add("majority", "snapshot")
+	// A node that acknowledges an entry before it is on disk loses that entry here.
+	p.maybe(8, "connect majority", "stall disk", "commit", "crash")
+
+	// After a crash in the middle of a snapshot, the next snapshot has to cope with the files that were left behind.
+	if p.hasSnapshots && p.oneIn(6) {
+		p.add("connect majority", "await snapshot")
 		p.maybe(2, "step")
-		p.add("crash", "snapshot", "commit", "crash")
+		p.add("crash", "await snapshot", "commit", "crash")
 	}
-	p.maybe(5, "recover", "haunt")
-	p.maybe(4, "deafen", pick(p, "probe", "request"), "proceed")
+
+	p.maybe(5, "recover", "replay")
+	p.maybe(4, "block replies", pick(p, "read", "request"), "wait")
 	p.maybe(12, "idle")
 	p.maybe(24, "crash all")
 }
@@ -200,10 +207,10 @@ func (g generator) faults(stage int) []string {
 	// A crash wipes out the stale state that other bugs depend on, so some runs have none.
 	var omitted []string
 	if stage < 4 || g.oneIn(4) {
-		omitted = append(omitted, "stall", "crash", "crash voters", "crash winner", "crash all")
+		omitted = append(omitted, "stall disk", "crash", "crash voters", "crash winner", "crash all")
 	}
 	if stage < 3 {
-		omitted = append(omitted, "request", "probe", "commit", "load")
+		omitted = append(omitted, "request", "read", "commit", "load")
 	}
 	return slices.DeleteFunc(p.kinds, func(kind string) bool { return slices.Contains(omitted, kind) })
 }
@@ -271,29 +278,29 @@ func (d *director) others(except ...*member) []*member {
 	return slices.DeleteFunc(d.shuffled(), func(m *member) bool { return slices.Contains(except, m) })
 }
 
-// surround connects a leader to a group of the given size, which counts the leader itself and usually includes the
+// connectLeader connects a leader to a group of the given size, which counts the leader itself and usually includes the
 // node in focus. It stops all other clocks, so that nobody starts an election.
-func (d *director) surround(leader *member, size int) {
+func (d *director) connectLeader(leader *member, size int) {
 	group := slices.Compact([]*member{leader, d.victim()})
 	group = append(group, d.others(group...)...)
 	d.connect(group[:size]...)
 	d.clocks(leader)
 }
 
-// deafen cuts the links that lead to the leader, so that it never learns what its messages have achieved.
-func (d *director) deafen() {
+// blockReplies cuts the links that lead to the leader, so that it never learns what its messages have achieved.
+func (d *director) blockReplies() {
 	linked, leader := d.linked, d.leader()
 	d.link(func(from, to *member) bool { return to != leader && linked(from, to) })
 }
 
 // rewire changes which links are open, and may let a stalled disk continue.
 func (d *director) rewire() {
-	d.fast(d.focus)
+	d.resumeDisk(d.focus)
 	d.focus = pick(d, d.members...)
 	if d.oneIn(6) {
 		open := d.Uint64() | d.Uint64() // one bit for each direction of each link
 		d.link(func(from, to *member) bool { return open>>(8*from.id+to.id)&1 == 1 })
 		return
 	}
-	d.surround(d.anyLeader(), pick(d, d.plan.Nodes/2+1, d.plan.Nodes/2+1, d.plan.Nodes))
+	d.connectLeader(d.anyLeader(), pick(d, d.plan.Nodes/2+1, d.plan.Nodes/2+1, d.plan.Nodes))
 }

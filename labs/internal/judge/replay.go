@@ -1,0 +1,98 @@
+package judge
+
+import (
+	"bytes"
+	"slices"
+
+	"insideetcd/ch02-raft/sim"
+)
+
+// maxReplayed is the maximum number of old messages that one action delivers to a node.
+const maxReplayed = 12
+
+// An oldMessage is a message that has already been delivered or lost. Raft has to tolerate delays and duplicates,
+// so the network may still deliver it at any later time.
+type oldMessage struct {
+	sim.Flight
+	role   string // the receiver's role when the message was due to arrive
+	isLost bool
+}
+
+func (old oldMessage) size() int { return len(old.Body.(body)) }
+
+// equals reports whether two messages have the same sender and the same content.
+func (old oldMessage) equals(other oldMessage) bool {
+	return other.From == old.From && bytes.Equal(other.Body.(body), old.Body.(body))
+}
+
+// replay delivers up to limit old messages to a node. It chooses the most recent ones that match, skipping duplicates.
+func (d *director) replay(m *member, limit int, matches func(oldMessage) bool) {
+	var chosen []oldMessage
+	for _, old := range slices.Backward(m.oldMessages) {
+		if len(chosen) < limit && matches(old) && !slices.ContainsFunc(chosen, old.equals) {
+			chosen = append(chosen, old)
+		}
+	}
+	if d.oneIn(2) {
+		slices.Reverse(chosen)
+	}
+
+	m.isReplaying = true
+	for _, old := range chosen {
+		d.bench.Redeliver(old.Flight)
+		d.endMove()
+	}
+	m.isReplaying = false
+}
+
+// replaySome delivers a selection of old messages to a node. The judge cannot read them, so it guesses which ones might
+// matter: those that were meant for the node's present role, those that were lost, or large ones, which may hold
+// entries or a snapshot.
+func (d *director) replaySome(m *member) {
+	if len(m.oldMessages) == 0 {
+		return
+	}
+	large := max(pick(d, m.oldMessages...).size(), pick(d, m.oldMessages...).size())
+
+	mightMatter := pick(d,
+		func(old oldMessage) bool { return old.role == m.status.Role },
+		func(old oldMessage) bool { return old.isLost },
+		func(old oldMessage) bool { return old.size() >= large },
+		func(oldMessage) bool { return d.oneIn(4) },
+	)
+	maxTerm := m.status.Term + pick(d, -1, 0, 0, maxNumber)
+	d.replay(m, maxReplayed, func(old oldMessage) bool { return int(old.Term) <= maxTerm && mightMatter(old) })
+}
+
+// replayToLeader delivers the replies that the leader received, or missed, when it led an earlier term.
+func (d *director) replayToLeader() {
+	leader := d.leader()
+	d.replay(leader, maxReplayed, func(old oldMessage) bool {
+		return old.role == "leader" && int(old.Term) < leader.status.Term
+	})
+}
+
+// replayLast delivers the last messages that were lost between two nodes, if they are from the sender's current term.
+func (d *director) replayLast(from, to *member) {
+	d.replay(to, 2, func(old oldMessage) bool {
+		return old.isLost && int(old.From) == from.id && int(old.Term) == from.status.Term
+	})
+}
+
+// provokeStaleRead sends a read to every node that believes that it leads, and to the node in focus. Except for the
+// real leader, each of them then receives old messages from its current term, which it could mistake for a
+// confirmation that its data is up to date.
+func (d *director) provokeStaleRead() {
+	for _, m := range d.members {
+		if !m.leads() && m != d.focus {
+			continue
+		}
+		op := d.send(m, everything)
+		switch {
+		case op.call == nil: // The node has responded or refused.
+			d.end(op)
+		case m != d.leader():
+			d.replay(m, maxReplayed, func(old oldMessage) bool { return int(old.Term) == m.status.Term })
+		}
+	}
+}
