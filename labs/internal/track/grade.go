@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -285,9 +286,16 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 		return Program{}, err
 	}
 
+	hasImports := len(externalImports(files)) > 0
+	if hasImports {
+		if err := g.downloadModules(ctx); err != nil {
+			return Program{}, err
+		}
+	}
+
 	err = write(dir, files)
 	if err == nil && language == "go" {
-		err = g.addModule(ctx, dir, len(externalImports(files)) > 0)
+		err = g.addModule(ctx, dir, hasImports)
 	}
 	if err != nil {
 		// The same steps worked for the starter code, so a file name or an import must be to blame.
@@ -300,6 +308,16 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 		home = g.sharedHome()
 	}
 	return l.build(ctx, g.Sandbox, dir, home)
+}
+
+// downloadModules downloads the project's dependencies, unless they are already in the module cache. A
+// submission is built offline, and may import a package that the teacher has never compiled.
+func (g *Grader) downloadModules(ctx context.Context) error {
+	output, err := exec.CommandContext(ctx, "go", "-C", g.Root, "mod", "download").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("labs: run `go mod download` in %s, and then grade again: %s%w", g.Root, output, err)
+	}
+	return nil
 }
 
 // addModule adds a go.mod file to a Go submission. The student's own go.mod is not used, because it could

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -51,4 +52,15 @@ func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
 		err := g.runChecks(t.Context(), Program{}, "", &report.Report{})
 		require.True(t, texts.Is(err, texts.StageTooSlow), err)
 	})
+}
+
+func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
+	t.Setenv("GOMODCACHE", t.TempDir())
+	t.Setenv("GOPROXY", "off")
+	g := Grader{Root: "../../..", scratch: t.TempDir()}
+	files := similar.Files{"main.go": []byte(`package main; import _ "insideetcd/ch05-wal-snap/wal"`)}
+
+	_, err := g.build(t.Context(), "go", files)
+	require.ErrorContains(t, err, "go mod download")
+	require.False(t, texts.Is(err, texts.DoesNotBuild))
 }
