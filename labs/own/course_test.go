@@ -4,7 +4,6 @@ import (
 	"encoding/csv"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -112,18 +111,11 @@ func TestACourse(t *testing.T) {
 	labs := func(args ...string) string {
 		return run(t, workspace, "go", append([]string{"run", "./labs"}, args...)...)
 	}
-	red := func() string {
-		check := exec.Command("go", "run", "./labs", "check")
-		check.Dir = workspace
-		said, err := check.CombinedOutput()
-		require.Error(t, err)
-		return string(said)
-	}
 
 	require.Contains(t, labs("next"), "own.1  The store")
-	require.Contains(t, red(), "│ no idea what to do with")
+	require.Contains(t, labs("check"), "│ no idea what to do with")
 	write(t, workspace, map[string]string{"main.py": firstGreen})
-	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*go run ./labs check own.1/ranges -seed 1`, red())
+	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*go run ./labs check own.1/ranges -seed 1`, labs("check"))
 	require.Contains(t, labs("hint"), "Find the first field")
 	labs("trace", "-o", "failure.html")
 	require.Contains(t, read(t, workspace, "failure.html"), "the data model")

@@ -200,39 +200,32 @@ func (o *own) check(ctx context.Context, args []string) error {
 		return err
 	}
 
+	trial := track.Trial{
+		Stage:   stage,
+		Seed:    max(1, *seed),
+		Workers: runtime.NumCPU(),
+		Launch:  program.Launch,
+		Shrink:  true,
+		In:      o.in,
+	}
 	differs := "" // describes the first sign that the node is not deterministic
 	for _, c := range checks {
-		trial := track.Trial{
-			Stage:   stage,
-			Check:   c.Name,
-			Seed:    max(1, *seed),
-			Runs:    c.Runs,
-			Workers: runtime.NumCPU(),
-			Launch:  program.Launch,
-			Shrink:  true,
-			In:      o.in,
-		}
 		switch {
 		case *runs > 0:
-			trial.Runs = *runs
+			c.Runs = *runs
 		case *thorough:
-			trial.Runs *= track.Thorough
+			c.Runs *= track.Thorough
 		case *seed != 0 && only != "": // the student is replaying one failure
-			trial.Runs = 1
+			c.Runs = 1
 		}
 
-		fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 42))
-		began := time.Now()
-		v, err := judge.Try(ctx, trial)
+		v, err := o.runCheck(ctx, trial, c)
 		if err != nil {
-			o.show("")
 			return err
 		}
 		if v.Failure != nil {
-			o.show("✗")
 			return o.failed(t.ID, c.Name, v)
 		}
-		o.say(texts.RunsPassed, trial.Runs, time.Since(began).Seconds())
 		differs = cmp.Or(differs, v.Differs)
 	}
 	if differs != "" {
@@ -241,19 +234,45 @@ func (o *own) check(ctx context.Context, args []string) error {
 
 	o.state.Failed = ""
 	if only == "" {
-		if !slices.Contains(o.state.Done, t.ID) {
-			o.state.Done = append(o.state.Done, t.ID)
-		}
-		o.say(texts.StagePassed, t.ID)
-		if !*thorough {
-			o.show("  go run ./labs check " + t.ID + " -thorough")
-		}
-		o.show("  go run ./labs next")
+		o.passed(t.ID, *thorough)
 	}
 	return o.state.Write(o.root)
 }
 
+// runCheck runs one check with the settings in trial, and prints a line with its name and its result.
+func (o *own) runCheck(ctx context.Context, trial track.Trial, c track.Check) (track.Verdict, error) {
+	trial.Check = c.Name
+	trial.Runs = c.Runs
+	fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 42))
+
+	began := time.Now()
+	v, err := judge.Try(ctx, trial)
+	switch {
+	case err != nil:
+		o.show("")
+	case v.Failure != nil:
+		o.show("✗")
+	default:
+		o.say(texts.RunsPassed, c.Runs, time.Since(began).Seconds())
+	}
+	return v, err
+}
+
+// passed marks a stage as done, and tells the student how to continue.
+func (o *own) passed(stage string, wasThorough bool) {
+	if !slices.Contains(o.state.Done, stage) {
+		o.state.Done = append(o.state.Done, stage)
+	}
+
+	o.say(texts.StagePassed, stage)
+	if !wasThorough {
+		o.show("  go run ./labs check " + stage + " -thorough")
+	}
+	o.show("  go run ./labs next")
+}
+
 // failed explains a failed check to the student, and saves the failure for the trace and hint commands.
+// As in a lab, a failed check is not an error, because `go run` would print "exit status 1" after the explanation.
 func (o *own) failed(stage, check string, v track.Verdict) error {
 	f := v.Failure
 	text, err := json.Marshal(f)
@@ -282,7 +301,7 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 		o.typed(texts.Watch, "go run ./labs trace -open")
 	}
 	o.typed(texts.Help, "go run ./labs hint")
-	return errReported
+	return nil
 }
 
 // lastFailure returns the failure that [own.failed] has saved, unless a check has passed since then.
