@@ -88,7 +88,8 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 
 	for _, row := range table {
 		if row.held() {
-			fmt.Fprintf(c.Progress, "%s  %s\n", row.Student, c.say(texts.Held))
+			reasons := texts.Page(strings.Join(row.notes(c.In), "\n"))
+			fmt.Fprintf(c.Progress, "\n%s  %s\n%s\n", row.Student, c.say(texts.Held), report.Printable(reasons))
 		}
 	}
 	return table, nil

@@ -122,7 +122,7 @@ func TestAStudentSolvesATask(t *testing.T) {
 	require.Contains(t, l.runs("next -h"), "start LAB DIR", "the list of commands")
 	require.Contains(t, l.runs("hint -h"), "usage: go run ./labs hint [TASK]")
 	require.Contains(t, l.runs("hint 7"), `no task "7"`)
-	require.Contains(t, l.runs("pack -student s1"), "not passed at the last check: 2A.1")
+	require.Contains(t, l.runs("pack -student s1"), "yet: 2A.1")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}

@@ -51,7 +51,7 @@ var (
 		ZH: "%q不是實驗%s的變化題。請使用未經修改的作業檔。",
 	}
 	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "請用-student指定學號。"}
-	Unfinished   = lang.Text{EN: "This step had not passed at the last check: %s", ZH: "上次檢查時還沒通過：%s"}
+	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過 `go run ./labs check`：%s"}
 	Packed       = lang.Text{
 		EN: "`go run ./labs grade` shows your points, including those for your own test and your answers. Hand in this file:\n  %s",
 		ZH: "`go run ./labs grade` 會顯示你的分數，包括自己的測試和問答。請繳交這個檔案：\n  %s",
