@@ -47,7 +47,7 @@ var WrongResponse = lang.Text{
 
 var (
 	stale = lang.Text{
-		EN: "A response reflects an old state.\n request   %v\n response  %v\nA client saw revision %d at %v, and this request was sent at %v.",
+		EN: "A response reflects an old state.\n request   %v\n response  %v\nA client saw revision %d at %v, and this request was sent afterward, at %v.",
 		ZH: "回覆來自過時的狀態。\n 請求  %v\n 回覆  %v\n有客戶端已經看到revision %d（%v），而這個請求在%v才送出。",
 	}
 	claimedTwice = lang.Text{

@@ -243,7 +243,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 func (o *own) runCheck(ctx context.Context, trial track.Trial, c track.Check) (track.Verdict, error) {
 	trial.Check = c.Name
 	trial.Runs = c.Runs
-	fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 42))
+	fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 46))
 
 	began := time.Now()
 	v, err := judge.Try(ctx, trial)

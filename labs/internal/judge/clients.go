@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/final/node"
@@ -159,7 +160,8 @@ func (r *run) attempt(op *operation) {
 	}
 
 	r.sending = op
-	summary := sim.Op{Kind: op.request.Op, Key: op.request.Key, New: op.request.Value}
+	printableKey := strings.ReplaceAll(op.request.Key, "\x00", `\0`)
+	summary := sim.Op{Kind: op.request.Op, Key: printableKey, New: op.request.Value}
 	if _, isUp := r.bench.Request(uint64(op.to.id), summary); !isUp {
 		r.retryElsewhere(op)
 	}

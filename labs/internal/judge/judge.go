@@ -178,7 +178,10 @@ func (r *run) finishRecording() json.RawMessage {
 	rec.Start = len(rec.Steps) - 1 // the browser opens the recording at the failure
 	last := &rec.Steps[rec.Start]
 	last.Broken = rec.Add(f.rule.name)
-	last.Sentence = rec.Add(f.rule.meaning)
+	last.Sentence = rec.Add(lang.Text{
+		EN: "This rule was broken: " + f.rule.meaning.EN,
+		ZH: "違反的規則：" + f.rule.meaning.ZH,
+	})
 	last.Story = rec.Add(lang.Text{EN: f.detail.in(lang.English), ZH: f.detail.in(lang.Traditional)})
 	last.Subject = uint64(f.node)
 	last.Routine = false

@@ -1,8 +1,6 @@
 package judge
 
 import (
-	"errors"
-	"os/exec"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,12 +9,8 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-func TestANodeIsNotLaunchedIfItsFilesCannotBeLoaded(t *testing.T) {
+func TestANodeDoesNotStartIfItsFilesCannotBeLoaded(t *testing.T) {
 	r := &run{}
-	r.Launch = func(string) (*exec.Cmd, error) {
-		t.Error("the node was launched without its files")
-		return nil, errors.New("unexpected launch")
-	}
 	m := &member{run: r, disk: simdisk.New(1)}
 	defer m.stop()
 

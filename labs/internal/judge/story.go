@@ -220,6 +220,12 @@ func (t turn) changesNothing() bool {
 	return t.note == nil && t.event.Start == nil && len(t.log) == 0 && !slices.ContainsFunc(t.effects, matters)
 }
 
+// respondsTo reports whether the node responded to the given request, which may be nil, in this turn.
+func (t turn) respondsTo(request *node.Request) bool {
+	isResponse := func(e node.Effect) bool { return e.Respond != nil && e.Respond.ID == request.ID }
+	return request != nil && slices.ContainsFunc(t.effects, isResponse)
+}
+
 // truncate shortens a line to at most limit bytes, and adds an ellipsis if it removed anything.
 func truncate(line string, limit int) string {
 	if len(line) > limit {
@@ -285,8 +291,8 @@ func (r *run) steps() (steps []track.Step) {
 		routine := t.changesNothing() && (len(t.effects) == 0 || seen[shapeInTerm] > 1)
 		if r.failure.rule == liveness {
 			routine = routine || t.note == nil && seen[shape] > 3
-		} else if isLast {
-			routine = false // This is the step that broke the rule.
+		} else if isLast || story[len(story)-1].respondsTo(t.event.Request) {
+			routine = false // This is the step that broke the rule, or the request that led to it.
 		}
 		steps = append(steps, track.Step{Tick: ticks(t.at), Node: t.node, Lines: lines, Routine: routine})
 	}
