@@ -122,7 +122,7 @@ var checks = map[int][]check{
 	},
 	6: {
 		central(scheduled("cheap", 30, cheapReads, three,
-			lang.Text{EN: "reads write nothing", ZH: "讀取不寫入任何東西"}, fewRuns)),
+			lang.Text{EN: "reads are up to date and write nothing", ZH: "讀到最新的資料，而且不產生寫入"}, fewRuns)),
 		scheduled("returning", 20, returning, threeOrFive,
 			lang.Text{EN: "a returning node does not disturb the leader", ZH: "節點回來時不干擾Leader"}),
 		chaos(8, serializable),

@@ -91,8 +91,8 @@ func (r *run) begin(request node.Request, to *member) *operation {
 func (r *run) idleClient() int64 {
 	client := int64(1)
 	isBusy := func(op *operation) bool { return op.request.Client == client }
-	hasFailed := func(op *operation) bool { return isBusy(op) && r.check.faults && !op.succeeded() }
-	for slices.ContainsFunc(r.open, isBusy) || slices.ContainsFunc(r.written, hasFailed) {
+	isReserved := func(op *operation) bool { return isBusy(op) && r.check.faults && !op.succeeded() }
+	for slices.ContainsFunc(r.open, isBusy) || slices.ContainsFunc(r.written, isReserved) {
 		client++
 	}
 	if int(client) > len(r.serials) {
@@ -279,11 +279,13 @@ func (r *run) receiveWatch(c *call, response node.Response) {
 }
 
 // answer records the response to an operation, and passes the response to r.history for checking. If
-// the request was deliberately sent twice, the second response must equal the first.
+// the request was deliberately sent twice, the second response must equal the first. A keepalive is
+// exempt, because it does no harm to execute one twice, and a node need not put it in the log.
 func (r *run) answer(op *operation, m *member, response node.Response) {
 	if op.isAnswered() {
 		r.end(op)
-		if first, second := toJSON(op.response), toJSON(response); first != second {
+		first, second := toJSON(op.response), toJSON(response)
+		if first != second && op.request.Op != "keepalive" {
 			r.fail(once, m.id, otherResponse, op, first, second)
 		}
 		return

@@ -155,13 +155,13 @@ func (g generator) request() node.Request {
 
 // key returns a random key. A third of the runs use odd keys too, except in the very first check.
 func (g generator) key() string {
-	if g.isOdd() {
+	if g.wantsUnusualText() {
 		return pick(g, oddTexts...)
 	}
 	return pick(g, keys...)
 }
 
-func (g generator) isOdd() bool { return g.plan.Seed%3 == 0 && g.sometimes(ranges, 2) }
+func (g generator) wantsUnusualText() bool { return g.plan.Seed%3 == 0 && g.sometimes(ranges, 2) }
 
 // onKeys returns a request of the given kind for a random key or interval.
 func (g generator) onKeys(op string) node.Request {
@@ -178,7 +178,7 @@ func (g generator) write(key string) node.Request {
 	r := g.put()
 	r.Key = key
 	switch {
-	case g.isOdd():
+	case g.wantsUnusualText():
 		r.Value = pick(g, "", pick(g, oddTexts...), pick(g, oddTexts...))
 	case g.Stage >= 4 && g.check.faults && g.plan.Seed%5 < 2 && g.oneIn(3):
 		r.Value += strings.Repeat(".", 1100) // A power failure can lose a sector in the middle of this value.
@@ -241,7 +241,7 @@ func (g generator) compare() node.Compare {
 		c.Number = kv.Mod
 	case "value":
 		c.Value = kv.Value
-		if g.isOdd() {
+		if g.wantsUnusualText() {
 			c.Value = pick(g, oddTexts...)
 		}
 	}

@@ -17,8 +17,8 @@ func (m *member) noteMoments(before node.Status, e node.Event, effects []node.Ef
 		}
 		name := fmt.Sprint(moment...)
 		r.moments[name]++
-		if r.latest == nil || r.moments[name] < r.latestCount {
-			r.latest, r.latestCount = m, r.moments[name]
+		if r.rarest == nil || r.moments[name] < r.rarestCount {
+			r.rarest, r.rarestCount = m, r.moments[name]
 		}
 	}
 
@@ -62,16 +62,16 @@ func (m *member) unsyncedOps() (kinds string) {
 // node. The less often a moment has occurred in this run, the more likely it is to be chosen.
 func (d *director) awaitMoment() {
 	isChosen := func() bool {
-		m := d.latest
-		d.latest = nil
-		if m == nil || !d.oneIn(2+d.latestCount) {
+		m := d.rarest
+		d.rarest = nil
+		if m == nil || !d.oneIn(2+d.rarestCount) {
 			return false
 		}
 		d.focus = m
 		return true
 	}
 
-	d.latest = nil
+	d.rarest = nil
 	for range 5 {
 		if d.until(1, isChosen) {
 			return

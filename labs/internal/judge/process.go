@@ -29,7 +29,7 @@ type process struct {
 // it learns its ID only from its first event.
 func (t *trial) startSpares() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
-	spares := make(chan *process, spareProcesses-1) // One more waits to be sent.
+	spares := make(chan *process, spareProcesses-1) // The goroutine below holds one more.
 	t.spares = spares
 
 	go func(t trial) {

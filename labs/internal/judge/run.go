@@ -49,8 +49,8 @@ type run struct {
 	recovering bool  // whether the second phase has begun
 
 	moments     map[string]int // how often each moment has occurred; see moments.go
-	latest      *member        // the node that has just been through a moment, or nil
-	latestCount int            // how often that moment has occurred
+	rarest      *member        // the node at which the rarest of the recent moments occurred, or nil
+	rarestCount int            // how often that moment has occurred
 
 	members []*member
 	commit  entryID // the last entry that any node has committed

@@ -81,12 +81,12 @@ func (d *director) resetUsage() {
 	}
 }
 
-// writesNothing fails the run if a log grows or a disk is used while during runs.
-func (d *director) writesNothing(during func()) {
+// writesNothing fails the run if a log grows or a disk is used during the call to f.
+func (d *director) writesNothing(f func()) {
 	d.wait(d.timeouts(1))
 	d.resetUsage()
 	last := d.leader().last()
-	during()
+	f()
 	for _, m := range d.members {
 		if m.usage.operations > 0 || m.last() > last {
 			d.fail(bounds, m.id, needlessWrites, m.usage.operations, m.last()-last)
@@ -132,7 +132,8 @@ func farBehind(d *director) {
 	straggler := d.settle()[2]
 	d.crash(straggler)
 
-	// These writes overlap, so the second comes from a client that will not write again.
+	// While client 1 is busy with this put, client 2 makes the next one and then never writes again. The straggler
+	// can therefore learn that client's last response only from the snapshot.
 	d.begin(d.put(), d.leader())
 	d.write(5)
 	d.ask(node.Request{Op: "compact", Revision: 4})
@@ -146,7 +147,8 @@ func farBehind(d *director) {
 	d.audit(straggler)
 }
 
-// cheapReads checks that reads change no log and no disk, and that a serializable one needs no other node.
+// cheapReads checks that reads change no log and no disk, and that a serializable one needs no other node. Any
+// node that simply reads its own store would pass that, so cheapReads also sends a read to a deposed leader.
 func cheapReads(d *director) {
 	all := d.settle()
 	d.writesNothing(func() {
@@ -158,6 +160,12 @@ func cheapReads(d *director) {
 	for _, m := range all {
 		d.readState(m)
 	}
+
+	d.elect(all[1], all[2])
+	d.until(d.timeouts(1), d.send(all[1], d.put()).isAnswered)
+	d.send(all[0], everything)
+	d.clocks(all...)
+	d.wait(d.timeouts(1))
 }
 
 // returning cuts a follower off for a long time, and then lets it reach the other followers before it reaches the

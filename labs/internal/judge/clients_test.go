@@ -1,0 +1,21 @@
+package judge
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/final/node"
+)
+
+func TestOnlyAKeepaliveMayGetADifferentResponseWhenItIsRepeated(t *testing.T) {
+	isAccepted := func(kind string) bool {
+		r := &run{}
+		answered := &operation{request: node.Request{Op: kind}, response: &node.Response{}}
+		r.answer(answered, &member{}, node.Response{Error: "lease_not_found"})
+		return !r.hasFailed()
+	}
+
+	require.True(t, isAccepted("keepalive"))
+	require.False(t, isAccepted("revoke"))
+}
