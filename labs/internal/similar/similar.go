@@ -120,27 +120,27 @@ func scan(src []byte) (tokens []string, lines []int) {
 }
 
 // otherToken matches one token in a language other than Go.
-var otherToken = regexp.MustCompile(`(#.*|//.*)` + // a comment
-	`|("[^"]*"|'[^']*')` + // a string
+var otherToken = regexp.MustCompile(`(#.*|//.*|/\*(?s:.*?)(?:\*/|$))` + // a comment
+	`|("[^"\n]*"|'[^'\n]*')` + // a string
 	`|\.\w+` + // a field or method
 	`|\b(?:if|elif|else|for|while|return|def|and|or|not|in)\b` + // a common keyword
 	`|([\pL\w]+)` + // any other word
-	`|[^\s,;]`) // an operator or bracket
+	`|[^\s,;]|\n`) // an operator, a bracket, or the end of a line
 
-// scanOther is like scan, but for Python and similar languages.
+// scanOther is like scan, but for Python and for languages that resemble C.
 func scanOther(src []byte) (tokens []string, lines []int) {
-	for i, line := range strings.Split(string(src), "\n") {
-		for _, m := range otherToken.FindAllStringSubmatch(line, -1) {
-			text, comment, literal, word := m[0], m[1], m[2], m[3]
-			if comment != "" {
-				continue
-			}
-			if literal != "" || word != "" {
-				text = "x"
-			}
-			tokens = append(tokens, text)
-			lines = append(lines, i+1)
+	line := 1
+	for _, m := range otherToken.FindAllStringSubmatch(string(src), -1) {
+		text, comment, literal, word := m[0], m[1], m[2], m[3]
+		if comment != "" || text == "\n" {
+			line += strings.Count(text, "\n")
+			continue
 		}
+		if literal != "" || word != "" {
+			text = "x"
+		}
+		tokens = append(tokens, text)
+		lines = append(lines, line)
 	}
 	return tokens, lines
 }
@@ -169,9 +169,17 @@ type Share struct {
 }
 
 // In returns the part of c that also appears in other.
-func (c Code) In(other Code) (share Share) {
+func (c Code) In(other Code) Share {
+	// Count in both directions, because one solution may repeat an idiom that the other uses only once.
+	inThis, lines := c.sharedWith(other)
+	inOther, _ := other.sharedWith(c)
+	percent := 100 * min(inThis, inOther) / max(fewTokens, min(c.own, other.own))
+	return Share{Percent: percent, Lines: lines}
+}
+
+// sharedWith returns the number of tokens of c that also appear in other, and the lines that they are on.
+func (c Code) sharedWith(other Code) (shared int, lines []string) {
 	type span struct{ first, last int }
-	shared := 0
 	for _, f := range c.files {
 		var spans []span
 		for i, found := range f.covered(other.runs) {
@@ -185,12 +193,8 @@ func (c Code) In(other Code) (share Share) {
 			spans[len(spans)-1].last = f.lines[i]
 		}
 		for _, s := range spans {
-			share.Lines = append(share.Lines, fmt.Sprintf("%s:%d-%d", path.Base(f.name), s.first, s.last))
+			lines = append(lines, fmt.Sprintf("%s:%d-%d", path.Base(f.name), s.first, s.last))
 		}
 	}
-
-	// An idiom that c repeats many times must not count for more than all of the other solution.
-	shared = min(shared, other.own)
-	share.Percent = 100 * shared / max(fewTokens, min(c.own, other.own))
-	return share
+	return shared, lines
 }

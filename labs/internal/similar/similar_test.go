@@ -37,7 +37,13 @@ func TestWhatCountsAsShared(t *testing.T) {
 	}
 
 	idiom := strings.Split(votes, "\n")[1]
-	barelyStarted := baseline.Read(files("func f() {" + idiom))
+	barelyStarted := baseline.Read(files("func f() {" + idiom + strings.Repeat(" s.a(s.b[i])", 20)))
 	finished := baseline.Read(files("func f() {" + strings.Repeat(idiom, 20)))
-	require.Less(t, finished.In(barelyStarted).Percent, 20, "a tiny solution does not make others look like copies")
+	require.Less(t, finished.In(barelyStarted).Percent, 20, "repeating one shared idiom does not make a copy")
+}
+
+func TestCommentsInOtherLanguagesAreIgnored(t *testing.T) {
+	tokens, lines := scanOther([]byte("a /* one\ntwo */ + // three\n'/*' # four\n.b"))
+	require.Equal(t, []string{"x", "+", "x", ".b"}, tokens)
+	require.Equal(t, []int{1, 2, 3, 4}, lines)
 }
