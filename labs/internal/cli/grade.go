@@ -176,6 +176,7 @@ func (p *program) stageGrader(g grading) (*track.Grader, error) {
 		In:        g.in,
 	}
 	if g.all != "" {
+		grader.ForClass = true
 		grader.Workers = max(1, grader.Workers/2) // two submissions are graded at a time
 	}
 	return grader, nil

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -417,6 +418,7 @@ func (o *own) pack(_ context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	names := strings.Join(slices.Sorted(maps.Keys(files)), " ")
 	files[track.NodeFile] = []byte(language + "\n")
 	packed, err := lab.Zip(files, o.state)
 	if err != nil {
@@ -427,6 +429,6 @@ func (o *own) pack(_ context.Context, args []string) error {
 	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return err
 	}
-	o.say(texts.TrackPacked, file)
+	o.say(texts.TrackPacked, names, file)
 	return o.state.Write(o.root)
 }

@@ -28,8 +28,8 @@ var (
 		ZH: "或是從空白檔案寫出自己的etcd：go run ./labs start own 目錄",
 	}
 	TrackPacked = lang.Text{
-		EN: "`go run ./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s",
-		ZH: "`go run ./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s",
+		EN: "Make sure that your node needs only these files: %s\n\n`go run ./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s",
+		ZH: "請確認你的節點只需要這些檔案：%s\n\n`go run ./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s",
 	}
 	RunsPassed  = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d次，%.1f秒"}
 	StagePassed = lang.Text{
@@ -76,13 +76,17 @@ var (
 		EN: "%s says %.60q, but only these languages can be graded: %s. Name one of them there, or ask your teacher to add yours.",
 		ZH: "%s的內容是%.60q，但是只有這些可以評分：%s。請改用其中一種，或請教師加入你的語言。",
 	}
+	WrongModule = lang.Text{
+		EN: "Your Go module must be named myetcd, because it is graded under that name. If you have no go.mod yet, run:\n  go mod init myetcd\n  go work use .",
+		ZH: "評分時使用的Go模組名稱是myetcd，所以你的模組也必須用這個名稱。如果還沒有go.mod，請執行：\n  go mod init myetcd\n  go work use .",
+	}
 	NoRuntime = lang.Text{
 		EN: "Cannot run %s: %v.\nInstall the following, and try again in a new terminal:\n  %s",
 		ZH: "無法執行%s：%v。\n請安裝下列程式，然後在新的終端機裡重試：\n  %s",
 	}
 	TooLarge = lang.Text{
 		EN: "A node may have at most %d source files, with a total of %d MiB.",
-		ZH: "節點最多可以有%d個原始檔，總共%d MiB。",
+		ZH: "節點最多可以有%d個原始碼檔案，總共%d MiB。",
 	}
 	DoesNotBuild = lang.Text{EN: "Your node does not build:%s", ZH: "你的節點無法建置：%s"}
 	StarterFails = lang.Text{
@@ -99,8 +103,8 @@ var (
 		ZH: "%q是這個階段的核心檢查。它沒有通過，整個階段就沒有分數。",
 	}
 	StageTooSlow = lang.Text{
-		EN: "Not graded: the checks did not finish within %v. Grade it again when the machine is less busy. If that does not help, find out why the node is so slow.",
-		ZH: "尚未評分：檢查沒有在%v之內結束。請等電腦比較空閒時重新評分；如果仍然如此，請查明節點為什麼這麼慢。",
+		EN: "Not graded: the checks did not finish within %v. Grade it again when the machine is less busy, or use -submission, which has no time limit.",
+		ZH: "尚未評分：檢查沒有在%v之內結束。請等電腦比較空閒時重新評分，或者改用沒有時間限制的-submission。",
 	}
 	NotDeterministic = lang.Text{
 		EN: "Two runs with the same seed behaved differently, so failures may not be reproducible. This costs no points.",

@@ -133,6 +133,12 @@ func command(ctx context.Context, level sandbox.Level, box sandbox.Box, words []
 // matches texts.DoesNotBuild (see [texts.Is]).
 func (all Languages) Local(ctx context.Context, workspace string) (Program, error) {
 	line := nodeLine(os.DirFS(workspace))
+	if line == "go" {
+		mod, _ := os.ReadFile(filepath.Join(workspace, "go.mod")) // a missing file gets the same advice
+		if !slices.Contains(strings.Fields(string(mod)), "myetcd") {
+			return Program{}, texts.Errorf(texts.WrongModule)
+		}
+	}
 	if l, known := all[line]; known {
 		return l.build(ctx, sandbox.Trusted, workspace, "")
 	}

@@ -34,6 +34,14 @@ func TestAnEmptyWorkspaceAsksForALanguage(t *testing.T) {
 	require.ErrorContains(t, err, "Write one line in node.txt")
 }
 
+func TestAGoModuleMustHaveTheNameUnderWhichItIsGraded(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, write(dir, similar.Files{NodeFile: []byte("go"), "go.mod": []byte("module mine")}))
+
+	_, err := Languages{}.Local(t.Context(), dir)
+	require.ErrorContains(t, err, "must be named myetcd")
+}
+
 func TestOnlyAChangeCausesANewBuild(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip(err)

@@ -43,6 +43,7 @@ type Grader struct {
 	Sandbox   sandbox.Level
 	Workspace string // the folder to build in place, without copying it, if Sandbox is Trusted
 	Workers   int    // the number of runs to execute in parallel
+	ForClass  bool   // whether other submissions are waiting, so that each has a time limit
 	In        lang.Language
 
 	mu sync.Mutex
@@ -77,8 +78,11 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 
 // runChecks adds an item to the report for each check. If refusal is not empty, no check is run.
 func (g *Grader) runChecks(ctx context.Context, program Program, refusal string, r *report.Report) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, stageTimeout, texts.Errorf(texts.StageTooSlow, stageTimeout))
-	defer cancel()
+	if g.ForClass {
+		limited, cancel := context.WithTimeoutCause(ctx, stageTimeout, texts.Errorf(texts.StageTooSlow, stageTimeout))
+		defer cancel()
+		ctx = limited
+	}
 
 	forfeited := false // whether a failure has cost all the points of the stage
 	for _, c := range g.Judge.Checks(g.Stage) {
@@ -198,6 +202,9 @@ var (
 		2: raftPackages,
 		3: raftPackages,
 		4: regexp.MustCompile(`^insideetcd/ch05-`),
+		5: regexp.MustCompile(`^insideetcd/(ch03-|ch05-wal-snap/snap)`),
+		6: regexp.MustCompile(`^insideetcd/ch03-`),
+		7: regexp.MustCompile(`^insideetcd/ch06-storage/(mvcc|lease)`),
 	}
 	raftPackages = regexp.MustCompile(`^insideetcd/ch0[23]-`)
 )
@@ -206,10 +213,7 @@ var (
 // who works in Go may skip a stage by importing a package that solves that stage, and can still get the
 // points for the other stages.
 func mayImport(path string, stage int) bool {
-	if solution := solutions[stage]; solution != nil && solution.MatchString(path) {
-		return false
-	}
-	return importable.MatchString(path)
+	return importable.MatchString(path) && !solutions[stage].MatchString(path)
 }
 
 // externalImports returns the packages that the Go files import, other than those in the standard library

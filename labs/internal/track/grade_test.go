@@ -48,7 +48,7 @@ func TestWhatAFailureCosts(t *testing.T) {
 
 func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := Grader{Judge: scriptedJudge(nil)}
+		g := Grader{Judge: scriptedJudge(nil), ForClass: true}
 		err := g.runChecks(t.Context(), Program{}, "", &report.Report{})
 		require.True(t, texts.Is(err, texts.StageTooSlow), err)
 	})
