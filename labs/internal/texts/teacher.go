@@ -77,9 +77,9 @@ var (
 	}
 	ExamHead = lang.Text{
 		EN: "# Written exam\n\nName: ________________ ID: ____________ Version: %s\n\nEach section is worth the same number of points, divided equally among its questions.\n",
-		ZH: "# 筆試試題\n\n姓名：________________ 學號：____________ 卷別：%s\n\n各大題分值相同，大題的分數由各小題平分。\n",
+		ZH: "# 筆試試題\n\n姓名：________________ 學號：____________ 版本：%s\n\n各大題分值相同，大題的分數由各小題平分。\n",
 	}
-	SolutionsHead = lang.Text{EN: "# Solutions\n\nVersion: %s\n", ZH: "# 解答\n\n卷別：%s\n"}
+	SolutionsHead = lang.Text{EN: "# Solutions\n\nVersion: %s\n", ZH: "# 解答\n\n版本：%s\n"}
 	ExamWritten   = lang.Text{EN: "exam.md and solutions.md are in %s.", ZH: "exam.md和solutions.md已寫入%s。"}
 
 	OralUsage = lang.Text{
