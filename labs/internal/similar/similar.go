@@ -120,27 +120,28 @@ func scan(src []byte) (tokens []string, lines []int) {
 }
 
 // otherToken matches one token in a language other than Go.
-var otherToken = regexp.MustCompile(`(#.*|//.*|/\*(?s:.*?)(?:\*/|$))` + // a comment
-	`|("[^"\n]*"|'[^'\n]*')` + // a string
+var otherToken = regexp.MustCompile(`(#.*|//.*|/\*.*?(?:\*/|$))` + // a comment
+	`|("[^"]*"|'[^']*')` + // a string
 	`|\.\w+` + // a field or method
 	`|\b(?:if|elif|else|for|while|return|def|and|or|not|in)\b` + // a common keyword
 	`|([\pL\w]+)` + // any other word
-	`|[^\s,;]|\n`) // an operator, a bracket, or the end of a line
+	`|[^\s,;]`) // an operator or bracket
 
-// scanOther is like scan, but for Python and for languages that resemble C.
+// scanOther is like scan, but for Python and for languages that resemble C. It scans each line separately,
+// so that a string that it mistakes for the start of a comment cannot hide the rest of the file.
 func scanOther(src []byte) (tokens []string, lines []int) {
-	line := 1
-	for _, m := range otherToken.FindAllStringSubmatch(string(src), -1) {
-		text, comment, literal, word := m[0], m[1], m[2], m[3]
-		if comment != "" || text == "\n" {
-			line += strings.Count(text, "\n")
-			continue
+	for i, line := range strings.Split(string(src), "\n") {
+		for _, m := range otherToken.FindAllStringSubmatch(line, -1) {
+			text, comment, literal, word := m[0], m[1], m[2], m[3]
+			if comment != "" {
+				continue
+			}
+			if literal != "" || word != "" {
+				text = "x"
+			}
+			tokens = append(tokens, text)
+			lines = append(lines, i+1)
 		}
-		if literal != "" || word != "" {
-			text = "x"
-		}
-		tokens = append(tokens, text)
-		lines = append(lines, line)
 	}
 	return tokens, lines
 }

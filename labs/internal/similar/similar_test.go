@@ -43,7 +43,9 @@ func TestWhatCountsAsShared(t *testing.T) {
 }
 
 func TestCommentsInOtherLanguagesAreIgnored(t *testing.T) {
-	tokens, lines := scanOther([]byte("a /* one\ntwo */ + // three\n'/*' # four\n.b"))
+	tokens, _ := scanOther([]byte("a /* one */ + // two\n'/*' # three\n.b"))
 	require.Equal(t, []string{"x", "+", "x", ".b"}, tokens)
-	require.Equal(t, []int{1, 2, 3, 4}, lines)
+
+	tokens, _ = scanOther([]byte("'''\nDeletes wal/*\n'''\nos.remove(name)"))
+	require.Contains(t, tokens, ".remove", "a docstring does not hide the code that follows it")
 }
