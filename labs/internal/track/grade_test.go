@@ -64,3 +64,19 @@ func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 	require.ErrorContains(t, err, "go mod download")
 	require.False(t, texts.Is(err, texts.DoesNotBuild))
 }
+
+func TestImportingASolutionCostsOnlyTheStagesThatItSolves(t *testing.T) {
+	for path, solved := range map[string][]int{
+		"insideetcd/ch03-etcdraft/raft": {2, 3, 5, 6},
+		"insideetcd/ch05-wal-snap/wal":  {4},
+		"insideetcd/ch06-storage/mvcc":  {1, 7},
+	} {
+		var refused []int
+		for stage := 1; stage <= 7; stage++ {
+			if !mayImport(path, stage) {
+				refused = append(refused, stage)
+			}
+		}
+		require.Equal(t, solved, refused, path)
+	}
+}
