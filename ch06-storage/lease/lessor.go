@@ -72,7 +72,9 @@ type Lessor interface {
 	// Leases returns all leases. On the primary, they are sorted by expiry time.
 	Leases() []*Lease
 
-	// Promote makes this lessor the primary, and is called when its member becomes the leader.
+	// Promote makes this lessor the primary. It is called when its member has become the leader and
+	// has applied everything that earlier leaders committed.
+	//
 	// Every lease gets its full TTL again (or the time left at its last checkpoint), plus extend.
 	// The extension covers the time during which the old primary may still be renewing leases, which
 	// is one election timeout. Expiry times are spread out, so that not too many coincide.
@@ -117,8 +119,8 @@ type Lessor interface {
 	// SetCheckpointer enables checkpoints.
 	SetCheckpointer(cp Checkpointer)
 	// Recover replaces all leases with those in another backend, after a snapshot has arrived.
-	// The caller must attach the keys again, and must not apply entries concurrently. If Recover
-	// fails, the lessor is unchanged.
+	// Afterward, the lessor is not the primary. The caller must attach the keys again, and must not
+	// apply entries concurrently. If Recover fails, the lessor is unchanged.
 	Recover(b backend.Backend, rd RangeDeleter) error
 	// Stop demotes the lessor and stops its goroutine. Entries can still be applied afterward.
 	Stop()

@@ -102,7 +102,7 @@ func (s *EtcdServer) applyEntry(e *raftpb.Entry) (statemachine.Outcome, error) {
 		err = s.reportConfChange(*out.ConfChange)
 	}
 	if out.TermBegan {
-		s.duties.signalTerm()
+		s.duties.beginTerm(e.Term)
 	}
 	if out.NoSpace {
 		s.raiseNoSpace()

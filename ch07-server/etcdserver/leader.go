@@ -33,6 +33,8 @@ import (
 //  2. A duty starts only while this member believes that it is the leader. That belief may be out of
 //     date, so every proposal must either be harmless if it comes from a deposed leader, or be valid
 //     only in the term in which it was made (see revokeInTerm).
+//  3. The lessor is the primary only between beginTerm and endTerm, so it starts from the leases
+//     that all earlier leaders have committed.
 type duties struct {
 	cfg *ServerConfig
 	lg  *slog.Logger
@@ -45,7 +47,12 @@ type duties struct {
 	compactor *compactor.Compactor
 	corrupt   *corruption.Checker
 
-	termBegun   chan struct{} // holds a token once the first entry of a term has been applied
+	// roleMu keeps beginTerm, which runs in the apply loop, from promoting the lessor just after
+	// endTerm, which runs in the Raft loop, has demoted it.
+	roleMu sync.Mutex
+	term   uint64 // the last term that beginTerm has begun; guarded by roleMu
+
+	termBegun   chan struct{} // holds a token once beginTerm has started the leader's duties
 	renewedLate chan lease.ID // receives expired leases that a client is trying to renew
 }
 
@@ -115,26 +122,36 @@ func (d *duties) repeat(ctx context.Context, every time.Duration, termBegun <-ch
 
 func (d *duties) leads() bool { return d.server.Leader() == d.id }
 
-// setLeading starts or pauses lease expiry and automatic compaction, which run on their own timers.
-// It is called when this member gains or loses leadership.
-func (d *duties) setLeading(leading bool) {
-	if leading {
-		d.lessor.Promote(d.cfg.ElectionTimeout())
-		d.compactor.Resume()
-	} else {
-		d.lessor.Demote()
-		d.compactor.Pause()
+// beginTerm starts lease expiry and automatic compaction if this member is the leader of the given
+// term. The apply loop calls beginTerm when it has applied the first entry of that term.
+//
+// The moment of the election would be too early, because the apply loop may be far behind. It may
+// still have to install a snapshot, which replaces all leases and demotes the lessor (regression L7),
+// or to apply an entry that clears a lease's checkpoint (regression L8). The first entry of a term
+// comes after everything that earlier leaders have committed.
+func (d *duties) beginTerm(term uint64) {
+	d.roleMu.Lock()
+	defer d.roleMu.Unlock()
+	if !d.leads() || term != d.server.Term() || term == d.term {
+		return
 	}
-}
 
-// signalTerm wakes the background task that runs at the start of each term. signalTerm is called when
-// the first entry of a term has been applied, at which point the leader has applied everything that
-// its predecessors committed.
-func (d *duties) signalTerm() {
+	d.term = term
+	d.lessor.Promote(d.cfg.ElectionTimeout())
+	d.compactor.Resume()
 	select {
 	case d.termBegun <- struct{}{}:
 	default:
 	}
+}
+
+// endTerm pauses lease expiry and automatic compaction. Unlike beginTerm, it cannot wait for the apply
+// loop, so the Raft loop calls it as soon as this member is no longer the leader.
+func (d *duties) endTerm() {
+	d.roleMu.Lock()
+	defer d.roleMu.Unlock()
+	d.lessor.Demote()
+	d.compactor.Pause()
 }
 
 // isStopped reports whether err is merely a result of the server stopping, which also cancels ctx.
@@ -489,12 +506,14 @@ func (r *raftNode) leaderLostAround(start time.Time) bool {
 	return start.After(lost) && start.Before(elected)
 }
 
-// updateLeadership updates the metrics and statistics after a change of leader, and starts or pauses
-// the tasks that only the leader performs.
+// updateLeadership updates the metrics and statistics after a change of leader. If this member is not
+// the leader, updateLeadership also pauses the tasks that only the leader performs.
 func (s *EtcdServer) updateLeadership(lead uint64, leading bool) {
 	setTo(hasLeader, lead != 0)
 	setTo(isLeader, leading)
-	s.duties.setLeading(leading)
+	if !leading {
+		s.duties.endTerm()
+	}
 	if lead != 0 {
 		leaderChanges.Inc()
 		s.selfStats.Follow(ids.ID(lead).String())

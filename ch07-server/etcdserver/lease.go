@@ -55,6 +55,9 @@ func (s *EtcdServer) mayRenew(ctx context.Context, id lease.ID) error {
 // RenewHere renews a lease on this member, without checking permissions or forwarding the request.
 // It returns [lease.ErrNotPrimary] if this member is not the leader.
 func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err error) {
+	if s.Leader() != s.id {
+		return -1, lease.ErrNotPrimary
+	}
 	if err := s.waitCommitted(ctx); err != nil {
 		return -1, err
 	}
@@ -101,11 +104,11 @@ func mayRead(authStore *auth.Store, who *auth.Info, keys ...[]byte) error {
 // request. It returns [lease.ErrNotPrimary] if this member is not the leader.
 func (s *EtcdServer) TimeToLiveHere(ctx context.Context,
 	r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
-	if err := s.waitCommitted(ctx); err != nil {
-		return nil, err
-	}
 	if s.Leader() != s.id {
 		return nil, lease.ErrNotPrimary
+	}
+	if err := s.waitCommitted(ctx); err != nil {
+		return nil, err
 	}
 
 	l := s.machine.Lessor().Lookup(lease.ID(r.ID))

@@ -255,6 +255,7 @@ func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 // The answer to a lease request includes what was committed before it.
 func TestALeaseRequestWaitsForApply(t *testing.T) {
 	m, _ := newMemberAmong(t)
+	m.r.lead.Store(uint64(m.ID()))
 	m.r.committedIndex.Store(m.AppliedIndex() + 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

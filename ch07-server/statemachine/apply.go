@@ -27,7 +27,9 @@ type Effects struct {
 	// must also be applied to the transport.
 	ConfChange *raftpb.ConfChange
 
-	// TermBegan is set for the empty entry that a new leader appends at the start of its term.
+	// TermBegan is set for the empty entry that a new leader appends at the start of its term. It
+	// can be set again later in that term, because Raft also leaves an empty entry in place of a
+	// membership change that it drops.
 	TermBegan bool
 
 	// NoSpace is set if the database has exceeded its quota, so that the alarm must be raised.

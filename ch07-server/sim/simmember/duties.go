@@ -24,6 +24,7 @@ import (
 type duties struct {
 	ticks       int
 	leads       uint64            // the term in which this member is the leader, or 0 if it is not
+	begun       uint64            // the last term in which the lessor was promoted
 	commitEvery int               // ticks between two commits of the database
 	ending      map[lease.ID]bool // leases whose revocation is in flight in this term
 }
@@ -123,7 +124,7 @@ func (m *member) interruptDefrag(by string) {
 	m.defragments = false
 }
 
-// updateLeadership promotes or demotes the lessor if this member has gained or lost leadership.
+// updateLeadership demotes the lessor if this member's role has changed.
 func (m *member) updateLeadership() {
 	status := m.server.Node().Status()
 	leads := uint64(0)
@@ -136,10 +137,16 @@ func (m *member) updateLeadership() {
 
 	m.duties.ending = map[lease.ID]bool{}
 	m.duties.leads = leads
-	if leads > 0 {
+	m.state.Lessor().Demote()
+}
+
+// beginTerm promotes the lessor if this member is the leader of the given term. It mirrors the
+// function of the same name in etcdserver/leader.go.
+func (m *member) beginTerm(term uint64) {
+	m.updateLeadership()
+	if term == m.duties.leads && term != m.duties.begun {
+		m.duties.begun = term
 		m.state.Lessor().Promote(m.run.electionTimeout)
-	} else {
-		m.state.Lessor().Demote()
 	}
 }
 

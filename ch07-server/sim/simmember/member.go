@@ -232,6 +232,9 @@ func (m *member) Apply(e *sim.Entry) error {
 		m.run.happened[out.ConfChange.Type.String()]++
 		m.state.SetConfState(m.node().ApplyConfChange(*out.ConfChange))
 	}
+	if out.TermBegan {
+		m.beginTerm(e.Term)
+	}
 
 	if err := m.compare(); err != nil {
 		return err

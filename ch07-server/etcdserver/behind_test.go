@@ -1,0 +1,154 @@
+package etcdserver
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch06-storage/lease"
+)
+
+// The tests in this file concern a member whose apply loop is behind its Raft loop, as it is while
+// the member installs a snapshot or replays its log. Such a member can vote and even become the
+// leader, but its stores are out of date.
+
+// A brake can hold up the apply loop of one member.
+type brake struct {
+	released atomic.Pointer[context.Context]
+}
+
+func (b *brake) hop(step hop.Step, _ hop.IDs) {
+	if released := b.released.Load(); released != nil && step == hop.Applying {
+		<-(*released).Done()
+	}
+}
+
+// hold makes the apply loop wait before its next entry, until release is called or ctx is done.
+func (b *brake) hold(ctx context.Context) (release func()) {
+	released, cancel := context.WithCancel(ctx)
+	b.released.Store(&released)
+	return cancel
+}
+
+// A brakedCluster is three members whose apply loops a test can hold up.
+type brakedCluster struct {
+	*testCluster
+	leader, follower, other *EtcdServer
+
+	brakes  map[string]*brake // keyed by member name
+	running context.Context   // canceled at the end of the test, so that the members can stop
+}
+
+func (c *brakedCluster) holdApplyLoop(s *EtcdServer) (release func()) {
+	return c.brakes[s.Cfg.Name].hold(c.running)
+}
+
+// inBrakedCluster runs fn with three members, which save a lease checkpoint every 10 seconds.
+func inBrakedCluster(t *testing.T, fn func(t *testing.T, c *brakedCluster)) {
+	brakes := map[string]*brake{}
+	configure := func(cfg ServerConfig) ServerConfig {
+		brakes[cfg.Name] = new(brake)
+		cfg.Hop = brakes[cfg.Name].hop
+		cfg.EnableLeaseCheckpoint = true
+		cfg.LeaseCheckpointInterval = 10 * time.Second
+		cfg.InitialElectionTickAdvance = true
+		return cfg
+	}
+
+	inClusterOf(t, 3, configure, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		running, releaseAll := context.WithCancel(t.Context())
+		defer releaseAll()
+		time.Sleep(5 * time.Second) // the entries that follow the start have been applied
+
+		leader, followers := leaderOf(members)
+		fn(t, &brakedCluster{c, leader, followers[0], followers[1], brakes, running})
+	})
+}
+
+func TestRegression_L7_LeasesWorkAfterAnElectionDuringASnapshot(t *testing.T) {
+	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
+		// The follower receives a snapshot, and becomes the leader before it has installed it.
+		release := c.holdApplyLoop(c.follower)
+		put(t, c.leader, "held", "v")
+		time.Sleep(time.Second)
+		c.cut(c.follower)
+		time.Sleep(20 * time.Second)
+		putUntilLogIsCut(t, c.leader.AppliedIndex()+5, c.leader, c.other)
+		c.heal(c.follower)
+		time.Sleep(20 * time.Second)
+
+		leader, _ := leaderOf([]*EtcdServer{c.leader, c.follower, c.other})
+		require.NoError(t, leader.MoveLeader(t.Context(), c.follower.ID()))
+		release()
+
+		grant(t, c.other, 7, 5)
+		putWithLease(t, c.other, "lock", 7)
+		_, err := c.other.LeaseRenew(t.Context(), 7)
+		require.NoError(t, err, "L7: a leader that has installed a snapshot must renew leases")
+
+		time.Sleep(10 * time.Second)
+		require.Equal(t, "<none>", get(t, c.other, "lock"), "L7: a leader that has installed a snapshot must expire leases")
+	})
+}
+
+func TestRegression_L8_ANewLeaderIgnoresACheckpointThatWasCleared(t *testing.T) {
+	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
+		grant(t, c.leader, 7, 60)
+		putWithLease(t, c.leader, "lock", 7)
+		time.Sleep(55 * time.Second) // the last checkpoint says that 10 seconds are left
+
+		// The follower becomes the leader before it has applied the entry that clears the checkpoint.
+		release := c.holdApplyLoop(c.follower)
+		ttl, err := c.leader.LeaseRenew(t.Context(), 7)
+		require.NoError(t, err)
+		require.EqualValues(t, 60, ttl)
+		require.NoError(t, c.leader.MoveLeader(t.Context(), c.follower.ID()))
+		release()
+
+		time.Sleep(59 * time.Second)
+		require.NotEqual(t, "<none>", get(t, c.other, "lock"), "L8: a lease must live as long as its renewal promised")
+		time.Sleep(5 * time.Second)
+		require.Equal(t, "<none>", get(t, c.other, "lock"))
+	})
+}
+
+// The member leads in one term, then follows, and leads again, all before it applies the first entry
+// of the earlier term. That entry must not make its lessor the primary.
+func TestOnlyTheFirstEntryOfTheCurrentTermPromotesTheLessor(t *testing.T) {
+	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
+		grant(t, c.leader, 7, 60)
+		time.Sleep(time.Second)
+		release := c.holdApplyLoop(c.follower)
+		require.NoError(t, c.leader.MoveLeader(t.Context(), c.follower.ID()))
+		require.NoError(t, c.follower.MoveLeader(t.Context(), c.leader.ID()))
+		require.NoError(t, c.leader.MoveLeader(t.Context(), c.follower.ID()))
+
+		releaseRest := c.holdApplyLoop(c.follower)
+		release() // lets exactly one entry through
+		time.Sleep(time.Second)
+		require.Equal(t, lease.Forever, c.follower.machine.Lessor().Lookup(7).Remaining)
+
+		releaseRest()
+		time.Sleep(time.Second)
+		require.InDelta(t, 60, timeToLive(t, c.follower, 7).TTL, 1)
+	})
+}
+
+// A follower needs none of its own data to forward a request, so it must not wait for its apply loop.
+func TestAFollowerThatIsBehindForwardsLeaseRequests(t *testing.T) {
+	inBrakedCluster(t, func(t *testing.T, c *brakedCluster) {
+		c.holdApplyLoop(c.follower)
+		grant(t, c.leader, 7, 60)
+		time.Sleep(time.Second)
+
+		_, err := c.follower.LeaseRenew(t.Context(), 7)
+		require.NoError(t, err)
+		_, err = c.follower.LeaseTimeToLive(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 7})
+		require.NoError(t, err)
+	})
+}
