@@ -296,26 +296,25 @@ func TestARemovedLeaderLeadsUntilItIsReplaced(t *testing.T) {
 	}
 }
 
-// One round of heartbeats confirms all reads that wait, and each read waits for a round that began
-// after it arrived.
-func TestOneRoundAnswersAllWaitingReads(t *testing.T) {
+// A read cannot use a round of heartbeats that began before it arrived. It does not wait for that
+// round to end either, because that would cost it up to another round trip.
+func TestEachReadBeginsItsOwnRound(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
 	c.node(1).ReadIndex([]byte("first"))
-	for i := range 100 {
-		c.node(1).ReadIndex(fmt.Appendf(nil, "r%d", i))
-	}
 	c.handleReady()
-	require.Len(t, c.network, 2, "one round: a heartbeat for each follower")
-	require.Empty(t, c.reads[1])
 	c.deliver(ofType(pb.MsgHeartbeat))
+	c.node(1).ReadIndex([]byte("second"))
 	c.handleReady()
+
 	c.deliver(ofType(pb.MsgHeartbeatResp))
+	require.Len(t, c.network, 2, "the second read has sent a heartbeat to each follower")
 	c.handleReady()
+	require.Len(t, c.reads[1], 1, "invariant 1 of readOnly: the second read arrived during the first round")
 	require.Equal(t, "first", string(c.reads[1][0].RequestCtx))
-	require.Len(t, c.reads[1], 1, "invariant 1 of readOnly: the others arrived during the round")
+
 	c.settle()
-	require.Len(t, c.reads[1], 101)
+	require.Len(t, c.reads[1], 2)
 }
 
 func TestFollowersReadThroughTheirLeader(t *testing.T) {

@@ -24,14 +24,16 @@ type ReadState struct {
 // confirm a new read. (etcd identifies a round by the request's own bytes, so a retried request could
 // be confirmed by late responses to the first attempt. See regression test R1.)
 //
-//	reads          a   b          c   d
-//	rounds      ───┬──────────────┬───────────▶
-//	               1 (a)          2 (b c d)
+//	reads          a       b
+//	rounds      ───┬───────┬──────────────────▶
+//	               1 (a)   2 (a b)
 //	               └─ a quorum ───┘
+//	                       └─ a quorum ───┘
 //
-// In this example, read a starts round 1. Read b arrives while that round is in progress. A follower
-// may have responded before b arrived, so b has to wait for round 2. When a quorum has responded to
-// round 1, a is answered and round 2 begins for b, c and d.
+// In this example, read a begins round 1. Read b arrives while that round is in progress. A follower
+// may have responded before b arrived, so round 1 cannot confirm b. Read b begins round 2 immediately,
+// because waiting for round 1 to end would cost it up to another round trip. Every read therefore sends
+// heartbeats, as in etcd, and it is up to the application to combine its reads into one request.
 //
 // With ReadOnlyLeaseBased, every heartbeat starts a round, and a round that a quorum has acknowledged
 // gives the leader a lease. Each member of that quorum ignores candidates for an election timeout
@@ -94,11 +96,9 @@ func (ro *readOnly) holdsLease() bool { return ro.now < ro.leaseUntil }
 // endLease gives up the leader's lease, and disables lease-based reads for the rest of the term.
 func (ro *readOnly) endLease() { ro.leaseTicks, ro.leaseUntil = 0, 0 }
 
-// addRequest queues a read for the next round of heartbeats. It reports whether that round can begin
-// right away, which is the case if no other round is in progress.
-func (ro *readOnly) addRequest(m pb.Message, index uint64) bool {
+// addRequest queues a read for the next round of heartbeats.
+func (ro *readOnly) addRequest(m pb.Message, index uint64) {
 	ro.readIndexQueue = append(ro.readIndexQueue, readIndexStatus{req: m, index: index, round: ro.round + 1})
-	return ro.round == ro.confirmed
 }
 
 // nextRound begins a new round of heartbeats, and returns the context to put in those heartbeats. It
@@ -114,12 +114,6 @@ func (ro *readOnly) nextRound() []byte {
 		ro.roundStarts = append(ro.roundStarts, ro.now)
 	}
 	return binary.BigEndian.AppendUint64(nil, ro.round)
-}
-
-// waiting reports whether any read is waiting for a round of heartbeats that has not begun yet.
-func (ro *readOnly) waiting() bool {
-	n := len(ro.readIndexQueue)
-	return n > 0 && ro.readIndexQueue[n-1].round > ro.round
 }
 
 // advance records that a quorum has acknowledged the given round of heartbeats, and extends the lease
@@ -173,8 +167,8 @@ func (r *raft) releasePendingReadIndexMessages() {
 	}
 }
 
-// startRead answers a read immediately if this node is the only voter or holds a lease. Otherwise the
-// read is queued for the next round of heartbeats.
+// startRead answers a read immediately if this node is the only voter or holds a lease. Otherwise it
+// queues the read and begins a round of heartbeats.
 func (r *raft) startRead(m pb.Message) {
 	if r.isOnlyVoter() || r.readOnly.holdsLease() {
 		r.answerRead(m, r.raftLog.committed)
@@ -182,9 +176,8 @@ func (r *raft) startRead(m pb.Message) {
 	}
 
 	r.hop.At(hop.Confirming, hop.IDs{Request: requestID(m), Term: r.Term, Round: r.readOnly.round + 1})
-	if r.readOnly.addRequest(m, r.raftLog.committed) {
-		r.bcastHeartbeat(r.readOnly.nextRound())
-	}
+	r.readOnly.addRequest(m, r.raftLog.committed)
+	r.bcastHeartbeat(r.readOnly.nextRound())
 }
 
 // requestID returns the ID that identifies a read in traces. The ID is the read's context interpreted
@@ -214,18 +207,13 @@ func (r *raft) confirmReads(from uint64, context []byte) {
 	r.answerConfirmedReads()
 }
 
-// answerConfirmedReads answers the reads whose round of heartbeats has been acknowledged by a quorum. If
-// other reads are waiting and no round is in progress, the leader begins the next round.
+// answerConfirmedReads answers the reads whose round of heartbeats has been acknowledged by a quorum.
 func (r *raft) answerConfirmedReads() {
 	ro := &r.readOnly
 	ro.acks[r.id] = ro.round
 	confirmed := min(uint64(r.prs.Voters.CommittedIndex(ro)), ro.round)
 	for _, read := range ro.advance(confirmed) {
 		r.answerRead(read.req, read.index)
-	}
-
-	if ro.round == ro.confirmed && ro.waiting() {
-		r.bcastHeartbeat(ro.nextRound())
 	}
 }
 

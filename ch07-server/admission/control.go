@@ -34,7 +34,6 @@ type Control struct {
 // A Member reports the current status of the cluster member that a [Control] belongs to.
 type Member interface {
 	ID() ids.ID
-	Leader() ids.ID // returns 0 if no leader is known
 	CommittedIndex() uint64
 	AppliedIndex() uint64
 }

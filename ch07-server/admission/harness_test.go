@@ -29,7 +29,6 @@ type member struct {
 	t       testing.TB
 	log     *raftLog
 	results map[uint64]apply.Result // of applied requests, by ID
-	alone   bool                    // it knows no leader
 	backlog uint64                  // further entries that are committed and not applied
 }
 
@@ -37,13 +36,6 @@ func (m *member) ID() ids.ID           { return 1 }
 func (m *member) AppliedIndex() uint64 { return m.State.Applied().Index }
 func (m *member) CommittedIndex() uint64 {
 	return max(uint64(len(m.log.entries)), m.AppliedIndex()) + m.backlog
-}
-
-func (m *member) Leader() ids.ID {
-	if m.alone {
-		return 0
-	}
-	return 1
 }
 
 func (l *raftLog) start(t testing.TB, quotaBytes int64) *member {

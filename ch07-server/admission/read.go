@@ -1,21 +1,14 @@
 package admission
 
-import (
-	"cmp"
-
-	"insideetcd/ch07-server/auth"
-)
+import "insideetcd/ch07-server/auth"
 
 // Freshness specifies how up to date a member has to be in order to serve a read.
 type Freshness uint8
 
 const (
-	// Local reads this member's current state without waiting.
+	// Local reads this member's current state without waiting, as a serializable read does. The
+	// permission is checked against that same state.
 	Local Freshness = iota
-
-	// Serializable is like Local, except that the member catches up with the leader before it denies
-	// permission, because it may not yet have applied the entry that granted the permission.
-	Serializable
 
 	// Linearizable reads a state that includes every write acknowledged, by any member, before the
 	// call.
@@ -31,16 +24,14 @@ const (
 // a long read might then never finish while users and roles keep changing.
 type Read struct {
 	c               *Control
-	needs           Freshness
 	accountsVersion auth.Version // version of the auth store when the current check began
-	refusal         error        // why permission was denied before the member caught up
 	hasRead         bool         // whether the data has been read
 	outcome         error        // the error from reading the data, if any
 }
 
 // Read starts a read with the given freshness, and returns its first step.
 func (c *Control) Read(needs Freshness) (Read, Step) {
-	r := Read{c: c, needs: needs}
+	r := Read{c: c}
 	if needs == Linearizable {
 		return r, Step{Do: CatchUp}
 	}
@@ -48,11 +39,10 @@ func (c *Control) Read(needs Freshness) (Read, Step) {
 	return r, step
 }
 
-// CaughtUp tells the read how its CatchUp step ended, and returns the next step. If catching up
-// failed after permission had been denied, the read ends with that denial rather than with err.
+// CaughtUp tells the read how its CatchUp step ended, and returns the next step.
 func (r *Read) CaughtUp(err error) Step {
 	if err != nil {
-		return refuse(cmp.Or(r.refusal, err))
+		return refuse(err)
 	}
 	return r.identify()
 }
@@ -76,23 +66,17 @@ func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) 
 	if accounts.Enabled() {
 		err = permitted(who)
 	}
-	refused := err != nil
-	switch {
-	case refused:
-	case r.hasRead:
-		return refuse(r.outcome)
-	default:
+	if err == nil {
+		if r.hasRead {
+			return refuse(r.outcome)
+		}
 		r.outcome = do()
 		r.hasRead = true
 		err = r.outcome
 	}
 
-	switch {
-	case accounts.Version() != r.accountsVersion:
+	if accounts.Version() != r.accountsVersion {
 		return r.identify()
-	case refused && r.needs == Serializable && r.refusal == nil && r.c.Member.Leader() != 0:
-		r.refusal = err
-		return Step{Do: CatchUp}
 	}
 	return refuse(err)
 }

@@ -83,9 +83,11 @@ func (w *Write) identify() Step {
 // Identified tells the write how its Identify step ended, and returns the next step. If the client
 // is anonymous, who is nil.
 func (w *Write) Identified(who *auth.Info, err error) Step {
-	if err == nil {
-		err = w.c.Permitted(who, w.request)
+	if err != nil {
+		return refuse(err)
 	}
+
+	err = w.c.Permitted(who, w.request)
 	switch {
 	case err == nil:
 		return w.propose(who)

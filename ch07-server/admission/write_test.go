@@ -104,8 +104,6 @@ func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 	c.does(Propose)
 	require.Equal(t, Identify.String(), c.step.Do.String(), "the entry is refused because u was deleted, not x")
 	c.step = c.w.Identified(nil, auth.ErrInvalidAuthToken)
-	c.does(CatchUp)
-	c.step = c.w.Identified(nil, auth.ErrInvalidAuthToken)
 	require.ErrorIs(t, c.ends(), auth.ErrInvalidAuthToken)
 }
 

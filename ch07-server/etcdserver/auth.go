@@ -210,7 +210,7 @@ func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*au
 // allowed identifies the user who is making the request, and returns the result of calling check for
 // that user. It uses this member's auth store as it is now, without first catching up with the leader.
 func (s *EtcdServer) allowed(ctx context.Context, check func(*auth.Info) error) error {
-	return s.stepRead(ctx, admission.Local, check, func() error { return nil })
+	return s.stepRead(ctx, admission.Local, check, noFurtherCheck)
 }
 
 // stepRead runs a read through the steps that package admission asks for. It catches up with the

@@ -19,10 +19,7 @@ import (
 // AddMember adds m to the cluster, as a learner if m.IsLearner is set, and returns the new member
 // list. The new member should be started only after AddMember has returned.
 func (s *EtcdServer) AddMember(ctx context.Context, m membership.Member) ([]*membership.Member, error) {
-	if err := s.mayChangeMembers(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.mayAddMember(&m); err != nil {
+	if err := s.mayChangeMembers(ctx, func() error { return s.mayAddMember(&m) }); err != nil {
 		return nil, err
 	}
 	return s.configure(ctx, membership.AddConfChange(&m))
@@ -31,10 +28,7 @@ func (s *EtcdServer) AddMember(ctx context.Context, m membership.Member) ([]*mem
 // RemoveMember removes a member permanently, and returns the new member list. The member's ID can
 // never be used again.
 func (s *EtcdServer) RemoveMember(ctx context.Context, id ids.ID) ([]*membership.Member, error) {
-	if err := s.mayChangeMembers(ctx); err != nil {
-		return nil, err
-	}
-	if err := s.mayRemoveMember(id); err != nil {
+	if err := s.mayChangeMembers(ctx, func() error { return s.mayRemoveMember(id) }); err != nil {
 		return nil, err
 	}
 	return s.configure(ctx, membership.RemoveConfChange(id))
@@ -42,19 +36,29 @@ func (s *EtcdServer) RemoveMember(ctx context.Context, id ids.ID) ([]*membership
 
 // UpdateMember changes a member's peer URLs, and returns the new member list.
 func (s *EtcdServer) UpdateMember(ctx context.Context, id ids.ID, peerURLs []string) ([]*membership.Member, error) {
-	if err := s.mayChangeMembers(ctx); err != nil {
+	if err := s.mayChangeMembers(ctx, noFurtherCheck); err != nil {
 		return nil, err
 	}
 	return s.configure(ctx, s.Cluster().UpdateConfChange(id, peerURLs))
 }
 
-// mayChangeMembers returns an error if authentication is enabled and the caller lacks the root role.
-// The role is required in every API, because a new member receives a copy of all data. A configuration
-// change names no user and cannot be checked again when it is applied, so this member catches up with
-// the leader before checking the caller's role.
-func (s *EtcdServer) mayChangeMembers(ctx context.Context) error {
-	return s.stepRead(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, func() error { return nil })
+// mayChangeMembers returns an error if authentication is enabled and the caller lacks the root role,
+// or if isSafe returns one. The role is required in every API, because a new member receives a copy of
+// all data.
+//
+// Unlike etcd, this member first catches up with the leader. Neither check is repeated when the change
+// is applied, so a member with an outdated list of members could otherwise remove the last voter.
+func (s *EtcdServer) mayChangeMembers(ctx context.Context, isSafe func() error) error {
+	if s.Leader() == 0 {
+		// Catching up may take until the timeout, so first look for a more helpful error.
+		if err := s.stepRead(ctx, admission.Local, s.AuthStore().MustBeRoot, isSafe); err != nil {
+			return err
+		}
+	}
+	return s.stepRead(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, isSafe)
 }
+
+func noFurtherCheck() error { return nil }
 
 // StrictReconfigCheck rejects a change that would leave the cluster unable to commit anything,
 // including an entry that undoes the change. A majority of the resulting voters must have started at
@@ -175,7 +179,7 @@ const learnerReadyPercent = 90
 
 // PromoteMember turns a learner into a voting member, and returns the new member list.
 func (s *EtcdServer) PromoteMember(ctx context.Context, id ids.ID) ([]*membership.Member, error) {
-	if err := s.mayChangeMembers(ctx); err != nil {
+	if err := s.mayChangeMembers(ctx, noFurtherCheck); err != nil {
 		return nil, err
 	}
 	members, err := onLeader(

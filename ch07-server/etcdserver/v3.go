@@ -53,7 +53,7 @@ func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
 	permitted func(*auth.Info) error, read func() (*T, error)) (*T, error) {
 	f := admission.Linearizable
 	if serializable {
-		f = admission.Serializable
+		f = admission.Local
 	}
 
 	var resp *T

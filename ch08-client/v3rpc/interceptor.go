@@ -198,11 +198,10 @@ func (g *interceptor) admit(ctx context.Context, m method) error {
 	if !m.servedByLearner && g.raft.IsLearner() {
 		return learnerError(g.raft)
 	}
-	hasLeader := g.raft.Leader() != 0
-	if !hasLeader && wantsLeader(ctx) {
+	if g.raft.Leader() == 0 && wantsLeader(ctx) {
 		return rpctypes.ErrGRPCNoLeader
 	}
-	return m.caller.check(ctx, g.authorizer, hasLeader)
+	return m.caller.check(ctx, g.authorizer)
 }
 
 // withCallNumber copies the number that identifies a traced call from the request metadata into the

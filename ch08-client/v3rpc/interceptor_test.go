@@ -48,7 +48,6 @@ func (m *member) EmulatedVersion() version.Version { return version.MustParse(ve
 type open struct{}
 
 func (open) AuthEnabled() bool                                { return false }
-func (open) LinearizableReadNotify(context.Context) error     { return nil }
 func (open) AuthVersion() auth.Version                        { return 0 }
 func (open) KeepIdentity(ctx context.Context) context.Context { return ctx }
 func (open) MustBeUser(context.Context) error                 { return nil }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"insideetcd/ch01-intro/support/memnet"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch07-server/etcdserver/servertest"
@@ -30,10 +32,17 @@ type cluster struct {
 	late    int                // the index of the late member, which is not the leader
 }
 
-// inLateCluster runs fn with a cluster.
+// inLateCluster runs fn with a cluster in which one follower is late.
 func inLateCluster(t *testing.T, fn func(t *testing.T, c *cluster)) {
+	inCluster(t, 0, lateBy, fn)
+}
+
+// inCluster runs fn with a cluster whose members are one roundTrip apart. The late member receives
+// everything with an additional delay. The client is next to every member.
+func inCluster(t *testing.T, roundTrip, lateBy time.Duration, fn func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		members := servertest.New()
+		members.Network().RoundTrip = roundTrip
 		c := &cluster{}
 		delays := make([]atomic.Int64, 3)
 		for i := range delays {
@@ -52,6 +61,12 @@ func inLateCluster(t *testing.T, fn func(t *testing.T, c *cluster)) {
 	})
 }
 
+// leader returns the connection to the leader.
+func (c *cluster) leader() *grpc.ClientConn {
+	isLeader := func(s *etcdserver.EtcdServer) bool { return s.Leader() == s.ID() }
+	return c.conns[slices.IndexFunc(c.members, isLeader)]
+}
+
 func (c *cluster) start(t *testing.T, members *servertest.Cluster, i int, delay *atomic.Int64) {
 	n, name := members.Network(), fmt.Sprintf("m%d", i)
 	tokens, err := auth.NewTokenProvider("simple", time.Hour)
@@ -65,14 +80,15 @@ func (c *cluster) start(t *testing.T, members *servertest.Cluster, i int, delay 
 	s, err := members.Start(cfg)
 	require.NoError(t, err)
 
-	clients, err := n.Host(name).Listen(name + ":2379")
+	nearby := memnet.New()
+	clients, err := nearby.Host(name).Listen(name + ":2379")
 	require.NoError(t, err)
 	server := NewServer(s, Options{})
 	go func() { _ = server.Serve(clients) }()
 	t.Cleanup(server.Stop)
 	conn, err := grpc.NewClient("passthrough:///"+name+":2379", grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			return n.Host("client").DialContext(ctx, "tcp", addr)
+			return nearby.Host("client").DialContext(ctx, "tcp", addr)
 		}), grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec.Codec{})))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })

@@ -90,7 +90,7 @@ type keepAliveStream = grpc.BidiStreamingServer[pb.LeaseKeepAliveRequest, pb.Lea
 // LeaseKeepAlive renews one lease for each request on the stream, in the order the requests arrive.
 func (s *leaseServer) LeaseKeepAlive(stream keepAliveStream) error {
 	ctx := stream.Context()
-	requests := receive[pb.LeaseKeepAliveRequest](stream, nil)
+	requests := receive[pb.LeaseKeepAliveRequest](stream)
 	for {
 		select {
 		case <-ctx.Done():

@@ -85,7 +85,7 @@ func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.
 // role. The response has a header, as in etcd 3.5 and later, because newer tools depend on it.
 func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	if r.Action != pb.AlarmRequest_GET {
-		if err := onlyRoot.check(ctx, s.auth, true); err != nil {
+		if err := onlyRoot.check(ctx, s.auth); err != nil {
 			return nil, err
 		}
 	}

@@ -17,14 +17,10 @@ import (
 // check. Here the rules are in one table, and a method that is missing from the table cannot be
 // registered.
 //
-// Once the revocation of a permission has been acknowledged, no member may honor that permission. A
-// member therefore catches up with the leader before it checks the caller, with these exceptions:
-//
-//   - The rules localUser and localRoot are for calls that have to work during an outage.
-//   - A write under the rule byRequest needs no catching up, because its log entry is rejected at apply
-//     time if users or roles have changed. etcd 3.4 makes no such check for the other kinds of entry.
-//   - A member that does not yet know that authentication is enabled catches up only for methods under
-//     the rule onlyRoot.
+// As in etcd, a member checks these rules against its own copy of the users and roles, without first
+// catching up with the leader. A member that is behind may therefore accept a caller who has just lost
+// a permission. Catching up would cost every call a round trip to a quorum, and a stream that renews
+// hundreds of leases cannot afford that (see A7 in final/REGRESSIONS.md).
 
 // caller is a rule that specifies who may call a method.
 type caller int
@@ -32,9 +28,7 @@ type caller int
 const (
 	anyCaller caller = iota // anyone, even without a token
 	anyUser                 // any authenticated user
-	localUser               // like anyUser, but the member does not catch up with the leader first
 	onlyRoot                // a user with the root role
-	localRoot               // like onlyRoot, but the member catches up first only if it has a leader
 	byRequest               // EtcdServer decides, usually from the keys, users or roles in the request
 )
 
@@ -60,34 +54,35 @@ var mayCall = map[string]caller{
 	"/etcdserverpb.Cluster/MemberRemove":  byRequest,
 	"/etcdserverpb.Cluster/MemberUpdate":  byRequest,
 	"/etcdserverpb.Cluster/MemberPromote": byRequest,
-	"/etcdserverpb.Cluster/MemberList":    localUser,
+	"/etcdserverpb.Cluster/MemberList":    anyUser,
 
-	"/etcdserverpb.Maintenance/Alarm":      anyUser,   // the handler requires root to change an alarm
-	"/etcdserverpb.Maintenance/Status":     localUser, // as in etcd 3.6.12 and later; 3.4.45 requires root
-	"/etcdserverpb.Maintenance/Defragment": localRoot,
-	"/etcdserverpb.Maintenance/Hash":       localRoot,
-	"/etcdserverpb.Maintenance/HashKV":     localRoot,
-	"/etcdserverpb.Maintenance/Snapshot":   localRoot,
+	"/etcdserverpb.Maintenance/Alarm":      anyUser, // the handler requires root to change an alarm
+	"/etcdserverpb.Maintenance/Status":     anyUser, // as in etcd 3.6.12 and later; 3.4.45 requires root
+	"/etcdserverpb.Maintenance/Defragment": onlyRoot,
+	"/etcdserverpb.Maintenance/Hash":       onlyRoot,
+	"/etcdserverpb.Maintenance/HashKV":     onlyRoot,
+	"/etcdserverpb.Maintenance/Snapshot":   onlyRoot,
 	"/etcdserverpb.Maintenance/MoveLeader": onlyRoot,
 	"/etcdserverpb.Maintenance/Downgrade":  onlyRoot,
 
-	"/etcdserverpb.Auth/AuthEnable":           onlyRoot,
-	"/etcdserverpb.Auth/AuthDisable":          onlyRoot,
+	// Changes to users and roles require root. Like a put, they are checked when they are applied.
+	"/etcdserverpb.Auth/AuthEnable":           byRequest,
+	"/etcdserverpb.Auth/AuthDisable":          byRequest,
 	"/etcdserverpb.Auth/AuthStatus":           byRequest,
 	"/etcdserverpb.Auth/Authenticate":         anyCaller, // this is how a caller gets a token
-	"/etcdserverpb.Auth/UserAdd":              onlyRoot,
+	"/etcdserverpb.Auth/UserAdd":              byRequest,
 	"/etcdserverpb.Auth/UserGet":              byRequest,
 	"/etcdserverpb.Auth/UserList":             byRequest,
-	"/etcdserverpb.Auth/UserDelete":           onlyRoot,
-	"/etcdserverpb.Auth/UserChangePassword":   onlyRoot,
-	"/etcdserverpb.Auth/UserGrantRole":        onlyRoot,
-	"/etcdserverpb.Auth/UserRevokeRole":       onlyRoot,
-	"/etcdserverpb.Auth/RoleAdd":              onlyRoot,
+	"/etcdserverpb.Auth/UserDelete":           byRequest,
+	"/etcdserverpb.Auth/UserChangePassword":   byRequest,
+	"/etcdserverpb.Auth/UserGrantRole":        byRequest,
+	"/etcdserverpb.Auth/UserRevokeRole":       byRequest,
+	"/etcdserverpb.Auth/RoleAdd":              byRequest,
 	"/etcdserverpb.Auth/RoleGet":              byRequest,
 	"/etcdserverpb.Auth/RoleList":             byRequest,
-	"/etcdserverpb.Auth/RoleDelete":           onlyRoot,
-	"/etcdserverpb.Auth/RoleGrantPermission":  onlyRoot,
-	"/etcdserverpb.Auth/RoleRevokePermission": onlyRoot,
+	"/etcdserverpb.Auth/RoleDelete":           byRequest,
+	"/etcdserverpb.Auth/RoleGrantPermission":  byRequest,
+	"/etcdserverpb.Auth/RoleRevokePermission": byRequest,
 
 	// These methods read and write keys on the caller's behalf, and each of those accesses is checked.
 	"/v3lockpb.Lock/Lock":             anyUser,
@@ -108,10 +103,6 @@ var mayCall = map[string]caller{
 type Authorizer interface {
 	AuthEnabled() bool
 
-	// LinearizableReadNotify blocks until this member has applied every write that any member had
-	// acknowledged before the call.
-	LinearizableReadNotify(ctx context.Context) error
-
 	// These methods return nil if the caller passes the check. They identify the caller by the
 	// credentials in ctx (see auth.WithCredentials).
 	MustBeUser(ctx context.Context) error
@@ -127,20 +118,14 @@ type Authorizer interface {
 }
 
 // check returns an error if the caller identified by ctx does not satisfy rule c.
-func (c caller) check(ctx context.Context, authorizer Authorizer, hasLeader bool) error {
-	switch {
-	case c == anyCaller, c == byRequest, c != onlyRoot && !authorizer.AuthEnabled():
-		return nil
-	case c == anyUser, c == onlyRoot, c == localRoot && hasLeader:
-		if err := authorizer.LinearizableReadNotify(ctx); err != nil {
-			return togRPCError(err)
-		}
-	}
-
-	if c == anyUser || c == localUser {
+func (c caller) check(ctx context.Context, authorizer Authorizer) error {
+	switch c {
+	case anyUser:
 		return togRPCError(authorizer.MustBeUser(ctx))
+	case onlyRoot:
+		return togRPCError(authorizer.MustBeRoot(ctx))
 	}
-	return togRPCError(authorizer.MustBeRoot(ctx))
+	return nil
 }
 
 // withCredentials copies the client's credentials from the gRPC metadata into the context, where the

@@ -23,7 +23,6 @@ import (
 type testAccounts struct{ readable interval.Interval }
 
 func (testAccounts) AuthEnabled() bool                                { return true }
-func (testAccounts) LinearizableReadNotify(context.Context) error     { return nil }
 func (testAccounts) AuthVersion() auth.Version                        { return 0 }
 func (testAccounts) KeepIdentity(ctx context.Context) context.Context { return ctx }
 

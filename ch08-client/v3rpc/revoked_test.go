@@ -74,8 +74,8 @@ func isRefusal(err error) bool {
 	return false
 }
 
-// TestCallsWithoutAUserNameAreRefusedAfterARevocation: etcd 3.4 executes such entries without a check,
-// so the late member has to catch up BEFORE the proposal.
+// etcd 3.4 applies most of these entries without checking their user, so the member has to check the
+// caller before it proposes them.
 func TestCallsWithoutAUserNameAreRefusedAfterARevocation(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
@@ -85,27 +85,47 @@ func TestCallsWithoutAUserNameAreRefusedAfterARevocation(t *testing.T) {
 			if d.root {
 				a.grant("bo", "root")
 			}
-			bo := a.signIn("bo")
-			time.Sleep(time.Second) // the late member knows the user and its token
+			bo := with(t.Context(), a.signIn("bo"))
 			if d.root {
 				a.revoke("bo", "root")
-				require.True(t, isRefusal(d.do(with(t.Context(), bo), late)), "a revocation takes effect on every member: to %s", d.name)
+				time.Sleep(time.Second) // the late member applies the change
+				require.True(t, isRefusal(d.do(bo, late)), "a user without the root role must not %s", d.name)
 			}
 			a.delete("bo")
-			require.True(t, isRefusal(d.do(with(t.Context(), bo), late)), "a revocation takes effect on every member: to %s", d.name)
+			time.Sleep(time.Second)
+			require.True(t, isRefusal(d.do(bo, late)), "a deleted user must not %s", d.name)
 		}
 	})
 }
 
-// TestEnablingAuthenticationTakesEffectOnEveryMember: a client without a user loses all permissions
-// when authentication is enabled, also on a late member.
+// Changes to users and to members are judged by the current roles, even on a member that is late.
+func TestALateMemberJudgesAdministratorsByTheirCurrentRoles(t *testing.T) {
+	inLateCluster(t, func(t *testing.T, c *cluster) {
+		a := newAccounts(t, c)
+		a.add("bo")
+		bo := with(t.Context(), a.signIn("bo"))
+		late := c.conns[c.late]
+		addUser, addMember := unnamedCalls[0], unnamedCalls[2]
+
+		for _, d := range []unnamedCall{addUser, addMember} {
+			time.Sleep(time.Second) // the late member knows that bo is an ordinary user
+			a.grant("bo", "root")
+			require.NoError(t, d.do(bo, late), "a user who has just become root may %s", d.name)
+
+			a.revoke("bo", "root")
+			require.True(t, isRefusal(d.do(bo, late)), "a user who has just lost the root role must not %s", d.name)
+		}
+	})
+}
+
+// Once authentication is enabled, a client without a user can no longer use keys, or change users or
+// members. That is true even on a member that has not heard of the change yet.
 func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 	calls := map[string]func(context.Context, *grpc.ClientConn) error{}
-	for _, d := range unnamedCalls[:6] { // without leases, which change no key
+	for _, d := range unnamedCalls[:3] { // those of users and members
 		calls[d.name] = d.do
 	}
-	delete(calls, "take a snapshot") // it has data from before, which every client could read
-	for _, u := range uses[:8] {     // those of keys
+	for _, u := range uses[:8] { // those of keys
 		calls[u.name] = func(ctx context.Context, c *grpc.ClientConn) error { return u.do(ctx, c, 0) }
 	}
 	inLateCluster(t, func(t *testing.T, c *cluster) {
@@ -221,6 +241,7 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 		require.Contains(t, next(), "PUT s0/a")
 
 		a.forbid("s0/", "s00")
+		time.Sleep(time.Second) // the late member applies the change
 		require.True(t, isRefusal(renew()), "a stream ends when its permission is revoked: a stream of renewals")
 		a.put("s0/leader/1", 0)
 		a.put("s0/a", 0)

@@ -38,7 +38,7 @@ func leaseOf(i int) int64 { return int64(100 + i) }
 type use struct {
 	name   string
 	writes bool // needs permission to write, else to read
-	past   bool // it reads old data of a member, so an earlier permission is enough
+	local  bool // a member checks it against its own state, which may be out of date
 	do     func(ctx context.Context, c *grpc.ClientConn, i int) error
 }
 
@@ -90,13 +90,13 @@ var uses = []use{
 		_, err := stub.NewKVClient(c).Range(ctx, &pb.RangeRequest{Key: plain(i), Serializable: true})
 		return err
 	}},
-	{"watch", false, false, watchOnce},
-	{"renew a lease", true, false, renewOnce},
-	{"end a lease that is granted again", true, false, func(ctx context.Context, c *grpc.ClientConn, i int) error {
+	{"watch", false, true, watchOnce},
+	{"renew a lease", true, true, renewOnce},
+	{"end a lease that is granted again", true, true, func(ctx context.Context, c *grpc.ClientConn, i int) error {
 		_, err := stub.NewLeaseClient(c).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: leaseOf(i)})
 		return err
 	}},
-	{"list the keys of a lease", false, false, func(ctx context.Context, c *grpc.ClientConn, i int) error {
+	{"list the keys of a lease", false, true, func(ctx context.Context, c *grpc.ClientConn, i int) error {
 		_, err := stub.NewLeaseClient(c).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: leaseOf(i), Keys: true})
 		return err
 	}},
@@ -138,9 +138,9 @@ func renewOnce(ctx context.Context, c *grpc.ClientConn, i int) error {
 	return err
 }
 
-// TestPermissionsAreLinearizable: no call that begins after an acknowledged revocation succeeds, and none
-// that begins after an acknowledged grant is refused, on any member, also on a late one. The calls are
-// sequential, so each has exactly one correct result.
+// A write or a linearizable read obeys every change of permissions that was acknowledged before it
+// began, even on a member that is late. As in etcd, the other calls obey a change as soon as their
+// member has applied it. The calls are sequential, so each has exactly one correct result.
 func TestPermissionsAreLinearizable(t *testing.T) {
 	for seed := *rightsSeed; seed < *rightsSeed+uint64(*rightsSeeds); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -292,6 +292,9 @@ func (h *rightsHistory) useRights() {
 		token, may = h.ended[len(h.ended)-1], false
 	}
 	h.logStep("via m%d: al does %q with s%d/ (ended token: %t)", via, u.name, i, token != h.token)
+	if u.local {
+		h.must(h.c.members[via].LinearizableReadNotify(h.t.Context()))
+	}
 	ctx, cancel := context.WithTimeout(with(h.t.Context(), token), time.Minute)
 	defer cancel()
 	err := u.do(ctx, h.c.conns[via], i)
@@ -299,7 +302,7 @@ func (h *rightsHistory) useRights() {
 	switch {
 	case may && err != nil:
 		h.fail("the call is permitted, but the error is: %v", err)
-	case !may && !refused && !u.past:
+	case !may && !refused:
 		h.fail("the call is no longer permitted, but the error is: %v", err)
 	case strings.HasPrefix(u.name, "end a lease") && err == nil:
 		h.lease(i)

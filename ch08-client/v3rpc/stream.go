@@ -18,17 +18,13 @@ type received[Req any] struct {
 
 // receive reads requests from stream in a new goroutine and delivers them on a channel, so that the
 // handler can wait for other events at the same time. The goroutine exits after the first error, or
-// when the handler returns. If prepare is not nil, the goroutine passes each request to prepare before
-// delivering the request.
-func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan received[Req] {
+// when the handler returns.
+func receive[Req any](stream grpc.ServerStream) <-chan received[Req] {
 	requests := make(chan received[Req])
 	go func() {
 		for {
 			in := received[Req]{request: new(Req)}
 			in.err = stream.RecvMsg(in.request)
-			if in.err == nil && prepare != nil {
-				prepare(in.request)
-			}
 
 			select {
 			case requests <- in:

@@ -158,7 +158,7 @@ func (sws *serverWatchStream) close() {
 // has closed only its sending side continues to get events.
 func (sws *serverWatchStream) serve() error {
 	ctx := sws.stream.Context()
-	requests := receive(sws.stream, sws.catchUp)
+	requests := receive[pb.WatchRequest](sws.stream)
 	for {
 		var err error
 		select {
@@ -181,29 +181,6 @@ func (sws *serverWatchStream) serve() error {
 		}
 		if err != nil {
 			return err
-		}
-	}
-}
-
-// catchUpRetry is how long serverWatchStream.catchUp waits before it tries again to catch up with the
-// leader.
-const catchUpRetry = 100 * time.Millisecond
-
-// catchUp holds back a request to create a watcher until this member has applied all earlier changes
-// to permissions. Otherwise a member that lags behind could accept a watcher whose permission has
-// already been revoked. If there is no leader, catchUp keeps trying, because rejecting the request
-// would make the client give up the watch.
-func (sws *serverWatchStream) catchUp(r *pb.WatchRequest) {
-	if r.GetCreateRequest() == nil {
-		return
-	}
-
-	ctx := sws.stream.Context()
-	for sws.authorizer.AuthEnabled() && sws.authorizer.LinearizableReadNotify(ctx) != nil {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(catchUpRetry):
 		}
 	}
 }

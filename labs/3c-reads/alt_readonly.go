@@ -48,10 +48,6 @@ func (r *raft) answerConfirmedReads() {
 	for _, read := range ro.advance(uint64(round)) {
 		r.answerRead(read.req, read.index)
 	}
-	if ro.confirmed < ro.round || !ro.waiting() {
-		return
-	}
-	r.bcastHeartbeat(ro.nextRound())
 }
 
 func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {

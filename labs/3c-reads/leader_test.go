@@ -30,13 +30,10 @@ func TestAReadWaitsForItsOwnRound(t *testing.T) {
 	n.read("c")
 	n.ack(1, 2)
 	n.expectAnswered(ruleRound)
-	n.expectRounds(ruleNext, 1)
 	n.ack(1, 3, 4, 5)
 	n.expectAnswered(ruleRound, "a@4")
-	n.expectRounds(ruleNext, 1, 2)
-	n.ack(2, 2, 3, 4)
+	n.ack(3, 2, 3, 4)
 	n.expectAnswered(ruleRound, "a@4", "b@4", "c@5")
-	n.expectRounds(ruleNext, 1, 2)
 }
 
 func TestWhichAnswersCount(t *testing.T) {

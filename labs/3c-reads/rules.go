@@ -25,10 +25,6 @@ var (
 		EN: "own round: a read is answered exactly once, with the index recorded for it, when a round that began after it is confirmed (task 3C.2)",
 		ZH: "自己的輪次：在讀取之後開始的一輪得到確認時，才用當初記下的索引回覆，而且只回覆一次（任務3C.2）",
 	})
-	ruleNext = explain.Rule(lang.Text{
-		EN: "next round: a response starts a new round if and only if all earlier rounds are confirmed and a read is waiting (task 3C.2)",
-		ZH: "下一輪：收到回覆後，若所有輪次都已確認而且還有讀取在等，就開始下一輪，否則不開始（任務3C.2）",
-	})
 	ruleQuorum = explain.Rule(lang.Text{
 		EN: "quorum: each voter counts for the highest round that it has acknowledged, but not for rounds that had not begun yet; a joint configuration needs both majorities (task 3C.2)",
 		ZH: "多數：每個投票成員以回覆過的最大輪次計算，但當時還沒開始的輪次不算；聯合組態需要兩邊都過半（任務3C.2）",

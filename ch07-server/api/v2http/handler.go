@@ -27,10 +27,6 @@ type Server interface {
 	GetV2(path string, recursive bool) (*v2store.Event, error)
 	WatchV2(path string, recursive, stream bool, since uint64) (v2store.Watcher, error)
 
-	// LinearizableReadNotify blocks until this member has applied every write acknowledged before
-	// the call.
-	LinearizableReadNotify(ctx context.Context) error
-
 	ID() ids.ID
 	ClusterID() ids.ID
 	Leader() ids.ID // 0 if no leader is known
@@ -101,24 +97,7 @@ func NewHandler(lg *slog.Logger, s Server, guard Guard, auth http.Handler, servi
 		mux.Handle(authPrefix, auth) // otherwise the mux would redirect the client to the path with a slash
 		mux.Handle(authPrefix+"/", auth)
 	}
-	return etcdhttp.CleanPaths(waitForPermissions(s, guard, mux))
-}
-
-// waitForPermissions wraps next so that a request waits until this member has applied all earlier
-// permission changes. That is necessary because v2 entries are not checked again when they are
-// applied. A plain read need not wait, because the data it returns is just as old as the permissions
-// that allowed it.
-func waitForPermissions(s Server, guard Guard, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
-		if (!reads || r.URL.Query().Has("wait") || r.URL.Query().Has("quorum")) && guard.Enabled() {
-			if err := s.LinearizableReadNotify(r.Context()); err != nil {
-				WriteMessage(w, http.StatusInternalServerError, err.Error())
-				return
-			}
-		}
-		next.ServeHTTP(w, r)
-	})
+	return etcdhttp.CleanPaths(mux)
 }
 
 // allowAll is a Guard that permits everything.

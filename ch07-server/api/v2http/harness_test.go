@@ -38,7 +38,6 @@ type testMember struct {
 	refuses error // of every proposal
 	index   uint64
 	last    pb.Request // that was applied
-	news    func()     // changes that this member applies when it catches up; may be nil
 }
 
 const localID = ids.ID(0xa1)
@@ -84,13 +83,6 @@ func (m *testMember) GetV2(path string, recursive bool) (*v2store.Event, error) 
 
 func (m *testMember) WatchV2(path string, recursive, stream bool, since uint64) (v2store.Watcher, error) {
 	return m.tree.Watch(path, recursive, stream, since)
-}
-
-func (m *testMember) LinearizableReadNotify(context.Context) error {
-	if m.news != nil {
-		m.news()
-	}
-	return m.refuses
 }
 
 func (m *testMember) ID() ids.ID        { return localID }

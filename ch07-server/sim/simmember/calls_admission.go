@@ -48,26 +48,7 @@ func (c *call) begin() error {
 		return c.read(admission.Linearizable, c.readAuthStore)
 	}
 
-	change := func() error { return c.write(inEntry(c.request)) }
-	if !c.mustKnowAccounts() {
-		return change()
-	}
-	if err := c.m.catchUp(change); !c.waits(err) {
-		return c.end(nil, unavailable{err}, span{})
-	}
-	return nil
-}
-
-// mustKnowAccounts reports whether the member must catch up with the leader, and so learn the latest
-// users and roles, before it accepts this request. A real server requires that for requests whose
-// entries would be executed even if the user had lost permission in the meantime (see
-// v3rpc/permission.go).
-func (c *call) mustKnowAccounts() bool {
-	switch c.request.(type) {
-	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest:
-		return false
-	}
-	return !isAboutLease(c.request) || c.m.state.Accounts().Enabled()
+	return c.write(inEntry(c.request))
 }
 
 // A write is an operation that goes through the log.
@@ -139,7 +120,7 @@ type read struct {
 
 func (c *call) readKeys(isSerializable bool, do func() (any, error)) error {
 	if isSerializable {
-		return c.read(admission.Serializable, do)
+		return c.read(admission.Local, do)
 	}
 	return c.read(admission.Linearizable, do)
 }

@@ -88,12 +88,15 @@ func (o *oracle) judgeRight(c *call) error {
 // oldestAuthState returns the index of the oldest state of the auth store against which a member
 // may check this call.
 func (c *call) oldestAuthState() uint64 {
-	// A member that does not yet know that authentication is enabled accepts lease requests from
-	// anyone.
-	if isAboutLease(c.request) {
-		return min(c.knownToUsers, c.knownToMember)
+	switch c.request.(type) {
+	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest, *pb.RangeRequest:
+		if !c.acceptsOldData() {
+			return c.knownToUsers
+		}
 	}
-	return c.knownToUsers
+
+	// As in etcd, all other calls may rely on the member's own state, which can be out of date.
+	return min(c.knownToUsers, c.knownToMember)
 }
 
 // isPermitted reports whether the user had permission for the request at any point during the call,

@@ -1,0 +1,128 @@
+package v3rpc
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch08-client/v3rpc/stub"
+)
+
+// The tests in this file run in virtual time, where computing takes no time at all. The duration of a
+// call therefore shows exactly how many round trips between the members it needs.
+
+// A stream renews its leases one after another, so a renewal must not wait for other members.
+func TestRegression_A7_OneStreamKeepsHundredsOfLeasesAlive(t *testing.T) {
+	const leases, ttl = 600, 10
+	inCluster(t, 20*time.Millisecond, 0, func(t *testing.T, c *cluster) {
+		root := newAccounts(t, c).ctx()
+		client := stub.NewLeaseClient(c.leader())
+		granted := make(chan error)
+		for id := range int64(leases) {
+			go func() {
+				_, err := client.LeaseGrant(root, &pb.LeaseGrantRequest{ID: id + 1, TTL: ttl})
+				granted <- err
+			}()
+		}
+		for range leases {
+			require.NoError(t, <-granted)
+		}
+
+		stream, err := client.LeaseKeepAlive(root)
+		require.NoError(t, err)
+		for range 6 {
+			time.Sleep(ttl * time.Second / 3)
+			for id := range int64(leases) {
+				require.NoError(t, stream.Send(&pb.LeaseKeepAliveRequest{ID: id + 1}))
+				renewed, err := stream.Recv()
+				require.NoError(t, err)
+				require.EqualValues(t, ttl, renewed.TTL, "A7: lease %d expired while it waited for its turn", id+1)
+			}
+		}
+	})
+}
+
+// A timedCall is a kind of call, with the number of round trips that etcd needs for it at the leader.
+type timedCall struct {
+	name       string
+	roundTrips int
+	do         func(ctx context.Context, c *grpc.ClientConn) error
+}
+
+func errorOf[Response any](_ Response, err error) error { return err }
+
+var timedCalls = []timedCall{
+	{"put", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewKVClient(c).Put(ctx, &pb.PutRequest{Key: []byte("k")}))
+	}},
+	{"get", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewKVClient(c).Range(ctx, &pb.RangeRequest{Key: []byte("k")}))
+	}},
+	{"compact", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		status, err := stub.NewMaintenanceClient(c).Status(ctx, &pb.StatusRequest{})
+		if err != nil {
+			return err
+		}
+		return errorOf(stub.NewKVClient(c).Compact(ctx, &pb.CompactionRequest{Revision: status.Header.Revision}))
+	}},
+	{"grant a lease", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewLeaseClient(c).LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 100}))
+	}},
+	{"ask for a lease's time to live", 0, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewLeaseClient(c).LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: 1}))
+	}},
+	{"list the leases", 0, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewLeaseClient(c).LeaseLeases(ctx, &pb.LeaseLeasesRequest{}))
+	}},
+	{"create a watcher", 0, func(ctx context.Context, c *grpc.ClientConn) error {
+		return watchOnce(ctx, c, 0)
+	}},
+	{"list the alarms", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewMaintenanceClient(c).Alarm(ctx, &pb.AlarmRequest{}))
+	}},
+	{"hash the keys", 0, func(ctx context.Context, c *grpc.ClientConn) error {
+		return errorOf(stub.NewMaintenanceClient(c).HashKV(ctx, &pb.HashKVRequest{}))
+	}},
+	{"add a role", 1, func(ctx context.Context, c *grpc.ClientConn) error {
+		name := fmt.Sprint("role-", time.Now().UnixNano())
+		return errorOf(stub.NewAuthClient(c).RoleAdd(ctx, &pb.AuthRoleAddRequest{Name: name}))
+	}},
+}
+
+func TestCallsNeedNoMoreRoundTripsThanInEtcd(t *testing.T) {
+	const roundTrip = 70 * time.Millisecond // the calls overlap with the heartbeats in every possible way
+	inCluster(t, roundTrip, 0, func(t *testing.T, c *cluster) {
+		root := newAccounts(t, c).ctx()
+		for range 10 {
+			for _, call := range timedCalls {
+				start := time.Now()
+				require.NoError(t, call.do(root, c.leader()), call.name)
+				roundTrips := float64(time.Since(start)) / float64(roundTrip)
+				require.InDelta(t, call.roundTrips, roundTrips, 0.1, "round trips to %s", call.name)
+			}
+		}
+	})
+}
+
+func TestAMemberRejectsWhatItCanWithoutAskingTheOthers(t *testing.T) {
+	inCluster(t, 50*time.Millisecond, 0, func(t *testing.T, c *cluster) {
+		a := newAccounts(t, c)
+		a.add("al")
+		al := with(t.Context(), a.signIn("al"))
+		time.Sleep(time.Second)
+		kv := stub.NewKVClient(c.leader())
+
+		start := time.Now()
+		_, err := kv.Range(al, &pb.RangeRequest{Key: []byte("k"), Serializable: true})
+		assert.True(t, isRefusal(err), "a serializable read without permission: %v", err)
+		_, err = kv.Put(with(t.Context(), "expired.1"), &pb.PutRequest{Key: []byte("k")})
+		assert.True(t, isRefusal(err), "a put with an expired token: %v", err)
+		assert.Zero(t, time.Since(start))
+	})
+}
