@@ -30,7 +30,7 @@ func playFiles(story lang.Story) error {
 	released := m.directory()
 	story.Draw("released", released, isReleased)
 
-	m.log.Purge()
+	scene.Must(m.log.Purge())
 	story.Show("kept:    %s", m.list(walDir))
 	purged := m.directory().since(released)
 	whole := scene.Get(loadSnapshot(m))
@@ -44,7 +44,7 @@ func playFiles(story lang.Story) error {
 	}
 	for _, file := range files {
 		m := memberWithFiles()
-		m.log.Purge()
+		scene.Must(m.log.Purge())
 		must(m.log.Close())
 
 		before := m.directory()

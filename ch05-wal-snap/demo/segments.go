@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 	"insideetcd/ch05-wal-snap/wal"
@@ -169,14 +170,14 @@ func playCut(story lang.Story) error {
 	m := newMember(0, smallSegment)
 	must(m.startWith(10))
 	must(m.showRecords(story))
-	m.log.Purge()
+	scene.Must(m.log.Purge())
 	story.Show("left without a snapshot: %s", m.list(walDir))
 	story.Draw("locked", m.directory(), keepsLocked)
 
 	must(m.log.SaveSnapshot(snapshotAt(8)))
 	released := m.directory()
 	story.Draw("released", released, isReleased)
-	m.log.Purge()
+	scene.Must(m.log.Purge())
 	story.Show("left with snapshot 8:    %s", m.list(walDir))
 	story.Draw("purged", m.directory().since(released), isPurged)
 	return nil

@@ -14,45 +14,48 @@ const PurgeInterval = 30 * time.Second
 // and never removes a file that a restart needs (invariant D4 of [Log]). It also removes any database
 // received from the leader if that database is older than the newest valid snapshot.
 //
-// Freeing gigabytes can be slow, so Purge does not block Save. It logs errors instead of returning
-// them, because a member can keep serving even if old files remain.
-func (l *Log) Purge() {
+// Freeing gigabytes can be slow, so Purge does not block Save.
+func (l *Log) Purge() error {
 	l.mu.Lock()
 	valid := l.valid
 	l.mu.Unlock()
 
 	if err := l.snapshotter.ReleaseSnapDBs(valid.Index); err != nil {
-		l.lg.Warn("could not remove the databases of older snapshots", "error", err)
+		return err
 	}
 	if keep := l.cfg.KeepSnapshots; keep > 0 {
 		removed, err := l.snapshotter.Purge(valid, keep)
-		l.logPurged(l.SnapDir(), ".snap", removed, err)
+		l.logPurged(removed)
+		if err != nil {
+			return err
+		}
 	}
 	if keep := l.cfg.KeepSegments; keep > 0 {
 		removed, err := fileutil.PurgeOnce(l.cfg.FS, l.WALDir(), ".wal", keep)
-		l.logPurged(l.WALDir(), ".wal", removed, err)
+		l.logPurged(removed)
+		return err
 	}
+	return nil
 }
 
-// logPurged logs the outcome of purging one kind of file.
-func (l *Log) logPurged(dir, suffix string, removed []string, err error) {
-	for _, path := range removed {
+func (l *Log) logPurged(paths []string) {
+	for _, path := range paths {
 		l.lg.Info("purged an old file", "path", path)
 	}
-	if err != nil {
-		l.lg.Warn("could not purge old files", "dir", dir, "suffix", suffix, "error", err)
-	}
 }
 
-// KeepPurged calls Purge immediately and then once every [PurgeInterval], until ctx is done.
-func (l *Log) KeepPurged(ctx context.Context) {
+// KeepPurged calls Purge immediately and then once every [PurgeInterval]. It returns the first error
+// from Purge, or nil when ctx is done.
+func (l *Log) KeepPurged(ctx context.Context) error {
 	ticker := time.NewTicker(PurgeInterval)
 	defer ticker.Stop()
 	for {
-		l.Purge()
+		if err := l.Purge(); err != nil {
+			return err
+		}
 		select {
 		case <-ctx.Done():
-			return
+			return nil
 		case <-ticker.C:
 		}
 	}

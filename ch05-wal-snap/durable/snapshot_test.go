@@ -1,7 +1,6 @@
 package durable
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -97,7 +96,7 @@ func TestOldSnapshotsArePurged(t *testing.T) {
 		d.saveSnapshot(2, i)
 	}
 	require.Len(t, d.snapshots(), 5, "a save does not wait for a purge")
-	d.log.Purge()
+	require.NoError(t, d.log.Purge())
 	require.Equal(t, []string{snap.FileName(2, 4), snap.FileName(2, 5)}, d.snapshots(), "old snapshots are purged, and the newest stay")
 }
 
@@ -112,12 +111,12 @@ func TestThePurgeKeepsTheValidSnapshot(t *testing.T) {
 	_, err := d.log.SaveSnapshotFile(at(2, 3))
 	require.NoError(t, err)
 	d.saveSnapshot(5, 100)
-	d.log.Purge()
+	require.NoError(t, d.log.Purge())
 	require.Equal(t, []string{snap.FileName(2, 2), snap.FileName(2, 3), snap.FileName(5, 100)}, d.snapshots(), "D4")
 	require.EqualValues(t, 2, d.restart().Snapshot.Metadata.Index, "D4: a restart needs it")
 	d.saveSnapshot(5, 100)
 	d.save(5, 100)
-	d.log.Purge()
+	require.NoError(t, d.log.Purge())
 	require.Equal(t, []string{snap.FileName(5, 100)}, d.snapshots())
 }
 
@@ -130,14 +129,14 @@ func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 		_, err := d.log.SaveDBFrom(strings.NewReader("a database"), index)
 		require.NoError(t, err)
 	}
-	d.log.Purge()
+	require.NoError(t, d.log.Purge())
 	first, err := d.log.HoldDB(100)
 	require.NoError(t, err)
 	require.NoError(t, first.Close())
 
 	d.saveSnapshot(5, 200)
 	d.save(5, 200)
-	d.log.Purge()
+	require.NoError(t, d.log.Purge())
 	_, err = d.log.HoldDB(100)
 	require.ErrorIs(t, err, snap.ErrNoDBSnapshot, "a restart begins with the second one")
 }
@@ -145,9 +144,8 @@ func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDiskOn(t, nil, 1)
-		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan struct{})
-		go func() { d.log.KeepPurged(ctx); close(ended) }()
+		ended := make(chan error)
+		go func() { ended <- d.log.KeepPurged(t.Context()) }()
 		for i := uint64(1); i <= 3; i++ {
 			d.save(2, i, i)
 			d.saveSnapshot(2, i)
@@ -160,19 +158,9 @@ func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 			synctest.Wait()
 			require.Len(t, d.snapshots(), 1)
 		}
-		dir := d.log.SnapDir()
-		require.NoError(t, os.Rename(dir, dir+".away"))
-		time.Sleep(PurgeInterval)
-		synctest.Wait()
-		require.NoError(t, os.Rename(dir+".away", dir))
-		d.saveSnapshot(2, 3)
-		d.save(2, 4, 4)
-		d.saveSnapshot(2, 4)
-		time.Sleep(PurgeInterval)
-		synctest.Wait()
-		require.Equal(t, []string{snap.FileName(2, 4)}, d.snapshots(), "a failed purge does not end the loop")
-		cancel()
-		<-ended
+
+		require.NoError(t, os.RemoveAll(d.log.SnapDir()))
+		require.ErrorIs(t, <-ended, os.ErrNotExist, "a failed purge ends the loop")
 	})
 }
 

@@ -205,3 +205,24 @@ func TestPurgeRemovesTheOldest(t *testing.T) {
 	_, err = PurgeOnce(OS, filepath.Join(dir, "none"), "wal", 1)
 	require.Error(t, err)
 }
+
+// racingFS is a file system in which someone removes the first file right after each listing.
+type racingFS struct{ FS }
+
+func (r racingFS) ReadDir(dir string) ([]os.DirEntry, error) {
+	entries, err := r.FS.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	return entries, os.Remove(filepath.Join(dir, entries[0].Name()))
+}
+
+func TestPurgeToleratesAFileThatHasVanished(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"1.wal", "2.wal", "3.wal"} {
+		write(t, filepath.Join(dir, name), "")
+	}
+	_, err := PurgeOnce(racingFS{OS}, dir, "wal", 1)
+	require.NoError(t, err)
+	require.Equal(t, "3.wal", ls(t, dir))
+}

@@ -27,7 +27,7 @@ func PurgeOnce(fsys FS, dir, suffix string, keep uint) (removed []string, err er
 		if errors.Is(err, ErrLocked) {
 			return removed, nil
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // someone else may have just removed the file
 			return removed, fmt.Errorf("purge: %w", err)
 		}
 		removed = append(removed, path)

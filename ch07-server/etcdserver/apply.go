@@ -84,7 +84,11 @@ func (s *EtcdServer) apply(entries []raftpb.Entry) error {
 		s.snapshots.bytes += len(e.Data)
 		s.applied.advance(e.Index)
 		s.Cfg.Hop.At(hop.Applied, hop.IDs{Request: out.Request, Term: e.Term, Index: e.Index})
-		s.callers.trigger(out.Request, out.Result)
+		if out.NoSpace {
+			s.raiseNoSpace(out.Request, out.Result)
+		} else {
+			s.callers.trigger(out.Request, out.Result)
+		}
 	}
 	return nil
 }
@@ -103,9 +107,6 @@ func (s *EtcdServer) applyEntry(e *raftpb.Entry) (statemachine.Outcome, error) {
 	}
 	if out.TermBegan {
 		s.duties.beginTerm(e.Term)
-	}
-	if out.NoSpace {
-		s.raiseNoSpace()
 	}
 	if out.Hash != nil {
 		s.goAttach(func() { s.corrupt.KeepHash(out.Hash) })

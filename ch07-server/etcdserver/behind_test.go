@@ -85,6 +85,7 @@ func TestRegression_L7_LeasesWorkAfterAnElectionDuringASnapshot(t *testing.T) {
 		leader, _ := leaderOf([]*EtcdServer{c.leader, c.follower, c.other})
 		require.NoError(t, leader.MoveLeader(t.Context(), c.follower.ID()))
 		release()
+		time.Sleep(time.Second) // the installation replaces the member's connections
 
 		grant(t, c.other, 7, 5)
 		putWithLease(t, c.other, "lock", 7)
@@ -150,5 +151,56 @@ func TestAFollowerThatIsBehindForwardsLeaseRequests(t *testing.T) {
 		require.NoError(t, err)
 		_, err = c.follower.LeaseTimeToLive(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 7})
 		require.NoError(t, err)
+	})
+}
+
+// While there is no cluster version and a member is unreachable, the leader proposes the lowest
+// possible version. A leader that has merely not applied the real version yet must not do that.
+func TestALeaderThatIsBehindDoesNotLowerTheClusterVersion(t *testing.T) {
+	inCluster(t, 0, func(t *testing.T, c *testCluster, _ []*EtcdServer) {
+		released, release := context.WithCancel(t.Context())
+		defer release()
+		cfg := withoutSnapshots(c.memberConfig(2, 3))
+		cfg.ElectionTicks = 50 // so that another member wins the first election
+		cfg.Hop = func(step hop.Step, entry hop.IDs) {
+			if step == hop.Applying && entry.Index > 3 { // the first three entries add the members
+				<-released.Done()
+			}
+		}
+		behind := c.start(cfg)
+		others := []*EtcdServer{
+			c.start(withoutSnapshots(c.memberConfig(0, 3))),
+			c.start(withoutSnapshots(c.memberConfig(1, 3))),
+		}
+		time.Sleep(20 * time.Second)
+
+		leader, followers := leaderOf(others)
+		require.NoError(t, leader.MoveLeader(t.Context(), behind.ID()))
+		c.stop(followers[0].Cfg.Name)
+		time.Sleep(20 * time.Second)
+		require.Equal(t, "3.4.0", leader.ClusterVersion().String())
+	})
+}
+
+// A member shortens its first election timeout only once it has reached its peers. While it replays
+// its log, it does not know them yet, and must not conclude that it has reached them all.
+func TestARestartedMemberWaitsForItsPeersBeforeItCampaignsEarly(t *testing.T) {
+	inClusterOf(t, 3, withoutSnapshots, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		c.Close()
+		cfg := members[0].Cfg
+		cfg.InitialElectionTickAdvance = true
+		cfg.Hop = func(step hop.Step, _ hop.IDs) {
+			if step == hop.Applying {
+				time.Sleep(time.Millisecond)
+			}
+		}
+
+		for range 5 { // the election timeout is random
+			s := c.start(cfg)
+			term := s.RaftStatus().Term
+			time.Sleep(s.Cfg.ElectionTimeout() - 50*time.Millisecond)
+			require.Equal(t, term, s.RaftStatus().Term, "the member campaigned before its election timeout")
+			c.stop(cfg.Name)
+		}
 	})
 }

@@ -54,6 +54,12 @@ func (c *testCluster) memberConfig(i, n int) ServerConfig {
 	return cfg
 }
 
+// withoutSnapshots restores the default snapshot count, which no test reaches.
+func withoutSnapshots(cfg ServerConfig) ServerConfig {
+	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = 0, 0
+	return cfg
+}
+
 // start runs a member. It does not wait until the member is ready.
 func (c *testCluster) start(cfg ServerConfig) *EtcdServer {
 	c.t.Helper()

@@ -66,10 +66,10 @@
 //	advanceElection       1, short-lived    shortens the first election timeout
 //	publish               1, short-lived    proposes this member's name and client URLs
 //	stopOnPeerError       1                 stops the member if its peers say that it was removed
-//	duties.run            4 to 7            queries peers and proposes; 16 more revoke leases
+//	duties.run            4 to 7            queries peers and proposes; others revoke leases
 //	snapshots.save        at most 1         writes one .snap file and its record in the WAL
 //	log.KeepPrepared      1                 allocates the log's next segment in advance
-//	log.KeepPurged        1                 deletes files that a restart no longer needs
+//	purgeFile             1                 deletes files that a restart no longer needs
 //	the transport         several per peer  own the connections, and call Process
 //	callers               any number        propose and wait
 package etcdserver

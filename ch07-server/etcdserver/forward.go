@@ -108,7 +108,10 @@ func (s *EtcdServer) askLeader(ctx context.Context, ask askFunc) error {
 				return ErrNotLeader
 			}
 		case <-ctx.Done():
-			if ctx.Err() == context.DeadlineExceeded {
+			switch {
+			case s.Leader() == 0:
+				return ErrNoLeader
+			case ctx.Err() == context.DeadlineExceeded:
 				return ErrTimeout
 			}
 			return ErrCanceled

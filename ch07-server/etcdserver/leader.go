@@ -163,8 +163,9 @@ func isStopped(ctx context.Context, err error) bool {
 // clock, and why a lease or a v2 key expires through an entry, at the same index on every member.
 
 const (
-	// maxPendingRevokes is the number of expired leases that are revoked concurrently.
-	maxPendingRevokes = 16
+	// maxPendingRevokes is how many leases of one batch are revoked concurrently. It is twice etcd's
+	// number, because each of our revocations takes a second round trip to confirm the leadership.
+	maxPendingRevokes = 32
 
 	// syncInterval is how often the leader writes the current time to the log.
 	syncInterval = 500 * time.Millisecond
@@ -175,11 +176,13 @@ const (
 // revocation per lease is in flight. Otherwise a client could grant a new lease with the same ID
 // right after the first revocation, and the second revocation would remove the new lease.
 //
-// When many leases expire together, they can be queued for many seconds. A lease that a client is
-// trying to renew skips the queue (see revokeNow), because the blocked renewal ties up a connection
+// The lessor limits the rate by reporting one batch every half second. As in etcd, a batch does not
+// wait for the previous one, because the rate would then fall with the distance between the members.
+//
+// When many leases expire together, the last ones wait for many seconds. A lease that a client is
+// trying to renew does not wait (see revokeNow), because the blocked renewal ties up a connection
 // from another member and delays that client's other renewals.
 func (d *duties) revokeExpiredLeases(ctx context.Context) {
-	slots := make(chan struct{}, maxPendingRevokes)
 	var inFlight sync.Map // the set of lease IDs that are being revoked
 	var revoking sync.WaitGroup
 	defer revoking.Wait()
@@ -189,26 +192,21 @@ func (d *duties) revokeExpiredLeases(ctx context.Context) {
 			d.revokeExpired(ctx, id)
 		}
 	}
-
-	var queue []*lease.Lease
-	for {
-		// Accept more expired leases only when the queue is empty, and claim a slot only when it is
-		// not. A nil channel disables the corresponding case.
-		offers := d.lessor.ExpiredLeasesC()
-		var freeSlot chan struct{}
-		if len(queue) > 0 {
-			offers, freeSlot = nil, slots
-		}
-
-		select {
-		case queue = <-offers:
-		case freeSlot <- struct{}{}:
-			id := queue[0].ID
-			queue = queue[1:]
+	revokeBatch := func(batch []*lease.Lease) {
+		slots := make(chan struct{}, maxPendingRevokes)
+		for _, l := range batch {
+			slots <- struct{}{}
 			revoking.Go(func() {
-				revoke(id)
+				revoke(l.ID)
 				<-slots
 			})
+		}
+	}
+
+	for {
+		select {
+		case batch := <-d.lessor.ExpiredLeasesC():
+			revoking.Go(func() { revokeBatch(batch) })
 		case id := <-d.renewedLate:
 			revoking.Go(func() { revoke(id) })
 		case <-ctx.Done():
@@ -217,7 +215,7 @@ func (d *duties) revokeExpiredLeases(ctx context.Context) {
 	}
 }
 
-// revokeNow starts revoking an expired lease immediately, ahead of any that are queued.
+// revokeNow starts revoking an expired lease immediately, without waiting for its batch.
 func (d *duties) revokeNow(id lease.ID) {
 	select {
 	case d.renewedLate <- id:
@@ -303,7 +301,12 @@ func (d *duties) raiseClusterVersion(ctx context.Context) {
 	if now != nil && !now.Less(*ownVersion()) {
 		return
 	}
-	if v := nextClusterVersion(now, d.commonVersion(ctx)); v != nil {
+
+	// A new leader may not have applied the current version yet, and could lower it by mistake.
+	if err := d.ConfirmLeadership(ctx); err != nil {
+		return
+	}
+	if v := nextClusterVersion(d.cluster.Version(), d.commonVersion(ctx)); v != nil {
 		d.updateClusterVersion(ctx, *v)
 	}
 }
@@ -460,6 +463,11 @@ func (r *raftNode) campaignAsOnlyVoter(ctx context.Context, h raftReadyHandler) 
 // all the others, an existing leader's heartbeat will arrive within one tick. The member therefore
 // fast-forwards its clock to two ticks before the election timeout.
 func (r *raftNode) advanceElection(ctx context.Context, activePeers func() int) {
+	// Until the log has been replayed, the list of members may be incomplete or even empty.
+	if err := r.applied.wait(ctx, r.startCommit); err != nil {
+		return
+	}
+
 	for r.lead.Load() == 0 {
 		if reached := activePeers() + 1; reached >= len(r.cluster.VotingMembers()) {
 			for range min(r.cfg.ElectionTicks-2, maxTicksAtOnce) {
@@ -484,7 +492,9 @@ const maxTicksAtOnce = 100
 func (r *raftNode) signalLeaderChange() {
 	r.leaderMu.Lock()
 	defer r.leaderMu.Unlock()
-	r.electedAt = time.Now()
+	if r.lead.Load() == uint64(r.id) {
+		r.electedAt = time.Now()
+	}
 	close(r.leaderChanged)
 	r.leaderChanged = make(chan struct{})
 }
@@ -496,8 +506,8 @@ func (r *raftNode) leaderChangedNotify() <-chan struct{} {
 	return r.leaderChanged
 }
 
-// leaderLostAround reports whether start lies within the two election timeouts before the current
-// leader was elected. A request that began then was probably lost along with the old leader.
+// leaderLostAround reports whether start lies within the two election timeouts before this
+// member was last elected. A request that began then was probably lost along with the old leader.
 func (r *raftNode) leaderLostAround(start time.Time) bool {
 	r.leaderMu.Lock()
 	elected := r.electedAt

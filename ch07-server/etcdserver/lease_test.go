@@ -1,9 +1,11 @@
 package etcdserver
 
 import (
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -136,10 +138,6 @@ func TestRegression_Q2_NoSpaceStopsWritesOnly(t *testing.T) {
 // A renewal of an expired lease returns when the lease is revoked. Until then it holds a connection
 // to the leader, so it must not wait for all the leases that expired before.
 func TestALateRenewalDoesNotWaitForOtherExpiredLeases(t *testing.T) {
-	withoutSnapshots := func(cfg ServerConfig) ServerConfig {
-		cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = 0, 0
-		return cfg
-	}
 	inClusterOf(t, 3, withoutSnapshots, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		const earlier, late = 600, 1000 // the lessor offers 500 at a time
 		leader, followers := leaderOf(members)
@@ -155,5 +153,31 @@ func TestALateRenewalDoesNotWaitForOtherExpiredLeases(t *testing.T) {
 		require.ErrorIs(t, err, ErrLeaseNotFound)
 		require.Equal(t, "<none>", get(t, followers[0], "k"), "a lease that is reported as gone has no keys")
 		require.GreaterOrEqual(t, len(leader.machine.Lessor().Leases()), earlier-500, "a late renewal does not wait for other expired leases")
+	})
+}
+
+// The lessor reports 1,000 expired leases per second, and distant members must revoke them nearly as
+// fast. Otherwise the locks of clients that have died together would be held for much too long.
+func TestDistantMembersKeepUpWithManyExpiredLeases(t *testing.T) {
+	const leases = 2000
+	inCluster(t, 0, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		c.network.RoundTrip = 50 * time.Millisecond
+		for i := range 3 {
+			members = append(members, c.start(withoutSnapshots(c.memberConfig(i, 3))))
+		}
+		<-members[0].ReadyNotify()
+		leader, _ := leaderOf(members)
+
+		var granting sync.WaitGroup
+		for id := range int64(leases) {
+			granting.Go(func() {
+				_, err := leader.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id + 1, TTL: 10})
+				assert.NoError(t, err)
+			})
+		}
+		granting.Wait()
+
+		time.Sleep(10*time.Second + 5*time.Second)
+		require.Zero(t, len(leader.machine.Lessor().Leases()), "leases that are left 5 seconds after they expired")
 	})
 }

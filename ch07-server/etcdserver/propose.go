@@ -84,8 +84,8 @@ type callers struct {
 	running context.Context // canceled when the server stops
 	hop     hop.Hook
 
-	// leaderLostAround reports whether the leader failed around the time that a request started.
-	leaderLostAround func(start time.Time) bool
+	// explainTimeout returns the error for a request that started at the given time and timed out.
+	explainTimeout func(start time.Time) error
 }
 
 // await registers id, calls propose, and waits for the result of the request with that ID.
@@ -192,8 +192,7 @@ func responseOf[T any](res apply.Result, err error) (T, error) {
 }
 
 // parseProposeCtxErr returns the error for a request that got no result. It distinguishes a stopping
-// server, a canceled request, a rejected proposal and a timeout. For a timeout, it uses the request's
-// start time to tell whether a leader failure was the likely cause. The err argument is the error
+// server, a canceled request, a rejected proposal and a timeout. The err argument is the error
 // from proposing, or nil if Raft accepted the proposal.
 func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.Time, err error) error {
 	switch {
@@ -203,8 +202,20 @@ func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.T
 		return ErrCanceled
 	case ctx.Err() == nil && deadline.Err() == nil && err != nil:
 		return err
-	case c.leaderLostAround(start):
+	}
+	return c.explainTimeout(start)
+}
+
+// explainTimeout guesses why a request that started at the given time has timed out. The request may
+// have been lost with the previous leader, or on a connection that has been down since it started.
+func (s *EtcdServer) explainTimeout(start time.Time) error {
+	leader := s.Leader()
+	voters, connected := s.countConnected(start, 0)
+	switch {
+	case s.r.leaderLostAround(start):
 		return ErrTimeoutDueToLeaderFail
+	case leader == s.id && connected <= voters/2, leader != 0 && !s.isConnected(leader, start):
+		return ErrTimeoutDueToConnectionLost
 	}
 	return ErrTimeout
 }

@@ -86,13 +86,12 @@ func TestACanceledCallLeavesNothingBehind(t *testing.T) {
 	})
 }
 
-// The error of a timeout names the reason: if the leader was replaced while
-// the caller waited, or shortly before, the request was probably lost with it.
-// The election timeout is 1 s, so requests may take 7 s.
+// If this member replaced the leader soon after a request began, the request was probably lost with
+// the old leader, and the error says so. The election timeout is 1 s, so requests may take 7 s.
 func TestTimeoutErrorsNameTheReason(t *testing.T) {
 	for _, tc := range []struct {
 		name     string
-		elected  time.Duration // when another leader becomes known, after the call; 0 for never
+		elected  time.Duration // when this member becomes the leader, after the call; 0 for never
 		deadline time.Duration // of the caller; 0 for none
 		want     error
 	}{
@@ -110,7 +109,7 @@ func TestTimeoutErrorsNameTheReason(t *testing.T) {
 				require.Equal(t, 7*time.Second, s.Cfg.ReqTimeout())
 				time.Sleep(time.Minute)
 				if tc.elected < 0 {
-					reportLeader(s, 7)
+					reportLeader(s, uint64(s.ID()))
 					time.Sleep(-tc.elected)
 				}
 				ctx, limit := t.Context(), s.Cfg.ReqTimeout()
@@ -124,7 +123,7 @@ func TestTimeoutErrorsNameTheReason(t *testing.T) {
 				call := startCall(putOf(s, ctx))
 				if tc.elected > 0 {
 					time.Sleep(tc.elected)
-					reportLeader(s, 7)
+					reportLeader(s, uint64(s.ID()))
 				}
 				require.Equal(t, tc.want, <-call)
 				require.WithinRange(t, time.Now(), begin.Add(limit), begin.Add(limit+limit/8))

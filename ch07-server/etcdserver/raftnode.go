@@ -63,7 +63,7 @@ type raftNode struct {
 
 	leaderMu      sync.Mutex
 	leaderChanged chan struct{} // closed and replaced whenever this member learns of a leader
-	electedAt     time.Time     // when this member learned of the current leader
+	electedAt     time.Time     // when this member last became the leader
 
 	// contradicted receives the details if the Raft node stops because the leader contradicts this
 	// member's log. The channel is read by stopOnPeerError rather than by the Raft loop, because that

@@ -82,7 +82,8 @@ func (s *EtcdServer) mayAddMember(m *membership.Member) error {
 		return ErrNotEnoughStartedMembers
 	}
 
-	if voters, connected := s.countConnected(0); voters > 1 && connected < (voters+added)/2+1 {
+	voters, connected := s.countConnected(time.Now().Add(-healthInterval), 0)
+	if voters > 1 && connected < (voters+added)/2+1 {
 		s.lg.Warn("refused to add a member: too few of the others are connected", "voters", voters, "connected", connected)
 		return ErrUnhealthy
 	}
@@ -103,29 +104,34 @@ func (s *EtcdServer) mayRemoveMember(id ids.ID) error {
 		s.lg.Warn("refused to remove a member", "reason", err)
 		return ErrNotEnoughStartedMembers
 	}
-	if voters, connected := s.countConnected(id); connected < voters/2+1 {
+	voters, connected := s.countConnected(time.Now().Add(-healthInterval), id)
+	if connected < voters/2+1 {
 		s.lg.Warn("refused to remove a member: too few of the others are connected", "voters", voters, "connected", connected)
 		return ErrUnhealthy
 	}
 	return nil
 }
 
-// countConnected returns the number of voters, not counting the member with the given ID, and how
-// many of them have been connected for at least healthInterval. This member always counts as
-// connected.
-func (s *EtcdServer) countConnected(without ids.ID) (voters, connected int) {
-	since := time.Now().Add(-healthInterval)
+// countConnected returns the number of voters, not counting the member with the ID without, and how
+// many of them have been connected since the given time.
+func (s *EtcdServer) countConnected(since time.Time, without ids.ID) (voters, connected int) {
 	for _, m := range s.Cluster().VotingMembers() {
 		if m.ID == without {
 			continue
 		}
 		voters++
-		active := s.transport.ActiveSince(m.ID)
-		if m.ID == s.id || !active.IsZero() && !active.After(since) {
+		if s.isConnected(m.ID, since) {
 			connected++
 		}
 	}
 	return voters, connected
+}
+
+// isConnected reports whether a member has been connected to this one since the given time, without
+// interruption. This member itself always counts as connected.
+func (s *EtcdServer) isConnected(id ids.ID, since time.Time) bool {
+	active := s.transport.ActiveSince(id)
+	return id == s.id || !active.IsZero() && !active.After(since)
 }
 
 // configure proposes a configuration change, waits for it to be applied, and returns the new member

@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -102,12 +103,12 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	s.snapshots = &snapshots{cfg: &s.Cfg, lg: s.lg, r: s.r, last: s.machine.Applied().Index}
 
 	s.callers = &callers{
-		waiters:          newWaiters(),
-		ids:              ids.NewGenerator(uint16(b.id), time.Now()),
-		timeout:          cfg.ReqTimeout(),
-		running:          s.ctx,
-		leaderLostAround: s.r.leaderLostAround,
-		hop:              cfg.Hop,
+		waiters:        newWaiters(),
+		ids:            ids.NewGenerator(uint16(b.id), time.Now()),
+		timeout:        cfg.ReqTimeout(),
+		running:        s.ctx,
+		explainTimeout: s.explainTimeout,
+		hop:            cfg.Hop,
 	}
 	s.readers = newReaders(s.lg, s.r, s.callers, &s.applied)
 	s.AuthStore().Tokens().Follow(s)
@@ -157,8 +158,17 @@ func (s *EtcdServer) Start() {
 		s.goAttach(s.stopOnPeerError)
 		s.goAttach(func() { s.duties.run(s.ctx) })
 		s.goAttach(func() { s.r.log.KeepPrepared(s.ctx) })
-		s.goAttach(func() { s.r.log.KeepPurged(s.ctx) })
+		s.goAttach(s.purgeFile)
 	})
+}
+
+// purgeFile deletes old log segments and snapshots until the server stops. If that fails, the data
+// directory has probably been removed or become read-only. The member then stops, because it could
+// otherwise keep acknowledging writes to open files that no restart will find.
+func (s *EtcdServer) purgeFile() {
+	if err := s.r.log.KeepPurged(s.ctx); err != nil {
+		s.fail(fmt.Errorf("etcdserver: cannot purge old files; check that the data directory exists and is writable: %w", err))
+	}
 }
 
 // goAttach runs f in a goroutine that Stop waits for.

@@ -225,7 +225,7 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(cfg.SnapDir(), name), nil, fileutil.PrivateFileMode))
 	}
 	before := segments(t, cfg)
-	m.r.log.Purge()
+	require.NoError(t, m.r.log.Purge())
 	require.Equal(t, before[1:], segments(t, cfg))
 	require.Equal(t, []string{snap.FileName(manualTerm, 4)}, snapshotFiles(t, cfg))
 	databases, err := filepath.Glob(filepath.Join(cfg.SnapDir(), "*.snap.db"))

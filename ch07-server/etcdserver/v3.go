@@ -103,12 +103,14 @@ func (s *EtcdServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmRe
 // Alarms lists the active alarms.
 func (s *EtcdServer) Alarms() []*pb.AlarmMember { return s.machine.Alarms().Get(pb.AlarmType_NONE) }
 
-// raiseNoSpace proposes the NOSPACE alarm in the background. The apply loop cannot propose the alarm
-// directly, because the loop would then be waiting for an entry that it has to apply itself.
-func (s *EtcdServer) raiseNoSpace() {
+// raiseNoSpace proposes the NOSPACE alarm, and then passes the result to the request that exceeded the
+// quota. A client that gets the error therefore finds the alarm when it looks for one. This happens in
+// the background, because the apply loop cannot wait for an entry that it has to apply itself.
+func (s *EtcdServer) raiseNoSpace(request uint64, result apply.Result) {
 	s.goAttach(func() {
 		if _, err := s.raftRequest(s.ctx, s.admission.NoSpaceAlarm()); err != nil && !s.isStopping() {
 			s.lg.Warn("failed to raise the NOSPACE alarm", "error", err)
 		}
+		s.callers.trigger(request, result)
 	})
 }

@@ -173,7 +173,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	defer member.Stop() // runs before the log is closed
 
 	go log.KeepPrepared(ctx)
-	go log.KeepPurged(ctx)
+	go func() {
+		if err := log.KeepPurged(ctx); err != nil {
+			lg.Error("old files are no longer purged", "error", err)
+		}
+	}()
 	fmt.Fprintf(stdout, "member %d of %d listens on http://%s, with its log in %s\n",
 		o.id, len(o.cluster), listener.Addr(), o.dir)
 	return serve(ctx, listener, member, transport)

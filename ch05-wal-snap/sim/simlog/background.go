@@ -93,7 +93,7 @@ func (d *Disk) backgroundWork() error {
 		_ = d.log.Prepare() // Save will try again when it needs a new segment, and report any error
 	}
 	if d.random.IntN(4) == 0 {
-		d.log.Purge()
+		_ = d.log.Purge() // fails only if the disk does, which the next Save will report
 	}
 	if d.random.IntN(8) == 0 {
 		return d.step()
