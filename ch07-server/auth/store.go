@@ -65,15 +65,24 @@ func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int)
 }
 
 // Restore reloads the users and roles after a snapshot has replaced the database. If it fails, the
-// state in memory is unchanged. Otherwise Restore invalidates all simple (in-memory) tokens, because
-// the log entries that the snapshot replaces may have invalidated some of those tokens.
+// state in memory is unchanged. This member will never apply the entries that the snapshot replaces,
+// so Restore invalidates the tokens of users who have been deleted or have a new password. As in etcd,
+// all other tokens remain valid.
 func (s *Store) Restore() error {
 	a, err := read(s.bg.Backend())
 	if err != nil {
 		return err
 	}
-	s.tokens.Disable()
+
+	before := s.state.Load() // nil when NewStore calls Restore
 	s.publish(a)
+	if before != nil {
+		for name, u := range before.users {
+			if !s.HasPassword(name, u.Password) {
+				s.tokens.InvalidateUser(name)
+			}
+		}
+	}
 	return nil
 }
 
@@ -282,8 +291,6 @@ func (s *Store) MustBeUser(who *Info) error {
 		return nil
 	case who == nil || who.Username == "":
 		return ErrUserEmpty
-	case who.Revision < a.revision:
-		return ErrAuthOldRevision
 	case a.rights[who.Username] == nil:
 		return ErrPermissionDenied
 	}
@@ -307,19 +314,20 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 		if !s.HasPassword(c.identity.username, c.identity.password) {
 			return nil, ErrInvalidAuthToken
 		}
+		s.tokens.Info(ctx, c.Token, a.revision) // a simple token does not expire while it is in use
 		return &Info{Username: c.identity.username, Revision: a.revision}, nil
 	case c.Token != "":
 		who, ok := s.tokens.Info(ctx, c.Token, a.revision)
 		if !ok {
 			return nil, ErrInvalidAuthToken
 		}
-		if who.Revision < a.revision { // a signed token that may predate a password change
-			return nil, ErrAuthOldRevision
-		}
+		// A signed token keeps an old revision, so that checkKeys rejects it. As in etcd, the other
+		// checks ignore the revision, so an administrator can make several changes with one token.
+		//
 		// The token's revision can also be too new, if this member lags behind the one that signed
 		// it. Permissions are checked against this member's state, so the entry has to carry that
 		// state's revision. With a later revision, it could avoid being rejected as too old.
-		who.Revision = a.revision
+		who.Revision = min(who.Revision, a.revision)
 		return who, nil
 	case c.CommonName != "" && trustCertificates:
 		return &Info{Username: c.CommonName, Revision: a.revision}, nil
@@ -332,7 +340,7 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 // user is deleted or their password changes. Permissions are still checked on every use.
 func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) context.Context {
 	who, err := s.Identify(ctx, trustCertificates)
-	if err != nil || who == nil {
+	if err != nil || who == nil || who.Revision < s.state.Load().revision {
 		return ctx
 	}
 

@@ -98,9 +98,9 @@ type TokenProvider interface {
 type Progress interface {
 	AppliedIndex() uint64
 
-	// LinearizableReadNotify blocks until this member has applied every write acknowledged before
-	// the call.
-	LinearizableReadNotify(ctx context.Context) error
+	// ReadWithQuorum blocks until this member has applied every write acknowledged before the call,
+	// even if the leader changes in the meantime.
+	ReadWithQuorum(ctx context.Context) error
 }
 
 // noTokens is a TokenProvider that issues no tokens and accepts none.

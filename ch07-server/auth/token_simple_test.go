@@ -22,7 +22,7 @@ type laggingMember struct {
 
 func (f *laggingMember) AppliedIndex() uint64 { return f.applied }
 
-func (f *laggingMember) LinearizableReadNotify(context.Context) error {
+func (f *laggingMember) ReadWithQuorum(context.Context) error {
 	f.caughtUp++
 	if f.err == nil && f.catchUp != nil {
 		f.catchUp()
@@ -186,9 +186,9 @@ func BenchmarkSimpleInfo(b *testing.B) {
 	}
 }
 
-// This member never applies the entries before the snapshot. One of them may have changed the
-// user's password, which invalidated the tokens at the other members.
-func TestATokenDoesNotOutliveASnapshot(t *testing.T) {
+// A client that does not sign in again would otherwise be locked out of every member that has caught
+// up through a snapshot.
+func TestATokenOutlivesASnapshotThatLeavesItsUserAlone(t *testing.T) {
 	m := newMember(t)
 	tokens := newSimpleTokens(0)
 	var err error
@@ -197,11 +197,30 @@ func TestATokenDoesNotOutliveASnapshot(t *testing.T) {
 	m.must(withRoot()...)
 	m.must(userAdd("al", "old"), enable)
 	token := sign(t, tokens, "al", m.index)
-	require.Equal(t, "al", owner(tokens, token))
 
 	require.NoError(t, m.Restore())
-	require.Empty(t, owner(tokens, token))
-	require.NotEmpty(t, sign(t, tokens, "al", m.index), "new ones are made")
+	require.Equal(t, "al", owner(tokens, token))
+}
+
+func TestAStreamKeepsItsTokenFromExpiring(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMember(t)
+		tokens := newSimpleTokens(time.Minute)
+		var err error
+		m.Store, err = NewStore(quiet, m, tokens, MinBcryptCost)
+		require.NoError(t, err)
+		m.must(withRoot()...)
+		m.must(userAdd("al", "old"), enable)
+		token := sign(t, tokens, "al", m.index)
+
+		stream := m.KeepIdentity(WithCredentials(t.Context(), Credentials{Token: token}), false)
+		for range 4 {
+			time.Sleep(30 * time.Second)
+			_, err := m.Identify(stream, false)
+			require.NoError(t, err)
+		}
+		require.Equal(t, "al", owner(tokens, token))
+	})
 }
 
 // applyingMember applies one more entry just before it reports its applied index.

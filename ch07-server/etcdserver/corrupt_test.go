@@ -58,6 +58,28 @@ func TestAMemberWithChangedDataIsFound(t *testing.T) {
 	})
 }
 
+// Until its data has been checked, a member must neither vote nor campaign. Here it has only one peer
+// to compare with, so it waits in order to ask again, and that peer needs its vote to elect a leader.
+func TestRegression_S19_AMemberWithChangedDataTakesNoPartInElections(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
+		put(t, members[0], "k", "honest")
+		time.Sleep(time.Second)
+		c.Close()
+		forged := members[2].Cfg
+		changeStoredValue(t, forged.BackendPath(), "honest", "forged")
+		forged.InitialCorruptCheck = true
+
+		healthy, damaged := c.start(members[0].Cfg), c.start(forged)
+		term := damaged.RaftStatus().Term
+		for damaged.Err() == nil {
+			require.Zero(t, healthy.Leader(), "S19: the damaged member has helped to elect a leader")
+			require.Equal(t, term, damaged.RaftStatus().Term, "S19: the damaged member has taken part in an election")
+			time.Sleep(100 * time.Millisecond)
+		}
+		require.ErrorContains(t, damaged.Err(), "found data inconsistency with peers")
+	})
+}
+
 // Compactions compute hashes of the same state, even during writes, and the leader compares them.
 func TestHashesOfCompactionsShowWhichMemberDiffers(t *testing.T) {
 	inClusterOf(t, 3, func(cfg ServerConfig) ServerConfig {

@@ -11,6 +11,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch05-wal-snap/durable"
+	"insideetcd/ch07-server/membership"
 )
 
 // The tests in this file check that a member reacts to an outage in the same way as etcd.
@@ -63,7 +64,7 @@ func TestAMemberWithoutAMajoritySaysWhyItCannotHelp(t *testing.T) {
 
 		_, err := s.LeaseRenew(t.Context(), 7)
 		require.ErrorIs(t, err, ErrNoLeader)
-		_, err = s.RemoveMember(t.Context(), members[1].ID())
+		_, err = s.AddMember(t.Context(), *membership.NewMember("", []string{"http://m3:2380"}, "", nil))
 		require.ErrorIs(t, err, ErrUnhealthy)
 	})
 }

@@ -233,6 +233,9 @@ func (s *messageSender) queueSnapshot(m raftpb.Message) {
 // message or ctx is canceled. The transport has already used IsIDRemoved to filter out removed
 // senders.
 func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
+	if r.checking.Load() {
+		return nil // Raft tolerates lost messages
+	}
 	if err := r.lostLog.admit(ctx, m.From); err != nil {
 		return err
 	}

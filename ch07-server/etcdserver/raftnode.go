@@ -61,6 +61,10 @@ type raftNode struct {
 	applied         *appliedIndex
 	startCommit     uint64 // Raft's commit index at startup
 
+	// checking is set until the initial corruption check has passed. In the meantime Raft's clock
+	// stands still and messages from other members are dropped, so the member only replays its log.
+	checking atomic.Bool
+
 	leaderMu      sync.Mutex
 	leaderChanged chan struct{} // closed and replaced whenever this member learns of a leader
 	electedAt     time.Time     // when this member last became the leader
@@ -112,8 +116,16 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
 		done:          make(chan struct{}),
 	}
 	r.committedIndex.Store(b.machine.Applied().Index)
+	r.checking.Store(cfg.InitialCorruptCheck)
 	lostLog.entrySaved(lastTerm(r.raftStorage))
 	return r
+}
+
+// Tick advances Raft's clock, unless the initial corruption check is still running.
+func (r *raftNode) Tick() {
+	if !r.checking.Load() {
+		r.Node.Tick()
+	}
 }
 
 // run is the Raft loop. It handles each Ready until the node is stopped or a Ready cannot be saved.

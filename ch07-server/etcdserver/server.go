@@ -151,15 +151,33 @@ func (s *EtcdServer) Start() {
 		go s.r.run(s)
 		s.goAttach(s.readers.linearizableReadLoop)
 		s.goAttach(func() { s.r.campaignAsOnlyVoter(s.ctx, s) })
-		if s.Cfg.InitialElectionTickAdvance {
-			s.goAttach(func() { s.r.advanceElection(s.ctx, s.transport.ActivePeers) })
-		}
-		s.goAttach(s.publish)
+		s.goAttach(s.joinRaft)
 		s.goAttach(s.stopOnPeerError)
 		s.goAttach(func() { s.duties.run(s.ctx) })
 		s.goAttach(func() { s.r.log.KeepPrepared(s.ctx) })
 		s.goAttach(s.purgeFile)
 	})
+}
+
+// joinRaft lets this member take part in Raft, and announces it to the others. If the initial
+// corruption check is enabled, it has to come first, as in etcd. A member with damaged data could
+// otherwise become the leader, and send that data to its followers in a snapshot (regression S19).
+func (s *EtcdServer) joinRaft() {
+	if s.Cfg.InitialCorruptCheck {
+		if err := s.waitApplied(s.r.startCommit); err != nil {
+			return
+		}
+		if err := s.corrupt.CheckBeforeServing(s.ctx, s.Cfg.ReqTimeout()); err != nil {
+			s.fail(err)
+			return
+		}
+		s.r.checking.Store(false)
+	}
+
+	if s.Cfg.InitialElectionTickAdvance {
+		s.goAttach(func() { s.r.advanceElection(s.ctx, s.transport.ActivePeers) })
+	}
+	s.publish()
 }
 
 // purgeFile deletes old log segments and snapshots until the server stops. If that fails, the data
@@ -297,8 +315,8 @@ func (s *EtcdServer) ReadHere() error {
 	return err
 }
 
-// ReadWithQuorum is a health check that returns nil if this member can serve a linearizable read
-// within the request timeout. Like a client, it retries a read that a leader change interrupts.
+// ReadWithQuorum returns nil if this member can serve a linearizable read within the request timeout.
+// It is like LinearizableReadNotify, except that it tries again if the leader changes.
 func (s *EtcdServer) ReadWithQuorum(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
 	defer cancel()

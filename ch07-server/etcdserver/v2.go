@@ -103,13 +103,6 @@ func (s *EtcdServer) publish() {
 	s.lg.Info("published local member to cluster through raft",
 		"local-member-id", s.id.String(), "name", s.attributes.Name,
 		"client-urls", s.attributes.ClientURLs, "cluster-id", s.ClusterID().String())
-
-	if s.Cfg.InitialCorruptCheck {
-		if err := s.corrupt.CheckBeforeServing(s.ctx, s.Cfg.ReqTimeout()); err != nil {
-			s.fail(err)
-			return
-		}
-	}
 	close(s.readych)
 }
 

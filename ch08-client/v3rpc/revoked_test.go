@@ -185,6 +185,43 @@ func TestTheClusterIsShownOnlyToUsers(t *testing.T) {
 	})
 }
 
+// In etcd 3.4, the NOSPACE alarm turns off the permission checks of writes, and clearing one alarm also
+// lifts the other.
+func TestAnAlarmDoesNotAffectOtherChecks(t *testing.T) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+		a := newAccounts(t, c)
+		a.add("al")
+		al := with(t.Context(), a.signIn("al"))
+		kv := stub.NewKVClient(a.keys)
+		alarm := func(action pb.AlarmRequest_AlarmAction, kind pb.AlarmType) {
+			_, err := stub.NewMaintenanceClient(a.keys).Alarm(a.ctx(), &pb.AlarmRequest{Action: action, Alarm: kind})
+			require.NoError(t, err)
+		}
+
+		alarm(pb.AlarmRequest_ACTIVATE, pb.AlarmType_NOSPACE)
+		_, err := kv.DeleteRange(al, &pb.DeleteRangeRequest{Key: []byte("k")})
+		require.ErrorIs(t, err, rpctypes.ErrGRPCPermissionDenied)
+
+		alarm(pb.AlarmRequest_ACTIVATE, pb.AlarmType_CORRUPT)
+		alarm(pb.AlarmRequest_DEACTIVATE, pb.AlarmType_CORRUPT)
+		_, err = kv.Put(a.ctx(), &pb.PutRequest{Key: []byte("k")})
+		require.ErrorIs(t, err, rpctypes.ErrGRPCNoSpace)
+	})
+}
+
+// Only the leader knows that this learner is not ready, so the error shows that it handled the request.
+func TestAFollowerForwardsAPromotionWhileAuthenticationIsEnabled(t *testing.T) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+		root := newAccounts(t, c).ctx()
+		follower := stub.NewClusterClient(c.conns[c.late])
+		added, err := follower.MemberAdd(root, &pb.MemberAddRequest{PeerURLs: []string{"http://x:1"}, IsLearner: true})
+		require.NoError(t, err)
+
+		_, err = follower.MemberPromote(root, &pb.MemberPromoteRequest{ID: added.Member.ID})
+		require.ErrorIs(t, err, rpctypes.ErrGRPCLearnerNotReady)
+	})
+}
+
 // A client may still send an old token when it signs in, or after authentication was switched off.
 func TestAnOldTokenIsIgnoredWhereNoneIsNeeded(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {

@@ -110,7 +110,8 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 //
 // A slow client blocks only the handler's goroutine, in a send. In the meantime the client's requests
 // wait in the HTTP/2 buffers, and its events wait in a bounded queue in the mvcc stream. Events that do
-// not fit into that queue are read from the store's history later.
+// not fit into that queue are read from the store's history later. As in etcd, the handler looks for
+// requests between any two sends, so that a new watcher need not wait for the backlog of the others.
 //
 // A client gets no events after its permission has been revoked, unlike in etcd 3.4. If users or roles
 // have changed, a watcher's permission is checked again before its next response. Watchers that were
@@ -131,8 +132,9 @@ type serverWatchStream struct {
 	progressInterval time.Duration
 
 	watchers map[mvcc.WatchID]*watcherState
-	ticker   *time.Ticker     // nil until a watcher asks for progress notifications
-	tick     <-chan time.Time // ticker.C, or nil if there is no ticker
+	pending  []mvcc.WatchResponse // taken from the mvcc stream, but not sent yet
+	ticker   *time.Ticker         // nil until a watcher asks for progress notifications
+	tick     <-chan time.Time     // ticker.C, or nil if there is no ticker
 	hop      hop.Hook
 	response watchResponse // reused for every send, since SendMsg encodes it before returning
 }
@@ -154,12 +156,24 @@ func (sws *serverWatchStream) close() {
 	}
 }
 
+// alwaysReady is a closed channel, so a receive from it never blocks.
+var alwaysReady = func() <-chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
+
 // serve handles requests and delivers events until the stream is closed. As in etcd 3.4, a client that
 // has closed only its sending side continues to get events.
 func (sws *serverWatchStream) serve() error {
 	ctx := sws.stream.Context()
 	requests := receive[pb.WatchRequest](sws.stream)
 	for {
+		canSend := sws.watches.Chan()
+		if len(sws.pending) > 0 {
+			canSend = alwaysReady
+		}
+
 		var err error
 		select {
 		case <-ctx.Done():
@@ -174,7 +188,7 @@ func (sws *serverWatchStream) serve() error {
 				return in.err
 			}
 			err = sws.handle(in.request)
-		case <-sws.watches.Chan():
+		case <-canSend:
 			err = sws.deliver()
 		case <-sws.tick:
 			sws.requestProgress()
@@ -203,6 +217,17 @@ func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 // watcher gets all events after the revision in the confirmation's header.
 func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	sws.hop.AtCall(sws.stream.Context(), hop.Watched, 0)
+
+	// A new watcher may overtake only events. It would mistake a pending progress notification for its
+	// own, and also the compaction notice of an earlier watcher with the same ID.
+	hasNoEvents := func(r mvcc.WatchResponse) bool { return len(r.Events) == 0 }
+	if slices.ContainsFunc(sws.pending, hasNoEvents) {
+		for len(sws.pending) > 0 {
+			if err := sws.deliver(); err != nil {
+				return err
+			}
+		}
+	}
 
 	// Read the auth version before checking the permission, so that a change in between is noticed later.
 	authVersion := sws.authorizer.AuthVersion()
@@ -281,64 +306,49 @@ func (sws *serverWatchStream) cancel(id mvcc.WatchID) error {
 	if err := sws.watches.Cancel(id); err != nil {
 		return nil
 	}
+	return sws.end(id, "")
+}
+
+// end forgets a watcher that has been canceled, and tells the client the reason.
+func (sws *serverWatchStream) end(id mvcc.WatchID, reason string) error {
 	delete(sws.watchers, id)
+	sws.pending = slices.DeleteFunc(sws.pending, func(r mvcc.WatchResponse) bool { return r.WatchID == id })
 
 	a := sws.begin(id, sws.watches.Rev())
-	a.frame.Canceled = true
+	a.frame.Canceled, a.frame.CancelReason = true, reason
 	return sws.send()
 }
 
-// deliver sends the client all the responses that are waiting in the mvcc stream.
+// deliver sends the client the next response from the mvcc stream, if there is one. If the response is
+// for a watcher that has lost its permission, deliver cancels the watcher instead.
 func (sws *serverWatchStream) deliver() error {
-	responses := sws.watches.Take()
+	if len(sws.pending) == 0 {
+		sws.pending = sws.watches.Take()
+	}
+	if len(sws.pending) == 0 {
+		return nil
+	}
+	r := sws.pending[0]
+	sws.pending = sws.pending[1:]
 
 	// Check permissions only after taking the responses. That way, any revocation that was applied
 	// before one of these events is sure to be seen.
-	ended, err := sws.endForbidden(responses)
-	if err != nil {
-		return err
+	if err := sws.recheck(sws.watchers[r.WatchID]); err != nil {
+		_ = sws.watches.Cancel(r.WatchID) // fails if a compaction has already canceled it
+		return sws.end(r.WatchID, refusal(togRPCError(err)))
 	}
-
-	for _, r := range responses {
-		if slices.Contains(ended, r.WatchID) {
-			continue
-		}
-		if err := sws.forward(r); err != nil {
-			return err
-		}
-	}
-	return nil
+	return sws.forward(r)
 }
 
-// endForbidden checks the watchers that the responses are addressed to, cancels those that have lost
-// permission to read their keys, and returns the IDs of the canceled watchers. The stream may have
-// thousands of other watchers, which are not checked until there is something to send them.
-func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ended []mvcc.WatchID, err error) {
+// recheck returns an error if the watcher has lost its permission since the last check. The watcher is
+// nil for a progress notification that concerns the whole stream.
+func (sws *serverWatchStream) recheck(w *watcherState) error {
 	now := sws.authorizer.AuthVersion()
-	for _, r := range responses {
-		id := r.WatchID
-		w := sws.watchers[id]
-		if w == nil || w.predatesAuth || w.permittedAt == now {
-			continue
-		}
-
-		forbidden := sws.authorizer.MayRead(sws.stream.Context(), w.keys)
-		if forbidden == nil {
-			w.permittedAt = now
-			continue
-		}
-
-		ended = append(ended, id)
-		_ = sws.watches.Cancel(id) // fails if a compaction has already canceled it
-		delete(sws.watchers, id)
-
-		a := sws.begin(id, sws.watches.Rev())
-		a.frame.Canceled, a.frame.CancelReason = true, refusal(togRPCError(forbidden))
-		if err := sws.send(); err != nil {
-			return ended, err
-		}
+	if w == nil || w.predatesAuth || w.permittedAt == now {
+		return nil
 	}
-	return ended, nil
+	w.permittedAt = now
+	return sws.authorizer.MayRead(sws.stream.Context(), w.keys)
 }
 
 // forward sends the client one response from the store. The response is a compaction notice, a progress

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -346,6 +347,80 @@ func TestASlowClientDelaysOnlyItself(t *testing.T) {
 	b.requireGuarantees(mvcctest.Watch{Key: []byte("a"), StartRev: 2, Through: last}, slow.until(last))
 	require.Zero(t, b.store.Watchers().Victims)
 }
+
+// backlogOf creates n watchers on one stream, and then a large event for all of them. It returns once
+// the server has begun to send the events, of which only a few fit into the connection's buffers.
+func backlogOf(b *testServer, c *client, n int) {
+	for range n {
+		c.create(&pb.WatchCreateRequest{Key: []byte("a")})
+	}
+	b.put(strings.Repeat("v", 1<<20), "a")
+	c.recv()
+}
+
+func TestRequestsDoNotWaitForTheBacklogOfOtherWatchers(t *testing.T) {
+	const watchers = 200
+	b := newTestServer(t, nil)
+	c := b.watch(t.Context())
+	backlogOf(b, c, watchers)
+
+	c.send(create(&pb.WatchCreateRequest{Key: []byte("b")}))
+	events := 1
+	for !c.recv().Created {
+		events++
+	}
+	require.Less(t, events, watchers, "the new watcher was confirmed only after the whole backlog")
+}
+
+func TestACanceledWatcherGetsNothingFromTheBacklog(t *testing.T) {
+	const watchers = 50
+	b := newTestServer(t, nil)
+	c := b.watch(t.Context())
+	backlogOf(b, c, watchers)
+
+	// Whichever watcher is last in the backlog, it is among those that are canceled.
+	for id := range int64(watchers) {
+		c.send(cancel(id))
+	}
+	canceled := map[int64]bool{}
+	for len(canceled) < watchers {
+		r := c.recv()
+		require.False(t, canceled[r.WatchId], "watcher %d got a response after its cancellation", r.WatchId)
+		if r.Canceled {
+			canceled[r.WatchId] = true
+		}
+	}
+	c.create(&pb.WatchCreateRequest{Key: []byte("b")}) // fails if anything else arrives first
+}
+
+// The progress notification is taken from the store together with the backlog. It says nothing about a
+// watcher that is created later, so it must not follow that watcher's confirmation.
+func TestRegression_W1_ANewWatcherDoesNotOvertakeAProgressNotification(t *testing.T) {
+	b := newTestServer(t, nil)
+	sws := &serverWatchStream{
+		hdr:        &header{raft: b, kv: b.KV},
+		stream:     discardingStream{},
+		watches:    b.store.NewWatchStream(),
+		authorizer: open{},
+		watchers:   map[mvcc.WatchID]*watcherState{},
+	}
+	defer sws.close()
+
+	require.NoError(t, sws.handle(create(&pb.WatchCreateRequest{Key: []byte("a")})))
+	b.put("v", "a")
+	require.NoError(t, sws.handle(progress()))
+	require.NoError(t, sws.deliver())
+	require.Len(t, sws.pending, 1, "the event has been sent, and the notification has not")
+
+	require.NoError(t, sws.handle(create(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: 1})))
+	require.Empty(t, sws.pending, "W1: the notification would tell the new watcher that it has seen everything")
+}
+
+// discardingStream is a server stream that discards what is sent.
+type discardingStream struct{ grpc.ServerStream }
+
+func (discardingStream) Context() context.Context { return context.Background() }
+func (discardingStream) SendMsg(any) error        { return nil }
 
 func TestADisconnectedClientLeavesNothing(t *testing.T) {
 	b := newTestServer(t, nil)

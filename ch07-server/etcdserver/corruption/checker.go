@@ -186,11 +186,11 @@ func (c *Checker) askHash(ctx context.Context, m *membership.Member,
 	return hash, fmt.Errorf("at revision %d already", hash.Revision)
 }
 
-// CheckBeforeServing returns an error if this member must not serve clients because its data differs
-// from that of the others. Call it once the entries that were committed at startup have been applied.
+// CheckBeforeServing returns an error if this member must not take part in the cluster, because its data
+// differs from that of the others. Call it once the entries that were committed at startup have been applied.
 // Peers that are down or cannot provide a hash do not keep this member from starting.
 func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration) error {
-	if len(c.Cluster.Members()) == 1 {
+	if len(c.Cluster.Members()) <= 1 { // a new member knows of no others yet
 		return nil
 	}
 	hash, err := c.HashHere(0)
@@ -198,9 +198,8 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 		return fmt.Errorf("hashing the data in %s for the initial corruption check: %w", c.DataDir, err)
 	}
 
-	// This member already votes, and could become the leader, so it must not linger with wrong
-	// data. If the other members agree with each other, this member stops without asking again,
-	// unless its store is empty, in which case their hashes may be temporary (invariant 3).
+	// If the other members agree with each other, this member stops without asking again, unless its
+	// store is empty, in which case their hashes may be temporary (invariant 3).
 	findings := c.compareOnce(ctx, hash, timeout)
 	isCertain := othersAgree(findings) && c.hasKeys(hash.Revision)
 	if findings[0].verdict == different && !isCertain {
