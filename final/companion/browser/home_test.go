@@ -145,6 +145,32 @@ func TestTheFrontDoorPlaysARecording(t *testing.T) {
 	b.finishTour("hello")
 }
 
+// watchTheMap keeps each sentence that the front door shows, with the marked station and the wires that are in use.
+const watchTheMap = `(window.shown = new Set(), new MutationObserver(() => {
+	const station = $(".station:has(.marked) .title").textContent;
+	const wires = $$("[data-wire]:not(.unused)").map(wire => wire.dataset.wire);
+	shown.add([$(".sentence").textContent, station, wires.join(" ")].join(" | "));
+}).observe($("#tour"), {childList: true, characterData: true, subtree: true}))`
+
+// In the recording, m2 is killed and m3 takes over, so only m1 can reply to the heartbeat.
+func TestTheFrontDoorChecksWithAMajorityBeforeItReads(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/")
+	b.click("#kill")
+	b.waitFor(`$("#read")`)
+
+	eval[any](b, watchTheMap)
+	b.click("#read")
+	b.waitFor(`$("#begin")`)
+
+	assert.Equal(t, []string{
+		"m3 has won the election, and has its own copy. | The disk | ",
+		"The client asks m3 for the key. | The server | server",
+		"m3 first checks with a majority that it is still the leader. | Raft | server heartbeat m1",
+		"The write survived the crash. The lessons explain how. | The promise | server store result heartbeat m1",
+	}, eval[[]string](b, `[...shown]`))
+}
+
 func TestTheMapFitsEveryScreen(t *testing.T) {
 	b := newTab(t, pages)
 	for _, l := range lang.All {

@@ -13,7 +13,7 @@ import { range } from "./draw.js";
  * @property {Object<string, Box>} labels The title of each station.
  * @property {Box[]} outlines They surround the stations that are inside the leader.
  * @property {Point} badge The leader's circle.
- * @property {Point[]} readWire The path of a get, which does not go through the log.
+ * @property {Point[]} readWire The path on which a get asks the followers. It bypasses the log.
  * @property {Box} leaderDisk
  * @property {{node: Point, disk: Box, wire: Point[]}[]} followers Each wire carries the follower's
  *   acknowledgment.
@@ -100,7 +100,12 @@ function layoutLoop(width, height, followerCount) {
     },
     legend: label(3, below),
     outlines: [between(server.left - 26, 22, log.right + 26, height - 4)],
-    readWire: [point(server.x, server.bottom), point(server.x, store.top)],
+    readWire: [
+      point(server.x, server.bottom),
+      point(server.x, log.bottom + 26),
+      point(network.left + 20, log.bottom + 26),
+      point(network.left + 20, network.bottom),
+    ],
     badge: point(width / 2 - 80, 22),
     leaderDisk,
     followers,
@@ -161,7 +166,7 @@ function layoutColumn(width, followerCount) {
       between(-6, server.top - 23, width - 5, disk.bottom + 8),
       between(-6, majority.top - 10, width - 5, store.bottom + 8),
     ],
-    readWire: around(server, store, width - 3),
+    readWire: around(server, network, width + 3),
     badge: point(16, server.top - 23),
     leaderDisk,
     followers,

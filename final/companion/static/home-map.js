@@ -64,7 +64,7 @@ function seatsOf({ status, write }) {
 
 // markedStation returns the station that the sentence is about.
 function markedStation({ station, status, killed, read }) {
-  if (read) return read.output === undefined ? "store" : "result";
+  if (read) return read.station;
   if (killed) return status.leader ? "disk" : "majority";
   return station;
 }
@@ -154,7 +154,7 @@ function Disk({ box, name, from, write, hasSaved, isUnknown }) {
 }
 
 // Wire draws an arrow through the points. It is gray until something has traveled along it.
-function Wire({ points, look, isUsed }) {
+function Wire({ name, points, look, isUsed }) {
   const [before, tip] = points.slice(-2);
   const angle = Math.atan2(tip.y - before.y, tip.x - before.x);
   const neck = { x: tip.x - 10 * Math.cos(angle), y: tip.y - 10 * Math.sin(angle) };
@@ -162,7 +162,7 @@ function Wire({ points, look, isUsed }) {
   const transform = `translate(${tip.x} ${tip.y}) rotate(${(angle * 180) / Math.PI})`;
 
   return html`
-    <g class=${isUsed ? "" : "unused"}>
+    <g class=${isUsed ? "" : "unused"} data-wire=${name}>
       <path class=${classes("way", isUsed && look)} d="M${line.join("L")}" />
       <path class="head" d="M-2 0l-9 -5v10z" transform=${transform} />
     </g>
@@ -171,15 +171,22 @@ function Wire({ points, look, isUsed }) {
 
 function Wires({ others, view, killed, read, reached, wasCounted }) {
   // The path of the put is no longer shown after the kill, because it was in the old leader.
-  const readWires = { server: Boolean(read), result: read?.output !== undefined };
+  // A get reaches the store only after a majority has confirmed that the leader still leads.
+  const hasAskedFollowers = Boolean(read) && read.station !== "server";
+  const isAnswered = read?.station === "result";
+  const readWires = { server: Boolean(read), store: isAnswered, result: isAnswered };
   const wires = Object.entries(view.wires).map(([name, points]) => {
-    return { points, look: stations[name].wire, isUsed: killed ? readWires[name] : reached(name) };
+    const isUsed = killed ? readWires[name] : reached(name);
+    return { name, points, look: stations[name].wire, isUsed };
   });
-  const acknowledgments = others.map(({ name }, i) => {
-    return { points: view.followers[i].wire, isUsed: !killed && wasCounted(name) };
+  const acknowledgments = others.map(({ name, down, cut }, i) => {
+    const isUsed = killed ? hasAskedFollowers && !down && !cut : wasCounted(name);
+    return { name, points: view.followers[i].wire, isUsed };
   });
 
-  if (read) wires.push({ points: view.readWire, look: "asked", isUsed: true });
+  if (hasAskedFollowers) {
+    wires.push({ name: "heartbeat", points: view.readWire, look: "asked", isUsed: true });
+  }
 
   // These wires partly overlap, so the used ones are drawn last.
   acknowledgments.sort((a, b) => a.isUsed - b.isUsed);

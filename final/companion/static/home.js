@@ -26,7 +26,8 @@ const beginning = {
   station: "client",
   // killed is the member that the reader has killed.
   killed: null,
-  // read is the get, once it has been sent. It gains an output when the response arrives.
+  // read is the get, once it has been sent. It has a station of its own, and gains an output when
+  // the response arrives.
   read: null,
   // reply is the response to a get that the reader has typed.
   reply: "",
@@ -136,8 +137,9 @@ async function readBack() {
   const isStillDown = absentMembers().some(({ name }) => name === killed.name);
   if (isStillDown) await cluster.act(killed.name, "restart");
 
-  await show({ read: {}, sentence: "reading" });
-  await show({ read: { output }, sentence: isIntact ? "survived" : "changed" });
+  await show({ read: { station: "server" }, sentence: "reading" });
+  await show({ read: { station: "majority" }, sentence: "checking" }, 1800);
+  await show({ read: { station: "result", output }, sentence: isIntact ? "survived" : "changed" });
 }
 
 const absentMembers = () => state.status.members.filter(member => member.down || member.cut);
@@ -220,8 +222,9 @@ function Terminal({ box }) {
   }
 
   const style = { left: box.left, top: box.top, width: box.width, height: box.height };
+  const isReading = state.sentence === "reading" || state.sentence === "checking";
   return html`
-    <form style=${style} hidden=${state.sentence === "reading"} onsubmit=${submit}>
+    <form style=${style} hidden=${isReading} onsubmit=${submit}>
       <span>$ etcdctl</span>
       <input
         aria-label=${say("command")}
