@@ -241,11 +241,8 @@ func conditionsOf(segment []byte, at, zeros int) []bool {
 // frame returns the picture frame that shows the damage to m's log. The caller must have created m
 // with memberWith(d).
 func (d damage) frame(m *member, kind string, applied uint64) logFrame {
-	intact := threeEntries()
-	records, _ := recordsOf(intact)
-	label := fmt.Sprint(d.entry, "/t1")
-	entry := records[slices.IndexFunc(records, func(r logRecord) bool { return r.Text == label })]
-	return compare(intact, m.segment().Seen, kind, entry.At+int(d.offset), applied)
+	intact := undamagedMember().segment().Seen
+	return compare(intact, m.segment().Seen, kind, d.at, applied)
 }
 
 // sentence returns the caption for a frame that shows damage.

@@ -1,12 +1,12 @@
 package demo
 
 import (
+	"bytes"
 	"fmt"
 	"runtime"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
@@ -17,8 +17,8 @@ var (
 		ZH: "1. 成員儲存了三個條目，之後新的Leader送來另一個條目2：",
 	}
 	readTorn = lang.Text{
-		EN: "2. Another log has three entries. It is zeroed from the middle of entry 3 onward:",
-		ZH: "2. 另一份日誌有三個條目，但是條目3的結尾和之後的內容全是零：",
+		EN: "2. Another log has three entries. Entry 3 crosses byte 512, and the rest is zeros:",
+		ZH: "2. 另一份日誌有三個條目，條目3跨過了位置512，而從512起全是零：",
 	}
 	readChanged = lang.Text{
 		EN: "3. Instead, one byte of entry 2 changes:",
@@ -38,18 +38,24 @@ var (
 	}
 )
 
+// These constants describe the log of [undamagedMember].
+const (
+	sectorBytes = 512         // the unit in which the disk writes
+	entry2      = 112         // the offset of entry 2, which begins with its length field
+	entry2Data  = entry2 + 20 // an offset within the data of entry 2
+)
+
 // playRead shows how ReadAll handles overwritten entries, and then five kinds of damage.
 func playRead(story lang.Story) error {
-	const inData = 20 // an offset that lies within the data of an entry's frame
-	zeros := make([]byte, 200)
+	zeros := make([]byte, sectorBytes)
 
 	story.Drawing("log", logWords)
 	showReplaced(story)
-	showRepair(story, readTorn, "cut", damage{entry: 3, offset: inData, bytes: zeros})
-	showRepair(story, readChanged, "changed", damage{entry: 2, offset: inData, bytes: []byte("X")})
-	showLost(story, damage{entry: 2, bytes: zeros})
-	showLength(story, readZeroLength, "zero length", damage{entry: 2, bytes: zeros[:8]})
-	showLength(story, readLongLength, "long length", damage{entry: 2, offset: 3, bytes: []byte{2}})
+	showRepair(story, readTorn, "cut", damage{at: sectorBytes, bytes: zeros})
+	showRepair(story, readChanged, "changed", damage{at: entry2Data, bytes: []byte("X")})
+	showLost(story, damage{at: entry2, bytes: zeros})
+	showLength(story, readZeroLength, "zero length", damage{at: entry2, bytes: zeros[:8]})
+	showLength(story, readLongLength, "long length", damage{at: entry2 + 3, bytes: []byte{2}})
 	return nil
 }
 
@@ -125,26 +131,25 @@ func (m *member) showReadAll(story lang.Story) {
 
 // damage describes how to corrupt a log, by overwriting part of it.
 type damage struct {
-	entry  int    // index of the entry in which the damage begins
-	offset int64  // byte offset of the damage, counted from that entry's length field
-	bytes  []byte // what to write there
+	at    int    // byte offset in the file at which the damage begins
+	bytes []byte // what to write there
 }
 
-// memberWith returns a stopped member that has a log of three entries, with the given damage.
-func memberWith(d damage) *member {
+// undamagedMember returns a stopped member that has a log of three entries. Entry 3 is long enough to
+// reach into the second sector of the disk, so a power failure can tear it.
+func undamagedMember() *member {
 	m := newMember(0, largeSegment)
-	must(m.startWith(3))
+	must(m.startWith(2))
+
+	long := raftpb.Entry{Index: 3, Term: 1, Data: bytes.Repeat([]byte("x"), 332)}
+	must(m.log.Save(committed(2), []raftpb.Entry{long}))
 	must(m.log.Close())
+	return m
+}
 
-	var entries []wal.Location
-	must(m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
-		if rec.Type == wal.EntryType {
-			entries = append(entries, at)
-		}
-		return nil
-	}))
-
-	at := entries[d.entry-1]
-	must(m.write(at.File, at.Offset+d.offset, d.bytes))
+// memberWith is like undamagedMember, but the log has the given damage.
+func memberWith(d damage) *member {
+	m := undamagedMember()
+	must(m.write(firstSegment, int64(d.at), d.bytes))
 	return m
 }

@@ -48,7 +48,8 @@ import { thing } from "../motion.js";
  */
 
 const maxDrawnBytes = 64; // A longer record is shortened, and drawn with a break.
-const zerosDrawn = 28; // The number of bytes to draw after the last record.
+const maxListedBytes = 32; // Of a longer record, the bytes in the middle are not listed.
+const zerosDrawn = 28; // The number of bytes to draw after the last record, except on a phone.
 const headerRecords = 3; // Every log begins with these. A phone omits them unless there is damage.
 
 // The lanes of a Save, from top to bottom.
@@ -64,6 +65,13 @@ const holdsEntries = record => record.text.includes("/");
 const hueOf = text => hue(Number(text.split("/t").slice(1).at(-1)));
 
 const splitBytes = hex => hex.match(/../g);
+
+// listedBytes returns the bytes of a record, with an ellipsis for the middle of a long one.
+function listedBytes(hex) {
+  const bytes = splitBytes(hex);
+  if (bytes.length <= maxListedBytes) return bytes;
+  return [...bytes.slice(0, 19), "…", ...bytes.slice(20 - maxListedBytes)];
+}
 
 /** @param {import("../pane.js").DrawingProps<LogFrame>} props */
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
@@ -124,7 +132,7 @@ function layout(state, frames, width, height) {
   const visible = (all = []) => (!wide && !state.damage ? all.slice(headerRecords) : all);
   const records = visible(state.records ?? frames[0].state.records);
   const lengths = frames.map(frame => drawnBytes(visible(frame.state.records), Infinity));
-  const byteWidth = (width - left) / (Math.max(...lengths) + (isSaving ? 2 : zerosDrawn));
+  const byteWidth = (width - left) / (Math.max(...lengths) + (isSaving || !wide ? 2 : zerosDrawn));
   const x = offset => left + drawnBytes(records, offset) * byteWidth;
 
   // The positions are for a height of 400, or 250 on a phone, and stretch with the picture.
@@ -340,26 +348,27 @@ function Break({ x, height }) {
   return [0, height].map(y => html`<path class="drawn" d="M${x - 5} ${y + 4}l4 -8m2 8l4 -8" />`);
 }
 
-// fieldsOf returns the fields of a record as it was saved, each with its range of bytes.
-function fieldsOf(record) {
+// fieldsOf returns the fields of a record as it was saved, each with its range of listed bytes.
+function fieldsOf(record, omitted) {
   const lengthEnd = 8;
   const [typeEnd, checksumEnd, dataEnd] = record.ends;
   return {
     length: { from: 0, to: lengthEnd, value: dataEnd - lengthEnd },
     type: { from: lengthEnd, to: typeEnd },
     checksum: { from: typeEnd, to: checksumEnd, value: record.crc },
-    data: { from: checksumEnd, to: dataEnd },
-    padding: { from: dataEnd, to: splitBytes(record.bytes).length },
+    data: { from: checksumEnd, to: dataEnd - omitted },
+    padding: { from: dataEnd - omitted, to: listedBytes(record.bytes).length },
   };
 }
 
 // Bytes draws a record byte by byte, with the damaged ones in red. On a phone, the data starts a
 // second line.
 function Bytes({ record, mark, markedField, state, view, say }) {
-  const saved = splitBytes(record.bytes);
-  const current = splitBytes(state.bytes ?? record.bytes);
+  const saved = listedBytes(record.bytes);
+  const current = listedBytes(state.bytes ?? record.bytes);
+  const omitted = splitBytes(record.bytes).length - saved.length;
   const changed = range(0, saved.length).filter(i => saved[i] !== current[i]);
-  const fields = fieldsOf(record);
+  const fields = fieldsOf(record, omitted);
 
   const lineLength = view.wide ? saved.length : fields.data.from;
   const pitch = view.width / Math.max(lineLength, saved.length - lineLength);
@@ -404,7 +413,9 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     return html`<text x=${x + width / 2} y=${y + height / 2 + 5} class=${look}>${byte}</text>`;
   }
 
-  const damaged = changed.length > 0 && boxOf((state.at ?? 0) - record.at, changed.at(-1) + 1);
+  // A long record is damaged only near its end, after the bytes that are omitted.
+  const damageStart = (state.at ?? 0) - record.at - omitted;
+  const damaged = changed.length > 0 && boxOf(damageStart, changed.at(-1) + 1);
   return html`
     <g transform="translate(0 ${view.bytesY})">
       ${Object.entries(fields).map(drawField)}
