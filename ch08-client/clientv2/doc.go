@@ -19,9 +19,9 @@
 //	any other response              returned        returned
 //
 // A write is therefore executed at most once. If a member fails in the middle of a write, the caller gets
-// a *[ClusterError] for which [MayHaveTakenEffect] is true. The caller must then read the key to find out
-// what happened, or use a conditional write that is safe to repeat. The client sends the next request to
-// another member.
+// a *[ClusterError] for which [MayHaveTakenEffect] is true. The write may be executed even after a later
+// read, so only a conditional write is safe to repeat. The client sends the next request to another
+// member.
 //
 // etcd's own client instead retries Set and CreateInOrder, and reports success. As a result, its Set can
 // undo another client's write, a conditional Set can fail even though its first attempt succeeded, and a

@@ -26,8 +26,8 @@ func mayTryNext(failure error) bool {
 func isReadOnly(method string) bool { return method == http.MethodGet || method == http.MethodHead }
 
 // MayHaveTakenEffect reports whether a write that failed with err may nevertheless have been executed, or
-// may be executed later. If so, the program should read the key before trying again, or use a write that
-// is safe to repeat, for example one with [SetOptions.PrevIndex].
+// may be executed later. If so, the program should try again only with a write that is safe to repeat,
+// for example one with [SetOptions.PrevIndex].
 func MayHaveTakenEffect(err error) bool {
 	var lost *UnansweredError
 	var unable *ServerError

@@ -29,9 +29,10 @@
 //
 // The client keeps a connection to each endpoint and uses them in round-robin order, skipping members
 // that have stopped responding. A read that fails with the code Unavailable is retried on the next
-// member. A write that may have taken effect is never retried. The caller gets the error, and has to
-// read the key to find out what happened. A call that was certainly rejected is safe to retry, so the
-// client does retry it if the auth token was out of date, or if the member was a learner.
+// member. A write that may have taken effect is never retried. The caller gets the error, and can
+// safely repeat the write only if it is conditional, because it may still take effect later. A call
+// that was certainly rejected is safe to retry, so the client does retry it if the auth token was out
+// of date, or if the member was a learner.
 // [Config.DisableRetry] turns all of this off, for programs that need to see every failure.
 //
 // Watches and lease renewals run on long-lived gRPC streams, and many watches or renewals can share one

@@ -70,8 +70,8 @@ type UnansweredError struct {
 	// Err is context.DeadlineExceeded, or a gRPC status with the code Unavailable.
 	Err error
 
-	// MayHaveTakenEffect is true if the call was a write that may have reached a member. The caller
-	// should then find out whether the write was applied before sending it again.
+	// MayHaveTakenEffect is true if the call was a write that may have reached a member. It may then
+	// be applied even after a later read, so only a conditional write is safe to send again.
 	MayHaveTakenEffect bool
 
 	// Endpoints describes each endpoint that was tried, in the order of the client's list.
