@@ -30,8 +30,8 @@ var Tour = scene.Tour{
 		},
 		{
 			Intro: lang.Text{
-				EN: "Why two streams? The leader answers a linearizable read only after a majority has replied to a new heartbeat. If heartbeats waited in line behind large entries, even the smallest read would have to wait too.",
-				ZH: "為什麼需要兩個stream？Leader要先發一輪心跳，得到多數派的應答，才能回答線性一致的讀請求。如果心跳排在很大的條目後面，再小的讀請求也得跟著等。",
+				EN: "A stream just for entries allows a shorter encoding, and it also helps reads. The leader answers a linearizable read only after a majority has replied to a new heartbeat. If heartbeats waited in line behind large entries, even the smallest read would have to wait too.",
+				ZH: "條目獨占一個stream，既能用更短的編碼，對讀請求也有好處。Leader要先發一輪心跳，得到多數派的應答，才能回答線性一致的讀請求。如果心跳排在很大的條目後面，再小的讀請求也得跟著等。",
 			},
 			Scene: "channels 2",
 		},

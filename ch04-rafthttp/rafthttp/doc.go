@@ -17,8 +17,8 @@
 // There are three ways to send a message, which this package calls channels.
 //
 // Most messages travel on a stream, a long-lived connection that avoids the cost of one HTTP request
-// per message. MsgApp has a stream to itself, so that large entries cannot delay heartbeats, and so
-// that consecutive appends can use a more compact encoding, called msgappv2.
+// per message. MsgApp has a stream to itself, so that consecutive appends can use a more compact
+// encoding, called msgappv2. This also keeps the leader's heartbeats from waiting behind its entries.
 //
 // The pipeline sends each message in a separate HTTP request. It is the fallback while the streams
 // are not open yet or are broken.
