@@ -217,13 +217,13 @@ func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) 
 }
 
 // printVersion prints the same four lines as etcd, because tools parse them. It then adds a line with this
-// project's own version.
+// project's own version. That line avoids the word "version", which scripts pass to grep.
 func printVersion(w io.Writer) {
 	fmt.Fprintf(w, "etcd Version: %s\n", version.Compatible)
 	fmt.Fprintf(w, "Git SHA: %s\n", gitSHA())
 	fmt.Fprintf(w, "Go Version: %s\n", runtime.Version())
 	fmt.Fprintf(w, "Go OS/Arch: %s/%s\n", runtime.GOOS, runtime.GOARCH)
-	fmt.Fprintf(w, "Inside etcd Version: %s\n", version.Own)
+	fmt.Fprintf(w, "Implementation: Inside etcd %s\n", version.Own)
 }
 
 // archivedCommit identifies the commit when the program is built from a source archive, which has no .git

@@ -225,6 +225,7 @@ func TestVersionAndHelp(t *testing.T) {
 	require.Regexp(t, "^Git SHA: ", lines[1])
 	require.Equal(t, "Go Version: "+runtime.Version(), lines[2])
 	require.Equal(t, fmt.Sprintf("Go OS/Arch: %s/%s", runtime.GOOS, runtime.GOARCH), lines[3])
+	require.Equal(t, 1, strings.Count(strings.ToLower(stdout), "etcd version"), "scripts search for this text")
 
 	stdout, stderr, status = finish(t, command(t, "--help"))
 	require.Zero(t, status)
