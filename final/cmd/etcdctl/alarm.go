@@ -40,7 +40,7 @@ func (c *ctl) alarmCommand() *cobra.Command {
 				if len(r.Alarms) > 0 {
 					// The output looks exactly like that of "alarm list", so it could be mistaken for a
 					// list of alarms that are still active.
-					printWarning("hint: these alarms were cleared; an alarm is raised again if its cause remains\n")
+					c.hint("these alarms were cleared; an alarm is raised again if its cause remains")
 				}
 				return c.display.Alarm(r)
 			}),

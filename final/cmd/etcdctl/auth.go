@@ -41,7 +41,7 @@ func (c *ctl) authCommand() *cobra.Command {
 	status := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether clients have to log in",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		RunE: func(*cobra.Command, []string) error {
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				r, err := client.AuthStatus(ctx)

@@ -108,7 +108,7 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 		}
 		for _, m := range r.Members {
 			if len(m.ClientURLs) == 0 {
-				printWarning("hint: skipping member %x (%s), which was added but has never started\n",
+				c.hint("skipping member %x (%s), which was added but has never started",
 					m.ID, strings.Join(m.PeerURLs, ","))
 			}
 			out = append(out, m.ClientURLs...)
@@ -137,7 +137,7 @@ func firstResponse[Stream any](
 	if !c.globals.flags.Changed("command-timeout") {
 		hint := time.AfterFunc(c.globals.commandTimeout, func() {
 			reason := client.Explain(context.DeadlineExceeded)
-			printWarning("hint: still waiting (set --command-timeout to give up): %v\n", reason)
+			c.hint("still waiting (set --command-timeout to give up): %v", reason)
 		})
 		defer hint.Stop()
 		return open(parent)

@@ -18,13 +18,13 @@ func (c *ctl) endpointCommand() *cobra.Command {
 	var rev int64
 	health := &cobra.Command{
 		Use:   "health",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Test whether each endpoint can serve a read and is free of alarms",
 		RunE:  func(*cobra.Command, []string) error { return c.endpointHealth(all) },
 	}
 	status := &cobra.Command{
 		Use:   "status",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Show each endpoint's version, database size and Raft state",
 		Long: `Each line of the default output has an endpoint, its member's ID and version, the size of its
 database, whether it is the leader, whether it is a learner, its Raft term, its commit index,
@@ -33,7 +33,7 @@ its applied index, and any errors. Use -w table to see these columns with headin
 	}
 	hash := &cobra.Command{
 		Use:   "hashkv",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Hash each endpoint's keys and their history, to see whether the members agree",
 		RunE:  func(*cobra.Command, []string) error { return c.endpointHashKV(all, rev) },
 	}
@@ -83,7 +83,7 @@ func (c *ctl) endpointHealth(all bool) error {
 	for _, h := range list {
 		errs = append(errs, h.err)
 	}
-	printHints(errs...)
+	c.printHints(errs...)
 	if slices.ContainsFunc(list, func(h endpointHealth) bool { return !h.Health }) {
 		return errors.New("unhealthy cluster")
 	}
@@ -131,7 +131,7 @@ func (c *ctl) endpointStatus(all bool) error {
 		r, err := client.Status(ctx, endpoint)
 		if err != nil {
 			printWarning("Failed to get the status of endpoint %s (%s)\n", endpoint, shortText(err))
-			printHints(err)
+			c.printHints(err)
 			return err
 		}
 		list = append(list, endpointStatus{endpoint, r})
@@ -148,7 +148,7 @@ func (c *ctl) endpointStatus(all bool) error {
 	for _, s := range list {
 		alarms = append(alarms, alarmsOf(s.Status))
 	}
-	printHints(alarms...)
+	c.printHints(alarms...)
 	if failed != nil {
 		return alreadyPrinted(exitError)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -60,7 +61,7 @@ func alreadyPrinted(code int) error { return &failure{code, nil} }
 
 // exitCode prints err, followed by any hints on how to fix it, and returns the process's exit code.
 // If err is nil, the code is exitSuccess. If err is not a [failure], the code is exitError.
-func exitCode(err error) int {
+func (c *ctl) exitCode(err error) int {
 	if err == nil {
 		return exitSuccess
 	}
@@ -71,7 +72,7 @@ func exitCode(err error) int {
 	}
 	if f.err != nil {
 		fmt.Fprintln(os.Stderr, "Error:", shortText(f.err))
-		printHints(f.err)
+		c.printHints(f.err)
 	}
 	return f.code
 }
@@ -87,14 +88,24 @@ func shortText(err error) string {
 	return strings.ReplaceAll(err.Error(), unanswered.Error(), unanswered.Err.Error())
 }
 
+// hint prints a line of advice to standard error. It prints nothing if the output format is meant for
+// programs, because a program that runs etcdctl in a terminal receives both streams mixed together.
+func (c *ctl) hint(format string, args ...any) {
+	// Cobra checks the arguments, which can cause a hint, before the flags are set from the environment.
+	writeOut := cmp.Or(lookup(c.environ, envName("write-out")), c.globals.writeOut)
+	if writeOut == "simple" || writeOut == "table" {
+		printWarning("hint: "+format+"\n", args...)
+	}
+}
+
 // printHints prints the hints for errs to standard error, one per line. A hint that applies to more
 // than one of the errors is printed only once.
-func printHints(errs ...error) {
+func (c *ctl) printHints(errs ...error) {
 	var lines []string
 	for _, err := range errs {
 		for _, line := range hints(err) {
 			if !slices.Contains(lines, line) {
-				printWarning("hint: %s\n", line)
+				c.hint("%s", line)
 				lines = append(lines, line)
 			}
 		}

@@ -4,14 +4,19 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/ch08-client/v3rpc/stub"
+	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
 // The result line is that of 3.4. Further information is printed after it.
@@ -50,9 +55,47 @@ func TestASlowDefragmentationIsNotBlamedOnTheCluster(t *testing.T) {
 			MayHaveTakenEffect: step == clientv3.StepCall,
 			Endpoints:          []*clientv3.EndpointError{{Endpoint: "m1:2379", Step: step, Err: clientv3.ErrSilent}},
 		}
-		return outputOf(t, &os.Stderr, func() { printDefragHints(err) })
+		c := &ctl{globals: globals{writeOut: "simple"}}
+		return outputOf(t, &os.Stderr, func() { c.printDefragHints(err) })
 	}
 	require.Contains(t, hintsAfter(clientv3.StepCall), "still defragmenting")
 	require.NotContains(t, hintsAfter(clientv3.StepCall), "leader")
 	require.Contains(t, hintsAfter(clientv3.StepConnect), "check that the host is up")
+}
+
+func TestHintsAreLeftOutOfMachineReadableFormats(t *testing.T) {
+	member := v3rpctest.Start(t)
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{member}})
+	require.NoError(t, err)
+	defer client.Close()
+	maintenance := stub.NewMaintenanceClient(client.ActiveConnection())
+
+	for _, c := range []struct {
+		name    string
+		flags   []string
+		environ []string
+		hints   int
+	}{
+		{name: "simple", hints: 3},
+		{name: "json", flags: []string{"-w", "json"}},
+		{name: "fields", flags: []string{"-w", "fields"}},
+		{name: "protobuf", flags: []string{"-w", "protobuf"}},
+		{name: "json from the environment", environ: []string{"ETCDCTL_WRITE_OUT=json"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			raise := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}
+			_, err := maintenance.Alarm(t.Context(), raise)
+			require.NoError(t, err)
+
+			// The first command fails, the second succeeds, and the third has an unused argument.
+			stderr := outputOf(t, &os.Stderr, func() {
+				for _, command := range [][]string{{"put", "a", "1"}, {"alarm", "disarm"}, {"put", "a", "1", "2"}} {
+					args := slices.Concat(command, c.flags, []string{"--endpoints", member})
+					stdoutOf(t, func() { run(args, c.environ) })
+				}
+			})
+			require.Contains(t, stderr, "Error: etcdserver: mvcc: database space exceeded")
+			require.Equal(t, c.hints, strings.Count(stderr, "hint: "), stderr)
+		})
+	}
 }

@@ -86,7 +86,8 @@ func envName(flag string) string {
 
 // fromEnvironment sets global flags from the corresponding variables in environ, ignoring variables
 // that are empty. Setting a flag both on the command line and in the environment is an error. An
-// unknown variable whose name begins with envPrefix causes only a warning.
+// unknown variable whose name begins with envPrefix causes only a warning, which leaves out the
+// value because it may be a password.
 func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error {
 	var firstErr error
 	var known []string
@@ -113,7 +114,7 @@ func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error 
 	for _, kv := range environ {
 		name, _, _ := strings.Cut(kv, "=")
 		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) && !slices.Contains(notFlags, name) {
-			printWarning("%spkg/flags: unrecognized environment variable %s\n", console.LogPrefix('W'), kv)
+			printWarning("%spkg/flags: unrecognized environment variable %s\n", console.LogPrefix('W'), name)
 		}
 	}
 	return nil

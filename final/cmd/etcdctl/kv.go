@@ -218,7 +218,7 @@ func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
 		Use:   "get KEY [RANGE_END]",
-		Args:  maxArgs(2),
+		Args:  c.maxArgs(2),
 		Short: "Read one key, or all keys from KEY up to but not including RANGE_END",
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
@@ -252,7 +252,7 @@ func (c *ctl) putCommand() *cobra.Command {
 	var f putFlags
 	cmd := &cobra.Command{
 		Use:   "put KEY [VALUE]",
-		Args:  maxArgs(2),
+		Args:  c.maxArgs(2),
 		Short: "Write a value to a key, creating the key if necessary",
 		Long: `If you leave out VALUE, all of standard input becomes the value.
 A key or value that begins with '-' looks like a flag, so write it after '--':

@@ -33,7 +33,7 @@ func parseLease(args []string, usage string) (clientv3.LeaseID, error) {
 func (c *ctl) leaseGrant() *cobra.Command {
 	return &cobra.Command{
 		Use:   "grant SECONDS",
-		Args:  maxArgs(1),
+		Args:  c.maxArgs(1),
 		Short: "Create a lease that expires unless it is renewed in time, and print its ID",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -104,7 +104,7 @@ func (c *ctl) leaseTimeToLive() *cobra.Command {
 func (c *ctl) leaseList() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Print the ID of every lease",
 		RunE: func(*cobra.Command, []string) error {
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {

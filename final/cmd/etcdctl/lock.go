@@ -76,7 +76,7 @@ func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) 
 // prints the lock's key and holds the lock until ctx is canceled.
 func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, command []string) error {
 	m := concurrency.NewMutex(s, name)
-	waiting := printWaitingHint(name)
+	waiting := c.printWaitingHint(name)
 	err := m.Lock(ctx)
 	waiting.Stop()
 	if err != nil {
@@ -97,9 +97,9 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 
 // printWaitingHint prints a hint after one second, unless the caller stops the returned timer first.
 // The hint tells the user how to list the clients that are competing for the named lock or election.
-func printWaitingHint(name string) *time.Timer {
+func (c *ctl) printWaitingHint(name string) *time.Timer {
 	return time.AfterFunc(time.Second, func() {
-		printWarning("hint: still waiting; to list the holder and the queue behind it: etcdctl get --prefix %q --sort-by CREATE\n",
+		c.hint("still waiting; to list the holder and the queue behind it: etcdctl get --prefix %q --sort-by CREATE",
 			name+"/")
 	})
 }
@@ -166,7 +166,7 @@ func (c *ctl) electCommand() *cobra.Command {
 					return c.observe(ctx, e)
 				}
 
-				waiting := printWaitingHint(args[0])
+				waiting := c.printWaitingHint(args[0])
 				err := e.Campaign(ctx, args[1])
 				waiting.Stop()
 				if err != nil {

@@ -19,6 +19,7 @@
 //
 // This program differs from etcdctl 3.4.23 in a few ways:
 //   - The diagnose command is new, and so are the lines beginning with "hint: " that follow an error.
+//     Hints are left out if the output format is meant for programs.
 //   - A txn can compare leases, and an unknown operator causes an error instead of a panic.
 //   - The alarm commands support -w fields.
 //   - An environment variable whose value is invalid for its flag is an error.
@@ -52,10 +53,10 @@ func run(args, environ []string) int {
 		return exitError
 	}
 
-	ctl := &ctl{environ: environ}
-	root := ctl.rootCommand()
+	c := &ctl{environ: environ}
+	root := c.rootCommand()
 	root.SetArgs(args)
-	return exitCode(root.Execute())
+	return c.exitCode(root.Execute())
 }
 
 // lookup returns the value of a variable in environ, or "" if it is not set.
@@ -98,14 +99,14 @@ func (c *ctl) rootCommand() *cobra.Command {
 		c.defragCommand(), c.snapshotCommand(), c.checkCommand(), c.diagnoseCommand(),
 		c.makeMirrorCommand(), migrateCommand(), c.lockCommand(), c.electCommand(),
 		c.userCommand(), c.roleCommand(), c.authCommand(),
-		versionCommand(),
+		c.versionCommand(),
 	)
 	return root
 }
 
 // prepare runs before every command, once the command line has been parsed. It sets global flags from
 // their environment variables. It also stops cobra from printing errors and usage messages, because
-// any later error is printed by the exitCode function.
+// any later error is printed by [ctl.exitCode].
 func (c *ctl) prepare(cmd *cobra.Command, _ []string) error {
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	if err := c.globals.fromEnvironment(cmd.Flags(), c.environ); err != nil {
@@ -117,10 +118,10 @@ func (c *ctl) prepare(cmd *cobra.Command, _ []string) error {
 	return nil
 }
 
-func versionCommand() *cobra.Command {
+func (c *ctl) versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Show which etcd release and API this program is compatible with",
 		Run: func(*cobra.Command, []string) {
 			fmt.Println("etcdctl version:", version.Compatible)
@@ -171,10 +172,10 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 // maxArgs returns an argument validator that prints a hint if there are more than n arguments. Extra
 // arguments usually mean that the user forgot to quote a value, or gave an endpoint as an argument.
 // They are not an error, because etcdctl 3.4 ignores them and scripts may depend on that.
-func maxArgs(n int) cobra.PositionalArgs {
+func (c *ctl) maxArgs(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > n {
-			printWarning("hint: unused arguments: %q (quote a value that contains spaces; select members with --endpoints)\n",
+			c.hint("unused arguments: %q (quote a value that contains spaces; select members with --endpoints)",
 				args[n:])
 		}
 		return nil

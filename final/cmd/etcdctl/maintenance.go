@@ -20,7 +20,7 @@ func (c *ctl) defragCommand() *cobra.Command {
 	var dataDir string
 	cmd := &cobra.Command{
 		Use:   "defrag",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Shrink a member's database file by giving its unused space back to the file system",
 		RunE: func(*cobra.Command, []string) error {
 			if dataDir != "" {
@@ -38,7 +38,7 @@ func (c *ctl) defrag(all bool) error {
 	failed, err := c.forEachEndpoint(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
 		if _, err := client.Defragment(ctx, endpoint); err != nil {
 			printWarning("Failed to defragment etcd member[%s] (%s)\n", endpoint, shortText(err))
-			printDefragHints(err)
+			c.printDefragHints(err)
 			return err
 		}
 		printf("Finished defragmenting etcd member[%s]\n", endpoint)
@@ -56,14 +56,14 @@ func (c *ctl) defrag(all bool) error {
 // printDefragHints prints advice for a failed defragmentation. After a timeout, it tells the user that
 // the member is probably still working, because defragmenting can take a long time and continues after
 // the client has given up. The usual advice, which suggests an unhealthy cluster, would be misleading.
-func printDefragHints(err error) {
+func (c *ctl) printDefragHints(err error) {
 	var unanswered *clientv3.UnansweredError
 	if errors.As(err, &unanswered) && unanswered.MayHaveTakenEffect {
-		printWarning("hint: the member is probably still defragmenting, and its log will show the result. " +
-			"To wait for it next time, raise --command-timeout\n")
+		c.hint("the member is probably still defragmenting, and its log will show the result. " +
+			"To wait for it next time, raise --command-timeout")
 		return
 	}
-	printHints(err)
+	c.printHints(err)
 }
 
 // defragDataDir defragments the database in a member's data directory. The member must be stopped,

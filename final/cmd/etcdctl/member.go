@@ -22,7 +22,7 @@ func (c *ctl) memberList() *cobra.Command {
 	var consistency string
 	list := &cobra.Command{
 		Use:   "list",
-		Args:  maxArgs(0),
+		Args:  c.maxArgs(0),
 		Short: "Show the ID, name and URLs of every member",
 		Long: `Each line of the default output shows a member's ID, whether it has started, its name, its URLs
 for peers and for clients, and whether it is a learner. By default the list comes from a single
@@ -80,7 +80,7 @@ func (c *ctl) memberAdd() *cobra.Command {
 					return err
 				}
 				if c.globals.writeOut == "simple" {
-					printStartSettings(args[0], r)
+					c.printStartSettings(args[0], r)
 				}
 				return nil
 			})
@@ -94,7 +94,7 @@ func (c *ctl) memberAdd() *cobra.Command {
 // printStartSettings prints the environment variables needed to start the newly added member. It takes
 // the list of members from the MemberAdd response. A separate linearizable request for the list could
 // hang, because the cluster may have no majority until the new member is running.
-func printStartSettings(name string, added *clientv3.MemberAddResponse) {
+func (c *ctl) printStartSettings(name string, added *clientv3.MemberAddResponse) {
 	var cluster []string
 	for _, m := range added.Members {
 		if m.ID == added.Member.ID {
@@ -114,7 +114,7 @@ func printStartSettings(name string, added *clientv3.MemberAddResponse) {
 	printf("ETCD_INITIAL_CLUSTER_STATE=\"existing\"\n")
 
 	if started, needed := majority(added); started < needed {
-		printWarning("hint: writes are blocked until %s is running: a majority is now %d members, but only %d started\n",
+		c.hint("writes are blocked until %s is running: a majority is now %d members, but only %d started",
 			name, needed, started)
 	}
 }

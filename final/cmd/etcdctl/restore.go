@@ -65,7 +65,7 @@ func (f *restoreFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVar(&f.skipHash, "skip-hash-check", false, "accept a file without a hash, such as a copied database")
 }
 
-func restoreCommand() *cobra.Command {
+func (c *ctl) restoreCommand() *cobra.Command {
 	var f restoreFlags
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -84,7 +84,11 @@ runbook derives such a number from the current time.`,
 			if err := f.resolve(); err != nil {
 				return err
 			}
-			return f.restore(args[0])
+			if err := f.restore(args[0]); err != nil {
+				return err
+			}
+			c.printRestored(&f, args[0])
+			return nil
 		},
 	}
 	f.declare(cmd.Flags())
@@ -196,7 +200,6 @@ func (f *restoreFlags) restore(path string) error {
 	if err := etcdserver.WriteDataDir(f.dataDir, func() error { return f.write(path) }); err != nil {
 		return errors.Join(err, undoLog(), undoData())
 	}
-	f.printResult(path)
 	return nil
 }
 
@@ -262,9 +265,9 @@ func (f *restoreFlags) commonFlags() (flags string) {
 	return flags
 }
 
-// printResult logs the IDs and URLs of the new cluster's members to standard error, as etcdctl 3.4
+// printRestored logs the IDs and URLs of the new cluster's members to standard error, as etcdctl 3.4
 // does. It then suggests the commands that restore the other members.
-func (f *restoreFlags) printResult(path string) {
+func (c *ctl) printRestored(f *restoreFlags, path string) {
 	log := jsonLogger(os.Stderr, slog.LevelInfo)
 	for _, m := range f.planned.Members() {
 		log.Info("added member", "cluster-id", f.planned.ID().String(), "local-member-id", "0",
@@ -274,8 +277,8 @@ func (f *restoreFlags) printResult(path string) {
 
 	for _, m := range f.planned.Members() {
 		if m.ID != f.self.ID {
-			printWarning("hint: restore the same file for %s: etcdctl snapshot restore %s --name %s "+
-				"--initial-cluster %s --initial-cluster-token %s --initial-advertise-peer-urls %s%s\n",
+			c.hint("restore the same file for %s: etcdctl snapshot restore %s --name %s "+
+				"--initial-cluster %s --initial-cluster-token %s --initial-advertise-peer-urls %s%s",
 				m.Name, path, m.Name, f.cluster, f.token, strings.Join(m.PeerURLs, ","), f.commonFlags())
 		}
 	}

@@ -80,6 +80,14 @@ func TestV2HelpDoesNotShowThePassword(t *testing.T) {
 	require.NotContains(t, help, "s3cret")
 }
 
+func TestAnUnknownVariableIsMentionedByNameOnly(t *testing.T) {
+	stderr := outputOf(t, &os.Stderr, func() {
+		stdoutOf(t, func() { run([]string{"version"}, []string{"ETCDCTL_PASWORD=s3cret"}) })
+	})
+	require.Contains(t, stderr, "unrecognized environment variable ETCDCTL_PASWORD")
+	require.NotContains(t, stderr, "s3cret")
+}
+
 // A script that misspells a command must get an error.
 func TestAnUnknownSubcommandIsAnError(t *testing.T) {
 	for _, group := range (&ctl{}).rootCommand().Commands() {

@@ -48,7 +48,7 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 			return c.display.SnapshotStatus(s)
 		},
 	}
-	return group("snapshot", "Back up a cluster and restore it", save, status, restoreCommand())
+	return group("snapshot", "Back up a cluster and restore it", save, status, c.restoreCommand())
 }
 
 // snapshotSave downloads a snapshot to path. It writes to a temporary file with the suffix .part and

@@ -222,7 +222,7 @@ func TestRestoreRefusesADamagedFile(t *testing.T) {
 	dir := t.TempDir()
 	file := savedBy37(t)
 	restore := func() error {
-		cmd := restoreCommand()
+		cmd := new(ctl).restoreCommand()
 		cmd.SetArgs([]string{file, "--skip-hash-check", "--data-dir", filepath.Join(dir, "data")})
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true
 		return cmd.Execute()

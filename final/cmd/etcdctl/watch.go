@@ -30,7 +30,7 @@ KEY and RANGE_END as arguments, you can set ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 				args = args[:dash]
 			}
-			return maxArgs(2)(cmd, args)
+			return c.maxArgs(2)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.chooseDisplay(); err != nil {
