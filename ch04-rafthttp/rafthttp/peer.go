@@ -178,6 +178,7 @@ func (p *peer) send(m pb.Message) {
 	paused := p.paused
 	p.mu.Unlock()
 	if paused {
+		p.tr.reportDroppedSnapshot(&m)
 		return
 	}
 

@@ -220,6 +220,7 @@ func (t *Transport) Send(messages []pb.Message) {
 			g.send(*m)
 		default:
 			t.lg.Debug("no such peer; dropped a message", "to", to, "type", m.Type)
+			t.reportDroppedSnapshot(m)
 		}
 	}
 }
@@ -425,6 +426,12 @@ func (t *Transport) process(ctx context.Context, m pb.Message) error {
 // reportUndelivered tells raft that m was not delivered.
 func (t *Transport) reportUndelivered(m *pb.Message) {
 	t.Raft.ReportUnreachable(m.To)
+	t.reportDroppedSnapshot(m)
+}
+
+// reportDroppedSnapshot tells raft that a snapshot has failed, if m is one. Raft repeats other lost
+// messages on its own, but after a snapshot it sends the follower no entries until it hears the result.
+func (t *Transport) reportDroppedSnapshot(m *pb.Message) {
 	if isMsgSnap(m) {
 		t.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 	}

@@ -450,3 +450,18 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 		n.Heal(a.host(), b.host())
 	})
 }
+
+func TestSendReportsASnapshotThatItDrops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, b := pair(t)
+		defer stopAll(a, b)
+		const unknown ids.ID = 0xc
+		a.tr.CutPeer(b.id)
+
+		for _, to := range []ids.ID{unknown, b.id} {
+			a.tr.Send([]pb.Message{{Type: pb.MsgHeartbeat, To: uint64(to)}, {Type: pb.MsgSnap, To: uint64(to)}})
+			_, snapshots := a.reports(to)
+			require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots, "member %s", to)
+		}
+	})
+}
