@@ -40,7 +40,7 @@ func (c *Checker) AddUnanswered(request any, sent time.Duration) {
 
 // signatureOf returns the string by which a write can be recognized in the first event that it causes.
 // For a put the signature is the value, for a delete it is the key, and for a transaction it is the
-// value of the first put. signatureOf returns "" for any other request.
+// value of the put with which the success branch begins. signatureOf returns "" for any other request.
 func signatureOf(request any) string {
 	switch r := request.(type) {
 	case *pb.PutRequest:
@@ -48,7 +48,9 @@ func signatureOf(request any) string {
 	case *pb.DeleteRangeRequest:
 		return string(r.Key)
 	case *pb.TxnRequest:
-		return signatureOf(r.Success[0].GetRequestPut())
+		if len(r.Success) > 0 {
+			return string(r.Success[0].GetRequestPut().GetValue())
+		}
 	}
 	return ""
 }
