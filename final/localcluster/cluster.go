@@ -60,7 +60,7 @@ type Cluster struct {
 	mu          sync.Mutex
 	members     []*Member
 	byID        map[ids.ID]string
-	partitioned map[string]bool
+	partitioned map[string]func() // for each partitioned member, the function that heals its links
 	closed      bool
 }
 
@@ -82,7 +82,7 @@ func Start(cfg Config) (*Cluster, error) {
 		before:      before,
 		links:       newLinks(),
 		byID:        map[ids.ID]string{},
-		partitioned: map[string]bool{},
+		partitioned: map[string]func(){},
 	}
 	c.links.roundTrip = cfg.RoundTrip
 	for i, command := range cfg.Commands {
@@ -253,36 +253,38 @@ func (c *Cluster) Healthy(ctx context.Context) error {
 	return nil
 }
 
-// Cut cuts the link between two members in both directions, until Heal is called.
-func (c *Cluster) Cut(a, b string) { c.links.set(a, b, true) }
-
-// Heal restores the link between two members in both directions.
-func (c *Cluster) Heal(a, b string) { c.links.set(a, b, false) }
-
-// CutOneWay blocks the data that one member sends to another, until Heal is called.
-func (c *Cluster) CutOneWay(from, to string) {
-	c.links.change(func() { c.links.cut[pair{from, to}] = true })
-}
+// Cut blocks the data that one member sends to another, until heal is called. The opposite direction is
+// not affected. Cuts and partitions may overlap, and data flows again once all of them have ended.
+func (c *Cluster) Cut(from, to string) (heal func()) { return c.links.block(pair{from, to}) }
 
 // Slow delays each chunk of data between a member and its peers by lag. A lag of 0 removes the delay.
 func (c *Cluster) Slow(name string, lag time.Duration) {
 	c.links.change(func() { c.links.slow[name] = lag })
 }
 
-// Partition cuts the links between a member and all others, until Rejoin is called.
-func (c *Cluster) Partition(name string) { c.setPartitioned(name, true) }
-
-// Rejoin restores a member's links, except for those to other members that are still partitioned.
-func (c *Cluster) Rejoin(name string) { c.setPartitioned(name, false) }
-
-func (c *Cluster) setPartitioned(name string, partitioned bool) {
+// Partition cuts the links between a member and all others, until Rejoin is called. It does nothing if
+// the member is already partitioned.
+func (c *Cluster) Partition(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.partitioned[name] = partitioned
+	if c.partitioned[name] != nil {
+		return
+	}
+
+	var directions []pair
 	for _, m := range c.members {
-		if m.Name != name {
-			c.links.set(name, m.Name, partitioned || c.partitioned[m.Name])
-		}
+		directions = append(directions, pair{name, m.Name}, pair{m.Name, name})
+	}
+	c.partitioned[name] = c.links.block(directions...)
+}
+
+// Rejoin undoes Partition. Links that are also cut for another reason stay cut.
+func (c *Cluster) Rejoin(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if heal := c.partitioned[name]; heal != nil {
+		heal()
+		delete(c.partitioned, name)
 	}
 }
 
@@ -290,7 +292,7 @@ func (c *Cluster) setPartitioned(name string, partitioned bool) {
 func (c *Cluster) IsPartitioned(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.partitioned[name] && len(c.members) > 1
+	return c.partitioned[name] != nil && len(c.members) > 1
 }
 
 // Close stops all members and proxies. It does not remove the data directories.

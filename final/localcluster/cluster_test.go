@@ -6,13 +6,47 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func threeMembers() *Cluster {
+	members := []*Member{{Name: "m1"}, {Name: "m2"}, {Name: "m3"}}
+	return &Cluster{links: newLinks(), partitioned: map[string]func(){}, members: members}
+}
+
+// flows reports whether data from one member reaches another.
+func (c *Cluster) flows(from, to string) bool {
+	gone := make(chan struct{})
+	close(gone)
+	return c.links.pass(pair{from, to}, gone)
+}
+
 func TestPartitionsAreHealedIndependently(t *testing.T) {
-	c := &Cluster{links: newLinks(), partitioned: map[string]bool{}, members: []*Member{{Name: "m1"}, {Name: "m2"}, {Name: "m3"}}}
+	c := threeMembers()
 	c.Partition("m2")
+	c.Partition("m2") // one Rejoin undoes both calls
 	c.Partition("m3")
 	require.False(t, c.IsPartitioned("m1"), "it has no link left, and was not cut off")
+
 	c.Rejoin("m2")
 	require.True(t, c.IsPartitioned("m3"))
-	c.CutOneWay("m2", "m1")
-	require.Equal(t, map[pair]bool{{"m1", "m2"}: false, {"m2", "m1"}: true, {"m1", "m3"}: true, {"m3", "m1"}: true, {"m2", "m3"}: true, {"m3", "m2"}: true}, c.links.cut)
+	require.True(t, c.flows("m1", "m2") && c.flows("m2", "m1"))
+	require.False(t, c.flows("m2", "m3") || c.flows("m3", "m2"))
+}
+
+func TestOverlappingCutsDoNotHealEachOther(t *testing.T) {
+	c := threeMembers()
+	healFirst := c.Cut("m1", "m2")
+	healSecond := c.Cut("m1", "m2")
+	c.Partition("m1")
+	c.Rejoin("m1")
+	require.False(t, c.flows("m1", "m2"), "the end of a partition healed a cut")
+	require.True(t, c.flows("m2", "m1"))
+
+	healFirst()
+	require.False(t, c.flows("m1", "m2"), "the end of one cut healed another")
+
+	c.Partition("m1")
+	healSecond()
+	require.False(t, c.flows("m1", "m2"), "the end of a cut healed a partition")
+
+	c.Rejoin("m1")
+	require.True(t, c.flows("m1", "m2"))
 }

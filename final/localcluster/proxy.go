@@ -213,7 +213,7 @@ type links struct {
 	roundTrip time.Duration // the delay on every link; must be set before the first connection
 
 	mu      sync.Mutex
-	cut     map[pair]bool
+	cut     map[pair]int             // the number of cuts that currently block each direction
 	slow    map[string]time.Duration // the extra delay for each chunk of data from or to a member
 	changed chan struct{}            // closed and replaced whenever cut or slow changes
 }
@@ -222,12 +222,20 @@ type links struct {
 type pair struct{ from, to string }
 
 func newLinks() *links {
-	return &links{cut: map[pair]bool{}, slow: map[string]time.Duration{}, changed: make(chan struct{})}
+	return &links{cut: map[pair]int{}, slow: map[string]time.Duration{}, changed: make(chan struct{})}
 }
 
-// set cuts or restores both directions of a link.
-func (l *links) set(a, b string, cut bool) {
-	l.change(func() { l.cut[pair{a, b}], l.cut[pair{b, a}] = cut, cut })
+// block cuts the given directions until heal is called, which must happen at most once.
+func (l *links) block(directions ...pair) (heal func()) {
+	add := func(n int) {
+		l.change(func() {
+			for _, d := range directions {
+				l.cut[d] += n
+			}
+		})
+	}
+	add(1)
+	return func() { add(-1) }
 }
 
 // change calls f with the lock held, and then wakes up the goroutines that are waiting in [links.pass].
@@ -244,7 +252,7 @@ func (l *links) change(f func()) {
 func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	for {
 		l.mu.Lock()
-		cut := l.cut[direction]
+		cut := l.cut[direction] > 0
 		lag := l.slow[direction.from] + l.slow[direction.to]
 		changed := l.changed
 		l.mu.Unlock()

@@ -71,7 +71,7 @@ func TestACutLinkDelaysAndLosesNothing(t *testing.T) {
 	p, links := behindProxy(t)
 	m1, from1 := connectAs(t, p, "X-Server-From: a1")
 	m3, from3 := connectAs(t, p, "x-server-from: a3")
-	links.set("m2", "m1", true)
+	heal := links.block(pair{"m1", "m2"})
 	fmt.Fprintln(m1, "one")
 	fmt.Fprintln(m3, "three")
 	line, err := from3.ReadString('\n')
@@ -83,7 +83,7 @@ func TestACutLinkDelaysAndLosesNothing(t *testing.T) {
 	require.ErrorContains(t, err, "timeout")
 	require.NoError(t, m1.SetReadDeadline(time.Time{}))
 
-	links.set("m1", "m2", false)
+	heal()
 	line, err = from1.ReadString('\n')
 	require.NoError(t, err)
 	require.Equal(t, "one\n", line)
@@ -93,7 +93,7 @@ func TestACutLinkDelaysAndLosesNothing(t *testing.T) {
 func TestACutLinkDoesNotDelayClose(t *testing.T) {
 	p, links := behindProxy(t)
 	m1, _ := connectAs(t, p, "X-Server-From: a1")
-	links.set("m2", "m1", true)
+	links.block(pair{"m1", "m2"})
 	fmt.Fprintln(m1, "one") // is held back until the test's cleanup closes the proxy
 }
 

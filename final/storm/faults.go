@@ -181,8 +181,10 @@ func pause(ctx context.Context, in *Injection) (string, error) {
 func partition(ctx context.Context, in *Injection) (string, error) {
 	victim, other := in.victim.Name, in.other.Name
 	if in.IntN(3) == 0 {
-		in.cluster.Cut(victim, other)
-		defer in.cluster.Heal(victim, other)
+		healOutgoing := in.cluster.Cut(victim, other)
+		defer healOutgoing()
+		healIncoming := in.cluster.Cut(other, victim)
+		defer healIncoming()
 		return in.hold(ctx, victim+"|"+other)
 	}
 
@@ -196,12 +198,12 @@ func oneWay(ctx context.Context, in *Injection) (string, error) {
 	victim := in.victim.Name
 	outgoing := in.IntN(2) == 0
 	for _, m := range in.members {
+		from, to := m.Name, victim
 		if outgoing {
-			in.cluster.CutOneWay(victim, m.Name)
-		} else {
-			in.cluster.CutOneWay(m.Name, victim)
+			from, to = to, from
 		}
-		defer in.cluster.Heal(victim, m.Name)
+		heal := in.cluster.Cut(from, to)
+		defer heal()
 	}
 
 	if outgoing {
