@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -18,21 +19,15 @@ var ErrVerifyOnly = errors.New("auth: token signing attempted with verify-only k
 // individually. Instead, any change to users or roles makes all existing tokens fail with
 // ErrAuthOldRevision, and their clients sign in again.
 //
-// A token is rejected if it lacks a name, a revision or an expiry time, or if it uses any algorithm
-// but the configured one. That stops the well-known attacks with the algorithm "none" and with an
-// RSA public key used as an HMAC secret (regression A6).
+// A token is rejected if it lacks a name or a revision, or if it uses any algorithm but the configured
+// one. That stops the well-known attacks with the algorithm "none" and with an RSA public key used as
+// an HMAC secret (regression A6). Another program that holds the key may sign tokens too. As in etcd,
+// such a token may have further claims of any type, and needs no expiry time.
 type signedTokens struct {
 	ttl    time.Duration
 	keys   keyPair
 	method jwt.SigningMethod
 	parser *jwt.Parser
-}
-
-// claims is the payload of a token. The JSON names are the same as in etcd.
-type claims struct {
-	Username string  `json:"username"`
-	Revision *uint64 `json:"revision"`
-	jwt.RegisteredClaims
 }
 
 func newSignedTokens(o jwtOptions) (*signedTokens, error) {
@@ -43,7 +38,6 @@ func newSignedTokens(o jwtOptions) (*signedTokens, error) {
 
 	parser := jwt.NewParser(
 		jwt.WithValidMethods([]string{o.method.Alg()}),
-		jwt.WithExpirationRequired(),
 	)
 	s := &signedTokens{ttl: o.ttl, keys: keys, method: o.method, parser: parser}
 	return s, s.try()
@@ -66,10 +60,10 @@ func (s *signedTokens) Assign(_ Entry, username string, revision uint64) (string
 		return "", ErrVerifyOnly
 	}
 
-	token := jwt.NewWithClaims(s.method, claims{
-		Username:         username,
-		Revision:         &revision,
-		RegisteredClaims: jwt.RegisteredClaims{ExpiresAt: jwt.NewNumericDate(time.Now().Add(s.ttl))},
+	token := jwt.NewWithClaims(s.method, jwt.MapClaims{
+		"username": username,
+		"revision": revision,
+		"exp":      time.Now().Add(s.ttl).Unix(),
 	})
 	text, err := token.SignedString(s.keys.sign)
 	if err != nil {
@@ -80,12 +74,18 @@ func (s *signedTokens) Assign(_ Entry, username string, revision uint64) (string
 
 // Info implements TokenProvider.
 func (s *signedTokens) Info(_ context.Context, token string, _ uint64) (*Info, bool) {
-	var c claims
-	_, err := s.parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return s.keys.verify, nil })
-	if err != nil || c.Username == "" || c.Revision == nil {
+	claims := jwt.MapClaims{}
+	_, err := s.parser.ParseWithClaims(token, claims, func(*jwt.Token) (any, error) { return s.keys.verify, nil })
+	if err != nil {
 		return nil, false
 	}
-	return &Info{Username: c.Username, Revision: *c.Revision}, true
+
+	username, _ := claims["username"].(string)
+	revision, isNumber := claims["revision"].(float64)
+	if username == "" || !isNumber || revision < 0 || revision != math.Trunc(revision) {
+		return nil, false
+	}
+	return &Info{Username: username, Revision: uint64(revision)}, true
 }
 
 // The remaining TokenProvider methods have nothing to do, because these tokens are not stored.

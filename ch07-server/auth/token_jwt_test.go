@@ -8,6 +8,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/base64"
+	"encoding/json"
 	"encoding/pem"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -113,6 +115,22 @@ func TestAPublicKeyOnlyVerifies(t *testing.T) {
 	require.ErrorIs(t, err, ErrVerifyOnly)
 }
 
+// etcd accepts all of these tokens, which a program that holds the key might sign.
+func TestTokensThatWereSignedElsewhere(t *testing.T) {
+	p := mustProvide(t, "jwt,sign-method=HS256,priv-key=DIR/hmac")
+	soon := time.Now().Add(time.Hour).Unix()
+	for name, claims := range map[string]jwt.MapClaims{
+		"no expiry time":              {"username": "al", "revision": 7},
+		"a number as the subject":     {"username": "al", "revision": 7, "exp": soon, "sub": 1234},
+		"a decimal point in a number": {"username": "al", "revision": json.Number("7.0"), "exp": soon},
+	} {
+		token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(keyFiles()["hmac"])
+		require.NoError(t, err)
+		who, _ := p.Info(t.Context(), token, 7)
+		assert.Equal(t, &Info{Username: "al", Revision: 7}, who, name)
+	}
+}
+
 // TestForgedTokens sends tokens that this server has not signed. None is accepted, and nothing
 // panics (regression A6).
 func TestForgedTokens(t *testing.T) {
@@ -156,7 +174,6 @@ func TestForgedTokens(t *testing.T) {
 		{"a word for a revision", signed(jwt.SigningMethodRS256, private, with("revision", "x"))},
 		{"a negative revision", signed(jwt.SigningMethodRS256, private, with("revision", -1))},
 		{"half a revision", signed(jwt.SigningMethodRS256, private, with("revision", 1.5))},
-		{"no end", signed(jwt.SigningMethodRS256, private, without("exp"))},
 		{"an end in the past", signed(jwt.SigningMethodRS256, private, with("exp", 1))},
 		{"still to begin", signed(jwt.SigningMethodRS256, private, with("nbf", soon))},
 		{"claims that are no object", b64([]byte(`{"alg":"RS256"}`)) + "." + b64([]byte(`[]`)) + ".AA"},
@@ -173,7 +190,7 @@ func TestForgedTokens(t *testing.T) {
 // FuzzSignedTokens: no text makes Info panic, or is accepted without our signature.
 func FuzzSignedTokens(f *testing.F) {
 	p := &signedTokens{ttl: time.Hour, method: jwt.SigningMethodHS256, keys: keyPair{sign: []byte("k"), verify: []byte("k")},
-		parser: jwt.NewParser(jwt.WithValidMethods([]string{"HS256"}), jwt.WithExpirationRequired())}
+		parser: jwt.NewParser(jwt.WithValidMethods([]string{"HS256"}))}
 	token, err := p.Assign(Entry{}, "al", 1)
 	require.NoError(f, err)
 	f.Add(token)
@@ -225,7 +242,7 @@ func BenchmarkSignedInfo(b *testing.B) {
 	k, err := rsa.GenerateKey(rand.Reader, 2048)
 	require.NoError(b, err)
 	s := &signedTokens{ttl: time.Hour, keys: keyPair{sign: k, verify: &k.PublicKey}, method: jwt.SigningMethodRS256,
-		parser: jwt.NewParser(jwt.WithValidMethods([]string{"RS256"}), jwt.WithExpirationRequired())}
+		parser: jwt.NewParser(jwt.WithValidMethods([]string{"RS256"}))}
 	token, err := s.Assign(Entry{}, "al", 1)
 	require.NoError(b, err)
 	ctx := context.Background()
