@@ -21,7 +21,7 @@ func PurgeOnce(fsys FS, dir, suffix string, keep uint) (removed []string, err er
 		return nil, err
 	}
 
-	for len(names) > int(keep) {
+	for uint(len(names)) > keep {
 		path := filepath.Join(dir, names[0])
 		err := RemoveUnlocked(fsys, path)
 		if errors.Is(err, ErrLocked) {

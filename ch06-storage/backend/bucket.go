@@ -83,10 +83,9 @@ const (
 // MmapSizeFor returns how many bytes of address space to reserve for a database with the given
 // quota in bytes. A quota of zero or less means that there is no quota.
 func MmapSizeFor(quota int64) int64 {
-	if quota <= 0 {
-		return DefaultMmapSize
-	}
-	return max(DefaultMmapSize, 3*quota)
+	// Some operators set a huge quota in order to have no limit. That much address space does not exist.
+	const maxMappedQuota = 1 << 40
+	return max(DefaultMmapSize, 3*min(max(quota, 0), maxMappedQuota))
 }
 
 // boltOptions returns the bbolt options for cfg. Both Open and Defrag call boltOptions, so that a file

@@ -27,6 +27,7 @@
 //	metrics.go                     counting calls and logging slow ones
 //	fast_watch.go                  encoding an event once for all of its watchers
 //	limit_txn.go                   rejecting a huge transaction before it is decoded
+//	limit_streams.go               logging that a client has reached the limit on concurrent calls
 //
 // For speed, the package departs from the generated code in two ways. First, KV responses carry
 // key-value pairs exactly as they are stored, already encoded. The KV service therefore has its own

@@ -28,11 +28,6 @@ const (
 	// of 16 MiB per call, one client could make the server decode gigabytes.
 	maxHeaderBytes = 64 << 10
 
-	// maxStreams is the default limit on concurrent calls per connection, including watch streams.
-	// HTTP/2 announces the limit to clients. A client at the limit holds back new calls until a
-	// running call finishes.
-	maxStreams = 16 << 10
-
 	// The HTTP/2 flow control windows have fixed sizes. Otherwise gRPC would size them by probing the
 	// connection, which costs a lightly loaded client a ping and a window update on nearly every call.
 	streamWindowBytes     = 1 << 20
@@ -50,8 +45,8 @@ const (
 
 // Options configures the gRPC server. The zero value is ready to use.
 type Options struct {
-	// MaxConcurrentStreams limits the number of concurrent calls on one client connection. Both 0 and
-	// math.MaxUint32 select the default of 16,384.
+	// MaxConcurrentStreams limits the number of concurrent calls on one client connection, including
+	// watch streams. Both 0 and math.MaxUint32 mean that there is no limit.
 	MaxConcurrentStreams uint32
 
 	// KeepAliveMinTime is the minimum time between a client's pings. A client that pings more often
@@ -63,6 +58,7 @@ type Options struct {
 	KeepAliveInterval time.Duration
 
 	// KeepAliveTimeout is how long the server waits for the reply to a ping. The default is 20 seconds.
+	// If it is negative, gRPC's defaults apply, and KeepAliveInterval is ignored.
 	KeepAliveTimeout time.Duration
 
 	// AdditionalGRPCOptions are applied last, so they can override the other settings.
@@ -84,14 +80,6 @@ type Options struct {
 	// ElectionTimeout is the member's election timeout. After three election timeouts without a leader,
 	// the server terminates the streams of clients that require a leader. The default is 1 second.
 	ElectionTimeout time.Duration
-}
-
-// MaxStreams returns the limit on concurrent calls per connection: MaxConcurrentStreams, or its default.
-func (o Options) MaxStreams() uint32 {
-	if o.MaxConcurrentStreams == 0 || o.MaxConcurrentStreams == math.MaxUint32 {
-		return maxStreams
-	}
-	return o.MaxConcurrentStreams
 }
 
 func (o Options) logger() *slog.Logger {
@@ -147,7 +135,7 @@ func NewServer(s EtcdServer, o Options) *grpc.Server {
 }
 
 func serverOptions(s EtcdServer, o Options) []grpc.ServerOption {
-	if o.KeepAliveMinTime == 0 {
+	if o.KeepAliveMinTime <= 0 {
 		o.KeepAliveMinTime = 5 * time.Second
 	}
 
@@ -157,14 +145,16 @@ func serverOptions(s EtcdServer, o Options) []grpc.ServerOption {
 		grpc.MaxSendMsgSize(maxSendBytes),
 		grpc.NumStreamWorkers(streamWorkers),
 		grpc.WaitForHandlers(true), // Stop must not return while a handler is still using the stores
-		grpc.MaxConcurrentStreams(o.MaxStreams()),
 		grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.StaticStreamWindowSize(streamWindowBytes),
 		grpc.StaticConnWindowSize(connectionWindowBytes),
 		grpc.ConnectionTimeout(handshakeTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: o.KeepAliveMinTime}),
 	}
-	if o.KeepAliveInterval > 0 {
+	if n := o.MaxConcurrentStreams; n != 0 && n != math.MaxUint32 {
+		opts = append(opts, grpc.MaxConcurrentStreams(n), grpc.StatsHandler(streamLimitLog{o.logger(), n}))
+	}
+	if o.KeepAliveInterval > 0 && o.KeepAliveTimeout >= 0 {
 		params := keepalive.ServerParameters{Time: o.KeepAliveInterval, Timeout: o.KeepAliveTimeout}
 		opts = append(opts, grpc.KeepaliveParams(params))
 	}

@@ -69,7 +69,7 @@ type watchServer struct {
 func newWatchServer(
 	hdr header, w mvcc.Watchable, authorizer Authorizer, maxRequestBytes int, progressInterval time.Duration,
 ) *watchServer {
-	if progressInterval == 0 {
+	if progressInterval <= 0 {
 		progressInterval = DefaultWatchProgressInterval
 	}
 	return &watchServer{

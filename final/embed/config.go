@@ -54,9 +54,9 @@ const (
 	DefaultBackendFreelistType = "map"
 	DefaultAuthToken           = "simple"
 
-	// maxAuthTokenTTL is one year, in seconds. A much longer TTL would mean that tokens effectively never
-	// expire, and could overflow a time.Duration.
-	maxAuthTokenTTL = 365 * 24 * 3600
+	// maxAuthTokenTTL is a hundred years, in seconds. A longer TTL is shortened to this one, because it
+	// could overflow a time.Duration.
+	maxAuthTokenTTL = 100 * 365 * 24 * 3600
 
 	// maxElectionMs keeps a typo from making a cluster wait minutes for a new leader.
 	maxElectionMs = 50_000
@@ -146,7 +146,7 @@ type Config struct {
 
 	MaxTxnOps            uint   // maximum number of operations in a transaction
 	MaxRequestBytes      uint   // maximum size of a request
-	MaxConcurrentStreams uint32 // maximum number of concurrent calls per client connection
+	MaxConcurrentStreams uint32 // maximum number of concurrent calls per client connection; 0 means no limit
 
 	GRPCKeepAliveMinTime  time.Duration // clients that ping more often than this are disconnected
 	GRPCKeepAliveInterval time.Duration // idle time before the server pings; 0 uses gRPC's default

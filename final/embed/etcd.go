@@ -1,6 +1,7 @@
 package embed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,6 +84,10 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 
 	e = &Etcd{cfg: *cfg, errc: make(chan error, 1), readyc: make(chan struct{})}
 	e.cfg.Logger = slog.New(logbound.Handler(cfg.logger().Handler()))
+	if cfg.BcryptCost < auth.MinBcryptCost || cfg.BcryptCost > auth.MaxBcryptCost {
+		e.cfg.logger().Warn("--bcrypt-cost is out of range, so the default is used", "given", cfg.BcryptCost)
+		e.cfg.BcryptCost = auth.DefaultBcryptCost
+	}
 	e.serving, e.end = context.WithCancel(context.Background())
 	e.peers = serve.NewPeers(e.cfg.logger())
 	defer func() {
@@ -170,7 +175,7 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 		}
 	}
 
-	ttl := time.Duration(e.cfg.AuthTokenTTL) * time.Second
+	ttl := time.Duration(min(e.cfg.AuthTokenTTL, maxAuthTokenTTL)) * time.Second
 	if sc.TokenProvider, err = auth.NewTokenProvider(e.cfg.AuthToken, ttl); err != nil {
 		return nil, fmt.Errorf("--auth-token: %w", err)
 	}
@@ -222,7 +227,7 @@ func (e *Etcd) start() {
 		Hop:           e.hook(),
 	}
 	e.front = serve.New(lg, v3rpc.NewServer(e.Server, rpc), e.protect(e.clientHTTP()))
-	e.front.SetMaxStreams(rpc.MaxStreams())
+	e.front.SetMaxStreams(cmp.Or(e.cfg.MaxConcurrentStreams, DefaultMaxConcurrentStreams))
 	e.peers.Answer(e.protect(peerhttp.NewPeerHandler(lg, e.Server.ForPeers(), e.Server, e.Server.RaftHandler())))
 	e.monitor = serve.NewWeb(lg, etcdhttp.NewProbesHandler(lg, e.Server))
 

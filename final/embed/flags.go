@@ -94,7 +94,7 @@ func declareClients(fs *pflag.FlagSet, c *Config) {
 	fs.UintVar(&c.MaxTxnOps, "max-txn-ops", c.MaxTxnOps, "limit on the operations in one transaction")
 	fs.UintVar(&c.MaxRequestBytes, "max-request-bytes", c.MaxRequestBytes, "limit on the size of one request")
 	fs.Uint32Var(&c.MaxConcurrentStreams, "max-concurrent-streams", c.MaxConcurrentStreams,
-		"limit on simultaneous calls over one connection")
+		"limit on simultaneous calls over one connection (0 means no limit)")
 	fs.DurationVar(&c.GRPCKeepAliveMinTime, "grpc-keepalive-min-time", c.GRPCKeepAliveMinTime,
 		"disconnect clients that ping more often than this")
 	fs.DurationVar(&c.GRPCKeepAliveInterval, "grpc-keepalive-interval", c.GRPCKeepAliveInterval,
@@ -182,6 +182,11 @@ func declareChecks(fs *pflag.FlagSet, c *Config) {
 type urls []url.URL
 
 func (u *urls) Set(s string) error {
+	if s == "" { // Validate decides whether the list may be empty
+		*u = nil
+		return nil
+	}
+
 	parsed, err := ParseURLs(s)
 	if err != nil {
 		return err

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch07-server/auth"
 )
 
 // TestUnsupportedFlagsMayHaveTheirDefaults: a known flag that is not supported is accepted with its
@@ -32,4 +34,29 @@ func TestConfigFromFile(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, []byte("discovery-srv: example.com"), 0o600))
 	_, err = ConfigFromFile(path)
 	require.ErrorContains(t, err, "--discovery-srv")
+}
+
+// etcd 3.4 or 3.7 starts with each of these values. Templates produce the empty ones, and operators use
+// zero or a huge number to turn a limit off.
+func TestUnusualValuesThatEtcdAcceptsAreAccepted(t *testing.T) {
+	cfg := config(t.TempDir())
+	require.NoError(t, cfg.FlagSet().Parse([]string{
+		"--max-concurrent-streams=0",
+		"--quota-backend-bytes=9223372036854775807",
+		"--auth-token-ttl=9223372036854775807",
+		"--max-snapshots=18446744073709551615", // etcd crashes on this one
+		"--bcrypt-cost=0",
+		"--self-signed-cert-validity=0",
+		"--grpc-keepalive-min-time=-1s", "--grpc-keepalive-timeout=-1s",
+		"--watch-progress-notify-interval=-1s",
+		"--warning-apply-duration=-1s", "--warning-unary-request-duration=-1s",
+		"--listen-metrics-urls=", "--listen-client-http-urls=",
+		"--metrics=", "--backend-bbolt-freelist-type=",
+		"--feature-gates=", "--feature-gates=AllAlpha=false, CompactHashCheck = true,",
+	}))
+	require.True(t, cfg.CompactHashCheckEnabled)
+
+	e := running(t, cfg)
+	dial(t, e).put(t, "a", "1")
+	require.Equal(t, auth.DefaultBcryptCost, e.Server.Cfg.BcryptCost)
 }

@@ -67,6 +67,8 @@ func declareFeatureGates(fs *pflag.FlagSet, c *Config) {
 			"SetMemberLocalAddr":           false,
 			"FastLeaseKeepAlive":           true,
 			"PriorityRequest":              false,
+			"AllAlpha":                     false,
+			"AllBeta":                      true,
 		},
 		given: map[string]string{},
 	}, "feature-gates", "turn experimental features on or off, as NAME=true,…: "+
@@ -75,8 +77,11 @@ func declareFeatureGates(fs *pflag.FlagSet, c *Config) {
 
 // Set implements pflag.Value.
 func (g *featureGates) Set(s string) error {
-	for _, part := range strings.Split(s, ",") {
-		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+	for _, part := range strings.Split(strings.ReplaceAll(s, " ", ""), ",") {
+		if part == "" {
+			continue
+		}
+		name, value, _ := strings.Cut(part, "=")
 		on, err := strconv.ParseBool(value)
 		if err != nil {
 			return fmt.Errorf("%q: the form is NAME=true or NAME=false", part)

@@ -35,7 +35,7 @@ func (c *Config) checkTLS() error {
 	if c.PeerTLSInfo.AllowedCN != "" && c.PeerTLSInfo.AllowedHostname != "" {
 		return errors.New("--peer-cert-allowed-cn and --peer-cert-allowed-hostname cannot be used together")
 	}
-	if c.SelfSignedCertValidity == 0 {
+	if c.SelfSignedCertValidity == 0 && (c.ClientAutoTLS || c.PeerAutoTLS) {
 		return errors.New("--self-signed-cert-validity must be at least one year")
 	}
 

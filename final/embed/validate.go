@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/version"
 	"insideetcd/ch04-rafthttp/transport"
-	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/etcdserver/compactor"
 	"insideetcd/ch07-server/membership"
 )
@@ -73,12 +73,6 @@ func (c *Config) checkExperimental() error {
 	switch {
 	case c.ExperimentalEnableLeaseCheckpointPersist && !c.ExperimentalEnableLeaseCheckpoint:
 		return errors.New("setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint")
-	case c.ExperimentalWatchProgressNotifyInterval < 0:
-		return errors.New("--experimental-watch-progress-notify-interval must not be negative")
-	case c.WarningUnaryRequestDuration < 0:
-		return errors.New("--warning-unary-request-duration must not be negative")
-	case c.ExperimentalWarningApplyDuration < 0:
-		return errors.New("--experimental-warning-apply-duration must not be negative")
 	case c.CorruptCheckTime < 0:
 		return errors.New("--corrupt-check-time must not be negative")
 	case c.CompactHashCheckTime <= 0:
@@ -99,8 +93,6 @@ func (c *Config) checkTimes() error {
 	case c.ElectionMs > maxElectionMs:
 		return fmt.Errorf("--election-timeout[%vms] is too long, and should be set less than %vms",
 			c.ElectionMs, maxElectionMs)
-	case c.GRPCKeepAliveMinTime < 0, c.GRPCKeepAliveInterval < 0, c.GRPCKeepAliveTimeout < 0:
-		return errors.New("--grpc-keepalive-min-time, --grpc-keepalive-interval and --grpc-keepalive-timeout must not be negative")
 	}
 	return nil
 }
@@ -111,16 +103,7 @@ func (c *Config) checkLimits() error {
 		return errors.New("--max-txn-ops must be >0")
 	case c.MaxRequestBytes == 0:
 		return errors.New("--max-request-bytes must be >0")
-	case c.BcryptCost < auth.MinBcryptCost || c.BcryptCost > auth.MaxBcryptCost:
-		return fmt.Errorf("--bcrypt-cost must be between %d and %d (set to %d)",
-			auth.MinBcryptCost, auth.MaxBcryptCost, c.BcryptCost)
-	case c.AuthTokenTTL > maxAuthTokenTTL:
-		return fmt.Errorf("--auth-token-ttl must be at most %d s (set to %d)", maxAuthTokenTTL, c.AuthTokenTTL)
-	case c.MaxConcurrentStreams == 0:
-		return errors.New("--max-concurrent-streams must be >0")
-	case c.Metrics != MetricsBasic && c.Metrics != MetricsExtensive:
-		return fmt.Errorf("--metrics %q is neither %s nor %s", c.Metrics, MetricsBasic, MetricsExtensive)
-	case c.BackendFreelistType != "array" && c.BackendFreelistType != "map":
+	case !slices.Contains([]string{"", "array", "map"}, c.BackendFreelistType):
 		return fmt.Errorf("--backend-bbolt-freelist-type %q is neither array nor map", c.BackendFreelistType)
 	}
 	return nil
