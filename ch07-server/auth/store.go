@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -317,7 +318,8 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 		s.tokens.Info(ctx, c.Token, a.revision) // a simple token does not expire while it is in use
 		return &Info{Username: c.identity.username, Revision: a.revision}, nil
 	case c.Token != "":
-		who, ok := s.tokens.Info(ctx, c.Token, a.revision)
+		token := strings.TrimPrefix(c.Token, "Bearer ") // HTTP libraries and proxies add this prefix
+		who, ok := s.tokens.Info(ctx, token, a.revision)
 		if !ok {
 			return nil, ErrInvalidAuthToken
 		}

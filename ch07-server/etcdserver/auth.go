@@ -66,13 +66,15 @@ func (s *EtcdServer) AuthDisable(ctx context.Context, r *pb.AuthDisableRequest) 
 	return responseOf[*pb.AuthDisableResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthDisable: r}))
 }
 
-// AuthStatus returns the auth revision and whether authentication is enabled.
+// AuthStatus returns the auth revision and whether authentication is enabled. As in etcd 3.7, anyone
+// may call it, because a program that signs its own tokens needs the revision before it has a valid token.
 func (s *EtcdServer) AuthStatus(ctx context.Context, _ *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
-	resp := &pb.AuthStatusResponse{Header: &pb.ResponseHeader{}}
-	return readAuthStore(ctx, s, s.AuthStore().MustBeRoot, resp, resp.Header, func() error {
-		resp.Enabled, resp.AuthRevision = s.AuthStore().Status()
-		return nil
-	})
+	if err := s.LinearizableReadNotify(ctx); err != nil {
+		return nil, err
+	}
+	resp := &pb.AuthStatusResponse{Header: &pb.ResponseHeader{Revision: s.KV().Rev()}}
+	resp.Enabled, resp.AuthRevision = s.AuthStore().Status()
+	return resp, nil
 }
 
 // Authenticate checks a user's password and returns a token for that user.

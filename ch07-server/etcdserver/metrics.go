@@ -64,11 +64,11 @@ func (s *EtcdServer) reportIdentity() {
 	serverVersion.WithLabelValues(version.Compatible).Set(1)
 	serverGoVersion.WithLabelValues(runtime.Version()).Set(1)
 	setTo(isLearner, s.IsLearner())
-	quotaBackendBytes.Set(float64(s.quotaBytes()))
+	quotaBackendBytes.Set(float64(s.QuotaBytes()))
 }
 
-// quotaBytes returns the size limit of the database, or -1 if there is none.
-func (s *EtcdServer) quotaBytes() int64 {
+// QuotaBytes returns the size limit of the database, or -1 if there is none.
+func (s *EtcdServer) QuotaBytes() int64 {
 	if limit := s.machine.Quota().Limit(); limit > 0 {
 		return limit
 	}

@@ -105,8 +105,14 @@ func togRPCError(err error) error {
 // etcd version that the member emulates. etcd 3.6 changed the code, and each release of the official
 // client tries another endpoint only if it sees the code that the same release of etcd sends.
 func learnerError(member RaftStatus) error {
-	if member.EmulatedVersion().Less(version.Version{Major: 3, Minor: 6}) {
-		return rpctypes.ErrGPRCNotSupportedForLearner
+	if emulates36(member) {
+		return rpctypes.ErrGRPCNotSupportedForLearner
 	}
-	return rpctypes.ErrGRPCNotSupportedForLearner
+	return rpctypes.ErrGPRCNotSupportedForLearner
+}
+
+// emulates36 reports whether the member tells clients that it is etcd 3.6 or later. They then expect the
+// status codes and the response fields of that version.
+func emulates36(member RaftStatus) bool {
+	return !member.EmulatedVersion().Less(version.Version{Major: 3, Minor: 6})
 }

@@ -57,6 +57,7 @@ type testServer struct {
 func (b *testServer) Leader() ids.ID           { return ids.ID(b.lead.Load()) }
 func (b *testServer) KV() mvcc.KV              { return b.store }
 func (b *testServer) Backend() backend.Backend { return b.be }
+func (b *testServer) QuotaBytes() int64        { return -1 }
 func (b *testServer) Members(context.Context, bool) ([]*membership.Member, error) {
 	return []*membership.Member{{ID: 1}, {ID: 7, RaftAttributes: membership.RaftAttributes{IsLearner: true}}}, nil
 }

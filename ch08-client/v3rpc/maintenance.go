@@ -1,6 +1,7 @@
 package v3rpc
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -46,6 +47,9 @@ func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 		RaftTerm:         s.raft.Term(),
 		IsLearner:        s.raft.IsLearner(),
 	}
+	if emulates36(s.raft) {
+		resp.DbSizeQuota = s.stores.QuotaBytes()
+	}
 
 	if resp.Leader == 0 {
 		resp.Errors = append(resp.Errors, etcdserver.ErrNoLeader.Error())
@@ -77,6 +81,9 @@ func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.
 		return nil, togRPCError(err)
 	}
 	resp := &pb.HashKVResponse{Header: &pb.ResponseHeader{Revision: rev}, Hash: h, CompactRevision: compactRev}
+	if emulates36(s.raft) {
+		resp.HashRevision = cmp.Or(r.Revision, rev)
+	}
 	s.hdr.fill(resp.Header)
 	return resp, nil
 }

@@ -65,11 +65,12 @@ var mayCall = map[string]caller{
 	"/etcdserverpb.Maintenance/MoveLeader": onlyRoot,
 	"/etcdserverpb.Maintenance/Downgrade":  onlyRoot,
 
+	"/etcdserverpb.Auth/AuthStatus":   anyCaller,
+	"/etcdserverpb.Auth/Authenticate": anyCaller, // this is how a caller gets a token
+
 	// Changes to users and roles require root. Like a put, they are checked when they are applied.
 	"/etcdserverpb.Auth/AuthEnable":           byRequest,
 	"/etcdserverpb.Auth/AuthDisable":          byRequest,
-	"/etcdserverpb.Auth/AuthStatus":           byRequest,
-	"/etcdserverpb.Auth/Authenticate":         anyCaller, // this is how a caller gets a token
 	"/etcdserverpb.Auth/UserAdd":              byRequest,
 	"/etcdserverpb.Auth/UserGet":              byRequest,
 	"/etcdserverpb.Auth/UserList":             byRequest,

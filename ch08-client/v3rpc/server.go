@@ -57,6 +57,7 @@ type Leadership interface {
 type Storage interface {
 	KV() mvcc.KV
 	Backend() backend.Backend
+	QuotaBytes() int64 // returns -1 if the size of the database is not limited
 
 	// Snapshot and Defrag call the backend's methods of the same names. Unlike direct calls to the
 	// backend, these two are safe even while a snapshot from the leader is replacing the backend.

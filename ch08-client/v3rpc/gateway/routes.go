@@ -39,11 +39,13 @@ var paths = map[string]string{
 	"/maintenance/status":              stub.Maintenance_Status_FullMethodName,
 	"/maintenance/defragment":          stub.Maintenance_Defragment_FullMethodName,
 	"/maintenance/hash":                stub.Maintenance_Hash_FullMethodName,
+	"/maintenance/hashkv":              stub.Maintenance_HashKV_FullMethodName,
 	"/maintenance/snapshot":            stub.Maintenance_Snapshot_FullMethodName,
 	"/maintenance/transfer-leadership": stub.Maintenance_MoveLeader_FullMethodName,
 
 	"/auth/enable":        stub.Auth_AuthEnable_FullMethodName,
 	"/auth/disable":       stub.Auth_AuthDisable_FullMethodName,
+	"/auth/status":        stub.Auth_AuthStatus_FullMethodName,
 	"/auth/authenticate":  stub.Auth_Authenticate_FullMethodName,
 	"/auth/user/add":      stub.Auth_UserAdd_FullMethodName,
 	"/auth/user/get":      stub.Auth_UserGet_FullMethodName,
