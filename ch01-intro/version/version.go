@@ -25,6 +25,9 @@ const (
 	Cluster = "3.4.0"
 	// MinCluster is the lowest cluster version that this server can join.
 	MinCluster = "3.0.0"
+	// TooNew is the first version of etcd that cannot share a cluster with this server, or with etcd 3.4.
+	// As soon as such a member starts, it proposes an entry that 3.4 does not know.
+	TooNew = "3.6.0"
 )
 
 // A Version is a parsed version number.

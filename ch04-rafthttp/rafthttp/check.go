@@ -47,9 +47,9 @@ var ErrMemberRemoved = errors.New("the member has been permanently removed from 
 // send none.
 var noVersion = version.Version{Major: 2}
 
-// checkVersionCompatibility returns an error if the version headers show that the sender is too old for
-// this member, or that this member is too old for the sender. It also returns an error if a version
-// cannot be parsed.
+// checkVersionCompatibility returns an error if the version headers show that the sender is too old or too
+// new for this member, or that this member is too old for the sender. It also returns an error if a
+// version cannot be parsed.
 func checkVersionCompatibility(h http.Header) error {
 	server, err := versionIn(h, versionHeader)
 	if err != nil {
@@ -68,7 +68,18 @@ func checkVersionCompatibility(h http.Header) error {
 		return fmt.Errorf("%w: the sender requires %s or later, but this is %s",
 			errIncompatibleVersion, minCluster, version.Compatible)
 	}
-	return nil
+	return checkNotTooNew(server)
+}
+
+// checkNotTooNew returns an error if a peer runs version.TooNew or later. Such a peer claims to work with
+// any version since 3.0, but once its first proposal was committed, this member could never start again.
+func checkNotTooNew(peer version.Version) error {
+	if peer.Less(version.MustParse(version.TooNew)) {
+		return nil
+	}
+	return fmt.Errorf("%w: the peer runs etcd %s, which cannot share a cluster with 3.4; stop it, and "+
+		"remove it with 'etcdctl member remove ID'. To use that version, first upgrade all members to 3.5",
+		errIncompatibleVersion, peer)
 }
 
 func versionIn(h http.Header, name string) (version.Version, error) {
@@ -97,7 +108,7 @@ func compareMinor(a, b version.Version) int {
 }
 
 // checkStreamSupport returns an error if the headers show that the peer is older than etcd 2.1, the
-// first version to support the streams that this package uses.
+// first version to support the streams that this package uses, or that it is too new.
 func checkStreamSupport(h http.Header) error {
 	v, err := versionIn(h, versionHeader)
 	if err != nil {
@@ -106,7 +117,7 @@ func checkStreamSupport(h http.Header) error {
 	if compareMinor(v, version.Version{Major: 2, Minor: 1}) < 0 {
 		return fmt.Errorf("%w: the peer is version %s", errUnsupportedStream, v)
 	}
-	return nil
+	return checkNotTooNew(v)
 }
 
 // setHeaders sets the headers that identify this member.

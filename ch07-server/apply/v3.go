@@ -261,5 +261,6 @@ var ErrKeyNotFound = errors.New("etcdserver: key not found")
 
 // ErrUnsupported means that an entry contains a request that this build cannot execute. Clients
 // never see this error. The server stops instead, because skipping the entry would make the server's
-// data differ from that of the other members.
-var ErrUnsupported = errors.New("apply: the entry holds a request that this build cannot execute")
+// data differ from that of the other members. Such requests come from etcd 3.5 or later, and 3.5 is the
+// only version that can both execute them and open this server's data directory.
+var ErrUnsupported = errors.New("apply: this server cannot execute that entry; start etcd 3.5 on its data directory instead")

@@ -157,7 +157,7 @@ func checkSupported(log durable.Found, be backend.Backend) error {
 	}
 
 	if found != "" {
-		return fmt.Errorf("it holds %s, which this server cannot serve yet: use etcd 3.4 for it", found)
+		return fmt.Errorf("it holds %s: %w", found, apply.ErrUnsupported)
 	}
 	return nil
 }

@@ -75,6 +75,7 @@ func TestALogThatCannotBeExecutedIsRefused(t *testing.T) {
 				_, err := NewServer(cfg)
 				require.ErrorContains(t, err, tc.want)
 				require.ErrorContains(t, err, cfg.DataDir)
+				require.ErrorContains(t, err, "start etcd 3.5")
 			}
 		})
 	}
