@@ -2,16 +2,28 @@ package auth
 
 import (
 	"slices"
+	"encoding/base64"
 
 	"insideetcd/ch01-intro/api/authpb"
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
 // The methods in this file that have an At parameter apply a Raft entry, and must do so exactly as
-// etcd 3.4 does.
+// etcd 3.4 does. The only exception is in hashToStore.
 
-// UserAdd creates a user with no roles. As in etcd 3.4, a pre-hashed password in the request is
-// ignored.
+// hashToStore returns the hash of the password that an entry sets for a user.
+//
+// A member that runs etcd 3.5 hashes the password before it proposes the entry, and sends only the
+// hash, in base64. etcd 3.4 ignores that field and hashes the empty password instead, so that during an
+// upgrade anyone could sign in as that user. This server uses the hash, as 3.5 does.
+func (s *Store) hashToStore(at At, username, password, hashed string) ([]byte, error) {
+	if password == "" && hashed != "" {
+		return base64.StdEncoding.DecodeString(hashed)
+	}
+	return bcryptHash(password, s.cost, saltFor(at, username)), nil
+}
+
+// UserAdd creates a user with no roles.
 func (s *Store) UserAdd(at At, r *pb.AuthUserAddRequest) error {
 	return s.change(at, func(d *draft) error {
 		if r.Name == "" {
@@ -27,7 +39,11 @@ func (s *Store) UserAdd(at At, r *pb.AuthUserAddRequest) error {
 		u := &authpb.User{Name: []byte(r.Name), Options: &authpb.UserAddOptions{}}
 		u.Options.NoPassword = r.GetOptions().GetNoPassword()
 		if !u.Options.NoPassword {
-			u.Password = bcryptHash(r.Password, s.cost, saltFor(at, r.Name))
+			hash, err := s.hashToStore(at, r.Name, r.Password, r.HashedPassword)
+			if err != nil {
+				return err
+			}
+			u.Password = hash
 		}
 		d.putUser(u)
 		s.lg.Info("user added", "user-name", r.Name)
@@ -61,7 +77,11 @@ func (s *Store) UserChangePassword(at At, r *pb.AuthUserChangePasswordRequest) e
 		if u == nil {
 			return ErrUserNotFound
 		}
-		u.Password = bcryptHash(r.Password, s.cost, saltFor(at, r.Name))
+		hash, err := s.hashToStore(at, r.Name, r.Password, r.HashedPassword)
+		if err != nil && !u.GetOptions().GetNoPassword() { // 3.5 never decodes the hash for such a user
+			return err
+		}
+		u.Password = hash
 		d.putUser(u)
 		s.lg.Info("password changed", "user-name", r.Name)
 		return nil
