@@ -63,6 +63,7 @@ var liveWords = map[string]lang.Text{
 	"killed":        {EN: "killed", ZH: "已強制結束"},
 	"stopped":       {EN: "stopped", ZH: "已停止"},
 	"ended":         {EN: "exited", ZH: "意外結束"},
+	"removed":       {EN: "removed", ZH: "已移除"},
 	"behind":        {EN: "%s behind", ZH: "落後%s個條目"},
 	"commit":        {EN: "Commit index %s. ", ZH: "已提交到索引%s。"},
 	"foreign":       {EN: "A different etcd does not expose its log.", ZH: "另一種etcd程式不提供日誌。"},

@@ -185,11 +185,11 @@ func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) 
 			return majority[0].Name
 		}
 	}
-	for _, m := range c.Members() {
-		needsRestart := action == "restart" && m.State() != localcluster.Running
-		needsHeal := action == "heal" && c.IsPartitioned(m.Name)
+	for _, a := range statuses(ctx, c) {
+		needsRestart := action == "restart" && a.state != localcluster.Running && a.state != removed
+		needsHeal := action == "heal" && a.cut
 		if needsRestart || needsHeal {
-			return m.Name
+			return a.name
 		}
 	}
 	return ""
@@ -229,24 +229,20 @@ const statusTimeout = time.Second
 // status describes the cluster, with one line for each member.
 func status(ctx context.Context, c *localcluster.Cluster) string {
 	var b strings.Builder
-	for _, m := range c.Members() {
-		address := strings.TrimPrefix(m.ClientURL, "http://")
-		fmt.Fprintf(&b, "%s  %016x  %-7s  %s", m.Name, uint64(c.ID(m)), m.State(), address)
-		if pid := m.PID(); pid != 0 {
-			fmt.Fprintf(&b, "  pid %d", pid)
+	for _, a := range statuses(ctx, c) {
+		m := c.Member(a.name)
+		fmt.Fprintf(&b, "%s  %016x  %-7s  %s", a.name, uint64(a.id), a.state, strings.TrimPrefix(m.ClientURL, "http://"))
+		if a.pid != 0 {
+			fmt.Fprintf(&b, "  pid %d", a.pid)
 		}
-		if c.IsPartitioned(m.Name) {
+		if a.cut {
 			b.WriteString("  disconnected")
 		}
-		if m.State() == localcluster.Running {
-			asking, cancel := context.WithTimeout(ctx, statusTimeout)
-			if m.Leads(asking) {
-				b.WriteString("  leader")
-			}
-			if m.Health(asking) != nil && !c.IsPartitioned(m.Name) {
-				b.WriteString("  no linearizable reads")
-			}
-			cancel()
+		if a.Leader == a.id {
+			b.WriteString("  leader")
+		}
+		if a.state == localcluster.Running && !a.cut && m.Health(ctx) != nil {
+			b.WriteString("  no linearizable reads")
 		}
 		b.WriteString("\n")
 	}

@@ -117,6 +117,8 @@ func (c *controller) send(ctx context.Context, cmd command, req request) (reply,
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return reply{}, fmt.Errorf(timedOut.In(cmd.in), target.Name, requestTimeout.Seconds())
+	case strings.Contains(fmt.Sprint(err), rpctypes.ErrUserEmpty.Error()): // a canceled watch has only the text
+		return reply{}, errors.New(needsUser.In(cmd.in))
 	case errors.As(err, &refusal) && refusal.Code() != codes.Unavailable:
 		return reply{}, fmt.Errorf(refused.In(cmd.in), target.Name, err)
 	case err != nil:
@@ -146,13 +148,13 @@ func (c *controller) targets(ctx context.Context, cmd command, req request) ([]*
 	if majority := awaitMajority(ctx, c.cluster); majority != nil {
 		return majority, nil
 	}
-	all := c.cluster.Members()
-	for _, m := range all {
+	for _, m := range c.cluster.Members() {
 		if req.serializable && m.State() == localcluster.Running { // such a read needs no leader
 			return []*localcluster.Member{m}, nil
 		}
 	}
-	return nil, fmt.Errorf(notSent.In(cmd.in), len(all)/2+1, len(all))
+	size := clusterSize(statuses(ctx, c.cluster))
+	return nil, fmt.Errorf(notSent.In(cmd.in), size/2+1, size)
 }
 
 // awaitMajority waits until a majority of the members is connected and follows one leader. It returns that leader

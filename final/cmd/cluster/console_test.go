@@ -80,3 +80,24 @@ func TestAMemberThatIsKilledBeforeAPageOpensKeepsItsLog(t *testing.T) {
 	require.Contains(t, fmt.Sprint(m.Inside.Entries), "put a")
 	c.quit()
 }
+
+func TestTheConsoleExplainsThatItCannotSignIn(t *testing.T) {
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "1")
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.endpoint()}})
+	require.NoError(t, err)
+	defer client.Close()
+	_, err = client.UserAdd(t.Context(), "root", "secret")
+	require.NoError(t, err)
+	_, err = client.UserGrantRole(t.Context(), "root", "root")
+	require.NoError(t, err)
+	_, err = client.AuthEnable(t.Context())
+	require.NoError(t, err)
+
+	for _, line := range []string{"put a 1", "get a", "del a", "watch a", "lease grant 60"} {
+		assert.Contains(t, c.do(line), "Authentication is enabled", "%s in the terminal", line)
+		_, text := call(t, c.page()+"members/console", line)
+		assert.Contains(t, text, "etcdctl --user root auth disable", "%s on the page", line)
+	}
+	c.quit()
+}

@@ -5,6 +5,7 @@
 //	go run ./final/cmd/cluster -lang zh               print messages in Chinese
 //	go run ./final/cmd/cluster -n 5 -v                start five members, and show their logs
 //	go run ./final/cmd/cluster -use 2=/usr/bin/etcd   use another etcd as the second member
+//	go run ./final/cmd/cluster -use /usr/bin/etcd     use another etcd as every member
 //	go run ./final/cmd/cluster -node ./mynode         use a student's own etcd (see labs/own)
 //	go run ./final/cmd/cluster storm -for 10m         inject random faults, and check every response
 //
@@ -29,6 +30,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -37,6 +39,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"os/exec"
 	"os/signal"
 	"strconv"
 	"strings"
@@ -46,6 +49,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/final/companion"
 	"insideetcd/final/embed"
@@ -116,13 +120,18 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	fs.Bool("labs", false, "used by the labs program to separate the flags that you typed from those that it adds")
 	o.language = lang.Preferred()
 	fs.Var(&o.language, "lang", "language: en, zh-CN or zh-TW")
-	fs.Func("use", "`I=PROGRAM`: run another etcd as member I, for example 2=/usr/bin/etcd", func(s string) error {
-		number, program, ok := strings.Cut(s, "=")
+	var useForAll string
+	fs.Func("use", "run another etcd `PROGRAM` as every member, or as one, as in 2=/usr/bin/etcd", func(s string) error {
+		number, program, _ := strings.Cut(s, "=")
 		i, err := strconv.Atoi(number)
-		if !ok || err != nil || program == "" {
-			return errors.New("want I=PROGRAM, for example 2=/usr/bin/etcd")
+		switch {
+		case err != nil:
+			useForAll = s
+		case program == "":
+			return errors.New("want PROGRAM or I=PROGRAM, for example 2=/usr/bin/etcd")
+		default:
+			o.use[i] = program
 		}
-		o.use[i] = program
 		return nil
 	})
 	if err := fs.Parse(args); err != nil {
@@ -135,6 +144,11 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	if o.members < 1 || o.members > maxMembers {
 		return o, fmt.Errorf("-n %d: want 1 to %d members", o.members, maxMembers)
 	}
+	if useForAll != "" {
+		for i := 1; i <= o.members; i++ {
+			o.use[i] = cmp.Or(o.use[i], useForAll)
+		}
+	}
 	if o.node != "" && len(o.use) > 0 {
 		return o, errors.New("-node cannot be combined with -use, because a node does not speak etcd's peer protocol")
 	}
@@ -143,7 +157,34 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 			return o, fmt.Errorf("-use %d=%s: the members are numbered 1 to %d", i, o.use[i], o.members)
 		}
 	}
-	return o, nil
+	return o, checkMixture(o)
+}
+
+// checkMixture returns an error if etcd 3.6 or later would share the cluster with etcd 3.4 or with this
+// project's server. A program that does not print its version in etcd's format gets the benefit of the doubt.
+func checkMixture(o options) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
+	has34 := len(o.use) < o.members // the other members run this project's server
+	tooNew := ""
+	for _, program := range o.use {
+		out, _ := exec.CommandContext(ctx, program, "--version").Output()
+		var v version.Version
+		if _, err := fmt.Sscanf(string(out), "etcd Version: %d.%d", &v.Major, &v.Minor); err != nil {
+			continue
+		}
+		has34 = has34 || v == version.MustParse(version.Cluster)
+		if !v.Less(version.MustParse(version.TooNew)) {
+			tooNew = program
+		}
+	}
+
+	if has34 && tooNew != "" {
+		return fmt.Errorf("%s is etcd 3.6 or later, which cannot share a cluster with etcd 3.4 or this project's server; "+
+			"to run it as every member, pass only -use %[1]s", tooNew)
+	}
+	return nil
 }
 
 // run implements the interactive command.

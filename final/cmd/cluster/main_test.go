@@ -1,12 +1,17 @@
 package main
 
 import (
+	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
+	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +21,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
 // The members that a test starts are this program again, as those of the command are.
@@ -239,7 +246,70 @@ func TestAClusterKeepsItsAddresses(t *testing.T) {
 }
 
 func TestInvalidFlagsAreRefused(t *testing.T) {
-	for _, args := range [][]string{{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "4=/bin/etcd"}, {"-port", "x"}, {"strom"}} {
+	for _, args := range [][]string{{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "2="}, {"-use", "4=/bin/etcd"}, {"-port", "x"}, {"strom"}} {
 		require.Error(t, run(t.Context(), args, nil, io.Discard), args)
 	}
+}
+
+// fakeEtcd returns a program that only prints the given version.
+func fakeEtcd(t *testing.T, version string) string {
+	if runtime.GOOS == "windows" {
+		t.Skip("the program is a shell script")
+	}
+	path := filepath.Join(t.TempDir(), "etcd-"+version)
+	require.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\necho 'etcd Version: "+version+"'\n"), 0o700))
+	return path
+}
+
+func TestUseRejectsVersionsThatCannotShareACluster(t *testing.T) {
+	etcd34, etcd35, etcd36 := fakeEtcd(t, "3.4.23"), fakeEtcd(t, "3.5.33"), fakeEtcd(t, "3.6.14")
+	parseArgs := func(args ...string) (options, error) {
+		return parse(flag.NewFlagSet("cluster", flag.ContinueOnError), args, 0, io.Discard)
+	}
+
+	_, err := parseArgs("-use", "2="+etcd36)
+	require.ErrorContains(t, err, "pass only -use "+etcd36)
+	_, err = parseArgs("-use", etcd36, "-use", "2="+etcd34)
+	require.ErrorContains(t, err, "cannot share a cluster")
+
+	_, err = parseArgs("-use", "1="+etcd34, "-use", "2="+etcd35)
+	require.NoError(t, err)
+	o, err := parseArgs("-use", "2="+etcd35, "-use", etcd36, "-n", "4")
+	require.NoError(t, err)
+	require.Equal(t, map[int]string{1: etcd36, 2: etcd35, 3: etcd36, 4: etcd36}, o.use)
+}
+
+func TestARemovedMemberNoLongerCounts(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "4")
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.endpoint()}})
+	require.NoError(t, err)
+	defer client.Close()
+	remove := func(name string) {
+		id, err := strconv.ParseUint(c.insist("status", name+` +([0-9a-f]{16})`)[1], 16, 64)
+		require.NoError(t, err)
+		require.Eventually(t, func() bool { // a new cluster rejects changes during its first seconds
+			_, err := client.MemberRemove(t.Context(), id)
+			return err == nil || errors.Is(err, rpctypes.ErrMemberNotFound)
+		}, patience, 100*time.Millisecond)
+		c.await(name + " was removed from the cluster")
+	}
+
+	// One member is removed while it is running, and another while it is down.
+	remove("m4")
+	c.do("k3")
+	remove("m3")
+
+	c.insist("put a 1", "OK") // two members would not be a majority of four
+	require.Regexp(t, `m4 +[0-9a-f]{16} +removed`, c.do("status"))
+	require.Contains(t, c.do("r"), `no member that "r" applies to`)
+	page := awaitView(t, c.page(), func(v view) bool { return v.Leader != "" && v.Members[2].State == removed })
+	require.Contains(t, page.Sentence.Trouble, "m3 was removed")
+	require.Contains(t, page.Sentence.Why, "2 of 2")
+
+	c.do("k2")
+	c.await(`At least 2 of 2 members`)
+	require.NotContains(t, c.String(), "unexpectedly")
+	c.quit()
 }

@@ -19,8 +19,10 @@ type sentence struct {
 // identify the request's log entry, and the description may say what has become of that entry. Otherwise index is 0.
 func describe(m moment, index, term uint64, in lang.Language) sentence {
 	say := func(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(in), args...) }
-	missing := slices.DeleteFunc(slices.Clone(m.Members), func(one member) bool { return one.responds() && !one.Cut })
-	count := len(m.Members)
+	isRemoved := func(one member) bool { return one.State == removed }
+	members := slices.DeleteFunc(slices.Clone(m.Members), isRemoved)
+	count := len(members)
+	missing := slices.DeleteFunc(members, func(one member) bool { return one.responds() && !one.Cut })
 	present := count - len(missing)
 	majority := count/2 + 1
 
@@ -32,6 +34,8 @@ func describe(m moment, index, term uint64, in lang.Language) sentence {
 		s.Trouble = trouble(m, missing[0], in)
 	} else if len(missing) > 1 {
 		s.Trouble = say(areMissing, len(missing), count)
+	} else if i := slices.IndexFunc(m.Members, isRemoved); i >= 0 {
+		s.Trouble = " " + say(wasRemoved, m.Members[i].Name)
 	}
 
 	deposed := slices.IndexFunc(missing, func(one member) bool { return one.Role == "leader" })

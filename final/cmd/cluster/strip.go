@@ -100,5 +100,6 @@ var (
 		localcluster.Stopped: {EN: "%s stopped", ZH: "%s停止"},
 		localcluster.Killed:  {EN: "%s killed", ZH: "%s強制結束"},
 		localcluster.Ended:   {EN: "%s exited", ZH: "%s意外結束"},
+		removed:              {EN: "%s removed", ZH: "%s被移除"},
 	}
 )

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch07-server/membership"
 	"insideetcd/final/localcluster"
 )
 
@@ -46,6 +47,10 @@ type memberStatus struct {
 	err error
 }
 
+// removed is the state of a member that was removed with "etcdctl member remove". It is used in addition to
+// the states of a process.
+const removed localcluster.State = "removed"
+
 // statuses polls all members concurrently.
 func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 	members := c.Members()
@@ -63,7 +68,40 @@ func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 		})
 	}
 	all.Wait()
+
+	// A removed member exits, so there is nothing to look for while all members are running.
+	if slices.ContainsFunc(responses, func(a memberStatus) bool { return a.state != localcluster.Running }) {
+		markRemoved(ctx, c, responses)
+	}
 	return responses
+}
+
+// markRemoved sets the state of each member that is missing from another member's list to removed. It reads
+// the lists from the peer URLs, where they need neither a leader nor a password.
+func markRemoved(ctx context.Context, c *localcluster.Cluster, all []memberStatus) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	for _, asked := range all {
+		if asked.Term == 0 { // it has not responded, and its list may be incomplete while it is starting
+			continue
+		}
+		list, _ := getJSON[[]membership.Member](ctx, c.Member(asked.name).PeerURL+"/members")
+		for i, a := range all {
+			if list != nil && !slices.ContainsFunc(*list, func(m membership.Member) bool { return m.ID == a.id }) {
+				all[i].state = removed
+			}
+		}
+	}
+}
+
+// clusterSize returns the number of members that count toward the majority.
+func clusterSize(all []memberStatus) (size int) {
+	for _, a := range all {
+		if a.state != removed {
+			size++
+		}
+	}
+	return size
 }
 
 // connected returns a copy of all in which the Raft status of each partitioned member is cleared. Such a
@@ -88,13 +126,18 @@ type changes struct {
 	reported bool      // whether the lack of a leader has been announced
 
 	// These maps are indexed by member name.
-	ended  map[string]bool // whether the member has exited on its own
-	silent map[string]bool // whether the member has been unavailable, and its return has not been announced yet
+	states map[string]localcluster.State // the state at the last poll
+	silent map[string]bool               // whether the member has been unavailable, and its return has not been announced yet
 	pids   map[string]int
 }
 
 func newChanges(s *screen) *changes {
-	return &changes{screen: s, ended: map[string]bool{}, silent: map[string]bool{}, pids: map[string]int{}}
+	return &changes{
+		screen: s,
+		states: map[string]localcluster.State{},
+		silent: map[string]bool{},
+		pids:   map[string]int{},
+	}
 }
 
 // update announces any changes since the last poll, given the members' responses to the current one.
@@ -111,7 +154,7 @@ func (c *changes) update(responses []memberStatus, now time.Time) {
 		c.reported = false
 	case !c.reported && !c.since.IsZero() && now.Sub(c.since) > noLeaderDelay:
 		c.reported = true
-		c.screen.say(noLeader, len(responses)/2+1, len(responses))
+		c.screen.say(noLeader, clusterSize(responses)/2+1, clusterSize(responses))
 	}
 
 	for _, a := range responses {
@@ -129,8 +172,8 @@ func (c *changes) reportLeader(leader string, term uint64, now time.Time) {
 	c.since = now
 }
 
-// updateMember announces on the screen that a member has exited on its own or has rejoined the cluster, if either
-// has happened since the last poll.
+// updateMember announces on the screen that a member has been removed, has exited on its own or has rejoined
+// the cluster, if that has happened since the last poll.
 func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	if old := c.pids[a.name]; old != a.pid && old != 0 { // it may have restarted between two polls
 		c.silent[a.name] = true
@@ -138,8 +181,13 @@ func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	c.pids[a.name] = a.pid
 
 	running := a.state == localcluster.Running
+	before := c.states[a.name]
 	switch {
-	case a.state == localcluster.Ended && !c.ended[a.name]:
+	case before == removed && !running:
+		return // it is still removed, even if no other member is left to confirm that
+	case a.state == removed:
+		c.screen.say(wasRemoved, a.name)
+	case a.state == localcluster.Ended && before != localcluster.Ended:
 		c.screen.sayEnded(a.name)
 	case running && c.silent[a.name] && a.err == nil && a.Leader != 0 && hasLeader:
 		c.screen.say(isBack, a.name)
@@ -147,7 +195,7 @@ func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	case !running || a.err != nil:
 		c.silent[a.name] = true
 	}
-	c.ended[a.name] = a.state == localcluster.Ended
+	c.states[a.name] = a.state
 }
 
 // leaderOf returns the leader that a majority of all members follows, and the leader's term. It returns
@@ -160,7 +208,7 @@ func leaderOf(responses []memberStatus) (leader string, term uint64) {
 				followers++
 			}
 		}
-		if a.Leader == a.id && a.Term > term && followers > len(responses)/2 {
+		if a.Leader == a.id && a.Term > term && followers > clusterSize(responses)/2 {
 			leader, term = a.name, a.Term
 		}
 	}

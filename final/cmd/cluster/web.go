@@ -151,7 +151,7 @@ func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	timeline := trail.NewTimeline(t.hops, len(h.cluster.Members()), t.untraced, in)
+	timeline := trail.NewTimeline(t.hops, clusterSize(statuses(r.Context(), h.cluster)), t.untraced, in)
 	respond(w, waterfall{Timeline: timeline, At: t.at(), Typed: t.typed})
 }
 

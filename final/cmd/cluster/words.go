@@ -105,6 +105,16 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	isBack      = lang.Text{EN: "%s is back in the cluster.", ZH: "%s回到叢集了。"}
 	notRunning  = lang.Text{EN: "%s is not running.", ZH: "%s沒有在執行。"}
 
+	wasRemoved = lang.Text{
+		EN: "%s was removed from the cluster, and no longer counts toward the majority. To get it back, start a new cluster.",
+		ZH: "%s已從叢集中移除，計算多數時不再包含它。要恢復這個成員，請啟動一個新的叢集。",
+	}
+	needsUser = lang.Text{
+		EN: "Authentication is enabled, and this console cannot sign in. Use etcdctl with --user, " +
+			"or turn authentication off: etcdctl --user root auth disable",
+		ZH: "叢集已啟用認證，而這個主控台無法登入。請改用etcdctl並加上--user，或關閉認證：etcdctl --user root auth disable",
+	}
+
 	noRequest = lang.Text{
 		EN: "There is no request %q. Use put, get, del, watch, lease grant, lease revoke or lease timetolive.",
 		ZH: "不支援%q。可用的請求有put、get、del、watch、lease grant、lease revoke和lease timetolive。",

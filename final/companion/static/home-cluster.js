@@ -32,7 +32,8 @@ async function run(line, member) {
 }
 
 function statusOf(view) {
-  const members = view.members.map(({ name, term, role, cut }) => {
+  const current = view.members.filter(member => member.state !== "removed");
+  const members = current.map(({ name, term, role, cut }) => {
     return { name, term, cut, down: role === "down" };
   });
   return { leader: view.leader, term: view.term, members };
