@@ -146,7 +146,7 @@ func TestPortsWithTLSAndWithout(t *testing.T) {
 // TestEachUnnamedMemberCountsSeparately: when etcdctl 3.4 adds a member, it prints members that never
 // started without a name.
 func TestEachUnnamedMemberCountsSeparately(t *testing.T) {
-	members, err := parseInitialCluster("a=http://127.0.0.1:1,=http://127.0.0.1:2,=http://127.0.0.1:3")
+	members, err := ParseInitialCluster("a=http://127.0.0.1:1,=http://127.0.0.1:2,=http://127.0.0.1:3")
 	require.NoError(t, err)
 	require.Len(t, members, 3)
 	for name, urls := range members {

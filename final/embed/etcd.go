@@ -162,7 +162,7 @@ func (e *Etcd) listen() error {
 
 // openMember opens the data directory, creating it if necessary. It does not start the member.
 func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
-	peers, err := parseInitialCluster(e.cfg.initialCluster())
+	peers, err := ParseInitialCluster(e.cfg.initialCluster())
 	if err != nil {
 		return nil, err
 	}

@@ -114,7 +114,7 @@ func (c *Config) checkCluster() error {
 		return fmt.Errorf("--initial-cluster-state %q is neither new nor existing", c.ClusterState)
 	}
 
-	peers, err := parseInitialCluster(c.initialCluster())
+	peers, err := ParseInitialCluster(c.initialCluster())
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (c *Config) checkCluster() error {
 // matters only when the member first starts, because afterward the membership is read from the data
 // directory.
 func (c *Config) checkNewMember() error {
-	peers, err := parseInitialCluster(c.initialCluster())
+	peers, err := ParseInitialCluster(c.initialCluster())
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"strings"
 	"time"
 
@@ -150,41 +149,4 @@ func firstResponse[Stream any](
 		return stream, client.Explain(context.DeadlineExceeded)
 	}
 	return stream, err
-}
-
-// discover returns the endpoints listed in the DNS SRV records _etcd-client-ssl._tcp.DOMAIN and
-// _etcd-client._tcp.DOMAIN. The latter records list members without TLS, and are used only if insecure
-// is set. If suffix is not empty, it is appended to both service names after a dash. discover returns
-// an error only if both lookups fail.
-func discover(domain, suffix string, insecure bool) ([]string, error) {
-	kinds := []struct{ service, scheme string }{
-		{"etcd-client-ssl", "https"},
-		{"etcd-client", "http"},
-	}
-
-	var endpoints []string
-	var errs []string
-	for _, kind := range kinds {
-		service := kind.service
-		if suffix != "" {
-			service += "-" + suffix
-		}
-		_, records, err := net.LookupSRV(service, "tcp", domain)
-		if err != nil {
-			errs = append(errs, err.Error())
-			continue
-		}
-		if kind.scheme == "http" && !insecure {
-			continue
-		}
-		for _, r := range records {
-			host := net.JoinHostPort(strings.TrimSuffix(r.Target, "."), fmt.Sprint(r.Port))
-			endpoints = append(endpoints, kind.scheme+"://"+host)
-		}
-	}
-
-	if len(errs) == len(kinds) {
-		return nil, fmt.Errorf("dns lookup errors: %s", strings.Join(errs, " and "))
-	}
-	return endpoints, nil
 }

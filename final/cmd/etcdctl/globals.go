@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"insideetcd/ch08-client/clientv2"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/cmd/etcdctl/console"
 	"insideetcd/final/internal/zaplog"
@@ -181,8 +182,16 @@ func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 // listed in --endpoints.
 func (g *globals) endpointList() ([]string, error) {
 	if g.discoverySRV != "" {
-		return discover(g.discoverySRV, g.discoverySRVName, g.insecureDiscovery)
+		found, err := clientv2.NewSRVDiscover().Discover(g.discoverySRV, g.discoverySRVName)
+		if err != nil {
+			return nil, fmt.Errorf("dns lookup errors: %w", err)
+		}
+		if !g.insecureDiscovery {
+			found = slices.DeleteFunc(found, func(endpoint string) bool { return strings.HasPrefix(endpoint, "http:") })
+		}
+		return found, nil
 	}
+
 	endpoints := make([]string, len(g.endpoints))
 	for i, e := range g.endpoints {
 		endpoints[i] = strings.TrimSpace(e) // the user may have put a space after the comma

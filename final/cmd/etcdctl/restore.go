@@ -102,9 +102,9 @@ func (f *restoreFlags) resolve() error {
 		return badArgs("--bump-revision and --mark-compacted must be used together, so that clients notice the missing revisions")
 	}
 
-	members, err := parseMembers(f.cluster)
+	members, err := embed.ParseInitialCluster(f.cluster)
 	if err != nil {
-		return err
+		return errors.Unwrap(err) // etcdctl 3.4 prints only what is wrong with the URL
 	}
 	own, err := embed.ParsePeerURLs(f.peerURLs)
 	if err != nil {
@@ -123,7 +123,7 @@ func (f *restoreFlags) resolve() error {
 	defer cancel()
 	if !membership.SameURLs(ctx, urls, advertised) {
 		return fmt.Errorf("--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (resolved urls: %q != %q)",
-			strings.Join(prefixed(f.name+"=", urls), ","), f.peerURLs,
+			f.name+"="+strings.Join(urls, ","+f.name+"="), f.peerURLs,
 			strings.Join(advertised, ","), strings.Join(urls, ","))
 	}
 
@@ -163,35 +163,6 @@ func isNotEmpty(path string) bool {
 
 // isData reports whether e is anything but the lost+found directory that a new file system contains.
 func isData(e os.DirEntry) bool { return e.Name() != "lost+found" }
-
-func prefixed(prefix string, list []string) (out []string) {
-	for _, s := range list {
-		out = append(out, prefix+s)
-	}
-	return out
-}
-
-// parseMembers parses a list of the form NAME=URL,NAME=URL,… and returns the sorted URLs for each
-// name. A member with several URLs appears in the list several times.
-func parseMembers(s string) (map[string][]string, error) {
-	members := map[string][]string{}
-	for part := range strings.SplitSeq(s, ",") {
-		name, raw, _ := strings.Cut(strings.TrimSpace(part), "=")
-		if raw == "" {
-			return nil, errors.New("URL scheme must be http, https, unix, or unixs: ")
-		}
-		urls, err := embed.ParsePeerURLs(raw)
-		if err != nil {
-			return nil, err
-		}
-		members[name] = append(members[name], urls[0].String())
-	}
-
-	for _, urls := range members {
-		slices.Sort(urls)
-	}
-	return members, nil
-}
 
 // restore creates the data directory from the snapshot file at path. If it fails, it removes
 // whatever it has written, so that the user can run the command again.
