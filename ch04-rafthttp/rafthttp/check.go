@@ -60,11 +60,12 @@ func checkVersionCompatibility(h http.Header) error {
 		return err
 	}
 
-	if compareMinor(server, version.MustParse(version.MinCluster)) < 0 {
+	if server.Less(version.MustParse(version.MinCluster)) {
 		return fmt.Errorf("%w: the sender is version %s, but at least %s is required",
 			errIncompatibleVersion, server, version.MinCluster)
 	}
-	if compareMinor(minCluster, version.MustParse(version.Compatible)) > 0 {
+	minCluster.Patch = 0 // a patch release never changes the protocol
+	if version.MustParse(version.Compatible).Less(minCluster) {
 		return fmt.Errorf("%w: the sender requires %s or later, but this is %s",
 			errIncompatibleVersion, minCluster, version.Compatible)
 	}
@@ -94,19 +95,6 @@ func versionIn(h http.Header, name string) (version.Version, error) {
 	return v, nil
 }
 
-// compareMinor returns -1, 0 or 1 as a is older than, the same as, or newer than b. It ignores the patch
-// level, which never changes the protocol.
-func compareMinor(a, b version.Version) int {
-	a.Patch, b.Patch = 0, 0
-	switch {
-	case a.Less(b):
-		return -1
-	case b.Less(a):
-		return 1
-	}
-	return 0
-}
-
 // checkStreamSupport returns an error if the headers show that the peer is older than etcd 2.1, the
 // first version to support the streams that this package uses, or that it is too new.
 func checkStreamSupport(h http.Header) error {
@@ -114,7 +102,7 @@ func checkStreamSupport(h http.Header) error {
 	if err != nil {
 		return err
 	}
-	if compareMinor(v, version.Version{Major: 2, Minor: 1}) < 0 {
+	if v.Less(version.Version{Major: 2, Minor: 1}) {
 		return fmt.Errorf("%w: the peer is version %s", errUnsupportedStream, v)
 	}
 	return checkNotTooNew(v)

@@ -127,7 +127,7 @@ type changes struct {
 
 	// These maps are indexed by member name.
 	states map[string]localcluster.State // the state at the last poll
-	silent map[string]bool               // whether the member has been unavailable, and its return has not been announced yet
+	silent map[string]bool               // whether the member was unavailable, until its return is announced
 	pids   map[string]int
 }
 
