@@ -178,7 +178,9 @@ func (p *peer) send(m pb.Message) {
 	paused := p.paused
 	p.mu.Unlock()
 	if paused {
-		p.tr.reportDroppedSnapshot(&m)
+		if isMsgSnap(&m) {
+			p.tr.reportUndelivered(&m)
+		}
 		return
 	}
 

@@ -220,7 +220,9 @@ func (t *Transport) Send(messages []pb.Message) {
 			g.send(*m)
 		default:
 			t.lg.Debug("no such peer; dropped a message", "to", to, "type", m.Type)
-			t.reportDroppedSnapshot(m)
+			if isMsgSnap(m) { // raft sends that member no entries until it hears the result
+				t.reportUndelivered(m)
+			}
 		}
 	}
 }
@@ -426,12 +428,6 @@ func (t *Transport) process(ctx context.Context, m pb.Message) error {
 // reportUndelivered tells raft that m was not delivered.
 func (t *Transport) reportUndelivered(m *pb.Message) {
 	t.Raft.ReportUnreachable(m.To)
-	t.reportDroppedSnapshot(m)
-}
-
-// reportDroppedSnapshot tells raft that a snapshot has failed, if m is one. Raft repeats other lost
-// messages on its own, but after a snapshot it sends the follower no entries until it hears the result.
-func (t *Transport) reportDroppedSnapshot(m *pb.Message) {
 	if isMsgSnap(m) {
 		t.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 	}

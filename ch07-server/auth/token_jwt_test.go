@@ -101,7 +101,7 @@ func TestASignedTokenExpires(t *testing.T) {
 		time.Sleep(10*time.Minute - 2*time.Second)
 		require.Equal(t, "al", owner(p, token))
 		time.Sleep(3 * time.Second)
-		require.Equal(t, "", owner(p, token))
+		require.Equal(t, "", owner(p, token), "regression A6: every token that a member issues has an end")
 	})
 }
 
