@@ -1,8 +1,8 @@
 package auth
 
 import (
-	"slices"
 	"encoding/base64"
+	"slices"
 
 	"insideetcd/ch01-intro/api/authpb"
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
