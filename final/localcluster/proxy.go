@@ -164,9 +164,11 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 	}
 
 	from = p.nameOf(senderOf(head))
-	if from == "" {
+	if from == "" && !bytes.HasPrefix(head, []byte("POST /leases")) {
 		// Allow only this one request. Otherwise the sender could reuse the connection for Raft
-		// messages, which would then get through even when the link is cut.
+		// messages, which would then get through even when the link is cut. Forwarded lease requests
+		// are exempt, because they never share a connection with Raft, and a new connection for each
+		// of them would cost a round trip that it does not cost on a real network.
 		head = bytes.Replace(head, []byte("\r\n"), []byte("\r\nConnection: close\r\n"), 1)
 	}
 	return head, from, nil

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -108,6 +109,51 @@ func TestAConnectionWithoutASenderClosesAfterOneResponse(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, passedOn.Close, "the request asks m2 to close the connection")
 	require.Equal(t, "/raft/probing", passedOn.URL.Path)
+}
+
+func TestAConnectionForLeaseRequestsStaysOpen(t *testing.T) {
+	p, _ := behindProxy(t)
+	for _, path := range []string{"/leases", "/leases/internal"} {
+		c, err := net.Dial("tcp", p.l.Addr().String())
+		require.NoError(t, err)
+		defer c.Close()
+
+		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: m2\r\n\r\n", path)
+		forwarded, err := http.ReadRequest(bufio.NewReader(c)) // m2 echoes the request
+		require.NoError(t, err)
+		require.False(t, forwarded.Close, path)
+	}
+}
+
+// The sender writes a chunk every millisecond, so many chunks are in flight at the same time. If the
+// link made them wait for each other, the later ones would arrive more than half a round trip late.
+func TestTheDelayDoesNotLimitThroughput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const chunks = 100
+		link := &links{roundTrip: 50 * time.Millisecond}
+		near, sender := io.Pipe()
+		far := link.delay(near)
+		defer far.Close()
+
+		start := time.Now()
+		go func() {
+			defer sender.Close()
+			for i := range chunks {
+				fmt.Fprintln(sender, i)
+				time.Sleep(time.Millisecond)
+			}
+		}()
+
+		var got, want []string
+		for lines := bufio.NewScanner(far); lines.Scan(); {
+			got = append(got, fmt.Sprintf("chunk %s at %s", lines.Text(), time.Since(start)))
+		}
+		for i := range chunks {
+			sent := time.Duration(i) * time.Millisecond
+			want = append(want, fmt.Sprintf("chunk %d at %s", i, sent+link.roundTrip/2))
+		}
+		require.Equal(t, want, got)
+	})
 }
 
 func TestSenderOfARequest(t *testing.T) {
