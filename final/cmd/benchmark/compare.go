@@ -66,7 +66,7 @@ func rowNamed(name string) (row, error) {
 }
 
 func compareCommand() *cobra.Command {
-	c := runner{options: defaultOptions}
+	c := runner{rounds: 5, options: defaultOptions}
 	var pictureFile string
 	cmd := &cobra.Command{
 		Use:   "compare [ROW…]",
@@ -98,6 +98,8 @@ func compareCommand() *cobra.Command {
 		},
 	}
 	c.register(cmd.Flags())
+	cmd.Flags().IntVar(&c.options.total, "total", c.options.total,
+		"operations per round; scenarios with expensive operations run fewer")
 	cmd.Flags().StringVar(&pictureFile, "picture", "", "draw the ratios to the best reference into this SVG file")
 	return cmd
 }

@@ -37,10 +37,10 @@ func main() {
 func command() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "benchmark",
-		Short:         "Compare our server's CPU time per request with etcd's",
+		Short:         "Compare our server's CPU time and latency with etcd's",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(compareCommand())
+	root.AddCommand(compareCommand(), latencyCommand())
 	return root
 }

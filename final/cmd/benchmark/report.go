@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"text/tabwriter"
+	"time"
 )
 
 // A comparison holds the results of all servers for one [row] of the table. It has one [side] per
@@ -109,7 +110,7 @@ func spread(format string, values []float64) string {
 const notAvailable = "n/a"
 
 // median returns the middle value or, if the number of values is even, the mean of the two middle ones.
-func median(values []float64) float64 {
+func median[T float64 | time.Duration](values []T) T {
 	sorted := slices.Sorted(slices.Values(values))
 	n := len(sorted)
 	return (sorted[(n-1)/2] + sorted[n/2]) / 2

@@ -42,9 +42,7 @@ func (c *runner) register(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&c.references, "reference", []string{"etcd"},
 		`etcd to compare with, as a path or a name in $PATH; may be repeated, or "" for none`)
 	flags.StringVar(&c.before, "before", "", "our server from an earlier commit; it does not count as a reference")
-	flags.IntVar(&c.rounds, "rounds", 5, "how many times each server is measured")
-	flags.IntVar(&c.options.total, "total", c.options.total,
-		"operations per round; scenarios with expensive operations run fewer")
+	flags.IntVar(&c.rounds, "rounds", c.rounds, "how many times each server is measured")
 }
 
 // withDir checks the options, finds or builds the server programs, and calls do with the path of a

@@ -225,12 +225,14 @@ func keepAlive(ctx context.Context, c *client, n int) (err error) {
 	if err := c.renewals.Send(&pb.LeaseKeepAliveRequest{ID: c.lease}); err != nil {
 		return err
 	}
-	renewed, err := c.renewals.Recv()
-	if err != nil {
-		return err
+	return awaitRenewal(c.renewals)
+}
+
+// awaitRenewal waits for the next response on a stream, and checks that its lease was renewed.
+func awaitRenewal(stream stub.Lease_LeaseKeepAliveClient) error {
+	renewed, err := stream.Recv()
+	if err == nil && renewed.TTL <= 0 {
+		return fmt.Errorf("lease %x no longer exists", renewed.ID)
 	}
-	if renewed.TTL <= 0 {
-		return fmt.Errorf("lease %x no longer exists", c.lease)
-	}
-	return nil
+	return err
 }

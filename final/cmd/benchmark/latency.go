@@ -1,0 +1,222 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/localcluster"
+)
+
+// A condition describes a cluster of three members, and where its client is. The client is always
+// close to its member, so all the delay comes from the messages between members.
+type condition struct {
+	distance time.Duration // the time for a round trip between two members
+	auth     bool
+	atLeader bool
+}
+
+func allConditions() (all []condition) {
+	for _, distance := range []time.Duration{20 * time.Millisecond, 50 * time.Millisecond} {
+		for _, auth := range []bool{false, true} {
+			all = append(all, condition{distance, auth, true}, condition{distance, auth, false})
+		}
+	}
+	return all
+}
+
+// latencies holds one server's measurements under one condition, by call. Each call has one time for
+// each round.
+type latencies map[string][]time.Duration
+
+func latencyCommand() *cobra.Command {
+	c := runner{rounds: 11, options: defaultOptions}
+	cmd := &cobra.Command{
+		Use:   "latency [CALL…]",
+		Short: "Count the round trips that each call needs between distant members",
+		Long: "Count the round trips that each call needs between distant members. The calls are:\n\n" +
+			strings.Join(allCalls, " "),
+		ValidArgs: allCalls,
+		Args:      cobra.OnlyValidArgs,
+		RunE: func(cmd *cobra.Command, calls []string) error {
+			if len(calls) == 0 {
+				calls = allCalls
+			}
+			c.log = cmd.ErrOrStderr()
+			return c.withDir(cmd.Context(), func(dir string) error {
+				return c.runLatency(cmd.Context(), calls, dir, cmd.OutOrStdout())
+			})
+		},
+	}
+	c.register(cmd.Flags())
+	return cmd
+}
+
+// runLatency measures the calls under each condition, and prints a table for each. It measures all
+// servers concurrently, because they spend nearly all of the time waiting.
+func (c *runner) runLatency(ctx context.Context, calls []string, dir string, out io.Writer) error {
+	fmt.Fprintf(out, "%s\n\n%s\n", c.conditions(), latencyLegend)
+	for _, cond := range allConditions() {
+		results := make([]latencies, len(c.servers))
+		group, ctx := errgroup.WithContext(ctx)
+		for i, s := range c.servers {
+			group.Go(func() (err error) {
+				results[i], err = cond.measure(ctx, s.program, dir, calls, c.rounds)
+				if err != nil {
+					return fmt.Errorf("%s, %s: %w", s.name, cond, err)
+				}
+				return nil
+			})
+		}
+		if err := group.Wait(); err != nil {
+			return err
+		}
+		printLatencies(out, cond, calls, c.servers, results)
+	}
+	return nil
+}
+
+// measure starts a cluster of the given program, and measures the calls at one of its members.
+func (c condition) measure(ctx context.Context, program, dir string, calls []string, rounds int) (latencies, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+rounds)*time.Minute)
+	defer cancel()
+	dir, err := os.MkdirTemp(dir, "")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+
+	// The lowest bcrypt cost keeps the time for hashing a password from looking like a round trip.
+	cluster, err := localcluster.Start(localcluster.Config{
+		Dir:       dir,
+		Commands:  slices.Repeat([][]string{{program}}, 3),
+		Flags:     []string{"--bcrypt-cost", "4"},
+		RoundTrip: c.distance,
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer cluster.Close()
+	if err := cluster.Healthy(ctx); err != nil {
+		return nil, err
+	}
+
+	for _, m := range cluster.Members() {
+		if m.Leads(ctx) != c.atLeader {
+			continue
+		}
+		found, err := c.measureAt(ctx, m.ClientURL, calls, rounds)
+		if err != nil || m.Leads(ctx) == c.atLeader {
+			return found, err
+		}
+		break
+	}
+	return nil, errors.New("the leader changed during the measurement; try again when the machine is less busy")
+}
+
+// measureAt prepares the empty cluster behind endpoint, and makes each call once in every round. That
+// spreads the measurements of a call over time, so that a busy moment cannot spoil their median.
+func (c condition) measureAt(ctx context.Context, endpoint string, calls []string, rounds int) (latencies, error) {
+	if err := prepare(ctx, endpoint, seriesLength+rounds, c.auth); err != nil {
+		return nil, fmt.Errorf("preparing the cluster: %w", err)
+	}
+	root, err := connect(ctx, endpoint, "root")
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	user, err := connect(ctx, endpoint, "user")
+	if err != nil {
+		return nil, err
+	}
+	defer user.Close()
+
+	s := session{user: user, root: root}
+	found := latencies{}
+	for round := 1; round <= rounds; round++ {
+		for _, call := range calls {
+			if needsAuth(call) && !c.auth {
+				continue
+			}
+
+			// Pause for a random part of the heartbeat interval. Otherwise, a call could meet the
+			// heartbeats at the same point in every round.
+			time.Sleep(rand.N(100 * time.Millisecond))
+			took, err := s.measure(ctx, call, round)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", call, err)
+			}
+			found[call] = append(found[call], took)
+		}
+	}
+	return found, nil
+}
+
+// connect returns a client that authenticates as the given user whenever the server requires it.
+func connect(ctx context.Context, endpoint, user string) (*clientv3.Client, error) {
+	return clientv3.New(clientv3.Config{Context: ctx, Endpoints: []string{endpoint}, Username: user, Password: password})
+}
+
+func (c condition) String() string {
+	auth, place := "off", "a follower"
+	if c.auth {
+		auth = "on"
+	}
+	if c.atLeader {
+		place = "the leader"
+	}
+	return fmt.Sprintf("%s apart, authentication %s, client at %s", c.distance, auth, place)
+}
+
+const latencyLegend = `Each cell shows the median time in milliseconds and, in parentheses, the round trips between members for one call.
+A row that ends in -1000 is a series of 1,000 calls. A series is stopped after a second, and ~ marks a time that was extrapolated.`
+
+// printLatencies prints a Markdown table with a row for each call that was measured, and a column for
+// each server. The last column names the releases of etcd that need fewer round trips than our server.
+func printLatencies(w io.Writer, cond condition, calls []string, servers []server, results []latencies) {
+	fmt.Fprintf(w, "\n## %s\n\n| %-24s |", cond, "call")
+	for _, s := range servers {
+		fmt.Fprintf(w, " %14s |", s.name)
+	}
+	fmt.Fprintf(w, " ours needs more than |\n|---|%s---|\n", strings.Repeat("--:|", len(servers)))
+
+	for _, call := range calls {
+		if results[0][call] == nil {
+			continue
+		}
+		fmt.Fprintf(w, "| %-24s |", call)
+		var better []string
+		_, count := parseCall(call)
+		ours := cond.roundTrips(median(results[0][call]), count)
+		for i, s := range servers {
+			took := median(results[i][call])
+			trips := cond.roundTrips(took, count)
+			cell := fmt.Sprintf("%.1f (%d)", took.Seconds()*1000, trips)
+			if count > 1 && took > seriesLimit {
+				cell = "~" + cell
+			}
+			fmt.Fprintf(w, " %14s |", cell)
+			if s.reference && trips < ours {
+				better = append(better, s.name)
+			}
+		}
+		fmt.Fprintf(w, " %s |\n", strings.Join(better, ", "))
+	}
+}
+
+// roundTrips returns the number of round trips per call, given the time that count calls took. Disks
+// and CPUs can only add to that time, so the result is rounded down, unless it is within a quarter of
+// the next number.
+func (c condition) roundTrips(took time.Duration, count int) int {
+	return int((took/time.Duration(count) + c.distance/4) / c.distance)
+}
