@@ -1,11 +1,12 @@
 package localcluster
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
 	"net"
-	"net/textproto"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -176,18 +177,12 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 
 // senderOf returns the member ID in a request header, or 0 if there is none.
 func senderOf(head []byte) ids.ID {
-	for line := range bytes.Lines(head) {
-		name, value, ok := bytes.Cut(line, []byte(":"))
-		if !ok || textproto.CanonicalMIMEHeaderKey(string(name)) != textproto.CanonicalMIMEHeaderKey(fromHeader) {
-			continue
-		}
-		id, err := ids.Parse(string(bytes.TrimSpace(value)))
-		if err != nil {
-			return 0
-		}
-		return id
+	request, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(head)))
+	if err != nil {
+		return 0
 	}
-	return 0
+	id, _ := ids.Parse(request.Header.Get(fromHeader)) // the ID is 0 if the header is missing or malformed
+	return id
 }
 
 // reset closes all connections, as the operating system does when a process exits.
