@@ -17,13 +17,13 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// allCalls names the calls that "benchmark latency" measures by default. A name that ends in -1000
-// stands for a series of calls. The others are defined by [session.send].
+// allCalls names the calls that "benchmark latency" measures. They are defined by [session.send]. A name
+// that ends in -1000 stands for a series of calls, with no pauses between them.
 var allCalls = []string{
 	"put", "put-lease", "delete", "txn", "txn-read", "get", "get-serializable", "compact",
 	"lease-grant", "lease-renew", "lease-ttl", "lease-list", "lease-revoke",
 	"watch", "watch-event", "lock-unlock",
-	"member-list", "member-list-serializable", "status", "hash-kv", "alarm-list",
+	"member-list", "member-list-serializable", "status", "alarm-list",
 	"authenticate", "user-get", "role-add", "put-denied", "get-denied",
 	"get-1000", "lease-renew-1000", "watch-1000",
 }
@@ -49,21 +49,15 @@ const (
 )
 
 // prepare creates two users, and the leases numbered 1 to leases. Each lease gets the key with the same
-// number, so that the server has a permission to check. Finally, it enables authentication if auth is set.
-func prepare(ctx context.Context, endpoint string, leases int, auth bool) error {
-	c, err := clientv3.NewFromURL(endpoint)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-
+// number, so that the server has a permission to check. If auth is set, prepare enables authentication.
+func prepare(ctx context.Context, root *clientv3.Client, leases int, auth bool) error {
 	var grants errgroup.Group
 	for id := 1; id <= leases; id++ {
 		grants.Go(func() error {
 			request := &pb.LeaseGrantRequest{ID: int64(id), TTL: leaseSeconds}
-			_, err := stub.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx, request)
+			_, err := stub.NewLeaseClient(root.ActiveConnection()).LeaseGrant(ctx, request)
 			if err == nil {
-				_, err = c.Put(ctx, string(key(id)), "", clientv3.WithLease(clientv3.LeaseID(id)))
+				_, err = root.Put(ctx, string(key(id)), "", clientv3.WithLease(clientv3.LeaseID(id)))
 			}
 			return err
 		})
@@ -73,32 +67,38 @@ func prepare(ctx context.Context, endpoint string, leases int, auth bool) error 
 	}
 
 	for _, name := range []string{"root", "user"} {
-		if _, err := c.RoleAdd(ctx, name); err != nil {
+		if _, err := root.RoleAdd(ctx, name); err != nil {
 			return err
 		}
-		if _, err := c.UserAdd(ctx, name, password); err != nil {
+		if _, err := root.UserAdd(ctx, name, password); err != nil {
 			return err
 		}
-		if _, err := c.UserGrantRole(ctx, name, name); err != nil {
+		if _, err := root.UserGrantRole(ctx, name, name); err != nil {
 			return err
 		}
 	}
+	if auth {
+		if _, err := root.AuthEnable(ctx); err != nil {
+			return err
+		}
+	}
+
+	// This call comes last, so that root already has a token when the measurements begin.
 	readWrite := clientv3.PermissionType(clientv3.PermReadWrite)
-	_, err = c.RoleGrantPermission(ctx, "user", string(prefix), string(prefixEnd), readWrite)
-	if err == nil && auth {
-		_, err = c.AuthEnable(ctx)
-	}
+	_, err := root.RoleGrantPermission(ctx, "user", string(prefix), string(prefixEnd), readWrite)
 	return err
 }
 
 // A session holds two clients of one member. The ordinary user may read and write the keys that begin
 // with prefix. Root makes only those calls that at least one release of etcd refuses to other users.
 type session struct {
-	user, root *clientv3.Client
-	renewals   stub.Lease_LeaseKeepAliveClient
+	*clientv3.Client // the ordinary user
+	root             *clientv3.Client
+	renewals         stub.Lease_LeaseKeepAliveClient
 }
 
-// measure returns how long a call or a series takes. Rounds are numbered from 1.
+// measure returns how long a call or a series takes. If a series is not finished after seriesLimit,
+// the result is extrapolated from the calls that are. Rounds are numbered from 1.
 func (s *session) measure(ctx context.Context, name string, round int) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx) // canceling it closes the streams
 	defer cancel()
@@ -122,7 +122,7 @@ func (s *session) measure(ctx context.Context, name string, round int) (time.Dur
 // requestRenewals opens a stream, and asks it to renew the leases numbered 1 to count. Like etcd's
 // client, it does not wait for one response before it sends the next request.
 func (s *session) requestRenewals(ctx context.Context, count int) error {
-	stream, err := stub.NewLeaseClient(s.user.ActiveConnection()).LeaseKeepAlive(ctx)
+	stream, err := stub.NewLeaseClient(s.ActiveConnection()).LeaseKeepAlive(ctx)
 	if err != nil {
 		return err
 	}
@@ -135,35 +135,36 @@ func (s *session) requestRenewals(ctx context.Context, count int) error {
 	return nil
 }
 
-// send makes one call. A call that cannot be repeated, such as a deletion, picks its target by round.
+// send makes one call, and returns its response. A call that cannot be repeated, such as a deletion,
+// picks its target by round. A renewal must already have been sent by [session.requestRenewals].
 func (s *session) send(ctx context.Context, call string, round int) (response any, err error) {
 	switch call {
 	case "put":
-		return s.user.Put(ctx, ownKey, "")
+		return s.Put(ctx, ownKey, "")
 	case "put-lease":
-		return s.user.Put(ctx, ownKey, "", clientv3.WithLease(1))
+		return s.Put(ctx, ownKey, "", clientv3.WithLease(1))
 	case "delete":
-		return s.user.Delete(ctx, string(key(round)))
+		return s.Delete(ctx, string(key(round)))
 	case "txn":
-		return s.user.Txn(ctx).Then(clientv3.OpPut(ownKey, "")).Commit()
+		return s.Txn(ctx).Then(clientv3.OpPut(ownKey, "")).Commit()
 	case "txn-read":
-		return s.user.Txn(ctx).Then(clientv3.OpGet(ownKey)).Commit()
+		return s.Txn(ctx).Then(clientv3.OpGet(ownKey)).Commit()
 	case "get":
-		return s.user.Get(ctx, ownKey)
+		return s.Get(ctx, ownKey)
 	case "get-serializable":
-		return s.user.Get(ctx, ownKey, clientv3.WithSerializable())
+		return s.Get(ctx, ownKey, clientv3.WithSerializable())
 	case "compact":
 		return s.root.Compact(ctx, int64(round))
 	case "lease-grant":
-		return s.user.Grant(ctx, leaseSeconds)
+		return s.Grant(ctx, leaseSeconds)
 	case "lease-renew":
 		return nil, awaitRenewal(s.renewals)
 	case "lease-ttl":
-		return s.user.TimeToLive(ctx, seriesLength, clientv3.WithAttachedKeys())
+		return s.TimeToLive(ctx, seriesLength, clientv3.WithAttachedKeys())
 	case "lease-list":
-		return s.user.Leases(ctx)
+		return s.Leases(ctx)
 	case "lease-revoke":
-		return s.user.Revoke(ctx, clientv3.LeaseID(seriesLength+round))
+		return s.Revoke(ctx, clientv3.LeaseID(seriesLength+round))
 	case "watch":
 		return s.watch(ctx)
 	case "watch-event":
@@ -171,32 +172,31 @@ func (s *session) send(ctx context.Context, call string, round int) (response an
 	case "lock-unlock":
 		return s.lockAndUnlock(ctx)
 	case "member-list":
-		return s.user.MemberList(ctx)
+		return s.MemberList(ctx)
 	case "member-list-serializable":
-		return s.user.MemberList(ctx, clientv3.WithSerializable())
+		return s.MemberList(ctx, clientv3.WithSerializable())
 	case "status":
 		return s.root.Status(ctx, s.root.Endpoints()[0])
-	case "hash-kv":
-		return s.root.HashKV(ctx, s.root.Endpoints()[0], 0)
 	case "alarm-list":
-		return s.user.AlarmList(ctx)
+		return s.AlarmList(ctx)
 	case "authenticate":
-		return s.user.Authenticate(ctx, "user", password)
+		return s.Authenticate(ctx, "user", password)
 	case "user-get":
-		return s.user.UserGet(ctx, "user")
+		return s.UserGet(ctx, "user")
 	case "role-add":
 		return s.root.RoleAdd(ctx, fmt.Sprint(round))
 	case "put-denied":
-		return expectDenial(s.user.Put(ctx, foreignKey, ""))
+		return expectDenial(s.Put(ctx, foreignKey, ""))
 	case "get-denied":
-		return expectDenial(s.user.Get(ctx, foreignKey))
+		return expectDenial(s.Get(ctx, foreignKey))
 	}
 	panic("unknown call " + call)
 }
 
-// watch creates a watcher, and waits until the server has confirmed it. All watchers share one stream.
+// watch creates a watcher, and waits until the server has confirmed it. The watchers of a series share
+// one stream.
 func (s *session) watch(ctx context.Context) (clientv3.WatchChan, error) {
-	responses := s.user.Watch(ctx, ownKey, clientv3.WithCreatedNotify())
+	responses := s.Watch(ctx, ownKey, clientv3.WithCreatedNotify())
 	first := <-responses
 	return responses, cmp.Or(first.Err(), ctx.Err())
 }
@@ -207,7 +207,7 @@ func (s *session) watchAndPut(ctx context.Context) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.user.Put(ctx, ownKey, ""); err != nil {
+	if _, err := s.Put(ctx, ownKey, ""); err != nil {
 		return nil, err
 	}
 	event := <-responses
@@ -215,7 +215,7 @@ func (s *session) watchAndPut(ctx context.Context) (any, error) {
 }
 
 func (s *session) lockAndUnlock(ctx context.Context) (any, error) {
-	locks := stub.NewLockClient(s.user.ActiveConnection())
+	locks := stub.NewLockClient(s.ActiveConnection())
 	held, err := locks.Lock(ctx, &v3lockpb.LockRequest{Name: []byte(ownKey), Lease: 1})
 	if err != nil {
 		return nil, err

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +27,7 @@ var wholeTable = []string{
 // A row is one line of the results table. It combines a scenario, such as "put", with a cluster setup,
 // such as three members. Its name is the scenario's name plus the setup's suffix, as in "put-3m".
 type row struct {
+	name     string
 	scenario scenario
 	shape    shape
 }
@@ -42,107 +41,64 @@ type shape struct {
 	tls     bool
 }
 
-var (
-	oneMember = shape{title: "one member", members: 1}
-	shapes    = []shape{
-		oneMember,
-		{suffix: "-3m", title: "three members", members: 3},
-		{suffix: "-tls", title: "one member, TLS", members: 1, tls: true},
-	}
-)
-
-func (r row) name() string { return r.scenario.name + r.shape.suffix }
-
-func rowNamed(name string) (row, error) {
-	for _, s := range scenarios {
-		for _, sh := range shapes {
-			r := row{scenario: s, shape: sh}
-			if r.name() == name {
-				return r, nil
-			}
-		}
-	}
-	return row{}, fmt.Errorf("unknown row %q; run `benchmark compare --help` for a list", name)
+var shapes = []shape{
+	{title: "one member", members: 1},
+	{suffix: "-3m", title: "three members", members: 3},
+	{suffix: "-tls", title: "one member, TLS", members: 1, tls: true},
 }
 
 func compareCommand() *cobra.Command {
-	c := runner{rounds: 5, options: defaultOptions}
-	var pictureFile string
 	cmd := &cobra.Command{
-		Use:   "compare [ROW…]",
-		Short: "Start our server and the reference servers, and measure them in turn",
-		Long: "Start our server and the reference servers, and measure them in turn. A row is the name of a scenario,\n" +
-			"optionally followed by -3m (three members) or -tls. The default rows are:\n\n" +
-			strings.Join(wholeTable, " "),
-		RunE: func(cmd *cobra.Command, names []string) (err error) {
-			if len(names) == 0 {
-				names = wholeTable
-			}
-			rows := make([]row, len(names))
-			for i, name := range names {
-				rows[i], err = rowNamed(name)
-				if err != nil {
-					return err
-				}
-			}
-
-			c.log = cmd.ErrOrStderr()
-			return c.withDir(cmd.Context(), func(dir string) error {
-				table, err := c.run(cmd.Context(), rows, dir, cmd.OutOrStdout())
-				if err != nil || pictureFile == "" {
-					return err
-				}
-				svg := picture(table, c.conditions(), commandLine(os.Args[1:]))
-				return os.WriteFile(pictureFile, []byte(svg), 0o644)
-			})
-		},
+		Use:   "compare [SCENARIO[-3m|-tls]…]",
+		Short: "Measure the CPU time per request on one member, on three members (-3m), or over TLS (-tls)",
 	}
-	c.register(cmd.Flags())
-	cmd.Flags().IntVar(&c.options.total, "total", c.options.total,
-		"operations per round; scenarios with expensive operations run fewer")
-	cmd.Flags().StringVar(&pictureFile, "picture", "", "draw the ratios to the best reference into this SVG file")
-	return cmd
-}
-
-// run measures each of the given rows and prints the table of results. If a measurement fails, run
-// stops, prints the rows that are complete, and returns the error.
-func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer) (table []comparison, err error) {
-	for i, r := range rows {
-		var found comparison
-		found, err = c.compare(ctx, r, dir, i+1, len(rows))
-		if err != nil {
-			break
+	rows := map[string]row{}
+	for _, s := range scenarios {
+		for _, sh := range shapes {
+			name := s.name + sh.suffix
+			rows[name] = row{name, s, sh}
+			cmd.ValidArgs = append(cmd.ValidArgs, name)
 		}
-		table = append(table, found)
 	}
 
-	fmt.Fprintln(out, c.conditions())
-	printTable(out, table)
-	printRatios(out, table)
-	return table, err
-}
+	o := defaultOptions
+	cmd.Flags().IntVar(&o.total, "total", o.total, "operations per round; scenarios with expensive operations run fewer")
+	pictureFile := cmd.Flags().String("picture", "", "draw the ratios to the best reference into this SVG file")
 
-// size returns the options for a single measurement of row r. It halves the number of operations for
-// a cluster with several members, so that the measurement takes about as long as with one member.
-func (c *runner) size(r row) *options {
-	o := r.scenario.adapted(c.options)
-	if r.shape.members > 1 {
-		o.total = (o.total + 1) / 2
-		o.warmup = (o.warmup + 1) / 2
-	}
-	return o
+	c := runner{rounds: 5}
+	return c.command(cmd, wholeTable, func(ctx context.Context, names []string) error {
+		if o.total < 1 {
+			return errors.New("--total must be at least 1")
+		}
+
+		var table []comparison
+		defer func() { printTable(c.out, table) }() // even after a failure, the earlier rows are useful
+		for _, name := range names {
+			found, err := c.compare(ctx, rows[name], o)
+			if err != nil {
+				return err
+			}
+			table = append(table, found)
+		}
+
+		if *pictureFile == "" {
+			return nil
+		}
+		commandLine := "go run ./final/cmd/benchmark " + strings.Join(os.Args[1:], " ")
+		svg := picture(table, c.conditions()+"\n"+commandLine)
+		return os.WriteFile(*pictureFile, []byte(svg), 0o644)
+	})
 }
 
 // compare starts a fresh cluster for each server program, and runs the benchmark r against each cluster
-// c.rounds times. All clusters keep running throughout, but only one is under load at a time. The
-// number and rows parameters are used only in progress messages, as in "row 2 of 5".
-func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
-	dir, err = os.MkdirTemp(dir, r.name()+"-")
-	if err != nil {
-		return found, fmt.Errorf("creating a data directory: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+// c.rounds times. All clusters keep running throughout, but only one is under load at a time.
+func (c *runner) compare(ctx context.Context, r row, o options) (found comparison, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	dir := filepath.Join(c.dir, r.name)
+	defer os.RemoveAll(dir)
 
+	o = r.scenario.adapted(o, r.shape.members)
 	found.row = r
 	loads := make([]*load, len(c.servers))
 	for i, s := range c.servers {
@@ -156,22 +112,18 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 		}
 		pids, err := startMembers(members)
 		if err != nil {
-			return found, fmt.Errorf("%s, %s: %w", r.name(), s.name, err)
+			return found, fmt.Errorf("%s, %s: %w", r.name, s.name, err)
 		}
 
-		conns, closeAll, err := dial(endpoints, c.options.conns)
+		conns, err := dial(ctx, endpoints, o.conns)
 		if err != nil {
 			return found, err
 		}
-		defer closeAll()
-		loads[i] = &load{scenario: r.scenario, options: c.size(r), conns: conns, members: len(members), servers: pids}
+		loads[i] = &load{scenario: r.scenario, options: &o, conns: conns, members: len(members), servers: pids}
 	}
 
-	what := fmt.Sprintf("row %d of %d, %s", number, rows, r.name())
-	err = c.inTurn(what, rows-number, func(i int) (string, error) {
-		got, err := loads[i].run(ctx)
-		found.sides[i].rounds = append(found.sides[i].rounds, got)
-		return fmt.Sprintf("%.2f s", got.elapsed.Seconds()), err
+	err = c.inTurn(r.name, func(i int) error {
+		return loads[i].run(ctx, &found.sides[i])
 	})
 	return found, err
 }
@@ -196,10 +148,11 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 	var peers []string
 	for i := range r.shape.members {
 		name := fmt.Sprintf("m%d", i+1)
-		m, err := testenv.New(s.program, dir+name, slices.Concat(benchmarkFlags, []string{"--name", name})...)
+		m, err := testenv.New(s.program, dir+name, benchmarkFlags...)
 		if err != nil {
 			return members, nil, err
 		}
+		m.Args = append(m.Args, "--name", name)
 		members = append(members, m)
 		peers = append(peers, name+"=http://"+m.PeerAddr)
 
@@ -229,9 +182,7 @@ func addTLSPort(s server, m *testenv.Server) (string, error) {
 	secure := "https://" + addr
 	plain := "http://" + m.ClientAddr
 
-	listen := slices.Index(m.Args, "--listen-client-urls") + 1
-	m.Args[listen] = secure
-	m.Args = append(m.Args, "--auto-tls")
+	listen := secure
 
 	// If gRPC shares a TLS port with HTTP, etcd serves it through net/http, which is much slower. To
 	// keep the comparison fair, move HTTP to the plain port if this version allows it.
@@ -239,8 +190,9 @@ func addTLSPort(s server, m *testenv.Server) (string, error) {
 	if strings.Contains(string(help), httpURLsFlag) {
 		m.Args = append(m.Args, httpURLsFlag, plain)
 	} else {
-		m.Args[listen] += "," + plain
+		listen += "," + plain
 	}
+	m.Args = append(m.Args, "--auto-tls", "--listen-client-urls", listen) // the last value of a flag wins
 	return secure, nil
 }
 

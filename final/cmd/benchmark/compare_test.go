@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -16,64 +15,58 @@ import (
 )
 
 // measured returns a side whose rounds took these µs of CPU time for each operation.
-func measured(name string, cpu ...int) side {
+func measured(name string, cpu ...float64) side {
 	s := side{server: server{name: name, reference: strings.HasPrefix(name, "etcd")}}
-	for _, us := range cpu {
-		s.rounds = append(s.rounds, result{operations: 1000, elapsed: time.Second, cpu: time.Duration(us) * time.Millisecond})
-	}
+	s.cpu, s.perSecond = cpu, []float64{1000}
 	return s
 }
 
 var exampleTable = []comparison{
-	{row{named("put"), oneMember}, []side{
+	{row{"put", named("put"), shapes[0]}, []side{
 		measured("ours", 20, 30, 80), measured("before", 40, 30, 40), measured("etcd 1", 90, 90, 90),
 		measured("etcd 2", 10, 60, 80)}},
-	{row{named("get"), shapes[1]}, []side{measured("ours", 5), measured("etcd 1", 0)}},
+	{row{"get-3m", named("get"), shapes[1]}, []side{measured("ours"), measured("etcd 1")}},
 }
 
-func TestTheTableShowsMedians(t *testing.T) {
+// The ratios to etcd 2 are 2, 1/2 and 1. Their median is not the ratio of the medians.
+func TestTheTableShowsMediansAndRatiosPerRound(t *testing.T) {
 	var out bytes.Buffer
 	printTable(&out, exampleTable)
-	rows := rowsOf(out.String())
-	require.Equal(t, "put ours 30.0 (20.0–80.0) 1000", rows[2])
-	require.Equal(t, []string{"get-3m etcd 1 n/a 1000"}, rows[7:])
+	require.Equal(t, []string{
+		"put ours 30.0 (20.0–80.0) 1000 1.00 (1.00–1.00)",
+		"put before 40.0 (30.0–40.0) 1000 1.00 (0.50–2.00)",
+		"put etcd 1 90.0 (90.0–90.0) 1000 0.33 (0.22–0.89)",
+		"put etcd 2 60.0 (10.0–80.0) 1000 1.00 (0.50–2.00)",
+		"get-3m ours n/a 1000 n/a",
+		"get-3m etcd 1 n/a 1000 n/a",
+	}, rowsOf(out.String())[2:])
 }
 
-// The ratios to etcd 2 are 2, 1/2 and 1: their median is not the ratio of the medians. The commit
-// before is cheaper than etcd 2, but it is not a reference.
-func TestRatiosAreComputedPerRound(t *testing.T) {
-	var out bytes.Buffer
-	printRatios(&out, exampleTable)
-	require.Equal(t, []string{
-		"",
-		"row best reference ours / best ours / before",
-		"put etcd 2 1.00 (0.50–2.00) 1.00 (0.50–2.00)",
-		"get-3m n/a n/a n/a",
-	}, rowsOf(out.String()))
+// The earlier build is cheaper than etcd 2, but it is not a reference.
+func TestTheBestReferenceIsTheCheapestRelease(t *testing.T) {
+	require.Equal(t, "etcd 2", exampleTable[0].best().name)
 }
 
 func TestThePictureHasABarForEachRatio(t *testing.T) {
-	svg := picture(exampleTable, "a < b")
+	svg := picture(exampleTable, "a < b\nsecond note")
 	require.NoError(t, xml.Unmarshal([]byte(svg), new(struct{})))
 	require.Equal(t, 1, strings.Count(svg, `class="bar"`), "get has no ratio")
 	require.Contains(t, svg, `width="245.0" height="14" class="bar"`, "1.0, where 2.0 is the whole length")
 	require.Contains(t, svg, `M342.5 104v6m0 -3H710.0`, "from 0.5 to 2.0")
 	require.Contains(t, svg, ">a &lt; b<")
+	require.Contains(t, svg, ">second note<")
 }
 
 func TestAllDefaultRowsExist(t *testing.T) {
-	for _, name := range wholeTable {
-		_, err := rowNamed(name)
-		require.NoError(t, err)
-	}
+	require.Subset(t, compareCommand().ValidArgs, wholeTable)
 }
 
 func TestADifferentServerGoesFirstInEachRound(t *testing.T) {
 	c := runner{rounds: 3, servers: make([]server, 3), log: io.Discard}
 	var order []int
-	require.NoError(t, c.inTurn("put", 0, func(i int) (string, error) {
+	require.NoError(t, c.inTurn("put", func(i int) error {
 		order = append(order, i)
-		return "", nil
+		return nil
 	}))
 	require.Equal(t, []int{0, 1, 2, 1, 2, 0, 2, 0, 1}, order)
 }
@@ -104,8 +97,8 @@ func TestCompareRealServers(t *testing.T) {
 	cmd.SetOut(&out)
 	cmd.SetErr(&log)
 	require.NoError(t, cmd.ExecuteContext(t.Context()), log.String())
-	require.Equal(t, 2*2*2, strings.Count(log.String(), " round "), "rows × rounds × servers\n%s", log.String())
-	require.Contains(t, log.String(), "row 2 of 2, put-tls, round 2 of 2")
+	require.Equal(t, 2*2, strings.Count(log.String(), " round "), "rows × rounds\n%s", log.String())
+	require.Contains(t, log.String(), "put-tls, round 2 of 2")
 	require.Regexp(t, `put-tls +ours `, out.String())
 
 	left, err := os.ReadDir(dir)

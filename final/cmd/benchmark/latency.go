@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -22,75 +21,71 @@ import (
 // close to its member, so all the delay comes from the messages between members.
 type condition struct {
 	distance time.Duration // the time for a round trip between two members
-	auth     bool
-	atLeader bool
+	auth     string        // "off" or "on"
+	client   string        // "leader" or "follower"
 }
 
 func allConditions() (all []condition) {
 	for _, distance := range []time.Duration{20 * time.Millisecond, 50 * time.Millisecond} {
-		for _, auth := range []bool{false, true} {
-			all = append(all, condition{distance, auth, true}, condition{distance, auth, false})
+		for _, auth := range []string{"off", "on"} {
+			all = append(all, condition{distance, auth, "leader"}, condition{distance, auth, "follower"})
 		}
 	}
 	return all
 }
 
-// latencies holds one server's measurements under one condition, by call. Each call has one time for
-// each round.
+// latencies holds one server's times under one condition, by call. A call has one time per round.
 type latencies map[string][]time.Duration
 
 func latencyCommand() *cobra.Command {
-	c := runner{rounds: 11, options: defaultOptions}
 	cmd := &cobra.Command{
-		Use:   "latency [CALL…]",
-		Short: "Count the round trips that each call needs between distant members",
-		Long: "Count the round trips that each call needs between distant members. The calls are:\n\n" +
-			strings.Join(allCalls, " "),
+		Use:       "latency [CALL…]",
+		Short:     "Count the round trips that each call needs between distant members",
 		ValidArgs: allCalls,
-		Args:      cobra.OnlyValidArgs,
-		RunE: func(cmd *cobra.Command, calls []string) error {
-			if len(calls) == 0 {
-				calls = allCalls
-			}
-			c.log = cmd.ErrOrStderr()
-			return c.withDir(cmd.Context(), func(dir string) error {
-				return c.runLatency(cmd.Context(), calls, dir, cmd.OutOrStdout())
-			})
-		},
 	}
-	c.register(cmd.Flags())
-	return cmd
+	c := runner{rounds: 11}
+	return c.command(cmd, allCalls, func(ctx context.Context, calls []string) error {
+		fmt.Fprintln(c.out, latencyLegend)
+		for _, cond := range allConditions() {
+			if err := c.compareLatency(ctx, cond, calls); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
-// runLatency measures the calls under each condition, and prints a table for each. It measures all
-// servers concurrently, because they spend nearly all of the time waiting.
-func (c *runner) runLatency(ctx context.Context, calls []string, dir string, out io.Writer) error {
-	fmt.Fprintf(out, "%s\n\n%s\n", c.conditions(), latencyLegend)
-	for _, cond := range allConditions() {
-		results := make([]latencies, len(c.servers))
-		group, ctx := errgroup.WithContext(ctx)
-		for i, s := range c.servers {
-			group.Go(func() (err error) {
-				results[i], err = cond.measure(ctx, s.program, dir, calls, c.rounds)
-				if err != nil {
-					return fmt.Errorf("%s, %s: %w", s.name, cond, err)
-				}
-				return nil
-			})
-		}
-		if err := group.Wait(); err != nil {
-			return err
-		}
-		printLatencies(out, cond, calls, c.servers, results)
+// compareLatency measures the calls under one condition, and prints the table. It measures all servers
+// concurrently, because they spend nearly all of the time waiting.
+func (c *runner) compareLatency(ctx context.Context, cond condition, calls []string) error {
+	fmt.Fprintf(c.out, "\n## %s apart, authentication %s, client at the %s\n\n", cond.distance, cond.auth, cond.client)
+	if cond.auth == "off" {
+		calls = slices.DeleteFunc(slices.Clone(calls), needsAuth)
 	}
+
+	results := make([]latencies, len(c.servers))
+	group, ctx := errgroup.WithContext(ctx)
+	for i, s := range c.servers {
+		group.Go(func() (err error) {
+			results[i], err = c.measureCluster(ctx, s, cond, calls)
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+			return nil
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	c.printLatencies(cond, calls, results)
 	return nil
 }
 
-// measure starts a cluster of the given program, and measures the calls at one of its members.
-func (c condition) measure(ctx context.Context, program, dir string, calls []string, rounds int) (latencies, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+rounds)*time.Minute)
+// measureCluster starts a cluster of the given server, and measures the calls at one of its members.
+func (c *runner) measureCluster(ctx context.Context, s server, cond condition, calls []string) (latencies, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+c.rounds)*time.Minute)
 	defer cancel()
-	dir, err := os.MkdirTemp(dir, "")
+	dir, err := os.MkdirTemp(c.dir, "")
 	if err != nil {
 		return nil, err
 	}
@@ -99,9 +94,9 @@ func (c condition) measure(ctx context.Context, program, dir string, calls []str
 	// The lowest bcrypt cost keeps the time for hashing a password from looking like a round trip.
 	cluster, err := localcluster.Start(localcluster.Config{
 		Dir:       dir,
-		Commands:  slices.Repeat([][]string{{program}}, 3),
+		Commands:  slices.Repeat([][]string{{s.program}}, 3),
 		Flags:     []string{"--bcrypt-cost", "4"},
-		RoundTrip: c.distance,
+		RoundTrip: cond.distance,
 	})
 	if err != nil {
 		return nil, err
@@ -111,12 +106,13 @@ func (c condition) measure(ctx context.Context, program, dir string, calls []str
 		return nil, err
 	}
 
+	atLeader := cond.client == "leader"
 	for _, m := range cluster.Members() {
-		if m.Leads(ctx) != c.atLeader {
+		if m.Leads(ctx) != atLeader {
 			continue
 		}
-		found, err := c.measureAt(ctx, m.ClientURL, calls, rounds)
-		if err != nil || m.Leads(ctx) == c.atLeader {
+		found, err := cond.measureAt(ctx, m.ClientURL, calls, c.rounds)
+		if err != nil || m.Leads(ctx) == atLeader {
 			return found, err
 		}
 		break
@@ -127,28 +123,24 @@ func (c condition) measure(ctx context.Context, program, dir string, calls []str
 // measureAt prepares the empty cluster behind endpoint, and makes each call once in every round. That
 // spreads the measurements of a call over time, so that a busy moment cannot spoil their median.
 func (c condition) measureAt(ctx context.Context, endpoint string, calls []string, rounds int) (latencies, error) {
-	if err := prepare(ctx, endpoint, seriesLength+rounds, c.auth); err != nil {
-		return nil, fmt.Errorf("preparing the cluster: %w", err)
-	}
 	root, err := connect(ctx, endpoint, "root")
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
+	if err := prepare(ctx, root, seriesLength+rounds, c.auth == "on"); err != nil {
+		return nil, fmt.Errorf("preparing the cluster: %w", err)
+	}
 	user, err := connect(ctx, endpoint, "user")
 	if err != nil {
 		return nil, err
 	}
 	defer user.Close()
 
-	s := session{user: user, root: root}
+	s := session{Client: user, root: root}
 	found := latencies{}
 	for round := 1; round <= rounds; round++ {
 		for _, call := range calls {
-			if needsAuth(call) && !c.auth {
-				continue
-			}
-
 			// Pause for a random part of the heartbeat interval. Otherwise, a call could meet the
 			// heartbeats at the same point in every round.
 			time.Sleep(rand.N(100 * time.Millisecond))
@@ -164,41 +156,35 @@ func (c condition) measureAt(ctx context.Context, endpoint string, calls []strin
 
 // connect returns a client that authenticates as the given user whenever the server requires it.
 func connect(ctx context.Context, endpoint, user string) (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{Context: ctx, Endpoints: []string{endpoint}, Username: user, Password: password})
+	return clientv3.New(clientv3.Config{
+		Context:   ctx,
+		Endpoints: []string{endpoint},
+		Username:  user,
+		Password:  password,
+	})
 }
 
-func (c condition) String() string {
-	auth, place := "off", "a follower"
-	if c.auth {
-		auth = "on"
-	}
-	if c.atLeader {
-		place = "the leader"
-	}
-	return fmt.Sprintf("%s apart, authentication %s, client at %s", c.distance, auth, place)
-}
-
-const latencyLegend = `Each cell shows the median time in milliseconds and, in parentheses, the round trips between members for one call.
-A row that ends in -1000 is a series of 1,000 calls. A series is stopped after a second, and ~ marks a time that was extrapolated.`
+const latencyLegend = `
+Each cell shows the median time in milliseconds and, in parentheses, the round trips between members
+for one call. A row that ends in -1000 is a series of 1,000 calls. A series is stopped after a second,
+and ~ marks a time that was extrapolated.`
 
 // printLatencies prints a Markdown table with a row for each call that was measured, and a column for
 // each server. The last column names the releases of etcd that need fewer round trips than our server.
-func printLatencies(w io.Writer, cond condition, calls []string, servers []server, results []latencies) {
-	fmt.Fprintf(w, "\n## %s\n\n| %-24s |", cond, "call")
-	for _, s := range servers {
+func (c *runner) printLatencies(cond condition, calls []string, results []latencies) {
+	w := c.out
+	fmt.Fprintf(w, "| %-24s |", "call")
+	for _, s := range c.servers {
 		fmt.Fprintf(w, " %14s |", s.name)
 	}
-	fmt.Fprintf(w, " ours needs more than |\n|---|%s---|\n", strings.Repeat("--:|", len(servers)))
+	fmt.Fprintf(w, " ours needs more than |\n|---|%s---|\n", strings.Repeat("--:|", len(c.servers)))
 
 	for _, call := range calls {
-		if results[0][call] == nil {
-			continue
-		}
 		fmt.Fprintf(w, "| %-24s |", call)
 		var better []string
 		_, count := parseCall(call)
 		ours := cond.roundTrips(median(results[0][call]), count)
-		for i, s := range servers {
+		for i, s := range c.servers {
 			took := median(results[i][call])
 			trips := cond.roundTrips(took, count)
 			cell := fmt.Sprintf("%.1f (%d)", took.Seconds()*1000, trips)

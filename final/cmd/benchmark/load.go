@@ -1,15 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
@@ -18,26 +19,12 @@ import (
 	"insideetcd/ch08-client/v3rpc/codec"
 )
 
-// A result holds the measurements from running one scenario once against one cluster.
-type result struct {
-	operations int // in scenarios with watchers, this is the number of events delivered
-	elapsed    time.Duration
-	cpu        time.Duration // the total for all members, or 0 if it is unknown
-}
-
-func (r result) perSecond() float64 { return float64(r.operations) / r.elapsed.Seconds() }
-
-// cpuPerOp returns the CPU time per operation in microseconds, or 0 if it is unknown.
-func (r result) cpuPerOp() float64 {
-	return float64(r.cpu) / float64(time.Microsecond) / float64(r.operations)
-}
-
 // A load runs a scenario against one cluster. It can be run repeatedly, to take several measurements.
 type load struct {
 	scenario scenario
 	options  *options
 	conns    []*grpc.ClientConn
-	members  int   // the number of members that the connections lead to; 0 is treated as 1
+	members  int   // the number of members that the connections lead to
 	servers  []int // the IDs of the processes whose CPU time is measured
 
 	// The clients are created by the first run and reused by later runs, because they keep state about
@@ -45,18 +32,11 @@ type load struct {
 	clients []*client
 }
 
-// dial opens connections to the endpoints in round-robin order. The number of connections is conns,
-// rounded up so that every endpoint gets an equal share. It returns the connections and a function
-// that closes them all. Each endpoint must begin with http:// or https://.
-func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
-	var open []*grpc.ClientConn
-	closeAll := func() {
-		for _, conn := range open {
-			conn.Close()
-		}
-	}
-
-	for i := 0; i < conns || i%len(endpoints) != 0; i++ {
+// dial opens connections to the endpoints in round-robin order. Their number is rounded up, so that
+// every endpoint gets an equal share. Each endpoint must begin with http:// or https://. The connections
+// are closed when ctx is canceled.
+func dial(ctx context.Context, endpoints []string, count int) (conns []*grpc.ClientConn, err error) {
+	for i := 0; i < count || i%len(endpoints) != 0; i++ {
 		scheme, addr, _ := strings.Cut(endpoints[i%len(endpoints)], "://")
 		security := insecure.NewCredentials()
 		if scheme == "https" {
@@ -67,17 +47,17 @@ func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 			grpc.WithTransportCredentials(security),
 			grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec.Codec{}), grpc.MaxCallRecvMsgSize(1<<30)))
 		if err != nil {
-			closeAll()
-			return nil, nil, fmt.Errorf("endpoint %s: %w", addr, err)
+			return nil, err
 		}
-		open = append(open, conn)
+		context.AfterFunc(ctx, func() { conn.Close() })
+		conns = append(conns, conn)
 	}
-	return open, closeAll, nil
+	return conns, nil
 }
 
-// run creates the keys and watchers that the scenario needs, warms up the server, and then takes one
-// measurement.
-func (l *load) run(ctx context.Context) (result, error) {
+// run creates the keys and watchers that the scenario needs, warms up the server, and then adds one
+// measurement to results.
+func (l *load) run(ctx context.Context, results *side) error {
 	// Enforce the timeout with a timer instead of a context deadline. gRPC would send a deadline
 	// along with every request, and handling it would add to the server's CPU time.
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -87,108 +67,93 @@ func (l *load) run(ctx context.Context) (result, error) {
 	})
 	defer timer.Stop()
 
-	if l.scenario.readsKeys {
-		if err := l.fill(ctx, l.options.keySpaceSize); err != nil {
-			return result{}, fmt.Errorf("prepare %s: %w", l.scenario.name, err)
-		}
-	}
 	for i := len(l.clients); i < l.options.clients; i++ {
 		l.clients = append(l.clients, l.newClient(i))
+	}
+	if l.scenario.readsKeys {
+		if err := l.fill(ctx); err != nil {
+			return fmt.Errorf("creating the keys: %w", err)
+		}
 	}
 	if l.scenario.watched {
 		w, err := watch(ctx, cancel, l)
 		if err != nil {
-			return result{}, err
+			return err
 		}
-		defer w.end()
 		for _, c := range l.clients {
 			c.watchers = w
 		}
 	}
 
-	if err := runClients(ctx, l.clients, l.options.warmup, l.scenario.operate); err != nil {
-		return result{}, fmt.Errorf("warm up for %s: %w", l.scenario.name, err)
+	if err := l.repeat(ctx, l.options.warmup, l.scenario.operate); err != nil {
+		return err
 	}
-	return l.measure(ctx)
+	return l.measure(ctx, results)
 }
 
-func (l *load) measure(ctx context.Context) (result, error) {
+func (l *load) measure(ctx context.Context, results *side) error {
 	before, err := cpuTime(l.servers)
 	if err != nil {
-		return result{}, err
+		return err
 	}
 	begin := time.Now()
-	if err := runClients(ctx, l.clients, l.options.total, l.scenario.operate); err != nil {
-		return result{}, fmt.Errorf("%s: %w", l.scenario.name, err)
+	if err := l.repeat(ctx, l.options.total, l.scenario.operate); err != nil {
+		return err
 	}
 
 	elapsed := time.Since(begin)
 	after, err := cpuTime(l.servers)
 	if err != nil {
-		return result{}, err
+		return err
 	}
-	return result{
-		operations: l.options.total * l.scenario.counted(l.options),
-		elapsed:    elapsed,
-		cpu:        after - before,
-	}, nil
+	operations := float64(l.options.total * l.scenario.counted(l.options))
+	results.perSecond = append(results.perSecond, operations/elapsed.Seconds())
+	if cpu := after - before; cpu > 0 {
+		results.cpu = append(results.cpu, float64(cpu.Microseconds())/operations)
+	}
+	return nil
 }
 
-// runClients has the clients perform count operations, numbered from 0. Each client takes the next
+// repeat has the clients perform count operations, numbered from 0. Each client takes the next
 // number as soon as it has finished its previous operation. The first error stops all clients.
-func runClients(ctx context.Context, clients []*client, count int, operate operation) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-
+func (l *load) repeat(ctx context.Context, count int, operate operation) error {
 	var next atomic.Int64
-	var running sync.WaitGroup
-	for _, c := range clients {
-		running.Go(func() {
-			for ctx.Err() == nil {
+	running, ctx := errgroup.WithContext(ctx)
+	for _, c := range l.clients {
+		running.Go(func() error {
+			for {
 				i := int(next.Add(1)) - 1
 				if i >= count {
-					return
+					return nil
 				}
 				c.kv = c.members[i%len(c.members)]
 				if err := operate(ctx, c, i); err != nil {
-					cancel(err)
-					return
+					return cmp.Or(context.Cause(ctx), err) // the cause says why a request was canceled
 				}
 			}
 		})
 	}
-	running.Wait()
-	return context.Cause(ctx)
+	return running.Wait()
 }
 
 // fillBatch is the number of keys that [load.fill] writes in one transaction. By default, etcd allows
 // at most 128 operations in a transaction.
 const fillBatch = 100
 
-// fill creates the keys numbered 0 to n-1, so that a scenario has something to read.
-func (l *load) fill(ctx context.Context, n int) error {
-	fillers := make([]*client, min(l.options.clients, 8))
-	for i := range fillers {
-		fillers[i] = l.newClient(i)
-	}
-
+// fill creates all the keys, so that a scenario has something to read.
+func (l *load) fill(ctx context.Context) error {
 	// Write the batches in random order. Sorted input would be unrealistically easy for the B-tree.
-	batches := (n + fillBatch - 1) / fillBatch
-	order := rand.New(rand.NewPCG(seed, 0)).Perm(batches)
-	return runClients(ctx, fillers, len(order), func(ctx context.Context, c *client, i int) error {
-		first := order[i] * fillBatch
-		return fillInTxn(ctx, c, first, min(n, first+fillBatch))
+	keys := l.options.keySpaceSize
+	order := rand.New(rand.NewPCG(seed, 0)).Perm((keys + fillBatch - 1) / fillBatch)
+	return l.repeat(ctx, len(order), func(ctx context.Context, c *client, n int) error {
+		first := order[n] * fillBatch
+		txn := &pb.TxnRequest{}
+		for i := range min(fillBatch, keys-first) {
+			txn.Success = append(txn.Success, putOp(key(first+i), c.value))
+		}
+		_, err := c.kv.Txn(ctx, txn)
+		return err
 	})
-}
-
-// fillInTxn puts the keys numbered first to end-1 in one transaction.
-func fillInTxn(ctx context.Context, c *client, first, end int) error {
-	txn := &pb.TxnRequest{}
-	for i := first; i < end; i++ {
-		txn.Success = append(txn.Success, putOp(key(i), c.value))
-	}
-	_, err := c.kv.Txn(ctx, txn)
-	return err
 }
 
 func putOp(key, value []byte) *pb.RequestOp {

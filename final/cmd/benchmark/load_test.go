@@ -170,11 +170,11 @@ func small() *options {
 
 func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {
 	t.Helper()
-	conns, closeAll, err := dial([]string{k.start(t)}, o.conns)
+	conns, err := dial(t.Context(), []string{k.start(t)}, o.conns)
 	require.NoError(t, err)
-	t.Cleanup(closeAll)
 	s := named(name)
-	return &load{scenario: s, options: s.adapted(*o), conns: conns}
+	adapted := s.adapted(*o, 1)
+	return &load{scenario: s, options: &adapted, conns: conns, members: 1}
 }
 
 func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
@@ -225,9 +225,9 @@ func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 			case "watch-own":
 				want = 200
 			}
-			r, err := newLoad(t, &k, name, &o).run(t.Context())
-			require.NoError(t, err)
-			require.Equal(t, want, r.operations, "the warm-up does not count")
+			l := newLoad(t, &k, name, &o)
+			require.NoError(t, l.run(t.Context(), new(side)))
+			require.Equal(t, want, l.options.total*l.scenario.counted(l.options))
 			check(t, &k)
 		})
 	}
@@ -241,7 +241,7 @@ func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 		var k fakeKV
 		l := newLoad(t, &k, s.name, small())
 		for range 2 {
-			_, err := l.run(t.Context())
+			err := l.run(t.Context(), new(side))
 			require.NoError(t, err, s.name)
 		}
 		require.Zero(t, k.notSwapped, s.name)
@@ -250,40 +250,33 @@ func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 
 func TestOneClientRotatesThroughAllMembers(t *testing.T) {
 	var members [3]fakeKV
-	conns, closeAll, err := dial([]string{members[0].start(t), members[1].start(t), members[2].start(t)}, 2)
+	conns, err := dial(t.Context(), []string{members[0].start(t), members[1].start(t), members[2].start(t)}, 2)
 	require.NoError(t, err)
-	defer closeAll()
 	o := small()
 	o.clients, o.total, o.warmup = 1, 30, 0
-	_, err = (&load{scenario: named("put"), options: o, conns: conns, members: 3}).run(t.Context())
+	err = (&load{scenario: named("put"), options: o, conns: conns, members: 3}).run(t.Context(), new(side))
 	require.NoError(t, err)
 	require.Equal(t, []int{10, 10, 10}, []int{members[0].puts, members[1].puts, members[2].puts})
 }
 
-func TestCompareAndSwapLearnsFromAnOlderRun(t *testing.T) {
-	var k fakeKV
-	l := newLoad(t, &k, "txn-cas", small())
-	_, err := l.run(t.Context())
-	require.NoError(t, err)
-	older := len(k.kvs)
-	l.clients = nil // new clients, which do not know the revisions
-	_, err = l.run(t.Context())
-	require.NoError(t, err)
-	require.LessOrEqual(t, k.notSwapped, older)
-	require.Positive(t, k.notSwapped)
+func TestAFailedCompareAndSwapIsAnError(t *testing.T) {
+	l := newLoad(t, new(fakeKV), "txn-cas", small())
+	require.NoError(t, l.run(t.Context(), new(side)))
+
+	l.clients = nil // new clients do not know the revisions of the keys
+	require.ErrorContains(t, l.run(t.Context(), new(side)), "was changed by another client")
 }
 
 func TestTheFirstErrorEndsTheLoad(t *testing.T) {
 	for _, name := range []string{"put", "get"} { // get fails while it prepares
 		k := fakeKV{refuse: errors.New("disk on fire")} // a new one: calls of the last load may still arrive
-		_, err := newLoad(t, &k, name, small()).run(t.Context())
+		err := newLoad(t, &k, name, small()).run(t.Context(), new(side))
 		require.ErrorContains(t, err, "disk on fire")
-		require.ErrorContains(t, err, name)
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := newLoad(t, new(fakeKV), "put", small()).run(ctx)
+	err := newLoad(t, new(fakeKV), "put", small()).run(ctx, new(side))
 	require.ErrorIs(t, err, context.Canceled)
 }
 
@@ -294,10 +287,10 @@ func TestIncompleteListsAreErrors(t *testing.T) {
 	} {
 		var k fakeKV
 		l := newLoad(t, &k, name, small())
-		require.NoError(t, l.fill(t.Context(), l.options.keySpaceSize))
+		require.NoError(t, l.run(t.Context(), new(side)))
 		delete(k.kvs, "benchmk/00000007")
 		l.scenario.readsKeys = false
-		_, err := l.run(t.Context())
+		err := l.run(t.Context(), new(side))
 		require.ErrorContains(t, err, want, name)
 	}
 }
@@ -305,16 +298,18 @@ func TestIncompleteListsAreErrors(t *testing.T) {
 func TestTheTimeoutEndsTheLoad(t *testing.T) {
 	o := small()
 	o.total, o.timeout = 10_000_000, 200*time.Millisecond
-	_, err := newLoad(t, new(fakeKV), "put", o).run(t.Context())
+	err := newLoad(t, new(fakeKV), "put", o).run(t.Context(), new(side))
 	require.ErrorContains(t, err, "not done after 200ms")
 }
 
 func TestMistakesOnTheCommandLine(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"fly", "unknown command"},
-		{"compare fly", `unknown row "fly"`},
+		{"compare fly", `invalid argument "fly"`},
+		{"latency fly", `invalid argument "fly"`},
+		{"latency put --rounds 0", "must be at least 1"},
 		{"compare put --rounds 0", "must be at least 1"},
-		{"compare put --total 0", "must be at least 1"},
+		{"compare put --total 0 --ours x --reference=", "must be at least 1"},
 		{"compare put --ours x --reference /no/such/etcd", "/no/such/etcd"},
 	} {
 		cmd := command()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"html"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -86,7 +85,7 @@ func (c *chart) row(y int, label string, ratios []float64) {
 // picture returns the results as an SVG bar chart, with the notes printed below it. Each row of the
 // table has one bar, which shows our server's CPU time divided by the CPU time of the most efficient
 // etcd release that was measured.
-func picture(table []comparison, notes ...string) string {
+func picture(table []comparison, notes string) string {
 	// Choose a scale that fits the largest ratio, and always leaves some room to the right of 1.0.
 	largest := 1.1
 	for _, result := range table {
@@ -99,35 +98,32 @@ func picture(table []comparison, notes ...string) string {
 		"Shorter is better. Bars show the median of the rounds, and whiskers the minimum and maximum.")
 	c.text(c.x(1), chartTop-2, "strong", "middle", "best etcd = 1.0")
 
-	// Draw the rows, grouped by cluster setup. The first heading is level with the top of the chart.
+	// Draw the rows, with a heading wherever the cluster setup changes. The first heading is level with
+	// the top of the chart.
 	y := chartTop + 2 - groupGap
-	for _, sh := range shapes {
-		needsHeading := true
-		for _, result := range table {
-			ratios := result.ratios(result.best())
-			if result.row.shape != sh || ratios == nil {
-				continue
-			}
-			if needsHeading {
-				needsHeading = false
-				y += groupGap
-				c.text(margin, y, "strong", "start", sh.title)
-			}
-			y += rowHeight
-			name := result.row.scenario.name
-			c.row(y, cmp.Or(labels[name], name), ratios)
+	var heading string
+	for _, result := range table {
+		ratios := result.ratios(result.best())
+		if ratios == nil {
+			continue
 		}
+		if heading != result.row.shape.title {
+			heading = result.row.shape.title
+			y += groupGap
+			c.text(margin, y, "strong", "start", heading)
+		}
+		y += rowHeight
+		name := result.row.scenario.name
+		c.row(y, cmp.Or(labels[name], name), ratios)
 	}
 
 	// Draw a vertical line at 1.0 through all the rows.
 	fmt.Fprintf(c, `<path d="M%.1f %dV%d" stroke-width="1.5"/>`+"\n", c.x(1), chartTop+6, y+8)
 
 	y += 18
-	for _, note := range notes {
-		for _, line := range noteLine.FindAllString(note, -1) {
-			y += noteHeight
-			c.text(margin, y, "note", "start", strings.TrimSpace(line))
-		}
+	for _, line := range noteLine.FindAllString(notes, -1) {
+		y += noteHeight
+		c.text(margin, y, "note", "start", strings.TrimSpace(line))
 	}
 
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[2]d" width="%[1]d" height="%[2]d">
@@ -139,17 +135,4 @@ func picture(table []comparison, notes ...string) string {
 
 // noteLine is used to word-wrap the notes below the chart. It matches as many whole words as fit on
 // one line.
-var noteLine = regexp.MustCompile(`.{1,115}( |$)`)
-
-// commandLine returns the command that reproduces this run, for a note below the chart. Absolute paths
-// are shortened to their last element, because the directories would mean nothing on another machine.
-func commandLine(args []string) string {
-	line := "go run ./final/cmd/benchmark"
-	for _, arg := range args {
-		if filepath.IsAbs(arg) {
-			arg = filepath.Base(arg)
-		}
-		line += " " + arg
-	}
-	return line
-}
+var noteLine = regexp.MustCompile(`.{1,115}(\s|$)`)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -16,85 +15,45 @@ type comparison struct {
 	sides []side
 }
 
-// A side holds one server's results in a [comparison], with one result for each round of measurements.
+// A side holds one server's results in a [comparison], with one value for each round of measurements.
+// In scenarios with watchers, each delivered event counts as an operation.
 type side struct {
 	server
-	rounds []result
-}
-
-// cpu returns the CPU time per operation in each round, in microseconds, or nil if it is unknown.
-func (s side) cpu() (all []float64) {
-	for _, r := range s.rounds {
-		if r.cpu == 0 {
-			return nil
-		}
-		all = append(all, r.cpuPerOp())
-	}
-	return all
+	cpu       []float64 // microseconds per operation for all members together, or nil if it is unknown
+	perSecond []float64 // operations per second
 }
 
 // best returns the results of the etcd release with the lowest median CPU time. It returns the zero
-// value if no etcd release has a known CPU time.
+// value if no release was measured.
 func (c comparison) best() (best side) {
 	for _, s := range c.sides {
-		if !s.reference || s.cpu() == nil {
-			continue
-		}
-		if best.rounds == nil || median(s.cpu()) < median(best.cpu()) {
+		if s.reference && (best.cpu == nil || median(s.cpu) < median(best.cpu)) {
 			best = s
 		}
 	}
 	return best
 }
 
-// side returns the results of the server with the given name, or the zero value if there is no such
-// server.
-func (c comparison) side(name string) side {
-	if i := slices.IndexFunc(c.sides, func(s side) bool { return s.name == name }); i >= 0 {
-		return c.sides[i]
-	}
-	return side{}
-}
-
 // ratios returns, for each round of measurements, our server's CPU time divided by the other server's
-// CPU time. It returns nil if either time is unknown. Comparing round by round is more robust than
+// CPU time. It returns nil if the times are unknown. Comparing round by round is more robust than
 // comparing medians, because background activity tends to slow down all servers in a round equally.
 func (c comparison) ratios(other side) (all []float64) {
-	ours, theirs := c.sides[0].cpu(), other.cpu()
-	for i := range min(len(ours), len(theirs)) {
-		all = append(all, ours[i]/theirs[i])
+	for i, theirs := range other.cpu {
+		all = append(all, c.sides[0].cpu[i]/theirs)
 	}
 	return all
 }
 
-// printTable prints each server's median CPU time and throughput for each row.
+// printTable prints each server's median CPU time and throughput for each row, and the ratio of our
+// server's CPU time to that server's.
 func printTable(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (min–max)\tops/s\t")
+	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (min–max)\tops/s\tours / server (min–max)\t")
 	for _, c := range table {
 		for _, s := range c.sides {
-			var throughputs []float64
-			for _, r := range s.rounds {
-				throughputs = append(throughputs, r.perSecond())
-			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%.0f\t\n", c.row.name(), s.name, spread("%.1f", s.cpu()), median(throughputs))
+			fmt.Fprintf(t, "%s\t%s\t%s\t%.0f\t%s\t\n",
+				c.row.name, s.name, spread("%.1f", s.cpu), median(s.perSecond), spread("%.2f", c.ratios(s)))
 		}
-	}
-	t.Flush()
-}
-
-// printRatios prints two ratios for each row of the table. The first compares our server's CPU time
-// with that of the most efficient etcd release. The second compares our server with its own earlier
-// build, given by --before.
-func printRatios(w io.Writer, table []comparison) {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\t")
-	for _, c := range table {
-		fmt.Fprintf(t, "%s\t%s\t", c.row.name(), cmp.Or(c.best().name, notAvailable))
-		for _, other := range []side{c.best(), c.side("before")} {
-			fmt.Fprint(t, spread("%.2f", c.ratios(other)), "\t")
-		}
-		fmt.Fprintln(t)
 	}
 	t.Flush()
 }
@@ -102,12 +61,10 @@ func printRatios(w io.Writer, table []comparison) {
 // spread formats values as "median (min–max)", using format for each of the three numbers.
 func spread(format string, values []float64) string {
 	if len(values) == 0 {
-		return notAvailable
+		return "n/a"
 	}
 	return fmt.Sprintf(format+" ("+format+"–"+format+")", median(values), slices.Min(values), slices.Max(values))
 }
-
-const notAvailable = "n/a"
 
 // median returns the middle value or, if the number of values is even, the mean of the two middle ones.
 func median[T float64 | time.Duration](values []T) T {

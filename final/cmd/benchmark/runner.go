@@ -11,24 +11,21 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"time"
 
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 )
 
-// A runner measures several server programs in turn.
+// A runner holds what all subcommands have in common: their flags, and the servers to compare.
 type runner struct {
 	ours       string   // the path of our server
 	before     string   // the path of our server from an earlier commit, if any
 	references []string // the paths or names of the etcd programs to compare with
 	rounds     int
-	options    options
-	log        io.Writer // receives progress messages
 
-	servers []server  // all servers to measure, beginning with ours
-	commit  string    // the commit that our server was built from, if the runner built it
-	begun   time.Time // when the first measurement began
-	done    int       // the number of measurements completed so far
+	out, log io.Writer // out receives the results, and log the progress messages
+	dir      string    // a temporary directory, which is removed when the subcommand ends
+	servers  []server  // all servers to measure, beginning with ours
+	version  string    // the commit that our server was built from, or else the name of its file
 }
 
 // A server is one of the programs being compared.
@@ -37,33 +34,54 @@ type server struct {
 	reference     bool // whether it is a release of etcd, in which case it is named after its version
 }
 
-func (c *runner) register(flags *pflag.FlagSet) {
+// command completes a subcommand whose arguments name the rows to measure. The subcommand finds or
+// builds the servers, and then calls run with its arguments, or with defaults if there are none.
+func (c *runner) command(
+	cmd *cobra.Command, defaults []string, run func(context.Context, []string) error,
+) *cobra.Command {
+	flags := cmd.Flags()
 	flags.StringVar(&c.ours, "ours", "", "path of our server (by default, final/cmd/etcd is built)")
 	flags.StringSliceVar(&c.references, "reference", []string{"etcd"},
 		`etcd to compare with, as a path or a name in $PATH; may be repeated, or "" for none`)
 	flags.StringVar(&c.before, "before", "", "our server from an earlier commit; it does not count as a reference")
 	flags.IntVar(&c.rounds, "rounds", c.rounds, "how many times each server is measured")
-}
 
-// withDir checks the options, finds or builds the server programs, and calls do with the path of a
-// temporary directory. It removes the directory afterward, even if do fails or is interrupted.
-func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
-	if c.rounds < 1 || c.options.total < 1 {
-		return errors.New("--rounds and --total must be at least 1")
-	}
+	cmd.Example = "Without arguments, these rows are measured: " + strings.Join(defaults, " ")
+	cmd.Args = cobra.OnlyValidArgs
+	cmd.RunE = func(_ *cobra.Command, names []string) (err error) {
+		if c.rounds < 1 {
+			return errors.New("--rounds must be at least 1")
+		}
+		if len(names) == 0 {
+			names = defaults
+		}
+		c.out, c.log = cmd.OutOrStdout(), cmd.ErrOrStderr()
 
-	dir, err := os.MkdirTemp("", "benchmark-")
-	if err != nil {
-		return fmt.Errorf("creating a directory for the data: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-
-	if c.ours == "" {
-		c.ours, err = build(ctx, dir, c.log)
+		c.dir, err = os.MkdirTemp("", "benchmark-")
 		if err != nil {
 			return err
 		}
-		c.commit = firstLine(ctx, "git", "describe", "--always", "--dirty")
+		defer os.RemoveAll(c.dir)
+		if err := c.findServers(cmd.Context()); err != nil {
+			return err
+		}
+		fmt.Fprintln(c.out, c.conditions())
+		return run(cmd.Context(), names)
+	}
+	return cmd
+}
+
+// findServers sets c.servers. It builds our server, unless the user has supplied one.
+func (c *runner) findServers(ctx context.Context) error {
+	c.version = filepath.Base(c.ours)
+	if c.ours == "" {
+		fmt.Fprintln(c.log, "building final/cmd/etcd")
+		c.ours = filepath.Join(c.dir, "etcd.exe") // Windows needs the extension, and other systems ignore it
+		out, err := exec.CommandContext(ctx, "go", "build", "-o", c.ours, "insideetcd/final/cmd/etcd").CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("building final/cmd/etcd: %w (or pass a built server with --ours)\n%s", err, out)
+		}
+		c.version = "commit " + firstLine(ctx, "git", "describe", "--always", "--dirty")
 	}
 
 	c.servers = []server{{name: "ours", program: c.ours}}
@@ -78,37 +96,19 @@ func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err er
 		version := strings.Replace(firstLine(ctx, program, "--version"), " Version:", "", 1)
 		c.servers = append(c.servers, server{name: cmp.Or(version, name), program: program, reference: true})
 	}
-	return do(dir)
-}
-
-// build compiles our server into dir and returns the path of the program.
-func build(ctx context.Context, dir string, log io.Writer) (string, error) {
-	program := filepath.Join(dir, "etcd")
-	if runtime.GOOS == "windows" {
-		program += ".exe"
-	}
-
-	fmt.Fprintln(log, "building final/cmd/etcd")
-	out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "insideetcd/final/cmd/etcd").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("building final/cmd/etcd: %w (or pass a built server with --ours)\n%s", err, out)
-	}
-	return program, nil
+	return nil
 }
 
 // firstLine runs a program and returns the first line of its output, or "" if there is none.
 func firstLine(ctx context.Context, program string, args ...string) string {
 	out, _ := exec.CommandContext(ctx, program, args...).Output()
 	first, _, _ := strings.Cut(string(out), "\n")
-	return strings.TrimSpace(first)
+	return first
 }
 
 // conditions returns a one-line description of the servers and the machine, to go with the results.
 func (c *runner) conditions() string {
-	text := "ours: " + filepath.Base(c.ours)
-	if c.commit != "" {
-		text = "ours: commit " + c.commit
-	}
+	text := "ours: " + c.version
 	for _, s := range c.servers {
 		if s.reference {
 			text += "; " + s.name
@@ -119,29 +119,16 @@ func (c *runner) conditions() string {
 }
 
 // inTurn runs c.rounds rounds of measurements. In each round, it calls measure(i) for each server i.
-// The order rotates from round to round, so that no server benefits from its position. After each call,
-// inTurn logs the summary that measure returned and an estimate of the time remaining. The estimate
-// assumes that rowsLeft more benchmarks will follow this one.
-func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found string, err error)) error {
-	if c.begun.IsZero() {
-		c.begun = time.Now()
-	}
-
-	perRow := c.rounds * len(c.servers)
-	for n := range perRow {
-		round := n / len(c.servers)
-		i := (round + n) % len(c.servers)
-		found, err := measure(i)
-		if err != nil {
-			return fmt.Errorf("%s, round %d, %s: %w", what, round+1, c.servers[i].name, err)
+// The order rotates from round to round, so that no server benefits from its position.
+func (c *runner) inTurn(what string, measure func(i int) error) error {
+	for round := range c.rounds {
+		fmt.Fprintf(c.log, "%s, round %d of %d\n", what, round+1, c.rounds)
+		for turn := range c.servers {
+			i := (round + turn) % len(c.servers)
+			if err := measure(i); err != nil {
+				return fmt.Errorf("%s, %s: %w", what, c.servers[i].name, err)
+			}
 		}
-
-		c.done++
-		left := perRow*(1+rowsLeft) - n - 1
-		average := time.Since(c.begun) / time.Duration(c.done)
-		timeLeft := (average * time.Duration(left)).Round(time.Second)
-		fmt.Fprintf(c.log, "%s, round %d of %d, %s: %s; about %s left\n",
-			what, round+1, c.rounds, c.servers[i].name, found, timeLeft)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ type scenario struct {
 	// weight is the approximate cost of one operation, relative to a put. Zero is treated as 1.
 	weight float64
 
-	// clients, if not zero, caps the number of concurrent clients.
+	// clients, if not zero, overrides the number of concurrent clients in the options.
 	clients int
 
 	// valueSize, if not zero, overrides the size of values in the options.
@@ -41,16 +41,18 @@ type scenario struct {
 }
 
 // adapted returns a copy of o that is adjusted for this scenario. A scenario with expensive operations
-// runs fewer of them, so that all scenarios take about the same time.
-func (s scenario) adapted(o options) *options {
+// runs fewer of them, and so does a cluster with several members, so that all rows take about as long.
+func (s scenario) adapted(o options, members int) options {
 	o.valueSize = cmp.Or(s.valueSize, o.valueSize)
+	o.clients = cmp.Or(s.clients, o.clients)
+
 	weight := cmp.Or(s.weight, 1)
+	if members > 1 {
+		weight *= 2
+	}
 	o.total = max(1, int(float64(o.total)/weight))
 	o.warmup = int(math.Ceil(float64(o.warmup) / weight))
-	if s.clients > 0 {
-		o.clients = min(o.clients, s.clients)
-	}
-	return &o
+	return o
 }
 
 // counted returns how many times each operation is counted in the results. This is normally 1. If an
@@ -69,8 +71,8 @@ var scenarios = []scenario{
 	{name: "get", operate: get, readsKeys: true},
 	{name: "txn-cas", operate: compareAndSwap},
 	{name: "mixed", operate: mixed, readsKeys: true},
-	{name: "list", operate: list, readsKeys: true, weight: 200, clients: 4, valueSize: 1024},
-	{name: "list-keys", operate: listKeys, readsKeys: true, weight: 100, clients: 4, valueSize: 1024},
+	{name: "list", operate: list(false), readsKeys: true, weight: 200, clients: 4, valueSize: 1024},
+	{name: "list-keys", operate: list(true), readsKeys: true, weight: 100, clients: 4, valueSize: 1024},
 	{name: "watch", operate: putAndAwait, weight: 60, clients: 4, watched: true},
 	{name: "watch-own", operate: putAndAwait, weight: 1.5, watched: true, ownKeys: true},
 	{name: "lease-grant", operate: grant},
@@ -101,9 +103,8 @@ func (l *load) newClient(number int) *client {
 	o := l.options
 	conn := l.conns[number%len(l.conns)]
 	c := &client{o: o, number: number, seen: map[int]int64{}, leases: stub.NewLeaseClient(conn)}
-	members := max(1, l.members)
-	for i := range members {
-		c.members = append(c.members, stub.NewKVClient(l.conns[(number*members+i)%len(l.conns)]))
+	for i := range l.members {
+		c.members = append(c.members, stub.NewKVClient(l.conns[(number*l.members+i)%len(l.conns)]))
 	}
 
 	c.random = rand.New(rand.NewPCG(seed, uint64(number)))
@@ -134,8 +135,7 @@ func get(ctx context.Context, c *client, _ int) error {
 }
 
 // compareAndSwap updates a key on the condition that it has not changed since this client last saw it.
-// With N clients, each client has every Nth key to itself, so clients never conflict. The condition can
-// fail only on a client's first attempt to update a key, and only if that key already existed.
+// With N clients, each client has every Nth key to itself, so the condition never fails.
 func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	own := max(1, c.o.keySpaceSize/c.o.clients)
 	i := c.number + c.random.IntN(own)*c.o.clients
@@ -156,15 +156,10 @@ func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	if err != nil {
 		return err
 	}
-
-	if response.Succeeded {
-		c.seen[i] = response.Header.Revision
-		return nil
+	if !response.Succeeded {
+		return fmt.Errorf("key %s was changed by another client", k)
 	}
-	c.seen[i] = 0
-	for _, found := range response.Responses[0].GetResponseRange().GetKvs() {
-		c.seen[i] = found.ModRevision
-	}
+	c.seen[i] = response.Header.Revision
 	return nil
 }
 
@@ -179,21 +174,15 @@ func mixed(ctx context.Context, c *client, n int) error {
 // All keys begin with prefix, so they lie in the range [prefix, prefixEnd).
 var prefix, prefixEnd = []byte("benchmk/"), []byte("benchmk0")
 
-func list(ctx context.Context, c *client, _ int) error {
-	return c.list(ctx, &pb.RangeRequest{})
-}
-
-func listKeys(ctx context.Context, c *client, _ int) error {
-	return c.list(ctx, &pb.RangeRequest{KeysOnly: true})
-}
-
-func (c *client) list(ctx context.Context, request *pb.RangeRequest) error {
-	request.Key, request.RangeEnd = prefix, prefixEnd
-	response, err := c.kv.Range(ctx, request)
-	if err == nil && len(response.Kvs) != c.o.keySpaceSize {
-		return fmt.Errorf("listed %d keys, want %d", len(response.Kvs), c.o.keySpaceSize)
+// list returns an operation that reads all keys.
+func list(keysOnly bool) operation {
+	return func(ctx context.Context, c *client, _ int) error {
+		response, err := c.kv.Range(ctx, &pb.RangeRequest{Key: prefix, RangeEnd: prefixEnd, KeysOnly: keysOnly})
+		if err == nil && len(response.Kvs) != c.o.keySpaceSize {
+			return fmt.Errorf("listed %d keys, want %d", len(response.Kvs), c.o.keySpaceSize)
+		}
+		return err
 	}
-	return err
 }
 
 // leaseSeconds is the TTL of every lease. It is long enough that no lease expires during a

@@ -14,15 +14,13 @@ var scenariosOfLeases = []string{"lease-grant", "keep-alive"}
 func TestLeaseScenarios(t *testing.T) {
 	for _, name := range scenariosOfLeases {
 		o := small()
-		conns, closeAll, err := dial([]string{"http://" + v3rpctest.Start(t)}, o.conns)
+		conns, err := dial(t.Context(), []string{"http://" + v3rpctest.Start(t)}, o.conns)
 		require.NoError(t, err)
-		t.Cleanup(closeAll)
 		s := named(name)
-		l := &load{scenario: s, options: s.adapted(*o), conns: conns}
+		adapted := s.adapted(*o, 1)
+		l := &load{scenario: s, options: &adapted, conns: conns, members: 1}
 		for range 2 {
-			r, err := l.run(t.Context())
-			require.NoError(t, err, name)
-			require.Equal(t, l.options.total, r.operations, name)
+			require.NoError(t, l.run(t.Context(), new(side)), name)
 		}
 	}
 }

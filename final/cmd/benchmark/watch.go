@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/v3rpc/stub"
@@ -13,12 +14,16 @@ import (
 // A watcherSet holds all the watchers of a benchmark run, with one stream per connection. It counts how
 // many watchers have received each revision, so that a client can wait until its put has reached every watcher.
 type watcherSet struct {
-	end func() // closes the streams and waits for the goroutines that read them
-	all int    // how many deliveries each revision should have
+	all int // how many deliveries each revision should have
 
-	mu      sync.Mutex
-	missing map[int64]int           // the number of deliveries still outstanding, by revision
-	waiting map[int64]chan struct{} // closed when the revision's last delivery has arrived
+	mu        sync.Mutex
+	revisions map[int64]*delivery
+}
+
+// A delivery tracks the event of one revision on its way to the watchers.
+type delivery struct {
+	received atomic.Int64  // the number of watchers that have the event
+	done     chan struct{} // closed when all of them have it
 }
 
 // putAndAwait puts a key and waits until all of its watchers have received the event. The event can be
@@ -28,22 +33,16 @@ func putAndAwait(ctx context.Context, c *client, _ int) error {
 	if err != nil {
 		return err
 	}
-	return c.watchers.await(ctx, response.Header.Revision)
-}
 
-// await waits until every watcher has received the event with the given revision.
-func (w *watcherSet) await(ctx context.Context, revision int64) error {
 	select {
-	case <-w.done(revision):
-		w.forget(revision)
-		return nil
+	case <-c.watchers.delivery(response.Header.Revision).done:
 	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
+	return context.Cause(ctx)
 }
 
-// watch creates the watchers that l needs, spread evenly over its connections. If a stream breaks while
-// the watchers are still in use, fail is called with the error.
+// watch creates the watchers that l needs, spread evenly over its connections. They last until ctx is
+// canceled. If a stream breaks, fail is called with the error.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
 	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
 	if l.scenario.ownKeys {
@@ -53,18 +52,7 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 		}
 	}
 
-	ctx, cancel := context.WithCancel(ctx)
-	var receiving sync.WaitGroup
-	w := &watcherSet{
-		all:     l.scenario.counted(l.options),
-		missing: map[int64]int{},
-		waiting: map[int64]chan struct{}{},
-	}
-	w.end = func() {
-		cancel()
-		receiving.Wait()
-	}
-
+	w := &watcherSet{all: l.scenario.counted(l.options), revisions: map[int64]*delivery{}}
 	for i, conn := range l.conns {
 		first := i * len(wanted) / len(l.conns)
 		end := (i + 1) * len(wanted) / len(l.conns)
@@ -73,15 +61,9 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 			err = create(stream, wanted[first:end])
 		}
 		if err != nil {
-			w.end()
 			return nil, fmt.Errorf("opening watchers: %w", err)
 		}
-		receiving.Go(func() {
-			err := w.receive(stream)
-			if ctx.Err() == nil {
-				fail(fmt.Errorf("watch: %w", err))
-			}
-		})
+		go func() { fail(w.receive(stream)) }()
 	}
 	return w, nil
 }
@@ -118,45 +100,22 @@ func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 			return fmt.Errorf("watcher %d was canceled: %v", response.WatchId, response)
 		}
 
-		w.mu.Lock()
 		for _, e := range response.Events {
-			w.countDelivery(e.Kv.ModRevision)
+			d := w.delivery(e.Kv.ModRevision)
+			if int(d.received.Add(1)) == w.all {
+				close(d.done)
+			}
 		}
-		w.mu.Unlock()
 	}
 }
 
-// countDelivery records that one more watcher has received a revision. The caller must hold mu.
-func (w *watcherSet) countDelivery(revision int64) {
-	left, isKnown := w.missing[revision]
-	if !isKnown {
-		left = w.all
-	}
-	w.missing[revision] = left - 1
-	if left == 1 {
-		close(w.wait(revision))
-	}
-}
-
-// wait returns a channel that is closed once all watchers have received a revision. It creates the
-// channel on demand, because the events may arrive before the response to the put does. The caller
-// must hold mu.
-func (w *watcherSet) wait(revision int64) chan struct{} {
-	if w.waiting[revision] == nil {
-		w.waiting[revision] = make(chan struct{})
-	}
-	return w.waiting[revision]
-}
-
-func (w *watcherSet) done(revision int64) <-chan struct{} {
+// delivery returns the record for a revision. It creates the record on demand, because the events may
+// arrive before the response to the put does.
+func (w *watcherSet) delivery(revision int64) *delivery {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.wait(revision)
-}
-
-func (w *watcherSet) forget(revision int64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.missing, revision)
-	delete(w.waiting, revision)
+	if w.revisions[revision] == nil {
+		w.revisions[revision] = &delivery{done: make(chan struct{})}
+	}
+	return w.revisions[revision]
 }
