@@ -183,16 +183,18 @@ func (c *runner) printLatencies(cond condition, calls []string, results []latenc
 		fmt.Fprintf(w, "| %-24s |", call)
 		var better []string
 		_, count := parseCall(call)
-		ours := cond.roundTrips(median(results[0][call]), count)
+		ours := median(results[0][call])
 		for i, s := range c.servers {
 			took := median(results[i][call])
-			trips := cond.roundTrips(took, count)
-			cell := fmt.Sprintf("%.1f (%d)", took.Seconds()*1000, trips)
+			cell := fmt.Sprintf("%.1f (%d)", took.Seconds()*1000, cond.roundTrips(took, count))
 			if count > 1 && took > seriesLimit {
 				cell = "~" + cell
 			}
 			fmt.Fprintf(w, " %14s |", cell)
-			if s.reference && trips < ours {
+
+			// Round the difference, instead of comparing rounded numbers. Otherwise, two nearly equal
+			// times could end up on different sides of a threshold.
+			if s.reference && cond.roundTrips(ours-took, count) > 0 {
 				better = append(better, s.name)
 			}
 		}

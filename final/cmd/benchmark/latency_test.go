@@ -68,21 +68,22 @@ func TestTimeForDisksAndCPUsIsNotARoundTrip(t *testing.T) {
 	}
 }
 
+// The put is not marked: our earlier build is not a reference, and etcd 1 is faster by only 5 ms.
 func TestTheTableNamesTheReleasesThatNeedFewerRoundTrips(t *testing.T) {
 	var out bytes.Buffer
 	c := runner{out: &out, servers: []server{
 		{name: "ours"}, {name: "before"}, {name: "etcd 1", reference: true}, {name: "etcd 2", reference: true},
 	}}
 	c.printLatencies(condition{distance: 50 * ms}, []string{"put", "get", "watch-1000"}, []latencies{
-		{"put": {70 * ms, 60 * ms, 900 * ms}, "get": {101 * ms}, "watch-1000": {52 * time.Second}},
+		{"put": {90 * ms, 60 * ms, 900 * ms}, "get": {101 * ms}, "watch-1000": {52 * time.Second}},
 		{"put": {1 * ms}, "get": {101 * ms}, "watch-1000": {52 * time.Second}},
-		{"put": {51 * ms}, "get": {51 * ms}, "watch-1000": {200 * ms}},
+		{"put": {85 * ms}, "get": {51 * ms}, "watch-1000": {200 * ms}},
 		{"put": {101 * ms}, "get": {101 * ms}, "watch-1000": {300 * ms}},
 	})
 	require.Equal(t, []string{
 		"| call | ours | before | etcd 1 | etcd 2 | ours needs more than |",
 		"|---|--:|--:|--:|--:|---|",
-		"| put | 70.0 (1) | 1.0 (0) | 51.0 (1) | 101.0 (2) | |",
+		"| put | 90.0 (2) | 1.0 (0) | 85.0 (1) | 101.0 (2) | |",
 		"| get | 101.0 (2) | 101.0 (2) | 51.0 (1) | 101.0 (2) | etcd 1 |",
 		"| watch-1000 | ~52000.0 (1) | ~52000.0 (1) | 200.0 (0) | 300.0 (0) | etcd 1, etcd 2 |",
 	}, rowsOf(out.String()))
