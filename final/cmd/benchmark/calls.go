@@ -51,7 +51,10 @@ const (
 // prepare creates two users, and the leases numbered 1 to leases. Each lease gets the key with the same
 // number, so that the server has a permission to check. If auth is set, prepare enables authentication.
 func prepare(ctx context.Context, root *clientv3.Client, leases int, auth bool) error {
+	// A follower drops proposals if its queue to the leader overflows, and that queue is short until
+	// their stream is open. So limit the number of concurrent grants.
 	var grants errgroup.Group
+	grants.SetLimit(50)
 	for id := 1; id <= leases; id++ {
 		grants.Go(func() error {
 			request := &pb.LeaseGrantRequest{ID: int64(id), TTL: leaseSeconds}
