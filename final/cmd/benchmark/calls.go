@@ -20,7 +20,7 @@ import (
 // allCalls names the calls that "benchmark latency" measures. They are defined by [session.send]. A name
 // that ends in -1000 stands for a series of calls, with no pauses between them.
 var allCalls = []string{
-	"put", "put-lease", "delete", "txn", "txn-read", "get", "get-serializable", "compact",
+	"put", "delete", "txn", "txn-read", "get", "get-serializable", "compact",
 	"lease-grant", "lease-renew", "lease-ttl", "lease-list", "lease-revoke",
 	"watch", "watch-event", "lock-unlock",
 	"member-list", "member-list-serializable", "status", "alarm-list",
@@ -43,9 +43,8 @@ const (
 	seriesLength = 1000        // the number of calls in a series
 	seriesLimit  = time.Second // after this long, a series is stopped and its time is extrapolated
 
-	password   = "secret"
-	ownKey     = "benchmk/own"
-	foreignKey = "foreign" // a key for which the ordinary user has no permission
+	password = "secret"
+	ownKey   = "benchmk/own"
 )
 
 // prepare creates two users, and the leases numbered 1 to leases. Each lease gets the key with the same
@@ -144,8 +143,6 @@ func (s *session) send(ctx context.Context, call string, round int) (response an
 	switch call {
 	case "put":
 		return s.Put(ctx, ownKey, "")
-	case "put-lease":
-		return s.Put(ctx, ownKey, "", clientv3.WithLease(1))
 	case "delete":
 		return s.Delete(ctx, string(key(round)))
 	case "txn":
@@ -189,9 +186,9 @@ func (s *session) send(ctx context.Context, call string, round int) (response an
 	case "role-add":
 		return s.root.RoleAdd(ctx, fmt.Sprint(round))
 	case "put-denied":
-		return expectDenial(s.Put(ctx, foreignKey, ""))
+		return expectDenial(s.Put(ctx, "foreign", ""))
 	case "get-denied":
-		return expectDenial(s.Get(ctx, foreignKey))
+		return expectDenial(s.Get(ctx, "foreign"))
 	}
 	panic("unknown call " + call)
 }

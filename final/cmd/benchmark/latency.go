@@ -149,6 +149,12 @@ func (c condition) measureAt(ctx context.Context, endpoint string, calls []strin
 				return nil, fmt.Errorf("%s: %w", call, err)
 			}
 			found[call] = append(found[call], took)
+
+			// Stopping a series of renewals breaks a follower's connection to the leader. Open a new one
+			// now, so that the next measurement does not include the handshake.
+			if call == "lease-renew-1000" {
+				_, _ = user.KeepAliveOnce(ctx, 1)
+			}
 		}
 	}
 	return found, nil
@@ -192,9 +198,9 @@ func (c *runner) printLatencies(cond condition, calls []string, results []latenc
 			}
 			fmt.Fprintf(w, " %14s |", cell)
 
-			// Round the difference, instead of comparing rounded numbers. Otherwise, two nearly equal
-			// times could end up on different sides of a threshold.
-			if s.reference && cond.roundTrips(ours-took, count) > 0 {
+			// Compare the times instead of the rounded numbers, because two nearly equal times can be
+			// rounded in different directions.
+			if s.reference && ours-took > time.Duration(count)*cond.distance/2 {
 				better = append(better, s.name)
 			}
 		}
