@@ -310,15 +310,16 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 		return &Info{Username: Root, Revision: a.revision}, nil
 	}
 
-	switch c := CredentialsFrom(ctx); {
+	c := CredentialsFrom(ctx)
+	token := strings.TrimPrefix(c.Token, "Bearer ") // HTTP libraries and proxies add this prefix
+	switch {
 	case c.identity != nil:
 		if !s.HasPassword(c.identity.username, c.identity.password) {
 			return nil, ErrInvalidAuthToken
 		}
-		s.tokens.Info(ctx, c.Token, a.revision) // a simple token does not expire while it is in use
+		s.tokens.Info(ctx, token, a.revision) // a simple token does not expire while it is in use
 		return &Info{Username: c.identity.username, Revision: a.revision}, nil
 	case c.Token != "":
-		token := strings.TrimPrefix(c.Token, "Bearer ") // HTTP libraries and proxies add this prefix
 		who, ok := s.tokens.Info(ctx, token, a.revision)
 		if !ok {
 			return nil, ErrInvalidAuthToken

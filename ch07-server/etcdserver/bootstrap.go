@@ -186,6 +186,9 @@ func (b *bootstrapped) create(cfg *ServerConfig) error {
 		return fmt.Errorf("no write-ahead log in %s, but data directory %s has been used: if the log is kept elsewhere, name its directory with --wal-dir: %w",
 			cfg.WALDir(), cfg.DataDir, err)
 	}
+	if len(cfg.InitialPeerURLsMap[cfg.Name]) == 0 {
+		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", cfg.Name)
+	}
 	if !cfg.NewCluster {
 		return b.join(cfg)
 	}

@@ -3,7 +3,6 @@ package etcdserver
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"path/filepath"
@@ -237,10 +236,6 @@ func (c *ServerConfig) validate() error {
 	}
 	if c.DataDir == "" {
 		return errors.New("etcdserver: the member needs a data directory")
-	}
-	urls, ok := c.InitialPeerURLsMap[c.Name]
-	if !ok || len(urls) == 0 {
-		return fmt.Errorf("etcdserver: couldn't find local name %q in the initial cluster configuration", c.Name)
 	}
 	return nil
 }

@@ -222,6 +222,18 @@ func TestAFollowerForwardsAPromotionWhileAuthenticationIsEnabled(t *testing.T) {
 	})
 }
 
+func TestALinearizableMemberListIncludesTheLatestChange(t *testing.T) {
+	inLateCluster(t, func(t *testing.T, c *cluster) {
+		learner := &pb.MemberAddRequest{PeerURLs: []string{"http://x:1"}, IsLearner: true}
+		_, err := stub.NewClusterClient(c.leader()).MemberAdd(t.Context(), learner)
+		require.NoError(t, err)
+
+		list, err := stub.NewClusterClient(c.conns[c.late]).MemberList(t.Context(), &pb.MemberListRequest{Linearizable: true})
+		require.NoError(t, err)
+		require.Len(t, list.Members, 4)
+	})
+}
+
 // A client may still send an old token when it signs in, or after authentication was switched off.
 func TestAnOldTokenIsIgnoredWhereNoneIsNeeded(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {

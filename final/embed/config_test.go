@@ -86,8 +86,6 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		{"freelist", func(c *Config) { c.BackendFreelistType = "tree" }, `--backend-bbolt-freelist-type "tree" is neither array nor map`},
 		{"cluster state", func(c *Config) { c.ClusterState = "old" }, `--initial-cluster-state "old" is neither new nor existing`},
 		{"persistent checkpoints without checkpoints", func(c *Config) { c.ExperimentalEnableLeaseCheckpointPersist = true }, "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint"},
-		{"not in the cluster", func(c *Config) { c.InitialCluster = "a=http://localhost:2380" }, `couldn't find local name "default" in the initial cluster configuration`},
-		{"no name", func(c *Config) { c.Name = "" }, `couldn't find local name "" in the initial cluster configuration`},
 		{"cluster without URL", func(c *Config) { c.InitialCluster = "default" }, `member "default": URL scheme must be http, https, unix, or unixs:`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,14 +100,14 @@ func TestValidateNamesTheMistake(t *testing.T) {
 
 func TestANewMemberMustAdvertiseWhatTheClusterKnows(t *testing.T) {
 	c := NewConfig()
-	require.NoError(t, c.checkNewMember())
+	require.NoError(t, checkNewMember(t, c))
 	c.AdvertisePeerUrls = mustURLs("http://localhost:1111")
-	require.EqualError(t, c.checkNewMember(), "--initial-cluster has default=http://localhost:2380 but --initial-advertise-peer-urls has http://localhost:1111: both must name the same URLs for this member")
+	require.EqualError(t, checkNewMember(t, c), "--initial-cluster has default=http://localhost:2380 but --initial-advertise-peer-urls has http://localhost:1111: both must name the same URLs for this member")
 	c.AdvertisePeerUrls = mustURLs("http://127.0.0.1:2380")
-	require.NoError(t, c.checkNewMember(), "the same address by another name")
+	require.NoError(t, checkNewMember(t, c), "the same address by another name")
 	c.InitialCluster = "default=http://b:1,default=http://a:1"
 	c.AdvertisePeerUrls = mustURLs("http://a:1,http://b:1")
-	require.NoError(t, c.checkNewMember())
+	require.NoError(t, checkNewMember(t, c))
 }
 
 func TestSettingsReachTheMember(t *testing.T) {
@@ -152,4 +150,10 @@ func TestEachUnnamedMemberCountsSeparately(t *testing.T) {
 	for name, urls := range members {
 		require.Len(t, urls, 1, name)
 	}
+}
+
+func checkNewMember(t *testing.T, c *Config) error {
+	peers, err := ParseInitialCluster(c.initialCluster())
+	require.NoError(t, err)
+	return c.checkNewMember(peers)
 }

@@ -170,7 +170,7 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 	sc := e.cfg.serverConfig(peers)
 	sc.Hop = e.hook()
 	if !wal.Exist(sc.WALDir()) {
-		if err := e.cfg.checkNewMember(); err != nil {
+		if err := e.cfg.checkNewMember(peers); err != nil {
 			return nil, err
 		}
 	}

@@ -273,6 +273,28 @@ func TestRestartKeepsEverything(t *testing.T) {
 	require.EqualValues(t, 22, c.put(t, "more", "").Header.Revision)
 }
 
+func TestTheInitialClusterMustNameTheMemberOnlyAtItsFirstStart(t *testing.T) {
+	cfg := config(t.TempDir())
+	stale := *cfg
+	stale.InitialCluster = "other=http://other.example:1"
+	_, err := StartEtcd(&stale)
+	require.ErrorContains(t, err, `couldn't find local name "default"`)
+
+	running(t, cfg).Close()
+	dial(t, running(t, &stale)).put(t, "k", "v")
+}
+
+// etcd 3.4 also serves the v3 API on its peer port. etcd 3.6 has stopped doing so.
+func TestThePeerPortServesNoClients(t *testing.T) {
+	e := running(t, config(t.TempDir()))
+	conn, err := grpc.NewClient(e.Peers[0].Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	require.NoError(t, err)
+	defer conn.Close()
+
+	_, err = stub.NewKVClient(conn).Range(within(t), &pb.RangeRequest{Key: []byte("k")})
+	require.Equal(t, codes.Unavailable, status.Code(err))
+}
+
 // TestCloseUnderWriters: puts that were acknowledged while the server was stopping are there
 // afterwards.
 func TestCloseUnderWriters(t *testing.T) {

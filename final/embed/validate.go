@@ -114,23 +114,16 @@ func (c *Config) checkCluster() error {
 		return fmt.Errorf("--initial-cluster-state %q is neither new nor existing", c.ClusterState)
 	}
 
-	peers, err := ParseInitialCluster(c.initialCluster())
-	if err != nil {
-		return err
-	}
-	if len(peers[c.Name]) == 0 {
-		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", c.Name)
-	}
-	return nil
+	_, err := ParseInitialCluster(c.initialCluster())
+	return err
 }
 
 // checkNewMember checks that InitialCluster and AdvertisePeerUrls agree about this member's peer URLs. That
 // matters only when the member first starts, because afterward the membership is read from the data
 // directory.
-func (c *Config) checkNewMember() error {
-	peers, err := ParseInitialCluster(c.initialCluster())
-	if err != nil {
-		return err
+func (c *Config) checkNewMember(peers map[string][]string) error {
+	if len(peers[c.Name]) == 0 {
+		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", c.Name)
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), membership.ResolveTimeout)

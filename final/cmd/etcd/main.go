@@ -34,9 +34,6 @@ func main() {
 
 // run is the body of main. It returns the exit status.
 func run(args, environ []string, stdout, stderr io.Writer) int {
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, stopSignals...)
-
 	o, err := parse(args, environ)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
@@ -72,11 +69,16 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 	for _, w := range o.warnings {
 		lg.Warn(w)
 	}
-	return serve(e, o, environ, stderr, signals)
+	return serve(e, o, environ, stderr)
 }
 
 // serve waits for a signal or a fatal error, shuts the server down, and returns the exit status.
-func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer, signals chan os.Signal) int {
+// Before serve is called, a signal simply kills the process, because the startup cannot be interrupted
+// and may take a long time.
+func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer) int {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, stopSignals...)
+
 	lg := o.cfg.Logger
 	tell := func(state string) {
 		if err := notify(environ, state); err != nil {

@@ -141,6 +141,27 @@ func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 
 // TestConfigurationErrorsAreOneLine: each error is one line on standard error with exit status 1 or 2, and no
 // file is written.
+// The member asks a peer that never responds, so its startup would take many seconds to fail.
+func TestASignalInterruptsTheStartup(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has no SIGTERM")
+	}
+	peer, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer peer.Close()
+	cmd := command(t, "--data-dir", t.TempDir(), "--initial-cluster-state", "existing",
+		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://127.0.0.1:1",
+		"--listen-peer-urls", "http://127.0.0.1:0", "--initial-advertise-peer-urls", "http://127.0.0.1:2",
+		"--initial-cluster", "default=http://127.0.0.1:2,silent=http://"+peer.Addr().String())
+	require.NoError(t, cmd.Start())
+	request, err := peer.Accept()
+	require.NoError(t, err)
+	defer request.Close()
+
+	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+	require.EqualError(t, cmd.Wait(), "signal: terminated")
+}
+
 func TestConfigurationErrorsAreOneLine(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
