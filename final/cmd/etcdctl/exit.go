@@ -137,7 +137,7 @@ func hints(err error) (lines []string) {
 	}
 
 	if ambiguous {
-		lines = append(lines, "a write may have taken effect, or may still do so; check before you retry it")
+		lines = append(lines, "a write may have taken effect, or may still do so; retry it only if it is safe to repeat")
 	}
 	return lines
 }

@@ -22,7 +22,7 @@ import (
 // The result line is that of 3.4. Further information is printed after it.
 func TestHintsArePrintedAfterTheResult(t *testing.T) {
 	refused := &clientv3.EndpointError{Endpoint: "m1:2379", Step: clientv3.StepTLS, Err: clientv3.ErrNoTLS}
-	const lookFirst = "check before you retry it"
+	const lookFirst = "retry it only if it is safe to repeat"
 	for _, c := range []struct {
 		name  string
 		err   error
