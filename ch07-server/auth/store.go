@@ -292,6 +292,8 @@ func (s *Store) MustBeUser(who *Info) error {
 		return nil
 	case who == nil || who.Username == "":
 		return ErrUserEmpty
+	case who.Revision < a.revision:
+		return ErrAuthOldRevision
 	case a.rights[who.Username] == nil:
 		return ErrPermissionDenied
 	}
@@ -324,13 +326,13 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 		if !ok {
 			return nil, ErrInvalidAuthToken
 		}
-		// A signed token keeps an old revision, so that checkKeys rejects it. As in etcd, the other
-		// checks ignore the revision, so an administrator can make several changes with one token.
-		//
+		if who.Revision < a.revision { // a signed token that may predate a password change
+			return nil, ErrAuthOldRevision
+		}
 		// The token's revision can also be too new, if this member lags behind the one that signed
 		// it. Permissions are checked against this member's state, so the entry has to carry that
 		// state's revision. With a later revision, it could avoid being rejected as too old.
-		who.Revision = min(who.Revision, a.revision)
+		who.Revision = a.revision
 		return who, nil
 	case c.CommonName != "" && trustCertificates:
 		return &Info{Username: c.CommonName, Revision: a.revision}, nil
@@ -343,7 +345,7 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 // user is deleted or their password changes. Permissions are still checked on every use.
 func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) context.Context {
 	who, err := s.Identify(ctx, trustCertificates)
-	if err != nil || who == nil || who.Revision < s.state.Load().revision {
+	if err != nil || who == nil {
 		return ctx
 	}
 

@@ -13,7 +13,6 @@ import (
 
 	"insideetcd/ch01-intro/api/authpb"
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch07-server/auth"
 )
 
@@ -205,23 +204,6 @@ func TestARequestIsBoundToTheAuthRevision(t *testing.T) {
 	require.ErrorIs(t, rangeAs(t, s, bound, "k", false), auth.ErrAuthOldRevision)
 	require.ErrorIs(t, rangeAs(t, s, bound, "k", true), auth.ErrAuthOldRevision)
 	require.NoError(t, putAs(t, s, "u", "x"))
-}
-
-// As in etcd, only access to keys depends on the revision in a signed token. Otherwise a script could
-// not make two changes to users with one token.
-func TestAnOldSignedTokenCanStillAdminister(t *testing.T) {
-	s := started(t, withAuth(config(t.TempDir())))
-	makeAccounts(t, s)
-	root := as(t, fmt.Sprintf("root@%d", s.AuthStore().Revision()))
-	for _, role := range []string{"first", "second"} {
-		_, err := s.RoleAdd(root, &pb.AuthRoleAddRequest{Name: role})
-		require.NoError(t, err)
-	}
-	require.NoError(t, s.MustBeUser(root))
-
-	keys := interval.Point([]byte("k"))
-	require.ErrorIs(t, s.MayRead(root, keys), auth.ErrAuthOldRevision)
-	require.ErrorIs(t, s.MayRead(s.KeepIdentity(root), keys), auth.ErrAuthOldRevision, "a new stream must not refresh the token")
 }
 
 // changeDuringSignIn changes the accounts before each Authenticate entry is applied.
