@@ -142,7 +142,9 @@ func (k *keeper) connections() *connections[pb.LeaseKeepAliveRequest, pb.LeaseKe
 	return &connections[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]{
 		client: k.client,
 		open: func(ctx context.Context) (stream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse], error) {
-			return k.remote.LeaseKeepAlive(ctx)
+			// A member that is cut off from the leader cannot renew leases. If the stream did not
+			// require a leader, it would stay with that member while the leases expire.
+			return k.remote.LeaseKeepAlive(WithRequireLeader(ctx))
 		},
 		connected: func(sendQueue *queue[*pb.LeaseKeepAliveRequest]) {
 			k.inbox.push(keeperInput{connected: sendQueue})
@@ -184,6 +186,22 @@ func (k *keeper) take(in keeperInput) {
 		k.answered(in.response)
 	case in.failed != nil:
 		k.sendQueue = nil
+		if isNoLeader(in.failed) {
+			k.leaderLost()
+		}
+	}
+}
+
+// leaderLost ends the KeepAlive calls whose contexts come from [WithRequireLeader]. The other calls
+// continue on the next stream.
+func (k *keeper) leaderLost() {
+	for _, readers := range k.readers {
+		for _, r := range readers {
+			if requiresLeader(r.ctx) {
+				r.stop()
+				k.leave(r)
+			}
+		}
 	}
 }
 

@@ -62,37 +62,44 @@ func TestCallsThatALearnerRejectsGoToTheNextEndpoint(t *testing.T) {
 // testCluster runs members and their clients on a network in memory.
 type testCluster struct {
 	*servertest.Cluster
-	t *testing.T
+	t       *testing.T
+	members map[string]*etcdserver.EtcdServer
+}
+
+func newTestCluster(t *testing.T) testCluster {
+	c := testCluster{servertest.New(), t, map[string]*etcdserver.EtcdServer{}}
+	t.Cleanup(func() {
+		c.Close()
+		time.Sleep(time.Minute) // lets the members' connections time out
+	})
+	return c
 }
 
 // startWithLearner starts the members "voter" and "learner". The learner reports the given version.
 func startWithLearner(t *testing.T, reported version.Version) testCluster {
-	c := testCluster{servertest.New(), t}
-	t.Cleanup(func() {
-		c.Close()
-		time.Sleep(5 * time.Second) // lets the members' connections time out
-	})
-	c.serve(c.Config(t.TempDir(), "voter", "voter"))
+	c := newTestCluster(t)
+	<-c.serve(c.Config(t.TempDir(), "voter", "voter")).ReadyNotify()
 	_, err := c.client("voter:2379").MemberAddAsLearner(t.Context(), servertest.PeerURLs("learner"))
 	require.NoError(t, err)
 
 	cfg := c.Config(t.TempDir(), "learner", "voter", "learner")
 	cfg.NewCluster = false
 	cfg.EmulatedVersion = reported
-	c.serve(cfg)
+	<-c.serve(cfg).ReadyNotify()
 	return c
 }
 
-func (c testCluster) serve(cfg etcdserver.ServerConfig) {
+func (c testCluster) serve(cfg etcdserver.ServerConfig) *etcdserver.EtcdServer {
 	member, err := c.Start(cfg)
 	require.NoError(c.t, err)
-	<-member.ReadyNotify()
+	c.members[cfg.Name] = member
 
 	l, err := c.Network().Host(cfg.Name).Listen(cfg.Name + ":2379")
 	require.NoError(c.t, err)
 	server := v3rpc.NewServer(member, v3rpc.Options{Logger: cfg.Logger})
 	go func() { _ = server.Serve(l) }()
 	c.t.Cleanup(server.Stop)
+	return member
 }
 
 func (c testCluster) client(endpoints ...string) *clientv3.Client {

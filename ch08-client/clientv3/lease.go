@@ -1,6 +1,7 @@
 package clientv3
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -89,7 +90,8 @@ type Lease interface {
 	// KeepAlive renews a lease in the background, three times per TTL, and delivers the responses on
 	// the returned channel. If the channel is full, responses are dropped, but the renewals continue.
 	// The channel is closed when ctx is done, when the lease is gone, or when no member has responded
-	// for a whole TTL.
+	// for a whole TTL. If the member that serves the renewals loses its leader, they move to another
+	// member, unless ctx comes from [WithRequireLeader].
 	//
 	// A response does not prove that the lease still exists by the time you read the response. To
 	// protect a resource, use the create revision of a key attached to the lease as a fencing token.
@@ -163,8 +165,8 @@ func (l *lessor) KeepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAl
 	return l.keeper.keepAlive(ctx, id)
 }
 
-// KeepAliveOnce renews a lease once. Unlike other writes, it is retried after a failure, because
-// renewing a lease twice is harmless.
+// KeepAliveOnce renews a lease once. It is retried if the stream breaks, because renewing a lease twice
+// is harmless. If the member itself reports an error, such as rpctypes.ErrNoLeader, the caller gets it.
 func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse, error) {
 	for round := 0; ; round++ {
 		r, err := l.renew(ctx, id)
@@ -178,8 +180,9 @@ func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAlive
 		if round == 0 && l.client.renewToken(ctx, err) {
 			continue
 		}
+		err = toErr(ctx, err)
 		if isHaltErr(ctx, err) || l.client.cfg.DisableRetry || !sleep(ctx, backoffFor(round)) {
-			return nil, toErr(ctx, err)
+			return nil, cmp.Or(ctx.Err(), err)
 		}
 	}
 }

@@ -107,16 +107,18 @@ type Watcher interface {
 }
 
 // WithRequireLeader returns a context whose calls and watches fail with rpctypes.ErrNoLeader, instead of
-// waiting, if the member that serves them has no leader. Without WithRequireLeader, a watch on a member
-// that is cut off from the cluster just stays silent.
+// waiting, if the member that serves them has no leader. A KeepAlive channel is closed in that case.
+// Without WithRequireLeader, a watch on a member that is cut off from the cluster just stays silent.
 func WithRequireLeader(ctx context.Context) context.Context {
-	md, ok := metadata.FromOutgoingContext(ctx)
-	if !ok {
-		md = metadata.MD{}
+	if requiresLeader(ctx) {
+		return ctx
 	}
-	md = md.Copy()
-	md.Set("hasleader", "true")
-	return metadata.NewOutgoingContext(ctx, md)
+	return metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataRequireLeaderKey, rpctypes.MetadataHasLeader)
+}
+
+func requiresLeader(ctx context.Context) bool {
+	md, _ := metadata.FromOutgoingContext(ctx)
+	return slices.Contains(md[rpctypes.MetadataRequireLeaderKey], rpctypes.MetadataHasLeader)
 }
 
 // WithCallNumber returns a context whose calls and watches are traced. The client (through [Config.Hop])
