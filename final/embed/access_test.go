@@ -20,7 +20,7 @@ type web struct {
 
 func newWeb(t *testing.T) web {
 	cfg := config(t.TempDir())
-	cfg.EnableV2, cfg.BcryptCost, cfg.LogLevel = true, 4, new(slog.LevelVar)
+	cfg.EnableV2, cfg.BcryptCost, cfg.LogLevelVar = true, 4, new(slog.LevelVar)
 	cfg.StrictReconfigCheck = false // only the user decides whether a change is refused
 	return web{t, running(t, cfg)}
 }

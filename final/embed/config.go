@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch07-server/etcdserver/compactor"
 	"insideetcd/ch08-client/v3rpc"
+	"insideetcd/final/internal/zaplog"
 )
 
 // These are the values of [Config.ClusterState].
@@ -188,11 +190,13 @@ type Config struct {
 	Hop    hop.Hook
 	Inside func(*etcdserver.EtcdServer) http.Handler
 
-	// Logger receives the server's log. It defaults to slog.Default().
-	Logger *slog.Logger
+	// Logger receives the server's log. If it is nil and LogLevel is set, the server writes the messages of
+	// that level and above to standard error. If neither is set, the server uses slog.Default().
+	Logger   *slog.Logger
+	LogLevel string // debug, info, warn, error, panic or fatal
 
-	// LogLevel, if not nil, can be changed at run time with PUT /config/local/log.
-	LogLevel *slog.LevelVar
+	// LogLevelVar, if not nil, can be changed at run time with PUT /config/local/log.
+	LogLevelVar *slog.LevelVar
 }
 
 // NewConfig returns the default configuration, which is what the etcd command uses without any flags.
@@ -286,10 +290,13 @@ func (c *Config) initialCluster() string {
 }
 
 func (c *Config) logger() *slog.Logger {
-	if c.Logger == nil {
-		return slog.Default()
+	if c.Logger != nil {
+		return c.Logger
 	}
-	return c.Logger
+	if level, err := zaplog.ParseLevel(c.LogLevel); err == nil {
+		return slog.New(zaplog.NewHandler(os.Stderr, level, time.Local))
+	}
+	return slog.Default()
 }
 
 // serverConfig translates c into the configuration for package etcdserver. The caller must have

@@ -1,6 +1,7 @@
 package embed
 
 import (
+	"log/slog"
 	"testing"
 	"time"
 
@@ -156,4 +157,15 @@ func checkNewMember(t *testing.T, c *Config) error {
 	peers, err := ParseInitialCluster(c.initialCluster())
 	require.NoError(t, err)
 	return c.checkNewMember(peers)
+}
+
+func TestTheLogLevelCanBeSetByName(t *testing.T) {
+	c := NewConfig()
+	c.LogLevel = "error"
+	require.NoError(t, c.Validate())
+	require.True(t, c.logger().Enabled(t.Context(), slog.LevelError))
+	require.False(t, c.logger().Enabled(t.Context(), slog.LevelWarn))
+
+	c.LogLevel = "loud"
+	require.ErrorContains(t, c.Validate(), "loud")
 }

@@ -346,8 +346,8 @@ func (e *Etcd) clientHTTP() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", etcdhttp.NewHandler(e.cfg.logger(), e.Server))
 	isRoot := func(r *http.Request) bool { return e.isRoot(r, v2Users) }
-	if e.cfg.LogLevel != nil {
-		mux.Handle(etcdhttp.LogLevelPath, etcdhttp.LogLevelHandler(e.cfg.logger(), e.cfg.LogLevel, isRoot))
+	if e.cfg.LogLevelVar != nil {
+		mux.Handle(etcdhttp.LogLevelPath, etcdhttp.LogLevelHandler(e.cfg.logger(), e.cfg.LogLevelVar, isRoot))
 	}
 	if e.cfg.Inside != nil {
 		mux.Handle(etcdhttp.InsidePath, etcdhttp.Inside(isRoot, e.cfg.Inside(e.Server)))

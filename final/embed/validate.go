@@ -12,6 +12,7 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch07-server/etcdserver/compactor"
 	"insideetcd/ch07-server/membership"
+	"insideetcd/final/internal/zaplog"
 )
 
 // Validate checks the configuration without opening any files or ports. It returns the first problem that
@@ -19,6 +20,10 @@ import (
 func (c *Config) Validate() error {
 	if _, err := version.Parse(c.EmulatedEtcdVersion); err != nil {
 		return fmt.Errorf("--emulated-etcd-version: %w", err)
+	}
+
+	if _, err := zaplog.ParseLevel(c.LogLevel); err != nil && c.LogLevel != "" {
+		return err
 	}
 
 	checks := []func() error{

@@ -82,11 +82,11 @@ func TestHelpAndVersionNeedNothingElse(t *testing.T) {
 
 func TestLogLevels(t *testing.T) {
 	for name, want := range map[string]slog.Level{"debug": slog.LevelDebug, "INFO": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError, "fatal": zaplog.LevelFatal} {
-		got, err := parseLevel(name)
+		got, err := zaplog.ParseLevel(name)
 		require.NoError(t, err)
 		require.Equal(t, want, got)
 	}
-	_, err := parseLevel("loud")
+	_, err := zaplog.ParseLevel("loud")
 	require.Error(t, err)
 }
 

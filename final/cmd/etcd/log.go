@@ -23,7 +23,7 @@ type logOptions struct {
 // newLogger returns a logger, and a variable through which its level can be changed later. It also installs
 // the logger as slog's default, for packages that are not given a logger.
 func newLogger(o logOptions, stdout, stderr io.Writer) (*slog.Logger, *slog.LevelVar, error) {
-	first, err := parseLevel(o.level)
+	first, err := zaplog.ParseLevel(o.level)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -92,25 +92,6 @@ func (o logOptions) reportEnd(lg *slog.Logger, stderr io.Writer, err error) {
 	if !o.json() || !same {
 		fail(stderr, err)
 	}
-}
-
-// parseLevel parses one of etcd 3.4's log level names.
-func parseLevel(name string) (slog.Level, error) {
-	switch strings.ToLower(name) {
-	case "debug":
-		return slog.LevelDebug, nil
-	case "info":
-		return slog.LevelInfo, nil
-	case "warn":
-		return slog.LevelWarn, nil
-	case "error":
-		return slog.LevelError, nil
-	case "dpanic", "panic":
-		return zaplog.LevelPanic, nil
-	case "fatal":
-		return zaplog.LevelFatal, nil
-	}
-	return 0, fmt.Errorf("--log-level %q is none of debug, info, warn, error, panic, fatal", name)
 }
 
 // nameLevel makes slog's text handler print FATAL and PANIC instead of ERROR+8 and ERROR+4.

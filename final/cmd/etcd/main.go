@@ -55,7 +55,7 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 		fail(stderr, err)
 		return 1
 	}
-	o.cfg.Logger, o.cfg.LogLevel = lg, level
+	o.cfg.Logger, o.cfg.LogLevelVar = lg, level
 
 	e, err := embed.StartEtcd(o.cfg)
 	if err != nil {

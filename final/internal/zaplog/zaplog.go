@@ -25,6 +25,25 @@ const (
 	LevelFatal = slog.LevelError + 8
 )
 
+// ParseLevel parses one of etcd 3.4's log level names.
+func ParseLevel(name string) (slog.Level, error) {
+	switch strings.ToLower(name) {
+	case "debug":
+		return slog.LevelDebug, nil
+	case "info":
+		return slog.LevelInfo, nil
+	case "warn":
+		return slog.LevelWarn, nil
+	case "error":
+		return slog.LevelError, nil
+	case "dpanic", "panic":
+		return LevelPanic, nil
+	case "fatal":
+		return LevelFatal, nil
+	}
+	return 0, fmt.Errorf("--log-level %q is none of debug, info, warn, error, panic, fatal", name)
+}
+
 // LevelName returns zap's name for a level.
 func LevelName(l slog.Level) string {
 	switch {
