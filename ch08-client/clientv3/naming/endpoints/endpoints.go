@@ -22,8 +22,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
@@ -86,7 +88,8 @@ type Manager interface {
 	List(ctx context.Context) (Key2EndpointMap, error)
 
 	// NewWatchChannel returns a channel that delivers the current endpoints, if there are any, and then
-	// every change. The channel is closed when ctx is done or the underlying watch fails.
+	// every change. The current endpoints are already in the channel when NewWatchChannel returns. The
+	// channel is closed when ctx is done or the underlying watch fails.
 	NewWatchChannel(ctx context.Context) (WatchChannel, error)
 }
 
@@ -129,21 +132,25 @@ func (m *manager) Update(ctx context.Context, updates []*UpdateWithOpts) error {
 
 func (m *manager) op(u *UpdateWithOpts) (clientv3.Op, error) {
 	if !strings.HasPrefix(u.Key, m.prefix) {
-		return clientv3.Op{}, fmt.Errorf("endpoints: key %q does not begin with %q, so no client would find it",
-			u.Key, m.prefix)
+		return clientv3.Op{}, invalid("key %q does not begin with %q, so no client would find it", u.Key, m.prefix)
 	}
 
 	switch u.Op {
 	case Add:
 		value, err := json.Marshal(stored{Add, u.Endpoint.Addr, u.Endpoint.Metadata})
 		if err != nil {
-			return clientv3.Op{}, fmt.Errorf("endpoints: metadata of %s: %w", u.Key, err)
+			return clientv3.Op{}, invalid("metadata of %s: %v", u.Key, err)
 		}
 		return clientv3.OpPut(u.Key, string(value), u.Opts...), nil
 	case Delete:
 		return clientv3.OpDelete(u.Key, u.Opts...), nil
 	}
-	return clientv3.Op{}, fmt.Errorf("endpoints: unknown operation %d on %s (want Add or Delete)", u.Op, u.Key)
+	return clientv3.Op{}, invalid("unknown operation %d on %s (want Add or Delete)", u.Op, u.Key)
+}
+
+// invalid returns an error with the status code InvalidArgument, which etcd's package uses too.
+func invalid(format string, args ...any) error {
+	return status.Errorf(codes.InvalidArgument, "endpoints: "+format, args...)
 }
 
 func (m *manager) AddEndpoint(ctx context.Context, key string, endpoint Endpoint, opts ...clientv3.OpOption) error {
@@ -155,18 +162,32 @@ func (m *manager) DeleteEndpoint(ctx context.Context, key string, opts ...client
 }
 
 func (m *manager) List(ctx context.Context) (Key2EndpointMap, error) {
-	r, err := m.client.Get(ctx, m.prefix, clientv3.WithPrefix())
+	present, _, err := m.read(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	list := Key2EndpointMap{}
-	for _, kv := range r.Kvs {
-		if u := parseStored(kv); u != nil {
-			list[u.Key] = u.Endpoint
-		}
+	for _, u := range present {
+		list[u.Key] = u.Endpoint
 	}
 	return list, nil
+}
+
+// read returns the service's endpoints, and the revision at which it read them. The read is
+// serializable, so that clients can still find the service while etcd has no leader.
+func (m *manager) read(ctx context.Context) (present []*Update, rev int64, err error) {
+	r, err := m.client.Get(ctx, m.prefix, clientv3.WithPrefix(), clientv3.WithSerializable())
+	if err != nil {
+		return nil, 0, err
+	}
+
+	for _, kv := range r.Kvs {
+		if u := parseStored(kv); u != nil {
+			present = append(present, u)
+		}
+	}
+	return present, r.Header.GetRevision(), nil
 }
 
 // parseStored decodes the endpoint in kv. It returns nil instead of an error if the value is invalid, so
@@ -180,23 +201,16 @@ func parseStored(kv *mvccpb.KeyValue) *Update {
 }
 
 func (m *manager) NewWatchChannel(ctx context.Context) (WatchChannel, error) {
-	r, err := m.client.Get(ctx, m.prefix, clientv3.WithPrefix())
+	present, rev, err := m.read(ctx)
 	if err != nil {
 		return nil, err
-	}
-
-	var present []*Update
-	for _, kv := range r.Kvs {
-		if u := parseStored(kv); u != nil {
-			present = append(present, u)
-		}
 	}
 
 	changes := make(chan []*Update, 1)
 	if len(present) > 0 {
 		changes <- present
 	}
-	go m.watch(ctx, r.Header.GetRevision()+1, changes)
+	go m.watch(ctx, rev+1, changes)
 	return changes, nil
 }
 

@@ -50,7 +50,7 @@ func (b builder) Build(
 	}
 
 	r := &serviceResolver{manager: manager, conn: conn}
-	ctx, cancel := context.WithCancel(b.client.Ctx())
+	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel
 	r.running.Go(func() { r.run(ctx) })
 	return r, nil
@@ -62,6 +62,8 @@ type serviceResolver struct {
 	conn    resolver.ClientConn
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+
+	published bool // whether gRPC has been given a list of addresses
 }
 
 // pause is how long the resolver waits after a failure before it lists and watches the servers again.
@@ -87,6 +89,12 @@ func (r *serviceResolver) run(ctx context.Context) {
 
 // follow sends gRPC the complete list of addresses after each change, until the channel is closed.
 func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
+	// If the service has no servers, the channel starts out empty. Any addresses from an earlier channel
+	// must then be withdrawn, because the deletions that happened in between will never be delivered.
+	if r.published && len(changes) == 0 {
+		_ = r.conn.UpdateState(resolver.State{})
+	}
+
 	known := map[string]resolver.Address{} // indexed by etcd key
 	for updates := range changes {
 		for _, u := range updates {
@@ -102,6 +110,7 @@ func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
 			state.Addresses = append(state.Addresses, known[key])
 		}
 		_ = r.conn.UpdateState(state) // gRPC returns an error for an empty list, but still applies it
+		r.published = true
 	}
 }
 

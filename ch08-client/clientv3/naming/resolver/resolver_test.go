@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/clientv3/naming/endpoints"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
@@ -87,6 +88,48 @@ func TestAddressesHaveNoMetadata(t *testing.T) {
 	require.NoError(t, err)
 	defer r.Close()
 	require.Equal(t, []resolver.Address{{Addr: "a:1"}}, <-conn.updates)
+}
+
+// While the resolver's watch is interrupted, the service's only server is deleted, and the deletion is
+// compacted. The resolver can therefore only tell from the empty list that the server is gone.
+func TestAServerThatLeftDuringAnInterruptionIsWithdrawn(t *testing.T) {
+	client := v3rpctest.Client(t, v3rpctest.Start(t))
+	reconnect := make(chan struct{})
+	client.Watcher = delayedWatcher{client.Watcher, reconnect}
+	orders, err := endpoints.NewManager(client, "orders")
+	require.NoError(t, err)
+	require.NoError(t, orders.AddEndpoint(t.Context(), "orders/1", endpoints.Endpoint{Addr: "a:1"}))
+
+	conn := addressRecorder{updates: make(chan []resolver.Address, 2)}
+	r, err := builder{client}.Build(resolver.Target{URL: url.URL{Path: "/orders"}}, conn, resolver.BuildOptions{})
+	require.NoError(t, err)
+	defer r.Close()
+	require.Equal(t, []resolver.Address{{Addr: "a:1"}}, <-conn.updates)
+
+	require.NoError(t, orders.DeleteEndpoint(t.Context(), "orders/1"))
+	later, err := client.Put(t.Context(), "other", "")
+	require.NoError(t, err)
+	_, err = client.Compact(t.Context(), later.Header.Revision)
+	require.NoError(t, err)
+	close(reconnect)
+
+	select {
+	case addresses := <-conn.updates:
+		require.Empty(t, addresses)
+	case <-time.After(30 * time.Second):
+		t.Fatal("gRPC still has the address of the deleted server")
+	}
+}
+
+// delayedWatcher starts no watch until the channel is closed, like a client that has no connection.
+type delayedWatcher struct {
+	clientv3.Watcher
+	until <-chan struct{}
+}
+
+func (w delayedWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
+	<-w.until
+	return w.Watcher.Watch(ctx, key, opts...)
 }
 
 func TestTargetsWithoutAName(t *testing.T) {
