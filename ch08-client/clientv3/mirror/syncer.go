@@ -22,6 +22,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 
 	"insideetcd/ch08-client/clientv3"
@@ -30,17 +31,20 @@ import (
 // Syncer reads the keys under one prefix. Call SyncBase once, drain its channel, and then call SyncUpdates.
 type Syncer interface {
 	// SyncBase sends the keys as of a single revision, in order and in batches, and then closes the first
-	// channel. After that, the second channel delivers the error, if any, and is closed too. Canceling
-	// ctx does not count as an error.
+	// channel. After that, the second channel delivers the error, if any, and is closed too.
 	SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, chan error)
 
 	// SyncUpdates watches for the changes after the revision at which SyncBase reads. Unless that
-	// revision was given to NewSyncer, SyncBase must have finished first, or SyncUpdates may panic.
+	// revision was given to NewSyncer, SyncBase must have found it out first, or SyncUpdates panics.
 	SyncUpdates(ctx context.Context) clientv3.WatchChan
 }
 
 // batch is the number of keys to read per request. It limits the size of each response.
 const batch = 1000
+
+// readAhead is how many batches SyncBase reads before the caller has to receive the first one. As with
+// etcd's package, a program with fewer batches than that may wait for the error before it receives any.
+const readAhead = 1024
 
 type syncer struct {
 	client *clientv3.Client
@@ -55,33 +59,45 @@ func NewSyncer(c *clientv3.Client, prefix string, rev int64) Syncer {
 }
 
 func (s *syncer) SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, chan error) {
-	base := make(chan *clientv3.GetResponse, 1)
+	base := make(chan *clientv3.GetResponse, readAhead)
 	failed := make(chan error, 1)
+
+	// Fix the revision before returning, because the caller may call SyncUpdates right away.
+	from := cmp.Or(s.prefix, "\x00")
+	err := s.fixRevision(ctx, from)
 	go func() {
 		defer close(failed)
 		defer close(base)
-		if err := s.read(ctx, base); err != nil && ctx.Err() == nil {
+		if err == nil {
+			err = s.read(ctx, from, base)
+		}
+		if err != nil {
 			failed <- err
 		}
 	}()
 	return base, failed
 }
 
+// fixRevision sets s.rev to the current revision by reading key, unless s.rev is already set.
+func (s *syncer) fixRevision(ctx context.Context, key string) error {
+	if s.rev != 0 {
+		return nil
+	}
+	r, err := s.client.Get(ctx, key)
+	if err == nil {
+		s.rev = r.Header.Revision
+	}
+	return err
+}
+
 // read sends the keys under the prefix to base, one batch at a time. Each batch starts just after the
 // last key of the previous one.
-func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) error {
-	from, end := s.prefix, clientv3.GetPrefixRangeEnd(s.prefix)
-	if from == "" {
-		from = "\x00"
-	}
-
+func (s *syncer) read(ctx context.Context, from string, base chan<- *clientv3.GetResponse) error {
+	end := clientv3.GetPrefixRangeEnd(s.prefix)
 	for {
 		r, err := s.client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(batch), clientv3.WithRev(s.rev))
 		if err != nil {
 			return err
-		}
-		if s.rev == 0 {
-			s.rev = r.Header.GetRevision()
 		}
 
 		select {
@@ -98,7 +114,7 @@ func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) er
 
 func (s *syncer) SyncUpdates(ctx context.Context) clientv3.WatchChan {
 	if s.rev == 0 {
-		panic("mirror: SyncUpdates was called before SyncBase had finished")
+		panic("mirror: SyncUpdates was called without a successful SyncBase")
 	}
 	return s.client.Watch(ctx, s.prefix, clientv3.WithPrefix(), clientv3.WithRev(s.rev+1))
 }

@@ -80,28 +80,37 @@ func TestBaseAndUpdatesAreTheWholeStore(t *testing.T) {
 	}
 }
 
-func TestACompactionEndsTheCopy(t *testing.T) {
+func TestACopyThatIsIncompleteEndsWithAnError(t *testing.T) {
 	ctx := soon(t)
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
-	fill(t, client, 4*batch, "old")
-	s := NewSyncer(client, "", 0)
-	base, failed := s.SyncBase(ctx)
-	first := <-base
-	fill(t, client, 100, "new")
-	_, err := client.Compact(ctx, first.Header.Revision+1)
+	fill(t, client, 10, "old")
+	last, err := client.Put(ctx, "a", "new")
 	require.NoError(t, err)
-	n := 0
-	for range base {
-		n++
-	}
-	require.Less(t, n, 3, "the fourth is read after the second was received, which is after the compaction")
+	_, err = client.Compact(ctx, last.Header.Revision)
+	require.NoError(t, err)
+
+	_, failed := NewSyncer(client, "", last.Header.Revision-1).SyncBase(ctx)
 	require.Equal(t, rpctypes.ErrCompacted, <-failed)
 
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
-	base, failed = NewSyncer(client, "", 0).SyncBase(ended)
-	for range base {
-	}
-	require.NoError(t, <-failed, "the end of the caller's context is no error")
+	_, failed = NewSyncer(client, "", 0).SyncBase(ended)
+	require.Equal(t, context.Canceled, <-failed)
 	require.Panics(t, func() { NewSyncer(client, "", 0).SyncUpdates(ctx) })
+}
+
+func TestTheChannelsOfASyncerCanBeUsedInAnyOrder(t *testing.T) {
+	ctx := soon(t)
+	client := v3rpctest.Client(t, v3rpctest.Start(t))
+	fill(t, client, 2*batch, "old")
+
+	s := NewSyncer(client, "", 0)
+	base, failed := s.SyncBase(ctx)
+	updates := s.SyncUpdates(ctx)
+	_, err := client.Put(ctx, "a", "new")
+	require.NoError(t, err)
+
+	require.Equal(t, "new", string((<-updates).Events[0].Kv.Value))
+	require.NoError(t, <-failed)
+	require.Len(t, base, 2)
 }
