@@ -51,10 +51,14 @@ func (e endpoint) authority() string {
 	return e.address
 }
 
-// forResolver returns the endpoint as a gRPC address of the form "network:address". gRPC later passes
-// that string to attempts.dial.
+// forResolver returns the endpoint as a gRPC address, which is "host:port" or "unix:PATH". gRPC later
+// passes that string to attempts.dial, or to a dialer from Config.DialOptions.
 func (e endpoint) forResolver() resolver.Address {
-	return resolver.Address{Addr: e.network + ":" + e.address, ServerName: e.authority()}
+	a := resolver.Address{Addr: e.address, ServerName: e.authority()}
+	if e.network == "unix" {
+		a.Addr = "unix:" + e.address
+	}
+	return a
 }
 
 // endpointList holds a client's endpoints, and acts as the gRPC resolver that supplies them to the
@@ -100,13 +104,13 @@ func (l *endpointList) Build(
 func (l *endpointList) get() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append([]string(nil), l.endpoints...)
+	return slices.Clone(l.endpoints)
 }
 
 func (l *endpointList) set(endpoints []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.endpoints = append([]string(nil), endpoints...)
+	l.endpoints = slices.Clone(endpoints)
 	if l.conn != nil {
 		_ = l.publish() // if this fails, gRPC keeps the previous addresses
 	}
@@ -292,12 +296,12 @@ func (c *Client) probeSilent(probes <-chan *silence) {
 
 	for {
 		select {
-		case <-c.ctx.Done():
+		case <-c.lifetime.Done():
 			return
 		case s := <-probes:
 			running.Go(func() {
 				defer s.probing.Store(false)
-				ctx, cancel := context.WithTimeout(context.WithValue(c.ctx, probeOf{}, s), timeout)
+				ctx, cancel := context.WithTimeout(context.WithValue(c.lifetime, probeOf{}, s), timeout)
 				defer cancel()
 				_, _ = stub.NewKVClient(c.conn).Range(ctx, &pb.RangeRequest{Key: []byte("health")})
 			})

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
@@ -30,8 +31,8 @@ import (
 //
 //	C1  After Close returns, none of the Client's goroutines is running, and every watch and
 //	    keep-alive channel is closed.
-//	C2  A write takes effect at most once. It is resent only if it is known to have been rejected,
-//	    either because its auth token was out of date or because the member was a learner.
+//	C2  A write to keys, members or users takes effect at most once. It is resent only if it is known
+//	    to have been rejected, because its auth token was out of date or the member was a learner.
 type Client struct {
 	KV
 	Lease
@@ -46,15 +47,17 @@ type Client struct {
 	attempts  *attempts
 	token     *token
 
-	ctx        context.Context
+	ctx        context.Context // canceled by Close, or along with Config.Context
 	cancel     context.CancelFunc
+	lifetime   context.Context // canceled only by Close
+	end        context.CancelFunc
 	background sync.WaitGroup
 }
 
 // New returns a client for the cluster that cfg describes. The caller must close the client when done.
 //
-// New does not wait for a connection, so it succeeds even if the cluster is unreachable. The exception
-// is when cfg.Username is set, in which case New authenticates before it returns.
+// New does not wait for a connection, so it succeeds even if the cluster is unreachable. The exceptions
+// are cfg.Username and cfg.RejectOldCluster, for which New has to make calls.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.Endpoints) == 0 {
 		return nil, ErrNoAvailableEndpoints
@@ -63,23 +66,16 @@ func New(cfg Config) (*Client, error) {
 		return nil, ErrMutuallyExclusiveCfg
 	}
 
-	cfg = cfg.withDefaults()
+	c := newClient(cfg)
 	probes := make(chan *silence, 1)
-	c := &Client{
-		cfg:       cfg,
-		endpoints: &endpointList{endpoints: slices.Clone(cfg.Endpoints), probes: probes},
-		attempts:  newAttempts(),
-	}
-	c.ctx, c.cancel = context.WithCancel(cfg.Context)
+	c.endpoints.probes = probes
 	if cfg.TLS != nil {
 		c.endpoints.serverName = cfg.TLS.ServerName
 	}
-	c.token = newToken(cfg.Username, cfg.Password)
-	c.token.set(cfg.Token)
 
 	conn, err := grpc.NewClient(c.endpoints.target(), c.dialSetupOpts()...)
 	if err != nil {
-		c.cancel()
+		c.Close()
 		return nil, fmt.Errorf("etcdclient: %w", err)
 	}
 	c.conn = conn
@@ -90,7 +86,7 @@ func New(cfg Config) (*Client, error) {
 	c.Auth = NewAuth(c)
 	c.Maintenance = NewMaintenance(c)
 
-	if err := c.signIn(); err != nil {
+	if err := c.greet(); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -101,13 +97,49 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// NewCtxClient returns a client that has no connection. The caller must set the embedded interfaces
-// that it intends to use, such as KV and Watcher, to implementations of its own.
-func NewCtxClient(ctx context.Context) *Client {
-	c := &Client{cfg: Config{Context: ctx}.withDefaults(), endpoints: new(endpointList), token: newToken("", "")}
-	c.ctx, c.cancel = context.WithCancel(ctx)
+// newClient returns a client that has neither a connection nor any of the embedded interfaces.
+func newClient(cfg Config) *Client {
+	c := &Client{
+		cfg:       cfg.withDefaults(),
+		endpoints: &endpointList{endpoints: slices.Clone(cfg.Endpoints)},
+		attempts:  newAttempts(),
+		token:     &token{value: cfg.Token},
+	}
+	c.ctx, c.cancel = context.WithCancel(c.cfg.Context)
+	c.lifetime, c.end = context.WithCancel(context.Background())
 	return c
 }
+
+// greet gets the client's first token and checks the members' versions, if the configuration asks for it.
+func (c *Client) greet() error {
+	ctx := c.ctx
+	if c.cfg.DialTimeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.cfg.DialTimeout)
+		defer cancel()
+	}
+	if err := c.getToken(ctx); err != nil || !c.cfg.RejectOldCluster {
+		return err
+	}
+
+	for _, endpoint := range c.Endpoints() {
+		r, err := c.Status(ctx, endpoint)
+		if err != nil {
+			return err
+		}
+		if v, err := version.Parse(r.Version); err != nil || v.Less(oldestServer) {
+			return ErrOldCluster
+		}
+	}
+	return nil
+}
+
+// oldestServer is the oldest version of etcd that Config.RejectOldCluster accepts.
+var oldestServer = version.MustParse("3.4.0")
+
+// NewCtxClient returns a client that has no connection. The caller must set the embedded interfaces
+// that it intends to use, such as KV and Watcher, to implementations of its own.
+func NewCtxClient(ctx context.Context) *Client { return newClient(Config{Context: ctx}) }
 
 // NewFromURL returns a client for a single endpoint, with the default configuration.
 func NewFromURL(url string) (*Client, error) { return NewFromURLs([]string{url}) }
@@ -115,29 +147,24 @@ func NewFromURL(url string) (*Client, error) { return NewFromURLs([]string{url})
 // NewFromURLs returns a client for the given endpoints, with the default configuration.
 func NewFromURLs(urls []string) (*Client, error) { return New(Config{Endpoints: urls}) }
 
-// connectParams returns the reconnection settings, which limit each attempt to dialTimeout. If
-// dialTimeout is zero, the limit is gRPC's usual 20 seconds, because gRPC would otherwise limit the
-// first attempt to the backoff delay of a tenth of a second.
-func connectParams(dialTimeout time.Duration) grpc.ConnectParams {
-	if dialTimeout == 0 {
-		dialTimeout = 20 * time.Second
-	}
-	return grpc.ConnectParams{
-		Backoff: backoff.Config{
-			BaseDelay:  100 * time.Millisecond,
-			Multiplier: 1.6,
-			Jitter:     0.2,
-			MaxDelay:   3 * time.Second,
-		},
-		MinConnectTimeout: dialTimeout,
-	}
+// connectParams holds the reconnection settings. The client retries at least every three seconds, whereas
+// gRPC's own pauses grow to two minutes. The limit for one attempt is gRPC's usual one. It has to be
+// repeated here, because gRPC would otherwise limit an attempt to the length of the pause.
+var connectParams = grpc.ConnectParams{
+	Backoff: backoff.Config{
+		BaseDelay:  100 * time.Millisecond,
+		Multiplier: 1.6,
+		Jitter:     0.2,
+		MaxDelay:   3 * time.Second,
+	},
+	MinConnectTimeout: 20 * time.Second,
 }
 
 func (c *Client) dialSetupOpts() []grpc.DialOption {
 	options := []grpc.DialOption{
 		grpc.WithResolvers(c.endpoints),
 		grpc.WithContextDialer(c.attempts.dial),
-		grpc.WithConnectParams(connectParams(c.cfg.DialTimeout)),
+		grpc.WithConnectParams(connectParams),
 		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig":[{"` + balancerName + `":{}}]}`),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithTransportCredentials(observingCredentials{c.transportCredentials(), c.attempts}),
@@ -184,21 +211,22 @@ func (c *Client) transportCredentials() credentials.TransportCredentials {
 }
 
 // Close cancels all calls, watches and keep-alives, waits for the client's goroutines to exit, and
-// closes the connections. If the client's context was already done, Close returns that context's error.
+// closes the connections. It returns the error of [Client.Ctx] if there was no connection to close.
 func (c *Client) Close() error {
-	before := c.ctx.Err()
 	c.cancel()
-	if c.conn == nil {
-		return before // the client came from NewCtxClient, so the caller owns its Watcher and Lease
+	c.end()
+	if c.Watcher != nil {
+		_ = c.Watcher.Close()
 	}
-
-	_ = c.Watcher.Close()
-	_ = c.Lease.Close()
+	if c.Lease != nil {
+		_ = c.Lease.Close()
+	}
 	c.background.Wait()
-	if err := c.conn.Close(); err != nil && before == nil {
-		return fmt.Errorf("etcdclient: close: %w", err)
+
+	if c.conn == nil {
+		return c.ctx.Err()
 	}
-	return before
+	return toErr(c.ctx, c.conn.Close())
 }
 
 // Ctx returns a context that is canceled when the client is closed.
@@ -281,6 +309,12 @@ func toErr(ctx context.Context, err error) error {
 		}
 	}
 	return mapped
+}
+
+// IsConnCanceled reports whether err comes from a call that was canceled, either by its context or
+// because the client was closed.
+func IsConnCanceled(err error) bool {
+	return status.Code(err) == codes.Canceled || errors.Is(err, context.Canceled)
 }
 
 // isHaltErr reports whether err is final, so that retrying would be pointless. The errors worth

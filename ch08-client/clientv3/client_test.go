@@ -122,6 +122,15 @@ func TestReadsAreRetriedAndWritesAreNot(t *testing.T) {
 	}
 }
 
+// The server refuses a write if the users or roles change between checking and applying it. That can
+// happen several times in a row, and also to a client that is known by its certificate and has no token.
+func TestAWriteIsRetriedWhileThePermissionsKeepChanging(t *testing.T) {
+	k := &unreliableKV{err: rpctypes.ErrGRPCAuthOldRevision}
+	k.failures.Store(3)
+	_, err := open(t, Config{Endpoints: []string{serve(t, k)}}).Put(soon(t), "k", "v")
+	require.NoError(t, err)
+}
+
 func TestCallsWaitForAMember(t *testing.T) {
 	good := &unreliableKV{}
 	client := open(t, Config{Endpoints: []string{unusedAddress(t), serve(t, good), unusedAddress(t)}})
@@ -175,22 +184,11 @@ func TestTheNumberOfAttemptsIsLimited(t *testing.T) {
 	require.EqualValues(t, 4, k.calls.Load())
 }
 
-func TestPausesDoubleUpToALimit(t *testing.T) {
-	const ms = time.Millisecond
-	for _, row := range []struct {
-		why   string
-		first time.Duration
-		want  []time.Duration // before rounds 1, 2, …
-	}{
-		{"without spread", firstPause, []time.Duration{25 * ms, 50 * ms, 100 * ms, 200 * ms, 400 * ms, 500 * ms, 500 * ms}},
-		{"a first pause beyond the limit stays", 3 * time.Second, []time.Duration{3 * time.Second, 3 * time.Second}},
-	} {
-		for i, want := range row.want {
-			require.Equal(t, want, pauseBefore(i+1, row.first, 0), row.why)
-			require.InDelta(t, want, pauseBefore(i+1, row.first, 0.1), 0.1*float64(want)+1, row.why)
-		}
+func TestPausesBetweenStreamsDoubleUpToALimit(t *testing.T) {
+	for round, ms := range []time.Duration{25, 50, 100, 200, 400, 500, 500} {
+		require.InEpsilon(t, ms*time.Millisecond, backoffFor(round), 1.01*jitter)
 	}
-	require.Equal(t, longPause, pauseBefore(math.MaxInt, firstPause, 0), "pauses grow up to a limit, and stay there")
+	require.InEpsilon(t, longPause, backoffFor(math.MaxInt), 1.01*jitter)
 }
 
 // TestCloseEndsWaitingCalls: without any answer, Close returns and channels are closed (C1).
@@ -214,14 +212,6 @@ func TestCloseEndsWaitingCalls(t *testing.T) {
 	_, err = client.KeepAlive(context.Background(), 1)
 	require.Equal(t, ErrKeepAliveHalted{Reason: context.Canceled}, err)
 	require.ErrorIs(t, err, context.Canceled)
-	r, ok := <-client.Watch(context.Background(), "k")
-	require.True(t, ok)
-	require.Equal(t, ErrWatcherClosed, r.Err())
-}
-
-func TestMinimumTimeForAConnection(t *testing.T) {
-	require.Equal(t, 20*time.Second, connectParams(0).MinConnectTimeout)
-	require.Equal(t, time.Second, connectParams(time.Second).MinConnectTimeout)
 }
 
 func TestAClientWithoutAConnectionHasEndpoints(t *testing.T) {

@@ -2,6 +2,8 @@ package clientv3
 
 import (
 	"context"
+	"fmt"
+	"regexp"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/v3rpc/stub"
@@ -62,7 +64,15 @@ func (c *cluster) MemberRemove(ctx context.Context, id uint64) (*MemberRemoveRes
 	return (*MemberRemoveResponse)(r), toErr(ctx, err)
 }
 
+var peerURL = regexp.MustCompile(`^\s*(https?|unixs?)://[^/]*:[^/]*$`)
+
 func (c *cluster) MemberUpdate(ctx context.Context, id uint64, peerURLs []string) (*MemberUpdateResponse, error) {
+	for _, u := range peerURLs {
+		if !peerURL.MatchString(u) { // etcd 3.4 would accept it, and then panic
+			return nil, fmt.Errorf("etcdclient: peer URL %q is not of the form http://HOST:PORT", u)
+		}
+	}
+
 	r, err := c.remote.MemberUpdate(ctx, &pb.MemberUpdateRequest{ID: id, PeerURLs: peerURLs})
 	return (*MemberUpdateResponse)(r), toErr(ctx, err)
 }

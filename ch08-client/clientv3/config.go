@@ -13,9 +13,10 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// These errors are returned by [New] for an invalid [Config].
+// These errors are returned by [New].
 var (
 	ErrNoAvailableEndpoints = errors.New("etcdclient: no available endpoints")
+	ErrOldCluster           = errors.New("etcdclient: old cluster version")
 	ErrMutuallyExclusiveCfg = errors.New("etcdclient: set either Username and Password or Token, not both")
 )
 
@@ -30,8 +31,8 @@ type Config struct {
 	// Zero disables the updates.
 	AutoSyncInterval time.Duration `json:"auto-sync-interval"`
 
-	// DialTimeout limits each attempt to connect, as well as the authentication in New. If it is zero,
-	// an attempt to connect may take 20 seconds, and the authentication is limited only by Context.
+	// DialTimeout limits the calls that New makes, which are those for Username and RejectOldCluster. If
+	// it is zero, they are limited only by Context.
 	DialTimeout time.Duration `json:"dial-timeout"`
 
 	// The client pings a member after the connection to that member has been idle for DialKeepAliveTime,
@@ -54,7 +55,7 @@ type Config struct {
 	// host in the member's endpoint.
 	TLS *tls.Config
 
-	// If Username is set, the client authenticates with Username and Password, and renews its auth token
+	// If both Username and Password are set, the client authenticates with them, and renews its auth token
 	// as needed.
 	Username string `json:"username"`
 	Password string `json:"password"`
@@ -63,10 +64,14 @@ type Config struct {
 	// elsewhere. The client sends it with every call, and cannot renew it.
 	Token string `json:"token"`
 
+	// RejectOldCluster makes New ask every endpoint for its version. New fails if an endpoint does not
+	// respond, and returns [ErrOldCluster] if one is older than etcd 3.4.
+	RejectOldCluster bool `json:"reject-old-cluster"`
+
 	// These fields control retries. MaxUnaryRetries is the maximum number of attempts for one call
-	// (default 100). The client pauses after each pass through all the endpoints. The first pause lasts for
-	// BackoffWaitBetween (default 25 ms), and later ones double, up to half a second. Each pause is
-	// randomly varied by up to BackoffJitterFraction of its length (default 0.1).
+	// (default 100). Whenever it has tried a majority of the endpoints, the client pauses for
+	// BackoffWaitBetween (default 25 ms). Each pause is randomly varied by up to BackoffJitterFraction of
+	// its length (default 0.1).
 	MaxUnaryRetries       uint          `json:"max-unary-retries"`
 	BackoffWaitBetween    time.Duration `json:"backoff-wait-between"`
 	BackoffJitterFraction float64       `json:"backoff-jitter-fraction"`
@@ -75,11 +80,15 @@ type Config struct {
 	// unreachable member to come back, and are never sent twice.
 	DisableRetry bool
 
+	// ExplainErrors makes a call that gets no response return an [UnansweredError]. It is off by default,
+	// because many programs compare errors with context.DeadlineExceeded using ==.
+	ExplainErrors bool
+
 	// DialOptions are additional gRPC options, which are applied after the client's own.
 	DialOptions []grpc.DialOption
 
-	// Context is the parent of [Client.Ctx]. Canceling it stops the client's watches, keep-alives and
-	// other background work. It may be nil.
+	// Context is the parent of [Client.Ctx]. Canceling it stops sessions and the updates of the
+	// endpoints, but watches and keep-alives continue until the client is closed. It may be nil.
 	Context context.Context
 
 	// Logger receives warnings about failed calls. If it is nil, nothing is logged.
@@ -105,6 +114,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.BackoffJitterFraction <= 0 {
 		c.BackoffJitterFraction = jitter
+	}
+	if c.Password == "" {
+		c.Username = ""
 	}
 	if c.Context == nil {
 		c.Context = context.Background()

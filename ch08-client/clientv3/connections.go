@@ -101,7 +101,7 @@ func (c *connections[Request, Response]) runStream(ctx context.Context) (heard b
 }
 
 // queue is an unbounded queue that passes values to a single consumer, without ever blocking the
-// producers. When the queue holds watch responses, a [backlog] keeps it from growing too long.
+// producers.
 type queue[T any] struct {
 	mu    sync.Mutex
 	items []T

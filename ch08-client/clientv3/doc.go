@@ -21,18 +21,19 @@
 // # Errors
 //
 // A call waits for a connection for as long as its context allows, so give every call a deadline. If the
-// deadline expires, the error is an [UnansweredError], which wraps the context's error and explains how
-// far the client got with each endpoint. Errors from the server are the values in package
-// [insideetcd/ch08-client/v3rpc/rpctypes]. Compare errors with errors.Is, not with ==.
+// deadline expires, the error is context.DeadlineExceeded. With [Config.ExplainErrors], it is wrapped in
+// an [UnansweredError], which explains how far the client got with each endpoint. Errors from the server
+// are the values in package [insideetcd/ch08-client/v3rpc/rpctypes].
 //
 // # Retries
 //
 // The client keeps a connection to each endpoint and uses them in round-robin order, skipping members
 // that have stopped responding. A read that fails with the code Unavailable is retried on the next
-// member. A write that may have taken effect is never retried. The caller gets the error, and can
-// safely repeat the write only if it is conditional, because it may still take effect later. A call
-// that was certainly rejected is safe to retry, so the client does retry it if the auth token was out
-// of date, or if the member was a learner.
+// member, and so is a call that does no harm if it is executed twice, such as granting a lease. A write
+// to a key that may have taken effect is never retried. The caller gets the error, and can safely
+// repeat the write only if it is conditional, because it may still take effect later. A call that was
+// certainly rejected is safe to retry, so the client does retry it if the auth token was out of date, or
+// if the member was a learner.
 // [Config.DisableRetry] turns all of this off, for programs that need to see every failure.
 //
 // Watches and lease renewals run on long-lived gRPC streams, and many watches or renewals can share one
@@ -53,5 +54,4 @@
 //	auth.go, cluster.go          users and roles, and cluster membership
 //	maintenance.go               alarms, status, hashes and snapshots
 //	unanswered.go                diagnosing why no member responded
-//	limit_watch.go               pausing a watch whose caller reads too slowly
 package clientv3

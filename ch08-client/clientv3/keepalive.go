@@ -3,6 +3,7 @@ package clientv3
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,7 +11,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// ErrKeepAliveHalted is returned by [Lease.KeepAlive] after the client has been closed.
+// ErrKeepAliveHalted is returned by [Lease.KeepAlive], along with a closed channel, after the client has
+// been closed.
 type ErrKeepAliveHalted struct{ Reason error }
 
 // Error returns the same message as etcd's own client, followed by the reason.
@@ -43,7 +45,6 @@ type keeper struct {
 	start   sync.Once
 	running sync.WaitGroup
 	mu      sync.Mutex // keeps the run goroutine from starting after the keeper is closed
-	closed  bool
 
 	// These fields belong to the run goroutine.
 	table     *renewals
@@ -70,7 +71,7 @@ type leaseReader struct {
 }
 
 func newKeeper(c *Client, remote stub.LeaseClient) *keeper {
-	firstTimeout := cmp.Or(max(0, c.cfg.DialTimeout), 5*time.Second) + time.Second
+	firstTimeout := cmp.Or(max(0, c.cfg.DialTimeout), 4*time.Second) + time.Second + giveUpDelay
 	k := &keeper{
 		client:  c,
 		remote:  remote,
@@ -78,27 +79,28 @@ func newKeeper(c *Client, remote stub.LeaseClient) *keeper {
 		table:   newRenewals(firstTimeout),
 		readers: map[LeaseID][]*leaseReader{},
 	}
-	k.ctx, k.cancel = context.WithCancel(c.ctx)
+	k.ctx, k.cancel = context.WithCancel(c.lifetime)
 	return k
 }
 
 func (k *keeper) keepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAliveResponse, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.closed || k.ctx.Err() != nil {
-		return nil, ErrKeepAliveHalted{Reason: k.ctx.Err()}
+	out := make(chan *LeaseKeepAliveResponse, maxQueuedResponses)
+	if k.ctx.Err() != nil {
+		close(out)
+		return out, ErrKeepAliveHalted{Reason: k.ctx.Err()}
 	}
 	k.start.Do(func() { k.running.Go(k.run) })
 
-	r := &leaseReader{ctx: ctx, id: id, out: make(chan *LeaseKeepAliveResponse, maxQueuedResponses)}
+	r := &leaseReader{ctx: ctx, id: id, out: out}
 	r.stop = context.AfterFunc(ctx, func() { k.inbox.push(keeperInput{leave: r}) })
 	k.inbox.push(keeperInput{add: r})
-	return r.out, nil
+	return out, nil
 }
 
 func (k *keeper) close() {
 	k.mu.Lock()
-	k.closed = true
 	k.cancel()
 	k.mu.Unlock()
 	k.running.Wait()
@@ -196,9 +198,8 @@ func (k *keeper) take(in keeperInput) {
 // continue on the next stream.
 func (k *keeper) leaderLost() {
 	for _, readers := range k.readers {
-		for _, r := range readers {
+		for _, r := range slices.Clone(readers) {
 			if requiresLeader(r.ctx) {
-				r.stop()
 				k.leave(r)
 			}
 		}
@@ -222,12 +223,10 @@ func (k *keeper) answered(a *pb.LeaseKeepAliveResponse) {
 }
 
 func (k *keeper) leave(r *leaseReader) {
-	all := k.readers[r.id]
-	for i, x := range all {
-		if x == r {
-			close(r.out)
-			k.readers[r.id] = append(all[:i:i], all[i+1:]...)
-		}
+	if i := slices.Index(k.readers[r.id], r); i >= 0 {
+		r.stop()
+		close(r.out)
+		k.readers[r.id] = slices.Delete(k.readers[r.id], i, i+1)
 	}
 	if len(k.readers[r.id]) == 0 {
 		delete(k.readers, r.id)
@@ -245,17 +244,11 @@ func (k *keeper) end(id LeaseID) {
 }
 
 func (k *keeper) endAll() {
+	// The inbox may still hold calls to KeepAlive, whose channels have to be closed too.
+	for in, ok := k.inbox.pop(k.ctx); ok; in, ok = k.inbox.pop(k.ctx) {
+		k.take(in)
+	}
 	for id := range k.readers {
 		k.end(id)
-	}
-	for { // close the channels of the KeepAlive calls that are still waiting in the inbox
-		in, ok := k.inbox.pop(k.ctx)
-		if !ok {
-			return
-		}
-		if in.add != nil {
-			in.add.stop()
-			close(in.add.out)
-		}
 	}
 }

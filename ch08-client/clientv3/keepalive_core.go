@@ -14,7 +14,7 @@ import (
 //	K1  A lease is renewed as soon as it is added, and then a third of its TTL after each response.
 //	    A request is repeated only on a new stream. An open stream does not lose messages, so a
 //	    duplicate would merely delay the requests behind it.
-//	K2  If a whole TTL passes without a response, the lease may have expired, and is abandoned.
+//	K2  If a whole TTL and then giveUpDelay pass without a response, the lease is abandoned.
 //	K3  Until the first response for a lease, its TTL is unknown. Such a lease is abandoned only when
 //	    firstTimeout has passed without a response for any lease. As long as responses keep arriving,
 //	    the lease's request may simply be queued behind other requests.
@@ -26,11 +26,16 @@ type renewals struct {
 	byWake *btree.BTreeG[*renewal]
 }
 
+// giveUpDelay is how long the client keeps trying after a lease may have expired. The lease often still
+// exists, because a new leader restarts all countdowns. etcd's client looks for overdue leases once a
+// second, so it too keeps trying for up to that long.
+const giveUpDelay = time.Second
+
 // renewal is the schedule entry for one lease.
 type renewal struct {
 	id        LeaseID
 	wake      time.Time // when to send the next request or, if one is outstanding, when to give up
-	deadline  time.Time // when the lease may expire; zero until the first response
+	deadline  time.Time // when to give up; zero until the first response
 	requested bool      // whether a request is outstanding
 }
 
@@ -97,7 +102,7 @@ func (r *renewals) answered(id LeaseID, ttl int64, now time.Time) {
 	} else if l := r.leases[id]; l != nil {
 		life := time.Duration(ttl) * time.Second
 		l.requested = false
-		l.deadline = now.Add(life)
+		l.deadline = now.Add(life + giveUpDelay)
 		r.schedule(l, now.Add(life/3))
 	}
 }

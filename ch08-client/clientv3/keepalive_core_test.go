@@ -34,8 +34,8 @@ func TestRenewalsOverTime(t *testing.T) {
 	require.Equal(t, lease, r.unanswered(), "K1: a new connection")
 
 	r.answered(8, 9, second(9))
-	requireAdvance(t, r, 9.9, nil, nil, "K2")
-	requireAdvance(t, r, 10, nil, lease, "K2: the answer for another lease does not help")
+	requireAdvance(t, r, 10.9, nil, nil, "K2")
+	requireAdvance(t, r, 11, nil, lease, "K2: the answer for another lease does not help")
 	_, ok := r.wakeAt()
 	require.False(t, ok)
 }

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/grpc"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
@@ -127,6 +128,10 @@ func (k *kv) Compact(ctx context.Context, rev int64, opts ...CompactOption) (*Co
 func (k *kv) Txn(ctx context.Context) Txn { return NewTxn(ctx, k) }
 
 func (k *kv) Do(ctx context.Context, op Op) (OpResponse, error) {
+	if !op.sort.valid() {
+		return OpResponse{}, rpctypes.ErrInvalidSortOption // an unknown target would crash etcd 3.4
+	}
+
 	var r OpResponse
 	var err error
 	switch op.t {

@@ -3,7 +3,6 @@ package clientv3_test
 import (
 	"context"
 	"net"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,7 +103,7 @@ func (c testCluster) serve(cfg etcdserver.ServerConfig) *etcdserver.EtcdServer {
 
 func (c testCluster) client(endpoints ...string) *clientv3.Client {
 	dial := grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-		return c.Network().Host("client").DialContext(ctx, "tcp", strings.TrimPrefix(addr, "tcp:"))
+		return c.Network().Host("client").DialContext(ctx, "tcp", addr)
 	})
 	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialOptions: []grpc.DialOption{dial}})
 	require.NoError(c.t, err)

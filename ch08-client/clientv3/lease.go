@@ -75,10 +75,13 @@ func WithAttachedKeys() LeaseOption {
 type Lease interface {
 	// Grant creates a lease with a time to live of ttl seconds. The server may raise a short TTL to its
 	// minimum. Grant returns rpctypes.ErrLeaseTTLTooLarge if ttl exceeds [MaxLeaseTTL].
+	//
+	// Grant is retried like a read. If an earlier attempt did create a lease, that lease expires unused.
 	Grant(ctx context.Context, ttl int64) (*LeaseGrantResponse, error)
 
 	// Revoke revokes a lease and deletes its keys. It returns rpctypes.ErrLeaseNotFound if there is no
-	// such lease.
+	// such lease. Revoke is retried like a read, so that error can also mean that an earlier attempt
+	// revoked the lease.
 	Revoke(ctx context.Context, id LeaseID) (*LeaseRevokeResponse, error)
 
 	// TimeToLive returns how long a lease has left.
@@ -90,14 +93,15 @@ type Lease interface {
 	// KeepAlive renews a lease in the background, three times per TTL, and delivers the responses on
 	// the returned channel. If the channel is full, responses are dropped, but the renewals continue.
 	// The channel is closed when ctx is done, when the lease is gone, or when no member has responded
-	// for a whole TTL. If the member that serves the renewals loses its leader, they move to another
-	// member, unless ctx comes from [WithRequireLeader].
+	// for a whole TTL plus one second. If the member that serves the renewals loses its leader, they move
+	// to another member, unless ctx comes from [WithRequireLeader].
 	//
 	// A response does not prove that the lease still exists by the time you read the response. To
 	// protect a resource, use the create revision of a key attached to the lease as a fencing token.
 	KeepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAliveResponse, error)
 
-	// KeepAliveOnce renews a lease once. It returns rpctypes.ErrLeaseNotFound if there is no such lease.
+	// KeepAliveOnce renews a lease once. If there is no such lease, it returns a response with the TTL 0,
+	// and rpctypes.ErrLeaseNotFound.
 	KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse, error)
 
 	// Close stops all keep-alives and waits for their goroutines. It does not revoke the leases.
@@ -117,7 +121,7 @@ func NewLease(c *Client) Lease {
 }
 
 func (l *lessor) Grant(ctx context.Context, ttl int64) (*LeaseGrantResponse, error) {
-	r, err := l.remote.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: ttl})
+	r, err := l.remote.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: ttl}, repeatable{})
 	if err != nil {
 		return nil, toErr(ctx, err)
 	}
@@ -125,7 +129,7 @@ func (l *lessor) Grant(ctx context.Context, ttl int64) (*LeaseGrantResponse, err
 }
 
 func (l *lessor) Revoke(ctx context.Context, id LeaseID) (*LeaseRevokeResponse, error) {
-	r, err := l.remote.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: int64(id)})
+	r, err := l.remote.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: int64(id)}, repeatable{})
 	return (*LeaseRevokeResponse)(r), toErr(ctx, err)
 }
 
@@ -171,7 +175,7 @@ func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAlive
 	for round := 0; ; round++ {
 		r, err := l.renew(ctx, id)
 		if err == nil && r.TTL <= 0 {
-			return nil, rpctypes.ErrLeaseNotFound
+			return r, rpctypes.ErrLeaseNotFound
 		}
 		if err == nil {
 			return r, nil

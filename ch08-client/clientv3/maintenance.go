@@ -98,39 +98,43 @@ func (m *maintenance) AlarmDisarm(ctx context.Context, alarm *AlarmMember) (*Ala
 }
 
 func (m *maintenance) disarm(ctx context.Context, member uint64, alarm pb.AlarmType) (*AlarmResponse, error) {
-	r, err := m.remote.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: member, Alarm: alarm})
+	request := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: member, Alarm: alarm}
+	r, err := m.remote.Alarm(ctx, request, repeatable{})
 	return (*AlarmResponse)(r), toErr(ctx, err)
 }
 
-func (m *maintenance) Defragment(ctx context.Context, endpoint string) (r *DefragmentResponse, err error) {
-	err = m.client.atEndpoint(ctx, endpoint, func(remote stub.MaintenanceClient) error {
-		response, err := remote.Defragment(ctx, &pb.DefragmentRequest{})
-		r = (*DefragmentResponse)(response)
-		return err
-	})
-	return r, err
+func (m *maintenance) Defragment(ctx context.Context, endpoint string) (*DefragmentResponse, error) {
+	conn, err := m.client.Dial(endpoint)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	r, err := stub.NewMaintenanceClient(conn).Defragment(ctx, &pb.DefragmentRequest{})
+	return (*DefragmentResponse)(r), toErr(ctx, err)
 }
 
-func (m *maintenance) Status(ctx context.Context, endpoint string) (r *StatusResponse, err error) {
-	err = m.client.atEndpoint(ctx, endpoint, func(remote stub.MaintenanceClient) error {
-		response, err := remote.Status(ctx, &pb.StatusRequest{}, repeatable{})
-		r = (*StatusResponse)(response)
-		return err
-	})
-	return r, err
+func (m *maintenance) Status(ctx context.Context, endpoint string) (*StatusResponse, error) {
+	conn, err := m.client.Dial(endpoint)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	r, err := stub.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{}, repeatable{})
+	return (*StatusResponse)(r), toErr(ctx, err)
 }
 
-func (m *maintenance) HashKV(ctx context.Context, endpoint string, rev int64) (r *HashKVResponse, err error) {
-	err = m.client.atEndpoint(ctx, endpoint, func(remote stub.MaintenanceClient) error {
-		response, err := remote.HashKV(ctx, &pb.HashKVRequest{Revision: rev}, repeatable{})
-		r = (*HashKVResponse)(response)
-		return err
-	})
-	return r, err
+func (m *maintenance) HashKV(ctx context.Context, endpoint string, rev int64) (*HashKVResponse, error) {
+	conn, err := m.client.Dial(endpoint)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	r, err := stub.NewMaintenanceClient(conn).HashKV(ctx, &pb.HashKVRequest{Revision: rev}, repeatable{})
+	return (*HashKVResponse)(r), toErr(ctx, err)
 }
 
 func (m *maintenance) MoveLeader(ctx context.Context, transfereeID uint64) (*MoveLeaderResponse, error) {
-	r, err := m.remote.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: transfereeID})
+	r, err := m.remote.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: transfereeID}, repeatable{})
 	return (*MoveLeaderResponse)(r), toErr(ctx, err)
 }
 
@@ -158,17 +162,6 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 		return nil, fmt.Errorf("etcdclient: endpoint %q: %w", endpoint, err)
 	}
 	return conn, nil
-}
-
-// atEndpoint opens a temporary connection to endpoint, and invokes call with a Maintenance client that
-// uses the connection.
-func (c *Client) atEndpoint(ctx context.Context, endpoint string, call func(stub.MaintenanceClient) error) error {
-	conn, err := c.Dial(endpoint)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	return toErr(ctx, call(stub.NewMaintenanceClient(conn)))
 }
 
 func (m *maintenance) Snapshot(ctx context.Context) (io.ReadCloser, error) {

@@ -2,6 +2,7 @@ package clientv3
 
 import (
 	"errors"
+	"slices"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
@@ -136,41 +137,34 @@ func (op *Op) WithRangeBytes(end []byte) { op.end = end }
 // WithValueBytes replaces the value that a put writes.
 func (op *Op) WithValueBytes(v []byte) { op.val = v }
 
-// OpGet returns an operation that reads a key or a range of keys. It panics if it is given an option
-// that is meant for a put.
+// An operation ignores most of the options that are not meant for it. The constructors below panic for
+// the same options as etcd's client does, because programs rely on the others being ignored.
+
+// OpGet returns an operation that reads a key or a range of keys.
 func OpGet(key string, opts ...OpOption) Op {
 	op := Op{t: tRange, key: []byte(key)}
 	op.apply(opts)
-	if op.ignoreValue || op.ignoreLease || op.leaseID != 0 {
-		panic("clientv3: WithLease, WithIgnoreValue and WithIgnoreLease apply to a put, not a get")
-	}
 	return op
 }
 
 // OpDelete returns an operation that deletes a key or a range of keys. It accepts the options that
-// select a range, and [WithPrevKV]. Options that are meant for a get or a put cause a panic.
+// select a range, and [WithPrevKV]. It panics if it is given an option such as [WithLimit], because the
+// caller would then expect fewer keys to be deleted.
 func OpDelete(key string, opts ...OpOption) Op {
 	op := Op{t: tDeleteRange, key: []byte(key)}
 	op.apply(opts)
-	switch {
-	case op.leaseID != 0, op.ignoreValue, op.ignoreLease:
-		panic("clientv3: WithLease, WithIgnoreValue and WithIgnoreLease apply to a put, not a delete")
-	case op.limit != 0, op.rev != 0, op.sort != nil, op.serializable, op.countOnly,
-		op.minModRev != 0, op.maxModRev != 0, op.minCreateRev != 0, op.maxCreateRev != 0:
+	if op.leaseID != 0 || op.hasGetOption() || op.hasWatchOption() {
 		panic("clientv3: a delete accepts only a range of keys and WithPrevKV")
 	}
 	return op
 }
 
-// OpPut returns an operation that writes one key. Options that select a range, or that are meant for a
-// get, cause a panic.
+// OpPut returns an operation that writes one key. It panics if it is given an option that selects a
+// range, a revision or some of the results.
 func OpPut(key, val string, opts ...OpOption) Op {
 	op := Op{t: tPut, key: []byte(key), val: []byte(val)}
 	op.apply(opts)
-	switch {
-	case op.end != nil:
-		panic("clientv3: a put writes one key, not a range")
-	case op.limit != 0, op.rev != 0, op.sort != nil, op.serializable, op.countOnly, op.keysOnly:
+	if op.end != nil || op.hasGetOption() || op.hasWatchOption() {
 		panic("clientv3: a put accepts only WithLease, WithPrevKV, WithIgnoreValue and WithIgnoreLease")
 	}
 	return op
@@ -187,7 +181,7 @@ func OpTxn(cmps []Cmp, thenOps, elseOps []Op) Op {
 func OpWatch(key string, opts ...OpOption) Op {
 	op := Op{t: tRange, key: []byte(key)}
 	op.apply(opts)
-	if op.leaseID != 0 || op.limit != 0 || op.sort != nil || op.serializable || op.countOnly || op.keysOnly {
+	if op.leaseID != 0 || op.hasGetOption() {
 		panic("clientv3: a watch does not accept the options of a get or a put")
 	}
 	return op
@@ -199,19 +193,23 @@ func (op *Op) apply(opts []OpOption) {
 	}
 }
 
+// hasGetOption reports whether op has an option that is allowed only in a get.
+func (op Op) hasGetOption() bool {
+	return op.limit != 0 || op.sort != nil || op.serializable || op.countOnly ||
+		op.minModRev != 0 || op.maxModRev != 0 || op.minCreateRev != 0 || op.maxCreateRev != 0
+}
+
+// hasWatchOption reports whether op has an option that is allowed in a watch, but not in a write.
+func (op Op) hasWatchOption() bool {
+	return op.rev != 0 || op.filterPut || op.filterDelete || op.createdNotify
+}
+
 // IsWrite reports whether the operation may change keys.
 func (op Op) IsWrite() bool {
 	if op.t != tTxn {
 		return op.t != tRange
 	}
-	for _, branch := range [][]Op{op.thenOps, op.elseOps} {
-		for _, o := range branch {
-			if o.IsWrite() {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(op.thenOps, Op.IsWrite) || slices.ContainsFunc(op.elseOps, Op.IsWrite)
 }
 
 func (op Op) toRangeRequest() *pb.RangeRequest {
@@ -308,6 +306,11 @@ const (
 type SortOption struct {
 	Target SortTarget
 	Order  SortOrder
+}
+
+// valid reports whether s is nil, or consists of the constants above.
+func (s *SortOption) valid() bool {
+	return s == nil || SortNone <= s.Order && s.Order <= SortDescend && SortByKey <= s.Target && s.Target <= SortByValue
 }
 
 // noEnd is the special range end that means that the range has no upper bound.

@@ -42,7 +42,6 @@ func TestInvalidOptionsPanic(t *testing.T) {
 	for name, f := range map[string]func(){
 		"put of a range":     func() { OpPut("a", "b", WithPrefix()) },
 		"put at a revision":  func() { OpPut("a", "b", WithRev(1)) },
-		"get with a lease":   func() { OpGet("a", WithLease(1)) },
 		"delete with limit":  func() { OpDelete("a", WithLimit(1)) },
 		"then before if":     func() { (&txn{}).Then().If() },
 		"unknown comparison": func() { Compare(Version("a"), ">=", 1) },

@@ -14,12 +14,12 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// These constants control retries. For unary calls, Config can override all of them except longPause.
+// These constants control retries. For unary calls, Config can override the first three.
 const (
 	maxAttempts = 100                    // maximum number of attempts for one call
-	firstPause  = 25 * time.Millisecond  // pause after every endpoint has been tried once
-	longPause   = 500 * time.Millisecond // pauses double until they reach this length
+	firstPause  = 25 * time.Millisecond  // pause between attempts
 	jitter      = 0.1                    // fraction by which each pause is randomly varied
+	longPause   = 500 * time.Millisecond // for a stream, pauses double until they reach this length
 )
 
 // repeatable is a call option that marks a call as safe to send more than once. gRPC itself ignores it.
@@ -36,13 +36,11 @@ func isRepeatable(options []grpc.CallOption) bool {
 
 // retryUnary makes a call, and retries it as long as that is safe. A read is retried if the member was
 // unavailable. A write is retried only if it certainly had no effect, which is the case if its token
-// was out of date (retried once) or if a learner rejected it. The balancer sends each attempt to the
-// next member.
+// was out of date or if a learner rejected it. The balancer sends each attempt to the next member.
 func (c *Client) retryUnary(
 	ctx context.Context, method string, req, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
-	signedIn := false
 	for attempt := 0; ; attempt++ {
 		err := invoke(ctx, method, req, reply, conn, options...)
 		if err == nil {
@@ -54,17 +52,20 @@ func (c *Client) retryUnary(
 			return err
 		}
 
-		if !signedIn && method != stub.Auth_Authenticate_FullMethodName && c.renewToken(ctx, err) {
-			signedIn = true
+		last := uint(attempt+1) >= c.cfg.MaxUnaryRetries
+		if !last && method != stub.Auth_Authenticate_FullMethodName && c.tokenRefused(err) {
+			if err := c.getToken(ctx); err != nil {
+				return err
+			}
 			continue
 		}
 
 		mayRetry := isRepeatable(options) && status.Code(err) == codes.Unavailable || c.canAvoidLearner(err)
-		if !mayRetry || uint(attempt+1) >= c.cfg.MaxUnaryRetries {
+		if last || !mayRetry {
 			return err
 		}
 		if !c.pause(ctx, attempt) {
-			return err
+			return status.FromContextError(ctx.Err()).Err()
 		}
 	}
 }
@@ -74,25 +75,26 @@ func (c *Client) canAvoidLearner(err error) bool {
 	return isFromLearner(err) && len(c.endpoints.get()) > 1
 }
 
-// pause waits after a failed attempt, but only if that attempt completed a round through all the
-// endpoints. It returns false if ctx is done before the wait is over.
+// pause waits after a failed attempt, but only if that attempt completed a round through a majority of
+// the endpoints. If the cluster works at all, one of those would have responded. pause returns false if
+// ctx is done before the wait is over.
 func (c *Client) pause(ctx context.Context, attempt int) bool {
-	endpoints := max(1, len(c.endpoints.get()))
-	if (attempt+1)%endpoints != 0 {
+	majority := len(c.endpoints.get())/2 + 1
+	if (attempt+1)%majority != 0 {
 		return true
 	}
-	round := (attempt + 1) / endpoints
-	return sleep(ctx, pauseBefore(round, c.cfg.BackoffWaitBetween, c.cfg.BackoffJitterFraction))
+	return sleep(ctx, vary(c.cfg.BackoffWaitBetween, c.cfg.BackoffJitterFraction))
 }
 
-// backoffFor returns how long to wait before reopening a stream. Rounds are counted from 0.
-func backoffFor(round int) time.Duration { return pauseBefore(round+1, firstPause, jitter) }
+// backoffFor returns how long to wait before reopening a stream. The pause doubles with each round, up
+// to longPause. Rounds are counted from 0.
+func backoffFor(round int) time.Duration {
+	return vary(min(longPause, firstPause<<min(round, 10)), jitter)
+}
 
-// pauseBefore returns how long to pause before the given round of retries, counting from 1. The pause
-// starts at first and doubles with each round, up to longPause. It is then varied at random by up to the
-// fraction spread, so that clients that failed together do not all retry together.
-func pauseBefore(round int, first time.Duration, spread float64) time.Duration {
-	d := max(first, min(longPause, first<<min(round-1, 10)))
+// vary changes d at random by up to the fraction spread, so that clients that failed together do not all
+// retry together.
+func vary(d time.Duration, spread float64) time.Duration {
 	return d + time.Duration((rand.Float64()*2-1)*spread*float64(d))
 }
 

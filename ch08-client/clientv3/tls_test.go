@@ -138,7 +138,7 @@ func TestWhichServersAClientTrusts(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l, port := listenTCP(t)
 			k := serveTLS(t, l, &tls.Config{Certificates: []tls.Certificate{c.server}})
-			client := open(t, Config{Endpoints: []string{c.endpoint + port}, TLS: c.client, DisableRetry: true})
+			client := open(t, Config{Endpoints: []string{c.endpoint + port}, TLS: c.client, DisableRetry: true, ExplainErrors: true})
 			_, err := client.Put(soon(t), "a", "1")
 			if c.err == "" {
 				require.NoError(t, err)

@@ -13,17 +13,11 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// token holds the user's credentials and current auth token. It implements
-// credentials.PerRPCCredentials, so gRPC attaches the token, if there is one, to every call.
+// token holds the client's current auth token. It implements credentials.PerRPCCredentials, so gRPC
+// attaches the token, if there is one, to every call.
 type token struct {
-	username, password string
-
 	mu    sync.Mutex
 	value string
-}
-
-func newToken(username, password string) *token {
-	return &token{username: username, password: password}
 }
 
 // GetRequestMetadata implements credentials.PerRPCCredentials. It omits the token from Authenticate
@@ -51,50 +45,33 @@ func (t *token) set(value string) {
 	t.value = value
 }
 
-// refused reports whether err can be fixed by getting a new token. That is the case if the client has
-// a user name, and the token is missing, has expired, or predates a change to the users or roles.
-func (t *token) refused(err error) bool {
-	if t.username == "" {
-		return false
+// tokenRefused reports whether a call that failed with err had no effect, and may succeed after
+// [Client.getToken]. That is the case if the client has a user name, and the token is missing or has
+// expired. It is also the case if the users or roles have changed since the token was issued, or during
+// the call. The latter also happens to a client that is known by its certificate, and has no token.
+func (c *Client) tokenRefused(err error) bool {
+	err = rpctypes.Error(err)
+	if errors.Is(err, rpctypes.ErrAuthOldRevision) {
+		return c.cfg.Token == ""
 	}
-	mapped := rpctypes.Error(err)
-	return errors.Is(mapped, rpctypes.ErrInvalidAuthToken) ||
-		errors.Is(mapped, rpctypes.ErrUserEmpty) && t.empty() ||
-		errors.Is(mapped, rpctypes.ErrAuthOldRevision)
+	invalid := errors.Is(err, rpctypes.ErrInvalidAuthToken) || errors.Is(err, rpctypes.ErrUserEmpty)
+	return invalid && c.cfg.Username != ""
 }
 
-// renewToken gets a new auth token if err means that the server refused the old token. renewToken
-// reports whether it got one. If so, the call that failed with err can safely be retried, because the
-// refused attempt had no effect.
+// renewToken gets a new auth token if err means that the server refused the old token. It reports
+// whether the stream that failed with err should be opened again.
 func (c *Client) renewToken(ctx context.Context, err error) bool {
-	return c.token.refused(err) && c.getToken(ctx) == nil
+	return c.tokenRefused(err) && c.getToken(ctx) == nil
 }
 
-func (t *token) empty() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.value == ""
-}
-
-// signIn gets the client's first token, if the client has a user name.
-func (c *Client) signIn() error {
-	if c.token.username == "" {
+// getToken requests a new token, if the client has a user name. If authentication turns out to be off,
+// getToken drops the old token, because etcd before 3.4.28 would keep rejecting calls that carry a token.
+func (c *Client) getToken(ctx context.Context) error {
+	if c.cfg.Username == "" {
 		return nil
 	}
 
-	ctx := c.ctx
-	if c.cfg.DialTimeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.cfg.DialTimeout)
-		defer cancel()
-	}
-	return c.getToken(ctx)
-}
-
-// getToken requests a new token. If authentication turns out to be off, getToken drops the old token,
-// because etcd before 3.4.28 would keep rejecting calls that carry a token.
-func (c *Client) getToken(ctx context.Context) error {
-	response, err := c.Authenticate(ctx, c.token.username, c.token.password)
+	response, err := c.Authenticate(ctx, c.cfg.Username, c.cfg.Password)
 	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
 		c.token.set("")
 		return nil

@@ -18,8 +18,8 @@ import (
 // TestErrorsOfRefusedWatches: the reason is the text of a status. Only errors about tokens are
 // retried.
 func TestErrorsOfRefusedWatches(t *testing.T) {
-	signedIn := newToken("al", "secret")
-	signedIn.set("a token")
+	signedIn := newClient(Config{Username: "al", Password: "secret"})
+	withFixedToken := newClient(Config{Token: "a token"})
 	for _, row := range []struct {
 		r         *pb.WatchResponse
 		want      error
@@ -34,8 +34,8 @@ func TestErrorsOfRefusedWatches(t *testing.T) {
 	} {
 		err := createError(row.r)
 		require.Equal(t, row.want, err, row.r.CancelReason)
-		require.Equal(t, row.worthATry, signedIn.refused(err), row.r.CancelReason)
-		require.False(t, newToken("", "").refused(err), "a client without a user cannot sign in: %s", row.r.CancelReason)
+		require.Equal(t, row.worthATry, signedIn.tokenRefused(err), row.r.CancelReason)
+		require.False(t, withFixedToken.tokenRefused(err), "a client without a user cannot sign in: %s", row.r.CancelReason)
 	}
 }
 

@@ -3,6 +3,7 @@ package clientv3
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
@@ -18,7 +19,7 @@ type Txn interface {
 
 	// Commit sends the transaction. It returns rpctypes.ErrDuplicateKey if a branch writes a key twice,
 	// and rpctypes.ErrTooManyOps if the transaction is too large. Conditions that do not hold are not
-	// an error; check the response's Succeeded field.
+	// an error; check the response's Succeeded field. Each call to Commit sends the transaction again.
 	Commit() (*TxnResponse, error)
 }
 
@@ -27,7 +28,6 @@ const (
 	stageIf = iota + 1
 	stageThen
 	stageElse
-	stageCommit
 )
 
 // txn implements Txn. It is not safe for concurrent use.
@@ -40,9 +40,9 @@ type txn struct {
 
 // NewTxn returns a transaction whose Commit calls kv.Do. It is meant for implementations of [KV] that
 // wrap another KV.
-func NewTxn(ctx context.Context, kv KV) Txn { return &txn{kv: kv, ctx: ctx} }
+func NewTxn(ctx context.Context, kv KV) Txn { return &txn{kv: kv, ctx: ctx, op: Op{t: tTxn}} }
 
-// enter advances the transaction to the given stage (If, Then, Else or Commit). It panics if that stage
+// enter advances the transaction to the given stage (If, Then or Else). It panics if that stage
 // has already been reached, because silently replacing or reordering the parts would build a transaction
 // that the author did not intend.
 func (t *txn) enter(stage int, name string) {
@@ -54,25 +54,23 @@ func (t *txn) enter(stage int, name string) {
 
 func (t *txn) If(cs ...Cmp) Txn {
 	t.enter(stageIf, "If")
-	t.op.cmps = append([]Cmp(nil), cs...)
+	t.op.cmps = slices.Clone(cs)
 	return t
 }
 
 func (t *txn) Then(ops ...Op) Txn {
 	t.enter(stageThen, "Then")
-	t.op.thenOps = append([]Op(nil), ops...)
+	t.op.thenOps = slices.Clone(ops)
 	return t
 }
 
 func (t *txn) Else(ops ...Op) Txn {
 	t.enter(stageElse, "Else")
-	t.op.elseOps = append([]Op(nil), ops...)
+	t.op.elseOps = slices.Clone(ops)
 	return t
 }
 
 func (t *txn) Commit() (*TxnResponse, error) {
-	t.enter(stageCommit, "Commit")
-	t.op.t = tTxn
 	r, err := t.kv.Do(t.ctx, t.op)
 	return r.txn, err
 }

@@ -57,10 +57,9 @@ func (e *EndpointError) Unwrap() error { return e.Err }
 // ErrSilent is the reason in an [EndpointError] when a step did not finish in time.
 var ErrSilent = errors.New("no answer in time")
 
-// UnansweredError is returned by a call that got no response, either because its deadline expired or
-// because there was no connection and [Config.DisableRetry] is set. Where etcd's own client returns a
-// bare context.DeadlineExceeded, this error adds what happened at each endpoint. Its message looks like
-// this, but on one line:
+// UnansweredError describes a call that got no response, either because its deadline expired or because
+// there was no connection and [Config.DisableRetry] is set. Calls return it only if [Config.ExplainErrors]
+// is set. Its message looks like this, but on one line:
 //
 //	context deadline exceeded: 10.0.0.1:2379: TCP: connect: connection refused;
 //	10.0.0.2:2379: gRPC: no answer in time
@@ -78,27 +77,24 @@ type UnansweredError struct {
 	Endpoints []*EndpointError
 }
 
-// Error returns the short message, followed by the error for each endpoint.
+// Error returns the message of Err, followed by the error for each endpoint.
 func (e *UnansweredError) Error() string {
 	reasons := make([]string, len(e.Endpoints))
 	for i, endpoint := range e.Endpoints {
 		reasons[i] = endpoint.Error()
 	}
-	return e.Short() + ": " + strings.Join(reasons, "; ")
-}
 
-// Short returns the message without the details about the endpoints.
-func (e *UnansweredError) Short() string {
+	summary := e.Err.Error()
 	if status.Code(e.Err) == codes.Unavailable {
-		return "no connection" // gRPC's own message would describe just one of the endpoints
+		summary = "no connection" // gRPC's own message would describe just one of the endpoints
 	}
-	return e.Err.Error()
+	return summary + ": " + strings.Join(reasons, "; ")
 }
 
 // Unwrap returns Err. The errors in Endpoints are not part of the chain.
 func (e *UnansweredError) Unwrap() error { return e.Err }
 
-// callUnary is the interceptor for all unary calls. It adds retries, and returns an [UnansweredError]
+// callUnary is the interceptor for all unary calls. It adds retries, and may return an [UnansweredError]
 // if the call gets no response.
 func (c *Client) callUnary(
 	ctx context.Context, method string, req, reply any,
@@ -113,7 +109,7 @@ func (c *Client) callUnary(
 }
 
 // openStream is the interceptor for all streams. If a stream cannot be opened because no member
-// responds, openStream returns an [UnansweredError] that describes each endpoint.
+// responds, openStream may return an [UnansweredError] that describes each endpoint.
 func (c *Client) openStream(
 	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
 	method string, open grpc.Streamer, options ...grpc.CallOption,
@@ -126,8 +122,8 @@ func (c *Client) openStream(
 }
 
 // Explain turns context.DeadlineExceeded into an [UnansweredError] that describes the state of each
-// endpoint. It is for callers that time out while waiting on a watch or another stream. Ordinary calls
-// already return such an error.
+// endpoint. It is for callers that time out while waiting on a watch or another stream. Like the errors
+// of ordinary calls, the result has these details only if [Config.ExplainErrors] is set.
 func (c *Client) Explain(err error) error {
 	return toErr(c.ctx, c.explain(status.FromContextError(err).Err(), true))
 }
@@ -135,6 +131,10 @@ func (c *Client) Explain(err error) error {
 // explain wraps err in an UnansweredError if err means that the call got no response. The read argument
 // should be true if the call cannot have changed anything.
 func (c *Client) explain(err error, read bool) error {
+	if !c.cfg.ExplainErrors {
+		return err
+	}
+
 	code := status.Code(err)
 	sent := c.attempts.everConnected() && !neverSent(status.Convert(err).Message())
 	if code != codes.DeadlineExceeded && (code != codes.Unavailable || sent) {
@@ -248,7 +248,7 @@ func endpointOf(ctx context.Context) string {
 	return name
 }
 
-// dial connects to an address of the form "network:address", and records how far the connection gets.
+// dial connects to an address from endpoint.forResolver, and records how far the connection gets.
 // It always connects directly, ignoring any proxy settings in the environment.
 func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 	endpoint := endpointOf(ctx)
@@ -258,8 +258,8 @@ func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil
 	}}
 
-	network, address, _ := strings.Cut(addr, ":")
-	conn, err := d.DialContext(ctx, network, address)
+	to := parseEndpoint(addr)
+	conn, err := d.DialContext(ctx, to.network, to.address)
 	if err != nil {
 		step := StepConnect
 		if errors.As(err, new(*net.DNSError)) {
@@ -346,23 +346,31 @@ func explainHandshake(err error) (Step, error) {
 	return StepTLS, err
 }
 
-// alertOf returns an error wrapping ErrRefused if err is a TLS alert from the server, and nil otherwise.
-// An alert usually means that the server did not accept the client's certificate.
+// alertOf returns an error that says whose certificate is to blame if err is a TLS alert from the server,
+// and nil otherwise (RFC 8446 §6.2). In TLS 1.2, a missing client certificate causes a handshake failure.
 func alertOf(err error) error {
 	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "remote error" { // crypto/tls does not export the alert's type
-		return fmt.Errorf("%w (%w)", ErrRefused, op.Err)
+	if !errors.As(err, &op) || op.Op != "remote error" {
+		return nil
 	}
-	return nil
+
+	switch alert := op.Err.Error(); { // crypto/tls does not export the alert's type
+	case strings.Contains(alert, "certificate"), alert == "tls: handshake failure":
+		return fmt.Errorf("%w (%w)", ErrRefused, op.Err)
+	case alert == "tls: internal error", alert == "tls: unrecognized name":
+		return fmt.Errorf("%w (%w)", ErrServerCertificate, op.Err)
+	}
+	return op
 }
 
 // These errors appear in [EndpointError.Err]. They mean that the client and the server disagree about
 // TLS, or that the endpoint is not an etcd client port.
 var (
-	ErrNoTLS    = errors.New("the server does not speak TLS on this port")
-	ErrRefused  = errors.New("the server refuses this client's certificate, or requires one")
-	ErrWantsTLS = errors.New("the server closed a connection without TLS")
-	ErrNotHTTP2 = errors.New("the server does not speak HTTP/2: a web server, or the port for etcd's peers")
+	ErrNoTLS             = errors.New("the server does not speak TLS on this port")
+	ErrRefused           = errors.New("the server refuses this client's certificate, or requires one")
+	ErrServerCertificate = errors.New("the server cannot use its own certificate")
+	ErrWantsTLS          = errors.New("the server closed a connection without TLS")
+	ErrNotHTTP2          = errors.New("the server does not speak HTTP/2: a web server, or the port for etcd's peers")
 )
 
 // checkedConn is a connection that verifies that the first bytes from the server are an HTTP/2 frame.

@@ -3,6 +3,7 @@ package clientv3
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -37,6 +38,9 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	t.Cleanup(func() { _ = curt.Close() })
 	go hangUp(curt)
 	trusting := &tls.Config{RootCAs: ca.pool}
+	failToLoad := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return nil, errors.New("private key does not match public key")
+	}
 
 	for _, c := range []struct {
 		name, endpoint string
@@ -61,10 +65,17 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 			StepTLS, "has expired"},
 		{"no certificate of the client's", "https://" + member(&tls.Config{Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert}), trusting,
 			StepTLS, ErrRefused.Error()},
+		{"no certificate of the client's, TLS 1.2", "https://" + member(&tls.Config{Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}), trusting,
+			StepTLS, ErrRefused.Error()},
+		{"the server's key and certificate do not match", "https://" + member(&tls.Config{GetCertificate: failToLoad}), trusting,
+			StepTLS, ErrServerCertificate.Error()},
+		{"the server has no certificate", "https://" + member(&tls.Config{}), trusting, StepTLS, ErrServerCertificate.Error()},
+		{"no common version of TLS", "https://" + member(&tls.Config{Certificates: good.Certificates, MaxVersion: tls.VersionTLS12}), &tls.Config{MinVersion: tls.VersionTLS13},
+			StepTLS, "TLS: remote error: tls: protocol version not supported"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			client := open(t, Config{Endpoints: []string{c.endpoint}, TLS: c.tls})
+			client := open(t, Config{Endpoints: []string{c.endpoint}, TLS: c.tls, ExplainErrors: true})
 			awaitStep(t, client, c.endpoint, c.step, c.says)
 			ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 			defer cancel()
@@ -82,6 +93,12 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	}
 }
 
+func TestAProxyInTheEnvironmentIsIgnored(t *testing.T) {
+	t.Setenv("HTTPS_PROXY", unusedAddress(t))
+	client := open(t, Config{Endpoints: []string{"member.invalid:2379"}})
+	awaitStep(t, client, "member.invalid:2379", StepResolve, "member.invalid")
+}
+
 // awaitStep returns when the client has got as far as it can. A call may then have little time, also on
 // a busy machine.
 func awaitStep(t *testing.T, client *Client, endpoint string, step Step, says string) {
@@ -97,7 +114,7 @@ func awaitStep(t *testing.T, client *Client, endpoint string, step Step, says st
 // A member that received the request and stopped answering may have executed the write.
 func TestAWriteThatWasSentMayTakeEffect(t *testing.T) {
 	k := &unreliableKV{silent: true}
-	client := open(t, Config{Endpoints: []string{unusedAddress(t), serve(t, k)}})
+	client := open(t, Config{Endpoints: []string{unusedAddress(t), serve(t, k)}, ExplainErrors: true})
 	awaitStep(t, client, client.Endpoints()[0], StepConnect, "refused")
 	awaitStep(t, client, client.Endpoints()[1], StepCall, "")
 	ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)

@@ -68,7 +68,7 @@ func (r *WatchResponse) Err() error {
 	case r.CompactRevision != 0:
 		return rpctypes.ErrCompacted
 	case r.Canceled && r.CancelReason != "":
-		return errors.New(r.CancelReason)
+		return rpctypes.Error(errors.New(r.CancelReason))
 	case r.Canceled:
 		return rpctypes.ErrFutureRev
 	}
@@ -92,8 +92,8 @@ type Watcher interface {
 	//
 	// The watch runs until ctx is done or an error occurs, which the final response reports through
 	// [WatchResponse.Err]. If the connection breaks, the watch resumes on another member without losing
-	// or repeating events. If the caller falls about 16 MiB behind, the watch pauses until the caller
-	// catches up.
+	// or repeating events. Responses that the caller has not read yet are kept in memory, without a
+	// limit. If the Watcher has been closed, Watch returns a closed channel.
 	//
 	// Watches whose contexts carry the same gRPC metadata share a stream.
 	Watch(ctx context.Context, key string, opts ...OpOption) WatchChan
@@ -129,8 +129,7 @@ func WithCallNumber(ctx context.Context, number uint64) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataHopKey, strconv.FormatUint(number, 10))
 }
 
-// ErrWatcherClosed is returned by a [Watcher] that is used after it has been closed.
-var ErrWatcherClosed = errors.New("etcdclient: watcher is closed")
+var errWatcherClosed = errors.New("etcdclient: watcher is closed")
 
 type watcher struct {
 	client *Client
@@ -140,8 +139,6 @@ type watcher struct {
 	streams map[string]*watchStream // indexed by streamKeyFromCtx; only streams that have watches
 	closed  bool
 	running sync.WaitGroup
-
-	backlogBytes int64 // normally watchBacklogBytes, but tests lower it
 }
 
 // NewWatcher returns a [Watcher] that uses c's connection.
@@ -149,23 +146,16 @@ func NewWatcher(c *Client) Watcher { return NewWatchFromWatchClient(stub.NewWatc
 
 // NewWatchFromWatchClient returns a [Watcher] that belongs to c, but opens its streams through remote.
 func NewWatchFromWatchClient(remote stub.WatchClient, c *Client) Watcher {
-	return &watcher{client: c, remote: remote, streams: map[string]*watchStream{}, backlogBytes: watchBacklogBytes}
+	return &watcher{client: c, remote: remote, streams: map[string]*watchStream{}}
 }
 
 func (w *watcher) Watch(ctx context.Context, key string, opts ...OpOption) WatchChan {
-	c := newWatchCaller(ctx, OpWatch(key, opts...), w.backlogBytes)
+	c := newWatchCaller(ctx, OpWatch(key, opts...))
 	w.client.cfg.Hop.AtCall(ctx, hop.Watching, 0)
 	stream := w.join(c)
 	if stream == nil {
-		closed := make(chan WatchResponse, 1)
-		closed <- WatchResponse{
-			Header:   &pb.ResponseHeader{},
-			Events:   []*Event{},
-			Canceled: true,
-			closeErr: ErrWatcherClosed,
-		}
-		close(closed)
-		return closed
+		close(c.out)
+		return c.out
 	}
 	return stream.watch(c)
 }
@@ -208,7 +198,7 @@ func (w *watcher) RequestProgress(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
-		return ErrWatcherClosed
+		return errWatcherClosed
 	}
 	if s := w.streams[streamKeyFromCtx(ctx)]; s != nil {
 		s.inbox.push(streamInput{progress: true})

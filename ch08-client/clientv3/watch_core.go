@@ -64,7 +64,6 @@ const (
 	phaseUnsent    watchPhase = iota // the create request has not been sent
 	phaseRequested                   // waiting for the server to confirm the creation
 	phaseOpen                        // receiving events
-	phasePaused                      // canceled on the server until a slow caller catches up
 	phaseCanceled                    // like phaseRequested, but the caller has already canceled
 	phaseClosed                      // permanently finished
 )
@@ -131,7 +130,7 @@ func cancelRequest(id int64) *pb.WatchRequest {
 func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	switch w.phase {
 	case phaseUnsent:
-		c.unsent = without(c.unsent, w)
+		c.unsent = slices.DeleteFunc(c.unsent, func(x *watchState) bool { return x == w })
 	case phaseRequested:
 		w.phase = phaseCanceled // receiveCreated will cancel it once its ID is known (invariant 4)
 		return nil
@@ -143,37 +142,6 @@ func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	}
 	w.phase = phaseClosed
 	return nil
-}
-
-// pause suspends an open watch, remembering how far it got, and returns the request that cancels it on
-// the server. Events that are already in flight are dropped, and the server sends them again when the
-// watch is resumed (invariant 2).
-func (c *watchCore) pause(w *watchState) []*pb.WatchRequest {
-	if w.phase != phaseOpen {
-		return nil
-	}
-
-	delete(c.open, w.id)
-	c.canceled[w.id] = true
-	send := []*pb.WatchRequest{cancelRequest(w.id)}
-	w.phase, w.id, w.pieces = phasePaused, -1, nil
-	return send
-}
-
-// resume queues a paused watch to be requested again. It does nothing if the watch is no longer paused.
-func (c *watchCore) resume(w *watchState) {
-	if w.phase == phasePaused {
-		c.add(w)
-	}
-}
-
-func without(list []*watchState, w *watchState) []*watchState {
-	for i, x := range list {
-		if x == w {
-			return append(list[:i:i], list[i+1:]...)
-		}
-	}
-	return list
 }
 
 // broken resets the watch state after the stream has failed. It queues every active watch to be
@@ -285,7 +253,6 @@ func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 		Events:          []*Event{},
 		CompactRevision: r.CompactRevision,
 		Canceled:        true,
-		Created:         r.Created,
 		CancelReason:    r.CancelReason,
 	}}
 }

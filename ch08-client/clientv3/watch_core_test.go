@@ -207,22 +207,13 @@ func (m *fakeMember) step() {
 			}
 		}
 	}
-	switch rapid.IntRange(0, 6).Draw(m.t, "step") {
+	switch rapid.IntRange(0, 5).Draw(m.t, "step") {
 	case 0:
 		m.core.broken()
 		m.connected = false
 	case 1:
 		if m.id >= 0 { // there are no more events up to here
 			m.deliver(&pb.WatchResponse{WatchId: m.id, Header: header(m.sent)})
-		}
-	case 2:
-		if m.id >= 0 { // the caller is slow, and then reads again
-			m.core.pause(m.watch)
-			if rapid.Bool().Draw(m.t, "late events") {
-				m.deliver(events(m.id, m.sent+1))
-			}
-			m.core.resume(m.watch)
-			m.connected = false
 		}
 	default:
 		if m.id < 0 {

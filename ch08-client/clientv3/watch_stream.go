@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -28,7 +27,7 @@ type watchStream struct {
 	key     string
 	watches int // number of watches whose channel is open; guarded by owner.mu
 
-	ctx    context.Context // carries the first watch's metadata, but outlives that watch
+	ctx    context.Context // carries the values of the first watch's context, but outlives that watch
 	cancel context.CancelFunc
 	inbox  *queue[streamInput]
 
@@ -43,7 +42,6 @@ type watchStream struct {
 type streamInput struct {
 	add       *watchCaller
 	leave     *watchCaller
-	resume    *watchCaller
 	progress  bool
 	connected *queue[*pb.WatchRequest]
 	response  *pb.WatchResponse
@@ -56,16 +54,10 @@ type watchCaller struct {
 	ctx     context.Context
 	out     chan WatchResponse
 	reports *queue[report]
-	backlog backlog       // size of the queued reports, including the one being delivered
 	ready   chan struct{} // closed once the watch has been created or has failed
 }
 
 func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
-	streamCtx := w.client.ctx
-	if md, ok := metadata.FromOutgoingContext(ctx); ok {
-		streamCtx = metadata.NewOutgoingContext(streamCtx, md.Copy())
-	}
-
 	s := &watchStream{
 		owner:   w,
 		key:     key,
@@ -73,17 +65,16 @@ func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
 		core:    newWatchCore(),
 		callers: map[*watchState]*watchCaller{},
 	}
-	s.ctx, s.cancel = context.WithCancel(streamCtx)
+	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return s
 }
 
-func newWatchCaller(ctx context.Context, op Op, backlogBytes int64) *watchCaller {
+func newWatchCaller(ctx context.Context, op Op) *watchCaller {
 	return &watchCaller{
 		state:   newWatchState(op),
 		ctx:     ctx,
 		out:     make(chan WatchResponse),
 		reports: newQueue[report](),
-		backlog: backlog{limit: backlogBytes},
 		ready:   make(chan struct{}),
 	}
 }
@@ -121,7 +112,7 @@ func (s *watchStream) connections() *connections[pb.WatchRequest, pb.WatchRespon
 		},
 		connected: func(sendQueue *queue[*pb.WatchRequest]) { s.inbox.push(streamInput{connected: sendQueue}) },
 		received: func(response *pb.WatchResponse) error {
-			if err := createError(response); s.owner.client.token.refused(err) {
+			if err := createError(response); s.owner.client.tokenRefused(err) {
 				return err // a stream keeps the token it was opened with, so a new token needs a new stream
 			}
 			s.inbox.push(streamInput{response: response})
@@ -141,8 +132,6 @@ func (s *watchStream) take(in streamInput) {
 	case in.leave != nil:
 		delete(s.callers, in.leave.state)
 		s.pending = append(s.pending, s.core.cancel(in.leave.state)...)
-	case in.resume != nil:
-		s.core.resume(in.resume.state)
 	case in.progress:
 		s.pending = append(s.pending, &pb.WatchRequest{
 			RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}})
@@ -175,16 +164,12 @@ func (s *watchStream) send() {
 	s.pending = nil
 }
 
-// report queues each response for the caller of its watch, and pauses any watch whose queue of unread
-// responses has grown too large.
+// report queues each response for the caller of its watch. It never blocks, however slowly that caller
+// reads.
 func (s *watchStream) report(reports []report) {
 	for _, r := range reports {
 		if c := s.callers[r.to]; c != nil {
-			pause := c.backlog.add(&r)
 			c.reports.push(r)
-			if pause {
-				s.pending = append(s.pending, s.core.pause(c.state)...)
-			}
 		}
 		if r.last {
 			delete(s.callers, r.to)
@@ -245,14 +230,13 @@ func (s *watchStream) deliver(c *watchCaller) {
 		}
 		announce()
 
-		size := r.bytes() // measure the response now, because the caller may modify it
 		if len(r.response.Events) > 0 {
 			ids := hop.IDs{Call: hop.CallOf(ctx), Revision: r.response.Header.Revision}
 			s.owner.client.cfg.Hop.At(hop.Delivered, ids)
 		}
 
 		// The confirmation that the watch was created is passed on only if the caller asked for it.
-		if !r.response.Created || r.response.Canceled || c.state.op.createdNotify {
+		if !r.response.Created || c.state.op.createdNotify {
 			select {
 			case c.out <- r.response:
 			case <-ctx.Done():
@@ -261,9 +245,6 @@ func (s *watchStream) deliver(c *watchCaller) {
 			}
 		}
 
-		if c.backlog.taken(size) {
-			s.inbox.push(streamInput{resume: c})
-		}
 		if r.last {
 			return
 		}

@@ -90,7 +90,7 @@ func (c *cluster) client(host string, members ...string) *clientv3.Client {
 
 func (c *cluster) clientWithToken(token, host string, members ...string) *clientv3.Client {
 	dial := func(ctx context.Context, addr string) (net.Conn, error) {
-		return c.Network().Host(host).DialContext(ctx, "tcp", strings.TrimPrefix(addr, "tcp:"))
+		return c.Network().Host(host).DialContext(ctx, "tcp", addr)
 	}
 	cfg := clientv3.Config{Token: token, DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)}}
 	for _, name := range members {

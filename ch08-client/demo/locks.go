@@ -39,13 +39,13 @@ func playLease(c *cluster) {
 	time.Sleep(time.Second)
 	c.Network().Cut("service", "m1")
 	show("the service is cut off")
-	_, open := <-renewed
-	scene.Check(!open, "the client gives up on the lease")
-	show("service: the channel of KeepAlive is closed")
-
 	event := (<-watch).Events[0]
 	show(fmt.Sprintf("observer: %v %s", event.Type, event.Kv.Key))
 	scene.Check(event.Type == clientv3.EventTypeDelete, "the key is deleted with its lease")
+
+	_, open := <-renewed
+	scene.Check(!open, "the client gives up on the lease")
+	show("service: the channel of KeepAlive is closed")
 }
 
 // playLock shows sessions competing for a lock, and how the fencing token blocks writes from a session

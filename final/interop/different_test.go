@@ -22,13 +22,11 @@ var different = []struct{ reason, names string }{
 		Client.Password Client.Token Client.Username`},
 	{"it is a method of Client alone", `
 		Auth.Authenticate`},
-	{"Status tells which version a member has", `
-		Config.RejectOldCluster ErrOldCluster`},
 	{"every call returns translated errors", `
-		ContextError IsConnCanceled`},
+		ContextError`},
 	{"an Op returns its range, for every option", `
 		IsOptsWithFromKey IsOptsWithPrefix Op.IsOptsWithFromKey Op.IsOptsWithPrefix`},
-	{"the buffer of a watch has a limit, so there is no warning", `
+	{"the client does not log how long a watch waits for its reader", `
 		WithWatchBufLog`},
 	{"no other function takes or returns them", `
 		AutoWatchID CompareCreated CompareModified CompareResult CompareTarget CompareValue CompareVersion

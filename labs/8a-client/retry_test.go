@@ -16,7 +16,7 @@ func TestAReadIsRetried(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		start := time.Now()
 		explain.Expect(s, ruleRead, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Range Range Range] ok", s.call("Range", failing(codes.Unavailable, 2)...))
-		explain.Expect(s, ruleRead, lang.Text{EN: "both pauses, without their jitter", ZH: "兩次等待的總時間（不計隨機的增減）"}, 75*time.Millisecond, time.Since(start).Round(25*time.Millisecond))
+		explain.Expect(s, ruleRead, lang.Text{EN: "both pauses, without their jitter", ZH: "兩次等待的總時間（不計隨機的增減）"}, 50*time.Millisecond, time.Since(start).Round(25*time.Millisecond))
 		explain.Expect(s, ruleRead, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Range] error", s.call("Range", failing(codes.InvalidArgument, 1)...))
 	})
 }
@@ -55,16 +55,20 @@ func TestRetriesEnd(t *testing.T) {
 	})
 }
 
-func TestATokenIsRenewedOnce(t *testing.T) {
+func TestATokenIsRenewed(t *testing.T) {
 	serve(t, clientv3.Config{Username: "ada", Password: "secret"}, func(s *server) {
 		old := rpctypes.ErrGRPCInvalidAuthToken
 		explain.Expect(s, ruleToken, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put Authenticate Put] ok", s.call("Put", old))
-		explain.Expect(s, ruleToken, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put Authenticate Put] error", s.call("Put", old, nil, old))
+		explain.Expect(s, ruleToken, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put Authenticate Put Authenticate Put] ok", s.call("Put", old, nil, old))
 		explain.Expect(s, ruleToken, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put Authenticate] error", s.call("Put", old, old))
 	})
 	serve(t, clientv3.Config{Username: "ada", Password: "secret", MaxUnaryRetries: 3}, func(s *server) {
 		s.Tell(lang.Text{EN: "MaxUnaryRetries is 3", ZH: "MaxUnaryRetries是3"})
 		failures := append([]error{rpctypes.ErrGRPCInvalidAuthToken, nil}, failing(codes.Unavailable, 5)...)
 		explain.Expect(s, ruleCounted, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Range Authenticate Range Range] error", s.call("Range", failures...))
+
+		old := rpctypes.ErrGRPCInvalidAuthToken
+		calls := s.call("Put", old, nil, old, nil, old)
+		explain.Expect(s, ruleCounted, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put Authenticate Put Authenticate Put] error", calls)
 	})
 }

@@ -50,8 +50,8 @@ var (
 		ZH: "停止重試：總共最多MaxUnaryRetries次；設定DisableRetry或context結束後不再嘗試（任務8A.3；書中§8.2.3）",
 	})
 	ruleToken = explain.Rule(lang.Text{
-		EN: "old token: for any call except Authenticate, the token is refreshed once and the call is retried (task 8A.3; book §8.2.3)",
-		ZH: "過期的token：除了Authenticate，每個呼叫可以更新一次token並重送（任務8A.3；書中§8.2.3）",
+		EN: "old token: for any call except Authenticate, the token is refreshed and the call is retried (task 8A.3; book §8.2.3)",
+		ZH: "過期的token：除了Authenticate，每個呼叫都可以更新token並重送（任務8A.3；書中§8.2.3）",
 	})
 	ruleCounted = explain.Rule(lang.Text{
 		EN: "every attempt counts: that includes an attempt that failed because of the token (task 8A.3)",

@@ -28,23 +28,19 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
 // prefix translates between the keys that the program sees and the keys that the cluster stores.
 //
 //	N1  A translated range covers the same keys that the original would cover if the program had the
 //	    cluster to itself. The translated range never extends beyond the prefix.
-//	N2  An empty key stays empty, so the server rejects it as usual. Otherwise the key would turn into
-//	    the prefix itself, which does not correspond to any of the program's keys.
+//	N2  A get, put or delete with an empty key is rejected as usual. In a transaction or a watch, the
+//	    empty key stands for the prefix itself, as in etcd's package.
 type prefix string
 
-// key returns k with the prefix added. An empty key stays empty (invariant N2 of [prefix]).
-func (p prefix) key(k []byte) []byte {
-	if len(k) == 0 {
-		return nil
-	}
-	return append([]byte(p), k...)
-}
+// key returns k with the prefix added.
+func (p prefix) key(k []byte) []byte { return append([]byte(p), k...) }
 
 // end translates the end of a range. An empty end, meaning a single key, stays empty. "\x00", meaning no
 // upper bound, becomes the end of the range of keys that have the prefix (invariant N1 of [prefix]).
@@ -121,6 +117,9 @@ func (k *kv) Delete(ctx context.Context, key string, opts ...clientv3.OpOption) 
 }
 
 func (k *kv) Do(ctx context.Context, op clientv3.Op) (clientv3.OpResponse, error) {
+	if len(op.KeyBytes()) == 0 && !op.IsTxn() {
+		return clientv3.OpResponse{}, rpctypes.ErrEmptyKey
+	}
 	r, err := k.KV.Do(ctx, k.prefix.op(op))
 	if err != nil {
 		return clientv3.OpResponse{}, err
@@ -172,17 +171,14 @@ func NewWatcher(inner clientv3.Watcher, p string) clientv3.Watcher {
 
 func (w *watcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	asked := clientv3.OpGet(key, opts...) // applies the options, to find out which range they select
-	from, end := asked.KeyBytes(), w.prefix.end(asked.RangeBytes())
-	if len(from) == 0 {
-		from = []byte{0} // the server treats an empty key in a watch as the smallest key
-	}
+	end := w.prefix.end(asked.RangeBytes())
 	opts = append(opts[:len(opts):len(opts)], clientv3.WithRange(string(end)))
-	inner := w.Watcher.Watch(ctx, string(w.prefix.key(from)), opts...)
+	inner := w.Watcher.Watch(ctx, string(w.prefix)+key, opts...)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ctx.Err() != nil {
-		return inner // the inner watcher is closed too, so its channel reports the error
+		return inner // the inner watcher is closed too, and so is its channel
 	}
 	out := make(chan clientv3.WatchResponse)
 	w.running.Go(func() { w.pass(ctx, inner, out) })

@@ -107,6 +107,10 @@ var someKeys = []string{"", "\x00", "a", "a\x00", "b", "b\xff", "\xff", "\xff\xf
 
 func randomOp(rnd *rand.Rand, depth int) clientv3.Op {
 	key, end := someKeys[rnd.IntN(len(someKeys))], someKeys[rnd.IntN(len(someKeys))]
+	nested := depth < 2
+	if key == "" && nested {
+		key = "a" // in a transaction, the empty key stands for the prefix itself (N2)
+	}
 	ranges := []clientv3.OpOption{clientv3.WithRange(end), clientv3.WithPrefix(), clientv3.WithFromKey(), clientv3.WithRange("")}
 	which := ranges[rnd.IntN(len(ranges))]
 	switch n := rnd.IntN(10); {
@@ -116,6 +120,9 @@ func randomOp(rnd *rand.Rand, depth int) clientv3.Op {
 		return clientv3.OpGet(key, which, clientv3.WithLimit(int64(rnd.IntN(4))))
 	case n < 8 || depth == 0:
 		return clientv3.OpDelete(key, which, clientv3.WithPrevKV())
+	}
+	if key == "" {
+		key = "a"
 	}
 	cmp := clientv3.Compare(clientv3.Value(key), "=", fmt.Sprint(rnd.IntN(3)))
 	if rnd.IntN(2) == 0 {
@@ -192,6 +199,6 @@ func TestWatchesEnd(t *testing.T) {
 	require.NoError(t, client.Watcher.Close(), "although the events are not read")
 	for range unread {
 	}
-	after := <-client.Watch(context.Background(), "a")
-	require.Equal(t, clientv3.ErrWatcherClosed, after.Err())
+	_, open := <-client.Watch(context.Background(), "a")
+	require.False(t, open)
 }

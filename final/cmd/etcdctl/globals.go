@@ -169,6 +169,7 @@ func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 		Token:                g.token,
 		MaxCallSendMsgSize:   g.maxSendBytes,
 		MaxCallRecvMsgSize:   g.maxReceiveBytes,
+		ExplainErrors:        true,
 	}
 	cfg.TLS, err = g.tls()
 	if err != nil {

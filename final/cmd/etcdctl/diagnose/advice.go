@@ -71,6 +71,8 @@ var knownErrors = []struct {
 	{clientv3.ErrWantsTLS, "--endpoints=https://HOST:PORT --cacert=FILE"},
 	{clientv3.ErrRefused, "pass --cert=FILE --key=FILE with a certificate that is valid, not revoked, and signed by " +
 		"an authority in the server's --trusted-ca-file; the server logs the reason as \"rejected connection\""},
+	{clientv3.ErrServerCertificate, "check that the server's --cert-file and --key-file are readable and belong together; " +
+		"the server logs the reason"},
 	{clientv3.ErrNotHTTP2, "use the client port in --endpoints; it is 2379 unless the server's --listen-client-urls changes it"},
 
 	{rpctypes.ErrNoLeader, startMajority},

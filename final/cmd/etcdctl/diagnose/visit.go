@@ -142,6 +142,7 @@ func (v *visit) readStatus(ctx context.Context, client *clientv3.Client) (err er
 func (v *visit) connect(ctx context.Context) bool {
 	begin := time.Now()
 	once := v.reader
+	once.ExplainErrors = true
 	once.DisableRetry = true // report the first failure instead of retrying until the timeout
 	err := v.ask(ctx, once, v.readStatus)
 
