@@ -1,7 +1,9 @@
 package clientv3_test
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/clientv3/concurrency"
+	"insideetcd/ch08-client/clientv3/naming/endpoints"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
@@ -50,6 +54,83 @@ func TestOnlyCallersThatRequireALeaderAreToldThatItIsLost(t *testing.T) {
 		c.Heal(followers[0])
 		time.Sleep(2 * time.Minute)
 		require.False(t, isClosed(patient))
+	})
+}
+
+// The read that lists a service's servers is serializable, and Lock passes ErrNoLeader on to a caller
+// that has asked for it, instead of retrying.
+func TestWhatStillWorksAtAMemberWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _, followers := startThree(t)
+		client := c.client(followers[0] + ":2379")
+		session, err := concurrency.NewSession(client)
+		require.NoError(t, err)
+		orders, err := endpoints.NewManager(client, "orders")
+		require.NoError(t, err)
+		require.NoError(t, orders.AddEndpoint(t.Context(), "orders/1", endpoints.Endpoint{Addr: "a:1"}))
+
+		c.Cut(followers[0])
+		time.Sleep(5 * time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		listed, err := orders.List(ctx)
+		require.NoError(t, err)
+		require.Len(t, listed, 1)
+
+		needsLeader := clientv3.WithRequireLeader(ctx)
+		_, err = client.Get(needsLeader, "a")
+		require.Equal(t, rpctypes.ErrNoLeader, err)
+		require.Equal(t, rpctypes.ErrNoLeader, concurrency.NewMutex(session, "lock").Lock(needsLeader))
+		_, open := <-concurrency.NewElection(session, "election").Observe(needsLeader)
+		require.False(t, open)
+		require.NoError(t, ctx.Err(), "each call gives up by itself")
+	})
+}
+
+func TestALeaseIsGrantedAndRevokedAlthoughTheConnectionBreaks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, leader, _ := startThree(t)
+		client := c.client(leader + ":2379")
+		lease, _ := keepAlive(t, client, 60)
+		breakConnectionDuring := func(call func() error) error {
+			c.Network().Cut("client", leader)
+			time.AfterFunc(time.Second, func() {
+				c.Network().Reset("client", leader)
+				c.Network().Heal("client", leader)
+			})
+			return call()
+		}
+
+		require.NoError(t, breakConnectionDuring(func() error {
+			_, err := client.Grant(t.Context(), 60)
+			return err
+		}))
+		require.NoError(t, breakConnectionDuring(func() error {
+			_, err := client.Revoke(t.Context(), lease)
+			return err
+		}))
+	})
+}
+
+// A slow reader gets every event, even though the server has long compacted them.
+func TestAWatchThatIsNotReadLosesNoEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t)
+		<-c.serve(c.Config(t.TempDir(), "m1", "m1")).ReadyNotify()
+		client := c.client("m1:2379")
+		changes := client.Watch(t.Context(), "a")
+
+		const writes = 20
+		for range writes {
+			r, err := client.Put(t.Context(), "a", strings.Repeat("x", 1<<20))
+			require.NoError(t, err)
+			time.Sleep(time.Second)
+			_, err = client.Compact(t.Context(), r.Header.Revision)
+			require.NoError(t, err)
+		}
+		for range writes {
+			require.Len(t, (<-changes).Events, 1)
+		}
 	})
 }
 

@@ -13,13 +13,12 @@ func (m *Mutex) IsOwner() clientv3.Cmp {
 	return clientv3.Compare(clientv3.CreateRevision(m.key), "=", m.rev)
 }
 
-// Unlock releases the lock. It returns ErrLockReleased if m has not acquired the lock, or if m's key has
-// been deleted. This version handles both cases with a single return statement.
+// Unlock releases the lock. It returns ErrLockReleased if m has not acquired the lock. This version
+// handles the usual case first.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev > 0 {
-		if found, err := m.release(ctx); found || err != nil {
-			return err
-		}
+		_, err := m.release(ctx)
+		return err
 	}
 	return ErrLockReleased
 }

@@ -4,14 +4,15 @@
 // accept more than one correct answer.
 package concurrency
 
-// release deletes the session's key, and reports whether the key still existed. This version returns
-// early if the deletion fails.
-func (p *position) release(ctx context.Context) (found bool, err error) {
-	if found, err = p.session.remove(ctx, p.createdAt(p.rev)); err != nil {
-		return false, err
+// release deletes the session's key if it still exists, and returns the header of the response. This
+// version returns early if the deletion fails.
+func (p *position) release(ctx context.Context) (*pb.ResponseHeader, error) {
+	header, err := p.session.remove(ctx, p.createdAt(p.rev))
+	if err != nil {
+		return nil, err
 	}
 	p.rev = 0
-	return found, nil
+	return header, nil
 }
 
 // tryAcquire takes the lock without waiting, or returns ErrLocked. This version reads the oldest key in
@@ -20,15 +21,13 @@ func (p *position) tryAcquire(ctx context.Context) error {
 	if ctx.Err() != nil || p.session.waitRemoved(ctx, p.key) != nil {
 		return ctx.Err()
 	}
-	bound, cancel := p.session.withSession(ctx)
-	defer cancel()
 
 	oldest := clientv3.OpGet(p.prefix, clientv3.WithFirstCreate()...)
-	r, err := p.session.client.Txn(bound).If(clientv3.Compare(clientv3.Version(p.prefix).WithPrefix(), "<", 1)).
+	r, err := p.session.client.Txn(ctx).If(clientv3.Compare(clientv3.Version(p.prefix).WithPrefix(), "<", 1)).
 		Then(clientv3.OpPut(p.key, "", clientv3.WithLease(p.session.lease)), oldest).Else(oldest).Commit()
 	if err != nil {
 		p.withdraw(ctx, 0)
-		return p.session.reason(ctx, err)
+		return err
 	}
 	if kv := r.Responses[len(r.Responses)-1].GetResponseRange().Kvs[0]; string(kv.Key) == p.key {
 		p.rev, p.header = kv.CreateRevision, r.Header

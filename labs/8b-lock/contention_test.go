@@ -44,7 +44,7 @@ func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
 		r.act(users[rnd.IntN(len(users))], rnd.IntN(3))
 		var keys []string
 		for i, u := range r.order {
-			keys = append(keys, fmt.Sprintf("%s@%d", u.Key(), r.created[u]))
+			keys = append(keys, fmt.Sprintf("jobs/%s@%d", u.name, r.created[u]))
 			if i > 0 {
 				u.expect(ruleQueue, waiting, 0)
 				continue
@@ -72,14 +72,14 @@ func (r *run) act(u *user, choice int) {
 		u.expect(ruleRelease, ok, 0)
 		r.order = r.order[1:]
 	case at == 0 && choice == 1:
-		r.delete(u.Key())
+		r.delete("jobs/" + u.name)
 		r.notify()
 		r.order = r.order[1:]
 	case at == 0:
 		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, true, u.write())
 	case hasToken && choice == 0:
 		u.unlock()
-		u.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
+		u.expect(ruleNotHeld, ok, 0)
 	case hasToken:
 		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, false, u.write())
 		r.fenced++

@@ -49,7 +49,7 @@ func TestUnlockOfALostLock(t *testing.T) {
 		a.lock()
 		a.expire()
 		a.unlock()
-		a.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
+		a.expect(ruleNotHeld, ok, 0)
 		b.lock()
 		s.delete("jobs/b")
 		s.put("jobs/b")

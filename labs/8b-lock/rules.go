@@ -22,8 +22,8 @@ var (
 		ZH: "釋放自己的鍵：只刪除在token那個revision建立的鍵，然後清除token（任務8B.2）",
 	})
 	ruleNotHeld = explain.Rule(lang.Text{
-		EN: "report a lost lock: if its key is gone, Unlock returns ErrLockReleased and clears the token; if there is no token, it does not even send a request (task 8B.2)",
-		ZH: "回報鎖已失去：鍵不在時，Unlock傳回ErrLockReleased並清除token；沒有token時，連請求也不送出（任務8B.2）",
+		EN: "nothing to release: if its key is gone, Unlock succeeds and clears the token; if there is no token, it returns ErrLockReleased without sending a request (task 8B.2)",
+		ZH: "沒有鎖可釋放：鍵不在時，Unlock成功並清除token；沒有token時傳回ErrLockReleased，不送出請求（任務8B.2）",
 	})
 	ruleFailedUnlock = explain.Rule(lang.Text{
 		EN: "failed release: Session.remove takes care of lost responses and canceled contexts; if it fails, return its error and keep the token (task 8B.2)",
@@ -53,9 +53,9 @@ var (
 		EN: "before the transaction: if the context is done, return its error; if the key is still being removed, wait for that to finish (task 8B.3)",
 		ZH: "送出交易之前：context已結束就傳回它的錯誤；鍵還在刪除中，就先等它完成（任務8B.3）",
 	})
-	ruleSession = explain.Rule(lang.Text{
-		EN: "end with the session: pass the context from withSession to the transaction, but pass the caller's context to reason (task 8B.3)",
-		ZH: "隨session結束：交易使用withSession給的context，reason則使用呼叫者的context（任務8B.3）",
+	ruleCanceled = explain.Rule(lang.Text{
+		EN: "end with the context: pass the caller's context to the transaction (task 8B.3)",
+		ZH: "隨context結束：交易要使用呼叫者的context（任務8B.3）",
 	})
 	ruleWatch = explain.Rule(lang.Text{
 		EN: "wait for the deletion: `watch` already starts after the revision that you give it; ignore puts, and return its result (task 8B.4)",

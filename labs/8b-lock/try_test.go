@@ -49,8 +49,8 @@ func TestAFailedTryLockLeavesNoKey(t *testing.T) {
 		expect(s, ruleBefore, lang.Text{EN: "requests", ZH: "請求數"}, 0, len(s.requests))
 		s.inject(lang.Text{EN: "the next request gets no answer", ZH: "下一個請求不會得到回覆"}, unanswered)
 		b.tryLock()
-		s.step(lang.Text{EN: "the session of b ends", ZH: "b的session結束"}, b.session.Orphan)
-		b.expect(ruleSession, concurrency.ErrSessionExpired, 0)
+		b.cancel()
+		b.expect(ruleCanceled, context.Canceled, 0)
 	})
 }
 
@@ -61,11 +61,11 @@ func TestTryLockWaitsForARemoval(t *testing.T) {
 			<-delay.Done()
 			return execute()
 		})
-		for range 2 { // the first call begins the removal, the second finds it running
-			a.tryLock()
-			a.cancel()
-			a.expect(ruleBefore, context.Canceled, 0)
-		}
+		a.tryLock() // begins the removal
+		a.expect(ruleWithdraw, rpctypes.ErrTimeout, 0)
+		a.tryLock() // finds it running
+		a.cancel()
+		a.expect(ruleBefore, context.Canceled, 0)
 		a.tryLock()
 		s.step(lang.Text{EN: "the delayed request arrives, and deletes jobs/a", ZH: "延遲的請求送達，刪除了jobs/a"}, arrive)
 		a.expect(ruleBefore, ok, 4)

@@ -3,6 +3,7 @@ package concurrency
 import (
 	"context"
 	"errors"
+	"strings"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
@@ -27,9 +28,10 @@ type Election struct{ position }
 func NewElection(s *Session, name string) *Election { return &Election{newPosition(s, name)} }
 
 // ResumeElection returns a handle for an election that the session has already won, possibly in another
-// process. Pass the results of Key and Rev on the original handle as leaderKey and leaderRev.
+// process. Pass the results of Key and Rev on the original handle as leaderKey and leaderRev. The name
+// may end with the slash, which etcd's package requires.
 func ResumeElection(s *Session, name string, leaderKey string, leaderRev int64) *Election {
-	e := NewElection(s, name)
+	e := NewElection(s, strings.TrimSuffix(name, "/"))
 	e.key, e.rev = leaderKey, leaderRev
 	return e
 }
@@ -60,7 +62,10 @@ func (e *Election) Resign(ctx context.Context) error {
 	if e.rev == 0 {
 		return nil
 	}
-	_, err := e.release(ctx)
+	header, err := e.release(ctx)
+	if err == nil {
+		e.header = header
+	}
 	return err
 }
 
@@ -74,16 +79,21 @@ func (e *Election) Leader(ctx context.Context) (*clientv3.GetResponse, error) {
 	return r, err
 }
 
-// Key returns the key that represents the session in the election.
-func (e *Election) Key() string { return e.key }
+// Key returns the key that represents the session if it has been elected, and "" otherwise.
+func (e *Election) Key() string {
+	if e.rev == 0 {
+		return ""
+	}
+	return e.key
+}
 
 // Rev returns the create revision of the session's key if the session has been elected, and 0 otherwise.
 // This revision increases from one leader to the next, so it can serve as a fencing token (see the
 // package comment).
 func (e *Election) Rev() int64 { return e.rev }
 
-// Header returns the header of the response in which the session was elected, or nil if it has not been
-// elected yet.
+// Header returns the header of the latest successful Campaign, Proclaim or Resign, or nil if there has
+// been none.
 func (e *Election) Header() *pb.ResponseHeader { return e.header }
 
 // Observe returns a channel that delivers the current leader, and then every change of the leader or its
@@ -99,7 +109,7 @@ func (e *Election) Observe(ctx context.Context) <-chan *clientv3.GetResponse {
 			if err == nil {
 				continue
 			}
-			if !mayHaveTakenEffect(err) || !pause(ctx) {
+			if !shouldRetry(err) || !pause(ctx) {
 				return
 			}
 		}
@@ -117,9 +127,9 @@ type observer struct {
 	rev int64
 }
 
-// follow sends the current leader, and then each change to its value, on o.out. It returns when that
-// leader is gone or, if there is no leader, once a candidate appears. Returning early is harmless,
-// because Observe calls follow in a loop and o.report suppresses duplicates.
+// follow sends the current leader, and then each change to its value, on o.out. If there is no
+// leader, it waits for one. It returns when that leader is gone. Returning early is harmless, because
+// Observe calls follow in a loop and o.report suppresses duplicates.
 func (o *observer) follow(ctx context.Context) error {
 	now, err := o.client.Get(ctx, o.prefix, clientv3.WithFirstCreate()...)
 	if err != nil {
@@ -127,9 +137,17 @@ func (o *observer) follow(ctx context.Context) error {
 	}
 
 	if len(now.Kvs) == 0 {
-		stopAtFirst := func(*pb.ResponseHeader, *clientv3.Event) bool { return false }
-		return watch(ctx, o.client, o.prefix, now.Header.Revision, stopAtFirst,
-			clientv3.WithPrefix(), clientv3.WithFilterDelete())
+		// The first candidate becomes the leader. Take it from the event, because it may already have
+		// resigned by the time another read could find it.
+		takeFirst := func(h *pb.ResponseHeader, e *clientv3.Event) bool {
+			now.Header, now.Kvs = h, []*mvccpb.KeyValue{e.Kv}
+			now.Header.Revision = e.Kv.ModRevision
+			return false
+		}
+		err := watch(ctx, o.client, o.prefix, now.Header.Revision, takeFirst, clientv3.WithPrefix())
+		if len(now.Kvs) == 0 {
+			return err
+		}
 	}
 
 	leader := now.Kvs[0]

@@ -13,10 +13,8 @@ var (
 	// ErrLocked is returned by TryLock if another session holds the lock.
 	ErrLocked = errors.New("mutex: Locked by another session")
 
-	// ErrLockReleased is returned by Unlock if the session does not hold the lock. Either the mutex was
-	// never locked, it was already unlocked, or the lease has expired. In the last case, some of the
-	// caller's work was done without the lock's protection.
-	ErrLockReleased = errors.New("mutex: this session does not hold the lock")
+	// ErrLockReleased is returned by Unlock if the mutex was never locked, or was already unlocked.
+	ErrLockReleased = errors.New("mutex: lock has already been released")
 )
 
 // Mutex is a distributed lock, which at most one session holds at a time. By itself it cannot protect
@@ -33,23 +31,21 @@ func NewMutex(s *Session, name string) *Mutex { return &Mutex{newPosition(s, nam
 // waiting. Repeated calls are not counted, so a single Unlock releases the lock.
 //
 // If ctx is done first, Lock leaves the queue of waiters, which may take up to half a second, and returns
-// ctx.Err(). Lock returns [ErrSessionExpired] if the session expires during the wait, and
-// rpctypes.ErrLeaseNotFound if the lease was already gone and the session had not noticed yet.
+// ctx.Err(). Lock returns [ErrSessionExpired] if the lease has ended during the wait, and
+// rpctypes.ErrLeaseNotFound if the lease was already gone.
 func (m *Mutex) Lock(ctx context.Context) error { return m.acquire(ctx, "") }
 
 // TryLock acquires the lock if it can do so without waiting, and returns [ErrLocked] otherwise.
 func (m *Mutex) TryLock(ctx context.Context) error { return m.tryAcquire(ctx) }
 
-// Unlock releases the lock. It returns [ErrLockReleased] if the session did not hold it. If ctx is done
-// before the lock is released, Unlock returns the context's error, but keeps trying in the background.
+// Unlock releases the lock. It returns [ErrLockReleased] if m is not locked. It is not an error if the
+// lock has been lost in the meantime, so use [Mutex.IsOwner] to find that out. If ctx is done before the
+// lock is released, Unlock returns the context's error, but keeps trying in the background.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev == 0 {
 		return ErrLockReleased
 	}
-	found, err := m.release(ctx)
-	if err == nil && !found {
-		return ErrLockReleased
-	}
+	_, err := m.release(ctx)
 	return err
 }
 
@@ -62,8 +58,17 @@ func (m *Mutex) FencingToken() int64 { return m.rev }
 // IsOwner returns a transaction condition that is true only while the session holds the lock.
 func (m *Mutex) IsOwner() clientv3.Cmp { return m.createdAt(m.rev) }
 
-// Key returns the key that represents the session in the lock's queue.
-func (m *Mutex) Key() string { return m.key }
+// Key returns the key of the lock's holder. As in etcd's package, it is "" before the lock has been
+// acquired, and "\x00" after Unlock.
+func (m *Mutex) Key() string {
+	switch {
+	case m.header == nil:
+		return ""
+	case m.rev == 0:
+		return "\x00"
+	}
+	return m.key
+}
 
 // Header returns the header of the response in which the lock was acquired, or nil if it has not been
 // acquired yet.
@@ -81,15 +86,15 @@ type locker struct {
 
 func (l *locker) Lock() {
 	l.local.Lock()
-	if err := l.mutex.Lock(l.mutex.session.ctx); err != nil {
+	if err := l.mutex.Lock(l.mutex.session.client.Ctx()); err != nil {
 		l.local.Unlock()
-		panic("concurrency: lock " + l.mutex.key + ": " + err.Error())
+		panic(err)
 	}
 }
 
 func (l *locker) Unlock() {
 	defer l.local.Unlock()
 	if err := l.mutex.Unlock(l.mutex.session.client.Ctx()); err != nil {
-		panic("concurrency: unlock " + l.mutex.key + ": " + err.Error())
+		panic(err)
 	}
 }

@@ -1,6 +1,7 @@
 package concurrency
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -69,16 +70,14 @@ func (p *position) acquire(ctx context.Context, value string) error {
 		return err
 	}
 
-	bound, cancel := p.session.withSession(ctx)
-	defer cancel()
-	v, err := p.waitForTurn(bound, value)
+	v, err := p.waitForTurn(ctx, value)
 	if err == nil {
 		p.rev, p.header = v.rev, v.header
 		return nil
 	}
 
 	p.withdraw(ctx, v.rev)
-	return p.session.reason(ctx, err)
+	return cmp.Or(ctx.Err(), err)
 }
 
 // withdraw removes the session's key after a call has failed to reach the head of the queue (invariant
@@ -93,6 +92,10 @@ func (p *position) withdraw(ctx context.Context, joined int64) {
 	if joined > p.rev {
 		there = p.createdAt(joined)
 	}
+
+	// The call has failed, so do not keep its caller waiting for longer than gracePeriod.
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
 	_, _ = p.session.remove(ctx, there)
 }
 
@@ -139,7 +142,7 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 			Then(p.newestKey(), clientv3.OpPut(p.key, value, clientv3.WithLease(p.session.lease))).
 			Else(clientv3.OpGet(p.key)).Commit()
 		switch {
-		case mayHaveTakenEffect(err) && pause(ctx):
+		case shouldRetry(err) && pause(ctx):
 			continue
 		case err != nil:
 			return view{}, err
@@ -182,19 +185,23 @@ var errKeyDeleted = errors.New("the key in the queue was deleted")
 func (p *position) write(ctx context.Context, rev int64, value string) error {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(clientv3.OpPut(p.key, value, clientv3.WithLease(p.session.lease))).Commit()
-	if err == nil && !r.Succeeded {
+	if err != nil {
+		return err
+	}
+	if !r.Succeeded {
 		return errKeyDeleted
 	}
-	return err
+	p.header = r.Header
+	return nil
 }
 
-// release deletes the session's key, and reports whether the key still existed.
-func (p *position) release(ctx context.Context) (found bool, err error) {
-	found, err = p.session.remove(ctx, p.createdAt(p.rev))
+// release deletes the session's key if it still exists, and returns the header of the response.
+func (p *position) release(ctx context.Context) (*pb.ResponseHeader, error) {
+	header, err := p.session.remove(ctx, p.createdAt(p.rev))
 	if err == nil {
 		p.rev = 0
 	}
-	return found, err
+	return header, err
 }
 
 // createdAt returns a condition that is true while the session's key has the create revision rev. If rev
@@ -231,14 +238,12 @@ func (p *position) tryAcquire(ctx context.Context) error {
 	}
 
 	empty := clientv3.Compare(clientv3.CreateRevision(p.prefix), "=", 0).WithPrefix()
-	bound, cancel := p.session.withSession(ctx)
-	defer cancel()
-	r, err := p.session.client.Txn(bound).If(empty).
+	r, err := p.session.client.Txn(ctx).If(empty).
 		Then(clientv3.OpPut(p.key, "", clientv3.WithLease(p.session.lease))).
 		Else(clientv3.OpGet(p.prefix, clientv3.WithFirstCreate()...)).Commit()
 	if err != nil {
 		p.withdraw(ctx, 0)
-		return p.session.reason(ctx, err)
+		return err
 	}
 	if r.Succeeded {
 		p.rev, p.header = r.Header.Revision, r.Header

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
@@ -25,7 +26,8 @@ const (
 	attemptTimeout = 2 * time.Second
 )
 
-// ErrSessionExpired is returned if a session expires or is closed before it acquires a lock or is elected.
+// ErrSessionExpired is returned if a session's lease has ended while the session was waiting for a lock
+// or an election. The session finds that out when its turn comes.
 var ErrSessionExpired = errors.New("mutex: session is expired")
 
 // keyOf returns the key that represents the session with lease id in the queue under prefix.
@@ -36,16 +38,16 @@ func keyOf(prefix string, id clientv3.LeaseID) string { return fmt.Sprintf("%s%x
 // The session does not reuse the key until the removal has finished.
 type removal struct {
 	condition clientv3.Cmp  // identifies the key by its name and create revision
-	done      chan struct{} // closed once found and err are final
-	found     bool
+	done      chan struct{} // closed once header and err are final
+	header    *pb.ResponseHeader
 	err       error
 }
 
-// remove deletes a key if the given condition on that key holds, and reports whether the key was deleted.
+// remove deletes a key if the given condition on that key holds, and returns the response's header.
 // It waits for the outcome for up to gracePeriod after ctx is done. If a removal with the same condition
 // is already in progress, remove just waits for that removal's outcome. If a removal of the same key with
 // another condition is in progress, the new removal starts after the earlier one has finished.
-func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, err error) {
+func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (*pb.ResponseHeader, error) {
 	key := string(there.KeyBytes())
 	lasting, cancel := withGracePeriod(ctx)
 	defer cancel()
@@ -62,9 +64,9 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, e
 
 	select {
 	case <-r.done:
-		return r.found, r.err
+		return r.header, r.err
 	case <-lasting.Done():
-		return false, ctx.Err()
+		return nil, ctx.Err()
 	}
 }
 
@@ -78,11 +80,9 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 		<-before.done
 	}
 
-	r.found, r.err = s.tryRemove(ctx, r.condition)
+	r.header, r.err = s.tryRemove(ctx, r.condition)
 	for mayHaveTakenEffect(r.err) && pause(s.client.Ctx()) {
-		found, err := s.tryRemove(ctx, r.condition)
-		r.found = found || err == nil // if the key is gone, assume that an earlier attempt deleted it
-		r.err = err
+		r.header, r.err = s.tryRemove(ctx, r.condition)
 	}
 
 	s.mu.Lock()
@@ -92,11 +92,11 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 	}
 }
 
-func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp) (found bool, err error) {
+func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp) (*pb.ResponseHeader, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	r, err := s.client.Txn(ctx).If(there).Then(clientv3.OpDelete(string(there.KeyBytes()))).Commit()
-	return err == nil && r.Succeeded, err
+	return (*pb.TxnResponse)(r).GetHeader(), err
 }
 
 // waitRemoved waits until any removal of key that is in progress has finished, or until ctx is done.
@@ -114,27 +114,6 @@ func (s *Session) waitRemoved(ctx context.Context, key string) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-}
-
-// withSession returns a context that is canceled when either ctx or the session is done.
-func (s *Session) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(s.ctx, cancel)
-	return ctx, func() {
-		stop()
-		cancel()
-	}
-}
-
-// reason returns the error to report for a call that used withSession(ctx) and failed with err.
-func (s *Session) reason(ctx context.Context, err error) error {
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case s.ctx.Err() != nil:
-		return ErrSessionExpired
-	}
-	return err
 }
 
 // withGracePeriod returns a context that is canceled gracePeriod after ctx is done.
@@ -158,6 +137,12 @@ func mayHaveTakenEffect(err error) bool {
 		return known.Code() == codes.Unavailable
 	}
 	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.Unavailable
+}
+
+// shouldRetry reports whether a lock or an election should send a request again after err. It should
+// not after ErrNoLeader, which only callers get that have asked for it with clientv3.WithRequireLeader.
+func shouldRetry(err error) bool {
+	return mayHaveTakenEffect(err) && !errors.Is(err, rpctypes.ErrNoLeader)
 }
 
 // pause waits for retryPause, and returns false if ctx is done first.

@@ -2,12 +2,10 @@ package concurrency
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"insideetcd/ch08-client/clientv3"
-	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
 // defaultSessionTTL is how long a session outlives a client that has died, in seconds.
@@ -25,8 +23,9 @@ type Session struct {
 	lease  clientv3.LeaseID
 	ttl    time.Duration
 
-	ctx  context.Context // canceled when the session is over
-	stop context.CancelFunc
+	parent context.Context // from WithContext, or else the client's
+	ctx    context.Context // canceled when the session is over
+	stop   context.CancelFunc
 
 	mu       sync.Mutex
 	removals map[string]*removal // removals in progress, indexed by key
@@ -87,6 +86,7 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 
 	s := &Session{
 		client:   client,
+		parent:   o.ctx,
 		lease:    o.lease,
 		ttl:      time.Duration(o.ttl) * time.Second,
 		removals: map[string]*removal{},
@@ -121,7 +121,8 @@ func (s *Session) Ctx() context.Context { return s.ctx }
 
 // Done returns a channel that is closed when the lease is no longer being renewed. That happens when the
 // session is closed, when the lease is gone, or when no member has responded for a whole TTL. At that
-// point the session's keys may or may not have been deleted yet.
+// point the session's keys may or may not have been deleted yet. A call that is waiting for a lock keeps
+// waiting, and can even succeed if the lease still exists.
 func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }
 
 // Orphan stops renewing the lease without revoking it. The lease expires unless another program takes
@@ -130,14 +131,12 @@ func (s *Session) Orphan() { s.stop() }
 
 // Close revokes the session's lease, which immediately releases all of the session's locks and ends its
 // leadership in any election. Close gives up after one TTL, by which time the lease has expired anyway.
-// It is not an error if the lease is already gone.
+// It returns rpctypes.ErrLeaseNotFound if the lease is already gone. If the context from [WithContext] is
+// done, Close returns its error, and leaves the lease to expire.
 func (s *Session) Close() error {
 	s.stop()
-	ctx, cancel := context.WithTimeout(s.client.Ctx(), s.ttl)
+	ctx, cancel := context.WithTimeout(s.parent, s.ttl)
 	defer cancel()
 	_, err := s.client.Revoke(ctx, s.lease)
-	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
-		return nil
-	}
 	return err
 }

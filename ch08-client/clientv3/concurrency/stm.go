@@ -131,11 +131,14 @@ func (s *stm) attempt(apply func(STM) error) (r *clientv3.TxnResponse, err error
 	}
 
 	// If there is a conflict, have the same request fetch fresh values for the next attempt.
-	again := make([]clientv3.Op, len(s.reads))
-	for i, key := range s.reads {
-		again[i] = clientv3.OpGet(key)
+	conditions := s.conditions()
+	var again []clientv3.Op
+	if len(conditions) > 0 { // otherwise the reads would only count toward the limit on operations
+		for _, key := range s.reads {
+			again = append(again, clientv3.OpGet(key))
+		}
 	}
-	return s.client.Txn(s.ctx).If(s.conditions()...).Then(s.ops()...).Else(again...).Commit()
+	return s.client.Txn(s.ctx).If(conditions...).Then(s.ops()...).Else(again...).Commit()
 }
 
 func (s *stm) ops() []clientv3.Op {

@@ -52,6 +52,16 @@ func balance(m concurrency.STM, account string) int {
 	return n
 }
 
+func TestReadCommittedMayReadMoreKeysThanFitInATransaction(t *testing.T) {
+	_, err := concurrency.NewSTM(newServer(t).client(), func(m concurrency.STM) error {
+		for i := range 200 {
+			m.Get(strconv.Itoa(i))
+		}
+		return nil
+	}, concurrency.WithIsolation(concurrency.ReadCommitted))
+	require.NoError(t, err)
+}
+
 // TestIsolation has another client write at chosen moments of the first attempt.
 func TestIsolation(t *testing.T) {
 	s := newServer(t)

@@ -2,6 +2,7 @@ package concurrency_test
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"testing"
 	"time"
@@ -38,13 +39,14 @@ func TestContextEndsWhileWaiting(t *testing.T) {
 func TestOwnKeyIsGone(t *testing.T) {
 	s := newServer(t)
 	ctx, client := soon(t), s.client()
-	a, b, c := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock")
+	unlucky := s.session()
+	a, b, c := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(unlucky, "lock"), concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, a.Lock(ctx))
 	second := later(func() error { return b.Lock(ctx) })
 	requireWaiting(t, client, "lock", 2)
 	third := later(func() error { return c.Lock(ctx) })
 	requireWaiting(t, client, "lock", 3)
-	_, err := client.Delete(ctx, b.Key())
+	_, err := client.Delete(ctx, fmt.Sprintf("lock/%x", unlucky.Lease()))
 	require.NoError(t, err)
 	require.NoError(t, a.Unlock(ctx))
 	require.NoError(t, <-third, "a session that has lost its place is last")
@@ -64,11 +66,11 @@ func TestSessionEndsWhileWaiting(t *testing.T) {
 	second := later(func() error { return concurrency.NewMutex(revoked, "lock").Lock(ctx) })
 	requireWaiting(t, client, "lock", 3)
 	require.NoError(t, closed.Close())
-	require.Equal(t, concurrency.ErrSessionExpired, <-first)
 	_, err := client.Revoke(ctx, revoked.Lease())
 	require.NoError(t, err)
 	require.NoError(t, owner.Unlock(ctx))
-	require.Equal(t, concurrency.ErrSessionExpired, <-second, "the same error from the session and from the server")
+	require.Equal(t, concurrency.ErrSessionExpired, <-first)
+	require.Equal(t, concurrency.ErrSessionExpired, <-second)
 	require.Equal(t, rpctypes.ErrLeaseNotFound, concurrency.NewMutex(revoked, "lock").Lock(ctx), "it had ended before")
 	requireWaiting(t, client, "lock", 0)
 }
@@ -86,9 +88,10 @@ func TestSessionEndsWhileHolding(t *testing.T) {
 	require.Greater(t, next.FencingToken(), m.FencingToken())
 	<-session.Done() // at the next renewal
 	require.Error(t, session.Ctx().Err())
-	require.Equal(t, concurrency.ErrLockReleased, m.Unlock(ctx), "the work was not protected to its end")
-	require.NoError(t, next.Unlock(ctx), "and the lock is still the other's")
-	require.NoError(t, session.Close(), "there is no lease to revoke")
+	require.NoError(t, m.Unlock(ctx))
+	left, _ := line(t, s.client(), "lock")
+	require.Equal(t, []string{next.Key()}, left, "the lock is still the other's")
+	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())
 }
 
 func TestOneSessionCanLockTwice(t *testing.T) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,11 @@ func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session
 		return err
 	}
 	err = hold(ctx, s)
-	return errors.Join(err, s.Close())
+	closeErr := s.Close()
+	if errors.Is(closeErr, rpctypes.ErrLeaseNotFound) {
+		closeErr = errors.New("the lease ended early, so another client may have taken over in the meantime")
+	}
+	return cmp.Or(err, closeErr)
 }
 
 // newSession grants a lease and returns a session that keeps the lease alive. Canceling ctx aborts the
@@ -87,7 +92,7 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 		if err := runLocked(m, command); err != nil {
 			return err
 		}
-		return m.Unlock(s.Client().Ctx()) // fails if the lock was lost in the meantime
+		return m.Unlock(s.Client().Ctx())
 	}
 	if err := c.printKey(ctx, s.Client(), m.Key()); err != nil {
 		return err

@@ -3,13 +3,16 @@ package main
 import (
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
@@ -37,4 +40,22 @@ func TestNoWaitingHintFollowsAFailure(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A script must be able to tell that its program did not hold the lock until the end.
+func TestLockFailsIfTheLeaseEndsWhileTheProgramRuns(t *testing.T) {
+	member := v3rpctest.Start(t)
+	client := v3rpctest.Client(t, member)
+	done := filepath.Join(t.TempDir(), "done")
+
+	go func() {
+		locked := <-client.Watch(t.Context(), "job/", clientv3.WithPrefix(), clientv3.WithRev(1))
+		_, err := client.Revoke(t.Context(), clientv3.LeaseID(locked.Events[0].Kv.Lease))
+		assert.NoError(t, err)
+		assert.NoError(t, os.WriteFile(done, nil, 0o600))
+	}()
+
+	waitForFile := `until [ -e "$0" ]; do sleep 0.01; done`
+	failure := warns(t, exitError, "--endpoints", member, "lock", "job", "--", "sh", "-c", waitForFile, done)
+	require.Contains(t, failure, "the lease ended early")
 }
