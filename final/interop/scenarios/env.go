@@ -14,11 +14,11 @@ import (
 )
 
 // scenarioTimeout is the time limit for one scenario, including any restarts of the server.
-const scenarioTimeout = 30 * time.Second
+const scenarioTimeout = time.Minute
 
 // A Server describes the server that scenarios run against.
 type Server struct {
-	Endpoint   string // its client address, as host:port
+	Endpoint   string // its client address, as host:port; for the scenario faults, a comma-separated list
 	RestartURL string // a POST to this URL restarts the server, and returns once it is running again
 }
 
@@ -69,7 +69,8 @@ func (s *env) tearDown() {
 }
 
 func (s *env) config() clientv3.Config {
-	return clientv3.Config{Endpoints: []string{s.server.Endpoint}, DialTimeout: scenarioTimeout / 2, Context: s.ctx}
+	endpoints := strings.Split(s.server.Endpoint, ",")
+	return clientv3.Config{Endpoints: endpoints, DialTimeout: scenarioTimeout / 2, Context: s.ctx}
 }
 
 // newClient returns a client with its own connection. The client is closed when the scenario ends.

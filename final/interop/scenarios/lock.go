@@ -7,8 +7,11 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-func (s *env) session(c *clientv3.Client) *concurrency.Session {
-	session, err := concurrency.NewSession(c, concurrency.WithTTL(4))
+// shortTTL is the TTL of most sessions, in seconds. It is short, so that they soon notice a revocation.
+const shortTTL = 4
+
+func (s *env) session(c *clientv3.Client, ttl int) *concurrency.Session {
+	session, err := concurrency.NewSession(c, concurrency.WithTTL(ttl))
 	s.must(err)
 	return session
 }
@@ -36,8 +39,8 @@ func async(call func() error) <-chan error {
 }
 
 func lock(s *env) {
-	first := s.session(s.client)
-	second := s.session(s.newClient())
+	first := s.session(s.client, shortTTL)
+	second := s.session(s.newClient(), shortTTL)
 	a := concurrency.NewMutex(first, s.key("lock"))
 	b := concurrency.NewMutex(second, s.key("lock"))
 
@@ -95,14 +98,14 @@ func fencing(s *env, owner *concurrency.Mutex) {
 }
 
 func election(s *env) {
-	one := concurrency.NewElection(s.session(s.client), s.key("election"))
-	two := concurrency.NewElection(s.session(s.newClient()), s.key("election"))
+	one := concurrency.NewElection(s.session(s.client, shortTTL), s.key("election"))
+	two := concurrency.NewElection(s.session(s.newClient(), shortTTL), s.key("election"))
 	_, err := one.Leader(s.ctx)
 	s.record("before: %s", outcome(err))
 
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
-	observed := concurrency.NewElection(s.session(s.newClient()), s.key("election")).Observe(ctx)
+	observed := concurrency.NewElection(s.session(s.newClient(), shortTTL), s.key("election")).Observe(ctx)
 	observe := func() {
 		r, ok := next(s, observed)
 		s.record("observed %q, open %t", asPointer(r).Kvs[0].Value, ok)
@@ -124,7 +127,7 @@ func election(s *env) {
 	observe()
 	s.record("one, after resigning, proclaims: %s", outcome(one.Proclaim(s.ctx, "lost")))
 
-	resumed := concurrency.ResumeElection(s.session(s.client), s.key("election"), two.Key(), two.Rev())
+	resumed := concurrency.ResumeElection(s.session(s.client, shortTTL), s.key("election"), two.Key(), two.Rev())
 	s.record("two, resumed, proclaims: %s", outcome(resumed.Proclaim(s.ctx, "two again")))
 	observe()
 	s.record("and resigns: %s", outcome(resumed.Resign(s.ctx)))

@@ -14,7 +14,7 @@ func main() {
 	flag.StringVar(&server.Endpoint, "endpoint", "127.0.0.1:2379",
 		"`host:port` of a running server that no other client is writing to")
 	flag.StringVar(&server.RestartURL, "restart", "",
-		"`URL` that restarts the server on a POST; without it, watch-restart is skipped")
+		"`URL` that restarts the server on a POST; without it, the scenario faults is skipped")
 	list := flag.Bool("list", false, "list the scenarios instead of running them")
 	flag.Parse()
 

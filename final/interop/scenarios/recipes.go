@@ -49,8 +49,8 @@ func barriers(s *env) {
 	got, _ := next(s, passed)
 	s.record("passed: %s", outcome(got))
 
-	one := recipe.NewDoubleBarrier(s.session(s.client), s.key("double"), 2)
-	two := recipe.NewDoubleBarrier(s.session(s.newClient()), s.key("double"), 2)
+	one := recipe.NewDoubleBarrier(s.session(s.client, shortTTL), s.key("double"), 2)
+	two := recipe.NewDoubleBarrier(s.session(s.newClient(), shortTTL), s.key("double"), 2)
 	first := async(one.Enter)
 	s.record("two enters: %s", outcome(two.Enter()))
 	got, _ = next(s, first)
@@ -62,9 +62,9 @@ func barriers(s *env) {
 }
 
 func readersAndWriters(s *env) {
-	reader := recipe.NewRWMutex(s.session(s.client), s.key("rw"))
-	other := recipe.NewRWMutex(s.session(s.newClient()), s.key("rw"))
-	writer := recipe.NewRWMutex(s.session(s.newClient()), s.key("rw"))
+	reader := recipe.NewRWMutex(s.session(s.client, shortTTL), s.key("rw"))
+	other := recipe.NewRWMutex(s.session(s.newClient(), shortTTL), s.key("rw"))
+	writer := recipe.NewRWMutex(s.session(s.newClient(), shortTTL), s.key("rw"))
 	s.record("read: %s", outcome(reader.RLock()))
 	s.record("read too: %s", outcome(other.RLock()))
 	writes := async(writer.Lock)

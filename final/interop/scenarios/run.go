@@ -14,7 +14,7 @@ type Scenario struct {
 }
 
 // restartScenario is the name of the only scenario that needs to restart the server.
-const restartScenario = "watch-restart"
+const restartScenario = "faults"
 
 // All returns every scenario, beginning with the simplest.
 func All() []Scenario {
@@ -22,6 +22,7 @@ func All() []Scenario {
 		{"put-get", putGet, "reads return what was written, for every sort order, range and revision"},
 		{"put-delete", putDelete, "the options of put and delete work, including previous values"},
 		{"refused", refused, "invalid requests fail with the codes and messages that clients expect"},
+		{"options", options, "each operation applies, ignores or rejects each option"},
 		{"compaction", compaction, "reads of compacted revisions are refused"},
 		{"txn", txn, "a transaction executes one of two branches, at one revision"},
 		{"txn-nested", txnNested, "in nested transactions, every comparison is decided before the first write"},
@@ -29,12 +30,12 @@ func All() []Scenario {
 		{"watch-many", watchMany, "watches with different keys, filters and revisions can share a stream"},
 		{"watch-progress", watchProgress, "an idle watch gets progress notifications, on request and periodically"},
 		{"watch-compacted", watchCompacted, "a watch from a compacted revision fails and reports the compaction"},
-		{restartScenario, watchRestart, "a watch and a lease survive a restart, with no lost or repeated events"},
 		{"lease", leases, "a lease can be granted, renewed, listed, and revoked along with its keys"},
 		{"lease-expiry", leaseExpiry, "an expired lease deletes all its keys at one revision"},
 		{"lease-refused", leaseRefused, "invalid lease requests are refused"},
 		{"lock", lock, "a mutex has one owner at a time, and provides a fencing token"},
 		{"election", election, "one candidate leads at a time, and observers see which one"},
+		{restartScenario, faults, "leases, locks, waiters and watches survive a restart or another fault"},
 		{"stm", stm, "concurrent software transactions do not lose updates"},
 		{"mirror", mirrored, "a mirror that copies all keys and then follows changes is an exact copy"},
 		{"snapshot", snapshots, "a snapshot is a complete database followed by its hash"},

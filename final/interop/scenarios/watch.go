@@ -99,38 +99,3 @@ func watchCompacted(s *env) {
 	_, open = next(s, s.client.Watch(ctx, s.key("a")))
 	s.record("a watch with a canceled context, open %t", open)
 }
-
-// watchRestart checks that watches and a lease survive two restarts of the server. After each restart it
-// writes with a new client, so that only the watches and the lease rely on the old client reconnecting.
-func watchRestart(s *env) {
-	grant, err := s.client.Grant(s.ctx, 10)
-	s.must(err)
-	alive, err := s.client.KeepAlive(s.ctx, grant.ID)
-	s.must(err)
-	r, _ := next(s, alive)
-	s.record("lease alive, TTL %d", r.TTL)
-
-	s.put("a", "1", clientv3.WithLease(grant.ID))
-	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithRev(s.at(1)), clientv3.WithPrevKV())
-	idle := s.watch(s.ctx, "idle", "b")
-	s.events("all", w, 1)
-
-	for _, value := range []string{"2", "3"} {
-		s.must(s.server.restart())
-		s.record("restarted")
-		writer := s.newClient()
-		_, err = writer.Put(s.ctx, s.key("a"), value, clientv3.WithIgnoreLease())
-		s.record("put a: %s", outcome(err))
-		_, err = writer.Put(s.ctx, s.key("b"), value)
-		s.record("put b: %s", outcome(err))
-		s.events("all", w, 2)
-		s.events("idle", idle, 1)
-	}
-
-	ttl, err := s.newClient().TimeToLive(s.ctx, grant.ID, clientv3.WithAttachedKeys())
-	s.must(err)
-	s.record("lease lives %t, granted %d, keys %q", ttl.TTL > 0, ttl.GrantedTTL, ttl.Keys)
-	_, err = s.newClient().Revoke(s.ctx, grant.ID)
-	s.record("revoke: %s", outcome(err))
-	s.events("all", w, 1)
-}
