@@ -29,7 +29,8 @@ const lateBy = 300 * time.Millisecond
 type cluster struct {
 	members []*etcdserver.EtcdServer
 	conns   []*grpc.ClientConn // one to each member
-	late    int                // the index of the late member, which is not the leader
+	network *servertest.Cluster
+	late    int // the index of the late member, which is not the leader
 }
 
 // inLateCluster runs fn with a cluster in which one follower is late.
@@ -43,7 +44,7 @@ func inCluster(t *testing.T, roundTrip, lateBy time.Duration, fn func(t *testing
 	synctest.Test(t, func(t *testing.T) {
 		members := servertest.New()
 		members.Network().RoundTrip = roundTrip
-		c := &cluster{}
+		c := &cluster{network: members}
 		delays := make([]atomic.Int64, 3)
 		for i := range delays {
 			c.start(t, members, i, &delays[i])

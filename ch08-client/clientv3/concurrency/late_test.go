@@ -46,8 +46,8 @@ func TestUnlockAfterAFailedLock(t *testing.T) {
 	requireWaiting(t, s.client(), "lock", 0)
 }
 
-// TestACanceledLockLeavesTheQueueThoughItsLeaseContinues does what the Lock service does for a client
-// that stops waiting. The client keeps its lease for other locks.
+// The program stops waiting but keeps its lease for other locks, so its key has to be removed even if
+// the first attempt fails.
 func TestACanceledLockLeavesTheQueueThoughItsLeaseContinues(t *testing.T) {
 	s := newServer(t)
 	owner, lease := concurrency.NewMutex(s.session(), "lock"), s.session().Lease()

@@ -19,7 +19,8 @@ import (
 //	    queue, unless it has expired.
 //	P3  A call that fails to make the session the owner leaves no key in the queue. (The exception is a
 //	    request that times out and then reaches the cluster after the cleanup. The key that it creates
-//	    stays until the session is closed, or until the session acquires and releases this lock again.)
+//	    stays until the session is closed, or until the session acquires and releases this lock again.
+//	    A session with a shared lease cleans up less, as [WithSharedLease] explains.)
 //	P4  A waiter watches only the key just ahead of its own, and reads the queue once when that key is
 //	    deleted.
 //	P5  The ownership condition (see createdAt) is never true for a session that is not the owner.
@@ -88,6 +89,10 @@ func (p *position) acquire(ctx context.Context, value string) error {
 // is known, the key is deleted only if it still has that create revision. Without this check, a delayed
 // copy of the delete request could remove a key that the session creates later.
 func (p *position) withdraw(ctx context.Context, joined int64) {
+	if joined == 0 && p.session.shared {
+		return // if the key exists, it may belong to another session
+	}
+
 	there := clientv3.Compare(clientv3.CreateRevision(p.key), ">", p.rev)
 	if joined > p.rev {
 		there = p.createdAt(joined)
@@ -142,7 +147,7 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 			Then(p.newestKey(), clientv3.OpPut(p.key, value, clientv3.WithLease(p.session.lease))).
 			Else(clientv3.OpGet(p.key)).Commit()
 		switch {
-		case shouldRetry(err) && pause(ctx):
+		case shouldRetry(err) && !p.session.shared && pause(ctx):
 			continue
 		case err != nil:
 			return view{}, err

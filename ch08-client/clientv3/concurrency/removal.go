@@ -81,7 +81,7 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 	}
 
 	r.header, r.err = s.tryRemove(ctx, r.condition)
-	for mayHaveTakenEffect(r.err) && pause(s.client.Ctx()) {
+	for mayHaveTakenEffect(r.err) && !s.shared && pause(s.client.Ctx()) {
 		r.header, r.err = s.tryRemove(ctx, r.condition)
 	}
 

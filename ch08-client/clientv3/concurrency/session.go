@@ -22,6 +22,7 @@ type Session struct {
 	client *clientv3.Client
 	lease  clientv3.LeaseID
 	ttl    time.Duration
+	shared bool // see WithSharedLease
 
 	parent context.Context // from WithContext, or else the client's
 	ctx    context.Context // canceled when the session is over
@@ -36,6 +37,7 @@ type sessionOptions struct {
 	lease  clientv3.LeaseID
 	ctx    context.Context
 	orphan bool
+	shared bool
 }
 
 // SessionOption is an option for [NewSession].
@@ -68,6 +70,16 @@ func WithoutKeepAlive() SessionOption {
 	return func(o *sessionOptions) { o.orphan = true }
 }
 
+// WithSharedLease makes the session use a lease that another program owns and renews, and that other
+// sessions may be using too. The Lock service works that way, with one session for each call.
+//
+// Such a session never repeats a request that got no response. By then, the lease's owner may have
+// acquired the same lock through another session, and a late cleanup would delete the key that both
+// sessions use (regression L9). As in etcd, a failed call may therefore leave its key in the queue.
+func WithSharedLease(id clientv3.LeaseID) SessionOption {
+	return func(o *sessionOptions) { o.lease, o.orphan, o.shared = id, true, true }
+}
+
 // NewSession grants a lease, unless [WithLease] supplies one, and keeps it alive in the background. The
 // caller should close the session when done.
 func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error) {
@@ -87,6 +99,7 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 	s := &Session{
 		client:   client,
 		parent:   o.ctx,
+		shared:   o.shared,
 		lease:    o.lease,
 		ttl:      time.Duration(o.ttl) * time.Second,
 		removals: map[string]*removal{},

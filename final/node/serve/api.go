@@ -347,9 +347,8 @@ func (a *api) LeaseKeepAlive(stream stub.Lease_LeaseKeepAliveServer) error {
 // against this member. etcdctl runs the mutex on the client side, so it does not call this method.
 func (a *api) Lock(ctx context.Context, m *v3lockpb.LockRequest) (*v3lockpb.LockResponse, error) {
 	session, err := concurrency.NewSession(a.self,
-		concurrency.WithLease(clientv3.LeaseID(m.Lease)),
-		concurrency.WithContext(ctx),
-		concurrency.WithoutKeepAlive())
+		concurrency.WithSharedLease(clientv3.LeaseID(m.Lease)),
+		concurrency.WithContext(ctx))
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,75 @@
+package v3rpc
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/v3lockpb"
+	"insideetcd/ch08-client/v3rpc/stub"
+)
+
+// lockWithin calls the Lock service with the given lease, and gives up after the timeout.
+func lockWithin(timeout time.Duration, conn *grpc.ClientConn, lease int64) (key []byte, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	held, err := stub.NewLockClient(conn).Lock(ctx, &v3lockpb.LockRequest{Name: []byte("job"), Lease: lease})
+	return held.GetKey(), err
+}
+
+func grantLeases(t *testing.T, conn *grpc.ClientConn, ids ...int64) {
+	for _, id := range ids {
+		_, err := stub.NewLeaseClient(conn).LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id, TTL: 1000})
+		require.NoError(t, err)
+	}
+}
+
+func TestRegression_L9_AFailedLockCallDoesNotReleaseALaterOne(t *testing.T) {
+	const previous, holder, rival = 1, 2, 3 // the leases of three clients
+	for name, cutAfter := range map[string]time.Duration{
+		"the member is cut off before the call":      0,
+		"the member is cut off while the call waits": 10 * time.Second,
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+				leader, follower := c.leader(), c.members[c.late].Cfg.Name
+				grantLeases(t, leader, previous, holder, rival)
+				previousKey, err := lockWithin(time.Second, leader, previous)
+				require.NoError(t, err)
+
+				// The first call fails at a follower that is cut off.
+				time.AfterFunc(cutAfter+time.Millisecond, func() { c.network.Cut(follower) })
+				time.Sleep(time.Second)
+				_, err = lockWithin(20*time.Second, c.conns[c.late], holder)
+				require.Error(t, err)
+
+				// The client tries again at the leader, and gets the lock.
+				_, err = stub.NewLockClient(leader).Unlock(t.Context(), &v3lockpb.UnlockRequest{Key: previousKey})
+				require.NoError(t, err)
+				_, err = lockWithin(time.Second, leader, holder)
+				require.NoError(t, err)
+
+				time.Sleep(10 * time.Second)
+				c.network.Heal(follower)
+				time.Sleep(20 * time.Second)
+				_, err = lockWithin(10*time.Second, c.leader(), rival)
+				require.Error(t, err, "L9: two clients hold the lock")
+			})
+		})
+	}
+}
+
+// The error lets the client try another member.
+func TestALockCallFailsAtAMemberWithoutAMajority(t *testing.T) {
+	inCluster(t, 0, 0, func(t *testing.T, c *cluster) {
+		grantLeases(t, c.leader(), 1)
+		c.network.Cut(c.members[c.late].Cfg.Name)
+
+		_, err := lockWithin(time.Minute, c.conns[c.late], 1)
+		require.ErrorContains(t, err, "etcdserver: request timed out")
+	})
+}
