@@ -28,7 +28,8 @@ type recipes struct {
 const noLease = -1
 
 func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Session, error) {
-	return concurrency.NewSession(s.client, concurrency.WithSharedLease(clientv3.LeaseID(lease)), concurrency.WithContext(ctx))
+	return concurrency.NewSession(s.client,
+		concurrency.WithSharedLease(clientv3.LeaseID(lease)), concurrency.WithContext(ctx))
 }
 
 // wait returns the context for a call that may block for a long time. Like the context of a stream,

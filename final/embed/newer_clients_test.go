@@ -21,7 +21,7 @@ func TestAServerThatEmulates36ReportsItsQuotaAndTheHashedRevision(t *testing.T) 
 
 	s, err := c.Status(within(t), &pb.StatusRequest{})
 	require.NoError(t, err)
-	require.EqualValues(t, quota.DefaultBytes, s.DbSizeQuota)
+	require.EqualValues(t, int64(quota.DefaultBytes), s.DbSizeQuota)
 
 	for requested, hashed := range map[int64]int64{0: 3, 2: 2} {
 		h, err := c.HashKV(within(t), &pb.HashKVRequest{Revision: requested})

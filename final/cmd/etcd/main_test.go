@@ -143,9 +143,6 @@ func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 // file is written.
 // The member asks a peer that never responds, so its startup would take many seconds to fail.
 func TestASignalInterruptsTheStartup(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("Windows has no SIGTERM")
-	}
 	peer, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer peer.Close()
