@@ -12,11 +12,13 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+
+	"insideetcd/ch06-storage/backend"
 )
 
 func (c *ctl) snapshotCommand() *cobra.Command {
@@ -176,25 +178,18 @@ func readSnapshotStatus(path string) (s snapshotStatus, err error) {
 		return s, err
 	}
 
-	// bbolt maps the file into memory, so reading a missing page causes a memory fault, and a damaged
-	// page can make bbolt panic. Turn both into errors.
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("%s is damaged: %v", path, r)
-		}
-	}()
-
-	db, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true})
+	// bbolt trusts the pages that it reads, so a damaged one could crash it or send it around in circles.
+	// OpenFile checks them first.
+	db, err := backend.OpenFile(path, 0)
+	if errors.Is(err, bolterrors.ErrInvalid) {
+		return s, bolterrors.ErrInvalid // not a database at all, which etcd reports in bbolt's words
+	}
 	if err != nil {
 		return s, err
 	}
 	defer db.Close()
 
 	err = db.View(func(tx *bolt.Tx) error {
-		if info, err := os.Stat(path); err != nil || info.Size() < tx.Size() {
-			return fmt.Errorf("%s is truncated: it should have %d bytes", path, tx.Size())
-		}
 		s, err = statusOf(tx)
 		return err
 	})

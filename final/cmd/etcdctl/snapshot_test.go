@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"os/exec"
@@ -215,6 +216,35 @@ func TestSnapshotStatusSurvivesDamage(t *testing.T) {
 		}
 	}
 	require.Positive(t, refused)
+}
+
+func TestSnapshotStatusRejectsAPageThatIsItsOwnChild(t *testing.T) {
+	const pageSize = 4096
+	path := filepath.Join(t.TempDir(), "s.db")
+	db, err := bolt.Open(path, 0o600, &bolt.Options{PageSize: pageSize})
+	require.NoError(t, err)
+	var root int
+	require.NoError(t, db.Update(func(tx *bolt.Tx) error {
+		keys, err := tx.CreateBucket([]byte("key"))
+		for i := 0; i < 10 && err == nil; i++ { // enough for a branch page
+			err = keys.Put([]byte{byte(i)}, make([]byte, pageSize))
+		}
+		return err
+	}))
+	require.NoError(t, db.View(func(tx *bolt.Tx) error {
+		root = int(tx.Bucket([]byte("key")).Root())
+		return nil
+	}))
+	require.NoError(t, db.Close())
+
+	// The first child's page ID follows the page's header and the position and size of its first key.
+	file, err := os.ReadFile(path)
+	require.NoError(t, err)
+	binary.NativeEndian.PutUint64(file[root*pageSize+24:], uint64(root))
+	require.NoError(t, os.WriteFile(path, file, 0o600))
+
+	_, err = readSnapshotStatus(path)
+	require.ErrorIs(t, err, backend.ErrDamaged)
 }
 
 // Without its hash, only the pages of a file show that it is damaged.
