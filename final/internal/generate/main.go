@@ -13,7 +13,7 @@
 // section of the book, as a series of stops that each show a declaration. A guide is any other translated
 // page. A scene is a small demo program, and the companion is the web application that shows all of these.
 //
-// .ci/run generates everything from scratch, and fails if that changes a file.
+// .ci/run fails if generating changes a file. Its long run also records all scenes again.
 package main
 
 //go:generate go run . ../../..

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/json"
@@ -9,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"runtime"
 	"slices"
 	"strings"
@@ -21,10 +21,10 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// stampFolder is the directory that holds a checksum, or stamp, for each [recording] made in this clone of
-// the repository. A stamp covers the recording and all its inputs, so a recording is up to date as long
-// as its stamp matches. Git ignores the directory. To record everything again, delete the directory.
-const stampFolder = ".cache/recordings"
+// stampsFile has a line for each [recording], called its stamp. The stamp is a checksum of the recording
+// and all its inputs, so a recording is up to date as long as its stamp is in the file. The file is
+// committed, which means that a new clone has nothing to record. To record everything again, delete it.
+const stampsFile = "final/internal/generate/recordings.sum"
 
 // A recording is the saved output of a scene, which is a small demo program. The project's web application
 // does not start other programs, so it plays back recordings instead of running the scenes. Some scenes
@@ -44,15 +44,24 @@ func updateRecordings() error {
 	if err != nil {
 		return err
 	}
-	stale := slices.DeleteFunc(all, recording.upToDate)
-	if len(stale) == 0 {
-		return nil
+	stamps, _ := os.ReadFile(stampsFile) // without the file, every recording is out of date
+	stale := slices.DeleteFunc(slices.Clone(all), func(r recording) bool { return bytes.Contains(stamps, r.stamp()) })
+	if len(stale) > 0 {
+		fmt.Printf("The pages are done. Recordings to bring up to date: %d. This can take a few minutes.\n", len(stale))
 	}
-	if err := os.MkdirAll(stampFolder, 0o755); err != nil {
+	if err := recordAll(stale); err != nil {
 		return err
 	}
 
-	fmt.Printf("The pages are done. Recordings to bring up to date: %d. This can take a few minutes.\n", len(stale))
+	stamps = nil
+	for _, r := range all {
+		stamps = append(stamps, r.stamp()...)
+	}
+	return write(output{stampsFile: stamps})
+}
+
+// recordAll makes the recordings concurrently, and returns the errors of all that failed.
+func recordAll(stale []recording) error {
 	errs := make([]error, len(stale))
 	var workers errgroup.Group
 	workers.SetLimit(runtime.NumCPU())
@@ -160,7 +169,9 @@ const listSources = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/
 // sourceSum returns a checksum of the code that a chapter's program is built from. Third-party modules
 // are represented only by go.mod, which pins their versions.
 func sourceSum(chapter string) ([]byte, error) {
-	files, err := goCommand("list", "-deps", "-f", listSources, "./"+chapter)
+	list := exec.Command("go", "list", "-deps", "-f", listSources, "./"+chapter)
+	list.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64") // so that every system gets the same sum
+	files, err := outputOf(list)
 	if err != nil {
 		return nil, fmt.Errorf("listing the files of %s: %w", chapter, err)
 	}
@@ -176,10 +187,9 @@ func sourceSum(chapter string) ([]byte, error) {
 	return sum.Sum(nil), nil
 }
 
-// record runs the demo scene and saves its output. It also saves a checksum, so that later runs can tell
-// whether the output is still up to date (see [stampFolder]).
+// record runs the demo scene and saves its output.
 func (r recording) record() error {
-	text, err := goCommand(append([]string{"run"}, r.command...)...)
+	text, err := outputOf(exec.Command("go", append([]string{"run"}, r.command...)...))
 	if err != nil {
 		return err
 	}
@@ -190,33 +200,20 @@ func (r recording) record() error {
 	if picture.Failure != "" && r.bug == "" { // with a planted bug, a failure is not an error
 		return errors.New(picture.Failure)
 	}
-
-	if err := write(output{r.file: text}); err != nil {
-		return err
-	}
-	return os.WriteFile(r.stampFile(), r.stamp(text), 0o644)
+	return write(output{r.file: text})
 }
 
-func (r recording) upToDate() bool {
+// stamp returns the line of [stampsFile] that matches the recording as it is on disk.
+func (r recording) stamp() []byte {
 	text, _ := os.ReadFile(r.file) // a missing file matches no stamp
-	stamp, _ := os.ReadFile(r.stampFile())
-	return slices.Equal(stamp, r.stamp(text))
-}
-
-func (r recording) stampFile() string {
-	return path.Join(stampFolder, strings.ReplaceAll(r.file, "/", "_"))
-}
-
-func (r recording) stamp(text []byte) []byte {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s", r.command, r.inputs, text))
-	return sum[:]
+	return fmt.Appendf(nil, "%s %x\n", r.file, sum[:6])
 }
 
-// goCommand runs the go command and returns its standard output. If the command fails, the returned
-// error includes what the command wrote to standard error.
-func goCommand(args ...string) ([]byte, error) {
+// outputOf runs cmd and returns its standard output. If the command fails, the returned error includes
+// what the command wrote to standard error.
+func outputOf(cmd *exec.Cmd) ([]byte, error) {
 	var stderr strings.Builder
-	cmd := exec.Command("go", args...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
