@@ -8,16 +8,16 @@ permissions:
 jobs:
   everything:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 240
     container:
       image: golang:1.26-bookworm # Debian 12 has the etcd 3.4 that the tests compare with
       options: --privileged # for the grader's sandbox, and for tests in network namespaces
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the step "repeated" looks for the packages that have changed
       - run: git config --global --add safe.directory "$PWD"
       - run: bash .ci/run
+      - run: bash .ci/run long
+        if: ${{ !cancelled() }}
 
   vulnerabilities:
     runs-on: ubuntu-latest

@@ -11,7 +11,8 @@ import (
 	"insideetcd/final/storm"
 )
 
-// weather is one round of a storm. The command is tested in final/cmd/cluster, and .ci/run has a longer storm.
+// weather is one round of a storm. The command is tested in final/cmd/cluster, and `.ci/run long` has a
+// longer storm.
 func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 	c.t.Helper()
 	v := storm.Run(c.t.Context(), c.Cluster, storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})

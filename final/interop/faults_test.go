@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/localcluster"
 )
 
@@ -22,16 +23,6 @@ var (
 	faultsTTL    = flag.Int("faults.ttl", 0, "use this TTL in seconds, and print what each client keeps instead of checking it")
 	faultsServer = flag.String("faults.server", "", "use this program as the server, instead of this project's")
 )
-
-// TestMain leaves out TestClientsUnderFaults, which takes over a minute, unless -run selects it. The test
-// cannot skip itself, because CI counts a skipped test as a failure.
-func TestMain(m *testing.M) {
-	flag.Parse()
-	if flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == "" {
-		_ = flag.Set("test.skip", "TestClientsUnderFaults")
-	}
-	m.Run()
-}
 
 // A fault happens to a cluster of three, and is over when the function returns.
 type fault func(t *testing.T, c *localcluster.Cluster, leader, follower *localcluster.Member)
@@ -77,6 +68,7 @@ var clusterFaults = []struct {
 // they live through the very same fault. Whenever the official client keeps all of its leases, locks,
 // places in a queue and events, ours must keep them too.
 func TestClientsUnderFaults(t *testing.T) {
+	testenv.Long(t)
 	official, ours := goBuild(t, ".", scenarios), Build(t, importsV3, scenarios, officialRecipes, officialKubernetes)
 	server := *faultsServer
 	if server == "" {

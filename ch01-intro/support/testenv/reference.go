@@ -10,7 +10,7 @@ import (
 	"sync"
 )
 
-// allTests is the environment variable that requests the full test suite. It is set by .ci/run.
+// allTests is the environment variable that requests the full test suite. `.ci/run long` sets it.
 const allTests = "INSIDEETCD_ALL"
 
 // All reports whether the full test suite was requested. In that case long tests run too,

@@ -4,14 +4,15 @@ import (
 	_ "embed"
 	"flag"
 	"fmt"
-	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/ch01-intro/support/walk"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch01-intro/support/walk"
 
 	"github.com/stretchr/testify/assert"
 
@@ -30,10 +31,10 @@ var still string
 func TestPicturesOfTheWalks(t *testing.T) {
 	testenv.Long(t)
 	chapters := map[string][]walk.Walk{}
-	for _, l := range lang.All {
+	for i, l := range lang.All {
 		walks, err := walk.Read(project, l)
 		require.NoError(t, err)
-		for _, w := range walks {
+		for _, w := range sample(walks, i) {
 			chapters[w.Chapter] = append(chapters[w.Chapter], w)
 		}
 	}
@@ -46,8 +47,10 @@ func TestPicturesOfTheWalks(t *testing.T) {
 				comparePicture(t, file, figure)
 				size += len(figure)
 			}
-			saved, _ := fs.Glob(project, chapter+"/book/*/figures/*")
-			assert.Subset(t, slices.Collect(maps.Keys(figures)), saved, "no walk shows these: remove them")
+			if testenv.All() {
+				saved, _ := fs.Glob(project, chapter+"/book/*/figures/*")
+				assert.Subset(t, slices.Collect(maps.Keys(figures)), saved, "no walk shows these: remove them")
+			}
 		})
 	}
 	assert.Less(t, size, 4_500_000, "the total size of the figures in bytes")

@@ -54,7 +54,7 @@ func TestEachScenePlaysToItsEndAndBack(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
 	b.resize(1280, 720)
-	for _, scene := range scenario.Scenes() {
+	for _, scene := range sample(scenario.Scenes(), 0) {
 		run, err := scene.Record(paperengine.Engine{})
 		require.NoError(t, err)
 		last := len(run.Steps) - 1

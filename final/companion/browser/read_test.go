@@ -25,13 +25,13 @@ func (b *tab) waitAt(section string) {
 
 func TestEveryWalkOpens(t *testing.T) {
 	testenv.Long(t)
-	for _, l := range lang.All {
+	for i, l := range lang.All {
 		t.Run(l.String(), func(t *testing.T) {
 			walks, err := walk.Read(project, l)
 			require.NoError(t, err)
 			b := newTab(t, pages)
 			b.resize(390, 800)
-			for _, w := range walks {
+			for _, w := range sample(walks, i) {
 				b.open(fmt.Sprintf("/%s/%s", l, w.File()))
 				b.waitFor(`$("section.here")`)
 				assert.Zero(t, b.overflow(), w.File())

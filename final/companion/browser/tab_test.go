@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/companion"
 )
 
@@ -65,6 +66,17 @@ func startChromium(program string) (stop func()) {
 		panic(err)
 	}
 	return stop
+}
+
+// sample returns all items if the full test suite was requested, and otherwise one in three, beginning
+// with the item at first. Three calls with the numbers 0, 1 and 2 cover all the items between them.
+func sample[T any](items []T, first int) (chosen []T) {
+	for i, item := range items {
+		if testenv.All() || i%3 == first {
+			chosen = append(chosen, item)
+		}
+	}
+	return chosen
 }
 
 // tab is the window of one reader, who has read nothing yet. It is 1440 by 900 and light.

@@ -84,7 +84,7 @@ func TestRandomGamesCannotBeatTheRule(t *testing.T) {
 	testenv.Long(t)
 	eachLevel(t, func(t *testing.T, level Level) {
 		t.Parallel()
-		for seed := range uint64(1000) {
+		for seed := range testenv.Size[uint64](100, 1000) {
 			g, moves := randomGame(level, seed)
 			g.repairAndRead()
 			require.NoError(t, g.err, moves)
@@ -112,7 +112,7 @@ func TestWithoutTheRule(t *testing.T) {
 		assert.Nil(t, play(t, level, allButLast).Lost, "the solution must need its last move")
 
 		// No game crashes or hangs, and the simulator's own check of the history confirms every win.
-		for seed := range uint64(200) {
+		for seed := range testenv.Size[uint64](20, 200) {
 			g, moves := randomGame(level, seed)
 			if end := g.withEpilogue(moves); end.Lost != nil {
 				require.Error(t, sim.Linearizable(end.Bench().History()), moves)

@@ -204,8 +204,6 @@ func TestTheRuleOfWalksCanFail(t *testing.T) {
 var (
 	runWalks  = flag.Bool("walks.run", false, "run the commands of the walks, and compare what they print")
 	slowWalks = flag.Bool("walks.slow", false, "the machine is busy: a command may take ten times as long")
-	walksFor  = flag.Duration("walks.for", time.Hour, "begin no further walk after this time")
-	walksFrom = flag.Uint("walks.from", 0, "how many walks to pass over at first; they are run last")
 )
 
 // longestOutput is in lines. A reader should be able to find the lines that a page shows in the real output.
@@ -234,14 +232,9 @@ func TestWalksShowWhatTheirCommandsPrint(t *testing.T) {
 	if !*runWalks {
 		return
 	}
-	built, begin := programs{t.TempDir()}, time.Now()
+	built := programs{t.TempDir()}
 	english, chinese := walksIn(t, lang.English), slices.Concat(walksIn(t, lang.Traditional), walksIn(t, lang.Simplified))
-	first := *walksFrom % uint(len(english))
-	for i, w := range slices.Concat(english[first:], english[:first]) {
-		if time.Since(begin) > *walksFor {
-			t.Logf("%d of %d walks were run; continue with -walks.from %d", i, len(english), int(first)+i)
-			return
-		}
+	for _, w := range english {
 		name := w.ID
 		if w.IsLesson() {
 			name = "lesson" + w.ID

@@ -9,15 +9,14 @@ import (
 	"go/token"
 	"go/types"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/overlay"
@@ -56,20 +55,16 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 // no longer compiles.
 func TestEveryEditFitsTheCode(t *testing.T) {
 	root := newLearner(t).clone
-	compiles := func(*overlay.Overlay) error { return nil }
-	if testenv.All() {
-		compiles = newTypeChecker(t, root).check
+	edited := map[string]*overlay.Overlay{}
+	for name, edit := range edits(t, root) {
+		edited[name] = overlay.New(root)
+		assert.NoError(t, edit(edited[name]), name)
 	}
-	all := edits(t, root)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		o := overlay.New(root)
-		err := all[name](o)
-		if err == nil {
-			err = compiles(o)
-		}
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
+
+	testenv.Long(t)
+	checker := newTypeChecker(t, root)
+	for name, o := range edited {
+		assert.NoError(t, checker.check(o), name)
 	}
 }
 
