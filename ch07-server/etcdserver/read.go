@@ -3,6 +3,7 @@ package etcdserver
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync/atomic"
@@ -109,8 +110,7 @@ func (r *readers) linearizableReadLoop() {
 // new ID, so that a late response from an earlier round cannot be mistaken for a current one
 // (invariant 2 of [readers]). A response to any attempt of the current round is accepted.
 func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) {
-	start := time.Now()
-	deadline, cancel := context.WithDeadline(r.callers.running, start.Add(r.callers.timeout))
+	deadline, cancel := context.WithTimeout(r.callers.running, r.callers.timeout)
 	defer cancel()
 	retry := time.NewTimer(r.raft.cfg.scaled(readRetryInterval))
 	defer retry.Stop()
@@ -121,9 +121,16 @@ func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) 
 		attempts = append(attempts, id)
 		r.question = id
 		r.raft.cfg.Hop.At(hop.Asked, hop.IDs{Request: id})
-		if err := r.raft.ReadIndex(deadline, binary.BigEndian.AppendUint64(nil, id)); err != nil {
-			return 0, r.callers.parseProposeCtxErr(r.callers.running, deadline, start, err)
+		err := r.raft.ReadIndex(deadline, binary.BigEndian.AppendUint64(nil, id))
+		switch {
+		case r.callers.running.Err() != nil:
+			return 0, ErrStopped
+		case errors.Is(err, context.DeadlineExceeded):
+			return 0, ErrTimeout
+		case err != nil:
+			return 0, err
 		}
+
 		index, answered, err := r.awaitAnswer(attempts, retry.C, leaderChanged, deadline)
 		if answered || err != nil {
 			return index, err
