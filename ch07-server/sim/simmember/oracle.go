@@ -33,6 +33,9 @@ import (
 //  4. If a call succeeds, its user had permission at some point during the call. In particular, a
 //     call fails if it begins after the revocation of its permission has been acknowledged.
 //  5. A lease lasts at least its TTL after each grant or renewal, unless a user revokes it.
+//
+// As in etcd, a member checks some calls against its own copy of the auth store, which can be out of
+// date. For those permission checks, call.oldestAuthState relaxes invariants 3 and 4.
 type oracle struct {
 	moments      []moment  // moments[i] is the state of the model after entry i, and never changes
 	outcomes     []outcome // outcomes[i] is the result of entry i
@@ -182,7 +185,12 @@ func (o *oracle) judge(c *call, response any, refusal error, shown span) error {
 	if refusal == auth.ErrInvalidAuthToken {
 		return nil // always possible, because a member loses its tokens when it restarts
 	}
-	if shown.to < c.knownToUsers && !c.acceptsOldData() {
+
+	oldest := c.knownToUsers
+	if response == nil { // the request was rejected
+		oldest = c.oldestAuthState()
+	}
+	if shown.to < oldest && !c.acceptsOldData() {
 		return c.violation("the answer is as of entry %d, but a user knew the result of entry %d when the call began",
 			shown.to, c.knownToUsers)
 	}
