@@ -79,5 +79,8 @@ func (m *stubMember) drawRequest(steps []string, name string) {
 	title := lang.Text{EN: f.Request, ZH: requestInChinese.Replace(f.Request)}
 	f.Details = inspection{title, steps, slices.Index(steps, step), values, m.syncing.Load()}
 	w.addFrame(name, f)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.flights = nil
 }
