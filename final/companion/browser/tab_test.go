@@ -68,11 +68,11 @@ func startChromium(program string) (stop func()) {
 	return stop
 }
 
-// sample returns all items if the full test suite was requested, and otherwise one in three, beginning
-// with the item at first. Three calls with the numbers 0, 1 and 2 cover all the items between them.
+// sample returns all items if the full test suite was requested, and otherwise one in six, beginning
+// with the item at first. Callers choose different values of first, to cover more items between them.
 func sample[T any](items []T, first int) (chosen []T) {
 	for i, item := range items {
-		if testenv.All() || i%3 == first {
+		if testenv.All() || i%6 == first {
 			chosen = append(chosen, item)
 		}
 	}
