@@ -378,8 +378,8 @@ func TestACanceledWatcherGetsNothingFromTheBacklog(t *testing.T) {
 	c := b.watch(t.Context())
 	backlogOf(b, c, watchers)
 
-	// Whichever watcher is last in the backlog, it is among those that are canceled.
-	for id := range int64(watchers) {
+	// Begin with the last watcher, whose event is at the end of the backlog.
+	for id := int64(watchers - 1); id >= 0; id-- {
 		c.send(cancel(id))
 	}
 	canceled := map[int64]bool{}
