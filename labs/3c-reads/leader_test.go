@@ -17,7 +17,7 @@ func TestANewLeaderWaitsForItsCommit(t *testing.T) {
 	n.commit(4)
 	n.expectAnswered(ruleCommit)
 	n.tick(1)
-	n.ack(2, 2)
+	n.ack(3, 2)
 	n.expectAnswered(ruleCommit, "a@4", "b@4")
 }
 
