@@ -66,9 +66,11 @@ func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int)
 }
 
 // Restore reloads the users and roles after a snapshot has replaced the database. If it fails, the
-// state in memory is unchanged. This member will never apply the entries that the snapshot replaces,
-// so Restore invalidates the tokens of users who have been deleted or have a new password. As in etcd,
-// all other tokens remain valid.
+// state in memory is unchanged.
+//
+// Simple tokens remain valid if the snapshot has the same auth revision. Otherwise Restore invalidates
+// all of them, because it cannot tell which ones were invalidated by the entries that the snapshot
+// replaces. For example, those entries may have disabled authentication and enabled it again.
 func (s *Store) Restore() error {
 	a, err := read(s.bg.Backend())
 	if err != nil {
@@ -76,14 +78,10 @@ func (s *Store) Restore() error {
 	}
 
 	before := s.state.Load() // nil when NewStore calls Restore
-	s.publish(a)
-	if before != nil {
-		for name, u := range before.users {
-			if !s.HasPassword(name, u.Password) {
-				s.tokens.InvalidateUser(name)
-			}
-		}
+	if before != nil && before.revision != a.revision {
+		s.tokens.Disable()
 	}
+	s.publish(a)
 	return nil
 }
 

@@ -20,8 +20,8 @@ const simplePrefixLetters = 16
 // simpleTokens is the provider for --auth-token simple. A token consists of random letters, a dot,
 // and the index of the entry that created it, as in "pXcQjdPOFyVmTGdS.102". The letters are in that
 // entry, so every member that applies it knows the token. Tokens are kept only in memory. A member
-// loses them when it restarts, and never learns those whose entries a snapshot has replaced. Its
-// clients then sign in again.
+// loses them when it restarts, and may lose them when it installs a snapshot (see [Store.Restore]).
+// Its clients then sign in again.
 //
 // Permissions are not part of a token, and are checked on every call instead. A token therefore stays
 // valid until the user is deleted, the password changes, authentication is disabled, or the token

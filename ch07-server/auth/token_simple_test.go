@@ -188,7 +188,7 @@ func BenchmarkSimpleInfo(b *testing.B) {
 
 // A client that does not sign in again would otherwise be locked out of every member that has caught
 // up through a snapshot.
-func TestATokenOutlivesASnapshotThatLeavesItsUserAlone(t *testing.T) {
+func TestATokenOutlivesASnapshotWithTheSameAuthRevision(t *testing.T) {
 	m := newMember(t)
 	tokens := newSimpleTokens(0)
 	var err error
@@ -200,6 +200,27 @@ func TestATokenOutlivesASnapshotThatLeavesItsUserAlone(t *testing.T) {
 
 	require.NoError(t, m.Restore())
 	require.Equal(t, "al", owner(tokens, token))
+}
+
+// The snapshot has the same users, roles and passwords as the follower. Even so, the other members have
+// invalidated the token.
+func TestATokenDoesNotOutliveASnapshotInWhichAuthenticationWasDisabled(t *testing.T) {
+	leader, follower := newMember(t), newMember(t)
+	tokens := newSimpleTokens(0)
+	var err error
+	follower.Store, err = NewStore(quiet, follower, tokens, MinBcryptCost)
+	require.NoError(t, err)
+	for _, m := range []*member{leader, follower} {
+		m.must(withRoot()...)
+		m.must(enable)
+	}
+	token := sign(t, tokens, Root, follower.index)
+
+	leader.must(disable, enable)
+	follower.be = leader.be
+	require.NoError(t, follower.Restore())
+	require.Empty(t, owner(tokens, token))
+	require.NotEmpty(t, sign(t, tokens, Root, leader.index), "the follower must issue new tokens")
 }
 
 func TestAStreamKeepsItsTokenFromExpiring(t *testing.T) {
