@@ -139,8 +139,6 @@ func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 	}
 }
 
-// TestConfigurationErrorsAreOneLine: each error is one line on standard error with exit status 1 or 2, and no
-// file is written.
 // The member asks a peer that never responds, so its startup would take many seconds to fail.
 func TestASignalInterruptsTheStartup(t *testing.T) {
 	peer, err := net.Listen("tcp", "127.0.0.1:0")
@@ -159,6 +157,7 @@ func TestASignalInterruptsTheStartup(t *testing.T) {
 	require.EqualError(t, cmd.Wait(), "signal: terminated")
 }
 
+// Each error is one line on standard error, the exit status is 1 or 2, and no file is written.
 func TestConfigurationErrorsAreOneLine(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -178,7 +178,7 @@ func readSnapshotStatus(path string) (s snapshotStatus, err error) {
 		return s, err
 	}
 
-	// bbolt trusts the pages that it reads, so a damaged one could crash it or send it around in circles.
+	// bbolt trusts the pages that it reads, so a damaged one could crash it or make it loop forever.
 	// OpenFile checks them first.
 	db, err := backend.OpenFile(path, 0)
 	if errors.Is(err, bolterrors.ErrInvalid) {
