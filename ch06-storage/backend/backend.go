@@ -125,6 +125,11 @@ type backend struct {
 	db    *bolt.DB // a defragmentation replaces it while holding defragMu, the batch lock and mu
 	batch *batchTx
 
+	// snapshots counts the open snapshots of db, and is replaced along with it. Closing db waits for
+	// them here rather than on bbolt's mutex, because a wait for a mutex stops the clock of a simulation
+	// in virtual time, and a snapshot that is being sent needs that clock to advance.
+	snapshots *sync.WaitGroup
+
 	mu        sync.Mutex               // guards view and published
 	view      *boltView                // the last commit, as new readers see it
 	published [numBuckets]bucketBuffer // the changes since that commit, as of the batch's last Unlock
@@ -180,6 +185,7 @@ func newBackend(cfg Config) (*backend, error) {
 	b := &backend{
 		cfg:            cfg,
 		db:             db,
+		snapshots:      new(sync.WaitGroup),
 		defragSem:      make(chan struct{}, 1),
 		closeToRename:  runtime.GOOS == "windows",
 		kick:           make(chan struct{}, 1),
@@ -318,6 +324,7 @@ func (b *backend) closeAfter(endBatch func()) error {
 		b.view = nil
 		b.mu.Unlock()
 
+		b.snapshots.Wait()
 		if err := b.db.Close(); err != nil {
 			b.closeErr = fmt.Errorf("backend: cannot close %s: %w", b.cfg.Path, err)
 		}

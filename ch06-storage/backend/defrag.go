@@ -152,11 +152,11 @@ func (b *backend) DefragStep() (done bool, err error) {
 		err = b.copyChunk(d)
 	default:
 		// Everything has been copied. Hold the old file open, so that its space can be freed gradually.
-		old := b.db
+		old, snapshots := b.db, b.snapshots
 		free := keepBlocks(b.cfg.Path)
 		err = b.switchFiles(d)
 		if err == nil {
-			b.closeOldFile(old, free)
+			b.closeOldFile(old, snapshots, free)
 			return true, nil
 		}
 		free() // the file has not been replaced, so this only closes it

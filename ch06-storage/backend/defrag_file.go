@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -75,7 +76,7 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 		b.view.release()
 	}
 
-	b.db = dst
+	b.db, b.snapshots = dst, new(sync.WaitGroup)
 	b.batch.begin()
 	b.beginView()
 	b.mu.Unlock()
@@ -90,11 +91,12 @@ const oldFileTimeout = 2 * time.Second
 // finished, and then calls free to release the disk space. That normally takes only a moment, so the
 // space is available when Defrag returns. But the last reader may be a backup that takes minutes, in
 // which case closeOldFile returns early and the work finishes in the background.
-func (b *backend) closeOldFile(old *bolt.DB, free func()) {
+func (b *backend) closeOldFile(old *bolt.DB, snapshots *sync.WaitGroup, free func()) {
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
 		defer free()
+		snapshots.Wait()
 		if err := old.Close(); err != nil {
 			b.cfg.Logger.Warn("cannot close the file that a defragmentation has replaced", "error", err)
 		}

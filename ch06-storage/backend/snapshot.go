@@ -26,6 +26,7 @@ type Snapshot interface {
 type snapshot struct {
 	tx    *bolt.Tx
 	begun time.Time
+	done  func() // tells the backend that the snapshot is closed
 }
 
 func (b *backend) Snapshot() Snapshot {
@@ -39,7 +40,8 @@ func (b *backend) Snapshot() Snapshot {
 	if err != nil {
 		panic(fmt.Sprintf("backend: cannot begin a snapshot of %s: %v", b.cfg.Path, err))
 	}
-	return &snapshot{tx: tx, begun: time.Now()}
+	b.snapshots.Add(1)
+	return &snapshot{tx: tx, begun: time.Now(), done: b.snapshots.Done}
 }
 
 func (s *snapshot) Size() int64 { return s.tx.Size() }
@@ -57,6 +59,7 @@ func (s *snapshot) Close() error {
 	if err := s.tx.Rollback(); err != nil {
 		return fmt.Errorf("backend: cannot end a snapshot: %w", err)
 	}
+	s.done()
 	return nil
 }
 

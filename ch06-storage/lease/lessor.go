@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/backend"
@@ -185,9 +188,10 @@ type lessor struct {
 
 	confirming chan struct{} // semaphore that allows one leadership confirmation at a time
 
-	// checkpointing is write-locked while checkpoints are collected and proposed. A renewal holds
-	// the read lock, so that no new checkpoint can slip in after the renewal has cleared the old one.
-	checkpointing sync.RWMutex
+	// checkpointing works like a read-write lock whose callers can give up. All of it is acquired while
+	// checkpoints are collected and proposed. A renewal acquires one unit, so that no new checkpoint can
+	// slip in after the renewal has cleared the old one.
+	checkpointing *semaphore.Weighted
 
 	expiredC chan []*Lease
 	stop     chan struct{}
@@ -209,17 +213,18 @@ func NewLessor(lg *slog.Logger, b backend.Backend, cfg Config) (Lessor, error) {
 	term, endTerm := context.WithCancel(context.Background())
 	endTerm()
 	s := &lessor{
-		lg:         lg,
-		cfg:        cfg,
-		core:       c,
-		b:          b,
-		term:       term,
-		endTerm:    endTerm,
-		waiting:    map[ID]chan struct{}{},
-		confirming: make(chan struct{}, 1),
-		expiredC:   make(chan []*Lease),
-		stop:       make(chan struct{}),
-		done:       make(chan struct{}),
+		lg:            lg,
+		cfg:           cfg,
+		core:          c,
+		b:             b,
+		term:          term,
+		endTerm:       endTerm,
+		waiting:       map[ID]chan struct{}{},
+		confirming:    make(chan struct{}, 1),
+		checkpointing: semaphore.NewWeighted(math.MaxInt64),
+		expiredC:      make(chan []*Lease),
+		stop:          make(chan struct{}),
+		done:          make(chan struct{}),
 	}
 	if cfg.Manual {
 		close(s.done)

@@ -2,6 +2,7 @@ package lease
 
 import (
 	"context"
+	"math"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -85,8 +86,8 @@ func (s *lessor) sendCheckpoints() {
 }
 
 func (s *lessor) sendCheckpointBatch() (n int, err error) {
-	s.checkpointing.Lock()
-	defer s.checkpointing.Unlock()
+	_ = s.checkpointing.Acquire(context.Background(), math.MaxInt64) // fails only if the context is done
+	defer s.checkpointing.Release(math.MaxInt64)
 	r, cp, term := s.nextCheckpoints()
 	if r == nil || cp == nil {
 		return 0, nil

@@ -70,8 +70,11 @@ func (s *lessor) waitFor(id ID) <-chan struct{} {
 // checkpoint records the time left before the renewal. If the checkpoint were not cleared, the next
 // leader would trust it and expire the lease sooner than promised.
 func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-chan struct{}, error) {
-	s.checkpointing.RLock()
-	defer s.checkpointing.RUnlock()
+	if err := s.checkpointing.Acquire(ctx, 1); err != nil {
+		return 0, nil, context.Cause(ctx)
+	}
+	defer s.checkpointing.Release(1)
+
 	s.mu.Lock()
 	cp := s.checkpointer
 	s.mu.Unlock()

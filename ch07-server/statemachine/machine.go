@@ -10,6 +10,7 @@ import (
 
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
@@ -41,7 +42,9 @@ type Machine struct {
 	lg  *slog.Logger
 	cfg Config
 
-	replacing sync.RWMutex // held for reading to keep db from being replaced and closed
+	// Install holds both locks while it changes db, so other goroutines may read db with either of them.
+	replacing fileutil.Mutex // held from before the new file is in place until db refers to it
+	mu        sync.RWMutex
 	db        backend.Backend
 
 	tree      v2store.Store
@@ -105,7 +108,7 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 		cfg.Now = time.Now
 	}
 
-	m := &Machine{lg: cmp.Or(cfg.Logger, slog.Default()), cfg: cfg, db: db}
+	m := &Machine{lg: cmp.Or(cfg.Logger, slog.Default()), cfg: cfg, replacing: fileutil.NewMutex(), db: db}
 	var tree []byte
 	if from != nil {
 		m.applied, tree = from.Metadata, from.Data
@@ -164,14 +167,14 @@ func (m *Machine) Quota() *quota.Quota { return m.quota }
 
 // Backend returns the database that the stores currently use. Install replaces it.
 func (m *Machine) Backend() backend.Backend {
-	m.replacing.RLock()
-	defer m.replacing.RUnlock()
+	m.mu.RLock()
+	defer m.mu.RUnlock()
 	return m.db
 }
 
 // CopyDatabase returns a snapshot of the database that can be streamed. The caller must close it.
 func (m *Machine) CopyDatabase() backend.Snapshot {
-	m.replacing.RLock() // keep the database open until the snapshot has been taken
-	defer m.replacing.RUnlock()
+	m.replacing.Lock() // keep the database open until the snapshot has been taken
+	defer m.replacing.Unlock()
 	return m.db.Snapshot()
 }

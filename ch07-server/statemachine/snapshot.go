@@ -90,6 +90,9 @@ func (m *Machine) replaceDatabase(place func() error) (old backend.Backend, err 
 	if err != nil {
 		return nil, err
 	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	old, m.db = m.db, db
 	return old, nil
 }

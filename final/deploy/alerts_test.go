@@ -41,7 +41,7 @@ func TestEveryQueryOfTheDashboardHasData(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	verdict := make(chan storm.Verdict, 1)
 	go func() {
-		verdict <- storm.Run(ctx, c, storm.Config{For: time.Hour, Seed: 1, Faults: storm.Faults, Clients: storm.ClientNames})
+		verdict <- storm.Run(ctx, storm.Processes(c), storm.Config{For: time.Hour, Seed: 1, Faults: storm.Faults, Clients: storm.ClientNames})
 	}()
 	defer func() { stop(); require.Empty(t, (<-verdict).Violations) }()
 	p := startPrometheus(t, c.Endpoints())

@@ -15,7 +15,7 @@ import (
 // longer storm.
 func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 	c.t.Helper()
-	v := storm.Run(c.t.Context(), c.Cluster, storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})
+	v := storm.Run(c.t.Context(), storm.Processes(c.Cluster), storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})
 	require.NoError(c.t, v.GaveUp)
 	require.Empty(c.t, slices.DeleteFunc(v.Violations, func(v storm.Violation) bool {
 		return v.Rule == "watch" && c.kindOf(c.Member(v.Member)) == debianKind // W2 of REGRESSIONS.md

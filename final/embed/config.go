@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -189,6 +190,11 @@ type Config struct {
 	// handler for /debug/inside/. Only root may use that handler, and only from the member's own machine.
 	Hop    hop.Hook
 	Inside func(*etcdserver.EtcdServer) http.Handler
+
+	// Listen and NewServer let package simcluster run the server on a simulated network and disk. If they are
+	// not nil, Listen opens the listener for each URL, and NewServer is called instead of etcdserver.NewServer.
+	Listen    func(url.URL) (net.Listener, error)
+	NewServer func(etcdserver.ServerConfig) (*etcdserver.EtcdServer, error)
 
 	// Logger receives the server's log. If it is nil and LogLevel is set, the server writes the messages of
 	// that level and above to standard error. If neither is set, the server uses slog.Default().

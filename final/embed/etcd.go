@@ -138,6 +138,11 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 
 // listen opens a listener for every configured URL.
 func (e *Etcd) listen() error {
+	listen := e.cfg.Listen
+	if listen == nil {
+		listen = serve.Listen
+	}
+
 	e.clientURLs, e.mixed = ports(e.cfg.ListenClientUrls)
 	for _, kind := range []struct {
 		urls    []url.URL
@@ -150,7 +155,7 @@ func (e *Etcd) listen() error {
 		{e.cfg.ListenMetricsUrls, e.limiters.metrics, &e.metrics},
 	} {
 		for _, u := range kind.urls {
-			l, err := serve.Listen(u)
+			l, err := listen(u)
 			if err != nil {
 				return err
 			}
@@ -178,6 +183,9 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 	ttl := time.Duration(min(e.cfg.AuthTokenTTL, maxAuthTokenTTL)) * time.Second
 	if sc.TokenProvider, err = auth.NewTokenProvider(e.cfg.AuthToken, ttl); err != nil {
 		return nil, fmt.Errorf("--auth-token: %w", err)
+	}
+	if e.cfg.NewServer != nil {
+		return e.cfg.NewServer(sc)
 	}
 	return etcdserver.NewServer(sc)
 }

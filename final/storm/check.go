@@ -2,6 +2,7 @@ package storm
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/oracle/compare"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/final/consistency"
 )
 
@@ -33,7 +35,7 @@ type Violation struct {
 // translate what a round has recorded into that package's terms. It checks only two things itself: that
 // an earlier owner of the lock never writes after a later one (see checkFencing), and that a watch is
 // canceled by a compaction only for a valid reason. Some further checks need no model, and are made
-// elsewhere while the storm runs. See [client.v2] and [storm.awaitRecovery], for example.
+// elsewhere while the storm runs. See [client.v2] and [round.awaitRecovery], for example.
 type checker struct {
 	*consistency.Checker
 	token int64       // the last fencing token that a lock owner wrote; see client.lock
@@ -106,7 +108,9 @@ func (c *checker) addOperation(op *operation) {
 
 	switch r := op.response.(type) {
 	case nil:
-		c.AddUnanswered(op.request, op.call)
+		if !errors.Is(op.err, rpctypes.ErrPermissionDenied) { // a request that was denied must have no effect
+			c.AddUnanswered(op.request, op.call)
+		}
 	case *pb.RangeResponse, *pb.PutResponse, *pb.DeleteRangeResponse, *pb.TxnResponse, *pb.LeaseRevokeResponse:
 		c.Add(consistency.Operation{
 			Source:   op,
@@ -117,22 +121,15 @@ func (c *checker) addOperation(op *operation) {
 			Revision: revision,
 			Changed:  hasChanged(r),
 		})
-	case renewal:
-		if r.GetTTL() > 0 { // a TTL of 0 means that the lease was not found
-			c.Promise(r.GetID(), op.call+time.Duration(r.GetTTL())*time.Second)
-		}
+	case *pb.LeaseGrantResponse:
+		c.Promise(r.ID, op.call+seconds(r.TTL))
+	case *pb.LeaseKeepAliveResponse:
+		c.Promise(r.ID, op.call+seconds(r.TTL))
 	}
 	c.See(revision, op.end, op)
 }
 
-// renewal is the response to a request that grants a lease or keeps it alive.
-type renewal interface {
-	GetID() int64
-	GetTTL() int64
-}
-
-// hasChanged reports whether a response claims that its request created a revision. The storm's
-// transactions write if and only if they succeed.
+// hasChanged reports whether a response claims that its request created a revision.
 func hasChanged(response any) bool {
 	switch r := response.(type) {
 	case *pb.PutResponse:
@@ -140,7 +137,9 @@ func hasChanged(response any) bool {
 	case *pb.DeleteRangeResponse:
 		return r.Deleted > 0
 	case *pb.TxnResponse:
-		return r.Succeeded
+		return slices.ContainsFunc(r.Responses, func(op *pb.ResponseOp) bool {
+			return op.GetResponsePut() != nil || op.GetResponseDeleteRange().GetDeleted() > 0
+		})
 	}
 	return false
 }
@@ -150,26 +149,22 @@ func hasChanged(response any) bool {
 // argument is the highest revision at which the storm has requested a compaction.
 func (c *checker) addWatch(w *watch, compacted int64) {
 	next := w.request.StartRevision // the first revision that the watch has not covered yet
+	resume := next                  // where the client library would resume, which a progress notification need not change
 	for _, response := range w.responses {
-		// A response covers the revisions up to its last event. A response without events is a
-		// confirmation or a progress notification, and covers those up to the revision in its header.
-		through := revisionOf(response)
-		if n := len(response.Events); n > 0 {
-			through = response.Events[n-1].Kv.GetModRevision()
-		}
+		through := coveredBy(response)
 
 		// A compaction may cancel a watch only if the storm really requested that compaction, and only if the
 		// compaction removed a revision that the watch still needs. A compaction at N keeps revision N itself.
 		compactRev := response.CompactRevision
-		isWronglyCanceled := compactRev != 0 && (compactRev > compacted || compactRev <= next)
+		isWronglyCanceled := compactRev != 0 && (compactRev > compacted || compactRev <= resume)
 
 		switch {
 		case isWronglyCanceled:
 			v := Violation{Rule: consistency.Watch, Member: w.member, revision: next}
 			c.report(v, "the watch {%v} needs revision %d, but was canceled by a compaction at %d",
-				w.request, next, compactRev)
+				w.request, resume, compactRev)
 		case response.Created && next == 0: // with no start revision, a watch begins after the header's revision
-			next = through + 1
+			next, resume = through+1, through+1
 		case !response.Created && !response.Canceled:
 			c.AddBatch(consistency.Batch{
 				Source:    w,
@@ -180,6 +175,9 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 				Compacted: compacted,
 			})
 			next = max(next, through+1)
+			if len(response.Events) > 0 {
+				resume = next
+			}
 		}
 	}
 }

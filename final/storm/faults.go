@@ -1,21 +1,16 @@
 package storm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/ch08-client/v3rpc/stub"
-	"insideetcd/final/localcluster"
 )
 
 // A Fault is something that can go wrong in a cluster, or something disruptive that an operator does.
@@ -23,48 +18,78 @@ type Fault struct {
 	// Name identifies the fault. It must not contain spaces.
 	Name string
 
-	// Alone is true if the fault changes the membership, and must therefore be the only fault in its round.
-	Alone bool
-
 	// Do injects the fault, and returns once it is over. The result describes in a few words which
 	// members were affected, or is "" if the fault could not be injected. An error ends the storm.
 	Do func(context.Context, *Injection) (string, error)
+
+	// outage is the longest that the fault can block the renewal of a lease if it is the only one in its round,
+	// or 0 if there is no such promise.
+	outage time.Duration
+
+	losesMember bool // whether the fault makes the victim unavailable, and does nothing else
+	isAlone     bool // whether the fault must be the only one in its round
 }
 
-// Faults lists all built-in faults. The slow-disk fault has an effect only on Linux, and only if strace is
-// installed and is permitted to trace a process.
+const (
+	// failover is the longest that a client needs to get away from a member that is lost. The member takes up to
+	// two election timeouts to notice that it has no leader, and up to four more to end the client's stream.
+	failover = 7 * electionTimeout
+
+	// silentFailover is like failover, for a member that does not even close its connections.
+	silentFailover = pingInterval + pingTimeout + failover
+)
+
+// Faults lists the faults that any cluster may be asked for.
 var Faults = []Fault{
-	{Name: "kill", Do: kill},
+	{Name: "kill", Do: kill, outage: failover, losesMember: true},
+	{Name: "kill-many", Do: killMany},
 	{Name: "pause", Do: pause},
-	{Name: "partition", Do: partition},
+	{Name: "partition", Do: partition, outage: failover, losesMember: true},
+	{Name: "cut-link", Do: cutLink},
 	{Name: "one-way", Do: oneWay},
 	{Name: "slow-link", Do: slowLink},
 	{Name: "slow-disk", Do: slowDisk},
-	{Name: "compact", Do: compact},
-	{Name: "defrag", Do: defrag},
-	{Name: "transfer", Do: transfer},
-	{Name: "rolling", Do: rolling},
-	{Name: "replace", Do: replace, Alone: true},
-	{Name: "empty-disk", Do: emptyDisk, Alone: true},
+	{Name: "compact", Do: compact, outage: failover},
+	{Name: "defrag", Do: defrag, outage: failover},
+	{Name: "backup", Do: backup, outage: failover},
+	{Name: "transfer", Do: transfer, outage: failover},
+	{Name: "rolling", Do: rolling, outage: failover},
+	{Name: "replace", Do: replace},
+	{Name: "empty-disk", Do: emptyDisk, isAlone: true},
+}
+
+// SimulatedFaults lists the further faults that need a [Simulation].
+var SimulatedFaults = []Fault{
+	{Name: "power-cut", Do: powerCut, outage: silentFailover, losesMember: true},
+	{Name: "crash-loop", Do: crashLoop},
+	{Name: "slow-apply", Do: slowApply},
+	{Name: "cut-clients", Do: cutClients},
 }
 
 // An Injection is a single occurrence of a [Fault]. It holds the random choices that were made for that
 // occurrence.
 type Injection struct {
-	*storm
+	*round
 	*rand.Rand
 	duration time.Duration // how long the fault should last
-	victim   *member       // the member to attack, which is the leader more often than not
+	victim   *member       // the member to attack
 	other    *member       // a different member, unless the cluster has only one
+
+	isSingleLoss bool // whether the loss of the victim is the only fault in a simulated round
 }
 
-// chooseFaults returns up to three different faults for a round.
+// chooseFaults returns the different faults for a round. Processes get up to three. A simulation has time for
+// many more rounds, so it also tries rounds with more faults, and rounds with none.
 func (s *storm) chooseFaults(random *rand.Rand) (faults []Fault) {
+	count := 1 + random.IntN(3)
+	if s.simulation != nil {
+		count = []int{0, 1, 1, 1, 2, 3, 4, 5, 6, 8, 8}[random.IntN(11)]
+	}
+
 	order := random.Perm(len(s.Faults))
-	count := min(1+random.IntN(3), len(order))
-	for _, i := range order[:count] {
+	for _, i := range order[:min(count, len(order))] {
 		f := s.Faults[i]
-		if len(faults) == 0 || (!f.Alone && !faults[0].Alone) {
+		if len(faults) == 0 || (!f.isAlone && !faults[0].isAlone) {
 			faults = append(faults, f)
 		}
 	}
@@ -73,21 +98,26 @@ func (s *storm) chooseFaults(random *rand.Rand) (faults []Fault) {
 
 // injectFaults injects the faults of one round at random times, so that they may overlap. Once they are
 // all over, it returns a description of each one that took place.
-func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, error) {
-	faults := s.chooseFaults(random)
+func (r *round) injectFaults(ctx context.Context, random *rand.Rand, faults []Fault) ([]string, error) {
+	if len(faults) == 0 {
+		sleep(ctx, seconds(r.leases.ttl)+2*time.Second)
+	}
+
 	descriptions := make([]string, len(faults))
 	errs := make([]error, len(faults))
-
+	favorite := r.members[random.IntN(len(r.members))]
 	var all sync.WaitGroup
-	all.Go(func() { sleep(ctx, 2*time.Second) }) // give the clients some time even if there are no faults
 	for i, f := range faults {
-		in := &Injection{storm: s, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
+		in := &Injection{round: r, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
+		in.isSingleLoss = f.losesMember && len(faults) == 1 && r.simulation != nil
 		all.Go(func() {
-			sleep(ctx, in.millis(300, 1800))
-			in.aim(ctx)
+			sleep(ctx, 300*time.Millisecond+time.Duration(in.Float64()*float64(len(faults))*float64(time.Second)))
+			event := in.aim(ctx, favorite)
+			r.Log.Info("a fault begins", "fault", f.Name, "victim", in.victim.Name, "event", event)
 
 			var affected string
 			affected, errs[i] = f.Do(ctx, in)
+			r.Log.Info("a fault ends", "fault", f.Name, "affected", affected)
 			if affected != "" {
 				descriptions[i] = f.Name + " " + affected
 			}
@@ -98,32 +128,42 @@ func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, 
 	return slices.DeleteFunc(descriptions, func(d string) bool { return d == "" }), errors.Join(errs...)
 }
 
-// millis returns a random duration of at least low and less than high milliseconds.
-func (in *Injection) millis(low, high int) time.Duration {
-	return time.Duration(low+in.IntN(high-low)) * time.Millisecond
+// millis returns a random duration between low and high milliseconds. Every order of magnitude in that range is
+// equally likely.
+func (in *Injection) millis(low, high float64) time.Duration {
+	return time.Duration(low*math.Pow(high/low, in.Float64())) * time.Millisecond
 }
 
-// aim chooses the members to attack, and the duration of the fault.
-func (in *Injection) aim(ctx context.Context) {
+// aim chooses the duration of the fault, and the members to attack. The victim is often the leader, and often the
+// round's favorite, so that several faults hit the same member. In a simulation, aim may instead wait for an event
+// in any member, which then becomes the victim. It returns that event, or "".
+func (in *Injection) aim(ctx context.Context, favorite *member) (event string) {
 	n := len(in.members)
-	victim := in.IntN(n)
-	preferLeader := in.IntN(2) == 0
-	if leader := in.leader(ctx); preferLeader && leader != nil {
-		victim = slices.Index(in.members, leader)
-	}
-	other := (victim + 1 + in.IntN(max(1, n-1))) % n
+	in.duration = in.millis(500, 8000)
+	in.victim = in.members[in.IntN(n)]
+	distance := 1 + in.IntN(max(1, n-1))
 
-	in.victim, in.other = in.members[victim], in.members[other]
-	in.duration = in.millis(200, 4200)
+	switch choice := in.IntN(8); {
+	case choice < 3:
+		in.victim = favorite
+	case choice < 5:
+		in.victim = cmp.Or(in.leader(ctx), in.victim)
+	case choice < 7 && in.simulation != nil:
+		ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
+		defer cancel()
+		var name string
+		name, event = in.simulation.Await(ctx, in.Rand)
+		in.victim = cmp.Or(in.member(name), in.victim)
+	}
+
+	in.other = in.members[(slices.Index(in.members, in.victim)+distance)%n]
+	return event
 }
 
-// leader returns a member that believes it is the leader, or nil if there is none.
-func (s *storm) leader(ctx context.Context) *member {
+// member returns the member with the given name, or nil if there is none.
+func (s *storm) member(name string) *member {
 	for _, m := range s.members {
-		attempt, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
-		status, err := stub.NewMaintenanceClient(m.conn).Status(attempt, &pb.StatusRequest{})
-		cancel()
-		if err == nil && status.Leader != 0 && status.Leader == status.Header.GetMemberId() {
+		if m.Name == name {
 			return m
 		}
 	}
@@ -133,64 +173,112 @@ func (s *storm) leader(ctx context.Context) *member {
 // hold waits for the duration of the fault. It then returns the description that [Fault.Do] needs,
 // which names the affected members and the duration, as in "m1 2.5s".
 func (in *Injection) hold(ctx context.Context, affected string) (string, error) {
-	sleep(ctx, in.duration)
+	return in.during(ctx, affected, func(lasting context.Context) bool {
+		<-lasting.Done()
+		if in.isSingleLoss {
+			in.awaitMajority(ctx, in.victim)
+		}
+		return true
+	})
+}
+
+// during is like hold, but calls inject with a context that is done when the fault should be over. If inject
+// reports that it could not inject the fault, the description is empty.
+func (in *Injection) during(ctx context.Context, affected string, inject func(context.Context) bool) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, in.duration)
+	defer cancel()
+	if !inject(ctx) {
+		return "", nil
+	}
 	return fmt.Sprintf("%s %.1fs", affected, in.duration.Seconds()), nil
 }
 
-// kill kills one member, two members or all of them, and later restarts them.
-func kill(ctx context.Context, in *Injection) (_ string, err error) {
-	victims := []*member{in.victim}
-	switch in.IntN(5) {
-	case 3:
-		victims = append(victims, in.other)
-	case 4:
-		victims = in.members
-	}
-	if len(victims) > 1 {
-		in.duration /= 4 // keep the outage short, because clients can do little while it lasts
-	}
+// claim reserves a member for a fault that takes it down, and reports whether that was possible. A member that has
+// failed is left alone, because restarting it would hide the failure. The caller must unlock m.busy afterward.
+func (s *storm) claim(m *member) bool { return s.cluster.Err(m.Name) == nil && m.busy.TryLock() }
 
-	var killed []string
+// crash calls end to take down each of the victims, and restarts them after the duration of the fault.
+func (in *Injection) crash(ctx context.Context, end func(name string), victims ...*member) (_ string, err error) {
+	var names []string
 	for _, m := range victims {
-		// If a member is down, either another fault has stopped it or it has exited on its own.
-		// Leave it alone, because restarting it would hide an unexpected exit.
-		if m.State() != localcluster.Running {
+		if !in.claim(m) {
 			continue
 		}
-		m.Kill()
-		killed = append(killed, m.Name)
-		defer func() { err = errors.Join(err, m.Start()) }()
+		end(m.Name)
+		names = append(names, m.Name)
+		defer m.busy.Unlock()
+		defer func() { err = errors.Join(err, in.cluster.Start(m.Name)) }()
 	}
 
-	if len(killed) == 0 {
+	if len(names) == 0 {
 		return "", nil
 	}
-	return in.hold(ctx, strings.Join(killed, "+"))
+	return in.hold(ctx, strings.Join(names, "+"))
 }
 
-// pause suspends a member's process.
-func pause(ctx context.Context, in *Injection) (string, error) {
-	if err := in.victim.Pause(); err != nil { // the member is down, or this is Windows
-		return "", nil
+func kill(ctx context.Context, in *Injection) (string, error) {
+	return in.crash(ctx, in.cluster.Kill, in.victim)
+}
+
+func powerCut(ctx context.Context, in *Injection) (string, error) {
+	return in.crash(ctx, in.simulation.PowerCut, in.victim)
+}
+
+// killMany takes down two members or all of them. In a simulation, they lose power.
+func killMany(ctx context.Context, in *Injection) (string, error) {
+	in.duration /= 4 // keep the outage short, because clients can do little while it lasts
+	end := in.cluster.Kill
+	if in.simulation != nil {
+		end = in.simulation.PowerCut
 	}
-	defer func() { _ = in.victim.Resume() }()
+
+	if in.IntN(2) == 0 {
+		return in.crash(ctx, end, in.victim, in.other)
+	}
+	return in.crash(ctx, end, in.members...)
+}
+
+// crashLoop cuts the power of one member after another, each time at some event inside that member.
+func crashLoop(ctx context.Context, in *Injection) (_ string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, in.duration)
+	defer cancel()
+
+	count := 0
+	for ; ctx.Err() == nil && err == nil; count++ {
+		waiting, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+		name, _ := in.simulation.Await(waiting, in.Rand)
+		cancel()
+
+		in.duration = in.millis(2, 500)
+		_, err = in.crash(ctx, in.simulation.PowerCut, cmp.Or(in.member(name), in.victim))
+	}
+	return fmt.Sprint(count, " times"), err
+}
+
+func pause(ctx context.Context, in *Injection) (string, error) {
+	return in.during(ctx, in.victim.Name, func(ctx context.Context) bool { return in.cluster.Pause(ctx, in.victim.Name) })
+}
+
+// partition cuts a member off from all of its peers.
+func partition(ctx context.Context, in *Injection) (string, error) {
+	for _, m := range in.members {
+		defer in.cluster.Cut(in.victim.Name, m.Name)()
+		defer in.cluster.Cut(m.Name, in.victim.Name)()
+	}
 	return in.hold(ctx, in.victim.Name)
 }
 
-// partition cuts a member off from all of its peers, or sometimes from just one of them.
-func partition(ctx context.Context, in *Injection) (string, error) {
+// cutLink cuts the link between two members, both of which can still reach the others.
+func cutLink(ctx context.Context, in *Injection) (string, error) {
 	victim, other := in.victim.Name, in.other.Name
-	if in.IntN(3) == 0 {
-		healOutgoing := in.cluster.Cut(victim, other)
-		defer healOutgoing()
-		healIncoming := in.cluster.Cut(other, victim)
-		defer healIncoming()
-		return in.hold(ctx, victim+"|"+other)
-	}
+	defer in.cluster.Cut(victim, other)()
+	defer in.cluster.Cut(other, victim)()
+	return in.hold(ctx, victim+"|"+other)
+}
 
-	in.cluster.Partition(victim)
-	defer in.cluster.Rejoin(victim)
-	return in.hold(ctx, victim)
+func cutClients(ctx context.Context, in *Injection) (string, error) {
+	defer in.simulation.CutClients(in.victim.Name)()
+	return in.hold(ctx, in.victim.Name)
 }
 
 // oneWay blocks either all traffic from a member to its peers, or all traffic from its peers to it.
@@ -214,174 +302,33 @@ func oneWay(ctx context.Context, in *Injection) (string, error) {
 
 // slowLink delays all traffic between a member and its peers.
 func slowLink(ctx context.Context, in *Injection) (string, error) {
-	in.cluster.Slow(in.victim.Name, in.millis(20, 420))
+	in.cluster.Slow(in.victim.Name, in.millis(20, 600))
 	defer in.cluster.Slow(in.victim.Name, 0)
 	return in.hold(ctx, in.victim.Name)
 }
 
-// slowDisk uses strace to delay every fsync and fdatasync that a member makes.
+// slowDisk delays every sync of one member, or sometimes of two.
 func slowDisk(ctx context.Context, in *Injection) (string, error) {
-	delayMicros := 20_000 + in.IntN(800_000)
-	strace := testenv.Command(context.Background(), "strace", "-f", "-qq", "-o", os.DevNull,
-		"-p", fmt.Sprint(in.victim.PID()),
-		"-e", "trace=fsync,fdatasync",
-		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_enter=", delayMicros))
-	if err := strace.Start(); err != nil {
-		return "", nil
+	delay, affected := in.millis(20, 4000), in.victim.Name
+	var other sync.WaitGroup
+	defer other.Wait()
+	isShared := in.IntN(3) == 0
+	if isShared {
+		affected += "+" + in.other.Name
 	}
 
-	description, _ := in.hold(ctx, in.victim.Name)
-	_ = strace.Process.Kill()
-	_ = strace.Wait()
-	if strace.ProcessState.ExitCode() == 1 { // strace could not attach
-		return "", nil
-	}
-	return description, nil
-}
-
-// compact repeatedly compacts the store at a recent revision. It never compacts beyond the last revision
-// in the storm's history, because that would discard events that the checker still needs.
-func compact(ctx context.Context, in *Injection) (description string, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, in.duration)
-	defer cancel()
-
-	h := in.history
-	for ctx.Err() == nil {
-		// Record the compaction first, since it may take effect even if the request fails.
-		var revision int64
-		h.locked(func() {
-			h.compacted = max(h.compacted, h.head-in.Int64N(100))
-			revision = h.compacted
-		})
-
-		_, err := stub.NewKVClient(in.victim.conn).Compact(ctx, &pb.CompactionRequest{Revision: max(revision, 1)})
-		if err == nil {
-			description = fmt.Sprint("up to ", revision)
+	return in.during(ctx, affected, func(ctx context.Context) bool {
+		if isShared {
+			other.Go(func() { in.cluster.SlowDisk(ctx, in.other.Name, delay) })
 		}
-		sleep(ctx, 300*time.Millisecond)
-	}
-	return description, nil
+		return in.cluster.SlowDisk(ctx, in.victim.Name, delay)
+	})
 }
 
-// defrag defragments a member over and over. A single defragmentation takes only milliseconds on such a
-// small store, and would rarely overlap with a write, a kill or a snapshot.
-func defrag(ctx context.Context, in *Injection) (description string, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, in.duration)
-	defer cancel()
-
-	count := 0
-	for ctx.Err() == nil {
-		if _, err := stub.NewMaintenanceClient(in.victim.conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
-			sleep(ctx, 100*time.Millisecond)
-			continue
-		}
-		count++
-		description = fmt.Sprintf("%s %d times", in.victim.Name, count)
-	}
-	return description, nil
-}
-
-// transfer asks the leader to transfer its leadership to another member.
-func transfer(ctx context.Context, in *Injection) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	from, to := in.leader(ctx), in.other
-	if from == nil || from == to {
-		return "", nil
-	}
-
-	_, err := stub.NewMaintenanceClient(from.conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: uint64(to.ID)})
-	if err != nil {
-		return "", nil
-	}
-	return from.Name + "→" + to.Name, nil
-}
-
-// rolling shuts down and restarts each member in turn, as an upgrade would.
-func rolling(ctx context.Context, in *Injection) (string, error) {
-	for _, m := range in.members {
-		if m.State() != localcluster.Running || ctx.Err() != nil {
-			continue
-		}
-		m.Stop()
-		if err := m.Start(); err != nil {
-			return "", err
-		}
-
-		// Move on even if the member does not become healthy. Another fault may be the cause. If the
-		// member stays unhealthy, awaitRecovery will report it at the end of the round.
-		waiting, cancel := context.WithTimeout(ctx, 5*time.Second)
-		_ = m.Healthy(waiting)
-		cancel()
-	}
-	return "all", nil
-}
-
-// emptyDisk restarts a member without its data, as a service manager would after the disk was swapped.
-// The member has forgotten its votes and its log, but it must not harm the cluster. After a while,
-// emptyDisk replaces the member properly.
-func emptyDisk(ctx context.Context, in *Injection) (string, error) {
-	if len(in.members) < 3 {
-		return "", nil
-	}
-
-	in.victim.Kill()
-	if err := os.RemoveAll(in.victim.Dir); err != nil {
-		return "", err
-	}
-	if err := in.victim.Start(); err != nil {
-		return "", err
-	}
-	sleep(ctx, in.duration/2)
-	return replace(ctx, in)
-}
-
-// replace removes a member from the cluster, and adds a new, empty member at the same address.
-func replace(ctx context.Context, in *Injection) (string, error) {
-	if len(in.members) < 3 {
-		return "", nil
-	}
-
-	oldID := uint64(in.victim.ID)
-	in.victim.Kill()
-	if err := os.RemoveAll(in.victim.Dir); err != nil {
-		return "", err
-	}
-
-	err := eventually(ctx, func(ctx context.Context) error { return in.replaceStep(ctx, oldID) })
-	if err != nil {
-		err = fmt.Errorf("%s could not be replaced: %w", in.victim.Name, err)
-	}
-	return in.victim.Name, err
-}
-
-// replaceStep takes the next step in replacing the member in.victim, and returns nil once the new member
-// is healthy. A request that fails may still have taken effect, so replaceStep consults the member list
-// to see which steps remain.
-func (in *Injection) replaceStep(ctx context.Context, oldID uint64) error {
-	victim := in.victim
-	client := stub.NewClusterClient(in.other.conn)
-	list, err := client.MemberList(ctx, &pb.MemberListRequest{})
-	if err != nil {
-		return err
-	}
-
-	i := slices.IndexFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(m.PeerURLs, victim.PeerURL) })
-	switch {
-	case i < 0: // the old member has been removed
-		_, err = client.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{victim.PeerURL}})
-	case list.Members[i].ID == oldID:
-		_, err = client.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: oldID})
-	case victim.State() != localcluster.Running:
-		// This case can be reached more than once, because a new member exits if it contacts a peer
-		// that does not know about the new member yet.
-		err = in.cluster.Join(victim.Member, ids.ID(list.Members[i].ID))
-	default:
-		return victim.Healthy(ctx)
-	}
-
-	if err != nil {
-		return err
-	}
-	return errors.New("the replacement is not finished")
+// slowApply slows down a member's apply loop, often so much that it stalls.
+func slowApply(ctx context.Context, in *Injection) (string, error) {
+	return in.during(ctx, in.victim.Name, func(ctx context.Context) bool {
+		in.simulation.SlowApply(ctx, in.victim.Name, in.millis(5, 20_000))
+		return true
+	})
 }

@@ -1,23 +1,29 @@
 package storm
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
+	"google.golang.org/grpc"
+
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
 // An operation is one request that a client has sent.
 type operation struct {
-	client  int
+	client  int // see clientNumber
 	member  string
 	request any
 
 	// response is nil if the request failed or timed out. The outcome is then unknown. The request may
 	// have been executed, may still be executed later, or may never be.
 	response any
+	err      error
 
 	// call and end are the times at which the request was sent and at which it returned, measured from
 	// the start of the storm.
@@ -56,9 +62,12 @@ type history struct {
 	recorded
 	head    int64            // the revision of the last change
 	watched map[string]int64 // for each member, the last revision that its watch of all keys has reported
+	covered map[string]int64 // for each name that runWatch was given, the revision that the last response covered
 }
 
-func newHistory() *history { return &history{began: time.Now(), head: 1, watched: map[string]int64{}} }
+func newHistory() *history {
+	return &history{began: time.Now(), head: 1, watched: map[string]int64{}, covered: map[string]int64{}}
+}
 
 // now returns the time since the start of the storm.
 func (h *history) now() time.Duration { return time.Since(h.began) }
@@ -79,9 +88,65 @@ func (h *history) endRound() recorded {
 	return round
 }
 
-// report records a violation.
-func (h *history) report(v Violation) {
+// clientNumber is the key under which a context holds the number of the client that uses it.
+type clientNumber struct{}
+
+// recorder returns an interceptor that records each call of a library client. It runs outside the client's own
+// interceptors, so a call counts as one request however often the client sends it.
+func (h *history) recorder(member string) grpc.UnaryClientInterceptor {
+	return func(ctx context.Context, method string, request, response any,
+		conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+		return h.record(ctx, member, request, response, func() error {
+			return invoke(ctx, method, request, response, conn, options...)
+		})
+	}
+}
+
+// record calls send, which sends the request and fills in the response, and records the operation.
+func (h *history) record(ctx context.Context, member string, request, response any, send func() error) error {
+	op := &operation{member: member, request: request, call: h.now()}
+	op.client, _ = ctx.Value(clientNumber{}).(int)
+	err := send()
+	op.end, op.err = h.now(), rpctypes.Error(err)
+	if err == nil {
+		op.response = response
+	}
+
+	h.locked(func() { h.operations = append(h.operations, op) })
+	return err
+}
+
+// addWatch records a watch that is over.
+func (h *history) addWatch(w *watch) {
+	h.locked(func() { h.watches = append(h.watches, w) })
+}
+
+// report records a violation, whose Detail it formats from the remaining arguments.
+func (h *history) report(v Violation, format string, args ...any) {
+	v.Detail = fmt.Sprintf(format, args...)
 	h.locked(func() { h.violations = append(h.violations, v) })
+}
+
+// checkLatency reports the first request of the round that was slow, other than a wait for a lock.
+func (h *history) checkLatency() {
+	var operations []*operation
+	h.locked(func() { operations = h.operations })
+	for _, op := range operations {
+		if took := op.end - op.call; took > 3*time.Second && methodOf(op.request) != "Lock" {
+			h.report(Violation{Rule: "latency", Member: op.member}, "%v took %v in a round without faults", op, took)
+			return
+		}
+	}
+}
+
+// allowCompaction returns a revision at which the store may be compacted, which is up to the given number of
+// revisions before the last recorded change. A later one would discard events that the checker still needs.
+// The compaction is recorded in advance, because it may take effect even if its request fails.
+func (h *history) allowCompaction(keep int64) int64 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.compacted = max(h.compacted, h.head-keep, 1)
+	return h.compacted
 }
 
 // revisions returns the highest revision at which a compaction has been requested, and the revision of the
@@ -115,18 +180,37 @@ func (h *history) addEvents(member string, events []*mvccpb.Event) {
 	}
 }
 
-// checkWatched returns an error unless the member's watch of all keys has reached the given revision, and
-// the history holds the events of every revision up to that one.
-func (h *history) checkWatched(member string, revision int64) error {
+// checkWatched returns an error unless the watches of all keys and the given number of other watchers have
+// reached a revision, and the history holds the events of every revision up to that one.
+func (h *history) checkWatched(watchers int, revision int64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch {
-	case h.watched[member] < revision:
-		return fmt.Errorf("the watch of all keys is stuck at revision %d of %d", h.watched[member], revision)
-	case h.head < revision:
+	for member, reached := range h.watched {
+		if reached < revision {
+			return fmt.Errorf("the watch of all keys at %s is stuck at revision %d of %d", member, reached, revision)
+		}
+	}
+	for i := range watchers {
+		if reached := h.covered[watcherName(i)]; reached < revision {
+			return fmt.Errorf("%s is stuck at revision %d of %d", watcherName(i), reached, revision)
+		}
+	}
+	if h.head < revision {
 		return permanent{fmt.Errorf("no watch of all keys has reported revision %d", h.head+1)}
 	}
 	return nil
+}
+
+// WriteHistory writes the requests and the changes of the storm's last round. Times are measured from the start
+// of the storm.
+func (v Verdict) WriteHistory(w io.Writer) {
+	for _, op := range v.lastRound.operations {
+		fmt.Fprintf(w, "%v to %v: client %d at %s: %s{%.200v} returned {%.200v}, error %v\n",
+			op.call, op.end, op.client, op.member, methodOf(op.request), op.request, op.response, op.err)
+	}
+	for _, c := range v.lastRound.changes {
+		fmt.Fprintf(w, "%v: a watch saw %.300s\n", c.seen, summarize(c.events))
+	}
 }
 
 // revisionOf returns the revision in a response's header, or 0 if there is no header.

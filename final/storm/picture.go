@@ -84,9 +84,9 @@ func (op *operation) isLinearizable() bool {
 	return false
 }
 
-// kind returns the name of the request's method, such as "Put".
-func (op *operation) kind() string {
-	_, name, _ := strings.Cut(fmt.Sprintf("%T", op.request), ".")
+// methodOf returns the name of a request's method, such as "Put".
+func methodOf(request any) string {
+	_, name, _ := strings.Cut(fmt.Sprintf("%T", request), ".")
 	return strings.TrimSuffix(name, "Request")
 }
 
@@ -96,11 +96,11 @@ func (op *operation) brief() string {
 	if r, ok := op.request.(interface{ GetKey() []byte }); ok {
 		key = r.GetKey()
 	}
-	return fmt.Sprintf("%s %s at %s → revision %d", op.kind(), key, op.member, revisionOf(op.response))
+	return fmt.Sprintf("%s %s at %s → revision %d", methodOf(op.request), key, op.member, revisionOf(op.response))
 }
 
 func (op *operation) String() string {
-	return fmt.Sprintf("%s{%v}, sent to %s at %v", op.kind(), op.request, op.member, op.call.Round(time.Millisecond))
+	return fmt.Sprintf("%s{%.300v}, sent to %s at %v", methodOf(op.request), op.request, op.member, op.call.Round(time.Millisecond))
 }
 
 // show implements consistency.Config.Show. It shortens the values that appear in a violation's text.

@@ -1,61 +1,26 @@
-// Package storm tests a running cluster by injecting faults while clients use it, and then checking
-// everything that the clients were told. The members can be any implementation of etcd.
-//
-// A storm is a series of rounds. Each round is checked as soon as it is over, so an hour-long storm
-// needs no more memory than a short one. A round looks like this:
-//
-//	clients  ├─────────────────────────────────┤
-//	faults       ├─ kill ───┤  ├ partition ─┤   │ recovery: each member accepts a │ check the history
-//	watches  ├──────────────────────────────────┤ put, and all have the same hash ┤ against the model
-//
-// Every violation names one of the following rules. Package consistency checks most of the first four,
-// and explains how.
-//
-//	linearizable  each response is the one that chapter 1's model gives, in an order that agrees with real time
-//	once          every revision was created by exactly one request, or by the end of a lease
-//	watch         events are ordered, unique, complete and atomic, and progress notifications are accurate
-//	lease         a lease does not end early, and does end once it is no longer renewed
-//	fencing       a key that is guarded by a lock is never written by an earlier owner after a later one
-//	v2            a quorum read in the v2 API returns the last acknowledged write
-//	hash          all members hold the same history
-//	health        no member exits on its own, and all of them recover from the faults without help
-//
-// A storm cannot find a missing fsync, because a killed process loses nothing that it has written,
-// whether it was synced or not. Chapter 7's simulator tests power failures.
-//
-// Start reading with storm.go, which runs the rounds. During a round, clients.go and watches.go send
-// requests, faults.go breaks things, and history.go records what happens. Afterward check.go checks
-// the record, and picture.go draws any violation.
 package storm
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
+	"log/slog"
 	"math/rand/v2"
-	"slices"
+	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/credentials/insecure"
-
-	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch08-client/v3rpc/stub"
-	"insideetcd/final/localcluster"
+	"insideetcd/ch08-client/clientv3"
 )
 
 // Flags are the etcd flags that the members should run with. They make elections faster and snapshots
 // more frequent, so that more of both happen during a storm.
 var Flags = []string{"--heartbeat-interval=50", "--election-timeout=500", "--snapshot-count=1000"}
 
-// recoveryTimeout is how long a cluster may take for each step of its recovery. It is generous, so that
-// a busy machine does not cause false alarms.
-const recoveryTimeout = time.Minute
+// electionTimeout is the election timeout that Flags sets.
+const electionTimeout = 500 * time.Millisecond
 
 // Config describes a storm.
 type Config struct {
@@ -63,8 +28,8 @@ type Config struct {
 	// at least one round.
 	For time.Duration
 
-	// Seed determines the faults and their timing. The members are real processes, so two storms with
-	// the same seed can still turn out differently.
+	// Seed determines the faults and their timing, but not the order in which goroutines and processes
+	// run. Two storms with the same seed can therefore turn out differently.
 	Seed uint64
 
 	// Faults lists the faults to choose from. It may be empty.
@@ -73,6 +38,19 @@ type Config struct {
 	// Clients lists the kinds of clients to run; see ClientNames. The kind "v2" requires members that
 	// were started with --enable-v2.
 	Clients []string
+	Habits
+
+	// Auth makes the storm enable authentication, and add a client that tests permissions.
+	Auth bool
+
+	// Retention is the period for which the members' automatic compaction keeps revisions, or 0 if it is off.
+	Retention time.Duration
+
+	// NotifiesProgress is true if the members send progress notifications to idle watchers every few seconds.
+	NotifiesProgress bool
+
+	// Log, if not nil, receives a line whenever a fault or a phase of a round begins or ends.
+	Log *slog.Logger
 
 	// Continue keeps the storm going after a round with a violation.
 	Continue bool
@@ -80,6 +58,19 @@ type Config struct {
 	// Progress, if not nil, is called after each round with a description of each fault in that round,
 	// and with the verdict so far.
 	Progress func(faults []string, v Verdict)
+}
+
+// Habits describes how the clients behave. The zero value is valid.
+type Habits struct {
+	Pause      time.Duration // the longest pause between two requests of a client; the default is 3 ms
+	ValueBytes int           // the minimum size of a value
+	LeaseTTL   int64         // in seconds; the default is 2
+	Watchers   int           // the number of watchers that share one stream for a whole round
+
+	// KeptLeases is the number of leases that one client renews over one stream for a whole round, and
+	// RenewalTime is the longest that one renewal should take while there is no fault.
+	KeptLeases  int
+	RenewalTime time.Duration
 }
 
 // A Verdict summarizes the rounds that have been checked. The cluster has passed if Violations is empty
@@ -95,37 +86,39 @@ type Verdict struct {
 
 	Violations []Violation
 	GaveUp     error // the reason why the storm could not continue, or nil
+
+	lastRound recorded
 }
 
 // storm holds the state of one call to Run.
 type storm struct {
 	Config
-	cluster *localcluster.Cluster
-	members []*member
-	history *history
+	cluster    Cluster
+	simulation Simulation    // the same as cluster, or nil if the members are processes
+	limit      time.Duration // the time limit for each of the rules about progress
+	history    *history
 
-	isLastRound bool
-	serial      atomic.Int64           // the source of unique values and lease IDs
-	lastV2      atomic.Pointer[nodeV2] // a state of the v2 key that some client has already seen
-}
+	members   []*member
+	roaming   *clientv3.Client // is free to use any member
+	anonymous *clientv3.Client // like roaming, but has no credentials of its own
+	web       http.Client      // for the v2 API
 
-// A member is a member of the cluster, together with the storm's connection to it.
-type member struct {
-	*localcluster.Member
-	conn *grpc.ClientConn
+	serial atomic.Int64           // the source of unique values and names
+	lastV2 atomic.Pointer[nodeV2] // a state of the v2 key that some client has already seen
 }
 
 // Run runs a storm, which is a series of rounds in which clients use the cluster while faults are injected.
 // The cluster must be healthy and empty, and nobody else may write to it. If ctx is canceled, Run undoes
 // the current faults and returns the verdict for the rounds that were completed.
-func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict {
-	s := &storm{Config: cfg, cluster: cluster, history: newHistory()}
+func Run(ctx context.Context, cluster Cluster, cfg Config) Verdict {
+	s := newStorm(cluster, cfg)
 	v := Verdict{Faults: map[string]int{}}
 	defer s.disconnect()
 	v.GaveUp = s.connect(ctx)
+	defer s.followAutoCompaction(ctx)()
 
 	checker := newChecker()
-	for !s.isLastRound && v.GaveUp == nil && (cfg.Continue || len(v.Violations) == 0) {
+	for v.GaveUp == nil && (v.Rounds == 0 || v.Took < cfg.For) && (cfg.Continue || len(v.Violations) == 0) {
 		faults, err := s.runRound(ctx, v.Rounds+1)
 		if ctx.Err() != nil {
 			break
@@ -133,9 +126,9 @@ func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict
 		v.GaveUp = err
 
 		began := time.Now()
-		round := s.history.endRound()
-		v.Violations = append(v.Violations, checker.check(round)...)
-		v.count(round, faults)
+		v.lastRound = s.history.endRound()
+		v.Violations = append(v.Violations, checker.check(v.lastRound)...)
+		v.count(v.lastRound, faults)
 		v.Checking += time.Since(began)
 		v.Took = s.history.now()
 
@@ -148,6 +141,18 @@ func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict
 		v.GaveUp = errors.New("no round was completed")
 	}
 	return v
+}
+
+func newStorm(cluster Cluster, cfg Config) *storm {
+	cfg.Pause = cmp.Or(cfg.Pause, 3*time.Millisecond)
+	cfg.LeaseTTL = cmp.Or(cfg.LeaseTTL, 2)
+	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
+
+	s := &storm{Config: cfg, cluster: cluster, limit: time.Minute, history: newHistory()}
+	if simulation, ok := cluster.(Simulation); ok {
+		s.simulation, s.limit = simulation, 20*time.Second
+	}
+	return s
 }
 
 // count adds a round to the statistics. Each description in faults begins with the fault's name.
@@ -171,146 +176,53 @@ func (v *Verdict) count(round recorded, faults []string) {
 	}
 }
 
-// reconnectQuickly replaces gRPC's exponential backoff, so that clients reach a member as soon as it
-// has restarted.
-var reconnectQuickly = grpc.ConnectParams{
-	MinConnectTimeout: time.Second,
-	Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1, MaxDelay: 50 * time.Millisecond},
-}
-
-// connect opens a connection to each member, and checks that the cluster is empty.
-func (s *storm) connect(ctx context.Context) error {
-	for _, m := range s.cluster.Members() {
-		conn, err := grpc.NewClient("passthrough:///"+strings.TrimPrefix(m.ClientURL, "http://"),
-			grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)),
-			grpc.WithConnectParams(reconnectQuickly))
-		if err != nil {
-			return err
-		}
-		s.members = append(s.members, &member{m, conn})
-	}
-
-	return eventually(ctx, func(ctx context.Context) error {
-		r, err := stub.NewKVClient(s.members[0].conn).Range(ctx, &pb.RangeRequest{Key: []byte{0}})
-		if err == nil && r.Header.GetRevision() != 1 {
-			return permanent{errors.New("the cluster has already been written to, but a storm needs an empty one")}
-		}
-		return err
-	})
-}
-
-func (s *storm) disconnect() {
-	for _, m := range s.members {
-		m.conn.Close()
-	}
-}
-
 // runRound runs one round, and returns a description of each fault that it injected. An error means
 // that the cluster is not fit for another round.
-func (s *storm) runRound(ctx context.Context, number int) (faults []string, err error) {
+func (s *storm) runRound(ctx context.Context, number int) (descriptions []string, err error) {
 	random := rand.New(rand.NewPCG(s.Seed, uint64(number)))
-	stopWatches := s.watchAllKeys(ctx)
-	defer stopWatches()
+	faults := s.chooseFaults(random)
+	s.Log.Info("a round begins", "round", number)
+
+	r := s.beginRound(ctx, random, faults)
+	defer r.end()
 
 	stopClients := s.startClients(ctx, random.Uint64())
-	faults, err = s.injectFaults(ctx, random)
+	descriptions, err = r.injectFaults(ctx, random, faults)
 	sleep(ctx, 700*time.Millisecond) // let the clients see the start of the recovery
 	stopClients()
+	if len(faults) == 0 && s.simulation != nil {
+		s.history.checkLatency()
+	}
 
-	s.isLastRound = s.history.now() >= s.For
-	return faults, errors.Join(err, s.awaitRecovery(ctx))
+	s.Log.Info("the faults are over, and the cluster has to recover")
+	return descriptions, errors.Join(err, r.awaitRecovery(ctx))
 }
 
-// awaitRecovery waits until all members are working again and agree with each other. If a member fails to
-// recover, awaitRecovery records a violation and returns an error. If the members' hashes differ,
-// awaitRecovery records a violation but does not return an error.
-func (s *storm) awaitRecovery(ctx context.Context) error {
-	var revision int64 // the revision of the last put below
-
-	// onEveryMember retries a check on each member in turn, and reports whether all of them passed.
-	onEveryMember := func(rule string, check func(context.Context, *member) error) bool {
-		for _, m := range s.members {
-			err := eventually(ctx, func(ctx context.Context) error { return check(ctx, m) })
-			if err != nil {
-				s.history.report(Violation{Rule: rule, Member: m.Name, Detail: err.Error(), revision: revision})
-				return false
-			}
-		}
-		return true
-	}
-	acceptsPut := func(ctx context.Context, m *member) error {
-		if m.State() != localcluster.Running {
-			return permanent{fmt.Errorf("the member exited unexpectedly: %s", m.ExitStatus())}
-		}
-		r, err := s.do(ctx, 0, m, &pb.PutRequest{Key: []byte("calm"), Value: s.uniqueValue()})
-		revision = max(revision, revisionOf(r))
-		return err
-	}
-	watchCaughtUp := func(_ context.Context, m *member) error { return s.history.checkWatched(m.Name, revision) }
-	hashesAgree := func(ctx context.Context, _ *member) error { return s.compareHashes(ctx, revision) }
-
-	if !onEveryMember("health", acceptsPut) || !onEveryMember("watch", watchCaughtUp) {
-		return errNotRecovered
-	}
-	onEveryMember("hash", hashesAgree)
-
-	// Every new leader gives all leases their full TTL again, so a lease is certain to expire only
-	// when no more faults follow.
-	if s.isLastRound && !onEveryMember("lease", checkLeasesExpired) {
-		return errNotRecovered
-	}
-	return nil
+// A round holds the clients that start before the faults of a round and stay until its recovery, because
+// what is tested is whether they live through the faults.
+type round struct {
+	*storm
+	firstRevision int64
+	stopWatches   func()
+	leases        *keptLeases
+	queue         *lockQueue // nil if the storm has no lock clients
 }
 
-var errNotRecovered = errors.New("the cluster has not recovered")
-
-// compareHashes checks that all members have the same history up to the given revision. Hashes are
-// comparable only once all members have applied the same compaction. Until then, compareHashes returns
-// an error that is not marked as permanent, so that the caller tries again.
-func (s *storm) compareHashes(ctx context.Context, revision int64) error {
-	membersByHash := map[uint32][]string{}
-	compacted := map[int64]bool{}
-	for _, m := range s.members {
-		r, err := stub.NewMaintenanceClient(m.conn).HashKV(ctx, &pb.HashKVRequest{Revision: revision})
-		if err != nil {
-			return fmt.Errorf("%s: %w", m.Name, err)
-		}
-		membersByHash[r.Hash] = append(membersByHash[r.Hash], m.Name)
-		compacted[r.CompactRevision] = true
+func (s *storm) beginRound(ctx context.Context, random *rand.Rand, faults []Fault) *round {
+	_, head := s.history.revisions()
+	return &round{
+		storm:         s,
+		firstRevision: head,
+		stopWatches:   s.startWatches(ctx, random.Uint64()),
+		queue:         s.queueForLock(ctx, random.IntN(3) == 0),
+		leases:        s.keepLeases(ctx, faults),
 	}
-
-	compactedAt := slices.Sorted(maps.Keys(compacted))
-	if len(compactedAt) > 1 {
-		return fmt.Errorf("the members have compacted at different revisions: %v", compactedAt)
-	}
-	if len(membersByHash) > 1 {
-		const format = "the hashes differ at revision %d (compacted at %d): %v"
-		return permanent{fmt.Errorf(format, revision, compactedAt[0], membersByHash)}
-	}
-	return nil
 }
 
-// A permanent wraps an error to tell [eventually] that retrying will not help.
-type permanent struct{ error }
-
-// eventually calls try until it succeeds or returns a permanent error. It gives up with the last error
-// after recoveryTimeout, or when ctx is canceled.
-func eventually(ctx context.Context, try func(context.Context) error) error {
-	deadline := time.Now().Add(recoveryTimeout)
-	for {
-		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err := try(attempt)
-		cancel()
-
-		if err == nil || errors.As(err, new(permanent)) || ctx.Err() != nil {
-			return err
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("still failing after %v: %w", recoveryTimeout, err)
-		}
-		sleep(ctx, 50*time.Millisecond)
-	}
+func (r *round) end() {
+	r.leases.stop()
+	r.queue.stop()
+	r.stopWatches()
 }
 
 // sleep is like time.Sleep, but returns early if ctx is canceled.

@@ -2,42 +2,72 @@ package storm
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// watchAllKeys watches all keys on every member until stop is called. These watches see every change,
-// including the writes whose clients never got a response.
-func (s *storm) watchAllKeys(ctx context.Context) (stop func()) {
-	h := s.history
+// startWatches starts the watches that last for a whole round. They run until stop is called.
+func (s *storm) startWatches(ctx context.Context, seed uint64) (stop func()) {
 	var all []func(context.Context)
 	for _, m := range s.members {
-		all = append(all, func(ctx context.Context) {
-			// Resume where this member's last watch stopped, but skip revisions that may be compacted.
-			r := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
-			h.locked(func() {
-				h.watched[m.Name] = max(h.watched[m.Name], h.compacted, 1)
-				r.StartRevision = h.watched[m.Name] + 1
-			})
-
-			s.runWatch(ctx, m, r, func(response *pb.WatchResponse) bool {
-				h.addEvents(m.Name, response.Events)
-				return false
-			})
-		})
+		all = append(all, func(ctx context.Context) { s.watchAllKeys(ctx, m) })
+	}
+	for i := range s.Watchers {
+		c := s.newActor(seed, i)
+		all = append(all, func(ctx context.Context) { c.runWatch(ctx, s.roaming, watcherName(i), c.watchRequest()) })
 	}
 	return repeat(ctx, all)
 }
 
-// watch briefly watches one key or all of the clients' keys. The watch starts at the current revision, a
-// past revision or a future revision, and the client occasionally requests a progress notification.
-func (c *client) watch(ctx context.Context) {
-	r := &pb.WatchCreateRequest{Key: c.key(), PrevKv: c.oneIn(2)}
-	if c.oneIn(2) {
-		r.Key, r.RangeEnd = keysBegin, keysEnd
+func watcherName(i int) string { return fmt.Sprint("watcher ", i) }
+
+// watchAllKeys watches all keys at one member, until the watch fails or ctx is done. These watches see every
+// change, including the writes whose clients never got a response. They bypass the client library, which would
+// hide an event that the server sends twice.
+func (s *storm) watchAllKeys(ctx context.Context, m *member) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer sleep(ctx, retryDelay)
+	if s.Auth {
+		_, _ = m.Get(ctx, "calm", clientv3.WithSerializable()) // this renews the token if the member has forgotten it
 	}
+
+	// Resume where this member's last watch stopped, but skip revisions that may be compacted.
+	h := s.history
+	w := &watch{member: m.Name, request: &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}}
+	h.locked(func() {
+		h.watched[m.Name] = max(h.watched[m.Name], h.compacted, 1)
+		w.request.StartRevision = h.watched[m.Name] + 1
+	})
+	defer h.addWatch(w)
+
+	stream, err := stub.NewWatchClient(m.ActiveConnection()).Watch(ctx)
+	if err != nil {
+		return
+	}
+	create := &pb.WatchRequest_CreateRequest{CreateRequest: w.request}
+	_ = stream.Send(&pb.WatchRequest{RequestUnion: create}) // if this fails, so does Recv
+	for {
+		response, err := stream.Recv()
+		if err != nil {
+			return
+		}
+		w.responses = append(w.responses, response)
+		h.addEvents(m.Name, response.Events)
+		if response.Canceled {
+			return
+		}
+	}
+}
+
+// watch runs a brief watch, which starts at the current revision, a past revision or a future revision.
+func (c *client) watch(ctx context.Context) {
+	r := c.watchRequest()
 	switch c.IntN(4) {
 	case 0: // leave the start revision at 0, which means now
 	case 1:
@@ -49,42 +79,66 @@ func (c *client) watch(ctx context.Context) {
 
 	ctx, cancel := context.WithTimeout(ctx, c.upTo(800*time.Millisecond))
 	defer cancel()
-	c.runWatch(ctx, c.home, r, func(response *pb.WatchResponse) bool { return response.Created || c.oneIn(50) })
+	if c.oneIn(4) {
+		c.runWatch(ctx, c.roaming, anyMember, r)
+	} else {
+		c.runWatch(ctx, c.home.Client, c.home.Name, r)
+	}
 }
 
-// runWatch runs a watch until it fails or is canceled, and then adds it to the history. It calls
-// onResponse for each response, and requests a progress notification whenever onResponse returns true.
-func (s *storm) runWatch(ctx context.Context, m *member, request *pb.WatchCreateRequest,
-	onResponse func(*pb.WatchResponse) (wantProgress bool),
-) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer sleep(ctx, retryDelay)
-
-	stream, err := stub.NewWatchClient(m.conn).Watch(ctx)
-	if err != nil {
-		return
+// watchRequest returns a request to watch one of the clients' keys, or all of them.
+func (c *client) watchRequest() *pb.WatchCreateRequest {
+	r := &pb.WatchCreateRequest{Key: []byte(c.key()), PrevKv: c.oneIn(2)}
+	if c.oneIn(5) {
+		r.Key, r.RangeEnd = []byte(keyPrefix), []byte(clientv3.GetPrefixRangeEnd(keyPrefix))
 	}
-	create := &pb.WatchRequest_CreateRequest{CreateRequest: request}
-	if err := stream.Send(&pb.WatchRequest{RequestUnion: create}); err != nil {
-		return
+	return r
+}
+
+// runWatch runs a watch through the client library, and then adds it to the history under the given name.
+// The library resumes a watch after any fault, so only a compaction may end it before ctx is done.
+func (c *client) runWatch(ctx context.Context, via *clientv3.Client, name string, r *pb.WatchCreateRequest) {
+	options := []clientv3.OpOption{
+		clientv3.WithRange(string(r.RangeEnd)), clientv3.WithRev(r.StartRevision),
+		clientv3.WithCreatedNotify(), clientv3.WithProgressNotify(),
+	}
+	if r.PrevKv {
+		options = append(options, clientv3.WithPrevKV())
 	}
 
-	w := &watch{member: m.Name, request: request}
-	defer s.history.locked(func() { s.history.watches = append(s.history.watches, w) })
-	for {
-		response, err := stream.Recv()
-		if err != nil {
-			return
+	w := &watch{member: name, request: r}
+	defer c.history.addWatch(w)
+	var last clientv3.WatchResponse
+	for last = range via.Watch(ctx, string(r.Key), options...) {
+		response := &pb.WatchResponse{
+			Header:          last.Header,
+			Created:         last.Created,
+			Canceled:        last.Canceled,
+			CompactRevision: last.CompactRevision,
+		}
+		for _, e := range last.Events {
+			response.Events = append(response.Events, (*mvccpb.Event)(e))
 		}
 		w.responses = append(w.responses, response)
-		if response.Canceled {
-			return
-		}
+		c.history.locked(func() { c.history.covered[name] = coveredBy(response) })
 
-		if onResponse(response) {
-			progress := &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}
-			_ = stream.Send(&pb.WatchRequest{RequestUnion: progress}) // if this fails, so does the next Recv
+		if c.oneIn(20 * (1 + c.Watchers)) { // all watchers on the stream get the reply
+			_ = via.RequestProgress(ctx) // this fails only if the client is closed
 		}
 	}
+
+	if ctx.Err() == nil && last.CompactRevision == 0 {
+		c.history.report(Violation{Rule: "watch", Member: name},
+			"the watch {%v} ended at %v with the error %v", r, c.history.now(), last.Err())
+		sleep(ctx, retryDelay)
+	}
+}
+
+// coveredBy returns the last revision that a response to a watch covers, which is that of its last event. A
+// response without events is a confirmation or a progress notification, and covers the revision in its header.
+func coveredBy(r *pb.WatchResponse) int64 {
+	if n := len(r.Events); n > 0 {
+		return r.Events[n-1].Kv.GetModRevision()
+	}
+	return revisionOf(r)
 }

@@ -1,6 +1,8 @@
 package memnet
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"net"
@@ -25,7 +27,7 @@ func (a Addr) String() string { return string(a) }
 type conn struct {
 	in, out       *buffer
 	local, remote Addr
-	forget        func() // removes the connection from the network
+	forget        func() // tells the network that this end is closed
 }
 
 var _ net.Conn = (*conn)(nil)
@@ -87,20 +89,20 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// A buffer holds the bytes traveling in one direction of a connection, in a ring of fixed size.
+// A buffer holds the bytes traveling in one direction of a connection.
 //
 // Invariants:
-//  1. The buffer holds at most len(ring) bytes.
+//  1. The buffer holds at most limit bytes.
 //  2. Bytes written before closeWrite are read before io.EOF is returned.
 //  3. Every update closes b.changed, which wakes all blocked calls.
 type buffer struct {
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced whenever the fields below change
 
-	ring       []byte
-	start, len int   // offset and length of the contents in ring, which may wrap around
-	writeErr   error // if not nil, returned by all further writes
-	readErr    error // if not nil, returned by reads once there are no bytes left
+	data     bytes.Buffer
+	limit    int
+	writeErr error // if not nil, returned by all further writes
+	readErr  error // if not nil, returned by reads once there are no bytes left
 
 	delay    time.Duration // time until written bytes become readable
 	inFlight int           // number of bytes at the end that are not readable yet
@@ -110,8 +112,8 @@ type buffer struct {
 	writeDeadline time.Time
 }
 
-func newBuffer(size int, delay time.Duration) *buffer {
-	return &buffer{ring: make([]byte, size), delay: delay, changed: make(chan struct{})}
+func newBuffer(size int) *buffer {
+	return &buffer{limit: size, changed: make(chan struct{})}
 }
 
 // change calls f while holding the lock, and then wakes all blocked calls.
@@ -130,21 +132,17 @@ func (b *buffer) wake() {
 // closeWrite ends the stream. The reader gets the remaining bytes, followed by io.EOF.
 func (b *buffer) closeWrite() {
 	b.change(func() {
-		if b.writeErr == nil {
-			b.writeErr = net.ErrClosed
-			b.readErr = io.EOF
-		}
+		b.writeErr = cmp.Or(b.writeErr, net.ErrClosed)
+		b.readErr = cmp.Or(b.readErr, io.EOF)
 	})
 }
 
-// closeRead closes the reading end. The remaining bytes are discarded, and further writes fail.
+// closeRead closes the reading end. The remaining bytes are discarded, and further writes fail, although
+// the writer does not find out while the link is cut.
 func (b *buffer) closeRead() {
 	b.change(func() {
 		b.readErr = net.ErrClosed
-		b.len = 0
-		if b.writeErr == nil {
-			b.writeErr = errReset
-		}
+		b.data.Reset()
 	})
 }
 
@@ -157,7 +155,7 @@ func (b *buffer) reset() {
 		if b.writeErr != net.ErrClosed {
 			b.writeErr = errReset
 		}
-		b.len = 0
+		b.data.Reset()
 	})
 }
 
@@ -175,11 +173,11 @@ func (b *buffer) read(p []byte) (n int, err error) {
 			return 0, nil
 		case b.stuck:
 			// Wait for the link to be healed.
-		case b.len > b.inFlight:
+		case b.data.Len() > b.inFlight:
 			n = b.take(p)
 			b.wake()
 			return n, nil
-		case b.len == 0 && b.readErr != nil:
+		case b.data.Len() == 0 && b.readErr != nil:
 			return 0, b.readErr
 		}
 		b.wait(b.readDeadline)
@@ -194,13 +192,14 @@ func (b *buffer) write(p []byte) (n int, err error) {
 		switch {
 		case b.writeErr != nil:
 			return n, b.writeErr
+		case b.readErr == net.ErrClosed && !b.stuck:
+			return n, errReset
 		case expired(b.writeDeadline):
 			return n, os.ErrDeadlineExceeded
 		case n == len(p):
 			return n, nil
-		case b.len < len(b.ring):
+		case b.data.Len() < b.limit:
 			n += b.put(p[n:])
-			b.wake()
 			continue
 		}
 		b.wait(b.writeDeadline)
@@ -208,24 +207,18 @@ func (b *buffer) write(p []byte) (n int, err error) {
 }
 
 func (b *buffer) take(p []byte) int {
-	n := min(len(p), b.len-b.inFlight)
-	k := copy(p[:n], b.ring[b.start:])
-	copy(p[k:n], b.ring)
-	b.start = (b.start + n) % len(b.ring)
-	b.len -= n
-	return n
+	return copy(p, b.data.Next(min(len(p), b.data.Len()-b.inFlight)))
 }
 
 func (b *buffer) put(p []byte) int {
-	n := min(len(p), len(b.ring)-b.len)
-	end := (b.start + b.len) % len(b.ring)
-	k := copy(b.ring[end:], p[:n])
-	copy(b.ring, p[k:n])
-	b.len += n
+	n := min(len(p), b.limit-b.data.Len())
+	b.data.Write(p[:n])
 
 	if b.delay > 0 {
 		b.inFlight += n
 		time.AfterFunc(b.delay, func() { b.change(func() { b.inFlight -= n }) })
+	} else {
+		b.wake()
 	}
 	return n
 }

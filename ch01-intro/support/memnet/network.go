@@ -24,28 +24,38 @@ var ErrRefused = errors.New("memnet: connection refused")
 // A Network connects hosts. Its methods are safe for concurrent use.
 type Network struct {
 	// RoundTrip is how long a dial takes. Written bytes take half as long to arrive. RoundTrip must
-	// be set before the first dial.
+	// be set before the first dial. [Network.SetDelay] adds to it for one pair of hosts.
 	RoundTrip time.Duration
 
 	bufferBytes int
 
 	mu        sync.Mutex
-	changed   chan struct{} // closed and replaced when a link is healed
+	changed   chan struct{} // closed and replaced when a route changes
 	listeners map[string]*listener
-	links     map[*link]bool // the open connections
-	cut       map[pair]bool
+	links     map[*link]bool // the connections that are open at one end at least
+	routes    map[direction]route
 }
 
-// A link is an open connection between two hosts, with one buffer for each direction.
+// A link is a connection between two hosts, with one buffer for each direction.
 type link struct {
-	ends pair
-	a, b *buffer
+	dialed     direction // from the host that dialed to the one that listens
+	out, in    *buffer   // for that direction, and for the opposite one
+	closedEnds int
 }
 
-// A pair is an unordered pair of hosts, stored so that a ≤ b.
-type pair struct{ a, b string }
+// connects reports whether the link is between the two given hosts.
+func (k *link) connects(a, b string) bool {
+	return k.dialed == direction{a, b} || k.dialed == direction{b, a}
+}
 
-func newPair(a, b string) pair { return pair{min(a, b), max(a, b)} }
+// A direction identifies the traffic from one host to another.
+type direction struct{ from, to string }
+
+// A route describes what happens to the traffic in one direction.
+type route struct {
+	cut   bool
+	delay time.Duration // in addition to half of Network.RoundTrip
+}
 
 // New returns a network whose connections have buffers of DefaultBufferBytes.
 func New() *Network { return NewSize(DefaultBufferBytes) }
@@ -57,7 +67,7 @@ func NewSize(bufferBytes int) *Network {
 		changed:     make(chan struct{}),
 		listeners:   map[string]*listener{},
 		links:       map[*link]bool{},
-		cut:         map[pair]bool{},
+		routes:      map[direction]route{},
 	}
 }
 
@@ -87,9 +97,9 @@ func (h Host) Listen(addr string) (net.Listener, error) {
 // packets are lost.
 func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: err} }
-	if h.n.RoundTrip > 0 {
+	if roundTrip := h.roundTrip(addr); roundTrip > 0 {
 		select {
-		case <-time.After(h.n.RoundTrip):
+		case <-time.After(roundTrip):
 		case <-ctx.Done():
 			return nil, dialError(ctx.Err())
 		}
@@ -112,8 +122,18 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 	}
 }
 
+// roundTrip returns how long a dial from h to addr takes.
+func (h Host) roundTrip(addr string) time.Duration {
+	h.n.mu.Lock()
+	defer h.n.mu.Unlock()
+	if l := h.n.listeners[addr]; l != nil {
+		return h.n.RoundTrip + 2*h.n.routes[direction{h.name, l.h.name}].delay
+	}
+	return h.n.RoundTrip
+}
+
 // connect makes one attempt to connect to addr. If the link is cut, connect returns a channel instead
-// of a connection. The channel is closed the next time any link is healed.
+// of a connection. The channel is closed the next time any route changes.
 func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err error) {
 	n := h.n
 	n.mu.Lock()
@@ -123,22 +143,23 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 	switch {
 	case l == nil:
 		return nil, nil, ErrRefused
-	case n.cut[newPair(h.name, l.h.name)]:
+	case n.routes[direction{h.name, l.h.name}].cut:
 		return nil, n.changed, nil
 	}
 
-	k := &link{
-		ends: newPair(h.name, l.h.name),
-		a:    newBuffer(n.bufferBytes, n.RoundTrip/2),
-		b:    newBuffer(n.bufferBytes, n.RoundTrip/2),
-	}
+	out, in := newBuffer(n.bufferBytes), newBuffer(n.bufferBytes)
+	k := &link{dialed: direction{h.name, l.h.name}, out: out, in: in}
+	n.applyRoutes(k)
 	forget := func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		delete(n.links, k)
+		k.closedEnds++
+		if k.closedEnds == 2 {
+			delete(n.links, k)
+		}
 	}
-	here := &conn{in: k.a, out: k.b, local: Addr(h.name), remote: l.addr, forget: forget}
-	there := &conn{in: k.b, out: k.a, local: l.addr, remote: Addr(h.name), forget: forget}
+	here := &conn{in: in, out: out, local: Addr(h.name), remote: l.addr, forget: sync.OnceFunc(forget)}
+	there := &conn{in: out, out: in, local: l.addr, remote: Addr(h.name), forget: sync.OnceFunc(forget)}
 
 	select {
 	case l.incoming <- there:
@@ -151,25 +172,55 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 
 // Cut stops all traffic between two hosts, in both directions. Neither side gets an error, and the
 // bytes are held until [Network.Heal] is called.
-func (n *Network) Cut(a, b string) { n.setCut(newPair(a, b), true) }
+func (n *Network) Cut(a, b string) {
+	n.SetCut(a, b, true)
+	n.SetCut(b, a, true)
+}
 
 // Heal undoes [Network.Cut], and delivers the bytes that were held back.
-func (n *Network) Heal(a, b string) { n.setCut(newPair(a, b), false) }
+func (n *Network) Heal(a, b string) {
+	n.SetCut(a, b, false)
+	n.SetCut(b, a, false)
+}
 
-func (n *Network) setCut(p pair, cut bool) {
+// SetCut is like [Network.Cut] or [Network.Heal], but affects only the traffic from one host to another.
+func (n *Network) SetCut(from, to string, cut bool) {
+	n.changeRoute(direction{from, to}, func(r *route) { r.cut = cut })
+}
+
+// SetDelay sets the extra time that bytes take between two hosts, in each direction. It also affects
+// the connections that are already open.
+func (n *Network) SetDelay(a, b string, delay time.Duration) {
+	for _, d := range []direction{{a, b}, {b, a}} {
+		n.changeRoute(d, func(r *route) { r.delay = delay })
+	}
+}
+
+// changeRoute calls change to modify a route, applies the result to the open connections, and wakes the
+// dials that are waiting.
+func (n *Network) changeRoute(d direction, change func(*route)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.cut[p] = cut
+	r := n.routes[d]
+	change(&r)
+	n.routes[d] = r
+
 	for k := range n.links {
-		if k.ends == p {
-			k.a.change(func() { k.a.stuck = cut })
-			k.b.change(func() { k.b.stuck = cut })
+		if k.connects(d.from, d.to) {
+			n.applyRoutes(k)
 		}
 	}
-	if !cut {
-		close(n.changed)
-		n.changed = make(chan struct{})
+	close(n.changed)
+	n.changed = make(chan struct{})
+}
+
+// applyRoutes makes each buffer of a link behave as the route in its direction says. The caller must hold n.mu.
+func (n *Network) applyRoutes(k *link) {
+	apply := func(b *buffer, r route) {
+		b.change(func() { b.stuck, b.delay = r.cut, n.RoundTrip/2+r.delay })
 	}
+	apply(k.out, n.routes[k.dialed])
+	apply(k.in, n.routes[direction{k.dialed.to, k.dialed.from}])
 }
 
 // Reset resets all connections between two hosts. Both sides get an error immediately.
@@ -177,19 +228,24 @@ func (n *Network) Reset(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for k := range n.links {
-		if k.ends == newPair(a, b) {
-			k.a.reset()
-			k.b.reset()
+		if k.connects(a, b) {
+			k.out.reset()
+			k.in.reset()
 			delete(n.links, k)
 		}
 	}
 }
 
 // Open returns the number of open connections. A connection is open until either end closes it.
-func (n *Network) Open() int {
+func (n *Network) Open() (count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return len(n.links)
+	for k := range n.links {
+		if k.closedEnds == 0 {
+			count++
+		}
+	}
+	return count
 }
 
 type listener struct {

@@ -49,7 +49,7 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 	err = withCluster(ctx, o, s, discard, newReadOnlyWeb, func(c *controller, page string, _ bool) {
 		livePage := page + s.in.String() + "/live"
 		fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, livePage, strings.Join(c.cluster.Endpoints(), ","))
-		v := storm.Run(ctx, c.cluster, cfg)
+		v := storm.Run(ctx, storm.Processes(c.cluster), cfg)
 
 		interrupted := ctx.Err() != nil
 		if interrupted {
@@ -96,7 +96,7 @@ func repeatCommand(args []string, seed uint64) string {
 
 // notForNodes lists the faults and clients that a storm cannot use with a student's node, because they
 // need features that the node lacks.
-var notForNodes = []string{"v2", "defrag", "transfer", "replace", "empty-disk"}
+var notForNodes = []string{"v2", "defrag", "backup", "transfer", "replace", "empty-disk"}
 
 // parseStorm parses the flags of the storm command.
 func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err error) {

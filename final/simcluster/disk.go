@@ -1,0 +1,92 @@
+package simcluster
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch05-wal-snap/sim/simdisk"
+)
+
+// walDir is the directory of the write-ahead log on a member's simulated disk.
+var walDir = filepath.FromSlash("/simulated/wal")
+
+// A fileSystem is what one process sees of its member's disk. The write-ahead log is on the simulated disk, and
+// all other paths lead to real files. Syncs take time on both.
+type fileSystem struct {
+	process *process
+	walDisk *simdisk.Disk
+}
+
+// SlowDisk implements [storm.Cluster].
+func (c *Cluster) SlowDisk(ctx context.Context, name string, each time.Duration) bool {
+	c.impose(ctx, &c.member(name).slowDisk, each)
+	return true
+}
+
+// holding returns the file system that holds path.
+func (f fileSystem) holding(path string) fileutil.FS {
+	switch {
+	case strings.HasPrefix(path, f.process.cluster.dir):
+		return fileutil.OS
+	case f.process.alive.Err() != nil: // the disk belongs to the next process now
+		stopped := simdisk.New(0)
+		stopped.Stop()
+		return stopped
+	}
+	return f.walDisk
+}
+
+// awaitSync waits for as long as a sync takes.
+func (f fileSystem) awaitSync(path string) {
+	p := f.process
+	if strings.HasPrefix(path, p.cluster.dir) {
+		p.reach(syncingSnapshot)
+	}
+	time.Sleep(p.cluster.conditions.SyncTime)
+	p.suffer(&p.slowDisk)
+}
+
+func (f fileSystem) OpenFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
+	opened, err := f.holding(path).OpenFile(path, flag, perm)
+	return file{opened, f, path}, err
+}
+
+func (f fileSystem) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
+	opened, err := f.holding(path).TryLockFile(path, flag, perm)
+	return file{opened, f, path}, err
+}
+
+func (f fileSystem) Rename(from, to string) error {
+	if filepath.Base(to) == "db" { // the apply loop is installing a snapshot
+		f.process.reach(installing)
+		f.process.suffer(&f.process.slowApply)
+	}
+	return f.holding(from).Rename(from, to)
+}
+
+func (f fileSystem) SyncDir(dir string) error {
+	f.awaitSync(dir)
+	return f.holding(dir).SyncDir(dir)
+}
+
+func (f fileSystem) ReadDir(dir string) ([]os.DirEntry, error) { return f.holding(dir).ReadDir(dir) }
+func (f fileSystem) MkdirAll(dir string) error                 { return f.holding(dir).MkdirAll(dir) }
+func (f fileSystem) Remove(path string) error                  { return f.holding(path).Remove(path) }
+func (f fileSystem) RemoveAll(path string) error               { return f.holding(path).RemoveAll(path) }
+
+type file struct {
+	fileutil.File
+	fs   fileSystem
+	path string
+}
+
+func (f file) Sync() error {
+	f.fs.awaitSync(f.path)
+	return f.File.Sync()
+}
+
+func (f file) Datasync() error { return f.Sync() }

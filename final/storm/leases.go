@@ -1,0 +1,222 @@
+package storm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/ch08-client/v3rpc/stub"
+)
+
+// longTTL is the TTL, in seconds, of the leases that are not meant to expire.
+const longTTL = 10
+
+func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
+
+// lease attaches two keys to a new lease, and keeps the lease alive for a while, sending each request to a
+// random member. Then it either revokes the lease or lets it expire.
+func (c *client) lease(ctx context.Context) {
+	var lease *clientv3.LeaseGrantResponse
+	renewed := time.Now()
+	err := c.ask(ctx, func(ctx context.Context) (err error) {
+		lease, err = c.via().Grant(ctx, c.LeaseTTL)
+		return err
+	})
+	if err != nil {
+		return
+	}
+
+	// The checker learns of a lease's end from its keys. It ignores a member that merely denies that it exists.
+	use := func(send func(context.Context, *member, clientv3.LeaseID) error) error {
+		m := c.members[c.IntN(len(c.members))]
+		return c.ask(ctx, func(ctx context.Context) error {
+			err := send(ctx, m, lease.ID)
+			if age := time.Since(renewed); errors.Is(err, rpctypes.ErrLeaseNotFound) && age < seconds(lease.TTL) {
+				c.history.report(Violation{Rule: "lease", Member: m.Name},
+					"lease %d was not found at %v, only %v after its last renewal", lease.ID, c.history.now(), age)
+			}
+			return err
+		})
+	}
+	_ = use(lookUp)
+	c.do(ctx, clientv3.OpPut(fmt.Sprint("lease/", lease.ID), c.uniqueValue(), clientv3.WithLease(lease.ID)))
+
+	// The second key is shared, and so moves from lease to lease, or ends up with none.
+	owner := []clientv3.LeaseID{lease.ID, clientv3.NoLease}[c.IntN(2)]
+	c.do(ctx, clientv3.OpPut(fmt.Sprint("shared/", c.IntN(3)), c.uniqueValue(), clientv3.WithLease(owner)))
+
+	for n := c.IntN(5); n > 0 && ctx.Err() == nil; n-- {
+		sleep(ctx, c.upTo(seconds(c.LeaseTTL)))
+		if sent := time.Now(); use(c.renew) == nil {
+			renewed = sent
+		}
+	}
+	if c.oneIn(3) {
+		c.ask(ctx, func(ctx context.Context) error { return errorOf(c.via().Revoke(ctx, lease.ID)) })
+	}
+}
+
+// lookUp asks a member how long a lease has left, and returns an error if the lease does not exist.
+func lookUp(ctx context.Context, m *member, id clientv3.LeaseID) error {
+	r, err := m.TimeToLive(ctx, id)
+	if err == nil && r.GrantedTTL == 0 {
+		return rpctypes.ErrLeaseNotFound
+	}
+	return err
+}
+
+// renew renews a lease once. It records the renewal itself, because the history's recorder sees no streams.
+func (s *storm) renew(ctx context.Context, m *member, id clientv3.LeaseID) error {
+	response := &pb.LeaseKeepAliveResponse{ID: int64(id)}
+	return s.history.record(ctx, m.Name, &pb.LeaseKeepAliveRequest{ID: int64(id)}, response, func() error {
+		r, err := m.KeepAliveOnce(ctx, id)
+		if err == nil {
+			response.Header, response.TTL = r.ResponseHeader, r.TTL
+		}
+		return err
+	})
+}
+
+// regrant lets a lease expire, and grants another one with the same ID as early as it can. The expiry of
+// the first lease must not affect the second.
+func (c *client) regrant(ctx context.Context) {
+	id := c.serial.Add(1)
+	leases := stub.NewLeaseClient(c.home.ActiveConnection()) // the library cannot choose a lease's ID
+	grant := func(ttl int64) error {
+		return c.ask(ctx, func(ctx context.Context) error {
+			return errorOf(leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: ttl}))
+		})
+	}
+	if grant(2) != nil {
+		return
+	}
+
+	sleep(ctx, 2*time.Second)
+	sent := time.Now()
+	for grant(longTTL) != nil && ctx.Err() == nil {
+		sleep(ctx, c.upTo(200*time.Millisecond))
+		sent = time.Now()
+	}
+
+	sleep(ctx, c.upTo(time.Second))
+	c.ask(ctx, func(ctx context.Context) error {
+		_, err := leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id})
+		if age := time.Since(sent); errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) && age < seconds(longTTL) {
+			c.history.report(Violation{Rule: "lease", Member: c.home.Name},
+				"lease %d was granted again for %d s, but was gone after %v", id, longTTL, age)
+		}
+		return err
+	})
+}
+
+// safeTTL returns the shortest TTL, in seconds, with which the kept leases have to survive an outage of the
+// given length. The client renews a lease when a third of its TTL has passed. The other two thirds must be
+// enough for the outage, and then for renewing all the leases, which a stream does one at a time. With
+// very many leases the TTL is also long enough to keep the renewals from dominating the storm.
+func (s *storm) safeTTL(outage time.Duration) int64 {
+	needed := outage + time.Duration(s.KeptLeases)*s.RenewalTime
+	return max(2, int64(s.KeptLeases/200), int64(math.Ceil(1.5*needed.Seconds())))
+}
+
+// keptLeases are the leases that the roaming client renews throughout a round.
+type keptLeases struct {
+	ttl         int64
+	mustSurvive bool
+	stop        context.CancelFunc // ends the renewals
+
+	mu   sync.Mutex
+	ids  []clientv3.LeaseID
+	lost error // describes the first lease that the client has given up
+}
+
+// keepLeases grants the kept leases for a round with the given faults, and starts renewing them. If they have
+// to survive those faults, they get the shortest TTL for which that is promised.
+func (s *storm) keepLeases(ctx context.Context, faults []Fault) *keptLeases {
+	k := &keptLeases{ttl: s.safeTTL(0), mustSurvive: s.simulation != nil && len(faults) == 0}
+	if len(faults) == 1 && faults[0].outage > 0 {
+		k.ttl, k.mustSurvive = s.safeTTL(faults[0].outage), s.simulation != nil
+	}
+
+	ctx, k.stop = context.WithCancel(ctx)
+	var granting sync.WaitGroup
+	for range s.KeptLeases {
+		granting.Go(func() {
+			_ = eventually(ctx, s.limit, func(attempt context.Context) error { // the recovery reports a cluster that is stuck
+				lease, err := s.roaming.Grant(attempt, k.ttl)
+				if errors.Is(err, rpctypes.ErrNoSpace) {
+					return permanent{err}
+				}
+				if err == nil {
+					go k.renew(ctx, s, lease.ID)
+				}
+				return err
+			})
+		})
+	}
+	granting.Wait()
+	return k
+}
+
+// renew keeps one lease alive until ctx is done.
+func (k *keptLeases) renew(ctx context.Context, s *storm, id clientv3.LeaseID) {
+	k.mu.Lock()
+	k.ids = append(k.ids, id)
+	k.mu.Unlock()
+
+	responses, _ := s.roaming.KeepAlive(ctx, id) // the channel is closed if this fails
+	for range responses {
+	}
+
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.lost == nil {
+		k.lost = fmt.Errorf("the client gave up lease %d, with a TTL of %d s, at %v", id, k.ttl, s.history.now())
+	}
+}
+
+// checkAlive returns an error if the leases had to survive, but the client or the member has lost one.
+func (k *keptLeases) checkAlive(ctx context.Context, m *member) error {
+	if !k.mustSurvive {
+		return nil
+	}
+	list, err := m.Leases(ctx)
+	if err != nil {
+		return err
+	}
+
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.lost != nil {
+		return permanent{k.lost}
+	}
+	for _, id := range k.ids {
+		if !slices.Contains(list.Leases, clientv3.LeaseStatus{ID: id}) {
+			return permanent{fmt.Errorf("lease %d, with a TTL of %d s, has expired although it is being renewed", id, k.ttl)}
+		}
+	}
+	return nil
+}
+
+// checkLeasesExpired returns an error if a member still has a lease, or a key that was attached to one.
+func checkLeasesExpired(ctx context.Context, m *member) error {
+	list, err := m.Leases(ctx)
+	if err != nil {
+		return err
+	}
+	if len(list.Leases) > 0 {
+		return fmt.Errorf("lease %d still exists, although nobody is renewing it", list.Leases[0].ID)
+	}
+
+	r, err := m.Get(ctx, "l", clientv3.WithPrefix()) // the keys of both leases and locks begin with this letter
+	if err == nil && len(r.Kvs) > 0 {
+		return fmt.Errorf("%s still exists, although its lease does not", r.Kvs[0].Key)
+	}
+	return err
+}

@@ -1,0 +1,256 @@
+package storm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
+)
+
+// awaitRecovery checks the rules about progress, which the package comment lists. It stops at the first one
+// that is broken, and then returns an error in addition to recording the violation.
+func (r *round) awaitRecovery(ctx context.Context) error {
+	one := r.members[:1]
+	longestTTL := seconds(max(longTTL, r.LeaseTTL, r.leases.ttl))
+	for _, step := range []struct {
+		rule    string
+		members []*member
+		check   func(context.Context, *member) error
+		grace   time.Duration // is added to the time limit
+	}{
+		{"health", r.members, r.awaitService, 0},
+		{"watch", one, r.awaitWatchers, 0},
+		{"hash", one, r.retried(r.compareHashes), 0},
+		{"renewal", one, r.retried(r.leases.checkAlive), 0},
+		{"lock", one, r.retried(r.queue.release), 0},
+		{"expiry", r.members, r.awaitExpiry, longestTTL},
+		{"compaction", r.members, r.retried(r.checkCompacted), 2 * r.Retention},
+		{"lock", r.members, r.awaitLock, 0},
+	} {
+		limited, cancel := context.WithTimeout(ctx, r.limit+step.grace)
+		var isBroken atomic.Bool
+		var all sync.WaitGroup
+		for _, m := range step.members {
+			all.Go(func() {
+				if err := step.check(limited, m); err != nil {
+					isBroken.Store(true)
+					r.history.report(Violation{Rule: step.rule, Member: m.Name}, "at %v: %v", r.history.now(), err)
+				}
+			})
+		}
+		all.Wait()
+		cancel()
+
+		if isBroken.Load() && step.rule != "hash" && step.rule != "renewal" { // those two do not hinder the next steps
+			return errors.New("the cluster has not recovered")
+		}
+	}
+	return nil
+}
+
+// awaitMajority checks that the cluster works without a member that is lost, while it is still lost.
+func (r *round) awaitMajority(ctx context.Context, lost *member) {
+	limited, cancel := context.WithTimeout(ctx, r.limit+silentFailover)
+	defer cancel()
+
+	m := r.members[(slices.Index(r.members, lost)+1)%len(r.members)]
+	err := r.awaitService(limited, m)
+	if err == nil && r.queue != nil && !r.queue.usesService { // the service may be waiting on the lost member
+		err = r.retried(r.queue.release)(limited, m)
+	}
+	if err != nil && ctx.Err() == nil {
+		r.history.report(Violation{Rule: "majority", Member: m.Name}, "at %v, without %s: %v", r.history.now(), lost.Name, err)
+	}
+}
+
+// retried returns a function that repeats check until it succeeds. If the member has failed, it gives up. If the
+// cluster is out of space, it does what an operator would do.
+func (s *storm) retried(check func(context.Context, *member) error) func(context.Context, *member) error {
+	return func(ctx context.Context, m *member) error {
+		return eventually(ctx, time.Hour, func(attempt context.Context) error {
+			if err := s.cluster.Err(m.Name); err != nil {
+				return permanent{err}
+			}
+			err := check(attempt, m)
+			if errors.Is(err, rpctypes.ErrNoSpace) {
+				return errors.Join(err, s.makeSpace(attempt, m))
+			}
+			return err
+		})
+	}
+}
+
+// awaitService waits until a member has served a request of every kind.
+func (s *storm) awaitService(ctx context.Context, m *member) error {
+	var lease clientv3.LeaseID
+	requests := []func(context.Context, *member) error{
+		s.putOnce,
+		func(ctx context.Context, m *member) error { return errorOf(m.Get(ctx, "calm")) },
+		func(ctx context.Context, m *member) error { return errorOf(m.Delete(ctx, "calm")) },
+		func(ctx context.Context, m *member) error { return errorOf(m.MemberList(ctx)) },
+		func(ctx context.Context, m *member) error {
+			granted, err := m.Grant(ctx, longTTL)
+			if err == nil {
+				lease = granted.ID
+			}
+			return err
+		},
+		func(ctx context.Context, m *member) error { return s.renew(ctx, m, lease) },
+		func(ctx context.Context, m *member) error { return lookUp(ctx, m, lease) },
+		func(ctx context.Context, m *member) error { return revoke(ctx, m, lease) },
+	}
+	if slices.Contains(s.Clients, "v2") {
+		requests = append(requests, func(ctx context.Context, m *member) error {
+			return errorOf(s.sendV2(ctx, m, http.MethodPut))
+		})
+	}
+
+	for i, request := range requests {
+		if err := s.retried(request)(ctx, m); err != nil {
+			return fmt.Errorf("request %d of awaitService: %w", i+1, err)
+		}
+	}
+	return nil
+}
+
+// awaitWatchers writes all of the clients' keys, and waits until every watcher has received that change. If the
+// members send progress notifications, the watchers also have to learn of a later revision.
+func (s *storm) awaitWatchers(ctx context.Context, m *member) error {
+	var revision int64
+	err := s.retried(func(ctx context.Context, m *member) error {
+		var puts []clientv3.Op
+		for n := range keyCount {
+			puts = append(puts, clientv3.OpPut(keyNumber(n), s.uniqueValue()))
+		}
+		response, err := m.Txn(ctx).Then(puts...).Commit()
+		revision = revisionOf((*pb.TxnResponse)(response))
+		return err
+	})(ctx, m)
+	if err == nil && s.NotifiesProgress {
+		revision++
+		err = s.retried(s.putOnce)(ctx, m)
+	}
+	if err != nil {
+		return err
+	}
+	return eventually(ctx, s.limit, func(context.Context) error { return s.history.checkWatched(s.Watchers, revision) })
+}
+
+func (s *storm) putOnce(ctx context.Context, m *member) error {
+	return errorOf(m.Put(ctx, "calm", s.uniqueValue()))
+}
+
+// compareHashes makes a change through one member, and checks that all members have the same history up to
+// that change. Hashes are comparable only once all members have applied the same compaction. Until then,
+// compareHashes returns an error that is not marked as permanent, so that the caller tries again.
+func (s *storm) compareHashes(ctx context.Context, writer *member) error {
+	put, err := writer.Put(ctx, "calm", s.uniqueValue())
+	if err != nil {
+		return err
+	}
+
+	revision := put.Header.Revision
+	membersByHash := map[uint32][]string{}
+	compacted := map[int64]bool{}
+	for _, m := range s.members {
+		if _, err := m.Get(ctx, "calm"); err != nil { // wait until the member has applied the change
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+		r, err := m.maintenance().HashKV(ctx, &pb.HashKVRequest{Revision: revision})
+		if err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+		membersByHash[r.Hash] = append(membersByHash[r.Hash], m.Name)
+		compacted[r.CompactRevision] = true
+	}
+
+	compactedAt := slices.Sorted(maps.Keys(compacted))
+	if len(compactedAt) > 1 {
+		return fmt.Errorf("the members have compacted at different revisions: %v", compactedAt)
+	}
+	if len(membersByHash) > 1 {
+		const format = "the hashes differ at revision %d (compacted at %d): %v"
+		return permanent{fmt.Errorf(format, revision, compactedAt[0], membersByHash)}
+	}
+	return nil
+}
+
+// awaitExpiry ends the last renewals, and waits until a member has no more leases.
+func (r *round) awaitExpiry(ctx context.Context, m *member) error {
+	r.leases.stop()
+	return r.retried(checkLeasesExpired)(ctx, m)
+}
+
+// checkCompacted returns an error if automatic compaction is on, but has not reached the start of the round.
+func (r *round) checkCompacted(ctx context.Context, m *member) error {
+	if r.Retention == 0 || r.firstRevision < 3 {
+		return nil
+	}
+	_, err := m.Get(ctx, "calm", clientv3.WithRev(r.firstRevision-2))
+	if errors.Is(err, rpctypes.ErrCompacted) {
+		return nil
+	}
+	return cmp.Or(err, fmt.Errorf("revision %d has not been compacted", r.firstRevision-2))
+}
+
+// followAutoCompaction keeps telling the history how far an automatic compaction may have gone by now. The
+// members keep each revision for at least the retention period, so a revision that was the newest half a period
+// ago is a safe bound.
+func (s *storm) followAutoCompaction(ctx context.Context) (stop func()) {
+	if s.Retention == 0 {
+		return func() {}
+	}
+	h := s.history
+	return repeat(ctx, []func(context.Context){func(ctx context.Context) {
+		_, head := h.revisions()
+		sleep(ctx, s.Retention/4)
+		h.locked(func() { h.compacted = max(h.compacted, head) })
+	}})
+}
+
+// awaitLock has a member's client take its turn at the lock. An attempt may use up the whole time limit,
+// because a second attempt would hide that the first one was never woken.
+func (s *storm) awaitLock(limited context.Context, m *member) error {
+	if !slices.Contains(s.Clients, "lock") {
+		return nil
+	}
+	return s.retried(func(context.Context, *member) error { return takeTurn(limited, m) })(limited, m)
+}
+
+// A permanent wraps an error to tell [eventually] that retrying will not help.
+type permanent struct{ error }
+
+// eventually calls try until it succeeds or returns a permanent error. It gives up with the last error
+// after the time limit, or when ctx is done.
+func eventually(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	var last error
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 300*time.Millisecond) {
+		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
+		err := try(attempt)
+		cancel()
+		if err == nil || errors.As(err, new(permanent)) {
+			return err
+		}
+
+		if last == nil || ctx.Err() == nil { // an attempt that the limit has cut short says little
+			last = err
+		}
+		sleep(ctx, pause)
+		if ctx.Err() != nil {
+			return fmt.Errorf("the time is up: %w", last)
+		}
+	}
+}
