@@ -19,6 +19,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
@@ -29,14 +30,15 @@ import (
 
 // Config holds the settings for a [Log].
 type Config struct {
-	Logger        *slog.Logger // defaults to slog.Default()
-	FS            fileutil.FS  // defaults to the operating system's file system
-	Dir           string       // parent of the snap directory, and by default of the wal directory
-	WALDir        string       // directory of the write-ahead log; defaults to Dir/wal
-	SegmentBytes  int64        // defaults to wal.DefaultSegmentBytes
-	KeepSegments  uint         // minimum number of log segments that [Log.Purge] keeps, or 0 to keep all
-	KeepSnapshots uint         // minimum number of snapshots that [Log.Purge] keeps, or 0 to keep all
-	UnsafeNoFsync bool         // disables syncs of the log, so a power failure may lose entries
+	Logger        *slog.Logger  // defaults to slog.Default()
+	FS            fileutil.FS   // defaults to the operating system's file system
+	Dir           string        // parent of the snap directory, and by default of the wal directory
+	WALDir        string        // directory of the write-ahead log; defaults to Dir/wal
+	SegmentBytes  int64         // defaults to wal.DefaultSegmentBytes
+	KeepSegments  uint          // minimum number of log segments that [Log.Purge] keeps, or 0 to keep all
+	KeepSnapshots uint          // minimum number of snapshots that [Log.Purge] keeps, or 0 to keep all
+	PurgeInterval time.Duration // how often [Log.KeepPurged] purges; defaults to the constant PurgeInterval
+	UnsafeNoFsync bool          // disables syncs of the log, so a power failure may lose entries
 }
 
 // A Log holds the write-ahead log and the snapshots of one member. A snapshot is called valid once

@@ -1,13 +1,14 @@
 package durable
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// PurgeInterval is how often KeepPurged calls Purge. etcd uses the same interval.
+// PurgeInterval is how often KeepPurged calls Purge by default. etcd uses the same interval.
 const PurgeInterval = 30 * time.Second
 
 // Purge removes old log segments and snapshots. It keeps at least as many as the Config specifies,
@@ -44,10 +45,10 @@ func (l *Log) logPurged(paths []string) {
 	}
 }
 
-// KeepPurged calls Purge immediately and then once every [PurgeInterval]. It returns the first error
+// KeepPurged calls Purge immediately and then once every purge interval. It returns the first error
 // from Purge, or nil when ctx is done.
 func (l *Log) KeepPurged(ctx context.Context) error {
-	ticker := time.NewTicker(PurgeInterval)
+	ticker := time.NewTicker(cmp.Or(l.cfg.PurgeInterval, PurgeInterval))
 	defer ticker.Stop()
 	for {
 		if err := l.Purge(); err != nil {

@@ -117,6 +117,8 @@ func prepareDirs(cfg *ServerConfig) (*durable.Log, error) {
 			FS:            cfg.LogFS,
 			Dir:           cfg.MemberDir(),
 			WALDir:        cfg.WALDir(),
+			SegmentBytes:  cfg.WALSegmentBytes,
+			PurgeInterval: cfg.PurgeInterval,
 			KeepSegments:  cfg.MaxWALFiles,
 			KeepSnapshots: cfg.MaxSnapFiles,
 			UnsafeNoFsync: cfg.UnsafeNoFsync,

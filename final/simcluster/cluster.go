@@ -71,7 +71,7 @@ func New(conditions Conditions, dir string, log *slog.Logger) (*Cluster, error) 
 			PeerURL:   fmt.Sprintf("http://10.0.0.%d:2380", i),
 		}}
 		for _, other := range c.members {
-			delay := time.Duration(float64(conditions.RoundTrip) * (1 + random.Float64()) / 4)
+			delay := time.Duration(float64(conditions.RoundTrip) * (9 + random.Float64()) / 20)
 			c.delays[route{m.Name, other.Name}], c.delays[route{other.Name, m.Name}] = delay, delay
 		}
 		c.network.SetDelay(m.Name, clientHost, clientDelay)

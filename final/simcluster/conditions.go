@@ -11,27 +11,26 @@ import (
 
 // Conditions describes a simulated cluster, and the storm that it has to weather.
 type Conditions struct {
-	Members   int
-	RoundTrip time.Duration // between the most distant members; each link gets between half of this and all of it
-	SyncTime  time.Duration // how long a healthy disk takes to sync
-	Flags     []string      // etcd flags for all members
-	Storm     storm.Config
+	Members    int
+	RoundTrip  time.Duration // between the most distant members; the other links are up to a tenth faster
+	SyncTime   time.Duration // how long a healthy disk takes to sync
+	HasWALDisk bool          // whether the write-ahead log has a disk of its own, which is then the only one to get slow
+	Flags      []string      // etcd flags for all members
+	Storm      storm.Config
 }
-
-// checkpointInterval replaces etcd's five minutes between two checkpoints of a lease, which no round would reach.
-const checkpointInterval = time.Second
 
 // Choose returns the conditions for a seed.
 func Choose(seed uint64) Conditions {
 	r := rand.New(rand.NewPCG(seed, 0))
 	c := Conditions{
-		Members:   oneOf(r, 3, 3, 3, 3, 5),
-		RoundTrip: oneOf(r, 200*time.Microsecond, 2*time.Millisecond, 20*time.Millisecond, 80*time.Millisecond),
-		SyncTime:  oneOf(r, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond),
+		Members:    oneOf(r, 3, 3, 3, 3, 5),
+		RoundTrip:  oneOf(r, 200*time.Microsecond, 2*time.Millisecond, 20*time.Millisecond, 80*time.Millisecond),
+		SyncTime:   oneOf(r, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond),
+		HasWALDisk: r.IntN(2) == 0,
 		Storm: storm.Config{
-			For:              time.Minute,
+			For:              30 * time.Second,
 			Seed:             seed,
-			Clients:          storm.ClientNames,
+			Clients:          slices.Clone(storm.ClientNames),
 			Faults:           slices.Concat(storm.Faults, storm.SimulatedFaults),
 			Auth:             r.IntN(2) == 0,
 			Retention:        oneOf(r, 0, 0, 6*time.Second),
@@ -40,31 +39,37 @@ func Choose(seed uint64) Conditions {
 				Pause:      oneOf[time.Duration](r, 200, 700, 700, 2000, 2000) * time.Millisecond,
 				ValueBytes: oneOf(r, 0, 0, 0, 4000),
 				LeaseTTL:   oneOf[int64](r, 2, 5),
-				Watchers:   oneOf(r, 3, 3, 3, 3, 20, 200),
-				KeptLeases: oneOf(r, 3, 3, 3, 3, 10, 10, 30, 100, 300, 1000),
+				Watchers:   oneOf(r, 2, 2, 2, 2, 2, 2, 2, 20, 20, 200),
 			},
 		},
 	}
 
-	// Half of the seeds leave out some of the faults, so that the others meet more often.
-	isLeftOut := func(f storm.Fault) bool { return f.Name == "pause" || seed%2 == 0 && r.IntN(2) == 0 }
-	c.Storm.Faults = slices.DeleteFunc(c.Storm.Faults, isLeftOut)
+	// Most seeds leave out some of the clients and the faults, so that the others meet more often.
+	if r.IntN(8) > 0 {
+		c.Storm.Clients = slices.DeleteFunc(c.Storm.Clients, func(name string) bool { return name != "put" && r.IntN(2) == 0 })
+	}
+	leftOut := oneOf(r, 0, 0.5, 0.7)
+	c.Storm.Faults = slices.DeleteFunc(c.Storm.Faults, func(f storm.Fault) bool {
+		return f.Name == "pause" || r.Float64() < leftOut
+	})
 
-	// A follower forwards each renewal to the leader, which may have to clear a checkpoint through the log.
-	hasCheckpoints := r.IntN(2) == 0
+	// A follower forwards each renewal to the leader, which may have to clear a checkpoint through the log. Some
+	// seeds have enough leases to keep their stream busy for seconds, although that takes too many on a fast network.
+	hasCheckpoints := r.IntN(3) == 0
 	c.Storm.RenewalTime = c.RoundTrip + c.RoundTrip/4
 	if hasCheckpoints {
 		c.Storm.RenewalTime += c.RoundTrip + 4*c.SyncTime
 	}
-	c.Storm.KeptLeases = min(c.Storm.KeptLeases, int(4*time.Second/c.Storm.RenewalTime))
+	c.Storm.KeptLeases = min(int(2600*time.Millisecond/c.Storm.RenewalTime), oneOf(r, 3, 3, 3, 3, 3, 30, 30, 30, 110, 110, 300, 1000))
 
 	c.Flags = append(slices.Clone(storm.Flags),
 		"--enable-v2",
 		"--bcrypt-cost=4",
 		fmt.Sprint("--pre-vote=", r.IntN(2) == 0),
-		fmt.Sprint("--snapshot-count=", oneOf(r, 10, 50, 1000)),
-		fmt.Sprint("--snapshot-catchup-entries=", oneOf(r, 2, 20, 500)),
+		fmt.Sprint("--snapshot-count=", oneOf(r, 10, 30, 1000)),
+		fmt.Sprint("--snapshot-catchup-entries=", oneOf(r, 1, 5, 20, 500)),
 		fmt.Sprint("--max-snapshots=", oneOf(r, 1, 5)),
+		fmt.Sprint("--max-wals=", oneOf(r, 1, 5)),
 		fmt.Sprint("--quota-backend-bytes=", oneOf(r, 1<<20, 1<<27, 1<<27)),
 		fmt.Sprint("--auto-compaction-retention=", c.Storm.Retention),
 		fmt.Sprint("--compaction-batch-limit=", oneOf(r, 10, 1000)),

@@ -1,7 +1,10 @@
 package simcluster
 
 import (
+	"bytes"
 	"context"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,11 +46,15 @@ func (f fileSystem) holding(path string) fileutil.FS {
 // awaitSync waits for as long as a sync takes.
 func (f fileSystem) awaitSync(path string) {
 	p := f.process
-	if strings.HasPrefix(path, p.cluster.dir) {
+	isSnapshot := strings.HasPrefix(path, p.cluster.dir)
+	if isSnapshot {
 		p.reach(syncingSnapshot)
 	}
+
 	time.Sleep(p.cluster.conditions.SyncTime)
-	p.suffer(&p.slowDisk)
+	if !isSnapshot || !p.cluster.conditions.HasWALDisk {
+		p.suffer(&p.slowDisk)
+	}
 }
 
 func (f fileSystem) OpenFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
@@ -90,3 +97,45 @@ func (f file) Sync() error {
 }
 
 func (f file) Datasync() error { return f.Sync() }
+
+// copyFiles copies a data directory. It leaves holes for the zeros, because bbolt extends its file by 16 MiB at a time.
+func copyFiles(to, from string) error {
+	return fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir():
+			return os.MkdirAll(filepath.Join(to, name), 0o700)
+		}
+		return copySparse(filepath.Join(to, name), filepath.Join(from, name))
+	})
+}
+
+func copySparse(to, from string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	target, err := os.Create(to)
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+
+	chunk, zeros := make([]byte, 64<<10), make([]byte, 64<<10)
+	for offset := int64(0); ; offset += int64(len(chunk)) {
+		n, err := source.ReadAt(chunk, offset)
+		if !bytes.Equal(chunk[:n], zeros[:n]) {
+			if _, err := target.WriteAt(chunk[:n], offset); err != nil {
+				return err
+			}
+		}
+		if err == io.EOF {
+			return target.Truncate(offset + int64(n))
+		}
+		if err != nil {
+			return err
+		}
+	}
+}

@@ -16,23 +16,40 @@ const (
 	installing      hop.Step = "installing"
 )
 
-// events lists the steps at which a fault can strike. No goroutine holds a sync.Mutex at any of them. Otherwise a
+// These are the steps at which a fault can strike. No goroutine holds a sync.Mutex at any of them. Otherwise a
 // pause at that step could stop the clock, because virtual time stands still while a goroutine waits for a mutex.
-var events = []hop.Step{
-	hop.Proposed, hop.Appended, hop.Replicated, hop.Received, hop.Saving, hop.Saved, hop.Acknowledged,
-	hop.Committed, hop.Applying, hop.Applied, hop.Confirming, hop.Confirmed, hop.Renewed,
-	hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower, syncingSnapshot, installing,
+var (
+	commonEvents = []hop.Step{
+		hop.Proposed, hop.Appended, hop.Replicated, hop.Received, hop.Saving, hop.Saved, hop.Acknowledged,
+		hop.Committed, hop.Applying, hop.Applied, hop.Confirming, hop.Confirmed, hop.Renewed,
+	}
+	rareEvents = []hop.Step{hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower, syncingSnapshot, installing}
+)
+
+// An ambush is a fault that is waiting for any of several steps.
+type ambush struct {
+	steps   []hop.Step
+	hold    time.Duration // how long the goroutine that reaches a step is held there
+	reached chan sighting
 }
 
-// An ambush is a fault that is waiting for a step.
-type ambush struct {
+// A sighting says that a member has reached a step.
+type sighting struct {
+	member string
 	step   hop.Step
-	member chan string // receives the name of the member that reaches the step first
 }
 
 // Await implements [storm.Simulation].
 func (c *Cluster) Await(ctx context.Context, random *rand.Rand) (member, event string) {
-	a := &ambush{step: oneOf(random, events...), member: make(chan string)}
+	a := &ambush{
+		steps:   []hop.Step{oneOf(random, commonEvents...)},
+		hold:    oneOf[time.Duration](random, 1, 30, 300) * time.Millisecond,
+		reached: make(chan sighting),
+	}
+	if random.IntN(3) > 0 {
+		a.steps = []hop.Step{oneOf(random, rareEvents...), oneOf(random, rareEvents...)}
+	}
+
 	c.mu.Lock()
 	c.ambushes = append(c.ambushes, a)
 	c.mu.Unlock()
@@ -43,8 +60,8 @@ func (c *Cluster) Await(ctx context.Context, random *rand.Rand) (member, event s
 	}()
 
 	select {
-	case member = <-a.member:
-		return member, string(a.step)
+	case s := <-a.reached:
+		return s.member, string(s.step)
 	case <-ctx.Done():
 		return "", ""
 	}
@@ -56,22 +73,20 @@ func (p *process) reach(step hop.Step) {
 		return
 	}
 
-	isAmbushed := false
+	var hold time.Duration
 	p.cluster.mu.Lock()
 	for _, a := range p.cluster.ambushes {
-		if a.step == step {
+		if slices.Contains(a.steps, step) {
 			select {
-			case a.member <- p.Name:
-				isAmbushed = true
+			case a.reached <- sighting{p.Name, step}:
+				hold = a.hold
 			default: // another member was first
 			}
 		}
 	}
 	p.cluster.mu.Unlock()
 
-	if isAmbushed {
-		time.Sleep(time.Millisecond)
-	}
+	time.Sleep(hold)
 }
 
 // hop is the server's [hop.Hook].

@@ -111,7 +111,12 @@ func (p *process) config() (*embed.Config, error) {
 func (p *process) newServer(cfg etcdserver.ServerConfig) (_ *etcdserver.EtcdServer, err error) {
 	cfg.PeerDial = p.dial
 	cfg.LogFS = p.fs
-	cfg.LeaseCheckpointInterval = checkpointInterval
+
+	// No run is long enough to reach etcd's own values for these.
+	cfg.LeaseCheckpointInterval = time.Second
+	cfg.PurgeInterval = 300 * time.Millisecond
+	cfg.WALSegmentBytes = 64 << 10
+
 	p.server, err = etcdserver.NewServer(cfg)
 	if err == nil {
 		p.recovered = p.server.Backend().ConsistentIndex()
@@ -242,7 +247,7 @@ func (p *process) disconnect() {
 
 	old := p.dir
 	p.dir = c.newDir()
-	if err := os.CopyFS(p.dir, os.DirFS(old)); err != nil {
+	if err := copyFiles(p.dir, old); err != nil {
 		c.violate(err)
 	}
 	go func() {

@@ -60,7 +60,7 @@ type Simulation interface {
 	CutClients(name string) (heal func())
 
 	// Await picks a kind of event inside the server, and waits until it happens in any member. The goroutine
-	// that caused the event is held for a moment, so that a fault can strike at that very step. If ctx is
+	// that caused the event is held for a while, so that a fault can strike at that very step. If ctx is
 	// done first, both results are empty.
 	Await(ctx context.Context, random *rand.Rand) (member, event string)
 }

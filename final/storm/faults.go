@@ -62,6 +62,7 @@ var Faults = []Fault{
 var SimulatedFaults = []Fault{
 	{Name: "power-cut", Do: powerCut, outage: silentFailover, losesMember: true},
 	{Name: "crash-loop", Do: crashLoop},
+	{Name: "ambush", Do: ambush},
 	{Name: "slow-apply", Do: slowApply},
 	{Name: "cut-clients", Do: cutClients},
 }
@@ -79,14 +80,18 @@ type Injection struct {
 }
 
 // chooseFaults returns the different faults for a round. Processes get up to three. A simulation has time for
-// many more rounds, so it also tries rounds with more faults, and rounds with none.
+// many more rounds, so it also tries rounds with more faults, with none, and with just the loss of a member.
 func (s *storm) chooseFaults(random *rand.Rand) (faults []Fault) {
 	count := 1 + random.IntN(3)
 	if s.simulation != nil {
-		count = []int{0, 1, 1, 1, 2, 3, 4, 5, 6, 8, 8}[random.IntN(11)]
+		count = []int{0, 1, 2, 3, 3, 4, 5, 7}[random.IntN(8)]
 	}
 
 	order := random.Perm(len(s.Faults))
+	loss := slices.IndexFunc(order, func(i int) bool { return s.Faults[i].losesMember })
+	if s.simulation != nil && loss >= 0 && random.IntN(7) == 0 {
+		return []Fault{s.Faults[order[loss]]}
+	}
 	for _, i := range order[:min(count, len(order))] {
 		f := s.Faults[i]
 		if len(faults) == 0 || (!f.isAlone && !faults[0].isAlone) {
@@ -140,6 +145,9 @@ func (in *Injection) millis(low, high float64) time.Duration {
 func (in *Injection) aim(ctx context.Context, favorite *member) (event string) {
 	n := len(in.members)
 	in.duration = in.millis(500, 8000)
+	if in.isSingleLoss {
+		in.duration = seconds(in.leases.ttl) + 2*electionTimeout // long enough for a lease to expire
+	}
 	in.victim = in.members[in.IntN(n)]
 	distance := 1 + in.IntN(max(1, n-1))
 
@@ -238,21 +246,32 @@ func killMany(ctx context.Context, in *Injection) (string, error) {
 	return in.crash(ctx, end, in.members...)
 }
 
-// crashLoop cuts the power of one member after another, each time at some event inside that member.
-func crashLoop(ctx context.Context, in *Injection) (_ string, err error) {
+// atEvents keeps waiting for events inside the members for the duration of the fault. At each one, it calls one of
+// the given faults briefly, with that member as the victim.
+func (in *Injection) atEvents(ctx context.Context, faults ...func(context.Context, *Injection) (string, error)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
 
-	count := 0
-	for ; ctx.Err() == nil && err == nil; count++ {
-		waiting, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
-		name, _ := in.simulation.Await(waiting, in.Rand)
+	for count := 0; ; count++ {
+		waiting, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
+		name, event := in.simulation.Await(waiting, in.Rand)
 		cancel()
+		if ctx.Err() != nil {
+			return fmt.Sprint(count, " times"), nil
+		}
 
-		in.duration = in.millis(2, 500)
-		_, err = in.crash(ctx, in.simulation.PowerCut, cmp.Or(in.member(name), in.victim))
+		in.victim, in.duration = cmp.Or(in.member(name), in.victim), in.millis(2, 1000)
+		in.Log.Info("a brief fault begins", "victim", in.victim.Name, "event", event)
+		if _, err := faults[in.IntN(len(faults))](ctx, in); err != nil {
+			return "", err
+		}
 	}
-	return fmt.Sprint(count, " times"), err
+}
+
+func crashLoop(ctx context.Context, in *Injection) (string, error) { return in.atEvents(ctx, powerCut) }
+
+func ambush(ctx context.Context, in *Injection) (string, error) {
+	return in.atEvents(ctx, kill, partition, transfer, transfer, compact)
 }
 
 func pause(ctx context.Context, in *Injection) (string, error) {

@@ -33,19 +33,22 @@ func (c *client) lease(ctx context.Context) {
 		return
 	}
 
-	// The checker learns of a lease's end from its keys. It ignores a member that merely denies that it exists.
+	// The checker learns of a lease's end from its keys, so check here that no member denies that the lease exists.
+	// As in etcd, a deposed leader may not know a lease that its successor has granted.
+	isKnown := lease.RaftTerm == c.settledTerm.Load()
 	use := func(send func(context.Context, *member, clientv3.LeaseID) error) error {
 		m := c.members[c.IntN(len(c.members))]
 		return c.ask(ctx, func(ctx context.Context) error {
 			err := send(ctx, m, lease.ID)
-			if age := time.Since(renewed); errors.Is(err, rpctypes.ErrLeaseNotFound) && age < seconds(lease.TTL) {
+			age := time.Since(renewed)
+			if isKnown && errors.Is(err, rpctypes.ErrLeaseNotFound) && age < seconds(lease.TTL) {
 				c.history.report(Violation{Rule: "lease", Member: m.Name},
 					"lease %d was not found at %v, only %v after its last renewal", lease.ID, c.history.now(), age)
 			}
 			return err
 		})
 	}
-	_ = use(lookUp)
+	_ = use(c.lookUp)
 	c.do(ctx, clientv3.OpPut(fmt.Sprint("lease/", lease.ID), c.uniqueValue(), clientv3.WithLease(lease.ID)))
 
 	// The second key is shared, and so moves from lease to lease, or ends up with none.
@@ -63,10 +66,11 @@ func (c *client) lease(ctx context.Context) {
 	}
 }
 
-// lookUp asks a member how long a lease has left, and returns an error if the lease does not exist.
-func lookUp(ctx context.Context, m *member, id clientv3.LeaseID) error {
+// lookUp asks a member how long a lease has left, and returns an error if the lease does not exist. It ignores that
+// response after an election, because a new leader responds before it has caught up, as in etcd.
+func (s *storm) lookUp(ctx context.Context, m *member, id clientv3.LeaseID) error {
 	r, err := m.TimeToLive(ctx, id)
-	if err == nil && r.GrantedTTL == 0 {
+	if err == nil && r.GrantedTTL == 0 && r.RaftTerm == s.settledTerm.Load() {
 		return rpctypes.ErrLeaseNotFound
 	}
 	return err
@@ -84,8 +88,8 @@ func (s *storm) renew(ctx context.Context, m *member, id clientv3.LeaseID) error
 	})
 }
 
-// regrant lets a lease expire, and grants another one with the same ID as early as it can. The expiry of
-// the first lease must not affect the second.
+// regrant lets a lease expire, tries to renew it too late, and grants another one with the same ID as early as it
+// can. The expiry of the first lease must not affect the second.
 func (c *client) regrant(ctx context.Context) {
 	id := c.serial.Add(1)
 	leases := stub.NewLeaseClient(c.home.ActiveConnection()) // the library cannot choose a lease's ID
@@ -98,19 +102,31 @@ func (c *client) regrant(ctx context.Context) {
 		return
 	}
 
-	sleep(ctx, 2*time.Second)
+	sleep(ctx, 2*time.Second+c.upTo(300*time.Millisecond))
+	var renewals sync.WaitGroup
+	defer renewals.Wait()
+	for range 2 {
+		delay := c.upTo(10 * time.Millisecond)
+		renewals.Go(func() {
+			sleep(ctx, delay)
+			_ = c.renew(ctx, c.home, clientv3.LeaseID(id)) // any outcome is valid
+		})
+	}
+
+	const ttl = 4
+	sleep(ctx, c.upTo(10*time.Millisecond))
 	sent := time.Now()
-	for grant(longTTL) != nil && ctx.Err() == nil {
-		sleep(ctx, c.upTo(200*time.Millisecond))
+	for grant(ttl) != nil && ctx.Err() == nil {
+		sleep(ctx, c.upTo(500*time.Millisecond))
 		sent = time.Now()
 	}
 
 	sleep(ctx, c.upTo(time.Second))
 	c.ask(ctx, func(ctx context.Context) error {
 		_, err := leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id})
-		if age := time.Since(sent); errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) && age < seconds(longTTL) {
+		if age := time.Since(sent); errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) && age < seconds(ttl) {
 			c.history.report(Violation{Rule: "lease", Member: c.home.Name},
-				"lease %d was granted again for %d s, but was gone after %v", id, longTTL, age)
+				"lease %d was granted again for %d s, but was gone after %v", id, ttl, age)
 		}
 		return err
 	})

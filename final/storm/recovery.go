@@ -106,7 +106,7 @@ func (s *storm) awaitService(ctx context.Context, m *member) error {
 			return err
 		},
 		func(ctx context.Context, m *member) error { return s.renew(ctx, m, lease) },
-		func(ctx context.Context, m *member) error { return lookUp(ctx, m, lease) },
+		func(ctx context.Context, m *member) error { return s.lookUp(ctx, m, lease) },
 		func(ctx context.Context, m *member) error { return revoke(ctx, m, lease) },
 	}
 	if slices.Contains(s.Clients, "v2") {
@@ -173,6 +173,8 @@ func (s *storm) compareHashes(ctx context.Context, writer *member) error {
 		membersByHash[r.Hash] = append(membersByHash[r.Hash], m.Name)
 		compacted[r.CompactRevision] = true
 	}
+
+	s.settledTerm.Store(put.Header.RaftTerm)
 
 	compactedAt := slices.Sorted(maps.Keys(compacted))
 	if len(compactedAt) > 1 {

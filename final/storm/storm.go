@@ -103,8 +103,9 @@ type storm struct {
 	anonymous *clientv3.Client // like roaming, but has no credentials of its own
 	web       http.Client      // for the v2 API
 
-	serial atomic.Int64           // the source of unique values and names
-	lastV2 atomic.Pointer[nodeV2] // a state of the v2 key that some client has already seen
+	serial      atomic.Int64           // the source of unique values and names
+	settledTerm atomic.Uint64          // the Raft term in which all members worked at the end of the last round
+	lastV2      atomic.Pointer[nodeV2] // a state of the v2 key that some client has already seen
 }
 
 // Run runs a storm, which is a series of rounds in which clients use the cluster while faults are injected.
