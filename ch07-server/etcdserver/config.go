@@ -51,9 +51,10 @@ type ServerConfig struct {
 	MaxSnapFiles uint // number of snapshot files to keep; 0 keeps them all
 	MaxWALFiles  uint // number of log segments to keep; 0 keeps them all
 
-	// A simulation sets these fields, so that its short runs fill and purge log segments.
-	WALSegmentBytes int64         // 0 means wal.DefaultSegmentBytes
-	PurgeInterval   time.Duration // 0 means durable.PurgeInterval
+	// A simulation sets these fields, so that its short runs fill and purge log segments, and send many snapshots.
+	WALSegmentBytes      int64         // 0 means wal.DefaultSegmentBytes
+	PurgeInterval        time.Duration // 0 means durable.PurgeInterval
+	KeepLogAfterSnapshot time.Duration // 0 means 30 seconds
 
 	InitialPeerURLsMap  map[string][]string // maps each member's name to its peer URLs
 	InitialClusterToken string

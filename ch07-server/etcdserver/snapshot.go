@@ -1,6 +1,7 @@
 package etcdserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -195,7 +196,7 @@ func (s *snapshots) await(ctx context.Context, m *rafthttp.SnapshotMessage) {
 		return
 	}
 	select {
-	case <-time.After(keepLogAfterSnapshot):
+	case <-time.After(cmp.Or(s.cfg.KeepLogAfterSnapshot, keepLogAfterSnapshot)):
 	case <-ctx.Done():
 	}
 }

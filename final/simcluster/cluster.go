@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/memnet"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/final/storm"
@@ -35,14 +36,16 @@ type Cluster struct {
 	members    []*member
 	delays     map[route]time.Duration // the delay of each link between members while it is healthy
 
-	crashing fileutil.Mutex // allows one call to synctest.Wait at a time
+	sightings chan sighting  // passes an event to a call of Await
+	crashing  fileutil.Mutex // allows one call to synctest.Wait at a time
 
 	// mu guards the following fields, and those of each member. It is never held while time passes.
-	mu       sync.Mutex
-	cuts     map[route]int // the number of faults that are cutting each route
-	ambushes []*ambush
-	states   map[uint64]state // by index, the state of the first member that applied each entry
-	broken   error            // the first violation of the cluster's own rules
+	mu      sync.Mutex
+	cuts    map[route]int // the number of faults that are cutting each route
+	random  *rand.Rand
+	reached map[hop.Step]int // how often any member has reached each step
+	states  map[uint64]state // by index, the state of the first member that applied each entry
+	broken  error            // the first violation of the cluster's own rules
 }
 
 var _ storm.Simulation = (*Cluster)(nil)
@@ -59,11 +62,13 @@ func New(conditions Conditions, dir string, log *slog.Logger) (*Cluster, error) 
 		network:    memnet.NewSize(windowBytes),
 		delays:     map[route]time.Duration{},
 		crashing:   fileutil.NewMutex(),
+		sightings:  make(chan sighting),
+		random:     rand.New(rand.NewPCG(conditions.Storm.Seed, 1)),
+		reached:    map[hop.Step]int{},
 		cuts:       map[route]int{},
 		states:     map[uint64]state{},
 	}
 
-	random := rand.New(rand.NewPCG(conditions.Storm.Seed, 1))
 	for i := 1; i <= conditions.Members; i++ {
 		m := &member{cluster: c, clusterState: "new", Address: storm.Address{
 			Name:      fmt.Sprint("m", i),
@@ -71,7 +76,7 @@ func New(conditions Conditions, dir string, log *slog.Logger) (*Cluster, error) 
 			PeerURL:   fmt.Sprintf("http://10.0.0.%d:2380", i),
 		}}
 		for _, other := range c.members {
-			delay := time.Duration(float64(conditions.RoundTrip) * (9 + random.Float64()) / 20)
+			delay := time.Duration(float64(conditions.RoundTrip) * (9 + c.random.Float64()) / 20)
 			c.delays[route{m.Name, other.Name}], c.delays[route{other.Name, m.Name}] = delay, delay
 		}
 		c.network.SetDelay(m.Name, clientHost, clientDelay)

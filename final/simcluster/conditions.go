@@ -14,6 +14,7 @@ type Conditions struct {
 	Members    int
 	RoundTrip  time.Duration // between the most distant members; the other links are up to a tenth faster
 	SyncTime   time.Duration // how long a healthy disk takes to sync
+	LoadTime   time.Duration // how long it takes to replay the log, or to install a snapshot
 	HasWALDisk bool          // whether the write-ahead log has a disk of its own, which is then the only one to get slow
 	Flags      []string      // etcd flags for all members
 	Storm      storm.Config
@@ -26,6 +27,7 @@ func Choose(seed uint64) Conditions {
 		Members:    oneOf(r, 3, 3, 3, 3, 5),
 		RoundTrip:  oneOf(r, 200*time.Microsecond, 2*time.Millisecond, 20*time.Millisecond, 80*time.Millisecond),
 		SyncTime:   oneOf(r, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond),
+		LoadTime:   oneOf(r, 0, 500*time.Millisecond, 2*time.Second),
 		HasWALDisk: r.IntN(2) == 0,
 		Storm: storm.Config{
 			For:              30 * time.Second,
@@ -53,6 +55,10 @@ func Choose(seed uint64) Conditions {
 		return f.Name == "pause" || r.Float64() < leftOut
 	})
 
+	for range r.IntN(4) {
+		c.Storm.Faults = append(c.Storm.Faults, storm.Ambush)
+	}
+
 	// A follower forwards each renewal to the leader, which may have to clear a checkpoint through the log. Some
 	// seeds have enough leases to keep their stream busy for seconds, although that takes too many on a fast network.
 	hasCheckpoints := r.IntN(3) == 0
@@ -66,10 +72,11 @@ func Choose(seed uint64) Conditions {
 		"--enable-v2",
 		"--bcrypt-cost=4",
 		fmt.Sprint("--pre-vote=", r.IntN(2) == 0),
-		fmt.Sprint("--snapshot-count=", oneOf(r, 10, 30, 1000)),
-		fmt.Sprint("--snapshot-catchup-entries=", oneOf(r, 1, 5, 20, 500)),
+		fmt.Sprint("--snapshot-count=", oneOf(r, 5, 10, 30, 1000)),
+		fmt.Sprint("--snapshot-catchup-entries=", oneOf(r, 1, 1, 5, 500)),
 		fmt.Sprint("--max-snapshots=", oneOf(r, 1, 5)),
 		fmt.Sprint("--max-wals=", oneOf(r, 1, 5)),
+		fmt.Sprint("--backend-batch-interval=", oneOf(r, "100ms", "2s")),
 		fmt.Sprint("--quota-backend-bytes=", oneOf(r, 1<<20, 1<<27, 1<<27)),
 		fmt.Sprint("--auto-compaction-retention=", c.Storm.Retention),
 		fmt.Sprint("--compaction-batch-limit=", oneOf(r, 10, 1000)),
@@ -91,6 +98,6 @@ func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choi
 
 // String describes the conditions in one line.
 func (c Conditions) String() string {
-	return fmt.Sprintf("%d members, round trip %v, sync %v, auth %t, habits %+v, flags %v",
-		c.Members, c.RoundTrip, c.SyncTime, c.Storm.Auth, c.Storm.Habits, c.Flags)
+	return fmt.Sprintf("%d members, round trip %v, sync %v, load %v, auth %t, habits %+v, flags %v",
+		c.Members, c.RoundTrip, c.SyncTime, c.LoadTime, c.Storm.Auth, c.Storm.Habits, c.Flags)
 }

@@ -70,6 +70,7 @@ func (f fileSystem) TryLockFile(path string, flag int, perm os.FileMode) (fileut
 func (f fileSystem) Rename(from, to string) error {
 	if filepath.Base(to) == "db" { // the apply loop is installing a snapshot
 		f.process.reach(installing)
+		time.Sleep(f.process.cluster.conditions.LoadTime)
 		f.process.suffer(&f.process.slowApply)
 	}
 	return f.holding(from).Rename(from, to)

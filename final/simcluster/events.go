@@ -3,34 +3,25 @@ package simcluster
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"insideetcd/ch01-intro/hop"
 )
 
-// These steps happen on a member's disk, where package hop does not see them.
+// These are steps that package hop does not mark.
 const (
 	syncingSnapshot hop.Step = "syncing-snapshot"
 	installing      hop.Step = "installing"
+	compacted       hop.Step = "compacted"
 )
 
-// These are the steps at which a fault can strike. No goroutine holds a sync.Mutex at any of them. Otherwise a
+// events lists the steps at which a fault can strike. No goroutine holds a sync.Mutex at any of them. Otherwise a
 // pause at that step could stop the clock, because virtual time stands still while a goroutine waits for a mutex.
-var (
-	commonEvents = []hop.Step{
-		hop.Proposed, hop.Appended, hop.Replicated, hop.Received, hop.Saving, hop.Saved, hop.Acknowledged,
-		hop.Committed, hop.Applying, hop.Applied, hop.Confirming, hop.Confirmed, hop.Renewed,
-	}
-	rareEvents = []hop.Step{hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower, syncingSnapshot, installing}
-)
-
-// An ambush is a fault that is waiting for any of several steps.
-type ambush struct {
-	steps   []hop.Step
-	hold    time.Duration // how long the goroutine that reaches a step is held there
-	reached chan sighting
+var events = []hop.Step{
+	hop.Proposed, hop.Appended, hop.Replicated, hop.Received, hop.Saving, hop.Saved, hop.Acknowledged,
+	hop.Committed, hop.Applying, hop.Applied, hop.Confirming, hop.Confirmed, hop.Renewed,
+	hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower, syncingSnapshot, installing, compacted,
 }
 
 // A sighting says that a member has reached a step.
@@ -40,53 +31,37 @@ type sighting struct {
 }
 
 // Await implements [storm.Simulation].
-func (c *Cluster) Await(ctx context.Context, random *rand.Rand) (member, event string) {
-	a := &ambush{
-		steps:   []hop.Step{oneOf(random, commonEvents...)},
-		hold:    oneOf[time.Duration](random, 1, 30, 300) * time.Millisecond,
-		reached: make(chan sighting),
-	}
-	if random.IntN(3) > 0 {
-		a.steps = []hop.Step{oneOf(random, rareEvents...), oneOf(random, rareEvents...)}
-	}
-
-	c.mu.Lock()
-	c.ambushes = append(c.ambushes, a)
-	c.mu.Unlock()
-	defer func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.ambushes = slices.DeleteFunc(c.ambushes, func(other *ambush) bool { return other == a })
-	}()
-
+func (c *Cluster) Await(ctx context.Context) (member, event string) {
 	select {
-	case s := <-a.reached:
+	case s := <-c.sightings:
 		return s.member, string(s.step)
 	case <-ctx.Done():
 		return "", ""
 	}
 }
 
-// reach sets off the faults that are waiting for a step, and gives them time to strike.
+// reach may set off a fault that is waiting for an event, and then gives it time to strike. The more often a step
+// has been reached, the less likely that is, so that rare steps get as many faults as frequent ones.
 func (p *process) reach(step hop.Step) {
-	if p.alive.Err() != nil {
+	if p.alive.Err() != nil || !slices.Contains(events, step) {
 		return
 	}
 
-	var hold time.Duration
-	p.cluster.mu.Lock()
-	for _, a := range p.cluster.ambushes {
-		if slices.Contains(a.steps, step) {
-			select {
-			case a.reached <- sighting{p.Name, step}:
-				hold = a.hold
-			default: // another member was first
-			}
-		}
+	c := p.cluster
+	c.mu.Lock()
+	c.reached[step]++
+	isChosen := c.random.IntN(c.reached[step]) < 3
+	hold := oneOf[time.Duration](c.random, 1, 1, 30, 300) * time.Millisecond
+	c.mu.Unlock()
+	if !isChosen {
+		return
 	}
-	p.cluster.mu.Unlock()
 
-	time.Sleep(hold)
+	select {
+	case c.sightings <- sighting{p.Name, step}:
+		time.Sleep(hold)
+	default:
+	}
 }
 
 // hop is the server's [hop.Hook].
@@ -94,6 +69,9 @@ func (p *process) hop(step hop.Step, of hop.IDs) {
 	p.reach(step)
 	switch step {
 	case hop.Applying:
+		if of.Index+1 == p.recovered {
+			time.Sleep(p.cluster.conditions.LoadTime) // a long replay is about to end
+		}
 		p.suffer(&p.slowApply)
 	case hop.Applied:
 		p.checkState(of.Index)
@@ -153,6 +131,11 @@ func (p *process) checkState(index uint64) {
 	s := p.server
 	index = max(index, p.recovered)
 	got := state{s.KV().Rev(), s.KV().FirstRev(), s.AuthStore().Revision(), len(s.Alarms())}
+
+	if got.Compacted != p.compactRevision {
+		p.compactRevision = got.Compacted
+		defer p.reach(compacted)
+	}
 
 	c := p.cluster
 	c.mu.Lock()

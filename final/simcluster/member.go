@@ -47,8 +47,9 @@ type process struct {
 	alive context.Context // canceled by a crash
 	crash context.CancelFunc
 
-	server    *etcdserver.EtcdServer
-	recovered uint64 // the index of the last entry that was in its database at the start
+	server          *etcdserver.EtcdServer
+	recovered       uint64 // the index of the last entry that was in its database at the start
+	compactRevision int64  // as of the last entry that it applied
 
 	// These fields are guarded by cluster.mu.
 	listeners []net.Listener
@@ -115,6 +116,7 @@ func (p *process) newServer(cfg etcdserver.ServerConfig) (_ *etcdserver.EtcdServ
 	// No run is long enough to reach etcd's own values for these.
 	cfg.LeaseCheckpointInterval = time.Second
 	cfg.PurgeInterval = 300 * time.Millisecond
+	cfg.KeepLogAfterSnapshot = time.Second
 	cfg.WALSegmentBytes = 64 << 10
 
 	p.server, err = etcdserver.NewServer(cfg)

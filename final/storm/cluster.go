@@ -2,7 +2,6 @@ package storm
 
 import (
 	"context"
-	"math/rand/v2"
 	"net"
 	"time"
 
@@ -59,8 +58,7 @@ type Simulation interface {
 	// CutClients holds back the data between a member and its clients.
 	CutClients(name string) (heal func())
 
-	// Await picks a kind of event inside the server, and waits until it happens in any member. The goroutine
-	// that caused the event is held for a while, so that a fault can strike at that very step. If ctx is
-	// done first, both results are empty.
-	Await(ctx context.Context, random *rand.Rand) (member, event string)
+	// Await waits for a random event inside any member. The goroutine that caused the event is held for a
+	// while, so that a fault can strike at that very step. If ctx is done first, both results are empty.
+	Await(ctx context.Context) (member, event string)
 }

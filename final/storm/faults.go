@@ -61,8 +61,7 @@ var Faults = []Fault{
 // SimulatedFaults lists the further faults that need a [Simulation].
 var SimulatedFaults = []Fault{
 	{Name: "power-cut", Do: powerCut, outage: silentFailover, losesMember: true},
-	{Name: "crash-loop", Do: crashLoop},
-	{Name: "ambush", Do: ambush},
+	Ambush,
 	{Name: "slow-apply", Do: slowApply},
 	{Name: "cut-clients", Do: cutClients},
 }
@@ -160,7 +159,7 @@ func (in *Injection) aim(ctx context.Context, favorite *member) (event string) {
 		ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 		defer cancel()
 		var name string
-		name, event = in.simulation.Await(ctx, in.Rand)
+		name, event = in.simulation.Await(ctx)
 		in.victim = cmp.Or(in.member(name), in.victim)
 	}
 
@@ -246,32 +245,31 @@ func killMany(ctx context.Context, in *Injection) (string, error) {
 	return in.crash(ctx, end, in.members...)
 }
 
-// atEvents keeps waiting for events inside the members for the duration of the fault. At each one, it calls one of
-// the given faults briefly, with that member as the victim.
-func (in *Injection) atEvents(ctx context.Context, faults ...func(context.Context, *Injection) (string, error)) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, in.duration)
+// Ambush is a series of brief faults, each of which strikes a member at some event inside it. It needs a [Simulation].
+var Ambush = Fault{Name: "ambush", Do: ambush}
+
+func ambush(ctx context.Context, in *Injection) (string, error) {
+	waiting, cancel := context.WithTimeout(ctx, 2*time.Second+in.duration)
 	defer cancel()
 
+	faults := []func(context.Context, *Injection) (string, error){powerCut, powerCut, kill, partition, transfer, transfer, compact}
 	for count := 0; ; count++ {
-		waiting, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
-		name, event := in.simulation.Await(waiting, in.Rand)
-		cancel()
-		if ctx.Err() != nil {
+		name, event := in.simulation.Await(waiting)
+		if waiting.Err() != nil {
 			return fmt.Sprint(count, " times"), nil
 		}
 
-		in.victim, in.duration = cmp.Or(in.member(name), in.victim), in.millis(2, 1000)
-		in.Log.Info("a brief fault begins", "victim", in.victim.Name, "event", event)
-		if _, err := faults[in.IntN(len(faults))](ctx, in); err != nil {
-			return "", err
+		// Often a second fault hits the victim while it is still recovering from the first.
+		in.victim = in.member(name)
+		in.other = in.members[(slices.Index(in.members, in.victim)+1)%len(in.members)]
+		for range 1 + in.IntN(2) {
+			in.duration = in.millis(20, 2000)
+			in.Log.Info("a brief fault begins", "victim", name, "event", event)
+			if _, err := faults[in.IntN(len(faults))](ctx, in); err != nil {
+				return "", err
+			}
 		}
 	}
-}
-
-func crashLoop(ctx context.Context, in *Injection) (string, error) { return in.atEvents(ctx, powerCut) }
-
-func ambush(ctx context.Context, in *Injection) (string, error) {
-	return in.atEvents(ctx, kill, partition, transfer, transfer, compact)
 }
 
 func pause(ctx context.Context, in *Injection) (string, error) {

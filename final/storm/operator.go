@@ -83,23 +83,28 @@ func backup(ctx context.Context, in *Injection) (string, error) {
 	})
 }
 
-// transfer keeps asking the leader to transfer its leadership to the victim or, if that is the leader, to
-// another member.
-func transfer(ctx context.Context, in *Injection) (string, error) {
-	return in.repeatedly(ctx, func(ctx context.Context) error {
+// transfer asks the leader to transfer its leadership to the victim or, if that is the leader, to another member.
+// If that fails, it tries again for a while.
+func transfer(ctx context.Context, in *Injection) (description string, _ error) {
+	_ = eventually(ctx, time.Second+in.duration, func(ctx context.Context) error {
 		from, to := in.leader(ctx), in.victim
-		if from == nil {
-			return errors.New("there is no leader")
-		}
 		if from == to {
-			sleep(ctx, in.millis(500, 5000))
 			to = in.other
+		}
+		id := to.status(ctx).GetHeader().GetMemberId()
+		if from == nil || id == 0 {
+			return errors.New("the members are not ready")
 		}
 
 		ctx, cancel := context.WithTimeout(ctx, 2*electionTimeout)
 		defer cancel()
-		return errorOf(from.MoveLeader(ctx, to.status(ctx).GetHeader().GetMemberId()))
+		_, err := from.MoveLeader(ctx, id)
+		if err == nil {
+			description = from.Name + "→" + to.Name
+		}
+		return err
 	})
+	return description, nil
 }
 
 // makeSpace does what an operator does about the NOSPACE alarm. It compacts the store, defragments all members,
