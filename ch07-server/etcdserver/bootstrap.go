@@ -1,6 +1,7 @@
 package etcdserver
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -416,7 +417,7 @@ func (b *bootstrapped) raftConfig(cfg *ServerConfig) *raft.Config {
 		ElectionTick:    cfg.ElectionTicks,
 		HeartbeatTick:   1,
 		Storage:         b.raftStorage,
-		MaxSizePerMsg:   maxSizePerMsg,
+		MaxSizePerMsg:   cmp.Or(cfg.MaxSizePerMsg, maxSizePerMsg),
 		MaxInflightMsgs: maxInflightMsgs,
 		MaxBatchDelay:   maxBatchDelay,
 		CheckQuorum:     true,

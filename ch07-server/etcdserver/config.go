@@ -51,8 +51,9 @@ type ServerConfig struct {
 	MaxSnapFiles uint // number of snapshot files to keep; 0 keeps them all
 	MaxWALFiles  uint // number of log segments to keep; 0 keeps them all
 
-	// A simulation sets these fields, so that its short runs fill and purge log segments, and send many snapshots.
+	// A simulation lowers these sizes and intervals, which its short runs would otherwise never reach.
 	WALSegmentBytes      int64         // 0 means wal.DefaultSegmentBytes
+	MaxSizePerMsg        uint64        // in bytes; 0 means 1 MiB
 	PurgeInterval        time.Duration // 0 means durable.PurgeInterval
 	KeepLogAfterSnapshot time.Duration // 0 means 30 seconds
 

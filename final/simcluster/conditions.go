@@ -11,24 +11,26 @@ import (
 
 // Conditions describes a simulated cluster, and the storm that it has to weather.
 type Conditions struct {
-	Members    int
-	RoundTrip  time.Duration // between the most distant members; the other links are up to a tenth faster
-	SyncTime   time.Duration // how long a healthy disk takes to sync
-	LoadTime   time.Duration // how long it takes to replay the log, or to install a snapshot
-	HasWALDisk bool          // whether the write-ahead log has a disk of its own, which is then the only one to get slow
-	Flags      []string      // etcd flags for all members
-	Storm      storm.Config
+	Members      int
+	RoundTrip    time.Duration // between the most distant members; the other links are up to a tenth faster
+	SyncTime     time.Duration // how long a healthy disk takes to sync
+	LoadTime     time.Duration // how long it takes to replay the log, or to install a snapshot
+	HasWALDisk   bool          // whether the write-ahead log has a disk of its own, which is then the only one to get slow
+	MessageBytes uint64        // how many entries Raft sends or applies in one batch, in bytes; 0 means etcd's limit
+	Flags        []string      // etcd flags for all members
+	Storm        storm.Config
 }
 
 // Choose returns the conditions for a seed.
 func Choose(seed uint64) Conditions {
 	r := rand.New(rand.NewPCG(seed, 0))
 	c := Conditions{
-		Members:    oneOf(r, 3, 3, 3, 3, 5),
-		RoundTrip:  oneOf(r, 200*time.Microsecond, 2*time.Millisecond, 20*time.Millisecond, 80*time.Millisecond),
-		SyncTime:   oneOf(r, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond),
-		LoadTime:   oneOf(r, 0, 500*time.Millisecond, 2*time.Second),
-		HasWALDisk: r.IntN(2) == 0,
+		Members:      oneOf(r, 3, 3, 3, 3, 5),
+		RoundTrip:    oneOf(r, 200*time.Microsecond, 2*time.Millisecond, 20*time.Millisecond, 80*time.Millisecond),
+		SyncTime:     oneOf(r, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond),
+		LoadTime:     oneOf(r, 0, 500*time.Millisecond, 2*time.Second),
+		MessageBytes: oneOf[uint64](r, 0, 100),
+		HasWALDisk:   r.IntN(2) == 0,
 		Storm: storm.Config{
 			For:              30 * time.Second,
 			Seed:             seed,

@@ -3,6 +3,7 @@ package simcluster
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
+	"insideetcd/ch05-wal-snap/snap"
 )
 
 // walDir is the directory of the write-ahead log on a member's simulated disk.
@@ -73,7 +75,23 @@ func (f fileSystem) Rename(from, to string) error {
 		time.Sleep(f.process.cluster.conditions.LoadTime)
 		f.process.suffer(&f.process.slowApply)
 	}
+	if strings.HasSuffix(to, ".snap.db") {
+		defer f.process.reach(receivedDatabase)
+	}
 	return f.holding(from).Rename(from, to)
+}
+
+// Remove also checks that a database from the leader is not purged while Raft could still ask for it.
+func (f fileSystem) Remove(path string) error {
+	p := f.process
+	var index uint64
+	_, _ = fmt.Sscanf(filepath.Base(path), "%16x", &index) // other names fail the comparison below
+	if filepath.Base(path) == snap.DBFileName(index) && p.alive.Err() == nil && p.server != nil {
+		if commit := p.server.RaftStatus().Commit; commit != 0 && commit < index {
+			p.cluster.violate(fmt.Errorf("%s purges the database of snapshot %d, but is only at entry %d", p.Name, index, commit))
+		}
+	}
+	return f.holding(path).Remove(path)
 }
 
 func (f fileSystem) SyncDir(dir string) error {
@@ -83,7 +101,6 @@ func (f fileSystem) SyncDir(dir string) error {
 
 func (f fileSystem) ReadDir(dir string) ([]os.DirEntry, error) { return f.holding(dir).ReadDir(dir) }
 func (f fileSystem) MkdirAll(dir string) error                 { return f.holding(dir).MkdirAll(dir) }
-func (f fileSystem) Remove(path string) error                  { return f.holding(path).Remove(path) }
 func (f fileSystem) RemoveAll(path string) error               { return f.holding(path).RemoveAll(path) }
 
 type file struct {

@@ -11,9 +11,10 @@ import (
 
 // These are steps that package hop does not mark.
 const (
-	syncingSnapshot hop.Step = "syncing-snapshot"
-	installing      hop.Step = "installing"
-	compacted       hop.Step = "compacted"
+	syncingSnapshot  hop.Step = "syncing-snapshot"
+	receivedDatabase hop.Step = "received-database"
+	installing       hop.Step = "installing"
+	compacted        hop.Step = "compacted"
 )
 
 // events lists the steps at which a fault can strike. No goroutine holds a sync.Mutex at any of them. Otherwise a
@@ -21,7 +22,8 @@ const (
 var events = []hop.Step{
 	hop.Proposed, hop.Appended, hop.Replicated, hop.Received, hop.Saving, hop.Saved, hop.Acknowledged,
 	hop.Committed, hop.Applying, hop.Applied, hop.Confirming, hop.Confirmed, hop.Renewed,
-	hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower, syncingSnapshot, installing, compacted,
+	hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower,
+	syncingSnapshot, receivedDatabase, installing, compacted,
 }
 
 // A sighting says that a member has reached a step.
@@ -40,28 +42,39 @@ func (c *Cluster) Await(ctx context.Context) (member, event string) {
 	}
 }
 
-// reach may set off a fault that is waiting for an event, and then gives it time to strike. The more often a step
-// has been reached, the less likely that is, so that rare steps get as many faults as frequent ones.
+// reach may set off a fault that is waiting for an event, and then gives it time to strike.
 func (p *process) reach(step hop.Step) {
-	if p.alive.Err() != nil || !slices.Contains(events, step) {
-		return
+	if p.alive.Err() == nil && slices.Contains(events, step) {
+		time.Sleep(p.cluster.offer(sighting{p.Name, step}))
 	}
+}
 
-	c := p.cluster
+// offer may pass an event to a call of Await, and then returns how long to hold the goroutine that caused it.
+//
+// The more often a step has been reached, the less likely it is to be chosen, so that rare steps get as many faults
+// as frequent ones. Sometimes the chosen step becomes the only one for a while, so that the recovery from a fault is
+// interrupted in the same place again.
+func (c *Cluster) offer(s sighting) (hold time.Duration) {
 	c.mu.Lock()
-	c.reached[step]++
-	isChosen := c.random.IntN(c.reached[step]) < 3
-	hold := oneOf[time.Duration](c.random, 1, 1, 30, 300) * time.Millisecond
-	c.mu.Unlock()
+	defer c.mu.Unlock()
+	c.reached[s.step]++
+	isChosen := c.random.IntN(c.reached[s.step]) < 3
+	if time.Now().Before(c.focusUntil) {
+		isChosen = s.step == c.focus
+	}
 	if !isChosen {
-		return
+		return 0
 	}
 
 	select {
-	case c.sightings <- sighting{p.Name, step}:
-		time.Sleep(hold)
-	default:
+	case c.sightings <- s:
+	default: // no fault is waiting
+		return 0
 	}
+	if s.step != c.focus && c.random.IntN(2) == 0 {
+		c.focus, c.focusUntil = s.step, time.Now().Add(4*time.Second)
+	}
+	return oneOf[time.Duration](c.random, 1, 1, 30, 300) * time.Millisecond
 }
 
 // hop is the server's [hop.Hook].
@@ -69,9 +82,10 @@ func (p *process) hop(step hop.Step, of hop.IDs) {
 	p.reach(step)
 	switch step {
 	case hop.Applying:
-		if of.Index+1 == p.recovered {
-			time.Sleep(p.cluster.conditions.LoadTime) // a long replay is about to end
+		if !p.hasApplied && of.Index <= p.recovered {
+			time.Sleep(p.cluster.conditions.LoadTime)
 		}
+		p.hasApplied = true
 		p.suffer(&p.slowApply)
 	case hop.Applied:
 		p.checkState(of.Index)

@@ -49,6 +49,7 @@ type process struct {
 
 	server          *etcdserver.EtcdServer
 	recovered       uint64 // the index of the last entry that was in its database at the start
+	hasApplied      bool   // whether it has begun to apply entries
 	compactRevision int64  // as of the last entry that it applied
 
 	// These fields are guarded by cluster.mu.
@@ -117,6 +118,7 @@ func (p *process) newServer(cfg etcdserver.ServerConfig) (_ *etcdserver.EtcdServ
 	cfg.LeaseCheckpointInterval = time.Second
 	cfg.PurgeInterval = 300 * time.Millisecond
 	cfg.KeepLogAfterSnapshot = time.Second
+	cfg.MaxSizePerMsg = p.cluster.conditions.MessageBytes
 	cfg.WALSegmentBytes = 64 << 10
 
 	p.server, err = etcdserver.NewServer(cfg)

@@ -35,6 +35,10 @@ const (
 	// two election timeouts to notice that it has no leader, and up to four more to end the client's stream.
 	failover = 7 * electionTimeout
 
+	// leaderFailover is like failover, for a leader that is cut off. As in etcd, a follower that has forwarded a
+	// renewal to it waits for the request timeout, even after a new leader has been elected.
+	leaderFailover = 5*time.Second + 4*electionTimeout
+
 	// silentFailover is like failover, for a member that does not even close its connections.
 	silentFailover = pingInterval + pingTimeout + failover
 )
@@ -44,7 +48,7 @@ var Faults = []Fault{
 	{Name: "kill", Do: kill, outage: failover, losesMember: true},
 	{Name: "kill-many", Do: killMany},
 	{Name: "pause", Do: pause},
-	{Name: "partition", Do: partition, outage: failover, losesMember: true},
+	{Name: "partition", Do: partition, outage: leaderFailover, losesMember: true},
 	{Name: "cut-link", Do: cutLink},
 	{Name: "one-way", Do: oneWay},
 	{Name: "slow-link", Do: slowLink},
@@ -58,10 +62,11 @@ var Faults = []Fault{
 	{Name: "empty-disk", Do: emptyDisk, isAlone: true},
 }
 
-// SimulatedFaults lists the further faults that need a [Simulation].
+// SimulatedFaults lists further faults for a [Simulation].
 var SimulatedFaults = []Fault{
 	{Name: "power-cut", Do: powerCut, outage: silentFailover, losesMember: true},
 	Ambush,
+	{Name: "lose-follower", Do: loseFollower, outage: failover, losesMember: true},
 	{Name: "slow-apply", Do: slowApply},
 	{Name: "cut-clients", Do: cutClients},
 }
@@ -231,15 +236,19 @@ func powerCut(ctx context.Context, in *Injection) (string, error) {
 	return in.crash(ctx, in.simulation.PowerCut, in.victim)
 }
 
-// killMany takes down two members or all of them. In a simulation, they lose power.
+// killMany takes down two members or all of them in quick succession. In a simulation, they lose power.
 func killMany(ctx context.Context, in *Injection) (string, error) {
 	in.duration /= 4 // keep the outage short, because clients can do little while it lasts
-	end := in.cluster.Kill
+	endOne, gap := in.cluster.Kill, time.Duration(in.IntN(3))*500*time.Millisecond
 	if in.simulation != nil {
-		end = in.simulation.PowerCut
+		endOne = in.simulation.PowerCut
+	}
+	end := func(name string) {
+		endOne(name)
+		sleep(ctx, gap)
 	}
 
-	if in.IntN(2) == 0 {
+	if in.IntN(3) == 0 {
 		return in.crash(ctx, end, in.victim, in.other)
 	}
 	return in.crash(ctx, end, in.members...)
@@ -252,14 +261,16 @@ func ambush(ctx context.Context, in *Injection) (string, error) {
 	waiting, cancel := context.WithTimeout(ctx, 2*time.Second+in.duration)
 	defer cancel()
 
-	faults := []func(context.Context, *Injection) (string, error){powerCut, powerCut, kill, partition, transfer, transfer, compact}
+	faults := []func(context.Context, *Injection) (string, error){
+		powerCut, powerCut, kill, killMany, partition, transfer, transfer, compact,
+	}
 	for count := 0; ; count++ {
 		name, event := in.simulation.Await(waiting)
 		if waiting.Err() != nil {
 			return fmt.Sprint(count, " times"), nil
 		}
 
-		// Often a second fault hits the victim while it is still recovering from the first.
+		// Often the next fault hits the victim while it is still recovering from the first.
 		in.victim = in.member(name)
 		in.other = in.members[(slices.Index(in.members, in.victim)+1)%len(in.members)]
 		for range 1 + in.IntN(2) {
@@ -283,6 +294,14 @@ func partition(ctx context.Context, in *Injection) (string, error) {
 		defer in.cluster.Cut(m.Name, in.victim.Name)()
 	}
 	return in.hold(ctx, in.victim.Name)
+}
+
+// loseFollower is like partition, but spares the leader.
+func loseFollower(ctx context.Context, in *Injection) (string, error) {
+	if in.victim == in.leader(ctx) {
+		in.victim = in.other
+	}
+	return partition(ctx, in)
 }
 
 // cutLink cuts the link between two members, both of which can still reach the others.
