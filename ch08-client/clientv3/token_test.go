@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
@@ -47,8 +48,11 @@ type restarted struct {
 }
 
 func (s *restarted) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	if s.signIns.Add(1) == 2 {
+	switch s.signIns.Add(1) {
+	case 2:
 		return nil, rpctypes.ErrGRPCLeaderChanged
+	case 3:
+		return nil, raft.ErrProposalDropped // the new leader is transferring its leadership
 	}
 	return &pb.AuthenticateResponse{Header: &pb.ResponseHeader{}, Token: "a token"}, nil
 }

@@ -40,14 +40,12 @@ type Cluster struct {
 	crashing  fileutil.Mutex // allows one call to synctest.Wait at a time
 
 	// mu guards the following fields, and those of each member. It is never held while time passes.
-	mu         sync.Mutex
-	cuts       map[route]int // the number of faults that are cutting each route
-	random     *rand.Rand
-	reached    map[hop.Step]int // how often any member has reached each step
-	focus      hop.Step         // the only step that sets off faults before focusUntil
-	focusUntil time.Time
-	states     map[uint64]state // by index, the state of the first member that applied each entry
-	broken     error            // the first violation of the cluster's own rules
+	mu      sync.Mutex
+	cuts    map[route]int // the number of faults that are cutting each route
+	random  *rand.Rand
+	reached map[hop.Step]int // how often any member has reached each step
+	states  map[uint64]state // by index, the state of the first member that applied each entry
+	broken  error            // the first violation of the cluster's own rules
 }
 
 var _ storm.Simulation = (*Cluster)(nil)
@@ -159,6 +157,13 @@ func (c *Cluster) routesOf(name string) []route {
 		routes = append(routes, route{name, m.Name}, route{m.Name, name})
 	}
 	return routes
+}
+
+// Reset implements [storm.Simulation].
+func (c *Cluster) Reset(name string) {
+	for _, r := range c.routesOf(name) {
+		c.network.Reset(r.from, r.to)
+	}
 }
 
 // Slow implements [storm.Cluster].

@@ -60,6 +60,9 @@ func (f fileSystem) awaitSync(path string) {
 }
 
 func (f fileSystem) OpenFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
+	if strings.Contains(path, ".snap.db") {
+		f.process.reach(receivingDatabase)
+	}
 	opened, err := f.holding(path).OpenFile(path, flag, perm)
 	return file{opened, f, path}, err
 }

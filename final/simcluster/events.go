@@ -3,6 +3,7 @@ package simcluster
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -11,10 +12,11 @@ import (
 
 // These are steps that package hop does not mark.
 const (
-	syncingSnapshot  hop.Step = "syncing-snapshot"
-	receivedDatabase hop.Step = "received-database"
-	installing       hop.Step = "installing"
-	compacted        hop.Step = "compacted"
+	syncingSnapshot   hop.Step = "syncing-snapshot"
+	receivingDatabase hop.Step = "receiving-database"
+	receivedDatabase  hop.Step = "received-database"
+	installing        hop.Step = "installing"
+	compacted         hop.Step = "compacted"
 )
 
 // events lists the steps at which a fault can strike. No goroutine holds a sync.Mutex at any of them. Otherwise a
@@ -23,7 +25,7 @@ var events = []hop.Step{
 	hop.Proposed, hop.Appended, hop.Replicated, hop.Received, hop.Saving, hop.Saved, hop.Acknowledged,
 	hop.Committed, hop.Applying, hop.Applied, hop.Confirming, hop.Confirmed, hop.Renewed,
 	hop.Started, hop.Voted, hop.Candidate, hop.Leader, hop.Follower,
-	syncingSnapshot, receivedDatabase, installing, compacted,
+	syncingSnapshot, receivingDatabase, receivedDatabase, installing, compacted,
 }
 
 // A sighting says that a member has reached a step.
@@ -42,39 +44,28 @@ func (c *Cluster) Await(ctx context.Context) (member, event string) {
 	}
 }
 
-// reach may set off a fault that is waiting for an event, and then gives it time to strike.
+// reach may set off a fault that is waiting for an event, and then gives it time to strike. The more often a step
+// has been reached, the less likely that is, so that a rare step gets at least as many faults as a frequent one.
 func (p *process) reach(step hop.Step) {
-	if p.alive.Err() == nil && slices.Contains(events, step) {
-		time.Sleep(p.cluster.offer(sighting{p.Name, step}))
+	if p.alive.Err() != nil || !slices.Contains(events, step) {
+		return
 	}
-}
 
-// offer may pass an event to a call of Await, and then returns how long to hold the goroutine that caused it.
-//
-// The more often a step has been reached, the less likely it is to be chosen, so that rare steps get as many faults
-// as frequent ones. Sometimes the chosen step becomes the only one for a while, so that the recovery from a fault is
-// interrupted in the same place again.
-func (c *Cluster) offer(s sighting) (hold time.Duration) {
+	c := p.cluster
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.reached[s.step]++
-	isChosen := c.random.IntN(c.reached[s.step]) < 3
-	if time.Now().Before(c.focusUntil) {
-		isChosen = s.step == c.focus
-	}
+	c.reached[step]++
+	isChosen := c.random.Float64() < 10*math.Pow(float64(c.reached[step]), -1.5)
+	hold := oneOf[time.Duration](c.random, 1, 1, 30, 300) * time.Millisecond
+	c.mu.Unlock()
 	if !isChosen {
-		return 0
+		return
 	}
 
 	select {
-	case c.sightings <- s:
+	case c.sightings <- sighting{p.Name, step}:
+		time.Sleep(hold)
 	default: // no fault is waiting
-		return 0
 	}
-	if s.step != c.focus && c.random.IntN(2) == 0 {
-		c.focus, c.focusUntil = s.step, time.Now().Add(4*time.Second)
-	}
-	return oneOf[time.Duration](c.random, 1, 1, 30, 300) * time.Millisecond
 }
 
 // hop is the server's [hop.Hook].

@@ -210,7 +210,7 @@ func (c *Cluster) Stop(name string) {
 		c.violate(fmt.Errorf("%s has not shut down after %v", name, stopLimit))
 	}
 	p.disconnect()
-	p.resetConnections()
+	c.Reset(name)
 	p.walDisk.Restart()
 }
 
@@ -219,7 +219,7 @@ func (c *Cluster) Kill(name string) {
 	m := c.member(name)
 	if p := m.detach(); p != nil {
 		p.disconnect()
-		m.resetConnections()
+		c.Reset(name)
 		m.walDisk.Restart()
 	}
 }
@@ -236,7 +236,7 @@ func (c *Cluster) PowerCut(name string) {
 	p.disconnect()
 	m.walDisk.PowerCut(simdisk.InOrder)
 	m.powerOn = func() {
-		m.resetConnections()
+		c.Reset(name)
 		heal()
 	}
 }
@@ -264,12 +264,6 @@ func (p *process) disconnect() {
 	defer c.mu.Unlock()
 	for _, l := range p.listeners {
 		l.Close()
-	}
-}
-
-func (m *member) resetConnections() {
-	for _, r := range m.cluster.routesOf(m.Name) {
-		m.cluster.network.Reset(r.from, r.to)
 	}
 }
 

@@ -58,6 +58,9 @@ type Simulation interface {
 	// CutClients holds back the data between a member and its clients.
 	CutClients(name string) (heal func())
 
+	// Reset breaks all of the member's connections, as a firewall might. Data in flight is lost.
+	Reset(name string)
+
 	// Await waits for a random event inside any member. The goroutine that caused the event is held for a
 	// while, so that a fault can strike at that very step. If ctx is done first, both results are empty.
 	Await(ctx context.Context) (member, event string)

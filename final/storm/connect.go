@@ -64,10 +64,14 @@ func (s *storm) connect(ctx context.Context) (err error) {
 
 	err = eventually(ctx, s.limit, func(ctx context.Context) error {
 		r, err := s.roaming.Get(ctx, "calm")
-		if err == nil && r.Header.GetRevision() != 1 {
+		if err != nil {
+			return err
+		}
+		if r.Header.GetRevision() != 1 {
 			return permanent{errors.New("the cluster has already been written to, but a storm needs an empty one")}
 		}
-		return err
+		s.settledTerm.Store(r.Header.RaftTerm)
+		return nil
 	})
 	if err != nil || !s.Auth {
 		return err

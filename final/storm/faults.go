@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // A Fault is something that can go wrong in a cluster, or something disruptive that an operator does.
@@ -67,6 +69,7 @@ var SimulatedFaults = []Fault{
 	{Name: "power-cut", Do: powerCut, outage: silentFailover, losesMember: true},
 	Ambush,
 	{Name: "lose-follower", Do: loseFollower, outage: failover, losesMember: true},
+	{Name: "reset", Do: reset},
 	{Name: "slow-apply", Do: slowApply},
 	{Name: "cut-clients", Do: cutClients},
 }
@@ -117,7 +120,7 @@ func (r *round) injectFaults(ctx context.Context, random *rand.Rand, faults []Fa
 	favorite := r.members[random.IntN(len(r.members))]
 	var all sync.WaitGroup
 	for i, f := range faults {
-		in := &Injection{round: r, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
+		in := r.newInjection(random)
 		in.isSingleLoss = f.losesMember && len(faults) == 1 && r.simulation != nil
 		all.Go(func() {
 			sleep(ctx, 300*time.Millisecond+time.Duration(in.Float64()*float64(len(faults))*float64(time.Second)))
@@ -137,6 +140,18 @@ func (r *round) injectFaults(ctx context.Context, random *rand.Rand, faults []Fa
 	return slices.DeleteFunc(descriptions, func(d string) bool { return d == "" }), errors.Join(errs...)
 }
 
+// newInjection returns an Injection with a source of random numbers of its own, which is seeded from random.
+func (r *round) newInjection(random *rand.Rand) *Injection {
+	return &Injection{round: r, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
+}
+
+// setVictim sets the member to attack, and picks another member at random.
+func (in *Injection) setVictim(m *member) {
+	n := len(in.members)
+	distance := 1 + in.IntN(max(1, n-1))
+	in.victim, in.other = m, in.members[(slices.Index(in.members, m)+distance)%n]
+}
+
 // millis returns a random duration between low and high milliseconds. Every order of magnitude in that range is
 // equally likely.
 func (in *Injection) millis(low, high float64) time.Duration {
@@ -147,28 +162,27 @@ func (in *Injection) millis(low, high float64) time.Duration {
 // round's favorite, so that several faults hit the same member. In a simulation, aim may instead wait for an event
 // in any member, which then becomes the victim. It returns that event, or "".
 func (in *Injection) aim(ctx context.Context, favorite *member) (event string) {
-	n := len(in.members)
 	in.duration = in.millis(500, 8000)
 	if in.isSingleLoss {
 		in.duration = seconds(in.leases.ttl) + 2*electionTimeout // long enough for a lease to expire
 	}
-	in.victim = in.members[in.IntN(n)]
-	distance := 1 + in.IntN(max(1, n-1))
 
+	var victim *member
+	anyone := in.members[in.IntN(len(in.members))]
 	switch choice := in.IntN(8); {
 	case choice < 3:
-		in.victim = favorite
+		victim = favorite
 	case choice < 5:
-		in.victim = cmp.Or(in.leader(ctx), in.victim)
+		victim = in.leader(ctx)
 	case choice < 7 && in.simulation != nil:
 		ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 		defer cancel()
 		var name string
 		name, event = in.simulation.Await(ctx)
-		in.victim = cmp.Or(in.member(name), in.victim)
+		victim = in.member(name)
 	}
 
-	in.other = in.members[(slices.Index(in.members, in.victim)+distance)%n]
+	in.setVictim(cmp.Or(victim, anyone))
 	return event
 }
 
@@ -258,29 +272,33 @@ func killMany(ctx context.Context, in *Injection) (string, error) {
 var Ambush = Fault{Name: "ambush", Do: ambush}
 
 func ambush(ctx context.Context, in *Injection) (string, error) {
-	waiting, cancel := context.WithTimeout(ctx, 2*time.Second+in.duration)
+	waiting, cancel := context.WithTimeout(ctx, 3*time.Second+in.duration)
 	defer cancel()
 
-	faults := []func(context.Context, *Injection) (string, error){
-		powerCut, powerCut, kill, killMany, partition, transfer, transfer, compact,
-	}
+	var strikes errgroup.Group
 	for count := 0; ; count++ {
 		name, event := in.simulation.Await(waiting)
 		if waiting.Err() != nil {
-			return fmt.Sprint(count, " times"), nil
+			return fmt.Sprint(count, " times"), strikes.Wait()
 		}
 
-		// Often the next fault hits the victim while it is still recovering from the first.
-		in.victim = in.member(name)
-		in.other = in.members[(slices.Index(in.members, in.victim)+1)%len(in.members)]
-		for range 1 + in.IntN(2) {
-			in.duration = in.millis(20, 2000)
-			in.Log.Info("a brief fault begins", "victim", name, "event", event)
-			if _, err := faults[in.IntN(len(faults))](ctx, in); err != nil {
-				return "", err
-			}
-		}
+		brief := in.newInjection(in.Rand)
+		brief.setVictim(in.member(name))
+		brief.duration = in.millis(20, 2000)
+		fault := briefFaults[in.IntN(len(briefFaults))]
+		strikes.Go(func() error {
+			in.Log.Info("a brief fault begins", "fault", fault.Name, "victim", name, "event", event)
+			return errorOf(fault.Do(ctx, brief))
+		})
 	}
+}
+
+// briefFaults lists the faults of an ambush. Some appear twice to make them more likely.
+var briefFaults = []Fault{
+	{Name: "power-cut", Do: powerCut}, {Name: "power-cut", Do: powerCut}, {Name: "kill", Do: kill},
+	{Name: "transfer", Do: transfer}, {Name: "transfer", Do: transfer},
+	{Name: "kill-many", Do: killMany}, {Name: "partition", Do: partition}, {Name: "compact", Do: compact},
+	{Name: "reset", Do: reset},
 }
 
 func pause(ctx context.Context, in *Injection) (string, error) {
@@ -310,6 +328,14 @@ func cutLink(ctx context.Context, in *Injection) (string, error) {
 	defer in.cluster.Cut(victim, other)()
 	defer in.cluster.Cut(other, victim)()
 	return in.hold(ctx, victim+"|"+other)
+}
+
+// reset keeps breaking a member's connections.
+func reset(ctx context.Context, in *Injection) (string, error) {
+	return in.repeatedly(ctx, func(context.Context) error {
+		in.simulation.Reset(in.victim.Name)
+		return nil
+	})
 }
 
 func cutClients(ctx context.Context, in *Injection) (string, error) {

@@ -62,7 +62,7 @@ type history struct {
 	recorded
 	head    int64            // the revision of the last change
 	watched map[string]int64 // for each member, the last revision that its watch of all keys has reported
-	covered map[string]int64 // for each name that runWatch was given, the revision that the last response covered
+	covered map[string]int64 // for each name that runWatch was given, the last revision that a response has covered
 }
 
 func newHistory() *history {
@@ -114,6 +114,12 @@ func (h *history) record(ctx context.Context, member string, request, response a
 
 	h.locked(func() { h.operations = append(h.operations, op) })
 	return err
+}
+
+// addResponse records a response to a watch of the client library.
+func (h *history) addResponse(w *watch, response *pb.WatchResponse) {
+	w.responses = append(w.responses, response)
+	h.locked(func() { h.covered[w.member] = max(h.covered[w.member], coveredBy(response)) })
 }
 
 // addWatch records a watch that is over.

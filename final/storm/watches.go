@@ -98,29 +98,39 @@ func (c *client) watchRequest() *pb.WatchCreateRequest {
 // runWatch runs a watch through the client library, and then adds it to the history under the given name.
 // The library resumes a watch after any fault, so only a compaction may end it before ctx is done.
 func (c *client) runWatch(ctx context.Context, via *clientv3.Client, name string, r *pb.WatchCreateRequest) {
-	options := []clientv3.OpOption{
-		clientv3.WithRange(string(r.RangeEnd)), clientv3.WithRev(r.StartRevision),
-		clientv3.WithCreatedNotify(), clientv3.WithProgressNotify(),
-	}
-	if r.PrevKv {
-		options = append(options, clientv3.WithPrevKV())
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	isPlain := r.StartRevision == 0 && c.oneIn(2)
+	responses := via.Watch(ctx, string(r.Key), c.watchOptions(r, isPlain)...)
+
+	// A plain watch is not told where it begins, but it must not miss anything that happens after Watch has
+	// returned. It is recorded as if it began after the current revision.
+	w := &watch{member: name, request: r}
+	var begin int64
+	if isPlain {
+		now, err := via.Get(ctx, "calm")
+		if err != nil {
+			return
+		}
+		begin = now.Header.Revision
+		c.history.addResponse(w, &pb.WatchResponse{Header: now.Header, Created: true})
 	}
 
-	w := &watch{member: name, request: r}
 	defer c.history.addWatch(w)
 	var last clientv3.WatchResponse
-	for last = range via.Watch(ctx, string(r.Key), options...) {
-		response := &pb.WatchResponse{
-			Header:          last.Header,
-			Created:         last.Created,
-			Canceled:        last.Canceled,
-			CompactRevision: last.CompactRevision,
+	for last = range responses {
+		response := &pb.WatchResponse{Header: last.Header, Created: last.Created, Canceled: last.Canceled}
+		if last.CompactRevision > begin+1 || !isPlain {
+			response.CompactRevision = last.CompactRevision
 		}
 		for _, e := range last.Events {
-			response.Events = append(response.Events, (*mvccpb.Event)(e))
+			if e.Kv.ModRevision > begin {
+				response.Events = append(response.Events, (*mvccpb.Event)(e))
+			}
 		}
-		w.responses = append(w.responses, response)
-		c.history.locked(func() { c.history.covered[name] = coveredBy(response) })
+		if len(response.Events) > 0 || len(last.Events) == 0 {
+			c.history.addResponse(w, response)
+		}
 
 		if c.oneIn(20 * (1 + c.Watchers)) { // all watchers on the stream get the reply
 			_ = via.RequestProgress(ctx) // this fails only if the client is closed
@@ -132,6 +142,22 @@ func (c *client) runWatch(ctx context.Context, via *clientv3.Client, name string
 			"the watch {%v} ended at %v with the error %v", r, c.history.now(), last.Err())
 		sleep(ctx, retryDelay)
 	}
+}
+
+// watchOptions translates a request to the library's options. Unless the watch is to be plain, it asks for a response
+// that confirms the watch's creation.
+func (s *storm) watchOptions(r *pb.WatchCreateRequest, isPlain bool) []clientv3.OpOption {
+	options := []clientv3.OpOption{clientv3.WithRange(string(r.RangeEnd)), clientv3.WithRev(r.StartRevision)}
+	if !isPlain {
+		options = append(options, clientv3.WithCreatedNotify())
+	}
+	if s.NotifiesProgress {
+		options = append(options, clientv3.WithProgressNotify())
+	}
+	if r.PrevKv {
+		options = append(options, clientv3.WithPrevKV())
+	}
+	return options
 }
 
 // coveredBy returns the last revision that a response to a watch covers, which is that of its last event. A
