@@ -2,7 +2,7 @@ package sim
 
 // This file defines the interface between the simulator and the application that runs on the cluster,
 // which consists of the servers' state machines and their clients. The default application is in
-// registers.go. Chapter 7 supplies one that runs complete etcd members.
+// registers.go. The judge in labs/internal/judge supplies one that runs a student's server.
 
 // An Application creates the state machines for one run, and checks the responses that clients got.
 type Application interface {
@@ -38,7 +38,6 @@ type Server interface {
 	ID() uint64
 	Now() int64 // virtual time, in microseconds
 	Node() Node // nil while the server is down
-	Disk() Disk // nil unless the engine is a DiskEngine
 
 	// Waiting returns the request with the given ID, or nil if no client is waiting for it on this
 	// server. The pointer is valid until the next request begins.
@@ -97,14 +96,4 @@ type Machine interface {
 
 	// Lines describes the state in human-readable lines, such as "a=17".
 	Lines() []string
-}
-
-// A Carrier is a [Machine] that attaches data of its own to Raft messages. A machine needs to do so if
-// the Raft snapshot does not contain its whole state.
-type Carrier interface {
-	// Pack attaches data to a message before the message is sent, and Unpack removes that data before
-	// the node receives the message. A message may be unpacked twice. If either method fails, the
-	// message is dropped.
-	Pack(m *Message) error
-	Unpack(m *Message) error
 }

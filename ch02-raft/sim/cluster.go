@@ -256,12 +256,6 @@ func (c *Cluster) tick(m *member) {
 func (c *Cluster) deliver(msg Message, seq uint64) {
 	m := c.member(msg.To)
 	c.stats.Messages++
-	if carrier, ok := m.machine.(Carrier); ok {
-		if err := carrier.Unpack(&msg); err != nil {
-			c.drop(msg, seq, err.Error())
-			return
-		}
-	}
 	c.emitArrival(trace.Deliver, msg, seq, c.body(msg))
 	m.node.Step(msg)
 	c.settle(m)
@@ -357,15 +351,7 @@ func (c *Cluster) send(m *member, msg Message) {
 		return
 	}
 
-	var err error
-	if carrier, ok := m.machine.(Carrier); ok {
-		err = carrier.Pack(&msg)
-	}
 	c.emit(trace.Event{Kind: trace.Send, Node: m.id, Peer: msg.To, Msg: msg.Kind, Term: msg.Term, Text: c.body(msg)})
-	if err != nil {
-		c.drop(msg, c.seq, err.Error())
-		return
-	}
 	c.world.post(msg)
 }
 
@@ -497,7 +483,6 @@ type host struct {
 func (h host) ID() uint64 { return h.m.id }
 func (h host) Now() int64 { return h.c.now }
 func (h host) Node() Node { return h.m.node }
-func (h host) Disk() Disk { return h.m.disk.own }
 
 func (h host) Waiting(request uint64) *Op { return h.c.waiting(h.m, request) }
 

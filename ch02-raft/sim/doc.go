@@ -30,7 +30,7 @@
 //
 // The state machines and their clients form an [Application]. The default application is a set of
 // registers that clients write, swap and read (registers.go). An [ApplicationEngine] supplies its own
-// application, which is how chapter 7 simulates complete etcd members.
+// application, which is how the labs' judge runs a student's server.
 //
 // # Clusters without randomness
 //

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 
@@ -31,11 +32,18 @@ type Control struct {
 	MaxRequestBytes int            // maximum size of an encoded request
 }
 
-// A Member reports the current status of the cluster member that a [Control] belongs to.
+// A Member is the cluster member that a [Control] belongs to.
 type Member interface {
 	ID() ids.ID
 	CommittedIndex() uint64
 	AppliedIndex() uint64
+
+	// LinearizableReadNotify waits until the member has applied every write that any member has
+	// acknowledged so far.
+	LinearizableReadNotify(ctx context.Context) error
+
+	// AuthInfoFromCtx returns the user who is making a request, or nil if the client is anonymous.
+	AuthInfoFromCtx(ctx context.Context) (*auth.Info, error)
 }
 
 // Permitted returns an error unless the user has permission for r, according to this member's auth
@@ -74,48 +82,3 @@ func (c *Control) encode(r *pb.InternalRaftRequest, who *auth.Info) (id uint64, 
 	}
 	return id, data, nil
 }
-
-// A Step tells the caller what to do next for a request.
-type Step struct {
-	Do Action
-
-	// If Do is Propose, Data is the payload of the entry, and ID identifies its result.
-	ID   uint64
-	Data []byte
-
-	// If Do is Done, these fields hold the outcome. A request that has been proposed may take effect
-	// even if Err is set, because its entry can still be committed later.
-	Result apply.Result
-	Err    error
-}
-
-// An Action is something that a Step asks the caller to do.
-type Action uint8
-
-const (
-	// CatchUp asks the caller to wait until this member has applied every write that any member has
-	// acknowledged so far.
-	CatchUp Action = iota + 1
-
-	// Identify asks the caller to find out which user is making the request.
-	Identify
-
-	// CheckPassword asks the caller to compare the password in an Authenticate request with the
-	// user's stored hash.
-	CheckPassword
-
-	// Propose asks the caller to propose an entry and wait until it has been applied.
-	Propose
-
-	// Done means that the request is finished.
-	Done
-)
-
-// String returns the name of the action, for use in traces and test failures.
-func (a Action) String() string {
-	return [...]string{"nothing", "catch up", "identify", "check password", "propose", "done"}[a]
-}
-
-// refuse returns the step that finishes a request with err. Despite its name, it is also called
-// with a nil err to finish a successful read.
-func refuse(err error) Step { return Step{Do: Done, Err: err} }

@@ -1,6 +1,8 @@
 package admission
 
 import (
+	"cmp"
+	"context"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -26,10 +28,11 @@ type raftLog struct{ entries []raftpb.Entry }
 // member is a state machine with the Control of its requests.
 type member struct {
 	*Control
-	t       testing.TB
-	log     *raftLog
-	results map[uint64]apply.Result // of applied requests, by ID
-	backlog uint64                  // further entries that are committed and not applied
+	t        testing.TB
+	log      *raftLog
+	results  map[uint64]apply.Result // of applied requests, by ID
+	backlog  uint64                  // further entries that are committed and not applied
+	catchUps int                     // how often a request has made the member catch up
 }
 
 func (m *member) ID() ids.ID           { return 1 }
@@ -130,28 +133,32 @@ func (m *member) value(key string) string {
 	return string(resp.Kvs[0].Value())
 }
 
-// call is a request in progress. The test makes changes between its steps.
-type call struct {
-	*member
-	user string // "": no user
-	w    Write
-	step Step
+type userKey struct{}
+
+// as returns the context of a request by the named user, who is anonymous if the name is empty.
+func (m *member) as(user string) context.Context {
+	return context.WithValue(m.t.Context(), userKey{}, user)
 }
 
-func (m *member) call(user string, r *pb.InternalRaftRequest) *call {
-	c := &call{member: m, user: user}
-	c.w, c.step = m.Write(r)
-	return c
-}
-
-func (m *member) identify(user string) (*auth.Info, error) {
-	if user == "" || !m.State.Accounts().Enabled() {
+func (m *member) AuthInfoFromCtx(ctx context.Context) (*auth.Info, error) {
+	accounts := m.State.Accounts()
+	user, isNamed := ctx.Value(userKey{}).(string)
+	switch {
+	case !isNamed:
+		return accounts.Identify(ctx, false)
+	case user == "" || !accounts.Enabled():
 		return nil, nil
 	}
-	return &auth.Info{Username: user, Revision: m.State.Accounts().Revision()}, nil
+	return &auth.Info{Username: user, Revision: accounts.Revision()}, nil
 }
 
-// signIn returns a signed token, which all members accept at once.
+func (m *member) LinearizableReadNotify(context.Context) error {
+	m.catchUps++
+	m.catchUp()
+	return nil
+}
+
+// signIn returns a signed token, which all members accept immediately.
 func (m *member) signIn(user string) (token string) {
 	m.t.Helper()
 	token, err := m.State.Accounts().Authenticate(auth.At{}, &pb.InternalAuthenticateRequest{Name: user})
@@ -159,37 +166,36 @@ func (m *member) signIn(user string) (token string) {
 	return token
 }
 
-// does performs the steps of the call, and asserts that they are these.
-func (c *call) does(actions ...Action) *call {
-	c.t.Helper()
-	for i, want := range actions {
-		require.Equal(c.t, want.String(), c.step.Do.String(), "step %d of %v; error %v", i+1, actions, c.step.Err)
-		switch c.step.Do {
-		case CatchUp:
-			c.catchUp()
-			c.step = c.w.CaughtUp(nil)
-		case Identify:
-			c.step = c.w.Identified(c.identify(c.user))
-		case CheckPassword:
-			signIn := c.w.request.Authenticate
-			c.step = c.w.PasswordChecked(c.State.Accounts().CheckPassword(signIn.Name, signIn.Password))
-		case Propose:
-			c.log.entries = append(c.log.entries, raftpb.Entry{Index: uint64(len(c.log.entries)) + 1, Term: 1, Data: c.step.Data})
-			c.catchUp()
-			c.step = c.w.Applied(c.results[c.step.ID], nil)
-		}
-	}
-	return c
+// An outcome is what became of a request.
+type outcome struct {
+	proposed []*pb.InternalRaftRequest
+	response any
+	err      error
 }
 
-// ends asserts that the call is finished, and returns its error.
-func (c *call) ends() error {
-	c.t.Helper()
-	require.Equal(c.t, Done.String(), c.step.Do.String())
-	if c.step.Err != nil {
-		return c.step.Err
-	}
-	return c.step.Result.Err
+// run calls send with a function that commits and applies each proposal. Before the first proposal is
+// committed, it calls the functions in meanwhile.
+func (m *member) run(send func(ProposeFunc) (apply.Result, error), meanwhile ...func()) (o outcome) {
+	result, err := send(func(_ context.Context, id uint64, data []byte) (apply.Result, error) {
+		for _, change := range meanwhile {
+			change()
+		}
+		meanwhile = nil
+
+		request, _, err := pb.DecodeRaftEntry(data)
+		require.NoError(m.t, err)
+		o.proposed = append(o.proposed, request)
+		m.log.entries = append(m.log.entries, raftpb.Entry{Index: uint64(len(m.log.entries)) + 1, Term: 1, Data: data})
+		m.catchUp()
+		return m.results[id], nil
+	})
+	o.response, o.err = result.Resp, cmp.Or(err, result.Err)
+	return o
+}
+
+// write is like run, for a call to Write.
+func (m *member) write(ctx context.Context, r *pb.InternalRaftRequest, meanwhile ...func()) outcome {
+	return m.run(func(propose ProposeFunc) (apply.Result, error) { return m.Write(ctx, r, propose) }, meanwhile...)
 }
 
 func put(key, value string) *pb.InternalRaftRequest {

@@ -50,7 +50,7 @@ func TestUnknownFieldsAreNotProposed(t *testing.T) {
 		}
 		r := new(pb.InternalRaftRequest)
 		addUnknownFields(r.ProtoReflect().Mutable(kind).Message(), 2)
-		m.Write(r) // it changes r, also if it refuses the empty arguments
+		_ = m.complete(r) // this changes r even if it refuses the empty arguments
 		data, err := r.MarshalVT()
 		require.NoError(t, err)
 		require.NotContains(t, string(data), unknownText, "unknown fields of %s are not copied into the log", kind.Name())
@@ -60,7 +60,7 @@ func TestUnknownFieldsAreNotProposed(t *testing.T) {
 	m.enableAuth()
 	list := &pb.AlarmRequest{Action: pb.AlarmRequest_GET}
 	addUnknownFields(list.ProtoReflect(), 0)
-	c := m.call("", &pb.InternalRaftRequest{Alarm: list}).does(Identify)
-	require.NotContains(t, string(c.step.Data), unknownText)
-	require.NoError(t, c.does(Propose).ends(), "the request is served: it may come from a newer client")
+	o := m.write(m.as(""), &pb.InternalRaftRequest{Alarm: list})
+	require.NotContains(t, string(m.log.entries[0].Data), unknownText)
+	require.NoError(t, o.err, "the request is served: it may come from a newer client")
 }

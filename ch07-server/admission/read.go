@@ -1,6 +1,11 @@
 package admission
 
-import "insideetcd/ch07-server/auth"
+import (
+	"cmp"
+	"context"
+
+	"insideetcd/ch07-server/auth"
+)
 
 // Freshness specifies how up to date a member has to be in order to serve a read.
 type Freshness uint8
@@ -15,68 +20,43 @@ const (
 	Linearizable
 )
 
-// A Read is a request that a member serves from its own stores. It proceeds in steps like a
-// [Write], but never proposes anything.
+// Read serves a request from this member's own stores. It calls permitted to check the user, who is nil if
+// the client is anonymous. If the check passes, it calls read and returns its error.
 //
-// Invariant: if the auth store changes during the read, the permission is checked again afterward.
-// The permission may have been revoked just before the data was read, and a read, unlike a write,
-// has no log entry that would be checked again later. The data is not read a second time, because
-// a long read might then never finish while users and roles keep changing.
-type Read struct {
-	c               *Control
-	accountsVersion auth.Version // version of the auth store when the current check began
-	hasRead         bool         // whether the data has been read
-	outcome         error        // the error from reading the data, if any
-}
-
-// Read starts a read with the given freshness, and returns its first step.
-func (c *Control) Read(needs Freshness) (Read, Step) {
-	r := Read{c: c}
+// If the auth store changes during the read, the permission is checked again afterward. The permission may
+// have been revoked just before the data was read, and a read, unlike a write, has no log entry that would
+// be checked again later. The data is not read a second time, because a long read might then never finish
+// while users and roles keep changing.
+func (c *Control) Read(ctx context.Context, needs Freshness, permitted func(*auth.Info) error, read func() error) error {
 	if needs == Linearizable {
-		return r, Step{Do: CatchUp}
-	}
-	step := r.identify() // modifies r, so it must run before r is copied into the result
-	return r, step
-}
-
-// CaughtUp tells the read how its CatchUp step ended, and returns the next step.
-func (r *Read) CaughtUp(err error) Step {
-	if err != nil {
-		return refuse(err)
-	}
-	return r.identify()
-}
-
-// identify returns an Identify step. It notes the version of the auth store first, so that any change
-// during the check is detected.
-func (r *Read) identify() Step {
-	r.accountsVersion = r.c.State.Accounts().Version()
-	return Step{Do: Identify}
-}
-
-// Identified tells the read how its Identify step ended, and returns the next step. If the client is
-// anonymous, who is nil. Identified calls permitted to check the user and, if the check passes, calls
-// do to read the data. These functions are not stored in r, so that they do not escape to the heap.
-func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) error, do func() error) Step {
-	if err != nil {
-		return refuse(err)
-	}
-
-	accounts := r.c.State.Accounts()
-	if accounts.Enabled() {
-		err = permitted(who)
-	}
-	if err == nil {
-		if r.hasRead {
-			return refuse(r.outcome)
+		if err := c.Member.LinearizableReadNotify(ctx); err != nil {
+			return err
 		}
-		r.outcome = do()
-		r.hasRead = true
-		err = r.outcome
 	}
 
-	if accounts.Version() != r.accountsVersion {
-		return r.identify()
+	checkedAt, err := c.checkReader(ctx, permitted)
+	if err != nil {
+		return err
 	}
-	return refuse(err)
+	readErr := read()
+	if c.State.Accounts().Version() != checkedAt {
+		_, err = c.checkReader(ctx, permitted)
+	}
+	return cmp.Or(err, readErr)
+}
+
+// checkReader identifies the user and calls permitted. It also returns the version that the auth store had
+// before the check. If the auth store changes during a check that fails, the check is repeated.
+func (c *Control) checkReader(ctx context.Context, permitted func(*auth.Info) error) (auth.Version, error) {
+	accounts := c.State.Accounts()
+	for {
+		checkedAt := accounts.Version()
+		who, err := c.Member.AuthInfoFromCtx(ctx)
+		if err != nil || !accounts.Enabled() {
+			return checkedAt, err
+		}
+		if err := permitted(who); err == nil || accounts.Version() == checkedAt {
+			return checkedAt, err
+		}
+	}
 }

@@ -19,32 +19,28 @@ func TestAPermissionCanBeRevokedBeforeTheEntryIsApplied(t *testing.T) {
 	m.makeAccounts()
 	m.enableAuth()
 
-	c := m.call("u", put("k", "1")).does(Identify)
-	m.addUser("x") // a change of another user
-	first := c.step.ID
-	c.does(Propose, Identify)
-	require.Equal(t, "<none>", m.value("k"), "invariant 2: the entry of an older revision changes nothing")
-	require.NotEqual(t, first, c.step.ID, "invariant 5: each proposal has its own ID")
-	require.NoError(t, c.does(Propose).ends())
-	require.Equal(t, "1", m.value("k"))
+	o := m.write(m.as("u"), put("k", "1"), func() { m.addUser("x") })
+	require.NoError(t, o.err)
+	require.Len(t, o.proposed, 2, "invariant 2: an entry with an older auth revision is rejected")
+	require.NotEqual(t, o.proposed[0].Header.ID, o.proposed[1].Header.ID, "invariant 5: each proposal has its own ID")
+	require.EqualValues(t, 2, m.State.KV().Rev(), "the put was executed once")
 
-	c = m.call("u", put("k", "2")).does(Identify)
-	m.forbid("k")
-	c.does(Propose, Identify, CatchUp, Identify)
-	require.ErrorIs(t, c.ends(), auth.ErrPermissionDenied)
+	o = m.write(m.as("u"), put("k", "2"), func() { m.forbid("k") })
+	require.ErrorIs(t, o.err, auth.ErrPermissionDenied)
 	require.Equal(t, "1", m.value("k"), "the permission was revoked before the entry was applied")
 }
 
 func TestAMemberThatLagsBehindCatchesUpBeforeItRefuses(t *testing.T) {
-	_, lagging := oneLagsBehind(t)
-	require.NoError(t, lagging.call("u", put("new", "1")).does(Identify, CatchUp, Identify, Propose).ends())
+	m, lagging := oneLagsBehind(t)
+	require.NoError(t, lagging.write(m.as("u"), put("new", "1")).err)
+	require.NoError(t, lagging.write(m.as("u"), put("new", "2")).err)
+	require.Equal(t, 1, lagging.catchUps, "a permitted request does not wait for the leader")
 
-	proposed := len(lagging.log.entries)
-	c := lagging.call("u", put("secret", "1")).does(Identify, CatchUp, Identify)
-	require.ErrorIs(t, c.ends(), auth.ErrPermissionDenied)
-	c = lagging.call("", put("k", "1")).does(Identify, CatchUp, Identify)
-	require.ErrorIs(t, c.ends(), auth.ErrUserEmpty)
-	require.Len(t, lagging.log.entries, proposed, "invariant 1: a refused request is not proposed")
+	for user, want := range map[string]error{"u": auth.ErrPermissionDenied, "": auth.ErrUserEmpty} {
+		o := lagging.write(m.as(user), put("secret", "1"))
+		require.ErrorIs(t, o.err, want)
+		require.Empty(t, o.proposed, "invariant 1: a refused request is not proposed")
+	}
 }
 
 // A signed token has the auth revision of the member that created it. Another member may have
@@ -61,34 +57,21 @@ func TestATokenCanBeNewerThanALaggingMembersAuthStore(t *testing.T) {
 	caller := auth.WithCredentials(t.Context(), auth.Credentials{Token: m.signIn("u")})
 
 	secret := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("secret")}}}
-	c := lagging.call("u", &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
+	checkedAt := lagging.State.Accounts().Revision()
+	o := lagging.write(caller, &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
 		{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("k")}}},
 		{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{secret}}}}, // apply does not check it
 	}}})
-	c.step = c.w.Identified(lagging.State.Accounts().Identify(caller, false))
-	entry, _, err := pb.DecodeRaftEntry(c.step.Data)
-	require.NoError(t, err)
-	require.Equal(t, lagging.State.Accounts().Revision(), entry.Header.AuthRevision, "an entry has the revision at which it was checked")
-	require.ErrorIs(t, c.does(Propose, Identify, CatchUp, Identify).ends(), auth.ErrPermissionDenied)
+	require.Equal(t, checkedAt, o.proposed[0].Header.AuthRevision, "an entry has the revision at which it was checked")
+	require.ErrorIs(t, o.err, auth.ErrPermissionDenied)
 }
 
 // The member may not know yet that authentication is on.
 func TestAuthenticationIsEnabledDuringAWrite(t *testing.T) {
-	for _, row := range []struct {
-		user  string
-		steps []Action
-		want  error
-	}{
-		{"u", []Action{Propose, Identify, Propose}, nil},
-		{"", []Action{Propose, Identify, CatchUp, Identify}, auth.ErrUserEmpty},
-	} {
-		t.Run("user "+row.user, func(t *testing.T) {
-			m := started(t)
-			m.makeAccounts()
-			c := m.call(row.user, put("k", "1")).does(Identify)
-			m.enableAuth()
-			require.Equal(t, row.want, c.does(row.steps...).ends())
-		})
+	for user, want := range map[string]error{"u": nil, "": auth.ErrUserEmpty} {
+		m := started(t)
+		m.makeAccounts()
+		require.Equal(t, want, m.write(m.as(user), put("k", "1"), m.enableAuth).err, "user %q", user)
 	}
 }
 
@@ -99,12 +82,14 @@ func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 	m.addUser("x")
 	m.commit(&pb.InternalRaftRequest{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: "u", Role: auth.Root}})
 	m.enableAuth()
-	c := m.call("u", &pb.InternalRaftRequest{AuthUserDelete: &pb.AuthUserDeleteRequest{Name: "x"}}).does(Identify)
-	m.commit(&pb.InternalRaftRequest{AuthUserDelete: &pb.AuthUserDeleteRequest{Name: "u"}})
-	c.does(Propose)
-	require.Equal(t, Identify.String(), c.step.Do.String(), "the entry is refused because u was deleted, not x")
-	c.step = c.w.Identified(nil, auth.ErrInvalidAuthToken)
-	require.ErrorIs(t, c.ends(), auth.ErrInvalidAuthToken)
+	deletion := func(user string) *pb.InternalRaftRequest {
+		return &pb.InternalRaftRequest{AuthUserDelete: &pb.AuthUserDeleteRequest{Name: user}}
+	}
+
+	caller := auth.WithCredentials(t.Context(), auth.Credentials{Token: m.signIn("u")})
+	o := m.write(caller, deletion("x"), func() { m.commit(deletion("u")) })
+	require.Len(t, o.proposed, 1)
+	require.ErrorIs(t, o.err, auth.ErrAuthOldRevision, "the token is refused because u was deleted, not x")
 }
 
 // Where accounts change faster than a password is checked, users sign in all the same. Only a
@@ -112,23 +97,22 @@ func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
-	signIn := func() *pb.InternalRaftRequest {
-		return &pb.InternalRaftRequest{Authenticate: &pb.InternalAuthenticateRequest{Name: "u", Password: "p"}}
+	signIn := func(propose ProposeFunc) (apply.Result, error) {
+		checkPassword := func() ([]byte, error) { return m.State.Accounts().CheckPassword("u", "p") }
+		return m.SignIn(t.Context(), "u", checkPassword, propose)
 	}
-	require.ErrorIs(t, m.call("", signIn()).does(CatchUp, CheckPassword).ends(), auth.ErrAuthNotEnabled)
+	require.ErrorIs(t, m.run(signIn).err, auth.ErrAuthNotEnabled)
 	m.enableAuth()
 
-	c := m.call("", signIn()).does(CatchUp, CheckPassword)
-	entry, _, err := pb.DecodeRaftEntry(c.step.Data)
-	require.NoError(t, err)
-	require.Empty(t, entry.Authenticate.Password, "the entry does not contain it")
-	m.addUser("x")
-	c.does(Propose)
-	require.NoError(t, c.ends(), "a user signs in while accounts change: a password is checked again only if it has changed")
+	o := m.run(signIn, func() { m.addUser("x") })
+	require.NoError(t, o.err)
+	require.Len(t, o.proposed, 1, "a password is checked again only if it has changed")
+	require.Empty(t, o.proposed[0].Authenticate.Password)
 
-	c = m.call("", signIn()).does(CatchUp, CheckPassword)
-	m.commit(&pb.InternalRaftRequest{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"}})
-	require.ErrorIs(t, c.does(Propose, CatchUp, CheckPassword).ends(), auth.ErrAuthFailed, "the password was changed before the token was created")
+	o = m.run(signIn, func() {
+		m.commit(&pb.InternalRaftRequest{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"}})
+	})
+	require.ErrorIs(t, o.err, auth.ErrAuthFailed, "the password was changed before the token was created")
 }
 
 // Regression S10: reads at old revisions are done before the proposal.
@@ -150,35 +134,34 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 		m.commit(&pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: m.State.KV().Rev()}})
 	}
 
-	c := m.call("", txn()).does(CatchUp, Identify)
-	entry, _, err := pb.DecodeRaftEntry(c.step.Data)
-	require.NoError(t, err)
-	require.False(t, apply.ReadsAtRevision(entry.Txn), "invariant 4: no entry reads an old revision")
-	m.commit(put("k2", "v"))
-	compact()
-	require.NoError(t, c.does(Propose).ends(), "it was readable when it was read")
-	require.Equal(t, "old", string(c.step.Result.Resp.(*apply.TxnResponse).Responses[0].Range.Kvs[0].Value()))
+	o := m.write(m.as(""), txn(), func() { m.commit(put("k2", "v")) }, compact)
+	require.False(t, apply.ReadsAtRevision(o.proposed[0].Txn), "invariant 4: no entry reads an old revision")
+	require.NoError(t, o.err, "it was readable when it was read")
+	require.Equal(t, "old", string(o.response.(*apply.TxnResponse).Responses[0].Range.Kvs[0].Value()))
 
 	past.GetRequestRange().Revision = m.State.KV().Rev()
-	c = m.call("", txn()).does(CatchUp, Identify)
-	m.commit(put("k", "changed")) // so the other branch is taken
-	c.does(Propose)
-	require.Equal(t, "<none>", m.value("other"), "a branch with old revisions is not executed partly")
-	require.NoError(t, c.does(CatchUp, Identify, Propose).ends())
+	o = m.write(m.as(""), txn(), func() { m.commit(put("k", "changed")) })
+	require.NoError(t, o.err)
+	require.Len(t, o.proposed, 2, "the first entry took the other branch")
+	require.Equal(t, past.GetRequestRange().Revision+2, m.State.KV().Rev(), "only the second entry wrote")
 	require.Equal(t, "", m.value("other"))
 
 	compact()
-	require.ErrorIs(t, m.call("", txn()).does(CatchUp, Identify).ends(), mvcc.ErrCompacted, "refused before the proposal")
+	o = m.write(m.as(""), txn())
+	require.ErrorIs(t, o.err, mvcc.ErrCompacted)
+	require.Empty(t, o.proposed)
 }
 
 func TestAFullDatabaseRaisesTheAlarmOnce(t *testing.T) {
 	m := new(raftLog).start(t, 1)
-	require.ErrorIs(t, m.call("", put("k", "1")).does(Identify, Propose).ends(), apply.ErrNoSpace)
+	for range 2 {
+		require.ErrorIs(t, m.write(m.as(""), put("k", "1")).err, apply.ErrNoSpace)
+	}
 	require.True(t, m.State.Alarms().Active(pb.AlarmType_NOSPACE))
-	require.Equal(t, "<none>", m.value("k"), "the alarm was proposed instead of the request")
-	require.ErrorIs(t, m.call("", put("k", "1")).does(Identify).ends(), apply.ErrNoSpace)
+	require.Len(t, m.log.entries, 1, "only the alarm was proposed")
+
 	deletion := &pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: []byte("k")}}
-	require.NoError(t, m.call("", deletion).does(Identify, Propose).ends(), "Q2: deletions free space")
+	require.NoError(t, m.write(m.as(""), deletion).err, "Q2: deletions free space")
 }
 
 // A member of etcd 3.4 would panic at such an entry, or store fields that it does not know.
@@ -191,25 +174,27 @@ func TestEtcd34CanApplyEveryEntry(t *testing.T) {
 		{AuthRoleGrantPermission: &pb.AuthRoleGrantPermissionRequest{Name: "writer"}},
 		{Alarm: &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE}},
 	} {
-		require.Error(t, m.call("", r).ends())
+		o := m.write(m.as(""), r)
+		require.Error(t, o.err)
+		require.Empty(t, o.proposed)
 	}
 	for _, r := range []*pb.InternalRaftRequest{
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "u", Password: "p", HashedPassword: "of 3.5"}},
 		{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", Password: "p", HashedPassword: "of 3.5"}},
 	} {
-		require.NotContains(t, string(m.call("", r).does(Identify).step.Data), "of 3.5")
+		require.NotContains(t, m.write(m.as(""), r).proposed[0].String(), "of 3.5")
 	}
-	c := m.call("", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{TTL: 10}}).does(Identify, Propose)
-	require.NoError(t, c.ends())
-	require.Positive(t, c.step.Result.Resp.(*pb.LeaseGrantResponse).ID, "the member chooses an ID")
+	o := m.write(m.as(""), &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{TTL: 10}})
+	require.NoError(t, o.err)
+	require.Positive(t, o.response.(*pb.LeaseGrantResponse).ID, "the member chooses an ID")
 }
 
 func TestOversizedAndExcessRequestsAreNotProposed(t *testing.T) {
 	m := started(t)
-	require.ErrorIs(t, m.call("", put("k", strings.Repeat("v", 1000))).does(Identify).ends(), ErrRequestTooLarge)
+	require.ErrorIs(t, m.write(m.as(""), put("k", strings.Repeat("v", 1000))).err, ErrRequestTooLarge)
 	m.backlog = 5000
-	require.NoError(t, m.call("", put("k", "1")).does(Identify, Propose).ends())
+	require.NoError(t, m.write(m.as(""), put("k", "1")).err)
 	m.backlog = 5001
-	require.ErrorIs(t, m.call("", put("k", "2")).does(Identify).ends(), ErrTooManyRequests)
+	require.ErrorIs(t, m.write(m.as(""), put("k", "2")).err, ErrTooManyRequests)
 	require.Len(t, m.log.entries, 1)
 }

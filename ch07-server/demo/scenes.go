@@ -11,10 +11,6 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch02-raft/sim"
-	"insideetcd/ch02-raft/sim/simcmd"
-	"insideetcd/ch05-wal-snap/sim/simlog"
-	"insideetcd/ch07-server/sim/simmember"
 )
 
 // Scenes lists the chapter's scenes (runnable demos). The guided code walks in the book directory
@@ -52,9 +48,6 @@ var Scenes = []scene.Scene{
 	traceOf("get"),
 	traceOf("watch"),
 	traceOf("lease"),
-	simcmd.Scene("ch07-server",
-		lang.Text{EN: "complete members under network, disk and power failures", ZH: "模擬完整的成員，網路、磁碟與電源都會故障"},
-		map[string]sim.Engine{"member": simmember.New(new(simlog.Counts))}),
 }
 
 // withDir wraps a demo function so that it receives an empty temporary directory, which is removed

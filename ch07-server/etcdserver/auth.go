@@ -79,13 +79,12 @@ func (s *EtcdServer) AuthStatus(ctx context.Context, _ *pb.AuthStatusRequest) (*
 
 // Authenticate checks a user's password and returns a token for that user.
 func (s *EtcdServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	return responseOf[*pb.AuthenticateResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{
-		Authenticate: &pb.InternalAuthenticateRequest{Name: r.Name, Password: r.Password},
-	}))
+	checkPassword := func() ([]byte, error) { return s.checkPassword(ctx, r) }
+	return responseOf[*pb.AuthenticateResponse](s.admission.SignIn(ctx, r.Name, checkPassword, s.proposeAndWait))
 }
 
 // checkPassword returns the stored hash of the user's password if the password in r matches it.
-func (s *EtcdServer) checkPassword(ctx context.Context, r *pb.InternalAuthenticateRequest) (hash []byte, err error) {
+func (s *EtcdServer) checkPassword(ctx context.Context, r *pb.AuthenticateRequest) (hash []byte, err error) {
 	waitErr := limit.RunBcrypt(ctx, func() {
 		hash, err = s.AuthStore().CheckPassword(r.Name, r.Password)
 	})
@@ -199,7 +198,7 @@ func (s *EtcdServer) RoleRevokePermission(ctx context.Context,
 // fill in the rest of resp.
 func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*auth.Info) error,
 	resp *T, h *pb.ResponseHeader, read func() error) (*T, error) {
-	err := s.stepRead(ctx, admission.Linearizable, permitted, func() error {
+	err := s.admission.Read(ctx, admission.Linearizable, permitted, func() error {
 		h.Revision = s.machine.KV().Rev()
 		return read()
 	})
@@ -212,26 +211,7 @@ func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*au
 // allowed identifies the user who is making the request, and returns the result of calling check for
 // that user. It uses this member's auth store as it is now, without first catching up with the leader.
 func (s *EtcdServer) allowed(ctx context.Context, check func(*auth.Info) error) error {
-	return s.stepRead(ctx, admission.Local, check, noFurtherCheck)
-}
-
-// stepRead runs a read through the steps that package admission asks for. It catches up with the
-// leader if f requires it, identifies the user, and calls check to verify the user's permission. If
-// the check passes, stepRead calls read.
-func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness,
-	check func(*auth.Info) error, read func() error) error {
-	r, step := s.admission.Read(f)
-	for {
-		switch step.Do {
-		case admission.CatchUp:
-			step = r.CaughtUp(s.LinearizableReadNotify(ctx))
-		case admission.Identify:
-			who, err := s.AuthInfoFromCtx(ctx)
-			step = r.Identified(who, err, check, read)
-		case admission.Done:
-			return step.Err
-		}
-	}
+	return s.admission.Read(ctx, admission.Local, check, noFurtherCheck)
 }
 
 // warnOfPeerPort logs a warning if authentication is enabled but the peer port is open to anyone.

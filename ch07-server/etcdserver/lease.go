@@ -149,7 +149,7 @@ func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) 
 	}
 
 	resp := &pb.LeaseLeasesResponse{Header: &pb.ResponseHeader{}}
-	err := s.stepRead(ctx, admission.Local, mayReadAll, func() error {
+	err := s.admission.Read(ctx, admission.Local, mayReadAll, func() error {
 		for _, l := range leases {
 			resp.Leases = append(resp.Leases, &pb.LeaseStatus{ID: int64(l.ID)})
 		}

@@ -10,14 +10,13 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch07-server/admission"
 	"insideetcd/ch07-server/apply"
 )
 
 // A put involves three goroutines. This file contains the caller's steps, in the order they happen.
 //
 //	caller      Put              wraps the request; from here on, all writes take the same path
-//	            stepWrite        has package admission check the request and encode it with an ID
+//	            admission.Write  checks the request and encodes it with an ID
 //	            callers.await    registers the ID
 //	            propose          passes the bytes to Raft, after which the caller waits
 //	Raft loop   raftNode.handle  saves the entry and sends it to the followers; once a majority has
@@ -41,28 +40,7 @@ func (s *EtcdServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutRespo
 // or may not have taken effect, because the entry can still be committed after the caller stops
 // waiting. Only a request that package admission rejected is certain to have changed nothing.
 func (s *EtcdServer) raftRequest(ctx context.Context, r *pb.InternalRaftRequest) (apply.Result, error) {
-	return s.stepWrite(ctx, r, s.proposeAndWait)
-}
-
-// stepWrite runs the write request r through the steps that package admission asks for, and returns
-// the result. It calls propose to send the request through the Raft log.
-func (s *EtcdServer) stepWrite(ctx context.Context, r *pb.InternalRaftRequest,
-	propose func(ctx context.Context, id uint64, data []byte) (apply.Result, error)) (apply.Result, error) {
-	w, step := s.admission.Write(r)
-	for {
-		switch step.Do {
-		case admission.CatchUp:
-			step = w.CaughtUp(s.LinearizableReadNotify(ctx))
-		case admission.Identify:
-			step = w.Identified(s.AuthInfoFromCtx(ctx))
-		case admission.CheckPassword:
-			step = w.PasswordChecked(s.checkPassword(ctx, r.Authenticate))
-		case admission.Propose:
-			step = w.Applied(propose(ctx, step.ID, step.Data))
-		case admission.Done:
-			return step.Result, step.Err
-		}
-	}
+	return s.admission.Write(ctx, r, s.proposeAndWait)
 }
 
 // proposeAndWait proposes data, the encoded request with the given ID, and waits for its result.
@@ -224,7 +202,7 @@ func (s *EtcdServer) explainTimeout(start time.Time) error {
 // the given term. The entry stays in the log for as long as that term lasts, so instead of timing
 // out, proposeInTerm waits until the leader changes.
 func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.InternalRaftRequest) (apply.Result, error) {
-	return s.stepWrite(ctx, r, func(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
+	return s.admission.Write(ctx, r, func(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
 		result := s.callers.register(id)
 		leaderChanged := s.r.leaderChangedNotify()
 		err := s.r.ProposeInTerm(ctx, term, data)

@@ -51,11 +51,11 @@ func (s *EtcdServer) UpdateMember(ctx context.Context, id ids.ID, peerURLs []str
 func (s *EtcdServer) mayChangeMembers(ctx context.Context, isSafe func() error) error {
 	if s.Leader() == 0 {
 		// Catching up may take until the timeout, so first look for a more helpful error.
-		if err := s.stepRead(ctx, admission.Local, s.AuthStore().MustBeRoot, isSafe); err != nil {
+		if err := s.admission.Read(ctx, admission.Local, s.AuthStore().MustBeRoot, isSafe); err != nil {
 			return err
 		}
 	}
-	return s.stepRead(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, isSafe)
+	return s.admission.Read(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, isSafe)
 }
 
 func noFurtherCheck() error { return nil }

@@ -57,7 +57,7 @@ func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
 	}
 
 	var resp *T
-	err := s.stepRead(ctx, f, permitted, func() (err error) {
+	err := s.admission.Read(ctx, f, permitted, func() (err error) {
 		resp, err = read()
 		return err
 	})

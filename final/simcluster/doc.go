@@ -19,7 +19,8 @@
 // down in the background, where nobody can hear it.
 //
 // In addition to the storm's rules, the cluster checks that all members are in the same state after the same
-// entry, even after a restart or a snapshot, and that a clean shutdown ends in time and leaves no goroutine behind.
+// entry, even after a restart or a snapshot. It also checks that no received database is purged too early, and that a
+// clean shutdown ends in time and leaves no goroutine behind.
 //
 // # What is not covered
 //
@@ -28,6 +29,8 @@
 //   - Only the write-ahead log loses unsynced writes. The database needs a real file, and the snapshots are in the
 //     same directory. The simulator of chapter 5 cuts the power while snapshots are written.
 //   - A crash happens only while all goroutines are blocked, which is never inside a commit of the database.
+//   - Authentication is never turned off again, and no client uses elections, software transactional memory or
+//     the lease of another user.
 //   - There is no TLS, no JSON gateway and no JWT, no disk is ever full or damaged, and all members run this
 //     project's server. The tests in final/e2e cover those.
 //

@@ -2,12 +2,15 @@ package simcluster
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -25,6 +28,35 @@ var (
 	seedCount = flag.Uint64("seeds", 0, "the number of seeds that TestSeeds runs")
 )
 
+// One member falls so far behind that it needs a snapshot, and then all members lose power.
+func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
+	conditions := Conditions{
+		Members:   3,
+		RoundTrip: 2 * time.Millisecond,
+		SyncTime:  2 * time.Millisecond,
+		Flags:     slices.Concat(storm.Flags, []string{"--enable-v2", "--snapshot-count=20", "--snapshot-catchup-entries=1"}),
+		Storm:     storm.Config{Seed: 1, Clients: storm.ClientNames, Habits: storm.Habits{Pause: time.Second, Watchers: 2}},
+	}
+	v := simulate(t, conditions, t.TempDir(), func(c *Cluster) (err error) {
+		heal := c.cut(c.routesOf("m1")...)
+		time.Sleep(3 * time.Second)
+		c.Reset("m1")
+		heal()
+		time.Sleep(2 * time.Second)
+
+		for _, m := range c.members {
+			c.PowerCut(m.Name)
+		}
+		time.Sleep(time.Second)
+		for _, m := range c.members {
+			err = errors.Join(err, c.Start(m.Name))
+		}
+		return err
+	})
+	require.Equal(t, map[string]int{"script": 1}, v.Faults)
+	require.Greater(t, v.Answered, 100)
+}
+
 // evidenceVariable is set for the process that runs one seed. It names the directory for the evidence.
 const evidenceVariable = "SIMCLUSTER_EVIDENCE"
 
@@ -32,7 +64,7 @@ const evidenceVariable = "SIMCLUSTER_EVIDENCE"
 // only that seed. One thread is enough for it, and is much cheaper than several.
 func TestSeeds(t *testing.T) {
 	if evidence := os.Getenv(evidenceVariable); evidence != "" {
-		simulate(t, Choose(*firstSeed), evidence)
+		simulate(t, Choose(*firstSeed), evidence, nil)
 		return
 	}
 
@@ -66,8 +98,8 @@ func TestSeeds(t *testing.T) {
 }
 
 // simulate runs a storm in virtual time. It writes the members' logs and the faults to log.txt in the evidence
-// directory and, if the storm fails, the last round to history.txt.
-func simulate(t *testing.T, conditions Conditions, evidence string) (v storm.Verdict) {
+// directory and, if the storm fails, the last round to history.txt. If script is not nil, it is the only fault.
+func simulate(t *testing.T, conditions Conditions, evidence string, script func(*Cluster) error) (v storm.Verdict) {
 	logFile, err := os.Create(filepath.Join(evidence, "log.txt"))
 	require.NoError(t, err)
 	defer logFile.Close()
@@ -77,19 +109,16 @@ func simulate(t *testing.T, conditions Conditions, evidence string) (v storm.Ver
 	dir := t.TempDir()
 	tick := watchClock(t)
 	synctest.Test(t, func(t *testing.T) {
-		go func() {
-			for t.Context().Err() == nil {
-				tick()
-				select {
-				case <-time.After(time.Second):
-				case <-t.Context().Done():
-				}
-			}
-		}()
-
+		go tick(t.Context())
 		cluster, err := New(conditions, dir, conditions.Storm.Log)
 		require.NoError(t, err)
+		if script != nil {
+			do := func(context.Context, *storm.Injection) (string, error) { return "all", script(cluster) }
+			conditions.Storm.Faults = []storm.Fault{{Name: "script", Do: do}}
+		}
+
 		v = storm.Run(t.Context(), cluster, conditions.Storm)
+
 		for _, violation := range v.Violations {
 			t.Errorf("%s %s: %s", violation.Rule, violation.Member, violation.Detail)
 		}
@@ -107,16 +136,16 @@ func simulate(t *testing.T, conditions Conditions, evidence string) (v storm.Ver
 	return v
 }
 
-// watchClock panics with the stacks of all goroutines if tick is not called for a while in real time. A goroutine
-// that waits for a mutex or spins stops the virtual clock, which nobody inside the bubble can notice.
-func watchClock(t *testing.T) (tick func()) {
+// watchClock panics with the stacks of all goroutines if virtual time stands still for too long in real time, which
+// nobody inside the bubble can notice. The caller must run tick inside the bubble.
+func watchClock(t *testing.T) (tick func(context.Context)) {
 	var hasTicked atomic.Bool
 	go func() {
 		for {
 			select {
 			case <-t.Context().Done():
 				return
-			case <-time.After(20 * time.Second):
+			case <-time.After(30 * time.Second):
 			}
 			if !hasTicked.Swap(false) {
 				debug.SetTraceback("all")
@@ -124,7 +153,16 @@ func watchClock(t *testing.T) (tick func()) {
 			}
 		}
 	}()
-	return func() { hasTicked.Store(true) }
+
+	return func(ctx context.Context) {
+		for ctx.Err() == nil {
+			hasTicked.Store(true)
+			select {
+			case <-time.After(100 * time.Millisecond):
+			case <-ctx.Done():
+			}
+		}
+	}
 }
 
 // memoryDir returns a directory whose files are kept in memory, or "" if there is none. The members' syncs take

@@ -39,30 +39,6 @@ func (n *node) Matches() map[uint64]uint64 {
 	return matches
 }
 
-// SnapshotOf returns the snapshot in m, or nil if m is not a MsgSnap.
-func SnapshotOf(m sim.Message) *pb.Snapshot {
-	if body, ok := m.Body.(message); ok && body.Type == pb.MsgSnap {
-		return &body.Snapshot
-	}
-	return nil
-}
-
-// ProposalOf returns the data of a forwarded proposal, or nil if m is not a MsgProp.
-func ProposalOf(m sim.Message) []byte {
-	if body, ok := m.Body.(message); ok && body.Type == pb.MsgProp {
-		return body.Entries[0].Data
-	}
-	return nil
-}
-
-// WithSnapshot returns a copy of m whose snapshot is replaced by s.
-func WithSnapshot(m sim.Message, s pb.Snapshot) sim.Message {
-	body := m.Body.(message)
-	body.Snapshot = s
-	m.Body = body
-	return m
-}
-
 // Change proposes a random membership change, using draw as the seed. The change may affect one member or
 // several, and may be simple or joint. Many of these changes are invalid on purpose, to test that raft rejects
 // them.

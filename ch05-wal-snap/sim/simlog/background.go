@@ -65,11 +65,6 @@ func (d *Disk) saveSnapshot(s sim.Snapshot) error {
 	d.numbers.Snapshots++
 	if !d.held.covers(s) {
 		d.held = held{base: s.Index}
-		if d.owner != nil {
-			if err := d.owner.Hold(s.Index); err != nil {
-				return err
-			}
-		}
 		return d.log.SaveSnapshot(toRaftSnapshot(s))
 	}
 

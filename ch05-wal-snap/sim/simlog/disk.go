@@ -101,7 +101,6 @@ type Disk struct {
 	log     *durable.Log
 	held    held
 	own     ownSnapshot
-	owner   Owner // nil if the server has no database
 	random  *rand.Rand
 	counts  *Counts
 	numbers Numbers
@@ -173,14 +172,7 @@ func (d *Disk) start() (sim.Stored, error) {
 		return sim.Stored{}, err
 	}
 
-	consistentIndex := uint64(0)
-	if d.owner != nil {
-		if consistentIndex, err = d.owner.Recover(snapshot); err != nil {
-			return sim.Stored{}, err
-		}
-	}
-
-	found, err := d.log.Load(snapshot, consistentIndex)
+	found, err := d.log.Load(snapshot, 0) // a simulated server has no database
 	if err != nil {
 		return sim.Stored{}, err
 	}
@@ -205,9 +197,6 @@ func (d *Disk) Crash(writing []sim.Save, whole bool) (sim.Stored, error) {
 	}
 	if err == nil {
 		err = d.finishSnapshot()
-	}
-	if err == nil && d.owner != nil {
-		err = d.owner.Finish()
 	}
 
 	if err != nil && !isFault(err) {

@@ -4,7 +4,6 @@ import (
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/durable"
-	"insideetcd/ch05-wal-snap/fileutil"
 )
 
 // Engine wraps a sim.Engine so that its servers keep their state in this chapter's log.
@@ -76,28 +75,3 @@ func toRaftSnapshot(s sim.Snapshot) raftpb.Snapshot {
 		Metadata: raftpb.SnapshotMetadata{Index: s.Index, Term: s.Term, ConfState: members},
 	}
 }
-
-// An Owner is a simulated server that has a database in addition to its log, as an etcd member
-// does. A disk fault may interrupt any of its methods, which must then return the disk's error.
-type Owner interface {
-	// Recover makes the database at least as new as the snapshot that the server is starting from,
-	// and returns the index of the last entry applied to the database. It is called between
-	// durable.Log.LoadSnapshot and durable.Log.Load.
-	Recover(snapshot raftpb.Snapshot) (consistentIndex uint64, err error)
-
-	// Hold locks the database that came with a snapshot from the leader. It is called before the
-	// snapshot is recorded in the log. See durable.Log.HoldDB.
-	Hold(index uint64) error
-
-	// Finish completes any background work that is in progress. It is called just before a crash.
-	Finish() error
-}
-
-// SetOwner sets the server that owns the disk. It must be called before the first Save.
-func (d *Disk) SetOwner(o Owner) { d.owner = o }
-
-// Log returns the log that is currently open. Each restart opens a new one.
-func (d *Disk) Log() *durable.Log { return d.log }
-
-// FS returns the simulated disk.
-func (d *Disk) FS() fileutil.FS { return d.disk }
