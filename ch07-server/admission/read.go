@@ -27,7 +27,8 @@ const (
 // have been revoked just before the data was read, and a read, unlike a write, has no log entry that would
 // be checked again later. The data is not read a second time, because a long read might then never finish
 // while users and roles keep changing.
-func (c *Control) Read(ctx context.Context, needs Freshness, permitted func(*auth.Info) error, read func() error) error {
+func (c *Control) Read(ctx context.Context, needs Freshness,
+	permitted func(*auth.Info) error, read func() error) error {
 	if needs == Linearizable {
 		if err := c.Member.LinearizableReadNotify(ctx); err != nil {
 			return err

@@ -114,7 +114,8 @@ func (c *Control) submit(ctx context.Context, r *pb.InternalRaftRequest, who *au
 
 // checkSpace returns an error unless the database has room for r. The first request that does not fit
 // raises the NOSPACE alarm.
-func (c *Control) checkSpace(ctx context.Context, r *pb.InternalRaftRequest, who *auth.Info, propose ProposeFunc) error {
+func (c *Control) checkSpace(ctx context.Context, r *pb.InternalRaftRequest, who *auth.Info,
+	propose ProposeFunc) error {
 	switch {
 	case c.State.Quota().Available(r):
 		return nil

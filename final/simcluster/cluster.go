@@ -44,7 +44,7 @@ type Cluster struct {
 	cuts    map[route]int // the number of faults that are cutting each route
 	random  *rand.Rand
 	reached map[hop.Step]int // how often any member has reached each step
-	states  map[uint64]state // by index, the state of the first member that applied each entry
+	states  map[uint64]state // the state after each entry, as first seen
 	broken  error            // the first violation of the cluster's own rules
 }
 

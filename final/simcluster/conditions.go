@@ -11,14 +11,19 @@ import (
 
 // Conditions describes a simulated cluster, and the storm that it has to weather.
 type Conditions struct {
-	Members      int
-	RoundTrip    time.Duration // between the most distant members; the other links are up to a tenth faster
-	SyncTime     time.Duration // how long a healthy disk takes to sync
-	LoadTime     time.Duration // how long it takes to replay the log, or to install a snapshot
-	HasWALDisk   bool          // whether the write-ahead log has a disk of its own, which is then the only one to get slow
-	MessageBytes uint64        // how many entries Raft sends or applies in one batch, in bytes; 0 means etcd's limit
-	Flags        []string      // etcd flags for all members
-	Storm        storm.Config
+	Members   int
+	RoundTrip time.Duration // the round trip of the slowest link; the others are up to a tenth faster
+	SyncTime  time.Duration // how long a healthy disk takes to sync
+	LoadTime  time.Duration // how long it takes to replay the log, or to install a snapshot
+
+	// HasWALDisk is true if the write-ahead log has a disk of its own, which is then the only one to get slow.
+	HasWALDisk bool
+
+	// MessageBytes limits the entries that Raft sends or applies in one batch. If it is 0, etcd's limit applies.
+	MessageBytes uint64
+
+	Flags []string // etcd flags for all members
+	Storm storm.Config
 }
 
 // Choose returns the conditions for a seed.
@@ -31,46 +36,63 @@ func Choose(seed uint64) Conditions {
 		LoadTime:     oneOf(r, 0, 500*time.Millisecond, 2*time.Second),
 		MessageBytes: oneOf[uint64](r, 0, 100),
 		HasWALDisk:   r.IntN(2) == 0,
-		Storm: storm.Config{
-			For:              30 * time.Second,
-			Seed:             seed,
-			Clients:          slices.Clone(storm.ClientNames),
-			Faults:           slices.Concat(storm.Faults, storm.SimulatedFaults),
-			Auth:             r.IntN(2) == 0,
-			Retention:        oneOf(r, 0, 0, 6*time.Second),
-			NotifiesProgress: r.IntN(3) == 0,
-			Habits: storm.Habits{
-				Pause:      oneOf[time.Duration](r, 200, 700, 700, 2000, 2000) * time.Millisecond,
-				ValueBytes: oneOf(r, 0, 0, 0, 4000),
-				LeaseTTL:   oneOf[int64](r, 2, 5),
-				Watchers:   oneOf(r, 2, 2, 2, 2, 2, 2, 2, 20, 20, 200),
-			},
-		},
+		Storm:        chooseStorm(r, seed),
 	}
 
-	// Most seeds leave out some of the clients and the faults, so that the others meet more often.
-	if r.IntN(8) > 0 {
-		c.Storm.Clients = slices.DeleteFunc(c.Storm.Clients, func(name string) bool { return name != "put" && r.IntN(2) == 0 })
-	}
-	leftOut := oneOf(r, 0, 0.5, 0.7)
-	c.Storm.Faults = slices.DeleteFunc(c.Storm.Faults, func(f storm.Fault) bool {
-		return f.Name == "pause" || r.Float64() < leftOut
-	})
-
-	for range r.IntN(4) {
-		c.Storm.Faults = append(c.Storm.Faults, storm.Ambush)
-	}
-
-	// A follower forwards each renewal to the leader, which may have to clear a checkpoint through the log. Some
-	// seeds have enough leases to keep their stream busy for seconds, although that takes too many on a fast network.
+	// A follower forwards each renewal to the leader, which may have to clear a checkpoint through the log.
 	hasCheckpoints := r.IntN(3) == 0
 	c.Storm.RenewalTime = c.RoundTrip + c.RoundTrip/4
 	if hasCheckpoints {
 		c.Storm.RenewalTime += c.RoundTrip + 4*c.SyncTime
 	}
-	c.Storm.KeptLeases = min(int(2600*time.Millisecond/c.Storm.RenewalTime), oneOf(r, 3, 3, 3, 3, 3, 30, 30, 30, 110, 110, 300, 1000))
 
-	c.Flags = append(slices.Clone(storm.Flags),
+	// Some seeds have as many leases as their stream can renew in a few seconds.
+	maxLeases := int(2600 * time.Millisecond / c.Storm.RenewalTime)
+	c.Storm.KeptLeases = min(maxLeases, oneOf(r, 3, 3, 3, 3, 3, 30, 30, 30, 110, 110, 300, 1000))
+
+	c.Flags = chooseFlags(r, c.Storm, hasCheckpoints)
+	return c
+}
+
+// chooseStorm chooses the clients and the faults. Most seeds leave some of them out, so that the others meet
+// more often.
+func chooseStorm(r *rand.Rand, seed uint64) storm.Config {
+	cfg := storm.Config{
+		For:              30 * time.Second,
+		Seed:             seed,
+		Auth:             r.IntN(2) == 0,
+		Retention:        oneOf(r, 0, 0, 6*time.Second),
+		NotifiesProgress: r.IntN(3) == 0,
+		Habits: storm.Habits{
+			Pause:      oneOf[time.Duration](r, 200, 700, 700, 2000, 2000) * time.Millisecond,
+			ValueBytes: oneOf(r, 0, 0, 0, 4000),
+			LeaseTTL:   oneOf[int64](r, 2, 5),
+			Watchers:   oneOf(r, 2, 2, 2, 2, 2, 2, 2, 20, 20, 200),
+		},
+	}
+
+	hasAllClients := r.IntN(8) == 0
+	for _, name := range storm.ClientNames {
+		if hasAllClients || name == "put" || r.IntN(2) != 0 {
+			cfg.Clients = append(cfg.Clients, name)
+		}
+	}
+
+	leftOut := oneOf(r, 0, 0.5, 0.7)
+	for _, f := range slices.Concat(storm.Faults, storm.SimulatedFaults) {
+		if f.Name != "pause" && r.Float64() >= leftOut {
+			cfg.Faults = append(cfg.Faults, f)
+		}
+	}
+	for range r.IntN(4) {
+		cfg.Faults = append(cfg.Faults, storm.Ambush)
+	}
+	return cfg
+}
+
+// chooseFlags chooses the members' flags, which have to agree with what the storm expects.
+func chooseFlags(r *rand.Rand, cfg storm.Config, hasCheckpoints bool) []string {
+	flags := append(slices.Clone(storm.Flags),
 		"--enable-v2",
 		"--bcrypt-cost=4",
 		fmt.Sprint("--pre-vote=", r.IntN(2) == 0),
@@ -80,20 +102,20 @@ func Choose(seed uint64) Conditions {
 		fmt.Sprint("--max-wals=", oneOf(r, 1, 5)),
 		fmt.Sprint("--backend-batch-interval=", oneOf(r, "100ms", "2s")),
 		fmt.Sprint("--quota-backend-bytes=", oneOf(r, 1<<20, 1<<27, 1<<27)),
-		fmt.Sprint("--auto-compaction-retention=", c.Storm.Retention),
+		fmt.Sprint("--auto-compaction-retention=", cfg.Retention),
 		fmt.Sprint("--compaction-batch-limit=", oneOf(r, 10, 1000)),
 		fmt.Sprint("--experimental-enable-lease-checkpoint=", hasCheckpoints),
 		fmt.Sprint("--experimental-enable-lease-checkpoint-persist=", hasCheckpoints && r.IntN(2) == 0),
 		fmt.Sprint("--auth-token-ttl=", oneOf(r, 5, 300)))
-	if c.Storm.NotifiesProgress {
-		c.Flags = append(c.Flags, "--watch-progress-notify-interval=2s")
+	if cfg.NotifiesProgress {
+		flags = append(flags, "--watch-progress-notify-interval=2s")
 	}
 	if r.IntN(3) == 0 {
-		c.Flags = append(c.Flags,
+		flags = append(flags,
 			"--experimental-initial-corrupt-check", "--corrupt-check-time=3s",
 			"--experimental-compact-hash-check-enabled", "--compact-hash-check-time=3s")
 	}
-	return c
+	return flags
 }
 
 func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }

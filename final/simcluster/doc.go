@@ -31,7 +31,7 @@
 //   - A crash happens only while all goroutines are blocked, which is never inside a commit of the database.
 //   - Authentication is never turned off again, and no client uses elections, software transactional memory or
 //     the lease of another user.
-//   - There is no TLS, no JSON gateway and no JWT, no disk is ever full or damaged, and all members run this
+//   - TLS, the JSON gateway and JWT are not used, disks are never full or damaged, and all members run this
 //     project's server. The tests in final/e2e cover those.
 //
 // Start reading with conditions.go, which turns a seed into a storm. Then cluster.go implements the network,

@@ -55,7 +55,7 @@ func changeAuth(ctx context.Context, c *clientv3.Client, request any) (revision 
 
 // An account is a user whose permissions keep changing, together with the model of those permissions.
 type account struct {
-	name   string // of both the user and its role
+	name   string // the name of both the user and its role
 	token  string
 	states []authState // one for each change, oldest first
 }
@@ -99,10 +99,14 @@ func (c *client) auth(ctx context.Context) {
 	}
 }
 
-// authChanges returns the life story of a user and of the role with the same name.
+// authChanges returns a series of requests that creates, changes and deletes a user and a role with the given name.
 func (c *client) authChanges(name string) []any {
 	grantRole := &pb.AuthUserGrantRoleRequest{User: name, Role: name}
-	changes := []any{&pb.AuthUserAddRequest{Name: name, Password: password}, &pb.AuthRoleAddRequest{Name: name}, grantRole}
+	changes := []any{
+		&pb.AuthUserAddRequest{Name: name, Password: password},
+		&pb.AuthRoleAddRequest{Name: name},
+		grantRole,
+	}
 	for range 4 {
 		p := &authpb.Permission{PermType: authpb.Permission_Type(c.IntN(3)), Key: c.userKey()}
 		if c.oneIn(2) {
@@ -133,7 +137,7 @@ func (c *client) changeAccount(ctx context.Context, a *account, request any) boo
 	before := a.states[len(a.states)-1]
 	_, changesPassword := request.(*pb.AuthUserChangePasswordRequest)
 	after := authState{before.Clone(), before.isTokenVoid || changesPassword}
-	_, _ = after.Do(model.Call{User: model.Root, Request: request}) // if the model rejects the change, so does the cluster
+	_, _ = after.Do(model.Call{User: model.Root, Request: request}) // the changes are valid
 	a.states = append(a.states, after)
 
 	var racing sync.WaitGroup
@@ -210,7 +214,7 @@ func (s *storm) attempt(ctx context.Context, a *account, request any) attempt {
 	case *pb.TxnRequest:
 		response, err = kv.Txn(ctx, r)
 	case *pb.WatchCreateRequest:
-		first := <-s.anonymous.Watch(ctx, string(r.Key), clientv3.WithRange(string(r.RangeEnd)), clientv3.WithCreatedNotify())
+		first := <-s.anonymous.Watch(ctx, string(r.Key), s.watchOptions(r, false)...)
 		err = cmp.Or(first.Err(), ctx.Err())
 	}
 

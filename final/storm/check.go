@@ -149,7 +149,9 @@ func hasChanged(response any) bool {
 // argument is the highest revision at which the storm has requested a compaction.
 func (c *checker) addWatch(w *watch, compacted int64) {
 	next := w.request.StartRevision // the first revision that the watch has not covered yet
-	resume := next                  // where the client library would resume, which a progress notification need not change
+
+	// The client library may resume a watch before next, because it does not trust all progress notifications.
+	resume := next
 	for _, response := range w.responses {
 		through := coveredBy(response)
 

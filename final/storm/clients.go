@@ -52,7 +52,8 @@ type client struct {
 	home *member // the member to which the client sends most of its requests
 }
 
-func (s *storm) newActor(seed uint64, number int) *client {
+// numberedClient returns a client whose home member and random choices depend on its number.
+func (s *storm) numberedClient(seed uint64, number int) *client {
 	return &client{s, rand.New(rand.NewPCG(seed, uint64(number))), s.members[number%len(s.members)]}
 }
 
@@ -61,7 +62,7 @@ func (s *storm) startClients(ctx context.Context, seed uint64) (stop func()) {
 	var all []func(context.Context)
 	add := func(act func(*client, context.Context)) {
 		number := len(all) + 1 // 0 stands for the storm itself
-		c := s.newActor(seed, number)
+		c := s.numberedClient(seed, number)
 		all = append(all, func(ctx context.Context) {
 			act(c, context.WithValue(ctx, clientNumber{}, number))
 			sleep(ctx, c.upTo(s.Pause))
@@ -126,7 +127,7 @@ func (c *client) ask(ctx context.Context, send func(context.Context) error) erro
 // errorOf discards the response of a call, which the history records anyway.
 func errorOf[Response any](_ Response, err error) error { return err }
 
-// do asks for one operation on keys.
+// do is like ask, for an operation on keys.
 func (c *client) do(ctx context.Context, op clientv3.Op) (response clientv3.OpResponse, err error) {
 	err = c.ask(ctx, func(ctx context.Context) (err error) {
 		response, err = c.via().Do(ctx, op)

@@ -26,8 +26,8 @@
 // # Progress
 //
 // A cluster that does nothing breaks none of those rules, so the next ones say what has to happen once the
-// faults are over. They are checked in this order, and each has its own time limit. The limit is 20 seconds
-// in virtual time, and one minute for processes, which may have to wait for a busy machine.
+// faults are over. They are checked one after another, and each has 20 seconds to come true in virtual time.
+// Processes get a minute, because they may have to wait for a busy machine.
 //
 //	health      no member has exited, and each one serves every kind of request once any alarm is cleared
 //	watch       every watcher has received the latest change
@@ -41,12 +41,16 @@
 //	latency   in a round without faults, no request takes more than 3 seconds
 //	majority  within 36 seconds, the cluster serves requests and passes on a lock although one member is lost
 //	renewal   a lease that is being renewed survives a round without faults, and also the loss of any one
-//	          member, provided that its TTL is long enough; see [storm.safeTTL] for the bound
+//	          member, provided that its TTL is long enough
+//
+// Long enough means 1.5 times the sum of the outage and the time that it takes to renew all leases on the
+// stream. With the election timeout of [Flags], the outage is 3.5 seconds for a member that is killed or a
+// follower that is cut off, 7 seconds for a leader that is cut off, and 15.5 seconds for a power cut.
 //
 // # Reading the code
 //
 // Start with storm.go, which runs the rounds on the Cluster of cluster.go. During a round, clients.go,
-// watches.go, leases.go, locks.go and auth.go send requests, faults.go and operator.go disturb the cluster,
-// and history.go records what happens. Afterward recovery.go checks progress, check.go checks the record,
-// and picture.go draws any violation.
+// watches.go, leases.go, locks.go and auth.go send requests, injection.go aims the faults of faults.go and
+// operator.go, and history.go records what happens. Afterward recovery.go checks progress, check.go checks
+// the record, and picture.go draws any violation.
 package storm

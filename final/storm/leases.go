@@ -33,8 +33,8 @@ func (c *client) lease(ctx context.Context) {
 		return
 	}
 
-	// The checker learns of a lease's end from its keys, so check here that no member denies that the lease exists.
-	// As in etcd, a deposed leader may not know a lease that its successor has granted.
+	// The checker sees only when a lease's keys are deleted, so check here that the members can find the lease.
+	// That is not promised after an election. As in etcd, a deposed leader does not know its successor's leases.
 	isKnown := lease.RaftTerm == c.settledTerm.Load()
 	use := func(send func(context.Context, *member, clientv3.LeaseID) error) error {
 		m := c.members[c.IntN(len(c.members))]
@@ -164,7 +164,8 @@ func (s *storm) keepLeases(ctx context.Context, faults []Fault) *keptLeases {
 	var granting sync.WaitGroup
 	for range s.KeptLeases {
 		granting.Go(func() {
-			_ = eventually(ctx, s.limit, func(attempt context.Context) error { // the recovery reports a cluster that is stuck
+			// If the cluster is stuck, the recovery will report it.
+			_ = eventually(ctx, s.limit, func(attempt context.Context) error {
 				lease, err := s.roaming.Grant(attempt, k.ttl)
 				if errors.Is(err, rpctypes.ErrNoSpace) {
 					return permanent{err}

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	lockName  = "lock"           // the lock for which the lock clients compete
-	queueName = lockName + "-ed" // the lock of the lockQueue
-	register  = "register"       // the key that only the owner of the lock may write
+	lockName  = "lock"              // the lock for which the lock clients compete
+	queueName = lockName + "-queue" // the lock of the lockQueue
+	register  = "register"          // the key that only the owner of the lock may write
 )
 
 // newSession starts a session, whose lease is renewed until the session is closed or ctx is done.
@@ -83,7 +83,7 @@ func (c *client) lock(ctx context.Context) {
 // for it. A nil *lockQueue is valid, and does nothing.
 type lockQueue struct {
 	owner, waiter *concurrency.Session
-	usesService   bool          // how the waiter waits; see acquire
+	usesService   bool          // whether the waiter uses the Lock service
 	waited        chan struct{} // closed when the waiter's call has returned
 	cancel        context.CancelFunc
 }
@@ -149,7 +149,7 @@ func revoke(ctx context.Context, m *member, id clientv3.LeaseID) error {
 	return nil
 }
 
-// takeTurn acquires and releases the clients' lock in both ways that there are.
+// takeTurn acquires and releases the clients' lock, first with the mutex and then with the Lock service.
 func takeTurn(ctx context.Context, m *member) error {
 	for _, useService := range []bool{false, true} {
 		session, err := newSession(ctx, m.Client, longTTL)

@@ -100,7 +100,8 @@ func (op *operation) brief() string {
 }
 
 func (op *operation) String() string {
-	return fmt.Sprintf("%s{%.300v}, sent to %s at %v", methodOf(op.request), op.request, op.member, op.call.Round(time.Millisecond))
+	sent := op.call.Round(time.Millisecond)
+	return fmt.Sprintf("%s{%.300v}, sent to %s at %v", methodOf(op.request), op.request, op.member, sent)
 }
 
 // show implements consistency.Config.Show. It shortens the values that appear in a violation's text.

@@ -63,5 +63,5 @@ func (p *processes) SlowDisk(ctx context.Context, name string, delay time.Durati
 	<-ctx.Done()
 	_ = strace.Process.Kill()
 	_ = strace.Wait()
-	return strace.ProcessState.ExitCode() != 1 // that status means that strace could not attach
+	return strace.ProcessState.ExitCode() != 1 // strace exits with 1 if it cannot attach
 }

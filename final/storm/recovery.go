@@ -17,8 +17,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// awaitRecovery checks the rules about progress, which the package comment lists. It stops at the first one
-// that is broken, and then returns an error in addition to recording the violation.
+// awaitRecovery checks the rules about progress, which the package comment lists. If the cluster is stuck, it
+// returns an error in addition to recording the violation.
 func (r *round) awaitRecovery(ctx context.Context) error {
 	one := r.members[:1]
 	longestTTL := seconds(max(longTTL, r.LeaseTTL, r.leases.ttl))
@@ -26,7 +26,7 @@ func (r *round) awaitRecovery(ctx context.Context) error {
 		rule    string
 		members []*member
 		check   func(context.Context, *member) error
-		grace   time.Duration // is added to the time limit
+		grace   time.Duration // extra time, in addition to the limit
 	}{
 		{"health", r.members, r.awaitService, 0},
 		{"watch", one, r.awaitWatchers, 0},
@@ -51,7 +51,8 @@ func (r *round) awaitRecovery(ctx context.Context) error {
 		all.Wait()
 		cancel()
 
-		if isBroken.Load() && step.rule != "hash" && step.rule != "renewal" { // those two do not hinder the next steps
+		// Differing hashes and lost leases are violations, but they do not keep the cluster from working.
+		if isBroken.Load() && step.rule != "hash" && step.rule != "renewal" {
 			return errors.New("the cluster has not recovered")
 		}
 	}
@@ -69,7 +70,8 @@ func (r *round) awaitMajority(ctx context.Context, lost *member) {
 		err = r.retried(r.queue.release)(limited, m)
 	}
 	if err != nil && ctx.Err() == nil {
-		r.history.report(Violation{Rule: "majority", Member: m.Name}, "at %v, without %s: %v", r.history.now(), lost.Name, err)
+		r.history.report(Violation{Rule: "majority", Member: m.Name},
+			"at %v, without %s: %v", r.history.now(), lost.Name, err)
 	}
 }
 
@@ -93,34 +95,49 @@ func (s *storm) retried(check func(context.Context, *member) error) func(context
 // awaitService waits until a member has served a request of every kind.
 func (s *storm) awaitService(ctx context.Context, m *member) error {
 	var lease clientv3.LeaseID
-	requests := []func(context.Context, *member) error{
-		s.putOnce,
-		func(ctx context.Context, m *member) error { return errorOf(m.Get(ctx, "calm")) },
-		func(ctx context.Context, m *member) error { return errorOf(m.Delete(ctx, "calm")) },
-		func(ctx context.Context, m *member) error { return errorOf(m.MemberList(ctx)) },
-		func(ctx context.Context, m *member) error {
-			granted, err := m.Grant(ctx, longTTL)
-			if err == nil {
-				lease = granted.ID
-			}
-			return err
-		},
-		func(ctx context.Context, m *member) error { return s.renew(ctx, m, lease) },
-		func(ctx context.Context, m *member) error { return s.lookUp(ctx, m, lease) },
-		func(ctx context.Context, m *member) error { return revoke(ctx, m, lease) },
+	grant := func(ctx context.Context, m *member) error {
+		granted, err := m.Grant(ctx, longTTL)
+		if err == nil {
+			lease = granted.ID
+		}
+		return err
 	}
-	if slices.Contains(s.Clients, "v2") {
-		requests = append(requests, func(ctx context.Context, m *member) error {
-			return errorOf(s.sendV2(ctx, m, http.MethodPut))
-		})
+	txn := func(ctx context.Context, m *member) error {
+		return errorOf(m.Txn(ctx).Then(clientv3.OpPut("calm", s.uniqueValue())).Commit())
 	}
 
-	for i, request := range requests {
-		if err := s.retried(request)(ctx, m); err != nil {
-			return fmt.Errorf("request %d of awaitService: %w", i+1, err)
+	for _, request := range []struct {
+		name string
+		send func(context.Context, *member) error
+	}{
+		{"put", s.putOnce},
+		{"transaction", txn},
+		{"get", func(ctx context.Context, m *member) error { return errorOf(m.Get(ctx, "calm")) }},
+		{"delete", func(ctx context.Context, m *member) error { return errorOf(m.Delete(ctx, "calm")) }},
+		{"member list", func(ctx context.Context, m *member) error { return errorOf(m.MemberList(ctx)) }},
+		{"lease grant", grant},
+		{"lease renewal", func(ctx context.Context, m *member) error { return s.renew(ctx, m, lease) }},
+		{"lease lookup", func(ctx context.Context, m *member) error { return s.lookUp(ctx, m, lease) }},
+		{"lease revocation", func(ctx context.Context, m *member) error { return revoke(ctx, m, lease) }},
+		{"v2 put", s.putV2},
+	} {
+		if err := s.retried(request.send)(ctx, m); err != nil {
+			return fmt.Errorf("%s: %w", request.name, err)
 		}
 	}
 	return nil
+}
+
+func (s *storm) putOnce(ctx context.Context, m *member) error {
+	return errorOf(m.Put(ctx, "calm", s.uniqueValue()))
+}
+
+// putV2 sets a key through the v2 API, unless the storm does not use that API.
+func (s *storm) putV2(ctx context.Context, m *member) error {
+	if !slices.Contains(s.Clients, "v2") {
+		return nil
+	}
+	return errorOf(s.sendV2(ctx, m, http.MethodPut))
 }
 
 // awaitWatchers writes all of the clients' keys, and waits until every watcher has received that change. If the
@@ -144,10 +161,6 @@ func (s *storm) awaitWatchers(ctx context.Context, m *member) error {
 		return err
 	}
 	return eventually(ctx, s.limit, func(context.Context) error { return s.history.checkWatched(s.Watchers, revision) })
-}
-
-func (s *storm) putOnce(ctx context.Context, m *member) error {
-	return errorOf(m.Put(ctx, "calm", s.uniqueValue()))
 }
 
 // compareHashes makes a change through one member, and checks that all members have the same history up to

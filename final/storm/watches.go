@@ -18,7 +18,7 @@ func (s *storm) startWatches(ctx context.Context, seed uint64) (stop func()) {
 		all = append(all, func(ctx context.Context) { s.watchAllKeys(ctx, m) })
 	}
 	for i := range s.Watchers {
-		c := s.newActor(seed, i)
+		c := s.numberedClient(seed, i)
 		all = append(all, func(ctx context.Context) { c.runWatch(ctx, s.roaming, watcherName(i), c.watchRequest()) })
 	}
 	return repeat(ctx, all)
@@ -120,7 +120,7 @@ func (c *client) runWatch(ctx context.Context, via *clientv3.Client, name string
 	var last clientv3.WatchResponse
 	for last = range responses {
 		response := &pb.WatchResponse{Header: last.Header, Created: last.Created, Canceled: last.Canceled}
-		if last.CompactRevision > begin+1 || !isPlain {
+		if !isPlain || last.CompactRevision > begin+1 { // a plain watch may really have begun earlier
 			response.CompactRevision = last.CompactRevision
 		}
 		for _, e := range last.Events {

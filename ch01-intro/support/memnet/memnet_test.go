@@ -192,3 +192,32 @@ func TestADialTakesARoundTripAndBytesHalfOfIt(t *testing.T) {
 		require.Equal(t, 900*time.Millisecond, time.Since(began))
 	})
 }
+
+func TestEachDirectionOfALinkCanBeCutAndDelayed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := New()
+		l, err := n.Host("a").Listen("a:1")
+		require.NoError(t, err)
+		b, err := n.Host("b").DialContext(t.Context(), "tcp", "a:1")
+		require.NoError(t, err)
+		a, err := l.Accept()
+		require.NoError(t, err)
+
+		n.SetDelay("a", "b", time.Second)
+		n.SetCut("a", "b", true)
+		time.AfterFunc(time.Minute, func() { n.SetCut("a", "b", false) })
+		began := time.Now()
+
+		fmt.Fprint(b, "?")
+		_, err = a.Read(make([]byte, 1))
+		require.NoError(t, err)
+		require.Equal(t, time.Second, time.Since(began), "the other direction is only delayed")
+
+		fmt.Fprint(a, "last words")
+		require.NoError(t, a.Close())
+		got, err := io.ReadAll(b)
+		require.NoError(t, err)
+		require.Equal(t, "last words", string(got))
+		require.Equal(t, time.Minute, time.Since(began), "a connection that one end has closed is healed too")
+	})
+}

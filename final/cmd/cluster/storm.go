@@ -96,7 +96,7 @@ func repeatCommand(args []string, seed uint64) string {
 
 // notForNodes lists the faults and clients that a storm cannot use with a student's node, because they
 // need features that the node lacks.
-var notForNodes = []string{"v2", "defrag", "backup", "transfer", "replace", "empty-disk"}
+var notForNodes = []string{"v2", "regrant", "defrag", "backup", "transfer", "replace", "empty-disk"}
 
 // parseStorm parses the flags of the storm command.
 func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err error) {
