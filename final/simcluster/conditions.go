@@ -39,11 +39,12 @@ func Choose(seed uint64) Conditions {
 		Storm:        chooseStorm(r, seed),
 	}
 
-	// A follower forwards each renewal to the leader, which may have to clear a checkpoint through the log.
+	// A follower forwards each renewal to the leader, which now and then confirms its leadership. With checkpoints,
+	// it may also have to wait for a checkpoint to be committed, and then clear it through the log.
 	hasCheckpoints := r.IntN(3) == 0
 	c.Storm.RenewalTime = c.RoundTrip + c.RoundTrip/4
 	if hasCheckpoints {
-		c.Storm.RenewalTime += c.RoundTrip + 4*c.SyncTime
+		c.Storm.RenewalTime += 3*c.RoundTrip + 8*c.SyncTime
 	}
 
 	// Some seeds have as many leases as their stream can renew in a few seconds.

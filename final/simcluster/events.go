@@ -78,6 +78,8 @@ func (p *process) hop(step hop.Step, of hop.IDs) {
 		}
 		p.hasApplied = true
 		p.suffer(&p.slowApply)
+	case hop.Taken:
+		time.Sleep(100 * time.Microsecond) // lets a request arrive while a watch stream has a backlog
 	case hop.Applied:
 		p.checkState(of.Index)
 	}

@@ -171,7 +171,7 @@ func (c *client) txn(ctx context.Context) {
 		[]clientv3.Op{clientv3.OpGet(key)}))
 }
 
-// get reads one key or all of them. The read may be serializable, and may be for a past revision.
+// get reads one key or all of them. The read may be serializable, for a past revision, or part of a transaction.
 func (c *client) get(ctx context.Context) {
 	key, revision := c.key(), int64(0)
 	var options []clientv3.OpOption
@@ -184,7 +184,11 @@ func (c *client) get(ctx context.Context) {
 	if c.oneIn(4) {
 		revision = c.pastRevision()
 	}
-	_, err := c.do(ctx, clientv3.OpGet(key, append(options, clientv3.WithRev(revision))...))
+	op := clientv3.OpGet(key, append(options, clientv3.WithRev(revision))...)
+	if len(options) == 0 && revision == 0 && c.oneIn(2) {
+		op = clientv3.OpTxn(nil, []clientv3.Op{op}, nil)
+	}
+	_, err := c.do(ctx, op)
 
 	// The checker ignores failed reads, so check here that a "compacted" error is justified.
 	compacted, _ := c.history.revisions()

@@ -80,12 +80,13 @@ func (c *client) lock(ctx context.Context) {
 }
 
 // A lockQueue is a lock that one session holds throughout the faults of a round, while another session waits
-// for it. A nil *lockQueue is valid, and does nothing.
+// for it. A third session was ahead of the waiter, but has given up. A nil *lockQueue is valid, and does nothing.
 type lockQueue struct {
-	owner, waiter *concurrency.Session
-	usesService   bool          // whether the waiter uses the Lock service
-	waited        chan struct{} // closed when the waiter's call has returned
-	cancel        context.CancelFunc
+	owner, quitter, waiter *concurrency.Session
+
+	usesService bool          // whether the waiter uses the Lock service
+	waited      chan struct{} // closed when the waiter's call has returned
+	cancel      context.CancelFunc
 }
 
 // queueForLock returns a new lockQueue, or nil if the storm has no lock clients or a request fails.
@@ -97,15 +98,7 @@ func (s *storm) queueForLock(ctx context.Context, useService bool) *lockQueue {
 	ctx, cancel := context.WithCancel(ctx)
 	defer time.AfterFunc(s.limit, cancel).Stop()
 	q := &lockQueue{usesService: useService, waited: make(chan struct{}), cancel: cancel}
-	var err error
-	q.owner, err = newSession(ctx, s.roaming, longTTL)
-	if err == nil {
-		q.waiter, err = newSession(ctx, s.roaming, longTTL)
-	}
-	if err == nil {
-		_, err = acquire(ctx, q.owner, queueName, false)
-	}
-	if err != nil {
+	if err := q.fill(ctx, s.roaming); err != nil {
 		cancel()
 		return nil
 	}
@@ -115,6 +108,23 @@ func (s *storm) queueForLock(ctx context.Context, useService bool) *lockQueue {
 		_, _ = acquire(ctx, q.waiter, queueName, useService) // a fault may make this fail
 	}()
 	return q
+}
+
+// fill starts the sessions, and has the owner and the quitter ask for the lock.
+func (q *lockQueue) fill(ctx context.Context, c *clientv3.Client) (err error) {
+	for _, session := range []**concurrency.Session{&q.owner, &q.quitter, &q.waiter} {
+		if *session, err = newSession(ctx, c, longTTL); err != nil {
+			return err
+		}
+	}
+	if _, err := acquire(ctx, q.owner, queueName, false); err != nil {
+		return err
+	}
+
+	briefly, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
+	defer cancel()
+	_, _ = acquire(briefly, q.quitter, queueName, false) // the lock is taken, so this times out
+	return nil
 }
 
 // release ends the owner's session, and returns an error unless the waiter then stops waiting.
@@ -128,7 +138,7 @@ func (q *lockQueue) release(ctx context.Context, m *member) error {
 
 	select {
 	case <-q.waited:
-		return revoke(ctx, m, q.waiter.Lease())
+		return errors.Join(revoke(ctx, m, q.quitter.Lease()), revoke(ctx, m, q.waiter.Lease()))
 	case <-ctx.Done():
 		return errors.New("a client is still waiting for a lock that has been released")
 	}

@@ -129,7 +129,7 @@ func rolling(ctx context.Context, in *Injection) (string, error) {
 
 		// Move on even if the member does not become healthy. Another fault may be the cause. If the
 		// member stays unhealthy, awaitRecovery will report it at the end of the round.
-		_ = eventually(ctx, 5*time.Second, func(ctx context.Context) error { return errorOf(m.Get(ctx, "calm")) })
+		_ = eventually(ctx, 5*time.Second, func(ctx context.Context) error { return getOnce(ctx, m) })
 		sleep(ctx, 2*electionTimeout)
 	}
 	return "all", nil
@@ -219,7 +219,7 @@ func (r *replacement) step(ctx context.Context) error {
 	case list.Members[i].IsLearner:
 		_, err = other.MemberPromote(ctx, list.Members[i].ID)
 	default:
-		return errorOf(victim.Get(ctx, "calm"))
+		return getOnce(ctx, victim)
 	}
 	return cmp.Or(err, errors.New("the replacement is not finished"))
 }

@@ -28,6 +28,7 @@ func (r *round) awaitRecovery(ctx context.Context) error {
 		check   func(context.Context, *member) error
 		grace   time.Duration // extra time, in addition to the limit
 	}{
+		{"health", r.members, r.retried(getOnce), 0}, // a read must not need a write to get going
 		{"health", r.members, r.awaitService, 0},
 		{"watch", one, r.awaitWatchers, 0},
 		{"hash", one, r.retried(r.compareHashes), 0},
@@ -112,7 +113,7 @@ func (s *storm) awaitService(ctx context.Context, m *member) error {
 	}{
 		{"put", s.putOnce},
 		{"transaction", txn},
-		{"get", func(ctx context.Context, m *member) error { return errorOf(m.Get(ctx, "calm")) }},
+		{"get", getOnce},
 		{"delete", func(ctx context.Context, m *member) error { return errorOf(m.Delete(ctx, "calm")) }},
 		{"member list", func(ctx context.Context, m *member) error { return errorOf(m.MemberList(ctx)) }},
 		{"lease grant", grant},
@@ -127,6 +128,8 @@ func (s *storm) awaitService(ctx context.Context, m *member) error {
 	}
 	return nil
 }
+
+func getOnce(ctx context.Context, m *member) error { return errorOf(m.Get(ctx, "calm")) }
 
 func (s *storm) putOnce(ctx context.Context, m *member) error {
 	return errorOf(m.Put(ctx, "calm", s.uniqueValue()))
@@ -176,7 +179,7 @@ func (s *storm) compareHashes(ctx context.Context, writer *member) error {
 	membersByHash := map[uint32][]string{}
 	compacted := map[int64]bool{}
 	for _, m := range s.members {
-		if _, err := m.Get(ctx, "calm"); err != nil { // wait until the member has applied the change
+		if err := getOnce(ctx, m); err != nil { // wait until the member has applied the change
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 		r, err := m.maintenance().HashKV(ctx, &pb.HashKVRequest{Revision: revision})

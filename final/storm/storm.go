@@ -188,6 +188,9 @@ func (s *storm) runRound(ctx context.Context, number int) (descriptions []string
 	defer r.end()
 
 	stopClients := s.startClients(ctx, random.Uint64())
+	if s.simulation != nil && random.IntN(5) == 0 { // new requests could hide that an idle cluster gets stuck
+		defer time.AfterFunc(time.Duration(1+random.IntN(3))*time.Second, stopClients).Stop()
+	}
 	descriptions, err = r.injectFaults(ctx, random, faults)
 	sleep(ctx, 700*time.Millisecond) // let the clients see the start of the recovery
 	stopClients()

@@ -19,7 +19,14 @@ func (s *storm) startWatches(ctx context.Context, seed uint64) (stop func()) {
 	}
 	for i := range s.Watchers {
 		c := s.numberedClient(seed, i)
-		all = append(all, func(ctx context.Context) { c.runWatch(ctx, s.roaming, watcherName(i), c.watchRequest()) })
+		all = append(all, func(ctx context.Context) {
+			if i%3 == 2 { // some watchers on the stream come and go
+				var cancel context.CancelFunc
+				ctx, cancel = context.WithTimeout(ctx, c.upTo(3*time.Second))
+				defer cancel()
+			}
+			c.runWatch(ctx, s.roaming, watcherName(i), c.watchRequest())
+		})
 	}
 	return repeat(ctx, all)
 }
