@@ -105,7 +105,7 @@ func ambush(ctx context.Context, in *Injection) (string, error) {
 	for count := 0; ; count++ {
 		name, event := in.simulation.Await(waiting)
 		if waiting.Err() != nil {
-			return fmt.Sprint(count, " times"), strikes.Wait()
+			return fmt.Sprint("×", count), strikes.Wait()
 		}
 
 		brief := in.newInjection(in.Rand)

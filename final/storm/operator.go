@@ -48,7 +48,7 @@ func (in *Injection) repeatedly(ctx context.Context, task func(context.Context) 
 	defer cancel()
 	for count := 1; ctx.Err() == nil; sleep(ctx, in.millis(50, 1000)) {
 		if task(ctx) == nil {
-			description = fmt.Sprintf("%s %d times", in.victim.Name, count)
+			description = fmt.Sprintf("%s ×%d", in.victim.Name, count)
 			count++
 		}
 	}
