@@ -108,6 +108,9 @@ func TestStreamsReconnectAfterACutLinkHeals(t *testing.T) {
 		n.Cut(a.host(), b.host())
 		time.Sleep(20 * time.Second)
 		require.Zero(t, a.tr.ActivePeers(), "a silent peer is not active")
+
+		n.Reset(a.host(), b.host()) // TCP eventually gives up on the streams that a is writing to
+		time.Sleep(5 * time.Second)
 		for range 3 {
 			a.send(b, pb.Message{Type: pb.MsgHeartbeat, Term: 1})
 		}

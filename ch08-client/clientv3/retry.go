@@ -60,8 +60,7 @@ func (c *Client) retryUnary(
 			continue
 		}
 
-		mayRetry := isRepeatable(options) && status.Code(err) == codes.Unavailable ||
-			c.canAvoidLearner(err) || isDroppedSignIn(method, err)
+		mayRetry := isRepeatable(options) && status.Code(err) == codes.Unavailable || c.canAvoidLearner(err)
 		if last || !mayRetry {
 			return err
 		}
@@ -69,12 +68,6 @@ func (c *Client) retryUnary(
 			return status.FromContextError(ctx.Err()).Err()
 		}
 	}
-}
-
-// isDroppedSignIn reports whether a leader dropped an Authenticate call, as it does with all proposals while it
-// transfers its leadership. Without a retry, every watch that was waiting for the new token would end.
-func isDroppedSignIn(method string, err error) bool {
-	return method == stub.Auth_Authenticate_FullMethodName && status.Convert(err).Message() == "raft proposal dropped"
 }
 
 // canAvoidLearner reports whether a learner rejected the call and there is another endpoint to try.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/status"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
@@ -71,7 +72,13 @@ func (c *Client) getToken(ctx context.Context) error {
 		return nil
 	}
 
+	// A leader drops all proposals while it transfers its leadership. Without a retry, every watch that is
+	// waiting for the new token would end.
 	response, err := c.Authenticate(ctx, c.cfg.Username, c.cfg.Password)
+	for round := 0; round < maxSignInRetries && isDropped(err) && sleep(ctx, backoffFor(round)); round++ {
+		response, err = c.Authenticate(ctx, c.cfg.Username, c.cfg.Password)
+	}
+
 	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
 		c.token.set("")
 		return nil
@@ -82,6 +89,12 @@ func (c *Client) getToken(ctx context.Context) error {
 	c.token.set(response.Token)
 	return nil
 }
+
+// maxSignInRetries limits how often getToken repeats a dropped call. The pauses add up to about three seconds.
+const maxSignInRetries = 10
+
+// isDropped reports whether err means that Raft has dropped a proposal.
+func isDropped(err error) bool { return status.Convert(err).Message() == "raft proposal dropped" }
 
 // AuthenticateResponse is the result of [Client.Authenticate].
 type AuthenticateResponse pb.AuthenticateResponse
