@@ -33,7 +33,7 @@ func Choose(seed uint64) Conditions {
 		Members:      oneOf(r, 3, 3, 3, 3, 5),
 		RoundTrip:    oneOf(r, 200*time.Microsecond, 2*time.Millisecond, 20*time.Millisecond, 80*time.Millisecond),
 		SyncTime:     oneOf(r, 100*time.Microsecond, 2*time.Millisecond, 10*time.Millisecond),
-		LoadTime:     oneOf(r, 0, 500*time.Millisecond, 2*time.Second),
+		LoadTime:     oneOf(r, 0, 1500*time.Millisecond, 2*time.Second),
 		MessageBytes: oneOf[uint64](r, 0, 100),
 		HasWALDisk:   r.IntN(2) == 0,
 		Storm:        chooseStorm(r, seed),

@@ -182,6 +182,9 @@ func (v *Verdict) count(round recorded, faults []string) {
 func (s *storm) runRound(ctx context.Context, number int) (descriptions []string, err error) {
 	random := rand.New(rand.NewPCG(s.Seed, uint64(number)))
 	faults := s.chooseFaults(random)
+	if number == 1 && time.Duration(s.KeptLeases)*s.RenewalTime > time.Second {
+		faults = nil // first see whether the cluster can keep up with so many renewals at all
+	}
 	s.Log.Info("a round begins", "round", number)
 
 	r := s.beginRound(ctx, random, faults)
