@@ -39,10 +39,10 @@ func Choose(seed uint64) Conditions {
 		Storm:        chooseStorm(r, seed),
 	}
 
-	// A follower forwards each renewal to the leader, which now and then confirms its leadership. With checkpoints,
-	// it may also have to wait for a checkpoint to be committed, and then clear it through the log.
+	// A follower forwards each renewal to the leader, which first applies what is committed, and now and then confirms
+	// its leadership. It may also have to wait for a checkpoint to be committed, and then clear it through the log.
 	hasCheckpoints := r.IntN(3) == 0
-	c.Storm.RenewalTime = c.RoundTrip + c.RoundTrip/4
+	c.Storm.RenewalTime = c.RoundTrip + c.RoundTrip/4 + c.SyncTime
 	if hasCheckpoints {
 		c.Storm.RenewalTime += 3*c.RoundTrip + 8*c.SyncTime
 	}

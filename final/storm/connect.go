@@ -70,6 +70,11 @@ func (s *storm) connect(ctx context.Context) (err error) {
 		if r.Header.GetRevision() != 1 {
 			return permanent{errors.New("the cluster has already been written to, but a storm needs an empty one")}
 		}
+		for _, m := range s.members { // the storm begins only when all members have caught up
+			if err := getOnce(ctx, m); err != nil {
+				return err
+			}
+		}
 		s.settledTerm.Store(r.Header.RaftTerm)
 		return nil
 	})

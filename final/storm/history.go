@@ -133,12 +133,13 @@ func (h *history) report(v Violation, format string, args ...any) {
 	h.locked(func() { h.violations = append(h.violations, v) })
 }
 
-// checkLatency reports the first request of the round that was slow, other than a wait for a lock.
-func (h *history) checkLatency() {
+// checkLatency reports the first slow request that was sent since the given time, other than a wait for a lock.
+func (h *history) checkLatency(since time.Duration) {
 	var operations []*operation
 	h.locked(func() { operations = h.operations })
 	for _, op := range operations {
-		if took := op.end - op.call; took > 3*time.Second && methodOf(op.request) != "Lock" {
+		took := op.end - op.call
+		if op.call >= since && took > 3*time.Second && methodOf(op.request) != "Lock" {
 			h.report(Violation{Rule: "latency", Member: op.member}, "%v took %v in a round without faults", op, took)
 			return
 		}

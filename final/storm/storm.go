@@ -187,6 +187,7 @@ func (s *storm) runRound(ctx context.Context, number int) (descriptions []string
 	}
 	s.Log.Info("a round begins", "round", number)
 
+	began := s.history.now()
 	r := s.beginRound(ctx, random, faults)
 	defer r.end()
 
@@ -198,7 +199,7 @@ func (s *storm) runRound(ctx context.Context, number int) (descriptions []string
 	sleep(ctx, 700*time.Millisecond) // let the clients see the start of the recovery
 	stopClients()
 	if len(faults) == 0 && s.simulation != nil {
-		s.history.checkLatency()
+		s.history.checkLatency(began)
 	}
 
 	s.Log.Info("the faults are over, and the cluster has to recover")
