@@ -75,7 +75,10 @@ func (c *Client) getToken(ctx context.Context) error {
 	// A leader drops all proposals while it transfers its leadership. Without a retry, every watch that is
 	// waiting for the new token would end.
 	response, err := c.Authenticate(ctx, c.cfg.Username, c.cfg.Password)
-	for round := 0; round < maxSignInRetries && isDropped(err) && sleep(ctx, backoffFor(round)); round++ {
+	for round := range maxSignInRetries {
+		if !isDropped(err) || c.cfg.DisableRetry || !sleep(ctx, backoffFor(round)) {
+			break
+		}
 		response, err = c.Authenticate(ctx, c.cfg.Username, c.cfg.Password)
 	}
 
