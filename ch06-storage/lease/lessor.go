@@ -145,7 +145,7 @@ type Config struct {
 	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
 
-	// Manual disables the background goroutine, for use in simulations. The owner must then poll
+	// Manual disables the background goroutine, for use in tests and demos. The owner must then poll
 	// Expired and DueCheckpoints itself. Renew still uses the Checkpointer to clear a checkpoint.
 	Manual bool
 }

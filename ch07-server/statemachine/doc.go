@@ -10,7 +10,6 @@
 //   - Snapshot captures the state so that this member can shorten its log, and SnapshotWithDatabase
 //     captures it for another member.
 //   - Install replaces the entire state with a snapshot from another member.
-//   - Hash returns checksums that are equal on members with the same data.
 //
 // Apply depends only on the current state and the entry, so members that have applied the same
 // entries have the same data. This package knows nothing about clients or peers. It is package
@@ -18,6 +17,5 @@
 //
 // Start reading with machine.go, which opens and closes a Machine, and apply.go, which follows one
 // entry through it. Then stores.go lists the parts in the order in which they are opened and
-// replaced, snapshot.go takes and installs snapshots, hash.go compares members, and metrics.go
-// measures how long entries take.
+// replaced, snapshot.go takes and installs snapshots, and metrics.go measures how long entries take.
 package statemachine

@@ -102,7 +102,8 @@ func (m *member) save() {
 // crash loses what was not committed; the log is not lost.
 func (m *member) crash(log []raftpb.Entry) {
 	m.t.Helper()
-	require.NoError(m.t, m.Abandon())
+	require.NoError(m.t, m.closeStores(len(stores)))
+	require.NoError(m.t, m.db.Abandon())
 	m.open()
 	m.apply(log...)
 }

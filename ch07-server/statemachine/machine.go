@@ -35,7 +35,7 @@ import (
 //  4. A snapshot contains the ConfState that was in effect at its index.
 //  5. The database on disk is never older than the latest snapshot of the tree.
 //
-// Apply, SetConfState, Snapshot, SnapshotWithDatabase, Install and Hash must all be called from a
+// Apply, SetConfState, Snapshot, SnapshotWithDatabase and Install must all be called from a
 // single goroutine, the apply loop. Any goroutine may read the stores, but only Apply and Install
 // change them.
 type Machine struct {
@@ -126,9 +126,6 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 
 // Close commits the database and closes all stores, which must not be used afterward.
 func (m *Machine) Close() error { return errors.Join(m.closeStores(len(stores)), m.db.Close()) }
-
-// Abandon is like Close but does not commit, which leaves the files as a crash would.
-func (m *Machine) Abandon() error { return errors.Join(m.closeStores(len(stores)), m.db.Abandon()) }
 
 // closeStores closes the first n stores, in reverse order.
 func (m *Machine) closeStores(n int) error {

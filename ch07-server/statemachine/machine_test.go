@@ -79,7 +79,7 @@ func TestMembersAgreeAfterEveryEntry(t *testing.T) {
 				life.meanwhile(m, other, random, log[:i+1])
 				require.Equal(t, other.Applied(), m.Applied())
 				require.Equal(t, m.Applied().Index, m.Backend().ConsistentIndex())
-				require.Empty(t, m.Hash().Differ(other.Hash()), "after entry %d: %s\n%s", i+1, m.Hash(), other.Hash())
+				require.Equal(t, other.summary(), m.summary(), "after entry %d", i+1)
 			}
 		})
 	}
@@ -93,9 +93,9 @@ type witness struct {
 }
 
 func (w *witness) Apply(index uint64, r *pb.InternalRaftRequest) apply.Result {
-	before := w.m.Hash()
+	before := w.m.summary()
 	res := w.ApplierV3.Apply(index, r)
-	if w.m.Hash() != before {
+	if w.m.summary() != before {
 		w.changes++
 		require.Equal(w.m.t, index, w.m.Backend().ConsistentIndex(), "invariant 1: %s", operation(r))
 	}
@@ -186,7 +186,7 @@ func TestASnapshotWithADamagedFreelistIsInstalled(t *testing.T) {
 
 	leader.open() // with a new database
 	leader.apply(log...)
-	require.Empty(t, m.Hash().Differ(leader.Hash()))
+	require.Equal(t, leader.summary(), m.summary())
 }
 
 // zeroFreelist zeroes the pages of a database file that begin with the header of a freelist.

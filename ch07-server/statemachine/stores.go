@@ -19,15 +19,15 @@ import (
 // in reverse. A store can therefore depend on those listed before it, and the keys of a newly
 // installed snapshot are never read with the old permissions.
 var stores = [...]store{
-	{"v2 tree", openTree, replaceTree, hashTree, nil},
-	{"members", openMembers, replaceMembers, hashMembers, nil},
-	{"users and roles", openAuthStore, replaceAuthStore, hashAuthStore, nil},
-	{"alarms", openAlarms, replaceAlarms, hashAlarms, nil},
-	{"leases", openLeases, replaceLeases, hashLeases, closeLeases},
-	{"keys", openKeys, replaceKeys, hashKeys, closeKeys},
+	{"v2 tree", openTree, replaceTree, nil},
+	{"members", openMembers, replaceMembers, nil},
+	{"users and roles", openAuthStore, replaceAuthStore, nil},
+	{"alarms", openAlarms, replaceAlarms, nil},
+	{"leases", openLeases, replaceLeases, closeLeases},
+	{"keys", openKeys, replaceKeys, closeKeys},
 }
 
-// A store describes how to open, replace, hash and close one part of the state.
+// A store describes how to open, replace and close one part of the state.
 type store struct {
 	name string
 
@@ -38,7 +38,6 @@ type store struct {
 	// replace reloads the store after the machine has switched to the database of a snapshot.
 	replace func(m *Machine, tree []byte) error
 
-	hash  func(m *Machine) uint32
 	close func(m *Machine) error // nil if there is nothing to close
 }
 

@@ -87,4 +87,8 @@ func TestAWatchContinuesAfterALostTokenAndALostLeader(t *testing.T) {
 	r := <-c.Watch(soon(t), "k", WithCreatedNotify())
 	require.NoError(t, r.Err())
 	require.True(t, r.Created)
+
+	member.signIns.Store(2)
+	_, err = New(Config{Endpoints: c.Endpoints(), Username: "al", Password: "secret", DisableRetry: true})
+	require.ErrorContains(t, err, "proposal dropped")
 }

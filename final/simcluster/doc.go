@@ -25,6 +25,7 @@
 // # What is not covered
 //
 //   - Computing takes no time, and a member cannot be paused. Only the storm on processes does that.
+//   - A cut affects all connections between two hosts. No connection falls silent while new ones work.
 //   - All members share one clock, so clocks never drift or jump.
 //   - Only the write-ahead log loses unsynced writes. The database needs a real file, and the snapshots are in the
 //     same directory. The simulator of chapter 5 cuts the power while snapshots are written.

@@ -43,6 +43,9 @@ func TestAClusterRecoversFromAPartitionAndAPowerCut(t *testing.T) {
 		c.Reset("m1")
 		heal()
 		time.Sleep(2 * time.Second)
+		c.mu.Lock()
+		assert.Positive(t, c.reached[installing])
+		c.mu.Unlock()
 
 		for _, m := range c.members {
 			c.PowerCut(m.Name)
@@ -136,9 +139,10 @@ func simulate(t *testing.T, conditions Conditions, evidence string, script func(
 	return v
 }
 
-// watchClock panics with the stacks of all goroutines if virtual time stands still for too long in real time, which
-// nobody inside the bubble can notice. The caller must run tick inside the bubble.
+// watchClock panics with the stacks of all goroutines if the storm hangs. Either virtual time stands still, which
+// can be noticed only in real time, or it runs on and on. The caller must run tick inside the bubble.
 func watchClock(t *testing.T) (tick func(context.Context)) {
+	debug.SetTraceback("all")
 	var hasTicked atomic.Bool
 	go func() {
 		for {
@@ -148,14 +152,16 @@ func watchClock(t *testing.T) (tick func(context.Context)) {
 			case <-time.After(30 * time.Second):
 			}
 			if !hasTicked.Swap(false) {
-				debug.SetTraceback("all")
 				panic("virtual time stands still; look for a goroutine that spins or waits for a mutex")
 			}
 		}
 	}()
 
 	return func(ctx context.Context) {
-		for ctx.Err() == nil {
+		for began := time.Now(); ctx.Err() == nil; {
+			if time.Since(began) > 15*time.Minute {
+				panic("the storm does not end; look for a goroutine that ignores its context")
+			}
 			hasTicked.Store(true)
 			select {
 			case <-time.After(100 * time.Millisecond):

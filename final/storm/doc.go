@@ -11,17 +11,21 @@
 //
 // # Safety
 //
-// Every violation names a rule. The following rules say what must never happen. Package consistency checks
-// the first four, and explains how.
+// Every violation names a rule. The following rules have to hold at all times. Package consistency checks the
+// first four, and explains how.
 //
 //	linearizable  each response is the one that chapter 1's model gives, in an order that agrees with real time
 //	once          every revision was created by exactly one request, or by the end of a lease
 //	watch         events are ordered, unique, complete and atomic, and progress notifications are accurate
 //	lease         a lease does not end before the time that its last grant or renewal promised
-//	fencing       a key that is guarded by a lock is never written by an earlier owner after a later one
+//	fencing       a lock has one owner at a time, and an earlier owner never writes after a later one
 //	permission    a user's request is executed if and only if the model allows it
 //	v2            a quorum read in the v2 API returns the last acknowledged write
 //	hash          all members hold the same history
+//
+// The permission rule is lenient in two ways. A watch or a serializable read may rely on any earlier state of the
+// permissions, because its member can be out of date. And a member may reject any token, because it forgets them
+// when it restarts.
 //
 // # Progress
 //
@@ -39,13 +43,19 @@
 // Three more rules are checked only in virtual time, because a busy machine could break them:
 //
 //	latency   in a round without faults, no request takes more than 3 seconds
-//	majority  within 36 seconds, the cluster serves requests and passes on a lock although one member is lost
-//	renewal   a lease that is being renewed survives a round without faults, and also the loss of any one
-//	          member, provided that its TTL is long enough
+//	majority  while one member is lost, another one serves requests, and a waiting mutex gets a released lock;
+//	          the limit is 36 seconds, and begins once the member has been gone for longer than a lease's TTL
+//	renewal   a lease that is being renewed survives a round without faults, and also a round with just one of
+//	          the faults below, provided that its TTL is long enough
 //
-// Long enough means 1.5 times the sum of the outage and the time that it takes to renew all leases on the
-// stream. With the election timeout of [Flags], the outage is 3.5 seconds for a member that is killed or a
-// follower that is cut off, 7 seconds for a leader that is cut off, and 15.5 seconds for a power cut.
+// A client renews all of its leases over one stream, one at a time, and a fault can block that stream. The TTL
+// is long enough if it is 1.5 × (the time to renew all leases + the time for which the stream is blocked).
+// With the election timeout of [Flags], the stream is blocked for at most:
+//
+//	 3.5 s  if a member is killed or a follower is cut off, and during a compaction, a defragmentation, a backup,
+//	        a leadership transfer or a rolling restart
+//	 7 s    if the leader is cut off
+//	15.5 s  if a member loses power
 //
 // # Reading the code
 //

@@ -97,16 +97,17 @@ func killMany(ctx context.Context, in *Injection) (string, error) {
 // Ambush is a series of brief faults, each of which strikes a member at some event inside it. It needs a [Simulation].
 var Ambush = Fault{Name: "ambush", Do: ambush}
 
-func ambush(ctx context.Context, in *Injection) (string, error) {
+func ambush(ctx context.Context, in *Injection) (description string, _ error) {
 	waiting, cancel := context.WithTimeout(ctx, 3*time.Second+in.duration)
 	defer cancel()
 
 	var strikes errgroup.Group
-	for count := 0; ; count++ {
+	for count := 1; ; count++ {
 		name, event := in.simulation.Await(waiting)
 		if waiting.Err() != nil {
-			return fmt.Sprint("×", count), strikes.Wait()
+			return description, strikes.Wait()
 		}
+		description = fmt.Sprint("×", count)
 
 		brief := in.newInjection(in.Rand)
 		brief.setVictim(in.member(name))

@@ -84,6 +84,7 @@ func (c *client) lock(ctx context.Context) {
 type lockQueue struct {
 	owner, quitter, waiter *concurrency.Session
 
+	ownerKey    string        // exists for as long as the owner holds the lock
 	usesService bool          // whether the waiter uses the Lock service
 	waited      chan struct{} // closed when the waiter's call has returned
 	cancel      context.CancelFunc
@@ -105,7 +106,12 @@ func (s *storm) queueForLock(ctx context.Context, useService bool) *lockQueue {
 
 	go func() {
 		defer close(q.waited)
-		_, _ = acquire(ctx, q.waiter, queueName, useService) // a fault may make this fail
+		if _, err := acquire(ctx, q.waiter, queueName, useService); err != nil {
+			return // a fault may cause this
+		}
+		if r, err := s.roaming.Get(ctx, q.ownerKey); err == nil && r.Count > 0 {
+			s.history.report(Violation{Rule: "fencing"}, "at %v, a client got a lock that another still owned", s.history.now())
+		}
 	}()
 	return q
 }
@@ -117,7 +123,7 @@ func (q *lockQueue) fill(ctx context.Context, c *clientv3.Client) (err error) {
 			return err
 		}
 	}
-	if _, err := acquire(ctx, q.owner, queueName, false); err != nil {
+	if q.ownerKey, err = acquire(ctx, q.owner, queueName, false); err != nil {
 		return err
 	}
 

@@ -222,8 +222,8 @@ func (r *round) checkCompacted(ctx context.Context, m *member) error {
 }
 
 // followAutoCompaction keeps telling the history how far an automatic compaction may have gone by now. The
-// members keep each revision for at least the retention period, so a revision that was the newest half a period
-// ago is a safe bound.
+// members keep each revision for at least the retention period, so the revision that was the newest between a
+// quarter and half of a period ago is a safe bound.
 func (s *storm) followAutoCompaction(ctx context.Context) (stop func()) {
 	if s.Retention == 0 {
 		return func() {}

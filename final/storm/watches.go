@@ -126,19 +126,9 @@ func (c *client) runWatch(ctx context.Context, via *clientv3.Client, name string
 	defer c.history.addWatch(w)
 	var last clientv3.WatchResponse
 	for last = range responses {
-		response := &pb.WatchResponse{Header: last.Header, Created: last.Created, Canceled: last.Canceled}
-		if !isPlain || last.CompactRevision > begin+1 { // a plain watch may really have begun earlier
-			response.CompactRevision = last.CompactRevision
-		}
-		for _, e := range last.Events {
-			if e.Kv.ModRevision > begin {
-				response.Events = append(response.Events, (*mvccpb.Event)(e))
-			}
-		}
-		if len(response.Events) > 0 || len(last.Events) == 0 {
+		if response := partAfter(begin, last); len(response.Events) > 0 || len(last.Events) == 0 {
 			c.history.addResponse(w, response)
 		}
-
 		if c.oneIn(20 * (1 + c.Watchers)) { // all watchers on the stream get the reply
 			_ = via.RequestProgress(ctx) // this fails only if the client is closed
 		}
@@ -149,6 +139,20 @@ func (c *client) runWatch(ctx context.Context, via *clientv3.Client, name string
 			"the watch {%v} ended at %v with the error %v", r, c.history.now(), last.Err())
 		sleep(ctx, retryDelay)
 	}
+}
+
+// partAfter returns the part of a response that concerns the revisions after begin. If begin is 0, that is all of it.
+func partAfter(begin int64, r clientv3.WatchResponse) *pb.WatchResponse {
+	part := &pb.WatchResponse{Header: r.Header, Created: r.Created, Canceled: r.Canceled}
+	if begin == 0 || r.CompactRevision > begin+1 {
+		part.CompactRevision = r.CompactRevision
+	}
+	for _, e := range r.Events {
+		if e.Kv.ModRevision > begin {
+			part.Events = append(part.Events, (*mvccpb.Event)(e))
+		}
+	}
+	return part
 }
 
 // watchOptions translates a request to the library's options. Unless the watch is to be plain, it asks for a response

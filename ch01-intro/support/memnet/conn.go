@@ -94,7 +94,7 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 // Invariants:
 //  1. The buffer holds at most limit bytes.
 //  2. Bytes written before closeWrite are read before io.EOF is returned.
-//  3. Every update closes b.changed, which wakes all blocked calls.
+//  3. Every update that could unblock a call closes b.changed, which wakes all blocked calls.
 type buffer struct {
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced whenever the fields below change

@@ -143,6 +143,13 @@ func TestADialWithoutAListenerIsRefused(t *testing.T) {
 	require.Zero(t, n.Open(), "Close closes connections that were not accepted")
 	_, err = l.Accept()
 	require.ErrorIs(t, err, net.ErrClosed)
+
+	n.Cut("a", "b")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err = n.Host("b").DialContext(ctx, "tcp", "a:1")
+	require.ErrorIs(t, err, context.Canceled, "a refusal cannot cross a link that is cut")
+
 	_, err = n.Host("c").Listen("a:1")
 	require.NoError(t, err, "the address is free again")
 }

@@ -32,7 +32,8 @@ type Network struct {
 	mu        sync.Mutex
 	changed   chan struct{} // closed and replaced when a route changes
 	listeners map[string]*listener
-	links     map[*link]bool // the connections that are open at one end at least
+	hosts     map[string]string // for each address, the last host that has listened on it
+	links     map[*link]bool    // the connections that are open at one end at least
 	routes    map[direction]route
 }
 
@@ -66,6 +67,7 @@ func NewSize(bufferBytes int) *Network {
 		bufferBytes: max(bufferBytes, 1),
 		changed:     make(chan struct{}),
 		listeners:   map[string]*listener{},
+		hosts:       map[string]string{},
 		links:       map[*link]bool{},
 		routes:      map[direction]route{},
 	}
@@ -88,7 +90,7 @@ func (h Host) Listen(addr string) (net.Listener, error) {
 		return nil, fmt.Errorf("memnet: listen %s: address already in use", addr)
 	}
 	l := &listener{h: h, addr: Addr(addr), incoming: make(chan *conn, backlog), closed: make(chan struct{})}
-	h.n.listeners[addr] = l
+	h.n.listeners[addr], h.n.hosts[addr] = l, h.name
 	return l, nil
 }
 
@@ -126,10 +128,7 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 func (h Host) roundTrip(addr string) time.Duration {
 	h.n.mu.Lock()
 	defer h.n.mu.Unlock()
-	if l := h.n.listeners[addr]; l != nil {
-		return h.n.RoundTrip + 2*h.n.routes[direction{h.name, l.h.name}].delay
-	}
-	return h.n.RoundTrip
+	return h.n.RoundTrip + 2*h.n.routes[direction{h.name, h.n.hosts[addr]}].delay
 }
 
 // connect makes one attempt to connect to addr. If the link is cut, connect returns a channel instead
@@ -141,10 +140,10 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 
 	l := n.listeners[addr]
 	switch {
+	case n.routes[direction{h.name, n.hosts[addr]}].cut: // not even a refusal can get through
+		return nil, n.changed, nil
 	case l == nil:
 		return nil, nil, ErrRefused
-	case n.routes[direction{h.name, l.h.name}].cut:
-		return nil, n.changed, nil
 	}
 
 	out, in := newBuffer(n.bufferBytes), newBuffer(n.bufferBytes)
