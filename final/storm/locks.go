@@ -104,15 +104,7 @@ func (s *storm) queueForLock(ctx context.Context, useService bool) *lockQueue {
 		return nil
 	}
 
-	go func() {
-		defer close(q.waited)
-		if _, err := acquire(ctx, q.waiter, queueName, useService); err != nil {
-			return // a fault may cause this
-		}
-		if r, err := s.roaming.Get(ctx, q.ownerKey); err == nil && r.Count > 0 {
-			s.history.report(Violation{Rule: "fencing"}, "at %v, a client got a lock that another still owned", s.history.now())
-		}
-	}()
+	go q.wait(ctx, s)
 	return q
 }
 
@@ -131,6 +123,19 @@ func (q *lockQueue) fill(ctx context.Context, c *clientv3.Client) (err error) {
 	defer cancel()
 	_, _ = acquire(briefly, q.quitter, queueName, false) // the lock is taken, so this times out
 	return nil
+}
+
+// wait has the waiter ask for the lock. A fault may make that fail, but if it succeeds, the owner must be gone.
+func (q *lockQueue) wait(ctx context.Context, s *storm) {
+	_, err := acquire(ctx, q.waiter, queueName, q.usesService)
+	close(q.waited)
+	if err != nil {
+		return
+	}
+
+	if r, err := s.roaming.Get(ctx, q.ownerKey); err == nil && r.Count > 0 {
+		s.history.report(Violation{Rule: "fencing"}, "at %v, a client got a lock that another still owned", s.history.now())
+	}
 }
 
 // release ends the owner's session, and returns an error unless the waiter then stops waiting.
