@@ -43,8 +43,9 @@
 // Three more rules are checked only in virtual time, because a busy machine could break them:
 //
 //	latency   in a round without faults, no request takes more than 3 seconds
-//	majority  while one member is lost, another one serves requests, and a waiting mutex gets a released lock;
-//	          the limit is 36 seconds, and begins once the member has been gone for longer than a lease's TTL
+//	majority  while one member is lost, another one serves requests, and a mutex that requires a leader stops
+//	          waiting when the lock is released; the limit is 36 seconds, and begins once the member has been
+//	          gone for longer than a lease's TTL
 //	renewal   a lease that is being renewed survives a round without faults, and also a round with just one of
 //	          the faults below, provided that its TTL is long enough
 //

@@ -47,6 +47,9 @@ func (s *storm) chooseFaults(random *rand.Rand) (faults []Fault) {
 	return faults
 }
 
+// isSingleLoss reports whether the loss of one member is the only fault in a round.
+func isSingleLoss(faults []Fault) bool { return len(faults) == 1 && faults[0].losesMember }
+
 // injectFaults injects the faults of one round at random times, so that they may overlap. Once they are
 // all over, it returns a description of each one that took place.
 func (r *round) injectFaults(ctx context.Context, random *rand.Rand, faults []Fault) ([]string, error) {
@@ -60,7 +63,7 @@ func (r *round) injectFaults(ctx context.Context, random *rand.Rand, faults []Fa
 	var all sync.WaitGroup
 	for i, f := range faults {
 		in := r.newInjection(random)
-		in.isSingleLoss = f.losesMember && len(faults) == 1 && r.simulation != nil
+		in.isSingleLoss = isSingleLoss(faults) && r.simulation != nil
 		all.Go(func() {
 			sleep(ctx, time.Duration(300+in.IntN(1000*len(faults)))*time.Millisecond)
 			event := in.aim(ctx, favorite)

@@ -217,12 +217,19 @@ type round struct {
 }
 
 func (s *storm) beginRound(ctx context.Context, random *rand.Rand, faults []Fault) *round {
+	// The balancer may send a call to a member that is cut off any number of times, and each attempt waits for the
+	// request timeout. As with etcd's client, only a call that requires a leader is sure to get away in time.
+	queueCtx := ctx
+	if isSingleLoss(faults) {
+		queueCtx = clientv3.WithRequireLeader(ctx)
+	}
+
 	_, head := s.history.revisions()
 	return &round{
 		storm:         s,
 		firstRevision: head,
 		stopWatches:   s.startWatches(ctx, random.Uint64()),
-		queue:         s.queueForLock(ctx, random.IntN(3) == 0),
+		queue:         s.queueForLock(queueCtx, random.IntN(3) == 0),
 		leases:        s.keepLeases(ctx, faults),
 	}
 }
