@@ -108,8 +108,9 @@ func chooseFlags(r *rand.Rand, cfg storm.Config, hasCheckpoints bool) []string {
 		fmt.Sprint("--experimental-enable-lease-checkpoint=", hasCheckpoints),
 		fmt.Sprint("--experimental-enable-lease-checkpoint-persist=", hasCheckpoints && r.IntN(2) == 0),
 
-		// A token has to outlast the request timeout of 6 seconds. Otherwise a client can go around in a circle: its
-		// read times out at a member that is cut off, the next member rejects the token, and the third issues a new one.
+		// A token has to outlast the request timeout of 6 seconds. Otherwise a client can go around in a circle.
+		// Its read times out at a member that is cut off, the next member rejects the token, and the third one
+		// issues a new token.
 		fmt.Sprint("--auth-token-ttl=", oneOf(r, 8, 300)))
 	if cfg.NotifiesProgress {
 		flags = append(flags, "--watch-progress-notify-interval=2s")
