@@ -105,8 +105,11 @@ func chooseFlags(r *rand.Rand, cfg storm.Config, hasCheckpoints bool) []string {
 		fmt.Sprint("--quota-backend-bytes=", oneOf(r, 1<<20, 1<<27, 1<<27)),
 		fmt.Sprint("--auto-compaction-retention=", cfg.Retention),
 		fmt.Sprint("--compaction-batch-limit=", oneOf(r, 10, 1000)),
+
+		// As in etcd, checkpoints are safe only if they are persisted. Otherwise a leader that has forgotten one in a
+		// restart does not clear it when the lease is renewed, and the next leader lets that lease expire too early.
 		fmt.Sprint("--experimental-enable-lease-checkpoint=", hasCheckpoints),
-		fmt.Sprint("--experimental-enable-lease-checkpoint-persist=", hasCheckpoints && r.IntN(2) == 0),
+		fmt.Sprint("--experimental-enable-lease-checkpoint-persist=", hasCheckpoints),
 
 		// A token has to outlast the request timeout of 6 seconds. Otherwise a client can go around in a circle.
 		// Its read times out at a member that is cut off, the next member rejects the token, and the third one
