@@ -140,6 +140,10 @@ func (b *backend) runDefrag() (err error) {
 }
 
 func (b *backend) DefragStep() (done bool, err error) {
+	// Closing the old file may have to wait for a backup, and must not block StopDefrag meanwhile.
+	afterUnlock := func() {}
+	defer func() { afterUnlock() }()
+
 	b.defragMu.Lock()
 	defer b.defragMu.Unlock()
 
@@ -156,7 +160,7 @@ func (b *backend) DefragStep() (done bool, err error) {
 		free := keepBlocks(b.cfg.Path)
 		err = b.switchFiles(d)
 		if err == nil {
-			b.closeOldFile(old, snapshots, free)
+			afterUnlock = func() { b.closeOldFile(old, snapshots, free) }
 			return true, nil
 		}
 		free() // the file has not been replaced, so this only closes it

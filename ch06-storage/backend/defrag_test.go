@@ -443,3 +443,26 @@ func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 		require.NoError(t, backup.Close())
 	}
 }
+
+func TestStopDefragDoesNotWaitForABackup(t *testing.T) {
+	b := withLeases(t)
+	if b.closeToRename || initialMmap(b.cfg) == 0 {
+		t.Skip("here the switch waits for readers")
+	}
+	b.oldFileTimeout = time.Hour
+	renamed := make(chan struct{})
+	b.crashPoint = func(point string) {
+		if point == "renamed" {
+			close(renamed)
+		}
+	}
+
+	snapshot := b.Snapshot()
+	result := make(chan error)
+	go func() { result <- b.Defrag() }()
+	<-renamed
+	b.StopDefrag()
+
+	require.NoError(t, snapshot.Close())
+	require.NoError(t, <-result)
+}
