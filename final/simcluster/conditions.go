@@ -106,8 +106,9 @@ func chooseFlags(r *rand.Rand, cfg storm.Config, hasCheckpoints bool) []string {
 		fmt.Sprint("--auto-compaction-retention=", cfg.Retention),
 		fmt.Sprint("--compaction-batch-limit=", oneOf(r, 10, 1000)),
 
-		// As in etcd, checkpoints are safe only if they are persisted. Otherwise a leader that has forgotten one in a
-		// restart does not clear it when the lease is renewed, and the next leader lets that lease expire too early.
+		// Without persistence, a renewed lease has been seen to expire too early. The likely cause, which etcd
+		// shares, is that a leader forgets a checkpoint when it restarts. It then does not clear the checkpoint
+		// when the lease is renewed, and the next leader uses it.
 		fmt.Sprint("--experimental-enable-lease-checkpoint=", hasCheckpoints),
 		fmt.Sprint("--experimental-enable-lease-checkpoint-persist=", hasCheckpoints),
 

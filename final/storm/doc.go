@@ -43,11 +43,12 @@
 // Three more rules are checked only in virtual time, because a busy machine could break them:
 //
 //	latency   in a round without faults, no request takes more than 3 seconds
-//	majority  while one member is lost, another one serves requests, and a mutex that requires a leader stops
-//	          waiting when the lock is released; the limit is 36 seconds, and begins once the member has been
-//	          gone for longer than a lease's TTL
+//	majority  while one member is lost, the others serve requests and hand a released lock to its waiter
 //	renewal   a lease that is being renewed survives a round without faults, and also a round with just one of
 //	          the faults below, provided that its TTL is long enough
+//
+// The majority rule allows 36 seconds, which begin once the member has been gone for longer than a lease's TTL.
+// It applies only to a waiter whose calls require a leader.
 //
 // A client renews all of its leases over one stream, one at a time, and a fault can block that stream. The TTL
 // is long enough if it is 1.5 × (the time to renew all leases + the time for which the stream is blocked).

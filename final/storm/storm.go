@@ -217,8 +217,8 @@ type round struct {
 }
 
 func (s *storm) beginRound(ctx context.Context, random *rand.Rand, faults []Fault) *round {
-	// The balancer may send a call to a member that is cut off any number of times, and each attempt waits for the
-	// request timeout. As with etcd's client, only a call that requires a leader is sure to get away in time.
+	// The balancer may retry a call on the same cut-off member many times, and each attempt waits for the request
+	// timeout. A call that requires a leader fails there immediately, so only such a call can meet a time limit.
 	queueCtx := ctx
 	if isSingleLoss(faults) {
 		queueCtx = clientv3.WithRequireLeader(ctx)
