@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"unicode"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
@@ -20,19 +22,21 @@ var (
 		ZH: "where 名稱：從etcd的名稱找到本專案的，或反過來",
 	}
 	whereUsage = lang.Text{
-		EN: "Name a function, type or file from etcd or from this project: go run ./ch01-intro where maybeCommit",
-		ZH: "請指定etcd或本專案的一個函式、型別或檔案：go run ./ch01-intro where maybeCommit",
+		EN: "Name a function, type, field or file, or a section of the book: go run ./ch01-intro where maybeCommit",
+		ZH: "請指定一個函式、型別、欄位或檔案，或者書中的節號：go run ./ch01-intro where maybeCommit",
 	}
 	notInBridge = lang.Text{EN: "No walk lists %q.", ZH: "沒有任何導讀列出%q。"}
 	today       = lang.Text{EN: "today", ZH: "現在"}
 	inProject   = lang.Text{EN: "ours", ZH: "本專案"}
+	alsoIn      = lang.Text{EN: "Also in these walks:", ZH: "這些導讀也提到了它："}
 	walkLabel   = lang.Text{EN: "walk", ZH: "導讀"}
 )
 
 func whereTool(args []string) int { return where(os.DirFS("."), args, os.Stdout, os.Stderr) }
 
 // where looks up a name in the table that maps etcd's declarations to this project's (see
-// walk.BridgeFile). It prints the rows that mention the name, and returns the exit status.
+// walk.BridgeFile). It prints the rows that mention the name, or the walks for a section of the book, and
+// returns the exit status.
 func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	flags := flag.NewFlagSet("where", flag.ContinueOnError)
 	flags.SetOutput(stderr)
@@ -48,6 +52,11 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 		return 2
 	}
 
+	out := lang.Story{Out: stdout, In: *language}
+	if unicode.IsDigit(rune(name[0])) && showSection(out, top, name) {
+		return 0
+	}
+
 	// Ignore errors in individual rows. Some rows are out of date in a lab's workspace, but the
 	// remaining rows are still useful.
 	bridge, err := walk.ReadBridge(top)
@@ -57,17 +66,18 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	}
 
 	var known []string
-	out := lang.Story{Out: stdout, In: *language}
-	found := false
+	var found walk.Bridge
 	for _, row := range bridge {
 		names := namesOf(row)
 		known = append(known, names...)
 		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) {
-			showRow(out, top, row)
-			found = true
+			found = append(found, row)
 		}
 	}
-	if found {
+	if found != nil {
+		slices.SortStableFunc(found, func(a, b walk.Row) int { return rank(a) - rank(b) })
+		showRow(out, top, found[0])
+		showOthers(out, found[1:])
 		return 0
 	}
 
@@ -78,6 +88,52 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	}
 	scene.Suggest(problems, name, known)
 	return 1
+}
+
+// showSection prints the walks for a section of the book, such as 3.1.4, and reports whether there are any.
+func showSection(story lang.Story, top fs.FS, number string) (found bool) {
+	walks, _ := walk.Read(top, story.In) // a walk that has mistakes is left out
+	for _, w := range walks {
+		if strings.HasPrefix(w.BookSection()+".", number+".") {
+			fmt.Fprintln(story.Out, lang.Pad(w.File(), 44), w.Title)
+			found = true
+		}
+	}
+	return found
+}
+
+// rank returns a lower number for a better match. The book reads etcd's code from chapter 3 on, so the best match
+// is in a walk for one of those sections. The other walks only refer to the code.
+func rank(row walk.Row) int {
+	switch {
+	case row.Walk < "3" || strings.Contains(row.Walk, "-"):
+		return 2
+	case row.IsFields:
+		return 1
+	}
+	return 0
+}
+
+// showOthers prints one line for each of the first few rows.
+func showOthers(story lang.Story, rows walk.Bridge) {
+	const maxLines = 10
+
+	var lines []string
+	for _, row := range rows {
+		var name string
+		if places := slices.Concat(row.Book, row.Today); len(places) > 0 {
+			name = cmp.Or(places[0].Symbol, places[0].Path)
+		}
+		if line := lang.Pad(row.Walk, 18) + name; !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) > maxLines {
+		lines = append(lines[:maxLines], "…")
+	}
+	if lines != nil {
+		fmt.Fprintf(story.Out, "\n%s\n%s\n", alsoIn.In(story.In), strings.Join(lines, "\n"))
+	}
 }
 
 // namesOf returns all the names under which a user can look up the row, such as raft.maybeCommit,
@@ -114,14 +170,15 @@ func showOurs(story lang.Story, names []walk.Name) {
 }
 
 func showRow(story lang.Story, top fs.FS, row walk.Row) {
-	fmt.Fprintln(story.Out)
 	for _, p := range row.Book {
-		showPlace(story, "3.3", p.Symbol, p.URL)
+		showPlace(story, "3.3", p.Symbol, p.URL())
 	}
 	for _, p := range row.Today {
-		showPlace(story, today.In(story.In), p.Symbol, p.URL)
+		showPlace(story, today.In(story.In), p.Symbol, p.URL())
 	}
-	showOurs(story, row.Ours)
+	if !row.IsFields {
+		showOurs(story, row.Ours)
+	}
 
 	files, _ := fs.Glob(top, walk.Walk{Chapter: "ch*", ID: row.Walk}.FileIn(story.In)) // the pattern is well-formed
 	showPlace(story, walkLabel.In(story.In), row.Walk, strings.Join(files, " "))

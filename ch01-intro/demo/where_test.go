@@ -15,9 +15,14 @@ func TestWhere(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"maybeCommit", 0, "ch02-raft/paper/replicate.go:"},
+		{"maybeCommit", 0, "ch03-etcdraft/raft/"},
+		{"3.1.4", 0, "ch03-etcdraft/book/en/3.1.4.md"},
+		{"6.2.1", 0, "6.2.1d The store"},
+		{"readwaitc", 0, "EtcdServer.readwaitc"},
+		{"stepLeader", 0, "walk    3.1.5"},
+		{"raft.go", 0, "\n…\n"},
 		{"advancecommitindex", 0, "https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go#L549"},
-		{"raft.maybeCommit -lang zh", 0, "ch02-raft/book/zh-CN/2.2.md"},
+		{"raft.maybeCommit -lang zh", 0, "ch03-etcdraft/book/zh-CN/3.1."},
 		{"noSuchName", 1, "No walk lists"},
 		{"demo.showOurs", 0, "ch01-intro/demo/where.go:"},
 		{"maybeComit", 1, "Did you mean maybeCommit?"},
@@ -27,6 +32,7 @@ func TestWhere(t *testing.T) {
 		var out strings.Builder
 		require.Equal(t, c.status, where(os.DirFS("../.."), strings.Fields(c.args), &out, &out), c.args)
 		require.Contains(t, out.String(), c.want)
+		require.Less(t, strings.Count(out.String(), "\n"), 24, "%s does not fit on a screen", c.args)
 	}
 	var out strings.Builder
 	require.Equal(t, 1, where(os.DirFS("."), []string{"maybeCommit"}, &out, &out))

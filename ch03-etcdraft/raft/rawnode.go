@@ -87,14 +87,14 @@ func (rn *RawNode) Bootstrap(peers []Peer) error {
 		return errors.New("the Storage already has a log, so this is not a new cluster")
 	}
 
-	ents := make([]pb.Entry, len(peers))
+	var ents []pb.Entry
 	for i, peer := range peers {
 		cc := pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: peer.ID, Context: peer.Context}
 		data, err := cc.Marshal()
 		if err != nil {
 			return fmt.Errorf("encode the bootstrap change for member %x: %w", peer.ID, err)
 		}
-		ents[i] = pb.Entry{Type: pb.EntryConfChange, Term: 1, Index: uint64(i) + 1, Data: data}
+		ents = append(ents, pb.Entry{Type: pb.EntryConfChange, Term: 1, Index: uint64(i) + 1, Data: data})
 	}
 
 	r.becomeFollower(1, None)

@@ -34,6 +34,9 @@ type DeleteRangeResponse struct {
 	PrevKvs []mvccpb.RawKeyValue
 }
 
+// GetHeader returns r.Header, like the method of the generated type.
+func (r *DeleteRangeResponse) GetHeader() *pb.ResponseHeader { return r.Header }
+
 // A TxnResponse is the result of a TxnRequest. It has one ResponseOp for each operation in the branch
 // that was taken.
 type TxnResponse struct {
@@ -41,6 +44,9 @@ type TxnResponse struct {
 	Succeeded bool
 	Responses []ResponseOp
 }
+
+// GetHeader returns r.Header, like the method of the generated type.
+func (r *TxnResponse) GetHeader() *pb.ResponseHeader { return r.Header }
 
 // A ResponseOp is the result of one operation in a transaction. At most one field is set.
 type ResponseOp struct {

@@ -166,10 +166,7 @@ func (c *ServerConfig) MemberDir() string { return filepath.Join(c.DataDir, "mem
 
 // WALDir returns the directory of the write-ahead log.
 func (c *ServerConfig) WALDir() string {
-	if c.DedicatedWALDir != "" {
-		return c.DedicatedWALDir
-	}
-	return filepath.Join(c.MemberDir(), "wal")
+	return cmp.Or(c.DedicatedWALDir, filepath.Join(c.MemberDir(), "wal"))
 }
 
 // SnapDir returns the directory that holds the Raft snapshots and the database.

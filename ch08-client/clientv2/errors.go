@@ -108,21 +108,18 @@ type ClusterError struct {
 }
 
 // Error returns the message of [ErrClusterUnavailable], followed by one line for each endpoint.
-func (ce *ClusterError) Error() string {
-	s := ErrClusterUnavailable.Error()
-	for i, e := range ce.Errors {
-		s += fmt.Sprintf("; error #%d: %s\n", i, e)
-	}
-	return s
-}
+func (ce *ClusterError) Error() string { return ErrClusterUnavailable.Error() + ce.list("; ") }
 
 // Detail returns one line for each endpoint, without the leading summary.
-func (ce *ClusterError) Detail() string {
-	var s strings.Builder
-	for i, e := range ce.Errors {
-		fmt.Fprintf(&s, "error #%d: %s\n", i, e)
+func (ce *ClusterError) Detail() string { return ce.list("") }
+
+// list returns one line for each endpoint, each of which begins with prefix.
+func (ce *ClusterError) list(prefix string) string {
+	var lines strings.Builder
+	for i, err := range ce.Errors {
+		fmt.Fprintf(&lines, "%serror #%d: %s\n", prefix, i, err)
 	}
-	return s.String()
+	return lines.String()
 }
 
 // Unwrap returns ErrClusterUnavailable and the error of each endpoint.

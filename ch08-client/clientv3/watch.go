@@ -36,7 +36,7 @@ func (e *Event) IsCreate() bool {
 
 // IsModify reports whether the event is a put that updated an existing key.
 func (e *Event) IsModify() bool {
-	return e.Type == EventTypePut && e.Kv.CreateRevision != e.Kv.ModRevision
+	return e.Type == EventTypePut && !e.IsCreate()
 }
 
 // WatchResponse is one message from a watch. The events of a revision are never split across responses.

@@ -47,62 +47,52 @@ type authServer struct {
 
 func newAuthServer(hdr header, s AuthService) *authServer { return &authServer{hdr: hdr, auth: s} }
 
-// complete fills in the header of resp or, if the call failed, converts err to a gRPC status.
-func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](s *authServer, resp Resp, err error) (Resp, error) {
-	if err != nil {
-		var none Resp
-		return none, togRPCError(err)
-	}
-	s.hdr.fill(resp.GetHeader())
-	return resp, nil
-}
-
 // AuthEnable enables authentication. It fails unless a user named root exists and has the root role.
 func (s *authServer) AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error) {
 	resp, err := s.auth.AuthEnable(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // AuthDisable disables authentication.
 func (s *authServer) AuthDisable(ctx context.Context, r *pb.AuthDisableRequest) (*pb.AuthDisableResponse, error) {
 	resp, err := s.auth.AuthDisable(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // AuthStatus reports whether authentication is enabled. The method was added in etcd 3.5.
 func (s *authServer) AuthStatus(ctx context.Context, r *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
 	resp, err := s.auth.AuthStatus(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // Authenticate checks a user's password and returns a token.
 func (s *authServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	resp, err := s.auth.Authenticate(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserAdd adds a user.
 func (s *authServer) UserAdd(ctx context.Context, r *pb.AuthUserAddRequest) (*pb.AuthUserAddResponse, error) {
 	resp, err := s.auth.UserAdd(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserGet lists a user's roles.
 func (s *authServer) UserGet(ctx context.Context, r *pb.AuthUserGetRequest) (*pb.AuthUserGetResponse, error) {
 	resp, err := s.auth.UserGet(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserList lists the users.
 func (s *authServer) UserList(ctx context.Context, r *pb.AuthUserListRequest) (*pb.AuthUserListResponse, error) {
 	resp, err := s.auth.UserList(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserDelete removes a user.
 func (s *authServer) UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest) (*pb.AuthUserDeleteResponse, error) {
 	resp, err := s.auth.UserDelete(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserChangePassword sets a new password for a user.
@@ -110,7 +100,7 @@ func (s *authServer) UserChangePassword(
 	ctx context.Context, r *pb.AuthUserChangePasswordRequest,
 ) (*pb.AuthUserChangePasswordResponse, error) {
 	resp, err := s.auth.UserChangePassword(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserGrantRole gives a user a role.
@@ -118,7 +108,7 @@ func (s *authServer) UserGrantRole(
 	ctx context.Context, r *pb.AuthUserGrantRoleRequest,
 ) (*pb.AuthUserGrantRoleResponse, error) {
 	resp, err := s.auth.UserGrantRole(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // UserRevokeRole takes a role away from a user.
@@ -126,31 +116,31 @@ func (s *authServer) UserRevokeRole(
 	ctx context.Context, r *pb.AuthUserRevokeRoleRequest,
 ) (*pb.AuthUserRevokeRoleResponse, error) {
 	resp, err := s.auth.UserRevokeRole(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // RoleAdd adds a role.
 func (s *authServer) RoleAdd(ctx context.Context, r *pb.AuthRoleAddRequest) (*pb.AuthRoleAddResponse, error) {
 	resp, err := s.auth.RoleAdd(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // RoleGet lists the permissions of a role.
 func (s *authServer) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb.AuthRoleGetResponse, error) {
 	resp, err := s.auth.RoleGet(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // RoleList lists the roles.
 func (s *authServer) RoleList(ctx context.Context, r *pb.AuthRoleListRequest) (*pb.AuthRoleListResponse, error) {
 	resp, err := s.auth.RoleList(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // RoleDelete removes a role.
 func (s *authServer) RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest) (*pb.AuthRoleDeleteResponse, error) {
 	resp, err := s.auth.RoleDelete(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // RoleGrantPermission gives a role permission to access a range of keys.
@@ -158,7 +148,7 @@ func (s *authServer) RoleGrantPermission(
 	ctx context.Context, r *pb.AuthRoleGrantPermissionRequest,
 ) (*pb.AuthRoleGrantPermissionResponse, error) {
 	resp, err := s.auth.RoleGrantPermission(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }
 
 // RoleRevokePermission takes a permission away from a role.
@@ -166,5 +156,5 @@ func (s *authServer) RoleRevokePermission(
 	ctx context.Context, r *pb.AuthRoleRevokePermissionRequest,
 ) (*pb.AuthRoleRevokePermissionResponse, error) {
 	resp, err := s.auth.RoleRevokePermission(ctx, r)
-	return complete(s, resp, err)
+	return complete(&s.hdr, resp, err)
 }

@@ -17,13 +17,12 @@ import (
 // checkRangeRequest rejects a request that has no key, or has an unknown sort order or sort target.
 // The error for an unknown sort option is the one that etcd 3.6 returns; etcd 3.4 crashes instead.
 func checkRangeRequest(r *pb.RangeRequest) error {
-	if len(r.Key) == 0 {
+	_, isKnownOrder := pb.RangeRequest_SortOrder_name[int32(r.SortOrder)]
+	_, isKnownTarget := pb.RangeRequest_SortTarget_name[int32(r.SortTarget)]
+	switch {
+	case len(r.Key) == 0:
 		return rpctypes.ErrGRPCEmptyKey
-	}
-	if _, ok := pb.RangeRequest_SortOrder_name[int32(r.SortOrder)]; !ok {
-		return rpctypes.ErrGRPCInvalidSortOption
-	}
-	if _, ok := pb.RangeRequest_SortTarget_name[int32(r.SortTarget)]; !ok {
+	case !isKnownOrder || !isKnownTarget:
 		return rpctypes.ErrGRPCInvalidSortOption
 	}
 	return nil

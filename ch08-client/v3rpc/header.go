@@ -34,6 +34,16 @@ func (h *header) fill(rh *pb.ResponseHeader) {
 	}
 }
 
+// complete fills in the header of resp or, if the call failed, converts err to a gRPC status.
+func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](h *header, resp Resp, err error) (Resp, error) {
+	if err != nil {
+		var none Resp
+		return none, togRPCError(err)
+	}
+	h.fill(resp.GetHeader())
+	return resp, nil
+}
+
 // identify sets the cluster ID, the member ID and the Raft term in rh, and returns rh.
 func (h *header) identify(rh *pb.ResponseHeader) *pb.ResponseHeader {
 	rh.ClusterId = h.clusterID

@@ -95,11 +95,7 @@ func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*
 		return nil, err
 	}
 	resp, err := s.kv.DeleteRange(ctx, r)
-	if err != nil {
-		return nil, togRPCError(err)
-	}
-	s.hdr.fill(resp.Header)
-	return resp, nil
+	return complete(&s.hdr, resp, err)
 }
 
 // Txn executes a transaction atomically. Only the outermost header is filled in. The headers of the
@@ -109,19 +105,11 @@ func (s *kvServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnRespons
 		return nil, err
 	}
 	resp, err := s.kv.Txn(ctx, r)
-	if err != nil {
-		return nil, togRPCError(err)
-	}
-	s.hdr.fill(resp.Header)
-	return resp, nil
+	return complete(&s.hdr, resp, err)
 }
 
 // Compact discards the history before a revision.
 func (s *kvServer) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	resp, err := s.kv.Compact(ctx, r)
-	if err != nil {
-		return nil, togRPCError(err)
-	}
-	s.hdr.fill(resp.Header)
-	return resp, nil
+	return complete(&s.hdr, resp, err)
 }

@@ -15,6 +15,9 @@
 //	files.go      serves the project's documents, folders and source files
 //	read.go       renders a walk together with the code at its stops
 //	source.go     formats code as HTML
+//	etcd.go       downloads and serves the source of the real etcd
+//	versions.go   finds etcd's code for a stop, and puts the stop's notes next to its lines
+//	lines.go      shows which lines of the book's etcd ran during a recorded event
 //	cues.go       adds the picture to a walk; words.go has its labels
 //	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
 //	game.go       renders the game "Lose a write"; game/ holds its levels and plays the moves
@@ -33,10 +36,10 @@
 package companion
 
 import (
-	"bytes"
 	"embed"
 	"fmt"
 	"html/template"
+	"io"
 	"io/fs"
 	"net/http"
 	"slices"
@@ -44,7 +47,9 @@ import (
 	"sync"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/ch02-raft/sim/record"
+	"insideetcd/final/upstream"
 )
 
 //go:embed pages static
@@ -57,6 +62,13 @@ type Options struct {
 
 	// Root is any folder within the project. The go command needs it to compile the simulator; see simulator.go.
 	Root string
+
+	// ShowEtcd makes the pages show etcd's source, which is downloaded when a reader first needs it. Otherwise
+	// they only link to it.
+	ShowEtcd bool
+
+	// Recorded, if not nil, returns the reader's latest recording of the book's etcd, with one element for each member.
+	Recorded func() []upstream.Recording
 
 	// Language is the language of the page that the browser is sent to first.
 	Language lang.Language
@@ -84,6 +96,9 @@ type companion struct {
 	books     map[lang.Language]func() *book
 	rules     func() []rulePlace
 	bugs      func() map[string]plantedBug
+	bridge    func() walk.Bridge
+	comments  func() walk.Comments
+	etcd      etcdSource
 	played    sync.Map // caches the playground.Run of each scene that a walk refers to, by the scene's name
 
 	compiling sync.Mutex // held while a simulator is being compiled
@@ -98,6 +113,8 @@ func New(o Options) http.Handler {
 		books:     map[lang.Language]func() *book{},
 		rules:     sync.OnceValue(func() []rulePlace { return findRules(o.Project) }),
 		bugs:      sync.OnceValue(func() map[string]plantedBug { return readBugs(o.Project) }),
+		bridge:    sync.OnceValue(func() walk.Bridge { return readBridge(o.Project) }),
+		comments:  sync.OnceValue(func() walk.Comments { return walk.ReadComments(o.Project) }),
 	}
 
 	mux := http.NewServeMux()
@@ -124,6 +141,12 @@ func New(o Options) http.Handler {
 		"index.json": c.index,
 		"run.json":   c.serveRun,
 		"{path...}":  c.file,
+	}
+	if o.ShowEtcd {
+		mux.HandleFunc("POST /download", c.serveDownload)
+		routes["etcd/{path...}"] = c.etcdFile
+		routes["lines/{event}"] = c.functionsThatRan
+		routes["lines.json"] = c.serveLines
 	}
 	if o.Site {
 		routes["code"] = func(p *page) { p.render(http.StatusOK, "code") }
@@ -154,6 +177,7 @@ type page struct {
 	r        *http.Request
 	template *template.Template
 	book     *book
+	etcd     *etcdSource // nil if the pages only link to etcd's source
 
 	In      lang.Language
 	Site    bool
@@ -161,6 +185,9 @@ type page struct {
 	Tab     string   // the active tab in the navigation bar, such as "map" or "read"
 	Modules []string // the scripts in static/ to load in addition to page.js
 	Content any      // the data for the page's own template
+
+	// Missing is not nil if the page would show etcd's source, but it has not been downloaded.
+	Missing *missingSource
 
 	// Description summarizes the page for search engines and link previews. It may be empty.
 	Description string
@@ -171,7 +198,7 @@ type page struct {
 
 func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Language) *page {
 	path := strings.TrimPrefix(r.URL.Path, "/"+l.String()+"/")
-	return &page{
+	p := &page{
 		w:        w,
 		r:        r,
 		template: c.templates[l],
@@ -180,6 +207,10 @@ func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Langu
 		Site:     c.Site,
 		path:     func(lang.Language) string { return path },
 	}
+	if c.ShowEtcd {
+		p.etcd = &c.etcd
+	}
+	return p
 }
 
 // Link returns the URL of a path, in the language of the page.
@@ -205,7 +236,7 @@ func (p *page) Languages() (links []link) {
 
 // render executes the named template from pages/, and sends the result with the given HTTP status.
 func (p *page) render(status int, name string) {
-	var html bytes.Buffer
+	var html strings.Builder
 	if err := p.template.ExecuteTemplate(&html, name+".html", p); err != nil {
 		http.Error(p.w, err.Error(), http.StatusInternalServerError)
 		return
@@ -215,7 +246,7 @@ func (p *page) render(status int, name string) {
 	}
 	p.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	p.w.WriteHeader(status)
-	_, _ = p.w.Write(html.Bytes())
+	_, _ = io.WriteString(p.w, p.withLocalLinks(html.String()))
 }
 
 var (

@@ -32,6 +32,12 @@ func (d frontDoor) JSON() (string, error) {
 // home serves the front door, a map on which the reader's put travels through the code of all eight
 // lessons. The map also works without the project's files, but then it has no links.
 func (c *companion) home(p *page) {
+	// Prepare what the first walk needs while the reader is looking at this page.
+	if c.ShowEtcd {
+		go c.bridge()
+		go c.etcd.current()
+	}
+
 	door := frontDoor{Words: translateWords(mapWords, p.In), Pages: []bookPage{}, HasCluster: c.Cluster != nil}
 	for _, w := range p.book.walks {
 		door.Pages = append(door.Pages, bookPage{w.ID, w.Title, p.Link(w.File()), w.IsLesson()})

@@ -16,7 +16,12 @@ func (c *companion) live(p *page) {
 		walks[w.ID] = link{Text: w.Title, URL: p.Link(w.File())}
 	}
 	// Marshal cannot fail for these types.
-	data, _ := json.Marshal(map[string]any{"words": words, "walks": walks, "hasSources": c.Project != nil})
+	data, _ := json.Marshal(map[string]any{
+		"words":      words,
+		"walks":      walks,
+		"hasSources": c.Project != nil,
+		"canRecord":  c.Recorded != nil,
+	})
 
 	p.Tab = "live"
 	p.Title = words["title"]
@@ -48,7 +53,9 @@ var liveWords = map[string]lang.Text{
 		EN: "This is a recording of three real members, in which the leader is killed and comes back. To break a cluster of your own, run go run ./final/cmd/cluster",
 		ZH: "這是三個真實成員的重播：Leader被強制結束，之後再重新啟動。想自己製造故障，請執行go run ./final/cmd/cluster",
 	},
-	"explains": {EN: "§%s explains it", ZH: "詳見%s節"},
+	"record":        {EN: "Record the lines that run", ZH: "記錄執行了哪些行"},
+	"stopRecording": {EN: "Stop, and show the lines", ZH: "停止記錄並查看"},
+	"explains":      {EN: "§%s explains it", ZH: "詳見%s節"},
 
 	// The members.
 	"ring":          {EN: "The members, and who follows whom", ZH: "各成員，以及誰追隨誰"},

@@ -21,6 +21,18 @@ type book struct {
 
 	indexOnce sync.Once
 	index     []entry // the search index
+
+	fieldsOnce sync.Once
+	fields     []note // the notes on the fields of etcd's structs
+}
+
+// readBridge returns the rows of the bridge that can be read. Some are out of date in a lab's workspace.
+func readBridge(project fs.FS) walk.Bridge {
+	if project == nil {
+		return nil
+	}
+	bridge, _ := walk.ReadBridge(project)
+	return bridge
 }
 
 func readBook(project fs.FS, l lang.Language) *book {
@@ -50,9 +62,10 @@ type reading struct {
 // A part is a section of a [reading], rendered as HTML.
 type part struct {
 	ID, Heading string
-	Number      int    // the number of a walk's stop or of a lesson's section, or 0
-	Code        *code  // a stop's code, or nil
-	Level       string // the ID of the game's level for the bug that the section plants, if there is one
+	Number      int       // the number of a walk's stop or of a lesson's section, or 0
+	Code        *code     // a stop's code, or nil
+	Versions    *versions // etcd's code, or nil
+	Level       string    // the ID of the game's level for the bug that the section plants, if there is one
 	HTML        template.HTML
 }
 
@@ -77,6 +90,9 @@ var fixedIDs = map[walk.Kind]string{
 	walk.Differences: "differences",
 	walk.Think:       "think",
 }
+
+// fieldsID is the HTML ID of the section that explains the fields of etcd's structs.
+const fieldsID = "fields"
 
 // stopID returns the HTML ID of a walk's nth stop, counting from 1. A stop is a section about one declaration.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
@@ -132,15 +148,17 @@ func (c *companion) read(p *page, at int, text string) {
 	r.Previous = link{Text: previous.Title, URL: p.Link(previous.File())}
 	r.Next = link{Text: next.Title, URL: p.Link(next.File())}
 
+	p.Modules = []string{"read.js"}
 	for i, chunk := range walk.Chunks(navigation.ReplaceAllString(text, "")) {
 		r.Parts = append(r.Parts, c.part(p, w, english, i, chunk))
 	}
 	if w.IsLesson() {
 		c.insertExcerpts(p, &r, english)
+	} else if files := p.needEtcd(); files != nil {
+		c.addVersions(p, &r, files)
 	}
 
 	p.Title = w.Title
-	p.Modules = []string{"read.js"}
 	p.Content = &r
 	p.path = w.FileIn
 	c.addPane(p, &r, english)
@@ -171,6 +189,8 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 			return "[" + pointer + "](" + answerOf(pointer) + ")"
 		})
 		result = part{ID: fixedIDs[walk.Intro]}
+	case s.Line != chunk.Line && s.Kind == walk.TryIt: // the generated tables of fields
+		result = part{ID: fieldsID, Heading: heading}
 	case s.Line != chunk.Line: // the whole section is generated
 		result = part{ID: anchor(heading), Heading: heading}
 	case s.Kind == walk.InLesson:
@@ -221,21 +241,16 @@ func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	if err != nil {
 		return nil
 	}
-	return declaredCode(p, d, s.Spans)
+	return c.declaredCode(p, d, s.Spans)
 }
 
-// declaredCode returns the code of the declaration d, with all lines outside of spans folded away. If the
-// spans no longer match the code, nothing is folded.
-func declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
-	c := newCode(p, d.File, d.Source, d.FirstLine)
-	c.URL += fmt.Sprint("#L", d.Line)
-
-	kinds, err := d.Select(spans)
-	for i := range c.Lines {
-		line := &c.Lines[i]
-		line.Shown = err != nil || kinds[i] == walk.Shown
-		line.Gap = err == nil && kinds[i] == walk.Gap
-		c.Folded = c.Folded || !line.Shown
+// declaredCode returns the code of the declaration d, with its comments in the language of the page, and all
+// lines outside of spans folded away. If the spans no longer match the code, nothing is folded.
+func (c *companion) declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
+	listing := newCode(p, d.File, c.comments().Translate(d.Source, p.In), d.FirstLine)
+	listing.URL += fmt.Sprint("#L", d.Line)
+	if kinds, err := d.Select(spans); err == nil {
+		listing.fold(kinds)
 	}
-	return &c
+	return &listing
 }

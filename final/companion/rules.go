@@ -99,7 +99,7 @@ func (c *companion) ruleCodes(p *page) (codes []ruleCode) {
 			rulePlace: place,
 			Says:      lang.Text{EN: place.Text, ZH: chineseRules[place.Name]}.In(p.In),
 			Source:    source,
-			Code:      declaredCode(p, place.function, nil),
+			Code:      c.declaredCode(p, place.function, nil),
 		})
 	}
 	return codes

@@ -49,7 +49,8 @@ func (c *companion) entries(p *page) []entry {
 	if c.Project == nil {
 		return nil
 	}
-	return slices.Concat(walkEntries(p), c.answers(p), c.glossary(p), c.labEntries(p), gameEntries(p), c.names(p))
+	return slices.Concat(walkEntries(p), c.answers(p), c.glossary(p), c.labEntries(p), gameEntries(p), c.names(p),
+		c.fieldEntries(p))
 }
 
 // walkEntries returns an entry for each lesson and walk, and for each of their opening questions and sections.
@@ -168,10 +169,9 @@ func (c *companion) glossary(p *page) (entries []entry) {
 // names returns a search entry for each of this project's declarations that has a counterpart in etcd. The entry's
 // title contains both names, so that a reader can search for either.
 func (c *companion) names(p *page) (names []entry) {
-	bridge, _ := walk.ReadBridge(c.Project) // the table of counterparts; an outdated row does not affect the others
 	var ours []walk.Name
 	theirs := map[walk.Name][]string{} // several of etcd's declarations may correspond to one of ours
-	for _, row := range bridge {
+	for _, row := range c.bridge() {
 		for _, n := range row.Ours {
 			if n.File != "" && !slices.Contains(ours, n) {
 				ours = append(ours, n)
@@ -195,4 +195,16 @@ func (c *companion) names(p *page) (names []entry) {
 		names = append(names, e)
 	}
 	return names
+}
+
+// fieldEntries returns a search entry for each explained field of etcd's structs.
+func (c *companion) fieldEntries(p *page) (entries []entry) {
+	for _, w := range p.book.walks {
+		for _, row := range slices.Concat(c.bridge().Structs(w)...) {
+			name, fields := row.Fields()
+			url := p.Link(w.File() + "#" + fieldsID)
+			entries = append(entries, entry{Kind: "name", Title: name + "." + plain(fields), Where: w.Title, URL: url})
+		}
+	}
+	return entries
 }

@@ -1,7 +1,6 @@
 package companion
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"compress/gzip"
@@ -20,13 +19,11 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/final/companion/game"
+	"insideetcd/final/internal/gobuild"
 )
 
 // serveCompile compiles the simulator for a level of the game, unless it has been compiled already. The request is a
 // POST, so guard rejects it if it comes from another web site.
-//
-// Each line of the response is a JSON value. A number is the fraction of the work that is done, and a string explains
-// why the build failed.
 func (c *companion) serveCompile(w http.ResponseWriter, r *http.Request) {
 	bug := r.FormValue("bug")
 	if bug != "" && !slices.Contains(game.Bugs(), bug) {
@@ -42,16 +39,26 @@ func (c *companion) serveCompile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
+	var files map[string][]byte
+	reportProgress(w, func(progress func(float64)) (err error) {
+		files, err = CompileSimulator(c.Root, bug, l, progress)
+		return err
+	})
+	for name, data := range files {
+		c.compiled.Store(name, data)
+	}
+}
+
+// reportProgress does some lengthy work, and responds with one JSON value per line. A number is the fraction of the
+// work that is done, and a string explains why it failed.
+func reportProgress(w http.ResponseWriter, work func(progress func(fraction float64)) error) {
 	lines := json.NewEncoder(w)
-	files, err := CompileSimulator(c.Root, bug, l, func(fraction float64) {
+	err := work(func(fraction float64) {
 		_ = lines.Encode(fraction)
 		_ = http.NewResponseController(w).Flush()
 	})
 	if err != nil {
 		_ = lines.Encode(err.Error())
-	}
-	for name, data := range files {
-		c.compiled.Store(name, data)
 	}
 }
 
@@ -117,31 +124,8 @@ func buildWasm(sources *overlay.Overlay, progress func(fraction float64)) ([]byt
 		return goCommand(sources.Root, append([]string{"build", flag}, arguments...)...)
 	}
 
-	// With -n, go build only prints its commands. The flag -pack occurs once for each package that may need to
-	// be compiled, and linking is one more step. Any error will occur again in the real build.
-	plan, _ := build("-n").CombinedOutput()
-	steps := float64(strings.Count(string(plan), " -pack ") + 1)
-
-	// With -v, it prints the path of each package that it compiles. A line with a space is a message instead.
-	cmd := build("-v")
-	output, err := cmd.StderrPipe()
-	if err != nil {
+	if err := gobuild.Run(build, progress); err != nil {
 		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	started, messages := 0.0, ""
-	for lines := bufio.NewScanner(output); lines.Scan(); {
-		if strings.Contains(lines.Text(), " ") {
-			messages += lines.Text() + "\n"
-			continue
-		}
-		progress(started / steps)
-		started++
-	}
-	if err := cmd.Wait(); err != nil {
-		return nil, fmt.Errorf("%s%w", messages, err)
 	}
 	return os.ReadFile(program)
 }

@@ -20,7 +20,14 @@ type code struct {
 	URL          string // the page that shows the whole file
 	Lines        []codeLine
 	Folded       bool // whether some of the lines are hidden at first
+
+	// These fields are set only for etcd's code. Tag and Path are as in a [walk.Place], Release is the URL of the
+	// release's top folder, and Functions is the URL of the page that lists the functions that ran.
+	Tag, Path, Release, Functions string
 }
+
+// IsBook reports whether c is part of the book's etcd.
+func (c code) IsBook() bool { return c.Tag == walk.BookTag }
 
 // A codeLine is one line of code.
 type codeLine struct {
@@ -31,6 +38,7 @@ type codeLine struct {
 	Change string // "cut" or "added" if a planted bug changes the line
 	Hop    string // if the line reports a step of a request to a trace, a description of that step
 	Walks  []link // the walks that discuss the declaration on this line
+	Notes  []note
 }
 
 // newCode returns an excerpt of a file with syntax highlighting. source is the text of the excerpt, and first is the
@@ -42,6 +50,35 @@ func newCode(p *page, file, source string, first int) code {
 		c.Lines = append(c.Lines, codeLine{N: first + i, HTML: template.HTML(line)})
 	}
 	return c
+}
+
+// fold hides the lines that kinds does not mark as shown.
+func (c *code) fold(kinds []walk.LineKind) {
+	for i, kind := range kinds {
+		c.Lines[i].Shown = kind == walk.Shown
+		c.Lines[i].Gap = kind == walk.Gap
+		c.Folded = c.Folded || kind != walk.Shown
+	}
+}
+
+// lineAt returns the line at a place in etcd's source, or nil if c does not contain it.
+func (c *code) lineAt(place walk.Place) *codeLine {
+	i := place.Line - c.Lines[0].N
+	if place.Tag != c.Tag || place.Path != c.Path || i < 0 || i >= len(c.Lines) {
+		return nil
+	}
+	return &c.Lines[i]
+}
+
+// addNotes adds the notes that belong to the lines of c, and returns the numbers of those lines.
+func (c *code) addNotes(notes []note) (noted []int) {
+	for _, n := range notes {
+		if line := c.lineAt(n.Place); line != nil {
+			line.Notes = append(line.Notes, n)
+			noted = append(noted, line.N)
+		}
+	}
+	return noted
 }
 
 // sourceFile returns the code of a whole file. Each declaration links to the walks that discuss it.

@@ -64,8 +64,9 @@ func (c *companion) changedCode(p *page, id string) *code {
 			continue
 		}
 
-		before := newCode(p, d.File, d.Source, d.FirstLine)
-		after := newCode(p, d.File, strings.Replace(d.Source, bug.Find, bug.Replace, 1), d.FirstLine)
+		planted := strings.Replace(d.Source, bug.Find, bug.Replace, 1)
+		before := newCode(p, d.File, c.comments().Translate(d.Source, p.In), d.FirstLine)
+		after := newCode(p, d.File, c.comments().Translate(planted, p.In), d.FirstLine)
 		before.Lines = changes(before.Lines, after.Lines)
 		return &before
 	}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -14,6 +15,9 @@ import (
 // BridgeFile is the path of the bridge, a table that maps etcd's declarations to this project's and
 // back. Its columns are the fields of [Row]. Multiple items in a cell are separated by ", ", and a
 // cell with no items contains "-".
+//
+// If the word "fields" follows the ID of the walk, the row explains one field of a struct in the book's etcd, or
+// a few related fields. Such rows list every field of the struct, in order.
 const BridgeFile = "ch01-intro/support/walk/bridge.tsv"
 
 // These are the release tags that the links in [BridgeFile] point to. BookTag is the etcd release that
@@ -28,15 +32,44 @@ const (
 // A Row lists the places where one piece of functionality is implemented, in etcd and in this project.
 type Row struct {
 	Walk        string  // ID of the walk (guided reading) that explains the functionality
+	IsFields    bool    // whether Book lists fields of a struct, which Note explains
 	Book, Today []Place // places in the etcd releases BookTag and TodayTag, written as path:symbol:line or path
 	Ours        []Name
 	Note        lang.Text // may be empty
 }
 
-// A Place is a declaration or a whole file in etcd.
+// A Place is a declaration, a line or a whole file in etcd.
 type Place struct {
-	Path, Symbol string
-	URL          string // link to the line on GitHub
+	Tag          string // BookTag or TodayTag
+	Path, Symbol string // the files of today's Raft library are under raft/, as they were in etcd 3.3
+	Line         int    // 0 for a whole file
+}
+
+// Since etcd 3.6, the Raft library has its own repository.
+const (
+	etcdURL = "https://github.com/etcd-io/etcd/blob/"
+	raftURL = "https://github.com/etcd-io/raft/blob/" + raftTag + "/"
+)
+
+// File returns the tag and the path of p, as in v3.3.8/raft/log.go.
+func (p Place) File() string { return p.Tag + "/" + p.Path }
+
+// URL returns the link to p on GitHub.
+func (p Place) URL() string {
+	url := strings.Replace(etcdURL+p.File(), etcdURL+TodayTag+"/raft/", raftURL, 1)
+	if p.Line > 0 {
+		url += fmt.Sprint("#L", p.Line)
+	}
+	return url
+}
+
+// PlaceAt is the inverse of [Place.URL]. It reports false if url does not lead into one of the two releases.
+func PlaceAt(url string) (p Place, ok bool) {
+	file, ok := strings.CutPrefix(strings.Replace(url, raftURL, etcdURL+TodayTag+"/raft/", 1), etcdURL)
+	file, line, _ := strings.Cut(file, "#L")
+	p.Tag, p.Path, _ = strings.Cut(file, "/")
+	p.Line, _ = strconv.Atoi(line)
+	return p, ok && (p.Tag == BookTag || p.Tag == TodayTag)
 }
 
 // A Name is a declaration or a whole package in this project.
@@ -69,34 +102,76 @@ func ReadBridge(top fs.FS) (Bridge, error) {
 			r.add(r.line, "a row has 6 cells, with tabs between them, and a note in both languages or in none")
 			continue
 		}
-		if !slices.ContainsFunc(walks, func(file string) bool { return path.Base(file) == cells[0]+".md" }) {
-			r.add(r.line, "there is no walk %s", cells[0])
+		id, isFields := strings.CutSuffix(cells[0], " fields")
+		if !slices.ContainsFunc(walks, func(file string) bool { return path.Base(file) == id+".md" }) {
+			r.add(r.line, "there is no walk %s", id)
 		}
 		bridge = append(bridge, Row{
-			Walk:  cells[0],
-			Book:  r.places(cells[1], BookTag),
-			Today: r.places(cells[2], TodayTag),
-			Ours:  r.names(cells[3]),
-			Note:  lang.Text{EN: cells[4], ZH: cells[5]},
+			Walk:     id,
+			IsFields: isFields,
+			Book:     r.places(cells[1], BookTag),
+			Today:    r.places(cells[2], TodayTag),
+			Ours:     r.names(cells[3]),
+			Note:     lang.Text{EN: cells[4], ZH: cells[5]},
 		})
 	}
 	return bridge, r.joined()
 }
 
-// About returns the rows that mention d. If any of them belong to walk w, it returns only those.
-func (b Bridge) About(w Walk, d Declaration) Bridge {
-	rows := slices.DeleteFunc(slices.Clone(b), func(r Row) bool {
-		return !slices.ContainsFunc(r.Ours, func(n Name) bool { return n.File == d.File && n.Line == d.Line })
-	})
+// About returns the rows that mention this project's declaration of symbol in the given file. If any of them
+// belong to walk w, it returns only those.
+func (b Bridge) About(w Walk, file, symbol string) Bridge {
+	name := path.Base(path.Dir(file)) + "." + symbol
+
+	// In a lab's workspace, a name has no file while its package does not compile.
+	isIt := func(n Name) bool { return n.Name == name && (n.File == file || n.File == "") }
+	rows := slices.DeleteFunc(slices.Clone(b), func(r Row) bool { return !slices.ContainsFunc(r.Ours, isIt) })
 	if own := rows.Of(w); len(own) > 0 {
 		return own
 	}
 	return rows
 }
 
-// Of returns the rows that belong to walk w.
+// Of returns the rows that belong to walk w, except for those that explain fields.
 func (b Bridge) Of(w Walk) Bridge {
-	return slices.DeleteFunc(slices.Clone(b), func(r Row) bool { return r.Walk != w.ID })
+	return slices.DeleteFunc(slices.Clone(b), func(r Row) bool { return r.Walk != w.ID || r.IsFields })
+}
+
+// Places returns the places that the rows list in both releases of etcd.
+func (b Bridge) Places() (book, today []Place) {
+	for _, r := range b {
+		book = append(book, r.Book...)
+		today = append(today, r.Today...)
+	}
+	return book, today
+}
+
+// Structs returns the rows that explain fields in walk w, grouped by struct.
+func (b Bridge) Structs(w Walk) (structs []Bridge) {
+	previous := ""
+	for _, r := range b {
+		if !r.IsFields || r.Walk != w.ID || len(r.Book) == 0 {
+			continue
+		}
+		if name, _ := r.Fields(); name != previous {
+			structs = append(structs, nil)
+			previous = name
+		}
+		last := &structs[len(structs)-1]
+		*last = append(*last, r)
+	}
+	return structs
+}
+
+// Fields returns the name of the struct whose fields r explains, and the names of those fields as Markdown.
+func (r Row) Fields() (structName, fields string) {
+	var names []string
+	for _, p := range r.Book {
+		var field string
+		structName, field, _ = strings.Cut(p.Symbol, ".")
+		names = append(names, "`"+field+"`")
+	}
+	return structName, strings.Join(names, ", ")
 }
 
 type bridgeReader struct {
@@ -124,15 +199,8 @@ func (r *bridgeReader) places(cell, tag string) (places []Place) {
 			continue
 		}
 
-		p := Place{Path: m[1], Symbol: m[2], URL: "https://github.com/etcd-io/etcd/blob/" + tag + "/" + m[1]}
-		// Since etcd 3.6, the Raft library has its own repository.
-		if inRaft, ok := strings.CutPrefix(p.Path, "raft/"); ok && tag == TodayTag {
-			p.URL = "https://github.com/etcd-io/raft/blob/" + raftTag + "/" + inRaft
-		}
-		if m[3] != "" {
-			p.URL += "#L" + m[3]
-		}
-		places = append(places, p)
+		line, _ := strconv.Atoi(m[3])
+		places = append(places, Place{Tag: tag, Path: m[1], Symbol: m[2], Line: line})
 	}
 	return places
 }

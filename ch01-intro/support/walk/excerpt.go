@@ -62,7 +62,42 @@ func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 			shown[next] = true
 		}
 	}
+	return d.complete(code, shown), nil
+}
 
+// SelectAround is like [Declaration.Select], but shows the lines with the given numbers and a few that follow each.
+func (d Declaration) SelectAround(lines []int) []LineKind {
+	const following, shortestGap = 3, 6
+
+	code := withoutComments(d.Source)
+	shown := make([]bool, len(code))
+	for _, line := range lines {
+		first := line - d.FirstLine
+		for i := first; i <= min(first+following, len(code)-1); i++ {
+			shown[i] = true
+		}
+	}
+
+	// Leave out only longer runs of lines, and begin each with a gap, even if it consists of comments.
+	kinds := d.complete(code, shown)
+	for first := 0; first < len(kinds); first++ {
+		end := first
+		for end < len(kinds) && kinds[end] != Shown {
+			end++
+		}
+		if end-first < shortestGap {
+			copy(kinds[first:], slices.Repeat([]LineKind{Shown}, end-first))
+		} else {
+			clear(kinds[first:end])
+			kinds[first] = Gap
+		}
+		first = end
+	}
+	return kinds
+}
+
+// complete extends a selection of the lines in code, which is d.Source without comments, to a readable excerpt.
+func (d Declaration) complete(code []string, shown []bool) []LineKind {
 	needs := dependencies(code)
 	var show func(line int)
 	show = func(line int) {
@@ -78,7 +113,7 @@ func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 			show(line)
 		}
 	}
-	return lineKinds(strings.Split(d.Source, "\n"), code, shown), nil
+	return lineKinds(strings.Split(d.Source, "\n"), code, shown)
 }
 
 // dependencies returns, for each line of code, the other lines without which it would not be valid Go

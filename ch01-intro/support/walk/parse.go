@@ -43,6 +43,9 @@ var (
 	ExcerptComment = regexp.MustCompile(`(?m)^<!-- excerpt(?:: (.+))? -->$`)
 )
 
+// NoExcerptComment is the comment that sets [Stop.NoExcerpt].
+const NoExcerptComment = "<!-- no excerpt -->"
+
 // A reader holds the state for parsing one page.
 type reader struct {
 	walk Walk
@@ -140,7 +143,7 @@ func kindOf(heading string, l lang.Language) Kind {
 	return Intro
 }
 
-// stop parses the heading of a stop, and removes the "code:" comments from the beginning of its text.
+// stop parses the heading of a stop, and removes the comments about its code from the beginning of its text.
 func (r *reader) stop(s *Section) {
 	heading := stopHeading.FindStringSubmatch(s.Heading)
 	s.Stop, s.Heading = len(r.walk.Stops)+1, heading[2]
@@ -149,6 +152,10 @@ func (r *reader) stop(s *Section) {
 	}
 
 	stop := Stop{Path: heading[3], Symbol: heading[4], Line: s.Line}
+	if first, rest := s.Text.cutLine(); first == NoExcerptComment {
+		stop.NoExcerpt = true
+		s.Text = rest.trim()
+	}
 	for {
 		first, rest := s.Text.cutLine()
 		m := spanComment.FindStringSubmatch(first)

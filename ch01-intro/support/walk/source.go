@@ -32,6 +32,11 @@ type Declaration struct {
 	Source    string // includes the doc comment; for a field, it is the whole enclosing type
 }
 
+// Contains reports whether the line with the given number is part of d.
+func (d Declaration) Contains(line int) bool {
+	return d.FirstLine <= line && line <= d.FirstLine+strings.Count(d.Source, "\n")
+}
+
 // Declaration returns the declaration that stop s refers to.
 func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	file := Find(top, w.Chapter, s.Path)
@@ -170,7 +175,7 @@ func commentOf(d ast.Decl) *ast.CommentGroup {
 func namesOf(d ast.Decl) map[string]*ast.Ident {
 	if d, ok := d.(*ast.FuncDecl); ok {
 		if d.Recv != nil {
-			return map[string]*ast.Ident{receiver(d.Recv.List[0].Type) + "." + d.Name.Name: d.Name}
+			return map[string]*ast.Ident{typeName(d.Recv.List[0].Type).Name + "." + d.Name.Name: d.Name}
 		}
 		return map[string]*ast.Ident{d.Name.Name: d.Name}
 	}
@@ -192,18 +197,21 @@ func namesOf(d ast.Decl) map[string]*ast.Ident {
 	return names
 }
 
-func receiver(e ast.Expr) string {
+// typeName returns the name of the type in a receiver or in an embedded field, without its package.
+func typeName(e ast.Expr) *ast.Ident {
 	switch e := e.(type) {
 	case *ast.StarExpr:
-		return receiver(e.X)
+		return typeName(e.X)
 	case *ast.IndexExpr:
-		return receiver(e.X)
+		return typeName(e.X)
 	case *ast.IndexListExpr:
-		return receiver(e.X)
+		return typeName(e.X)
+	case *ast.SelectorExpr:
+		return e.Sel
 	case *ast.Ident:
-		return e.Name
+		return e
 	}
-	return ""
+	return ast.NewIdent("_")
 }
 
 func membersOf(e ast.Expr) (names []*ast.Ident) {
@@ -218,6 +226,9 @@ func membersOf(e ast.Expr) (names []*ast.Ident) {
 	}
 	for _, f := range fields.List {
 		names = append(names, f.Names...)
+		if f.Names == nil {
+			names = append(names, typeName(f.Type))
+		}
 	}
 	return names
 }

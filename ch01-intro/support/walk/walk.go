@@ -12,6 +12,7 @@
 //	- When is an entry committed? (stop 4)         an introduction that lists the questions to be answered
 //	## Try it                                      a command to run
 //	## 4. Commit · paper/log.go `Server.commit`    a stop, with its subject, its declaration and an explanation
+//	<!-- no excerpt -->                            leaves our code out of the Markdown file (English only)
 //	<!-- code: first text … last text -->          which lines to show, if not all (repeatable; English only)
 //	## Without this rule                           runs go run ./labs without BUG
 //	## A bug in etcd 3.3: what happens             the same, for a bug that etcd really had (repeatable)
@@ -33,14 +34,17 @@
 //     stands for omitted lines or text.
 //   - A block marked "text" holds a diagram or a sketch, and is not checked.
 //
+// At a stop, the web pages show etcd's code by default. If the stop links to a line of it, the link's text
+// appears as a note next to that line, so it should say what the line does.
+//
 // Running `go generate ./...` writes the Simplified Chinese pages, and fills in the parts between
-// <!-- generated --> and <!-- end -->. These hold the navigation, the figures, the code, and links into
-// etcd that come from the [Bridge]. The parser ignores them.
+// <!-- generated --> and <!-- end -->. These hold the navigation, the figures, the code, and what comes from
+// the [Bridge]: links into etcd, and the notes on the fields of its structs. The parser ignores them.
 //
 // The parser for a single page is in parse.go and cue.go, and read.go loads all of the pages. The
-// code that finds declarations is in source.go, and excerpt.go chooses the lines to show. The tests
-// in final/internal/repocheck verify that the names on a page exist, and that its commands print the
-// output that it shows.
+// code that finds declarations is in source.go, excerpt.go chooses the lines to show, and comments.go
+// translates their comments. The tests in final/internal/repocheck verify that the names on a page exist, and
+// that its commands print the output that it shows.
 package walk
 
 import (
@@ -131,6 +135,9 @@ type Stop struct {
 	Symbol string // the declaration, as Name or Type.Member
 	Spans  []Span // the lines to show, or nil for the whole declaration
 	Line   int    // line number of the stop's heading, or of the excerpt comment
+
+	// NoExcerpt is true if the code would not help to explain etcd's. Only the web pages then offer it.
+	NoExcerpt bool
 }
 
 // A Run is a command that a page asks the reader to run, along with the output that the page shows.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -260,13 +261,10 @@ func TestTheBridge(t *testing.T) {
 	bridge, err := ReadBridge(top)
 	require.NoError(t, err)
 	require.Equal(t, Bridge{{
-		Walk: "2.1",
-		Book: []Place{{"raft/raft.go", "raft.campaign", "https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go#L7"}},
-		Today: []Place{
-			{"raft/raft.go", "raft.hup", "https://github.com/etcd-io/raft/blob/v3.7.0/raft.go#L9"},
-			{"api/rpc.proto", "", "https://github.com/etcd-io/etcd/blob/v3.7.1/api/rpc.proto"},
-		},
-		Ours: []Name{{"paper.Start", "ch02/paper/election.go", 3}},
+		Walk:  "2.1",
+		Book:  []Place{{BookTag, "raft/raft.go", "raft.campaign", 7}},
+		Today: []Place{{TodayTag, "raft/raft.go", "raft.hup", 9}, {TodayTag, "api/rpc.proto", "", 0}},
+		Ours:  []Name{{"paper.Start", "ch02/paper/election.go", 3}},
 	}}, bridge)
 	for _, c := range []struct{ old, new, want string }{
 		{"2.1", "2.9", "there is no walk 2.9"},
@@ -312,4 +310,51 @@ const First, Second = 1, 2
 	}, got)
 	_, err = Declarations(sources, "b")
 	require.Error(t, err)
+}
+
+func TestATranslationKeepsTheNumberOfEveryLine(t *testing.T) {
+	const source = `// grow makes room,
+// and has two rules:
+//
+//  1. Never shrink.
+//  2. This has changed.
+func grow() { // Never shrink.
+	say("// Never shrink.")
+}`
+	comments := Comments{"grow makes room, and has two rules:": "grow騰出空間，有兩條規則：", "Never shrink.": "不縮小。"}
+
+	assert.Equal(t, source, comments.Translate(source, lang.English))
+	assert.Equal(t, `// grow腾出空间，
+// 有两条规则：
+//
+//  1. 不缩小。
+//  2. This has changed.
+func grow() { // 不缩小。
+	say("// Never shrink.")
+}`, comments.Translate(source, lang.Simplified))
+}
+
+func TestAPlaceAndItsURL(t *testing.T) {
+	for url, place := range map[string]Place{
+		"https://github.com/etcd-io/etcd/blob/v3.3.8/raft/raft.go#L7": {Tag: BookTag, Path: "raft/raft.go", Line: 7},
+		"https://github.com/etcd-io/raft/blob/v3.7.0/raft.go#L9":      {Tag: TodayTag, Path: "raft/raft.go", Line: 9},
+		"https://github.com/etcd-io/etcd/blob/v3.7.1/api/rpc.proto":   {Tag: TodayTag, Path: "api/rpc.proto"},
+	} {
+		assert.Equal(t, url, place.URL())
+		found, ok := PlaceAt(url)
+		assert.True(t, ok, url)
+		assert.Equal(t, place, found)
+	}
+
+	_, ok := PlaceAt("https://github.com/etcd-io/etcd/blob/v3.4.23/raft/raft.go")
+	assert.False(t, ok, "another release")
+}
+
+func TestSelectAroundFoldsOnlyLongRuns(t *testing.T) {
+	d := Declaration{FirstLine: 100, Source: "func f() {\n" + strings.Repeat("a()\n", 20) + "}"}
+	var got []byte
+	for _, kind := range d.SelectAround([]int{103, 115}) {
+		got = append(got, "-x."[kind])
+	}
+	assert.Equal(t, "xxxxxxx.-------xxxxxxx", string(got))
 }

@@ -204,6 +204,9 @@ func (c *controller) act(ctx context.Context, name, action string) (result lang.
 		}
 		c.past.saveInside(ctx, m)
 	}
+	if c.lines != nil && c.lines.isRecording.Load() {
+		_ = c.lines.save(ctx, m) // the action must work even on a member that does not respond
+	}
 
 	switch action {
 	case "kill":

@@ -35,6 +35,7 @@ type controller struct {
 	cluster *localcluster.Cluster
 	past    *history
 	watches chan struct{} // a semaphore with room for maxWatches
+	lines   *lineRecorder // nil unless the members are the book's etcd
 }
 
 // A command is a line that the user has typed, along with the choices that say how to run it.

@@ -4,6 +4,8 @@
 //	go run ./final/cmd/cluster -open                  also show them in a browser
 //	go run ./final/cmd/cluster -lang zh               print messages in Chinese
 //	go run ./final/cmd/cluster -n 5 -v                start five members, and show their logs
+//	go run ./final/cmd/cluster -use book              build and run the book's etcd, 3.3.8
+//	go run ./final/cmd/cluster -use latest            build and run today's etcd
 //	go run ./final/cmd/cluster -use 2=/usr/bin/etcd   use another etcd as the second member
 //	go run ./final/cmd/cluster -use /usr/bin/etcd     use another etcd as every member
 //	go run ./final/cmd/cluster -node ./mynode         use a student's own etcd (see labs/own)
@@ -19,7 +21,8 @@
 //
 // Start reading with main.go. In the terminal, commands.go executes what the user types, and watch.go polls
 // the members for changes. Both print through screen.go, using the texts in words.go. storm.go and node.go
-// implement the storm command and the -node flag.
+// implement the storm command and the -node flag. upstream.go builds the real etcd, and lines.go records which
+// of its lines run.
 //
 // Requests such as "put a 1" take the same path from the terminal and from the browser: request.go parses
 // them, console.go sends them, and trace.go follows them through the members.
@@ -41,6 +44,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -93,6 +97,16 @@ type options struct {
 	language lang.Language
 }
 
+// allRun reports whether every member runs the given program.
+func (o options) allRun(program string) bool {
+	for i := 1; i <= o.members; i++ {
+		if o.use[i] != program {
+			return false
+		}
+	}
+	return true
+}
+
 const maxMembers = 9
 
 // emulatedVersion is the version that this project's members report to clients. They need to claim a recent
@@ -121,7 +135,9 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	o.language = lang.Preferred()
 	fs.Var(&o.language, "lang", "language: en, zh-CN or zh-TW")
 	var useForAll string
-	fs.Func("use", "run another etcd `PROGRAM` as every member, or as one, as in 2=/usr/bin/etcd", func(s string) error {
+	const useHelp = "run another etcd `PROGRAM` as every member, or as one, as in 2=/usr/bin/etcd; " +
+		"the names book and latest build etcd 3.3.8 and today's etcd"
+	fs.Func("use", useHelp, func(s string) error {
 		number, program, _ := strings.Cut(s, "=")
 		i, err := strconv.Atoi(number)
 		switch {
@@ -152,7 +168,11 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	if o.node != "" && len(o.use) > 0 {
 		return o, errors.New("-node cannot be combined with -use, because a node does not speak etcd's peer protocol")
 	}
-	for i := range o.use {
+	for i, program := range o.use {
+		isRelease := program == useBook || program == useLatest
+		if isRelease && !o.allRun(program) {
+			return o, fmt.Errorf("%s cannot share a cluster with any other server; pass only -use %[1]s", program)
+		}
 		if i < 1 || i > o.members {
 			return o, fmt.Errorf("-use %d=%s: the members are numbered 1 to %d", i, o.use[i], o.members)
 		}
@@ -163,6 +183,10 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 // checkMixture returns an error if etcd 3.6 or later would share the cluster with etcd 3.4 or with this
 // project's server. A program that does not print its version in etcd's format gets the benefit of the doubt.
 func checkMixture(o options) error {
+	if o.allRun(o.use[1]) {
+		return nil
+	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 
@@ -215,7 +239,7 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 	web func(*controller) http.Handler,
 	use func(c *controller, page string, hasSources bool),
 ) error {
-	c, clean, err := startCluster(o, s)
+	c, clean, err := startCluster(ctx, o, s)
 	if err != nil {
 		return err
 	}
@@ -235,7 +259,12 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 
 	control := &controller{cluster: c, past: new(history), watches: make(chan struct{}, maxWatches)}
 	project, errProject := companion.OpenProject(o.root) // the live page also works without the sources
-	page, stopServing, err := servePages(o, project, web(control))
+	site := companion.Options{Project: project, Cluster: web(control)}
+	if o.allRun(useBook) {
+		control.lines = &lineRecorder{cluster: c}
+		site.Recorded = control.lines.recorded
+	}
+	page, stopServing, err := servePages(o, site)
 	if err != nil {
 		return err
 	}
@@ -276,16 +305,16 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 
 // startCluster starts a cluster. Calling clean removes the cluster's data directory, if that
 // directory is temporary.
-func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), err error) {
-	self, err := os.Executable()
+func startCluster(ctx context.Context, o options, s *screen) (c *localcluster.Cluster, clean func(), err error) {
+	program, err := os.Executable()
+	if o.allRun(useBook) || o.allRun(useLatest) {
+		program, err = buildRelease(ctx, o.use[1], o.root, s)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Flags: o.flags, Output: s.log}
-	for i := range o.members {
-		cfg.Commands = append(cfg.Commands, memberCommand(o, self, i+1))
-	}
 
+	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Flags: o.flags, Output: s.log}
 	clean = func() {}
 	if cfg.Dir == "" {
 		cfg.Dir, err = os.MkdirTemp("", "etcd-cluster-")
@@ -297,6 +326,15 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 		return nil, nil, err
 	}
 
+	for i := range o.members {
+		command, err := memberCommand(o, program, cfg.Dir, i+1)
+		if err != nil {
+			clean()
+			return nil, nil, err
+		}
+		cfg.Commands = append(cfg.Commands, command)
+	}
+
 	s.say(starting, o.members, cfg.Dir)
 	c, err = localcluster.Start(cfg)
 	if err != nil {
@@ -306,18 +344,23 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	return c, clean, nil
 }
 
-// memberCommand returns the command that starts the member with the given number. self is the path of this
-// program's executable.
-func memberCommand(o options, self string, number int) []string {
-	if o.node != "" {
-		return []string{self, "node", o.node}
+// memberCommand returns the command that starts the member with the given number, in a cluster whose data is in dir.
+// program is the path of the release that has been built, or else of this program's executable.
+func memberCommand(o options, program, dir string, number int) ([]string, error) {
+	switch use := o.use[number]; {
+	case o.node != "":
+		return []string{program, "node", o.node}, nil
+	case use == "":
+		return []string{program, "member", "--emulated-etcd-version=" + emulatedVersion}, nil
+	case use == useBook:
+		return bookCommand(program, filepath.Join(dir, fmt.Sprintf("m%d.counters", number)))
+	case use != useLatest:
+		program = use
 	}
-	if program := o.use[number]; program != "" {
-		// These flags keep other web sites from reading the member's data, but not from writing to it.
-		// etcd 3.4.23 requires the origin to include a port.
-		return []string{program, "--cors=http://none.invalid:1", "--host-whitelist=127.0.0.1,localhost"}
-	}
-	return []string{self, "member", "--emulated-etcd-version=" + emulatedVersion}
+
+	// These flags keep other web sites from reading the member's data, but not from writing to it.
+	// etcd 3.4.23 requires the origin to include a port.
+	return []string{program, "--cors=http://none.invalid:1", "--host-whitelist=127.0.0.1,localhost"}, nil
 }
 
 // runMember is the main function of a member's process, and returns its exit status. withInside enables the

@@ -51,6 +51,7 @@ func (t requestTrace) at() int64 { return t.hops[0].At.UnixMilli() }
 type collector struct {
 	call     uint64   // distinguishes the hops of this request from those of concurrent ones
 	untraced []string // the members that are running but do not report their hops
+	listens  bool     // whether listenToAll has been called
 
 	mu   sync.Mutex
 	hops []hop.Hop
@@ -73,6 +74,7 @@ var traceClient = http.Client{Transport: &http.Transport{ResponseHeaderTimeout: 
 // listenToAll starts collecting traces from every running member. A member refuses if it is a different etcd, if
 // authentication is enabled, or if it is already streaming its trace to another collector.
 func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster) {
+	c.listens = true
 	for _, m := range cluster.Members() {
 		if m.State() != localcluster.Running {
 			continue
@@ -133,7 +135,10 @@ func (c *collector) withClient(ctx context.Context, m *localcluster.Member,
 	defer client.Close()
 
 	// Connect first, so that setting up the connection is not part of the trace. If that fails, so will the request.
-	_, _ = client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly())
+	// Without a trace, the extra request would only show up in a recording of the lines that run.
+	if c.listens && c.canTrace(m) {
+		_, _ = client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly())
+	}
 
 	hops, err := trail.Record(func() error { return send(clientv3.WithCallNumber(ctx, c.call), client) }, recorder)
 	c.add(hops...)

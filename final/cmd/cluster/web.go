@@ -2,9 +2,9 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"strconv"
 	"strings"
@@ -15,17 +15,12 @@ import (
 	"insideetcd/final/companion"
 )
 
-// servePages starts serving the companion web site, and returns its URL. The members parameter is the
-// handler for the cluster's API. The site mounts that handler and protects it against requests from
-// other web sites. If the default port is taken, servePages uses any free port.
-func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
-	pages := companion.New(companion.Options{
-		Project:  project,
-		Root:     o.root,
-		Language: o.language,
-		Cluster:  members,
-		Host:     o.host,
-	})
+// servePages starts serving the companion web site, and returns its URL. It completes site with the settings from
+// the command line. If the default port is taken, servePages uses any free port.
+func servePages(o options, site companion.Options) (url string, stop func(), err error) {
+	site.Root, site.Language, site.Host = o.root, o.language, o.host
+	site.ShowEtcd = true
+	pages := companion.New(site)
 	if o.port != 0 {
 		if url, stop, err := companion.Serve(companion.DefaultPort, pages); err == nil {
 			return url, stop, nil
@@ -46,6 +41,7 @@ func newWeb(c *controller) http.Handler {
 	mux.HandleFunc("GET /members/moment", h.moment)
 	mux.HandleFunc("POST /members/console", h.console)
 	mux.HandleFunc("GET /members/way", h.waterfall)
+	mux.HandleFunc("POST /members/record", h.record)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		const usage = "GET /members/ shows the members; POST /members/NAME/ACTION performs kill, stop, restart, partition or heal"
 		http.Error(w, usage, http.StatusNotFound)
@@ -73,12 +69,30 @@ func (h web) action(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, result.In(languageOf(r))+"\n", name)
 }
 
+// record starts to record the lines that the members run, or stops if the query parameter "stop" is present.
+func (h web) record(w http.ResponseWriter, r *http.Request) {
+	var err error
+	switch {
+	case h.lines == nil:
+		err = errors.New("only the book's etcd can be recorded; start the cluster with -use book")
+	case r.URL.Query().Has("stop"):
+		err = h.lines.stop(r.Context())
+	default:
+		err = h.lines.start(r.Context())
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	}
+}
+
 // A view holds everything that the web page draws for one point in time, except for the trace of a request.
 type view struct {
 	moment
 	Sentence sentence `json:"sentence"`
 	Holders  []string `json:"holders"` // the members that have the traced request's log entry
 	Strip    strip    `json:"strip"`
+
+	IsRecording bool `json:"isRecording"` // see lineRecorder
 }
 
 // moment responds with a [view] of the cluster at the time given by the query parameter "at", or with the newest
@@ -102,6 +116,8 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 		Sentence: describe(m, entry.Index, entry.Term, in),
 		Holders:  m.holders(entry.Index, entry.Term),
 		Strip:    newStrip(all, in),
+
+		IsRecording: h.lines != nil && h.lines.isRecording.Load(),
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/companion"
 )
 
 // call sends a body, or else a GET, and returns the response.
@@ -56,7 +57,7 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 func TestTheHostFlagReachesThePages(t *testing.T) {
 	o, err := parse(flag.NewFlagSet("", flag.ContinueOnError), []string{"-host", "box.test"}, 0, io.Discard)
 	require.NoError(t, err)
-	page, stop, err := servePages(o, nil, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	page, stop, err := servePages(o, companion.Options{Cluster: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})})
 	require.NoError(t, err)
 	defer stop()
 

@@ -35,6 +35,8 @@ func main() {
 	open := flag.Bool("open", false, "open the first page in a browser")
 	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
 	publicURL := flag.String("url", "", "the `URL` at which the static site will be published, for link previews")
+	withEtcd := flag.Bool("etcd-source", false,
+		"include the cited files of etcd in the static site, with etcd's LICENSE and NOTICE, instead of linking to GitHub")
 	language := lang.Flag(flag.CommandLine)
 	var host string
 	companion.HostFlag(flag.CommandLine, &host)
@@ -44,7 +46,8 @@ func main() {
 	if *static == "" {
 		err = run(*root, host, *port, *open, *language, flag.Args())
 	} else {
-		err = site.Write(*static, *root, *publicURL, *language, os.Stdout)
+		options := site.Options{Root: *root, URL: *publicURL, First: *language, WithEtcd: *withEtcd}
+		err = site.Write(*static, options, os.Stdout)
 		if err == nil {
 			fmt.Printf(written.In(*language), *static)
 		}
@@ -61,7 +64,7 @@ func run(root, host string, port int, open bool, l lang.Language, files []string
 	if err != nil {
 		return err
 	}
-	options := companion.Options{Project: project, Root: root, Language: l, Host: host}
+	options := companion.Options{Project: project, Root: root, Language: l, Host: host, ShowEtcd: true}
 	if len(files) > 0 {
 		options.File, err = read(files)
 		if err != nil {

@@ -23,7 +23,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/final/companion/game"
@@ -41,7 +40,7 @@ func TestTheSite(t *testing.T) {
 	dir := filepath.Join(root, below)
 	defer func(companion http.Handler) { pages = companion }(pages)
 	pages = startNginx(t, root)
-	require.NoError(t, site.Write(dir, ".", "", lang.English, io.Discard))
+	require.NoError(t, site.Write(dir, site.Options{Root: "."}, io.Discard))
 
 	for _, test := range []func(*testing.T){
 		TestTheFrontDoorPlaysARecording, TestTheFrontDoorOffersToContinue, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,

@@ -57,9 +57,13 @@ func (s site) relink(page string, address *url.URL, file string) string {
 		if err != nil {
 			return attribute
 		}
+		_, source, _ := strings.Cut(strings.TrimPrefix(to.EscapedPath(), "/"), "/")
 		if path.Ext(to.Path) == ".go" {
-			_, source, _ := strings.Cut(to.EscapedPath()[1:], "/")
-			to.RawQuery = "file=" + source
+			to.RawQuery = strings.TrimSuffix("file="+source+"&"+to.RawQuery, "&")
+		}
+		isCited := strings.HasPrefix(source, "etcd/") || strings.HasPrefix(source, "lines/")
+		if isCited && !slices.Contains(*s.cited, source) {
+			*s.cited = append(*s.cited, source)
 		}
 
 		origin, folder := "", path.Dir(file)

@@ -25,26 +25,38 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/final/companion"
 	"insideetcd/final/companion/game"
+	"insideetcd/final/upstream"
 )
 
 type site struct {
 	dir       string // the folder to write to
 	top       string // the top folder of the project
-	publicURL string // see Write
+	publicURL string // see Options.URL
 	pages     http.Handler
+	cited     *[]string // the addresses of etcd's files and of recordings to which the saved pages link
 }
 
-// Write writes the static site to dir, which must be new or empty. root is any folder within the project, and first is
-// the language for readers whose browser prefers none of the site's languages. publicURL is the address at which the
-// site will be published. It may be empty, because only search engines and link previews need it.
-//
-// Write needs the commands git and go, and may take a few minutes. It prints a line to progress at each step.
-func Write(dir, root, publicURL string, first lang.Language, progress io.Writer) error {
+// Options configures a static site.
+type Options struct {
+	Root  string        // any folder within the project
+	First lang.Language // for readers whose browser prefers none of the site's languages
+
+	// URL is the address at which the site will be published. It may be empty, because only search engines and
+	// link previews need it.
+	URL string
+
+	// WithEtcd includes the files of etcd to which the pages link. Each of them links to etcd's license in turn.
+	WithEtcd bool
+}
+
+// Write writes the static site to dir, which must be new or empty. It needs the commands git and go, and may take
+// a few minutes. It prints a line to progress at each step.
+func Write(dir string, o Options, progress io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if len(entries) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
 		return fmt.Errorf("%s is not an empty folder and will not be overwritten: remove it, or choose another", dir)
 	}
-	top, err := companion.FindProject(root)
+	top, err := companion.FindProject(o.Root)
 	if err != nil {
 		return err
 	}
@@ -52,11 +64,16 @@ func Write(dir, root, publicURL string, first lang.Language, progress io.Writer)
 	if err != nil {
 		return err
 	}
-	pages := companion.New(companion.Options{Project: project, Site: true})
-	s := site{dir: dir, top: top, publicURL: publicURL, pages: pages}
+	if o.WithEtcd {
+		if _, err := upstream.Download(func(float64) {}); err != nil {
+			return err
+		}
+	}
+	pages := companion.New(companion.Options{Project: project, Site: true, ShowEtcd: o.WithEtcd})
+	s := site{dir: dir, top: top, publicURL: o.URL, pages: pages, cited: new([]string)}
 
 	fmt.Fprintln(progress, "1/3 writing the pages, with all walks and all code")
-	if err := s.savePages(project, first); err != nil {
+	if err := s.savePages(project, o.First); err != nil {
 		return err
 	}
 	fmt.Fprintln(progress, "2/3 compiling Raft to WebAssembly, for the playground and for each level of the game")
@@ -70,7 +87,7 @@ func Write(dir, root, publicURL string, first lang.Language, progress io.Writer)
 // addressesOf returns every URL that the companion might serve, without the language prefix. The companion will refuse
 // to serve some of these URLs, such as those of the files in a member's data directory.
 func addressesOf(project fs.FS) []string {
-	all := []string{"", "playground", "game", "live", "contents", "code", "index.json"}
+	all := []string{"", "playground", "game", "live", "contents", "code", "index.json", "lines.json"}
 	for _, scene := range scenario.Scenes() {
 		all = append(all, "run.json?scene="+scene.Name)
 	}
@@ -94,11 +111,12 @@ func addressesOf(project fs.FS) []string {
 // savePages saves everything that the companion serves, followed by the entry pages.
 func (s site) savePages(project fs.FS, first lang.Language) error {
 	for _, address := range addressesOf(project) {
-		save := s.savePage
-		if path.Ext(address) == ".go" {
-			save = s.saveCode
+		if err := s.saveAddress(address); err != nil {
+			return err
 		}
-		if err := save(address); err != nil {
+	}
+	for i := 0; i < len(*s.cited); i++ { // saving a page can make the list longer
+		if err := s.saveAddress((*s.cited)[i]); err != nil {
 			return err
 		}
 	}
@@ -112,6 +130,13 @@ func (s site) savePages(project fs.FS, first lang.Language) error {
 		return err
 	}
 	return s.saveEntry("", first)
+}
+
+func (s site) saveAddress(address string) error {
+	if path.Ext(address) == ".go" {
+		return s.saveCode(address)
+	}
+	return s.savePage(address)
 }
 
 // saveEntry makes a page available at an address without a language, such as /game. It saves a copy of the page in the

@@ -16,7 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/final/companion"
+	"insideetcd/final/upstream"
 )
 
 // A whole site is tried in a browser: TestTheSite in ../browser.
@@ -25,7 +27,7 @@ func TestNothingIsOverwritten(t *testing.T) {
 	notes := filepath.Join(t.TempDir(), "index.html")
 	require.NoError(t, os.WriteFile(notes, []byte("mine"), 0o600))
 	for _, dir := range []string{filepath.Dir(notes), notes} {
-		assert.ErrorContains(t, Write(dir, ".", "", lang.English, io.Discard), "choose another")
+		assert.ErrorContains(t, Write(dir, Options{Root: "."}, io.Discard), "choose another")
 	}
 	text, _ := os.ReadFile(notes)
 	assert.Equal(t, "mine", string(text))
@@ -42,7 +44,7 @@ var smallProject = fstest.MapFS{
 }
 
 func newSite(t *testing.T) site {
-	return site{dir: t.TempDir(), pages: companion.New(companion.Options{Project: smallProject, Site: true})}
+	return site{dir: t.TempDir(), pages: companion.New(companion.Options{Project: smallProject, Site: true}), cited: new([]string)}
 }
 
 // read returns the text of a file of the site, and decompresses it if necessary.
@@ -141,5 +143,27 @@ func TestLinksLeadFromFileToFile(t *testing.T) {
 		"https://example.com/a":         "https://example.com/a",
 	} {
 		assert.Equal(t, `<a href="`+want+`">`, site{}.relink(`<a href="`+link+`">`, page, FileOf(page)))
+	}
+}
+
+func TestCitedFilesOfEtcdComeWithTheirLicense(t *testing.T) {
+	testenv.Long(t)
+	_, err := upstream.Download(func(float64) {})
+	require.NoError(t, err)
+	project := fstest.MapFS{
+		"README.md":                      {Data: []byte("[it](https://github.com/etcd-io/etcd/blob/v3.3.8/raft/doc.go#L15)")},
+		"final/companion/static/page.js": {},
+	}
+
+	for _, withEtcd := range []bool{false, true} {
+		pages := companion.New(companion.Options{Project: project, Site: true, ShowEtcd: withEtcd})
+		s := site{dir: t.TempDir(), pages: pages, cited: new([]string)}
+		require.NoError(t, s.savePages(project, lang.English))
+
+		for _, file := range []string{"code/etcd/v3.3.8/raft/doc.go.gzipped", "en/etcd/v3.3.8/LICENSE.html", "en/etcd/v3.3.8/NOTICE.html"} {
+			_, err := os.Stat(filepath.Join(s.dir, file))
+			assert.Equal(t, withEtcd, err == nil, file)
+		}
+		assert.NoFileExists(t, filepath.Join(s.dir, "code/etcd/v3.3.8/raft/raft_test.go.gzipped"))
 	}
 }

@@ -4,6 +4,7 @@
 import { $, $$, element } from "./page.js";
 
 const code = $("#code");
+const ours = ".source:not([data-tag])"; // etcd.js takes care of etcd's code.
 const ruleTemplates = new Map(
   $$("template[data-rule]").map(template => [template.dataset.rule, template]),
 );
@@ -22,7 +23,7 @@ const ruleTemplates = new Map(
 function chooseListing({ run, step, section, cue: reached, heading, chosen, planted, say }) {
   // While the picture moves toward a cue, the code of that cue is already shown.
   const cue = heading ?? reached;
-  const stopSource = section && $(".source", section);
+  const stopSource = section && $(ours, section);
   if (stopSource) return { source: stopSource };
 
   const bugTemplate = planted && $(`template[data-bug="${planted.scene}"]`);
@@ -33,7 +34,7 @@ function chooseListing({ run, step, section, cue: reached, heading, chosen, plan
   );
   const rule = run.steps[firedAt]?.rule;
 
-  const cueSource = cue?.dataset.code && $(`#${cue.dataset.code} .source`);
+  const cueSource = cue?.dataset.code && $(`#${cue.dataset.code} ${ours}`);
   if (cueSource) {
     const showsValues = reached && "exact" in cue.dataset && firedAt === step;
     return { source: cueSource, lines: cue.dataset, rule: showsValues && rule };
@@ -55,8 +56,7 @@ function chooseListing({ run, step, section, cue: reached, heading, chosen, plan
 
   if (!run.drawing) return {};
   return {
-    source:
-      $(".walk .here .source") ?? (cue ?? chosen)?.closest("section").querySelector(".source"),
+    source: $(`.walk .here ${ours}`) ?? (cue ?? chosen)?.closest("section").querySelector(ours),
   };
 }
 
@@ -70,7 +70,7 @@ export function showCode(props) {
   const { source, lines, rule, when } = listing;
 
   // In the single-column layout, the code is shown within the walk, so highlight it there too.
-  for (const stop of $$(".walk .source")) highlight(stop, stop === source ? lines : null);
+  for (const stop of $$(`.walk ${ours}`)) highlight(stop, stop === source ? lines : null);
 
   code.classList.toggle("other-step", Boolean(when));
   code.replaceChildren(source?.cloneNode(true) ?? ""); // look.css hides the pane if it is empty.

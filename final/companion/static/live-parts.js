@@ -5,7 +5,7 @@ import { $ } from "./page.js";
 import { Refusal } from "./live-ask.js";
 import { linkTo } from "./server.js";
 
-export const { words, walks, hasSources } = JSON.parse($("main").dataset.given);
+export const { words, walks, hasSources, canRecord } = JSON.parse($("main").dataset.given);
 
 // say returns one of liveWords in live.go, with each %s replaced by the next value.
 export const say = (name, ...values) => words[name].replace(/%s/g, () => values.shift());

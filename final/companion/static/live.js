@@ -6,14 +6,14 @@
 import { html, render, useEffect, useReducer } from "./vendor/preact-htm.js";
 import { $, onKey } from "./page.js";
 import { ask, poll, Refusal } from "./live-ask.js";
-import { hasSources, messageOf, say, Walk } from "./live-parts.js";
+import { canRecord, hasSources, messageOf, say, Walk } from "./live-parts.js";
 import { Console, noRequest } from "./live-console.js";
 import { Experiments, Guide } from "./live-experiments.js";
 import { Members } from "./live-members.js";
 import { Way } from "./live-way.js";
 import { Keys } from "./live-keys.js";
 import { Strip } from "./live-strip.js";
-import { isSite } from "./server.js";
+import { isSite, top } from "./server.js";
 
 // ---------- The state ----------
 
@@ -133,6 +133,16 @@ async function actOnMember(member, action, change) {
   }
 }
 
+// toggleRecording starts to record the lines that the members run, or stops and shows them.
+async function toggleRecording(isRecording, change) {
+  try {
+    await ask("record", isRecording ? { stop: "" } : {}, { method: "POST" });
+    if (isRecording) location.assign(top + "lines/yours");
+  } catch (error) {
+    change({ problem: messageOf(error) });
+  }
+}
+
 function showExperiments(change) {
   change(noRequest);
   requestAnimationFrame(() => $(".experiments")?.scrollIntoView({ block: "nearest" }));
@@ -195,10 +205,20 @@ function Live() {
       way &&
       !experiment &&
       html`<button onclick=${() => showExperiments(change)}>${say("experiments")}</button>`}
+      ${canRecord && view && html`<${RecordButton} view=${view} change=${change} />`}
       ${problem && html`<p class="fault" role="alert">${problem}</p>`}
     </header>
     ${experiment && html`<${Guide} ...${{ state, change, onAct }} />`}
     ${view && html`<${Cluster} ...${{ state, change, onAct }} />`}
+  `;
+}
+
+function RecordButton({ view: { isRecording }, change }) {
+  const toggle = () => toggleRecording(isRecording, change);
+  return html`
+    <button id="record" class=${isRecording && "primary"} onclick=${toggle}>
+      ${isRecording ? "■ " + say("stopRecording") : "● " + say("record")}
+    </button>
   `;
 }
 

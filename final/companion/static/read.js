@@ -3,6 +3,7 @@
 // progress to player.js through the events "section" and "cue" on <main>.
 
 import { $, $$, onKey, recall, remember } from "./page.js";
+import { followReader } from "./etcd.js";
 
 const main = $("main");
 const article = $("article");
@@ -32,7 +33,10 @@ function enter(section) {
 
   for (const other of sections) other.classList.toggle("here", other === section);
   // If the page has a picture, player.js chooses the code instead.
-  if (!("pane" in main.dataset)) showCode(section);
+  const hasPicture = "pane" in main.dataset;
+  const withCode = hasPicture ? section : nearestWithCode(section);
+  for (const other of sections) other.classList.toggle("has-the-code", other === withCode);
+  if (!hasPicture) showCode(withCode);
   for (const badge of $$(".stop")) {
     const isHere = section === (badge.closest("section") ?? sectionAt(badge.hash));
     badge.classList.toggle("here", isHere);
@@ -46,12 +50,17 @@ function enter(section) {
   main.dispatchEvent(new CustomEvent("section", { detail: section }));
 }
 
-// showCode shows the code of a section, or else that of the nearest stop. It unfolds the omitted
-// lines, unless that would move the lines that the text discusses too far apart to be seen together.
+// nearestWithCode returns the given section if it has code, or else the nearest one that does.
+function nearestWithCode(section) {
+  const hasCode = other => $(".source", other);
+  const upToHere = sections.slice(0, sections.indexOf(section) + 1);
+  return upToHere.findLast(hasCode) ?? sections.find(hasCode);
+}
+
+// showCode shows this project's code for a section. It unfolds the omitted lines, unless that would
+// move the lines that the text discusses too far apart to be seen together.
 function showCode(section) {
-  const sources = sections.map(other => $(".source", other));
-  const upToHere = sources.slice(0, sections.indexOf(section) + 1);
-  const source = upToHere.findLast(Boolean) ?? sources.find(Boolean);
+  const source = section && $(".source:not([data-tag])", section);
   if (!source) return;
 
   $("#code").replaceChildren(source.cloneNode(true));
@@ -85,6 +94,7 @@ function handleScroll() {
   if (isAtBottom) enter(sections.at(-1));
   else enter(sections.findLast(section => topOf(section) <= readingLine) ?? sections[0]);
   announceCue(readingLine);
+  followReader(currentSection, readingLine);
 }
 
 // announceCue tells the picture which cue is being read. That is the last one in the section whose
@@ -109,6 +119,7 @@ function jumpTo(section) {
 
   enter(section);
   announceCue(-Infinity);
+  followReader(section, -Infinity);
 }
 
 main.onclick = event => {
@@ -117,6 +128,7 @@ main.onclick = event => {
   event.preventDefault();
   jumpTo(section);
 };
+main.addEventListener("visit", event => enter(event.target)); // See etcd.js.
 addEventListener("hashchange", () => jumpTo(sectionAt(location.hash)));
 addEventListener("scroll", handleScroll);
 article.addEventListener("scroll", handleScroll);

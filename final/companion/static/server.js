@@ -25,3 +25,29 @@ export async function request(address, parameters, options) {
   const site = await import("./site.js");
   return site.respond(address, query);
 }
+
+// awaitWork asks the companion for some lengthy work, and calls onProgress with the fraction that
+// is done. It returns the reason if the work fails, or else "". See reportProgress in simulator.go.
+export async function awaitWork(address, parameters, onProgress) {
+  const body = new URLSearchParams({ ...parameters, lang: language });
+  const response = await fetch(address, { method: "POST", body });
+
+  const decoder = new TextDecoder();
+  let text = "";
+  let latest;
+  for await (const chunk of chunksOf(response)) {
+    text += decoder.decode(chunk, { stream: true });
+    const lastCompleteLine = text.split("\n").at(-2);
+    latest = JSON.parse(lastCompleteLine ?? "0");
+    if (typeof latest === "number") onProgress(latest);
+  }
+  return typeof latest === "string" ? latest : "";
+}
+
+// chunksOf yields the body of a successful response piece by piece, as it arrives.
+export async function* chunksOf(response) {
+  if (!response.ok) throw new Error(`${response.url}: ${response.status}`);
+
+  const reader = response.body.getReader();
+  for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+}

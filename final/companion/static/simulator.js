@@ -2,7 +2,7 @@
 // build of the program playground/wasm. The companion compiles a build when a page first asks for
 // it (see simulator.go), whereas a static site contains all of them.
 
-import { isSite, language } from "./server.js";
+import { awaitWork, chunksOf, isSite, language } from "./server.js";
 
 const words = document.getElementById("page-words").dataset;
 
@@ -47,21 +47,9 @@ function blameConnection(cause) {
 }
 
 // compile waits until the companion has compiled a build. If that fails, it returns the reason.
-async function compile(bug, report) {
+function compile(bug, report) {
   report("compiling", 0);
-  const body = new URLSearchParams({ bug, lang: language });
-  const response = await fetch("/compile", { method: "POST", body });
-
-  const decoder = new TextDecoder();
-  let text = "";
-  let latest;
-  for await (const chunk of chunksOf(response)) {
-    text += decoder.decode(chunk, { stream: true });
-    const lastCompleteLine = text.split("\n").at(-2);
-    latest = JSON.parse(lastCompleteLine ?? "0");
-    if (typeof latest === "number") report("compiling", latest);
-  }
-  return typeof latest === "string" ? latest : "";
+  return awaitWork("/compile", { bug }, fraction => report("compiling", fraction));
 }
 
 // download returns the bytes of a build, and loads the script that is needed to run them.
@@ -81,14 +69,6 @@ async function download(bug, report) {
 
   const stream = new Blob(chunks).stream().pipeThrough(new DecompressionStream("gzip"));
   return new Response(stream).arrayBuffer();
-}
-
-// chunksOf yields the body of a successful response piece by piece, as it arrives.
-async function* chunksOf(response) {
-  if (!response.ok) throw new Error(`${response.url}: ${response.status}`);
-
-  const reader = response.body.getReader();
-  for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
 }
 
 // start runs a build, and returns its function play.

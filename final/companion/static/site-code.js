@@ -2,6 +2,7 @@
 // saveCode in site/site.go for how that file is stored.
 
 import { $ } from "./page.js";
+import { setUpRecordings } from "./etcd-lines.js";
 import { language, request } from "./server.js";
 
 // loadCode returns the <main> element that shows a file, in the language of the page.
@@ -30,6 +31,7 @@ document.title = `${file} · ${document.title}`;
 try {
   $("main").replaceWith(await loadCode(file));
   if (location.hash) jumpToLine();
+  await setUpRecordings();
 } catch {
   $("main [role=alert]").hidden = false;
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -19,13 +20,11 @@ import (
 // so a page may have several lines.
 const sumsFile = "final/internal/generate/translations.sum"
 
-// awaitingTranslation marks an English section whose Chinese counterpart is known to be out of date.
-const awaitingTranslation = "<!-- awaiting translation -->"
-
 var (
-	// notTranslated matches the markup that exists only on English pages: "code:" comments, everything
-	// from the first "|" onward in a cue or an excerpt comment, and the awaitingTranslation mark.
-	notTranslated = regexp.MustCompile(`<!-- code: .* -->| \| .* -->|` + awaitingTranslation)
+	// notTranslated matches the markup that exists only on English pages: comments about a stop's code, everything
+	// from the first "|" onward in a cue or an excerpt comment, and the mark for a missing translation.
+	notTranslated = regexp.MustCompile(
+		`<!-- code: .* -->| \| .* -->|` + walk.NoExcerptComment + "|" + walk.AwaitingTranslation)
 
 	// englishName converts the name of a Traditional Chinese page to that of the English one.
 	englishName = strings.NewReplacer("/zh-TW/", "/en/", ".zh-TW.md", ".md")
@@ -35,7 +34,7 @@ var (
 type section struct {
 	heading string
 	sum     string // a checksum of the words, which ignores how the lines are wrapped
-	marked  bool   // whether the section contains the awaitingTranslation mark
+	marked  bool   // whether the section contains the mark for a missing translation
 }
 
 // checkTranslations reports each English section that has changed while its Chinese counterpart has
@@ -62,7 +61,7 @@ func checkTranslations(top fs.FS, pages output) ([]byte, error) {
 			chineseChanged := !slices.Contains(known[englishFile], chinese[i].sum)
 			if englishChanged && !chineseChanged && !s.marked {
 				errs = append(errs,
-					fmt.Errorf(untranslated, englishFile, s.heading, chineseFile, awaitingTranslation, sumsFile))
+					fmt.Errorf(untranslated, englishFile, s.heading, chineseFile, walk.AwaitingTranslation, sumsFile))
 			}
 			line += " " + s.sum + " " + chinese[i].sum
 		}
@@ -97,8 +96,28 @@ func sectionsOf(page []byte) []section {
 		sections = append(sections, section{
 			heading: strings.TrimLeft(heading, "# "),
 			sum:     fmt.Sprintf("%x", sum[:3]),
-			marked:  strings.Contains(chunk.Markdown, awaitingTranslation),
+			marked:  strings.Contains(chunk.Markdown, walk.AwaitingTranslation),
 		})
 	}
 	return sections
+}
+
+// commentTable returns the new contents of [walk.CommentsFile] for the given excerpts. It prints each comment
+// that has no translation.
+func commentTable(known walk.Comments, excerpts []string) []byte {
+	rows := map[string]string{}
+	for _, excerpt := range excerpts {
+		for _, p := range walk.Paragraphs(excerpt) {
+			rows[p.Text] = cmp.Or(known[p.Text], walk.AwaitingTranslation)
+		}
+	}
+
+	var table []byte
+	for _, english := range slices.Sorted(maps.Keys(rows)) {
+		if known[english] == "" {
+			fmt.Printf("%s: awaiting translation: %.60s\n", walk.CommentsFile, english)
+		}
+		table = fmt.Appendf(table, "%s\t%s\n", english, rows[english])
+	}
+	return table
 }

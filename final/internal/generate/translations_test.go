@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"insideetcd/ch01-intro/support/walk"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -28,11 +30,11 @@ func TestAnEnglishSectionThatChangesAloneIsReported(t *testing.T) {
 		{"English alone", []string{"shrinks", "is cut"}, `a/README.md: the section "Cut" has changed`},
 		{"the sentence of a cue", []string{"Gone.", "Lost."}, `"Cut" has changed`},
 		{"Chinese in another section", []string{"shrinks", "is cut", "變長", "增長"}, `"Cut" has changed`},
-		{"a mark in another section", []string{"shrinks", "is cut", "grows.", "grows.\n" + awaitingTranslation}, `"Cut" has changed`},
+		{"a mark in another section", []string{"shrinks", "is cut", "grows.", "grows.\n" + walk.AwaitingTranslation}, `"Cut" has changed`},
 		{"a new section", []string{"It grows.", "It grows.\n\n## More"}, "has 3 sections, but a/README.zh-TW.md has 2"},
 		{"both languages", []string{"shrinks", "is cut", "變短", "被截斷"}, ""},
 		{"Chinese alone", []string{"變短", "被截斷"}, ""},
-		{"marked", []string{"shrinks.", "is cut.\n" + awaitingTranslation}, ""},
+		{"marked", []string{"shrinks.", "is cut.\n" + walk.AwaitingTranslation}, ""},
 		{"wrapped differently", []string{"It shrinks", "It\nshrinks"}, ""},
 		{"anchors", []string{"code: cut", "code: truncate", "log | cut", "log | truncate"}, ""},
 		{"a generated part", []string{"It grows.", "It grows.\n" + generated("", "## Contents")}, ""},

@@ -26,6 +26,11 @@ var (
 		EN: "## The book's functions\n\n<details><summary>Where they are in etcd %s, in %s, and in this project</summary>\n\n| 3.3 | today | this project | note |",
 		ZH: "## 書中的函式\n\n<details><summary>它們在etcd %s、%s和本專案中的位置</summary>\n\n| 3.3 | 現在 | 本專案 | 說明 |",
 	}
+	structsHeading = lang.Text{EN: "## The structs and their fields", ZH: "## 結構體與欄位"}
+	fieldsHead     = lang.Text{
+		EN: "<details><summary><code>%s</code>, %d fields</summary>\n\n| field in %s | what it is for |",
+		ZH: "<details><summary><code>%s</code>，%d個欄位</summary>\n\n| %s中的欄位 | 作用 |",
+	}
 	walksAndLabs = lang.Text{
 		EN: "## Walks and labs\n\nThe walks follow the book section by section, and go into the details that this lesson leaves out.\n\n| walk | what it answers |",
 		ZH: "## 導讀與實驗\n\n導讀按照書的章節逐節展開，講解本課略過的細節。\n\n| 導讀 | 回答的問題 |",
@@ -42,6 +47,8 @@ func generated(name, text string) string {
 	return "<!-- " + strings.TrimSpace("generated "+name) + " -->\n" + text + "\n<!-- end -->"
 }
 
+var appliesRule = regexp.MustCompile(`(?s)func \(s \*Server\).*\bRule[A-Z]`)
+
 // walks returns the text of every lesson and every walk in every language, with its generated parts
 // filled in.
 func walks(top fs.FS) (output, error) {
@@ -49,15 +56,19 @@ func walks(top fs.FS) (output, error) {
 	bridge, bridgeErr := walk.ReadBridge(top)
 	emptied, labsErr := walk.EmptiedByLabs(top)
 	errs := []error{walksErr, bridgeErr, labsErr}
+	comments := walk.ReadComments(top)
 
 	// Only the English walks say which lines of code to show, so all languages use their excerpts.
 	code := map[string][]stopCode{}
+	var sources []string
 	for _, w := range english {
 		for _, s := range w.Stops {
 			c, err := codeOf(top, bridge, w, s)
 			errs = append(errs, err)
 			c.labs = emptied[path.Dir(c.file)+" "+s.Symbol]
+			c.comments = comments
 			code[w.ID] = append(code[w.ID], c)
+			sources = append(sources, c.source)
 		}
 		for _, cue := range w.Cues {
 			if cue.Code.First != "" {
@@ -67,7 +78,15 @@ func walks(top fs.FS) (output, error) {
 		}
 	}
 
-	files := output{}
+	// The playground shows the methods that apply the rules of the Raft paper.
+	inPaper, _ := walk.Declarations(top, "ch02-raft/paper") // ruleTable reports any error
+	for _, d := range inPaper {
+		if appliesRule.MatchString(d.Source) {
+			sources = append(sources, d.Source)
+		}
+	}
+
+	files := output{walk.CommentsFile: commentTable(comments, sources)}
 	for _, l := range lang.All {
 		all, err := walksIn(top, l)
 		// Mistakes in English were reported above, and Simplified Chinese is derived from Traditional.
@@ -82,7 +101,7 @@ func walks(top fs.FS) (output, error) {
 			if w.IsLesson() {
 				parts = append(lessonParts(w, code[w.ID]), generated("", listOfWalksAndLabs(top, w, all)))
 			} else {
-				parts = walkParts(w, code[w.ID], bridge.Of(w))
+				parts = walkParts(w, code[w.ID], bridge)
 			}
 			files[w.File()] = page(w, navigation(all, i), parts)
 		}
@@ -110,10 +129,13 @@ func walksIn(top fs.FS, l lang.Language) ([]walk.Walk, error) {
 
 // stopCode holds the language-independent parts of a [walk.Stop].
 type stopCode struct {
-	file    string      // the file that contains the stop's declaration
-	excerpt []string    // the lines of code to show
-	rows    walk.Bridge // the corresponding places in etcd's source
-	labs    []string    // the labs in which students write this function themselves
+	file     string   // the file that contains the stop's declaration
+	source   string   // the whole declaration
+	excerpt  []string // the lines of code to show
+	omitted  bool     // see walk.Stop.NoExcerpt
+	comments walk.Comments
+	rows     walk.Bridge // the corresponding places in etcd's source
+	labs     []string    // the labs in which students write this function themselves
 }
 
 // codeOf looks up the code to show for the stop s of w. It returns an error if the declaration does not
@@ -125,7 +147,7 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 		return stopCode{file: s.Path}, err
 	}
 
-	c := stopCode{file: d.File, rows: bridge.About(w, d)}
+	c := stopCode{file: d.File, source: d.Source, omitted: s.NoExcerpt, rows: bridge.About(w, d.File, s.Symbol)}
 	c.excerpt, err = d.Excerpt(s.Spans)
 	if err != nil {
 		return c, fmt.Errorf("%s:%d: %w", w.File(), s.Line, err)
@@ -159,17 +181,24 @@ func page(w walk.Walk, navigation string, parts []string) []byte {
 }
 
 // walkParts returns the headings and texts of a walk, with the generated parts between them.
-func walkParts(w walk.Walk, code []stopCode, rows walk.Bridge) (parts []string) {
+func walkParts(w walk.Walk, code []stopCode, bridge walk.Bridge) (parts []string) {
+	rows := bridge.Of(w)
 	for _, s := range w.Sections {
 		heading, text := "## "+s.Heading, s.Text.Markdown
 		switch s.Kind {
 		case walk.Intro:
 			parts = append(parts, text)
 
+		case walk.TryIt:
+			parts = append(parts, heading, text, fieldTables(w.In, bridge.Structs(w)))
+
 		case walk.AtStop:
 			stop, c := w.Stops[s.Stop-1], code[s.Stop-1]
 			file := linkTo(w.File(), stop.Path, c.file)
 			heading = fmt.Sprintf("## %d. %s · %s `%s`", s.Stop, s.Heading, file, stop.Symbol)
+			if stop.NoExcerpt {
+				heading += "\n" + walk.NoExcerptComment
+			}
 			for _, span := range stop.Spans {
 				heading += "\n<!-- code: " + span.String() + " -->"
 			}
@@ -280,24 +309,24 @@ func languageLinks(in lang.Language, file func(lang.Language) string) string {
 // excerpt formats the code in c as a Markdown code block for the page w. If the code is the solution to a
 // lab exercise, the marker comment before the block names the lab, so that "labs start" can remove the block.
 func excerpt(w walk.Walk, c stopCode) string {
+	if c.omitted {
+		return ""
+	}
+
 	marker := "code"
 	if c.labs != nil {
 		marker += ", a solution of " + strings.Join(c.labs, " ")
 	}
 	source := fmt.Sprintf(ourCode.In(w.In), linkTo(w.File(), strings.TrimPrefix(c.file, w.Chapter+"/"), c.file))
 	language := strings.TrimPrefix(path.Ext(c.file), ".")
-	return generated(marker, source+"\n\n```"+language+"\n"+strings.Join(c.excerpt, "\n")+"\n```")
+	code := c.comments.Translate(strings.Join(c.excerpt, "\n"), w.In)
+	return generated(marker, source+"\n\n```"+language+"\n"+code+"\n```")
 }
 
 // counterparts returns the line at the end of a stop that links to the corresponding code in etcd, both
 // in the version that the book describes (3.3) and in the current version.
 func counterparts(rows walk.Bridge, l lang.Language) string {
-	var book, today []walk.Place
-	for _, r := range rows {
-		book = append(book, r.Book...)
-		today = append(today, r.Today...)
-	}
-
+	book, today := rows.Places()
 	where := onlyHere.In(l)
 	if len(book)+len(today) > 0 {
 		where = fmt.Sprintf(bothTimes.In(l), placeLinks(book), placeLinks(today))
@@ -318,7 +347,7 @@ func placeLinks(places []walk.Place) string {
 			text += " `" + p.Symbol + "`"
 		}
 		if slices.Index(places, p) == i {
-			links = append(links, "["+strings.TrimSpace(text)+"]("+p.URL+")")
+			links = append(links, "["+strings.TrimSpace(text)+"]("+p.URL()+")")
 		}
 	}
 	return orDash(links)
@@ -339,4 +368,25 @@ func functionTable(w walk.Walk, rows walk.Bridge) string {
 			placeLinks(r.Book), placeLinks(r.Today), orDash(ours), r.Note.In(w.In))
 	}
 	return table + "\n</details>\n"
+}
+
+// fieldTables returns a section with a collapsed table for each struct, or "" if there are no structs.
+func fieldTables(l lang.Language, structs []walk.Bridge) string {
+	if structs == nil {
+		return ""
+	}
+
+	section := structsHeading.In(l) + "\n"
+	for _, rows := range structs {
+		name, _ := rows[0].Fields()
+		all, _ := rows.Places()
+		file := "[" + all[0].Path + "](" + all[0].URL() + ")"
+		section += "\n" + fmt.Sprintf(fieldsHead.In(l), name, len(all), file) + "\n|---|---|\n"
+		for _, r := range rows {
+			_, fields := r.Fields()
+			section += fmt.Sprintf("| %s | %s |\n", fields, r.Note.In(l))
+		}
+		section += "\n</details>\n"
+	}
+	return generated("", section)
 }

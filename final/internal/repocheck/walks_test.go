@@ -62,6 +62,9 @@ func TestEverySectionHasAWalk(t *testing.T) {
 		if !w.IsLesson() {
 			sections[w.BookSection()] = true
 		}
+		if !w.IsLesson() && !w.IsWhy() {
+			assert.Contains(t, readFile(t, "ch01-intro/BOOK.md"), "/"+w.ID+".md)")
+		}
 	}
 	require.Len(t, sections, 65, "the sections of the book")
 	for _, file := range glob(t, "ch*/book/zh-*/*.*") {

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/overlay"
+	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
 )
@@ -141,6 +142,7 @@ func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 		}
 		o.Put(file, solution.ReplaceAll(text, nil))
 	}
+	o.Put(walk.CommentsFile, nil) // it quotes the comments in the solution
 	return nil
 }
 

@@ -1,0 +1,221 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/localcluster"
+	"insideetcd/final/upstream"
+)
+
+// A bookCluster is a running cluster of the book's etcd.
+type bookCluster struct {
+	*controller
+	t *testing.T
+}
+
+func startBookCluster(t *testing.T, flags ...string) bookCluster {
+	o, err := parse(flag.NewFlagSet("", flag.ContinueOnError), []string{"-use", useBook}, 0, io.Discard)
+	require.NoError(t, err)
+	o.flags = flags
+	cluster, clean, err := startCluster(t.Context(), o, newScreen(io.Discard, o))
+	require.NoError(t, err)
+	t.Cleanup(clean)
+	t.Cleanup(cluster.Close)
+	require.NoError(t, cluster.Healthy(t.Context()))
+	return bookCluster{&controller{cluster: cluster, past: new(history), lines: &lineRecorder{cluster: cluster}}, t}
+}
+
+// majority waits for a leader, and returns it followed by its followers.
+func (c bookCluster) majority() (members []*localcluster.Member) {
+	require.Eventually(c.t, func() bool {
+		members = awaitMajority(c.t.Context(), c.cluster)
+		return members != nil
+	}, patience, watchPoll)
+	return members
+}
+
+// record returns the lines that each member runs during an event, by the member's name.
+func (c bookCluster) record(event func()) map[string]upstream.Lines {
+	require.NoError(c.t, c.lines.start(c.t.Context()))
+	event()
+	require.NoError(c.t, c.lines.stop(c.t.Context()))
+
+	lines := map[string]upstream.Lines{}
+	for _, r := range c.lines.recorded() {
+		lines[r.Member] = r.Lines
+	}
+	return lines
+}
+
+func (c bookCluster) do(action string, m *localcluster.Member) {
+	_, err := c.act(c.t.Context(), m.Name, action)
+	require.NoError(c.t, err)
+}
+
+func (c bookCluster) check(_ any, err error) { require.NoError(c.t, err) }
+
+func (c bookCluster) connect(m *localcluster.Member) *clientv3.Client {
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.ClientURL}})
+	require.NoError(c.t, err)
+	c.t.Cleanup(func() { client.Close() })
+	c.check(client.Put(c.t.Context(), "hello", "world"))
+	return client
+}
+
+func TestARecordingKeepsTheLinesOfAKilledMember(t *testing.T) {
+	testenv.Long(t)
+	const getHandler, putHandler, deleteHandler = 47, 61, 75 // lines in key.go
+	const handlers = "etcdserver/api/v3rpc/key.go"
+
+	c := startBookCluster(t)
+	members := c.majority()
+	leader, follower := members[0], members[1]
+	client := c.connect(leader)
+	c.check(client.Delete(t.Context(), "before the recording"))
+
+	lines := c.record(func() {
+		put := command{line: "put a 1", member: leader.Name, traced: true}
+		require.NoError(t, c.run(t.Context(), put, func(reply) {}))
+		c.do("kill", leader)
+	})
+	assert.True(t, lines[leader.Name].Has(handlers, putHandler))
+	assert.False(t, lines[leader.Name].Has(handlers, deleteHandler))
+	assert.False(t, lines[leader.Name].Has(handlers, getHandler), "the console has sent a request of its own")
+	assert.False(t, lines[follower.Name].Has(handlers, putHandler))
+	assert.NotEmpty(t, lines[follower.Name]["raft/raft.go"])
+	assert.Empty(t, lines[leader.Name]["raft/raftpb/raft.pb.go"], "generated code")
+
+	lines = c.record(func() {})
+	assert.Empty(t, lines[leader.Name], "the member has been down all along")
+}
+
+func TestTheRealEtcdRunsOnlyAsEveryMember(t *testing.T) {
+	for _, args := range []string{"-use 2=book", "-use book -use 3=/usr/bin/etcd", "-use 1=latest"} {
+		_, err := parse(flag.NewFlagSet("", flag.ContinueOnError), strings.Fields(args), 0, io.Discard)
+		assert.ErrorContains(t, err, "cannot share a cluster", args)
+	}
+}
+
+var recordEvents = flag.Bool("record", false, "record the events in final/upstream/recordings.json again")
+
+// TestRecordEvents does nothing without -record. The book's etcd never changes, so the recordings need to be made
+// again only to add an event.
+func TestRecordEvents(t *testing.T) {
+	if !*recordEvents {
+		return
+	}
+	ctx := t.Context()
+	c := startBookCluster(t, "--snapshot-count=1000")
+	members := c.majority()
+	leader, follower := members[0], members[1]
+	client := c.connect(leader)
+
+	// save records an event, and keeps the lines of the members that are leader and follower afterward.
+	var rows []string
+	save := func(name string, event func()) {
+		time.Sleep(time.Second) // lets the previous event finish
+		lines := c.record(func() {
+			event()
+			time.Sleep(300 * time.Millisecond) // lets the followers apply, and the databases commit
+		})
+		for _, m := range []*localcluster.Member{leader, follower} {
+			row, err := json.Marshal(upstream.Recording{Event: name, Leads: m == leader, Lines: lines[m.Name]})
+			require.NoError(t, err)
+			rows = append(rows, string(row))
+		}
+	}
+	awaitEvent := func(options ...clientv3.OpOption) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		events := client.Watch(ctx, "a", options...)
+		c.check(client.Put(ctx, "a", "3"))
+		require.NotEmpty(t, (<-events).Events)
+	}
+
+	save(upstream.IdleEvent, func() { time.Sleep(65 * time.Second) }) // some timers fire only twice a minute
+	save("put", func() { c.check(client.Put(ctx, "a", "1")) })
+	save("get", func() { c.check(client.Get(ctx, "a")) })
+	save("txn", func() {
+		isOne := clientv3.Compare(clientv3.Value("a"), "=", "1")
+		c.check(client.Txn(ctx).If(isOne).Then(clientv3.OpPut("a", "2")).Commit())
+	})
+	save("watch", func() { awaitEvent() })
+	save("catch-up", func() { awaitEvent(clientv3.WithRev(2)) })
+	save("lease", func() {
+		lease, err := client.Grant(ctx, 2)
+		require.NoError(t, err)
+		c.check(client.Put(ctx, "leased", "1", clientv3.WithLease(lease.ID)))
+		time.Sleep(4 * time.Second)
+	})
+	save("v2", func() {
+		request, _ := http.NewRequest(http.MethodPut, leader.ClientURL+"/v2/keys/dir/a?value=1", nil)
+		response, err := http.DefaultClient.Do(request)
+		require.NoError(t, err)
+		response.Body.Close()
+		require.Equal(t, http.StatusCreated, response.StatusCode)
+	})
+	save("compaction", func() { c.check(client.Compact(ctx, 6, clientv3.WithCompactPhysical())) })
+
+	oldLeader := leader
+	save("election", func() {
+		c.do("kill", oldLeader)
+		members = c.majority()
+		leader, follower = members[0], members[1]
+	})
+	client = c.connect(leader)
+	follower = oldLeader
+	save("restart", func() {
+		c.do("restart", follower)
+		require.NoError(t, follower.Healthy(ctx))
+	})
+
+	time.Sleep(6 * time.Second) // etcd adds a member only if the others have been connected for five seconds
+	command, err := bookCommand(leader.Command[0], t.TempDir())
+	require.NoError(t, err)
+	lagging := follower
+	follower, err = c.cluster.Prepare(command)
+	require.NoError(t, err)
+	save("member", func() {
+		added, err := client.MemberAdd(ctx, []string{follower.PeerURL})
+		require.NoError(t, err)
+		require.NoError(t, c.cluster.Join(follower, ids.ID(added.Member.ID)))
+		require.NoError(t, follower.Healthy(ctx))
+	})
+
+	// The leader keeps 5,000 entries for slow followers, so this one has to miss more than that.
+	follower = lagging
+	save("snapshot", func() {
+		require.NoError(t, follower.Pause())
+		var writers sync.WaitGroup
+		for range 10 {
+			writers.Go(func() {
+				for range 900 {
+					_, err := client.Put(ctx, "a", "4")
+					assert.NoError(t, err)
+				}
+			})
+		}
+		writers.Wait()
+		require.NoError(t, follower.Resume())
+		require.NoError(t, follower.Healthy(ctx))
+	})
+	require.Equal(t, leader, c.majority()[0], "the leader has changed by accident")
+
+	text := "[\n" + strings.Join(rows, ",\n") + "\n]\n"
+	require.NoError(t, os.WriteFile("../../upstream/recordings.json", []byte(text), 0o644))
+}

@@ -1,0 +1,114 @@
+package browser
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/final/companion"
+	"insideetcd/final/upstream"
+)
+
+// raftNodeWalk has a picture, and its second stop has numbered steps.
+const raftNodeWalk = "/en/ch07-server/book/en/7.1.md"
+
+// pagesWithEtcd returns pages that show etcd's source, which has been downloaded.
+func pagesWithEtcd(t *testing.T) http.Handler {
+	_, err := upstream.Download(func(float64) {})
+	require.NoError(t, err)
+	return companion.New(companion.Options{Project: project, ShowEtcd: true})
+}
+
+// waitForCode waits until the only source file that can be seen is the given one.
+func (b *tab) waitForCode(file string) {
+	b.t.Helper()
+	b.waitFor(`$$(".source header a").filter(a => a.checkVisibility({visibilityProperty: true}))
+		.map(a => a.textContent).join() === %q`, file)
+}
+
+func TestAStopHasThreeVersions(t *testing.T) {
+	b := newTab(t, pagesWithEtcd(t))
+	b.resize(1280, 720)
+	b.open(raftNodeWalk + "#stop2")
+	b.waitForCode("etcdserver/raft.go")
+	b.waitFor(`$("#pane .picture")?.getBoundingClientRect().width >= 320`)
+
+	// The last step is far below the first, so its line has to be scrolled into view.
+	b.click("#stop2 li:last-child a")
+	b.waitFor(`(line => line.dataset.n === "295" && line.getBoundingClientRect().bottom < innerHeight)($("div.pointed"))`)
+	assert.Equal(t, "6calls Advance", b.text("div.pointed + .remark"))
+
+	b.waitFor(`$("#stop2 .recorded .ran")`)
+	assert.Empty(t, b.findings())
+	assert.Zero(t, b.overflow())
+
+	b.click("#stop2 [value=today]")
+	b.waitForCode("server/etcdserver/raft.go")
+	b.click("#stop2 [value=ours]")
+	b.waitForCode("ch07-server/etcdserver/raftnode.go")
+
+	b.open(raftNodeWalk + "#stop5")
+	b.waitForCode("ch07-server/etcdserver/peers.go")
+
+	// The structs have no other version.
+	b.click(`.stops [href="#fields"]`)
+	b.waitFor(`$$("#fields .remark").some(note => note.checkVisibility() && note.textContent.includes("MsgSnap"))`)
+}
+
+func TestARecordingOnTheBooksEtcd(t *testing.T) {
+	handler, _ := startCluster(t, "-use", "book")
+	b := newTab(t, handler)
+	b.open("/en/live")
+	b.click("#record")
+	b.waitFor(`$("#record.primary")`)
+	b.click(".console form button")
+	b.waitFor(`$("[data-line=output]")`)
+	b.click("#record")
+
+	// Only the member that was asked has run the handler, but the function is in the list.
+	const row = `$$("tr").find(row => row.cells[0].textContent === "kvServer.Put")`
+	b.waitFor(row)
+	assert.Equal(t, 1, eval[int](b, row+`.querySelectorAll("a").length`))
+
+	eval[any](b, row+`.querySelector("a").click()`)
+	b.waitFor(`$("#L62.ran:not(.idle)")`)
+	assert.False(t, eval[bool](b, `!!$("#L63.ran")`), "the line that rejects a bad request")
+}
+
+func TestAWalkWorksWithoutTheDownload(t *testing.T) {
+	// The proxy serves the files of this machine's module cache, once it is in order.
+	pagesWithEtcd(t)
+	cache, err := exec.Command("go", "env", "GOMODCACHE").Output()
+	require.NoError(t, err)
+	files := http.FileServer(http.Dir(filepath.Join(strings.TrimSpace(string(cache)), "cache", "download")))
+	var isInOrder atomic.Bool
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isInOrder.Load() {
+			files.ServeHTTP(w, r)
+		} else {
+			http.Error(w, "out of order", http.StatusBadGateway)
+		}
+	}))
+	defer proxy.Close()
+	t.Setenv("GOPROXY", proxy.URL)
+	t.Setenv("GOMODCACHE", t.TempDir())
+	t.Setenv("GOFLAGS", "-modcacherw")
+
+	b := newTab(t, companion.New(companion.Options{Project: project, ShowEtcd: true}))
+	b.open(raftNodeWalk + "#stop2")
+	b.waitForCode("ch07-server/etcdserver/raftnode.go")
+	b.waitFor(`$("#download[data-failed]")`)
+	assert.Contains(t, b.text("#download"), "502 Bad Gateway")
+	assert.Contains(t, b.text("#download"), "GOPROXY")
+
+	isInOrder.Store(true)
+	b.click("#retry")
+	b.waitFor(`$(".versions") && !$("#download")`)
+}

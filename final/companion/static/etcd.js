@@ -1,0 +1,117 @@
+// This module runs on every page that shows etcd's source. It downloads the source if it is
+// missing. In a walk, it switches between the versions of each stop's code, and brings the lines
+// that the text is talking about into view. See pages/etcd.html for the markup.
+
+import { $, $$, recall, remember } from "./page.js";
+import { setUpRecordings } from "./etcd-lines.js";
+import { awaitWork } from "./server.js";
+
+// ---------- The download ----------
+
+async function download(notice) {
+  const bar = $("progress", notice);
+  bar.hidden = false;
+  delete notice.dataset.failed;
+
+  const showProgress = fraction => (bar.value = fraction);
+  const noResponse = $("#page-words").dataset.failed;
+  const failure = await awaitWork("/download", {}, showProgress).catch(() => noResponse);
+  if (!failure) {
+    location.reload();
+    return;
+  }
+
+  bar.hidden = true;
+  notice.dataset.failed = "";
+  $("pre", notice).textContent = failure;
+}
+
+const notice = $("#download");
+if (notice) {
+  $("#retry").onclick = () => download(notice);
+  if (!("failed" in notice.dataset)) download(notice);
+}
+
+// ---------- The versions ----------
+
+// show displays one version of a section's code. If the section lacks it, nothing changes.
+function show(versions, name) {
+  const buttons = $$(".choice button", versions);
+  if (buttons.some(button => button.value === name)) versions.dataset.shown = name;
+  for (const button of buttons) button.ariaPressed = button.value === versions.dataset.shown;
+}
+
+const allVersions = $$(".versions");
+for (const versions of allVersions) show(versions, recall("version"));
+
+for (const button of $$(".versions .choice button")) {
+  button.onclick = () => {
+    const before = button.getBoundingClientRect().top;
+    remember("version", button.value);
+    for (const versions of allVersions) show(versions, button.value);
+
+    // In the single-column layout, the code of the earlier stops has changed its height.
+    scrollBy(0, button.getBoundingClientRect().top - before);
+  };
+}
+
+// ---------- Following the text ----------
+
+// lineOf returns the line of its own section's code to which a link leads, if there is one.
+function lineOf(link) {
+  const [, tag, path, n] = /etcd\/(v[\d.]+)\/(.*)#L(\d+)$/.exec(link.href) ?? [];
+  const selector = `[data-tag="${tag}"][data-path="${path}"] [data-n="${n}"]`;
+  return $(selector, link.closest("section"));
+}
+
+const lines = new Map();
+for (const link of $$(".walk :is(p, li, td) > a, .walk p > * > a")) {
+  const line = lineOf(link);
+  if (line && !link.closest("blockquote")) lines.set(link, line);
+}
+
+let currentLink;
+
+// point marks a link and its line, and scrolls the code next to the text so that the line is seen.
+function point(link) {
+  if (link === currentLink) return;
+  for (const marked of $$(".pointed")) marked.classList.remove("pointed");
+  currentLink = link;
+  if (!link) return;
+
+  const line = lines.get(link);
+  link.classList.add("pointed");
+  line.classList.add("pointed");
+
+  const box = line.closest(".listings");
+  const top = line.getBoundingClientRect().top - box.getBoundingClientRect().top;
+  const isInView = box.clientHeight / 10 < top && top < box.clientHeight / 2;
+  if (!isInView) box.scrollTo({ top: box.scrollTop + top - box.clientHeight / 3 });
+}
+
+for (const [link, line] of lines) {
+  link.onfocus = link.onpointerenter = () => point(link);
+  link.onclick = event => {
+    if (event.ctrlKey || event.metaKey) return; // The reader wants the whole file in a new tab.
+    event.preventDefault();
+    link.closest("section").dispatchEvent(new CustomEvent("visit", { bubbles: true }));
+    show(line.closest(".versions"), line.closest("[data-version]").dataset.version);
+    point(link);
+    line.scrollIntoView({ block: "center" });
+  };
+}
+
+// followReader points to the last link in a section that has passed the reading line, or else to
+// the section's first. read.js calls it as the reader scrolls.
+export function followReader(section, readingLine) {
+  const links = [...lines.keys()].filter(link => section.contains(link));
+  point(links.findLast(link => link.getBoundingClientRect().top <= readingLine) ?? links[0]);
+}
+
+for (const checkbox of $$(".versions .unfold input")) {
+  const source = checkbox.closest(".source");
+  checkbox.onchange = () => $(".pointed", source)?.scrollIntoView({ block: "center" });
+  for (const gap of $$(".gap", source)) gap.onclick = () => (checkbox.checked = true);
+}
+
+setUpRecordings();
