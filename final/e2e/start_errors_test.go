@@ -116,9 +116,11 @@ func TestWrongCommandLinesAreRefusedInOneLine(t *testing.T) {
 		{"listening on a name", []string{"--listen-client-urls", "http://example.com:2379", "--advertise-client-urls", "http://127.0.0.1:1"}, "expected IP in URL for binding"},
 		{"foreign scheme", []string{"--listen-peer-urls", "ftp://127.0.0.1:2380"}, "ftp://127.0.0.1:2380"},
 		{"nothing to advertise", []string{"--listen-client-urls", "http://127.0.0.1:2379"}, "--advertise-client-urls is required"},
-		{"cluster without this member", []string{"--initial-cluster", "other=http://127.0.0.1:2380"}, `"default"`},
-		{"cluster with other URLs", []string{"--initial-cluster", "default=http://127.0.0.1:1"}, "--initial-cluster"},
 		{"election timeout too short", []string{"--heartbeat-interval", "100", "--election-timeout", "200"}, "--election-timeout"},
+
+		// The server opens its ports before it notices these mistakes, so the rows need ports of their own.
+		{"cluster without this member", serverArgs(t.TempDir(), "--initial-cluster", "other=http://127.0.0.1:1"), `"default"`},
+		{"cluster with other URLs", serverArgs(t.TempDir(), "--initial-cluster", "default=http://127.0.0.1:1"), "--initial-cluster"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
