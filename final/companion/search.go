@@ -50,7 +50,7 @@ func (c *companion) entries(p *page) []entry {
 		return nil
 	}
 	return slices.Concat(walkEntries(p), c.answers(p), c.glossary(p), c.labEntries(p), gameEntries(p), c.names(p),
-		c.fieldEntries(p))
+		c.structEntries(p))
 }
 
 // walkEntries returns an entry for each lesson and walk, and for each of their opening questions and sections.
@@ -197,13 +197,17 @@ func (c *companion) names(p *page) (names []entry) {
 	return names
 }
 
-// fieldEntries returns a search entry for each explained field of etcd's structs.
-func (c *companion) fieldEntries(p *page) (entries []entry) {
+// structEntries returns a search entry for each struct of etcd whose fields are explained.
+func (c *companion) structEntries(p *page) (entries []entry) {
 	for _, w := range p.book.walks {
-		for _, row := range slices.Concat(c.bridge().Structs(w)...) {
-			name, fields := row.Fields()
-			url := p.Link(w.File() + "#" + fieldsID)
-			entries = append(entries, entry{Kind: "name", Title: name + "." + plain(fields), Where: w.Title, URL: url})
+		for _, rows := range c.bridge().Structs(w) {
+			e := entry{Kind: "name", Where: w.Title, URL: p.Link(w.File() + "#" + fieldsID)}
+			for _, row := range rows {
+				name, fields := row.Fields()
+				e.Title = name
+				e.Text += plain(fields) + " "
+			}
+			entries = append(entries, e)
 		}
 	}
 	return entries

@@ -82,6 +82,7 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"torn write", "5.1.3 Reading the log"},
 			{"context deadline exceeded", "context deadline exceeded"},
 			{"maybeCommit", "raft.maybeCommit"},
+			{"readwaitc", "EtcdServer"},
 			{"mvcc", "6.2.1c"},
 			{"kuber", "How does Kubernetes build on"},
 			{"lab 2a", "Lab 2A"},
