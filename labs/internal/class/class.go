@@ -180,9 +180,7 @@ func (c Class) owner(name string) (string, error) {
 	defer closer.Close()
 
 	state, _ := lab.ReadState(files) // the state file is optional
-	if err := state.CheckLab(); err != nil {
-		return "", err
-	}
+
 	// Compare prefixes, because a submission for a stage such as "own.3" records only "own".
 	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") {
 		return "", texts.Errorf(texts.OtherLab, state.Lab)

@@ -54,7 +54,7 @@ func (c *Lab) Close() {
 // Inputs implements [Subject].
 func (c *Lab) Inputs(files fs.FS) (string, error) {
 	paths, err := c.Grader.Lab.Submitted(c.Grader.Root)
-	inputs := fmt.Sprintln(c.Grader.Fault, c.Grader.Sandbox, c.Key)
+	inputs := fmt.Sprintln(c.Grader.Sandbox, c.Key)
 	for _, p := range append(paths, lab.StateFile) {
 		content, _ := lab.ReadFile(files, p) // the grader reports a missing file
 		inputs += strconv.Quote(string(content))

@@ -103,26 +103,6 @@ func (r *Row) notes(in lang.Language) []string {
 	return notes
 }
 
-// Write writes the table in one of the [report.Formats]. Only the text and CSV formats include the
-// similarity scores and the held rows. The other formats are for teaching platforms, which students can see.
-func (t Table) Write(w io.Writer, format string, in lang.Language) error {
-	switch format {
-	case "text":
-		return t.Text(w, in)
-	case "csv":
-		return t.CSV(w, in)
-	}
-
-	var reports []report.Report
-	for _, row := range slices.DeleteFunc(t.graded(), (*Row).held) {
-		reports = append(reports, row.Report)
-	}
-	if format == "junit" {
-		return report.JUnit(w, reports...)
-	}
-	return report.ByStudent(w, format, reports)
-}
-
 // Text writes the table for a terminal, followed by the notes.
 func (t Table) Text(w io.Writer, in lang.Language) error {
 	lines := [][]string{headings(in)}

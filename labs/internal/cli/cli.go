@@ -68,7 +68,6 @@ func commands() []command {
 		{"without", " [BUG [./PROG…]]", runWithout},
 		{"key", " FILE", runKey},
 		{"assign", " DIR", runAssign},
-		{"fault", " LAB DIR", onlyForLabs(runFault)},
 		{"exam", " LAB… DIR", runExam},
 		{"oral", " ZIP", runOral},
 		{"gradebook", " DIR", runGradebook},
@@ -285,9 +284,6 @@ func (p *program) clone() (string, error) {
 func (p *program) workspace() (lab.Lab, lab.State, error) {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
-		return lab.Lab{}, state, err
-	}
-	if err := state.CheckLab(); err != nil {
 		return lab.Lab{}, state, err
 	}
 

@@ -231,7 +231,7 @@ func TestTheCommandsKnowTheTrack(t *testing.T) {
 	l := newLearner(t)
 	require.Contains(t, l.runs("list"), "own.3  Replication")
 	for _, id := range []string{" own", " own.3"} {
-		for _, name := range []string{"doctor", "fault", "verify", "run", "question", "reveal"} {
+		for _, name := range []string{"doctor", "verify", "run", "question", "reveal"} {
 			require.Contains(t, l.runs(name+id), "`"+name+"` is only for the labs")
 		}
 		for _, name := range []string{"next", "check", "hint", "trace", "cluster", "grade", "pack"} {

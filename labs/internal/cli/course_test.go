@@ -51,14 +51,6 @@ func TestACourse(t *testing.T) {
 
 	t.Setenv("PATH", "")
 	require.Equal(t, table, teacher.runs("grade -lab 2A -format csv -all "+inbox+flags), "kept results need no compiler")
-	// Ann copied the reference solution, so her points are held, and do not reach a teaching platform.
-	for format, want := range map[string]string{
-		"gradescope":  `^{\s+"bob": {\s+"score": 0,`,
-		"classroom50": `^{\s+"bob": {\s+"schema": "classroom50/result/v1",\s+"score": 0,`,
-		"junit":       `<testsuite name="bob lab 2A`,
-	} {
-		require.Regexp(t, "(?s)"+want, teacher.runs("grade -lab 2A -format "+format+" -all "+inbox+flags))
-	}
 	for _, what := range []string{"-all " + inbox, "-submission " + ann.workspace} {
 		said := teacher.runs("grade -lab 2A " + what + strings.TrimSuffix(flags, " -sandbox none"))
 		require.Contains(t, said, "Nothing was graded", "the tools of the sandbox are not in PATH")

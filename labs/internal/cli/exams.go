@@ -18,65 +18,8 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// This file contains the commands with which a teacher tests what students have understood: fault, exam
-// and oral. All three produce Markdown.
-
-// runFault implements the fault command. It writes a "find the fault" exercise for each student, and
-// prints the solutions.
-func runFault(ctx context.Context, p *program, args []string) error {
-	set := p.flags("fault")
-	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
-	classFile := set.String("class", "", texts.FlagClass.In(p.in))
-	private := set.String("private", "", texts.FlagPrivate.In(p.in))
-	if err := parse(set, args); err != nil {
-		return err
-	}
-	if *keyFile == "" || *classFile == "" || set.NArg() != 2 {
-		return texts.Errorf(texts.FaultUsage)
-	}
-
-	key, err := course.ReadKey(*keyFile)
-	if err != nil {
-		return err
-	}
-	students, err := course.ReadClass(*classFile)
-	if err != nil {
-		return err
-	}
-	if err := p.addPrivate(*private); err != nil {
-		return err
-	}
-	g, err := p.grader(set.Arg(0), grading{in: p.in})
-	if err != nil {
-		return err
-	}
-
-	var functions []string
-	for _, t := range g.Lab.Tasks {
-		for _, f := range t.Functions {
-			functions = append(functions, "`"+f.Func+"`")
-		}
-	}
-	candidates := strings.Join(functions, texts.Comma.In(p.in))
-
-	for _, student := range students {
-		f, err := g.FaultOf(key, student)
-		if err != nil {
-			return err
-		}
-		history, err := g.History(ctx, f, key.Secret(g.Lab.ID, student, "history"))
-		if err != nil {
-			return err
-		}
-		sheet := p.sprintf(texts.FaultSheet, g.Lab.ID, student, candidates, fenced(g.FormatCase(history)), g.Lab.Folder)
-		if err := writeSheet(set.Arg(1), student, sheet); err != nil {
-			return err
-		}
-		fmt.Fprintf(p.out, "%s  %s  %s  %s\n", student, f.Rule, f.Place, f.Bug.ID)
-	}
-	p.say(texts.FaultsWritten, set.Arg(1))
-	return nil
-}
+// This file contains the commands with which a teacher tests what students have understood: exam and
+// oral. Both produce Markdown.
 
 // runExam implements the exam command, which writes an exam sheet and its solutions. The questions are
 // about execution traces, whose seeds are derived from the name of the output directory. A teacher can

@@ -31,7 +31,6 @@ type grading struct {
 	lab        string // the ID of a lab, or of a stage of "Build your own etcd"
 	student    string
 	format     string // one of report.Formats
-	fault      bool   // whether to grade the "find the fault" exercise instead of the lab
 
 	key     course.Key
 	sandbox sandbox.Level
@@ -49,8 +48,6 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
 	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
 	set.StringVar(&g.format, "format", "text", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
-	set.BoolVar(&g.fault, "fault", false, texts.FlagFault.In(p.in))
-	private := set.String("private", "", texts.FlagPrivate.In(p.in))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
@@ -80,11 +77,6 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		if g.key, err = course.ReadKey(*keyFile); err != nil {
 			return err
 		}
-	} else if g.fault {
-		return texts.Errorf(texts.FaultKey)
-	}
-	if err := p.addPrivate(*private); err != nil {
-		return err
 	}
 
 	// A single report in a format other than text is meant for a teaching platform. The platform's
@@ -125,7 +117,7 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 		return grade.Grader{}, err
 	}
 	l, err := lab.Find(clone, labID)
-	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox, Fault: g.fault}, err
+	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox}, err
 }
 
 // subject returns a grader for the lab or stage that g names. The caller must close the grader.
@@ -139,9 +131,6 @@ func (p *program) subject(g grading) (class.Subject, error) {
 
 // stageGrader returns a grader for the stage that g names. The caller must close the grader.
 func (p *program) stageGrader(g grading) (*track.Grader, error) {
-	if g.fault {
-		return nil, texts.Errorf(texts.OnlyForLabs, "-fault")
-	}
 	if judge == nil {
 		return nil, errNeedsJudge
 	}
@@ -205,9 +194,6 @@ func (p *program) examine(ctx context.Context, g grading, use func(class.Subject
 	if err != nil && g.lab == "" {
 		return texts.Errorf(texts.WhichLab, g.submission)
 	}
-	if err := state.CheckLab(); err != nil {
-		return err
-	}
 	g.lab = cmp.Or(g.lab, state.Lab)
 	g.student = cmp.Or(g.student, state.Student)
 	if g.key != nil && g.student == "" {
@@ -227,7 +213,7 @@ func (p *program) examine(ctx context.Context, g grading, use func(class.Subject
 
 // gradeClass grades the submissions of a whole class and writes the table of results to w.
 func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error {
-	if g.lab == "" || g.key == nil || g.class == "" {
+	if g.lab == "" || g.key == nil || g.class == "" || g.format == "gradescope" {
 		return texts.Errorf(texts.GradeAllUsage)
 	}
 
@@ -260,7 +246,10 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	if err != nil {
 		return err
 	}
-	return table.Write(w, g.format, g.in)
+	if g.format == "csv" {
+		return table.CSV(w, g.in)
+	}
+	return table.Text(w, g.in)
 }
 
 // runQuestion implements the question command. It shows the execution trace that is generated for this

@@ -1,21 +1,14 @@
 package cli
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/labs/internal/bugs"
-	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/lab"
 
 	"github.com/stretchr/testify/require"
@@ -29,7 +22,7 @@ func desk(t *testing.T) (dir, key, class string) {
 	return dir, " -key " + filepath.Join(dir, "key"), " -class " + filepath.Join(dir, "class.csv")
 }
 
-func TestEveryLabHasASceneFaultsAndAnswers(t *testing.T) {
+func TestEveryLabHasASceneAndAnswers(t *testing.T) {
 	clone := newLearner(t).clone
 	labs, err := lab.Load(clone)
 	require.NoError(t, err)
@@ -37,8 +30,6 @@ func TestEveryLabHasASceneFaultsAndAnswers(t *testing.T) {
 		if l.ID != "9A" {
 			folder, _, _ := strings.Cut(scenes[l.ID], " ")
 			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the scene of lab %s", l.ID)
-			faults, _ := grade.Grader{Root: clone, Lab: l}.Faults()
-			require.GreaterOrEqual(t, len(faults), 4, "REFERENCE.md promises that for lab %s", l.ID)
 		}
 		for _, in := range []lang.Language{lang.English, lang.Traditional} {
 			_, answers, _ := strings.Cut(string(read(t, clone, in.Document("labs/ANSWERS"))), "\n## ["+l.ID+" ")
@@ -127,37 +118,4 @@ func TestEachExamGroupGetsDifferentTraces(t *testing.T) {
 		return body
 	}
 	require.NotEqual(t, sheet("a"), sheet("b"))
-}
-
-// TestAPrivateFault replaces the bugs of lab 1A by one that only the teacher has.
-func TestAPrivateFault(t *testing.T) {
-	testenv.Long(t)
-	l := newLearner(t)
-	dir, key, class := desk(t)
-	t.Setenv("GOFLAGS", "-trimpath") // or each run would compile the copy of the clone again
-	workspace, private := filepath.Join(dir, "ann"), filepath.Join(dir, "private")
-	l.runs("start 1A " + workspace)
-	l.workspace = workspace // the copy of the clone is kept there
-
-	found, err := lab.Find(l.clone, "1A")
-	require.NoError(t, err)
-	faults, err := grade.Grader{Root: l.clone, Lab: found}.Faults()
-	require.NoError(t, err)
-	f := faults[slices.IndexFunc(faults, func(f grade.Fault) bool { return len(f.Near) > 1 })]
-	f.Bug.ID = "private"
-	bug, err := json.Marshal([]bugs.Bug{f.Bug})
-	require.NoError(t, err)
-	description := read(t, l.clone, "labs/1a-history/lab.json")
-	for _, public := range faults {
-		description = bytes.ReplaceAll(description, []byte(`"`+public.Bug.ID+`"`), []byte(`"private"`))
-	}
-	require.NoError(t, os.CopyFS(private, fstest.MapFS{"labs/bugs/private.json": {Data: bug}, "labs/1a-history/lab.json": {Data: description}}))
-	flags := key + " -private " + private
-
-	require.Contains(t, l.runs("fault 1A "+dir+class+flags), fmt.Sprintf("ann  %s  %s  private\n", f.Rule, f.Place))
-	require.Regexp(t, "(?s)\nexpected .*\ngot [^\n]*\n```", string(read(t, dir, "ann.md")), "the sheet ends before the rule")
-
-	other := f.Near[1-slices.Index(f.Near, f.Place)]
-	write(t, workspace, "labs/1a-history/answers.json", fmt.Appendf(nil, `{"rule": %q, "place": %q}`, f.Rule, other))
-	require.Regexp(t, `(?s)30 / 30.*15 / 30.* 0 / 40 +todo +1A.m1 +kill mutant private`, l.runs("grade -fault -student ann"+flags))
 }

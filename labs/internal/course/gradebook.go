@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -72,9 +71,6 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 			continue
 		}
 		weights = append(weights, Weight{Name: name})
-		if err := lab.CheckName(name); err != nil {
-			notes = append(notes, f.Name()+": "+texts.Of(err, in))
-		}
 	}
 
 	// Start with the columns for ID, name and grade, and then add a column for each weight.

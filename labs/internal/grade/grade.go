@@ -45,7 +45,6 @@ type Grader struct {
 	Limits  runner.Limits // applied to each test
 	In      lang.Language // the language of the report
 	Sandbox sandbox.Level
-	Fault   bool // whether to grade "find the fault" (see fault.go) instead of the lab itself
 
 	// Reference optionally holds the lab's tests built with the reference solution. Setting it saves
 	// one build per submission.
@@ -103,9 +102,6 @@ func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) 
 	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.notes(s)}
 
 	steps := []func(context.Context, Submission, *report.Report) error{g.code, g.mutants, g.questions}
-	if g.Fault {
-		steps = append(steps[:0], g.fault)
-	}
 	for _, step := range steps {
 		if err := step(ctx, s, &r); err != nil {
 			return r, err

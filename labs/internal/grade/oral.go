@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/explain"
@@ -102,10 +103,10 @@ func (g Grader) aboutCode(
 		case 3: // finish with the reverse question: show the failure, and ask what was left out
 			answer := part.Name + "\n" + c.Rule
 			c.Rule = ""
-			q := report.ExamQuestion{Asked: g.say(texts.OralWhich), Shown: g.FormatCase(c), Answer: answer}
+			q := report.ExamQuestion{Asked: g.say(texts.OralWhich), Shown: g.formatCase(c), Answer: answer}
 			return append(questions, q), nil
 		}
-		q := report.ExamQuestion{Asked: g.say(texts.OralWithout), Shown: part.Name, Answer: g.FormatCase(c)}
+		q := report.ExamQuestion{Asked: g.say(texts.OralWithout), Shown: part.Name, Answer: g.formatCase(c)}
 		questions = append(questions, q)
 	}
 	return questions, nil
@@ -141,6 +142,19 @@ func (g Grader) source(o *overlay.Overlay, function string) (text string) {
 		if f.Functions[function] != "" {
 			src, _ := o.Read(f.Path)
 			text, _ = cutter.Text(src, function)
+		}
+	}
+	return text
+}
+
+// formatCase is like [explain.Case.String], but translates the labels and omits empty parts.
+func (g Grader) formatCase(c explain.Case) (text string) {
+	const labelWidth = 10
+	labels := []lang.Text{texts.Given, texts.Expected, texts.Got, texts.Rule}
+	for i, part := range []string{c.Given, c.Expected, c.Got, c.Rule} {
+		if part != "" {
+			part = strings.ReplaceAll(part, "\n", "\n"+lang.Pad("", labelWidth))
+			text += lang.Pad(labels[i].In(g.In), labelWidth) + part + "\n"
 		}
 	}
 	return text

@@ -163,10 +163,6 @@ func Find(root, id string) (Lab, error) {
 			return l, nil
 		}
 	}
-
-	if err := CheckName(id); err != nil {
-		return Lab{}, err
-	}
 	return Lab{}, texts.Errorf(texts.NoLab, id)
 }
 

@@ -1,5 +1,5 @@
-// Package report writes the result of grading, either as a table for people or in the formats that
-// teaching platforms import. Points are always whole numbers.
+// Package report writes the result of grading, as a table for people, as a spreadsheet, or in the
+// format that Gradescope imports. Points are always whole numbers.
 package report
 
 import (
@@ -74,7 +74,7 @@ func (r Report) Max() (sum int) {
 }
 
 // Formats lists the names of the formats that [Write] accepts.
-var Formats = []string{"text", "gradescope", "junit", "csv", "classroom50"}
+var Formats = []string{"text", "csv", "gradescope"}
 
 // Write writes r in the named format. The language applies only to the "text" format.
 func Write(w io.Writer, format string, r Report, in lang.Language) error {
@@ -83,12 +83,8 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 		return Text(w, r, in)
 	case "gradescope":
 		return Gradescope(w, r)
-	case "junit":
-		return JUnit(w, r)
 	case "csv":
 		return CSV(w, r)
-	case "classroom50":
-		return Classroom50(w, r)
 	}
 	return texts.Errorf(texts.NoFormat, format, strings.Join(Formats, ", "))
 }

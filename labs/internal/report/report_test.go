@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/csv"
 	"encoding/json"
-	"encoding/xml"
 	"testing"
 	"time"
 
@@ -52,22 +51,6 @@ func TestGradescope(t *testing.T) {
 	require.Equal(t, "after_due_date", got.Tests[2]["visibility"], "a hidden seed is not shown before")
 }
 
-func TestClassroom50(t *testing.T) {
-	require.JSONEq(t, `{"schema": "classroom50/result/v1", "score": 15, "max-score": 35, "tests": [
-		{"test-name": "2A.1 TestTimer", "passed": true, "score": 10, "max-score": 10},
-		{"test-name": "2A.2 TestVote", "passed": false, "score": 0, "max-score": 20},
-		{"test-name": "2A.h seed 1", "passed": true, "score": 5, "max-score": 5}]}`, string(written(t, "classroom50")))
-}
-
-func TestJUnit(t *testing.T) {
-	var got junitSuites
-	require.NoError(t, xml.Unmarshal(written(t, "junit"), &got), "well formed, also if a test printed control characters")
-	require.Equal(t, 3, got.Suites[0].Tests)
-	require.Equal(t, 1, got.Suites[0].Failures)
-	require.Equal(t, "failed", got.Suites[0].Cases[1].Failure.Message)
-	require.Contains(t, got.Suites[0].Cases[1].Failure.Text, "given <x> & ")
-}
-
 func TestCSV(t *testing.T) {
 	rows, err := csv.NewReader(bytes.NewReader(written(t, "csv"))).ReadAll()
 	require.NoError(t, err)
@@ -80,7 +63,7 @@ func TestText(t *testing.T) {
 		"10 / 10  passed  2A.1    TestTimer\n"+
 		" 0 / 20  failed  2A.2    TestVote\n"+
 		" 5 / 5   passed  2A.h    seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
-	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "The formats are text, gradescope, junit, csv, classroom50")
+	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "The formats are text, csv, gradescope")
 
 	var chinese bytes.Buffer
 	require.NoError(t, Write(&chinese, "text", example, lang.Traditional))

@@ -61,9 +61,12 @@ var (
 // These texts are used when a teacher grades submissions.
 var (
 	FlagGradeAll  = lang.Text{EN: "grade all submissions in this `directory`", ZH: "為這個`目錄`裡的所有作業評分"}
-	GradeAllUsage = lang.Text{EN: "-all requires -lab, -key and -class.", ZH: "-all必須和-lab、-key、-class一起使用。"}
-	NoSubmission  = lang.Text{EN: "This is neither a directory nor a zip file: %v", ZH: "這不是目錄，也不是zip檔：%v"}
-	OtherValues   = lang.Text{
+	GradeAllUsage = lang.Text{
+		EN: "-all requires -lab, -key and -class, and its -format is text or csv.",
+		ZH: "-all必須和-lab、-key、-class一起使用，-format只能是text或csv。",
+	}
+	NoSubmission = lang.Text{EN: "This is neither a directory nor a zip file: %v", ZH: "這不是目錄，也不是zip檔：%v"}
+	OtherValues  = lang.Text{
 		EN: "Graded with the variant %q, but the workspace has %.60q. Check that it was started with this student's assignment, and that the assignment was made with this key.",
 		ZH: "評分使用的變化題是%q，工作區的卻是%.60q。建立工作區時用的是這位學生的作業檔嗎？金鑰正確嗎？",
 	}

@@ -20,55 +20,6 @@ var (
 	}
 )
 
-// These texts are used by the fault command and the -private flag.
-var (
-	FlagFault = lang.Text{
-		EN: "grade \"find the fault\" instead of the lab (requires -key)",
-		ZH: "為「找出錯誤」評分，而不是實驗本身；需要-key",
-	}
-	FlagPrivate = lang.Text{
-		EN: "`directory` with your own tests and bugs, to use on top of the clone",
-		ZH: "放著你自己的測試和錯誤的`目錄`，會疊在clone上",
-	}
-	NoPrivate = lang.Text{
-		EN: "%s has no labs subdirectory. Its files must have the same paths as in the clone.",
-		ZH: "%s裡沒有labs目錄。檔案的路徑必須和clone裡的相同。",
-	}
-	NotHundred = lang.Text{
-		EN: "With the private directory, lab %s is worth %d points. The points in its lab.json must add up to 100.",
-		ZH: "加上私人目錄之後，實驗%s共有%d分。它的lab.json必須合計100分。",
-	}
-	FaultUsage = lang.Text{
-		EN: "usage: go run ./labs fault -key FILE -class CSV LAB DIR",
-		ZH: "用法：go run ./labs fault -key 金鑰檔 -class 名單 實驗 目錄",
-	}
-	FaultKey = lang.Text{EN: "-fault requires -key.", ZH: "-fault必須和-key一起使用。"}
-	NoFaults = lang.Text{
-		EN: "Lab %s has no planted bug that is suitable for this exercise. Choose another lab.",
-		ZH: "實驗%s沒有可以出題的錯誤，請選別的實驗。",
-	}
-	FaultSheet = lang.Text{
-		EN: "# Find the fault: lab %s, %s\n\nA bug was planted in the reference solution, which has no variant. It is in one of these functions: %s. This is what happened:\n\n%s\n" +
-			"1. Which rule was broken? Give the name of its variable in `%[5]s/rules.go`. (30 points)\n" +
-			"2. Which function contains the bug? (30 points, or 15 for another function of the same task)\n" +
-			"3. Extend your `TestMutant` so that it passes on the reference solution, but fails on an assertion with this bug. (40 points)\n\n" +
-			"Add both names to `%[5]s/answers.json`, and hand in the file that `go run ./labs pack` creates:\n\n" +
-			"```\n{\"rule\": \"rule…\", \"place\": \"…\", \"answers\": […]}\n```\n",
-		ZH: "# 找出錯誤：實驗%s，%s\n\n參考解答的下列函式中，有一個被改過：%s。它不含變化題。結果發生了這件事：\n\n%s\n" +
-			"1. 哪一條規則被違反了？請寫出它在 `%[5]s/rules.go` 裡的變數名稱。（30分）\n" +
-			"2. 錯誤在哪個函式裡？（30分；答同一個任務的其他函式得15分）\n" +
-			"3. 擴充你的 `TestMutant`：它必須在參考解答上通過，有這個錯誤時則因為斷言不成立而失敗。（40分）\n\n" +
-			"把兩個名稱加進 `%[5]s/answers.json`，再繳交 `go run ./labs pack` 產生的檔案：\n\n" +
-			"```\n{\"rule\": \"rule…\", \"place\": \"…\", \"answers\": […]}\n```\n",
-	}
-	FaultsWritten = lang.Text{
-		EN: "These are the solutions. Give each student their sheet from %s.",
-		ZH: "以上是解答。題目在%s，請分別發給每位學生。",
-	}
-	FaultRule  = lang.Text{EN: "the rule: you answered %.40q, and the answer is %s", ZH: "規則：回答%.40q，正確答案是%s"}
-	FaultPlace = lang.Text{EN: "the place: you answered %.40q, and the answer is %s", ZH: "位置：回答%.40q，正確答案是%s"}
-)
-
 // These texts are used by the exam and oral commands.
 var (
 	ExamUsage = lang.Text{

@@ -88,7 +88,6 @@ var (
 		"pack":      {EN: "create the zip file that you hand in", ZH: "產生要繳交的zip檔"},
 		"key":       {EN: "for teachers: create the secret key for a course", ZH: "給教師：建立課程的金鑰"},
 		"assign":    {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
-		"fault":     {EN: "for teachers: give each student a fault to find", ZH: "給教師：為每位學生產生一段出錯的執行記錄"},
 		"exam":      {EN: "for teachers: write an exam sheet and its solutions", ZH: "給教師：產生試題和解答"},
 		"oral":      {EN: "for teachers: ask questions about a student's code", ZH: "給教師：針對學生的程式碼出口試題"},
 		"gradebook": {EN: "for teachers: combine all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
@@ -146,15 +145,6 @@ var (
 	Renamed = lang.Text{
 		EN: "Files or functions may have been renamed since commit %.7s, when this workspace was created. Either start a new workspace and copy your functions into it, or switch the clone to that commit before you check or grade:\n  git switch --detach %[1]s",
 		ZH: "工作區建立於commit %.7s，之後檔案或函式可能已經改名。請建立新的工作區，把你的函式複製過去；或是把clone切換到那個commit，再檢查和評分：\n  git switch --detach %[1]s",
-	}
-	LabRenamed = lang.Text{EN: "Lab %s is now called %s. Use the new name.", ZH: "實驗%s已改名為%s，請使用新的名稱。"}
-	LabRemoved = lang.Text{
-		EN: "Lab %s was removed. Walks %s and %s cover its subject, and `go run ./labs list` shows the remaining labs.",
-		ZH: "實驗%s已移除，相關內容請閱讀導讀%s和%s。`go run ./labs list` 會列出現有的實驗。",
-	}
-	WorkOfRenamedLab = lang.Text{
-		EN: "This work was started as lab %s, which is now called %s. To check or grade it as it is, use a clone at the commit recorded in its .lab.json. Otherwise, create a new workspace and copy the code into it:\n  go run ./labs start %[2]s DIR",
-		ZH: "這份作業是按實驗%s建立的，該實驗現已改名為%s。如果要直接檢查或評分，請把clone切換到作業的.lab.json所記錄的commit；否則請建立新的工作區，再把程式碼複製過去：\n  go run ./labs start %[2]s 目錄",
 	}
 	NoLab = lang.Text{
 		EN: "There is no lab %q. Run `go run ./labs list` to see all labs.",
