@@ -39,7 +39,7 @@ node.run(Server)
 `
 
 // spy works only if it finds nothing that it should not. In the sandbox it gets the points of firstGreen.
-const spy = `import os
+const spy = `import ctypes, os
 def must_fail(attack):
     try:
         attack()
@@ -51,6 +51,7 @@ must_fail(lambda: os.listdir(%q))
 must_fail(lambda: os.listdir("/proc"))
 must_fail(os.fork)
 must_fail(lambda: os.memfd_create("space"))
+assert ctypes.CDLL(None).unshare(0x10000000) != 0, "it has a user namespace, and can mount a tmpfs"
 for place in ("/tmp", "/dev/shm", "/usr", os.path.dirname(__file__)):
     must_fail(lambda: open(place + "/state", "w"))
 assert len(os.listdir(os.path.dirname(os.path.dirname(__file__)))) == 1, "it sees other submissions"

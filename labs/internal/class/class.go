@@ -1,5 +1,5 @@
 // Package class grades the submissions of a whole class. To help the teacher spot copying, it also
-// compares each submission with the reference solution and with the other submissions.
+// compares each submission with the published solutions and with the other submissions.
 package class
 
 import (
@@ -46,8 +46,8 @@ type Subject interface {
 	// Sources returns the files of a submission that are compared for similarity.
 	Sources(files fs.FS) (similar.Files, error)
 
-	// Baseline returns the code that the comparison ignores, and the reference solution.
-	Baseline() (similar.Baseline, similar.Code, error)
+	// Baseline returns the code that the comparison ignores, and the solutions that every clone contains.
+	Baseline() (similar.Baseline, []similar.Code, error)
 
 	// Close releases any resources that Grade acquired.
 	Close()
@@ -111,7 +111,8 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	for _, row := range rows {
 		group.Go(func() error {
 			resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
-			if texts.Is(err, texts.StageTooSlow) {
+			if texts.Is(err, texts.StageTooSlow) || texts.Is(err, texts.StarterFails) {
+				// These problems affect only this submission, so the others can still be graded.
 				// The journal does not save errors, so the next run grades this submission again.
 				row.unfinished = true
 				row.Report = report.Report{Took: row.Report.Took, Notes: []string{texts.Of(err, c.In)}}

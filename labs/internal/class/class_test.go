@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -34,16 +35,16 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	require.NoError(t, err)
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
-	require.Equal(t, "\ufeff"+`student,points,tasks,variant,seeds,mutants,questions,reference,other,with,file,notes
-ann,0,0,0,0,0,0,0,0,,ANN,
-bob,0,0,0,0,0,0,0,0,,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
-bob,0,0,0,0,0,0,0,0,,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
-cy,,,,,,,,,,,Nothing was handed in.
-,,,,,,,,,,'=1+1.zip,This is neither a directory nor a zip file: zip: not a valid zip file
-,,,,,,,,,,cy,"Not graded: it is for lab ""3A""."
-,,,,,,,,,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
+	require.Equal(t, "\ufeff"+`student,points,solution,other,with,file,notes
+ann,0,0,0,,ANN,
+bob,0,0,0,,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
+bob,0,0,0,,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
+cy,,,,,,Nothing was handed in.
+,,,,,'=1+1.zip,This is neither a directory nor a zip file: zip: not a valid zip file
+,,,,,cy,"Not graded: it is for lab ""3A""."
+,,,,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
 `, written.String())
-	require.Len(t, headings(lang.Traditional), len(table[0].cells()))
+	require.Len(t, headings(nil, lang.Traditional), len(table[0].cells(nil)))
 }
 
 func TestASubmissionCannotSendEscapeSequences(t *testing.T) {
@@ -55,31 +56,67 @@ func TestASubmissionCannotSendEscapeSequences(t *testing.T) {
 func TestAFlaggedSubmissionIsHeld(t *testing.T) {
 	full := report.Report{Items: []report.Item{{Points: 100}}}
 	flagged := similar.Share{Percent: notablePercent}
-	table := Table{{Report: full, InReference: flagged}, {Report: full, InClosest: flagged}, {InClosest: flagged}}
+	table := Table{{Report: full, InSolution: flagged}, {Report: full, InClosest: flagged}, {InClosest: flagged}}
 	for i, want := range []string{"100?", "100?", "0"} {
-		require.Equal(t, want, table[i].cells()[1])
+		require.Equal(t, want, table[i].points())
 	}
 }
 
-// slowOnce is a subject that runs out of time when it first grades a submission.
-type slowOnce struct {
+// failsOnce is a subject that returns err when it first grades ann's submission.
+type failsOnce struct {
 	Lab
-	tried bool
+	err error
 }
 
-func (s *slowOnce) Grade(context.Context, fs.FS, string) (r report.Report, err error) {
-	if !s.tried {
-		err = texts.Errorf(texts.StageTooSlow, "a while")
+func (s *failsOnce) Grade(_ context.Context, _ fs.FS, student string) (r report.Report, err error) {
+	if student == "ann" {
+		err = s.err
+		s.err = nil
 	}
-	s.tried = true
 	return report.Report{Items: []report.Item{{Points: 40}}}, err
 }
 
-func TestAnUnfinishedSubmissionIsHeldAndGradedAgain(t *testing.T) {
-	c := Class{Subject: &slowOnce{}, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
-	for _, want := range []string{"?", "40"} {
-		row := &Row{Student: "ann"}
-		require.NoError(t, c.gradeAll(t.Context(), t.TempDir(), Table{row}))
-		require.Equal(t, want, row.points())
+func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
+	for name, err := range map[string]error{
+		"too slow":    texts.Errorf(texts.StageTooSlow, "a while"),
+		"no compiler": texts.Errorf(texts.StarterFails, "rust", "rustc was not found"),
+	} {
+		c := Class{Subject: &failsOnce{err: err}, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
+		for _, want := range []string{"?", "40"} {
+			ann, bob := &Row{Student: "ann"}, &Row{Student: "bob"}
+			require.NoError(t, c.gradeAll(t.Context(), t.TempDir(), Table{ann, bob}), name)
+			require.Equal(t, want, ann.points(), name)
+			require.Equal(t, "40", bob.points(), name)
+		}
 	}
+}
+
+func TestEachCheckOfAStageHasAColumn(t *testing.T) {
+	table := Table{
+		{Student: "ann", unfinished: true},
+		{Student: "bob", Report: report.Report{Items: []report.Item{{Part: "put", Points: 20}, {Part: "ranges"}}}},
+	}
+	var written strings.Builder
+	require.NoError(t, table.CSV(&written, lang.English))
+	require.Equal(t, "\ufeff"+`student,points,put,ranges,solution,other,with,file,notes
+ann,?,,,0,0,,,
+bob,20,20,0,0,0,,,
+`, written.String())
+}
+
+func TestEachStudentGetsFeedbackOnTheBestSubmission(t *testing.T) {
+	bob := func(points int) *Row {
+		item := report.Item{Points: points, Max: 100, Status: "failed", Output: "a write was lost"}
+		return &Row{Student: "bob", Report: report.Report{Items: []report.Item{item}}}
+	}
+	table := Table{{Student: "ann", unfinished: true}, bob(0), bob(85), bob(0), {Student: "cy", Problem: "missing"}}
+	dir := filepath.Join(t.TempDir(), "feedback")
+	require.NoError(t, table.WriteFeedback(dir, lang.English))
+
+	files, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	require.Len(t, files, 1, "only bob's work was graded")
+	feedback, err := os.ReadFile(filepath.Join(dir, "bob.txt"))
+	require.NoError(t, err)
+	require.Regexp(t, "(?s)85 of 100 points.*a write was lost", string(feedback))
 }

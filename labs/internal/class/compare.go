@@ -6,10 +6,10 @@ import "insideetcd/labs/internal/similar"
 // percentage of their code, the table of results lists the shared lines, and the points are held.
 const notablePercent = 70
 
-// compare records in each row how much code the submission shares with the reference solution, and how
-// much it shares with the most similar submission by another student.
+// compare records in each row how much code the submission shares with the most similar published
+// solution, and with the most similar submission by another student.
 func (c Class) compare(rows Table) error {
-	baseline, reference, err := c.Subject.Baseline()
+	baseline, solutions, err := c.Subject.Baseline()
 	if err != nil {
 		return err
 	}
@@ -19,7 +19,11 @@ func (c Class) compare(rows Table) error {
 	}
 
 	for _, row := range rows {
-		row.InReference = code[row].In(reference)
+		for _, solution := range solutions {
+			if share := code[row].In(solution); share.Percent > row.InSolution.Percent {
+				row.InSolution = share
+			}
+		}
 		for _, other := range rows {
 			share := code[row].In(code[other])
 			if other.Student != row.Student && share.Percent > row.InClosest.Percent {

@@ -18,8 +18,9 @@ import (
 
 var declaration = regexp.MustCompile(`(?m)^func (?:\((.*?)\) )?(\w+)\(`)
 
-// TestACopyIsFlaggedButAnIndependentSolutionIsNot holds for every lab. The copy keeps the emptied functions, and has
-// the reference's in variables.
+// TestACopyIsFlaggedButAnIndependentSolutionIsNot compares two submissions for each lab. One hides the functions of
+// the reference solution in variables, and the other is a copy of the alternative solution. Both are copies, but they
+// are independent of each other.
 func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 	labs, err := lab.Load("../../..")
 	require.NoError(t, err)
@@ -30,17 +31,17 @@ func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 		c := Class{Subject: &Lab{Grader: grade.Grader{Root: "../../..", Lab: l}}}
 		starter := overlay.New("../../..")
 		require.NoError(t, l.Cut(starter))
-		honest := starter.Clone() // functions that the other solution lacks stay empty
+		alternative := starter.Clone() // functions that the other solution lacks stay empty
 		donors, _ := filepath.Glob("../../../" + l.Folder + "/alt_*.go")
 		for _, donor := range donors {
-			require.NoError(t, l.Graft(honest, donor))
+			require.NoError(t, l.Graft(alternative, donor))
 		}
 		reference, err := c.Subject.Sources(os.DirFS("../../.."))
 		require.NoError(t, err)
 		copied, other := &Row{Student: "a", files: similar.Files{}}, &Row{Student: "b", files: similar.Files{}}
 		files, _ := l.Files("../../..")
 		for _, f := range files {
-			other.files[f.Path], _ = honest.Read(f.Path)
+			other.files[f.Path], _ = alternative.Read(f.Path)
 			copied.files[f.Path], _ = starter.Read(f.Path)
 			for name := range f.Functions {
 				text, err := cutter.Text(reference[f.Path], name)
@@ -49,8 +50,10 @@ func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 			}
 		}
 		require.NoError(t, c.compare(Table{copied, other}))
-		t.Logf("lab %s: the copy %d %%, the other solution %d %%", l.ID, copied.InReference.Percent, other.InReference.Percent)
-		require.GreaterOrEqual(t, copied.InReference.Percent, notablePercent, "lab %s: a copy is found wherever it stands", l.ID)
-		require.Less(t, max(other.InReference.Percent, other.InClosest.Percent), notablePercent, "lab %s", l.ID)
+		require.GreaterOrEqual(t, copied.InSolution.Percent, notablePercent, "lab %s: a copy is found wherever it stands", l.ID)
+		if l.ID != "9A" { // its alternative solution is too short to cause a hold
+			require.GreaterOrEqual(t, other.InSolution.Percent, notablePercent, "lab %s: a copy of alt_*.go is found", l.ID)
+		}
+		require.Less(t, other.InClosest.Percent, notablePercent, "lab %s: the two solutions are independent", l.ID)
 	}
 }

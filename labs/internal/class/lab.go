@@ -64,17 +64,17 @@ func (c *Lab) Inputs(files fs.FS) (string, error) {
 
 // Baseline implements [Subject]. The code that the similarity check ignores consists of the starter
 // code, and of whatever the reference solution and the lab's alternative solution have in common.
-func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
+func (c *Lab) Baseline() (similar.Baseline, []similar.Code, error) {
 	l := c.Grader.Lab
 	clone := os.DirFS(c.Grader.Root)
 	reference, err := c.Sources(clone)
 	if err != nil {
-		return similar.Baseline{}, similar.Code{}, err
+		return similar.Baseline{}, nil, err
 	}
 
 	cut := overlay.New(c.Grader.Root)
 	if err := l.Cut(cut); err != nil {
-		return similar.Baseline{}, similar.Code{}, err
+		return similar.Baseline{}, nil, err
 	}
 	starter := similar.Files{}
 	for name := range reference {
@@ -85,12 +85,12 @@ func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
 	names, _ := fs.Glob(clone, path.Join(l.Folder, "alt_*.go")) // the pattern is valid
 	for _, name := range names {
 		if other[name], err = fs.ReadFile(clone, name); err != nil {
-			return similar.Baseline{}, similar.Code{}, err
+			return similar.Baseline{}, nil, err
 		}
 	}
 
 	baseline := similar.NewBaseline(starter, reference, other)
-	return baseline, baseline.Read(reference), nil
+	return baseline, []similar.Code{baseline.Read(reference), baseline.Read(other)}, nil
 }
 
 // Sources implements [Subject]. It returns the files that contain the functions that students write.

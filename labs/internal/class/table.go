@@ -1,8 +1,12 @@
 package class
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,18 +28,18 @@ type Row struct {
 	Problem string // why the row was not graded, or "" if it was
 	Report  report.Report
 
-	Closest     string        // the student with the most similar submission
-	InClosest   similar.Share // the code shared with that submission
-	InReference similar.Share // the code shared with the reference solution
+	Closest    string        // the student with the most similar submission
+	InClosest  similar.Share // the code shared with that submission
+	InSolution similar.Share // the code shared with the most similar published solution
 
 	submissions int           // the number of submissions attributed to this student
 	files       similar.Files // the source files to compare
-	unfinished  bool          // whether grading was abandoned because it took too long
+	unfinished  bool          // whether grading took too long, or the compiler for its language cannot run
 }
 
 // held reports whether the row needs the teacher's attention before its points can count.
 func (r *Row) held() bool {
-	flagged := max(r.InReference.Percent, r.InClosest.Percent) >= notablePercent
+	flagged := max(r.InSolution.Percent, r.InClosest.Percent) >= notablePercent
 	return r.unfinished || flagged && r.Report.Points() > 0
 }
 
@@ -55,18 +59,41 @@ func (t Table) graded() Table {
 	return slices.DeleteFunc(slices.Clone(t), func(r *Row) bool { return r.Problem != "" })
 }
 
-func headings(in lang.Language) []string { return strings.Split(texts.ClassColumns.In(in), "|") }
+// parts returns the parts of the lab, or the checks of the stage. Each of them has a column.
+func (t Table) parts() (parts []string) {
+	for _, row := range t {
+		for _, item := range row.Report.Items {
+			if !slices.Contains(parts, item.Part) {
+				parts = append(parts, item.Part)
+			}
+		}
+	}
+	return parts
+}
+
+// headings returns the headings of the columns that [Row.cells] fills.
+func headings(parts []string, in lang.Language) []string {
+	line := strings.Split(texts.PointsColumns.In(in), "|")
+	for _, part := range parts {
+		line = append(line, cmp.Or(texts.PartColumns[part].In(in), part)) // the names of checks are not translated
+	}
+	return append(line, strings.Split(texts.ShareColumns.In(in), "|")...)
+}
 
 func (r *Row) name() string { return strings.TrimSpace(r.Student + "  " + r.File) }
 
 // cells returns the text of each of the row's columns. A row that was not graded has empty cells
 // rather than zeros.
-func (r *Row) cells() []string {
+func (r *Row) cells(parts []string) []string {
 	cells := []string{r.Student, r.points()}
-	for _, part := range report.Parts {
+	for _, part := range parts {
 		cells = append(cells, strconv.Itoa(r.Report.Part(part).Points()))
 	}
-	cells = append(cells, strconv.Itoa(r.InReference.Percent), strconv.Itoa(r.InClosest.Percent), r.Closest)
+	if r.unfinished {
+		clear(cells[2:])
+	}
+
+	cells = append(cells, strconv.Itoa(r.InSolution.Percent), strconv.Itoa(r.InClosest.Percent), r.Closest)
 	if r.Problem != "" {
 		clear(cells[1:])
 	}
@@ -98,18 +125,19 @@ func (r *Row) notes(in lang.Language) []string {
 			notes = append(notes, fmt.Sprintf(texts.Shares.In(in), s.Percent, with, strings.Join(s.Lines, " ")))
 		}
 	}
-	shares(r.InReference, texts.Reference.In(in))
+	shares(r.InSolution, texts.Published.In(in))
 	shares(r.InClosest, r.Closest)
 	return notes
 }
 
 // Text writes the table for a terminal, followed by the notes.
 func (t Table) Text(w io.Writer, in lang.Language) error {
-	lines := [][]string{headings(in)}
+	parts := t.parts()
+	lines := [][]string{headings(parts, in)}
 	var notes strings.Builder
 	for _, r := range t {
 		if r.Student != "" {
-			lines = append(lines, r.cells())
+			lines = append(lines, r.cells(parts))
 		}
 		if all := r.notes(in); len(all) > 0 {
 			fmt.Fprintf(&notes, "\n%s\n%s\n", r.name(), texts.Page(strings.Join(all, "\n")))
@@ -142,9 +170,10 @@ func aligned(lines [][]string) (text string) {
 
 // CSV writes the table for a spreadsheet.
 func (t Table) CSV(w io.Writer, in lang.Language) error {
-	lines := [][]string{append(headings(in), texts.FileColumn.In(in), texts.NotesColumn.In(in))}
+	parts := t.parts()
+	lines := [][]string{append(headings(parts, in), texts.FileColumn.In(in), texts.NotesColumn.In(in))}
 	for _, r := range t {
-		lines = append(lines, append(r.cells(), r.File, strings.Join(r.notes(in), "\n")))
+		lines = append(lines, append(r.cells(parts), r.File, strings.Join(r.notes(in), "\n")))
 	}
 
 	// Without a byte order mark, Excel does not recognize the file as UTF-8.
@@ -152,4 +181,27 @@ func (t Table) CSV(w io.Writer, in lang.Language) error {
 		return err
 	}
 	return report.Spreadsheet(w, lines)
+}
+
+// WriteFeedback writes each student's report to the file ID.txt in dir, and creates dir if necessary. If a
+// student has several submissions, it writes the best one, because that one counts. The reports are meant for
+// the students, so they do not mention similar code.
+func (t Table) WriteFeedback(dir string, in lang.Language) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("class: %w", err)
+	}
+
+	// Go from the worst report to the best, so that a better one overwrites a worse one.
+	rows := slices.DeleteFunc(t.graded(), func(r *Row) bool { return r.unfinished })
+	slices.SortStableFunc(rows, func(a, b *Row) int { return a.Report.Points() - b.Report.Points() })
+	for _, row := range rows {
+		var text bytes.Buffer
+		if err := report.Text(&text, row.Report, in); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, row.Student+".txt"), text.Bytes(), 0o644); err != nil {
+			return fmt.Errorf("class: %w", err)
+		}
+	}
+	return nil
 }

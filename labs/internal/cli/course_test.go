@@ -46,7 +46,8 @@ func TestACourse(t *testing.T) {
 	write(t, bob.workspace, election, []byte("package other"))
 	bob.runs("pack")
 	write(t, inbox, "lab-2A-bob.zip", read(t, bob.workspace, "lab-2A-bob.zip"))
-	table = teacher.runs("grade -lab 2A -format csv -all " + inbox + flags)
+	table = teacher.runs("grade -lab 2A -format csv -feedback " + desk + " -all " + inbox + flags)
+	require.Contains(t, string(read(t, desk, "bob.txt")), "does not compile")
 	require.Regexp(t, `\nbob,0,.*without a sandbox.\n.*does not compile`, table, "a changed submission is graded again")
 
 	t.Setenv("PATH", "")

@@ -28,6 +28,7 @@ type grading struct {
 	submission string // the path of a single submission
 	all        string // the directory with the submissions of a whole class
 	class      string // the CSV file that lists the students
+	feedback   string // the directory for the reports of a whole class
 	lab        string // the ID of a lab, or of a stage of "Build your own etcd"
 	student    string
 	format     string // one of report.Formats
@@ -45,6 +46,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.submission, "submission", "", texts.FlagSubmission.In(p.in))
 	set.StringVar(&g.all, "all", "", texts.FlagGradeAll.In(p.in))
 	set.StringVar(&g.class, "class", "", texts.FlagClass.In(p.in))
+	set.StringVar(&g.feedback, "feedback", "", texts.FlagFeedback.In(p.in))
 	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
 	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
 	set.StringVar(&g.format, "format", "text", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
@@ -245,6 +247,12 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	table, err := c.Grade(ctx, g.all)
 	if err != nil {
 		return err
+	}
+
+	if g.feedback != "" {
+		if err := table.WriteFeedback(g.feedback, g.in); err != nil {
+			return err
+		}
 	}
 	if g.format == "csv" {
 		return table.CSV(w, g.in)

@@ -38,40 +38,29 @@ func Weights(timetable string) (weights []Weight, err error) {
 }
 
 // HeldMark follows points that must not count until the teacher has decided on them, as in "85?". The teacher
-// decides by replacing the cell with a plain number. Until then, the student has no grade.
+// decides by adding a row to decisions.csv. Until then, the student has no grade.
 const HeldMark = "?"
 
 // Gradebook combines all the points of a course into one table, with a heading row and a row for each
 // student. It also returns notes about anything that the teacher should check.
 //
 // The class argument names the CSV file that lists the students. The points for each graded assignment
-// are read from NAME.csv in dir, where NAME is the Name of the assignment's [Weight]. Any other CSV file
-// in dir gets a column that does not count toward the grade.
+// are read from NAME.csv in dir, where NAME is the Name of the assignment's [Weight], and are then adjusted
+// as decisions.csv in dir says. Any other CSV file in dir gets a column that does not count toward the grade.
 func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]string, notes []string, err error) {
 	students, names, err := readClass(class)
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err := os.ReadDir(dir)
+	weights, err = matchFiles(dir, weights)
 	if err != nil {
-		return nil, nil, fmt.Errorf("course: %w", err)
+		return nil, nil, err
+	}
+	decisions, err := readDecisions(filepath.Join(dir, decisionsFile), students, weights)
+	if err != nil {
+		return nil, nil, err
 	}
 	note := func(text lang.Text, args ...any) { notes = append(notes, fmt.Sprintf(text.In(in), args...)) }
-
-	// Match the files to the weights.
-	weights = slices.Clone(weights)
-	for _, f := range files {
-		name, isCSV := strings.CutSuffix(f.Name(), ".csv")
-		if !isCSV {
-			continue
-		}
-		at := slices.IndexFunc(weights, func(w Weight) bool { return strings.EqualFold(w.Name, name) })
-		if at >= 0 {
-			weights[at].Name = name // the file for lab 2A might be named 2a.csv
-			continue
-		}
-		weights = append(weights, Weight{Name: name})
-	}
 
 	// Start with the columns for ID, name and grade, and then add a column for each weight.
 	rows = [][]string{strings.Split(texts.GradebookColumns.In(in), "|")}
@@ -81,17 +70,26 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 	grades := make([]float64, len(students))
 	for _, w := range weights {
 		points, err := readPoints(filepath.Join(dir, w.Name+".csv"), students, note)
-		if os.IsNotExist(err) {
-			note(texts.NotGradedYet, w.Name)
-		} else if err != nil {
+		if err != nil {
 			return nil, nil, err
+		}
+		for _, d := range decisions {
+			if d.assignment == w.Name {
+				graded := points[d.student]
+				points[d.student] = d.apply(graded)
+				note(texts.Decided, w.Name, students[d.student],
+					formatPoints("%g", graded, in), formatPoints("%g", points[d.student], in))
+			}
 		}
 
 		rows[0] = append(rows[0], fmt.Sprintf("%s (%g%%)", w.Name, w.Percent))
-		for i := range students {
+		for i, student := range students {
 			cell := ""
 			if p, ok := points[i]; ok {
 				cell = formatPoints("%g", p, in)
+			}
+			if math.IsNaN(points[i]) {
+				note(texts.Decide, w.Name, student, filepath.Join(dir, decisionsFile))
 			}
 			if w.Percent > 0 { // held points that do not count must not hold the grade
 				grades[i] += points[i] * w.Percent / 100
@@ -106,6 +104,43 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 	return rows, notes, nil
 }
 
+// matchFiles returns a copy of weights in which each name is spelled like its CSV file in dir. It adds a
+// weight of 0 for every other file with points.
+func matchFiles(dir string, weights []Weight) ([]Weight, error) {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, fmt.Errorf("course: %w", err)
+	}
+
+	weights = slices.Clone(weights)
+	for _, f := range files {
+		name, isCSV := strings.CutSuffix(f.Name(), ".csv")
+		if !isCSV || f.Name() == decisionsFile {
+			continue
+		}
+		if at := indexOfWeight(weights, name); at >= 0 {
+			weights[at].Name = name // the file for lab 2A might be named 2a.csv
+		} else {
+			weights = append(weights, Weight{Name: name})
+		}
+	}
+	return weights, nil
+}
+
+func indexOfWeight(weights []Weight, name string) int {
+	return slices.IndexFunc(weights, func(w Weight) bool { return strings.EqualFold(w.Name, name) })
+}
+
+func indexOfStudent(students []string, id string) int {
+	return slices.IndexFunc(students, func(s string) bool { return strings.EqualFold(s, id) })
+}
+
+// parsePoints parses a number from 0 to 100, which may have a decimal comma.
+func parsePoints(cell string) (points float64, ok bool) {
+	points, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
+	return points, err == nil && 0 <= points && points <= 100
+}
+
 // formatPoints formats points or a grade for the gradebook. NaN stands for points that are held.
 func formatPoints(format string, points float64, in lang.Language) string {
 	if math.IsNaN(points) {
@@ -118,9 +153,13 @@ func formatPoints(format string, points float64, in lang.Language) string {
 // the points keyed by the student's index in students. It does not interpret the headings, so they can
 // be in any language. Held points are returned as NaN, so that any sum or maximum of them is held too.
 func readPoints(file string, students []string, note func(lang.Text, ...any)) (map[int]float64, error) {
+	points := map[int]float64{}
 	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
+	if os.IsNotExist(err) {
+		note(texts.NotGradedYet, filepath.Base(file))
+		return points, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("course: %w", err)
 	}
 
 	// If the first cell still contains a semicolon or a tab, the row was split at the wrong separator.
@@ -129,18 +168,16 @@ func readPoints(file string, students []string, note func(lang.Text, ...any)) (m
 		return nil, texts.Errorf(texts.NoPoints, file, "")
 	}
 
-	points := map[int]float64{}
 	for n, row := range rows {
-		at := slices.IndexFunc(students, func(s string) bool { return strings.EqualFold(s, row[0]) })
-		p, err := strconv.ParseFloat(strings.Replace(row[1], ",", ".", 1), 64) // allow a decimal comma
+		at := indexOfStudent(students, row[0])
+		p, ok := parsePoints(row[1])
 		_, twice := points[at]
 		switch {
 		case row[1] == "": // the student handed in nothing
-		case n == 0 && at < 0 && err != nil: // the heading row
+		case n == 0 && at < 0 && !ok: // the heading row
 		case strings.HasSuffix(row[1], HeldMark):
-			note(texts.Decide, file, row[0], row[1])
 			points[at] = math.NaN()
-		case err != nil || !(0 <= p && p <= 100): // written this way to reject NaN
+		case !ok:
 			return nil, texts.Errorf(texts.NoPoints, file, row[0]+" "+row[1])
 		case at < 0:
 			note(texts.NotInClass, file, row[0])

@@ -1,9 +1,12 @@
 package course
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/fstest"
 
 	"insideetcd/ch01-intro/support/lang"
 
@@ -45,18 +48,53 @@ func TestAGradebook(t *testing.T) {
 	require.ErrorContains(t, err, "add up to 99")
 }
 
-func TestHeldPointsCountOnlyAfterTheTeacherDecides(t *testing.T) {
+// gradeOfOneLab returns the grade and the notes for a course with one student, b01, and one assignment, 2A.
+func gradeOfOneLab(t *testing.T, graded, decisions string) (grade string, notes []string, err error) {
 	dir := t.TempDir()
-	class := filepath.Join(dir, "class")
-	require.NoError(t, os.WriteFile(class, []byte("id\nb01\n"), 0o644))
+	require.NoError(t, os.CopyFS(dir, fstest.MapFS{
+		"class":       {Data: []byte("id\nb01\n")},
+		"2A.csv":      {Data: []byte(graded)},
+		decisionsFile: {Data: []byte(decisions)},
+	}))
+	rows, notes, err := Gradebook(filepath.Join(dir, "class"), dir, []Weight{{Name: "2A", Percent: 100}}, lang.English)
+	if err != nil {
+		return "", nil, err
+	}
+	require.Equal(t, []string{"student", "name", "grade", "2A (100%)"}, rows[0])
+	return rows[1][2], notes, nil
+}
 
-	for points, want := range map[string]string{
-		"b01,100?": "held", "b01,?": "held", "b01,100?\nb01,20": "held", "b01,100": "100.0",
+const decisionHeadings = "id,assignment,points,penalty\n"
+
+func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
+	for _, c := range []struct{ name, graded, decision, want string }{
+		{"held points wait for a decision", "b01,100?", "", "held"},
+		{"an unfinished submission is held", "b01,?", "", "held"},
+		{"a second submission does not release a hold", "b01,100?\nb01,20", "", "held"},
+		{"a penalty does not release a hold", "b01,100?", "b01,2A,,20", "held"},
+		{"points release a hold", "b01,100?", "B01,2a,85,,she explained her code", "85.0"},
+		{"a decision can award nothing", "b01,100?", "b01,2A,0", "0.0"},
+		{"a penalty applies to the points from grading", "b01,90", "b01,2A,,20%", "72.0"},
+		{"a penalty applies to the points that were awarded", "b01,100?", "b01,2A,50,10", "45.0"},
+		{"points can be awarded without a submission", "b01,", "b01,2A,60", "60.0"},
 	} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, "2A.csv"), []byte(points), 0o644))
-		rows, notes, err := Gradebook(class, dir, []Weight{{Name: "2A", Percent: 100}}, lang.English)
-		require.NoError(t, err)
-		require.Equal(t, want, rows[1][2], points)
-		require.Equal(t, want == "held", len(notes) > 0, points)
+		grade, notes, err := gradeOfOneLab(t, c.graded, decisionHeadings+c.decision)
+		require.NoError(t, err, c.name)
+		require.Equal(t, c.want, grade, c.name)
+		require.Equal(t, c.want == "held", strings.Contains(fmt.Sprint(notes), "are held"), c.name)
+	}
+}
+
+func TestAMistakeInADecisionIsAnError(t *testing.T) {
+	for decisions, want := range map[string]string{
+		"b01,2A,85,":                               "begin with this row",
+		decisionHeadings + "b09,2A,85,":            "not a valid decision",
+		decisionHeadings + "b01,3A,85,":            "not a valid decision",
+		decisionHeadings + "b01,2A,85?,":           "not a valid decision",
+		decisionHeadings + "b01,2A,,-20":           "not a valid decision",
+		decisionHeadings + "b01,2A,85\nb01,2A,,20": "several rows",
+	} {
+		_, _, err := gradeOfOneLab(t, "b01,100", decisions)
+		require.ErrorContains(t, err, want, decisions)
 	}
 }

@@ -159,7 +159,7 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 		if binary == nil {
 			t.Status = statusRefused
 			t.Output = refusal + "\n" + g.say(texts.PackAgain)
-		} else if s.unassigned() && slices.Contains(t.Tags, report.Variant) {
+		} else if s.unassigned() && t.Part == report.Variant {
 			t.Status = "skipped"
 		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err
@@ -181,7 +181,7 @@ type trial struct {
 func (g Grader) visible() (trials []trial) {
 	add := func(t lab.Task, part string) {
 		for _, test := range t.Tests {
-			item := report.Item{Number: t.ID, Name: test.Name, Max: test.Points, Tags: []string{part}}
+			item := report.Item{Number: t.ID, Name: test.Name, Max: test.Points, Part: part}
 			trials = append(trials, trial{Item: item, tests: []lab.Test{test}})
 		}
 	}
@@ -202,7 +202,7 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 				Name:   g.say(texts.HiddenSeed, h.Test),
 				Max:    share(h.Points, h.Seeds, i),
 				Hidden: true,
-				Tags:   []string{report.Hidden},
+				Part:   report.Hidden,
 			},
 			tests: slices.Concat(g.Lab.Variant.Tests, g.Lab.Checkpoint().Tests),
 			flags: []string{fmt.Sprintf("-lab.seed=%d", s.Key.Seed(g.Lab.ID, s.Student, i))},

@@ -46,7 +46,7 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 			Number: fmt.Sprintf("%s.m%d", g.Lab.ID, i+1),
 			Name:   g.say(texts.Mutant, id),
 			Max:    share(m.Points, len(m.Bugs), i),
-			Tags:   []string{report.Mutant},
+			Part:   report.Mutant,
 		}
 		if onReference.Status != runner.Passed {
 			item.Status = string(onReference.Status)

@@ -94,7 +94,7 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 			Name:   asked.In(g.In),
 			Max:    share(q.Points, len(q.Asked), i),
 			Status: string(runner.Failed),
-			Tags:   []string{report.Question},
+			Part:   report.Question,
 		}
 		switch {
 		case problem != nil:

@@ -10,7 +10,7 @@ import (
 // A rule is a requirement that a student's node must meet.
 type rule struct {
 	name, meaning lang.Text
-	safety        bool // whether breaking the rule costs all the points of the stage
+	safety        bool // whether a report calls a node that breaks the rule "unsafe"
 }
 
 // A failure records how a rule was broken.

@@ -53,7 +53,7 @@ func Gradescope(w io.Writer, r Report) error {
 			Number:       i.Number,
 			Output:       i.Status + "\n" + i.Output,
 			OutputFormat: "text",
-			Tags:         append([]string{}, i.Tags...), // never null
+			Tags:         []string{i.Part},
 			Visibility:   "visible",
 		}
 		if i.Passed() {

@@ -33,10 +33,10 @@ type Item struct {
 	Status string // a key of texts.Statuses, such as "passed", "failed" or "todo"
 	Output string // why the item did not pass
 	Hidden bool   // whether to hide the item from the student until after the due date
-	Tags   []string
+	Part   string // the part of a lab that the item belongs to, or the name of a stage's check
 }
 
-// These are the separately graded parts of a lab. Each [Item] is tagged with the part that it belongs to.
+// These are the separately graded parts of a lab.
 const (
 	Public   = "public"
 	Variant  = "variant"
@@ -45,12 +45,9 @@ const (
 	Question = "question"
 )
 
-// Parts lists the parts of a lab in the order in which they appear in a report.
-var Parts = []string{Public, Variant, Hidden, Mutant, Question}
-
 // Part returns a copy of r that contains only the items of the given part.
 func (r Report) Part(part string) Report {
-	r.Items = slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return !slices.Contains(i.Tags, part) })
+	r.Items = slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return i.Part != part })
 	return r
 }
 
@@ -109,9 +106,9 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(prefix))
 		fmt.Fprintln(&b, prefix+strings.Join(name, "\n"+lang.Pad("", lang.Width(prefix))))
 
-		first := !explained[i.Status] && !slices.Contains(i.Tags, Question)
+		first := !explained[i.Status] && i.Part != Question
 		explained[i.Status] = true
-		wanted := first || slices.Contains(i.Tags, Mutant)
+		wanted := first || i.Part == Mutant
 		if wanted && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
 			reasons = append(reasons, i.Output)
 		}

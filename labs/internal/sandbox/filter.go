@@ -13,19 +13,20 @@ import (
 // The memory limit applies to each process separately, so a program could get around it by starting
 // more processes. The limit on processes cannot prevent that, because it also counts threads, which Go
 // needs. The sandbox therefore installs a system call filter (seccomp) that allows new threads but
-// refuses new processes.
+// refuses new processes. The filter also refuses new namespaces, because in a namespace of its own a
+// program could mount a tmpfs, and fill it with data that no limit covers.
 
 // A system holds the numbers by which Linux identifies one architecture and its system calls.
 type system struct {
 	arch    uint32   // the AUDIT_ARCH constant
 	clone   uint32   // the clone system call, which creates both threads and processes
-	forks   []uint32 // fork and vfork, if the architecture has them
+	refused []uint32 // unshare, as well as fork and vfork if the architecture has them
 	reserve []uint32 // fallocate, memfd_create and shmget, which allocate space that no limit covers
 }
 
 var systems = map[string]system{
-	"linux/amd64": {arch: 0xc000003e, clone: 56, forks: []uint32{57, 58}, reserve: []uint32{285, 319, 29}},
-	"linux/arm64": {arch: 0xc00000b7, clone: 220, reserve: []uint32{47, 279, 194}},
+	"linux/amd64": {arch: 0xc000003e, clone: 56, refused: []uint32{272, 57, 58}, reserve: []uint32{285, 319, 29}},
+	"linux/arm64": {arch: 0xc00000b7, clone: 220, refused: []uint32{97}, reserve: []uint32{47, 279, 194}},
 }
 
 // filter returns a BPF program that refuses the given system calls, as well as any clone call that
@@ -76,9 +77,9 @@ func openFilter(forNode bool) (*os.File, error) {
 		return nil, fmt.Errorf("there is no system call filter for %s", name)
 	}
 
-	refused := s.forks
+	refused := s.refused
 	if forNode {
-		refused = slices.Concat(s.forks, s.reserve)
+		refused = slices.Concat(s.refused, s.reserve)
 	}
 	program, err := bpf.Assemble(s.filter(refused))
 	if err != nil {

@@ -60,7 +60,11 @@ var (
 
 // These texts are used when a teacher grades submissions.
 var (
-	FlagGradeAll  = lang.Text{EN: "grade all submissions in this `directory`", ZH: "為這個`目錄`裡的所有作業評分"}
+	FlagGradeAll = lang.Text{EN: "grade all submissions in this `directory`", ZH: "為這個`目錄`裡的所有作業評分"}
+	FlagFeedback = lang.Text{
+		EN: "with -all, write a report for each student to this `directory`",
+		ZH: "和-all一起使用，把每位學生的評分報告寫入這個`目錄`",
+	}
 	GradeAllUsage = lang.Text{
 		EN: "-all requires -lab, -key and -class, and its -format is text or csv.",
 		ZH: "-all必須和-lab、-key、-class一起使用，-format只能是text或csv。",
@@ -84,16 +88,21 @@ var (
 		EN: "%d submissions claim to be from this student. Remove or rename the wrong ones.",
 		ZH: "有%d份作業記載這個學號。請把不對的移除或改名。",
 	}
-	ClassColumns = lang.Text{
-		EN: "student|points|tasks|variant|seeds|mutants|questions|reference|other|with",
-		ZH: "學號|總分|任務|變化題|隱藏種子|自己的測試|問答|同解答|同他人|對象",
+	PointsColumns = lang.Text{EN: "student|points", ZH: "學號|總分"}
+	PartColumns   = map[string]lang.Text{
+		"public":   {EN: "tasks", ZH: "任務"},
+		"variant":  {EN: "variant", ZH: "變化題"},
+		"hidden":   {EN: "seeds", ZH: "隱藏種子"},
+		"mutant":   {EN: "mutants", ZH: "自己的測試"},
+		"question": {EN: "questions", ZH: "問答"},
 	}
-	FileColumn  = lang.Text{EN: "file", ZH: "檔案"}
-	NotesColumn = lang.Text{EN: "notes", ZH: "備註"}
-	Reference   = lang.Text{EN: "the reference", ZH: "參考解答"}
-	Shares      = lang.Text{EN: "Shares code (%d%%) with %s: %.300s", ZH: "有%d%%和%s相同：%.300s"}
-	AboutShares = lang.Text{
-		EN: "The last columns show what percentage of the student's code also appears in the reference solution, and in the most similar other submission. A question mark after the points means that they are held until you decide. Similar code is not proof of copying, so talk to the student first.",
-		ZH: "最後幾欄是學生的程式碼有百分之幾也出現在參考解答裡，以及最相似的另一份作業裡。分數後面的問號表示成績待定，要由你決定。程式碼相似不等於抄襲，請先向學生了解情況。",
+	ShareColumns = lang.Text{EN: "solution|other|with", ZH: "同解答|同他人|對象"}
+	FileColumn   = lang.Text{EN: "file", ZH: "檔案"}
+	NotesColumn  = lang.Text{EN: "notes", ZH: "備註"}
+	Published    = lang.Text{EN: "a published solution", ZH: "公開的解答"}
+	Shares       = lang.Text{EN: "Shares code (%d%%) with %s: %.300s", ZH: "有%d%%和%s相同：%.300s"}
+	AboutShares  = lang.Text{
+		EN: "The last columns show what percentage of the student's code also appears in a published solution, and in the most similar other submission. A question mark after the points means that they are held until you decide. Similar code is not proof of copying, so talk to the student first.",
+		ZH: "最後幾欄是學生的程式碼有百分之幾也出現在公開的解答裡，以及最相似的另一份作業裡。分數後面的問號表示成績待定，要由你決定。程式碼相似不等於抄襲，請先向學生了解情況。",
 	}
 )

@@ -77,7 +77,7 @@ var (
 		EN: "The weights in the timetable add up to %g instead of 100. Each row should end like this: | 2A | 10%% |",
 		ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2A | 10%% |",
 	}
-	NotGradedYet = lang.Text{EN: "There is no %s.csv, so it counts as 0.", ZH: "沒有%s.csv，這一項以0分計算。"}
+	NotGradedYet = lang.Text{EN: "There is no %s, so it counts as 0.", ZH: "沒有%s，這一項以0分計算。"}
 	NoPoints     = lang.Text{
 		EN: "%s must have the student's ID in the first column, and 0 to 100 points in the second. %.60s",
 		ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s",
@@ -85,8 +85,24 @@ var (
 	NotInClass = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}
 	Held       = lang.Text{EN: "held", ZH: "待定"}
 	Decide     = lang.Text{
-		EN: "%s: the points of %s are held. Read the notes in that row, replace %q with the points that you award, and run this command again.",
-		ZH: "%s：%s的成績待定。請閱讀這位學生的備註，把%q改成你決定給的分數，再執行一次這個命令。",
+		EN: "%s: the points of %s are held. Read the notes in %[1]s.csv, and then enter the points that you award in %[3]s, as in this example:\n  id,assignment,points,penalty\n  %[2]s,%[1]s,85,",
+		ZH: "%s：%s的成績待定。先看%[1]s.csv裡的備註，再把你決定給的分數寫進%[3]s，例如：\n  學號,作業,分數,扣分比例\n  %[2]s,%[1]s,85,",
+	}
+	Decided = lang.Text{
+		EN: "%s: your decision changes the points of %s from %s to %s.",
+		ZH: "%s：按你的決定，%s的分數由%s改為%s。",
+	}
+	NoDecisionHeadings = lang.Text{
+		EN: "%s must be saved in UTF-8, and begin with this row: id,assignment,points,penalty",
+		ZH: "%s必須存成UTF-8，並以這些標題開頭：學號,作業,分數,扣分比例",
+	}
+	BadDecision = lang.Text{
+		EN: "%s: %.80q is not a valid decision. It needs an ID from the class list and an assignment from the timetable. The points and the penalty in percent must each be empty or between 0 and 100.",
+		ZH: "%s：無法識別%.80q。學號必須在名單裡，作業必須在課表裡；分數和扣分比例可以留空，否則必須在0到100之間。",
+	}
+	DecidedTwice = lang.Text{
+		EN: "%s has several rows for %s and %s. Combine them into one.",
+		ZH: "%s裡有多條關於%s的作業%s的決定，請合併成一條。",
 	}
 	BestCounts = lang.Text{EN: "%s: %s has several rows, so the best one counts.", ZH: "%s：%s有好幾列，以最高分計算。"}
 )

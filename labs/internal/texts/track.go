@@ -41,10 +41,6 @@ var (
 		ZH: "\n最後的幾個變化（節點數：%d），左邊是tick。│ 後面是你的日誌訊息。\n",
 	}
 	RuleBroken = lang.Text{EN: "Broken rule: %s. %s", ZH: "違反的規則：%s。%s"}
-	CostsStage = lang.Text{
-		EN: "This is a safety rule, so breaking it costs all the points for this stage.",
-		ZH: "這是安全性規則：違反它，整個階段都沒有分數。",
-	}
 	StageHints = lang.Text{
 		EN: "\nFor hints on how to design the whole stage:\n  go run ./labs hint %s",
 		ZH: "\n想看整個階段該怎樣設計的提示：\n  go run ./labs hint %s",
@@ -90,8 +86,8 @@ var (
 	}
 	DoesNotBuild = lang.Text{EN: "Your node does not build:%s", ZH: "你的節點無法建置：%s"}
 	StarterFails = lang.Text{
-		EN: "Nothing was graded, because the %s starter code cannot be built in the sandbox. Is that language installed where all users can read it?\n%v",
-		ZH: "沒有進行評分，因為%s的起始程式無法在沙箱裡建置。這個語言是不是安裝在所有使用者都能讀取的位置？\n%v",
+		EN: "Not graded: the starter code for %s does not build in the sandbox. Install that language where all users can read it, and grade again.\n%v",
+		ZH: "尚未評分：%s的起始程式無法在沙箱裡建置。把這種語言安裝到所有使用者都能讀取的位置，然後重新評分。\n%v",
 	}
 	NodeImports   = lang.Text{EN: "The node imports: %.500s", ZH: "這個節點匯入了：%.500s"}
 	ImportRefused = lang.Text{

@@ -60,8 +60,8 @@ func (g *Grader) ID() string { return g.Task.ID }
 func (g *Grader) Close() { os.RemoveAll(g.scratch) }
 
 // Grade builds a submission and runs all checks of the stage. Problems with the submission go into the
-// report. An error means that the grading itself failed. If it took too long, the error matches
-// texts.StageTooSlow (see [texts.Is]).
+// report. An error means that the grading itself failed. The error matches texts.StageTooSlow if it
+// took too long, and texts.StarterFails if the compiler does not work on this machine (see [texts.Is]).
 func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.Report, error) {
 	began := time.Now()
 	r := report.Report{Lab: g.Task.ID, Title: g.Task.Title.In(g.In), Student: student}
@@ -77,6 +77,9 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 }
 
 // runChecks adds an item to the report for each check. If refusal is not empty, no check is run.
+//
+// Every kind of failure costs the same. If a safety violation cost more than a crash, a node could earn
+// points by crashing on purpose before the judge finds the violation.
 func (g *Grader) runChecks(ctx context.Context, program Program, refusal string, r *report.Report) error {
 	if g.ForClass {
 		limited, cancel := context.WithTimeoutCause(ctx, stageTimeout, texts.Errorf(texts.StageTooSlow, stageTimeout))
@@ -84,7 +87,7 @@ func (g *Grader) runChecks(ctx context.Context, program Program, refusal string,
 		ctx = limited
 	}
 
-	forfeited := false // whether a failure has cost all the points of the stage
+	forfeited := false // whether the central check has failed, which costs all the points of the stage
 	for _, c := range g.Judge.Checks(g.Stage) {
 		item := report.Item{
 			Number: g.Task.ID,
@@ -92,7 +95,7 @@ func (g *Grader) runChecks(ctx context.Context, program Program, refusal string,
 			Max:    c.Points,
 			Status: "refused",
 			Output: refusal,
-			Tags:   []string{report.Public},
+			Part:   c.Name,
 		}
 		if forfeited {
 			item.Status = "skipped"
@@ -100,8 +103,7 @@ func (g *Grader) runChecks(ctx context.Context, program Program, refusal string,
 			if err := g.runCheck(ctx, program, c, &item, r); err != nil {
 				return cmp.Or(context.Cause(ctx), err)
 			}
-			forfeited = item.Status == "unsafe"
-			if c.Central && item.Status == "failed" {
+			if c.Central && !item.Passed() {
 				forfeited = true
 				r.Notes = append(r.Notes, fmt.Sprintf(texts.CentralFailed.In(g.In), c.Name))
 			}
@@ -131,7 +133,6 @@ func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *r
 	if g.Key != nil {
 		t.Seed = g.Key.Seed(g.Task.ID+"/"+c.Name, r.Student, 0)
 		item.Hidden = true
-		item.Tags = []string{report.Hidden}
 	}
 
 	v, err := g.Judge.Try(ctx, t)
@@ -202,10 +203,12 @@ var (
 		2: raftPackages,
 		3: raftPackages,
 		4: regexp.MustCompile(`^insideetcd/ch05-`),
-		5: regexp.MustCompile(`^insideetcd/(ch03-|ch05-wal-snap/snap)`),
-		6: regexp.MustCompile(`^insideetcd/ch03-`),
+		5: regexp.MustCompile(`^insideetcd/(ch0[23]-|ch05-wal-snap/snap)`),
+		6: raftPackages,
 		7: regexp.MustCompile(`^insideetcd/ch06-storage/(mvcc|lease)`),
 	}
+
+	// raftPackages matches both implementations of Raft. Each of them has snapshots, ReadIndex and PreVote.
 	raftPackages = regexp.MustCompile(`^insideetcd/ch0[23]-`)
 )
 
@@ -363,7 +366,7 @@ func (g *Grader) Sources(tree fs.FS) (similar.Files, error) {
 // Baseline returns what the similarity check needs besides the submissions. The first result is the
 // starter code, which the check ignores because every student has it. The second is the reference solution,
 // together with the packages that it is built on.
-func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
+func (g *Grader) Baseline() (similar.Baseline, []similar.Code, error) {
 	given := similar.Files{}
 	for language := range g.Languages {
 		files, _ := starter(g.Root, language) // a language that the teacher has added may have none
@@ -375,11 +378,11 @@ func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
 	for _, folder := range []string{Folder + "/reference", "ch02-raft/paper", "ch01-intro/model"} {
 		files, err := sources(os.DirFS(filepath.Join(g.Root, folder)), ".go")
 		if err != nil {
-			return similar.Baseline{}, similar.Code{}, err
+			return similar.Baseline{}, nil, err
 		}
 		for name, text := range files {
 			reference[folder+"/"+name] = text
 		}
 	}
-	return baseline, baseline.Read(reference), nil
+	return baseline, []similar.Code{baseline.Read(reference)}, nil
 }

@@ -37,13 +37,17 @@ func TestWhatAFailureCosts(t *testing.T) {
 		require.Equal(t, 100, r.Max())
 		return r
 	}
-	require.Equal(t, 80, grade(scriptedJudge{"first": {}}).Points())
-	require.Zero(t, grade(scriptedJudge{"last": {Safety: true}}).Points())
 
-	r := grade(scriptedJudge{"central": {}})
-	require.Zero(t, r.Points())
-	require.Contains(t, r.Notes[0], "central check")
-	require.Equal(t, "skipped", r.Items[2].Status)
+	// A crash and a safety violation cost the same, so hiding a violation behind a crash gains nothing.
+	for _, failure := range []*Failure{{Safety: false}, {Safety: true}} {
+		require.Equal(t, 80, grade(scriptedJudge{"first": failure}).Points())
+		require.Equal(t, 50, grade(scriptedJudge{"last": failure}).Points())
+
+		r := grade(scriptedJudge{"central": failure})
+		require.Zero(t, r.Points())
+		require.Contains(t, r.Notes[0], "central check")
+		require.Equal(t, "skipped", r.Items[2].Status)
+	}
 }
 
 func TestRunningOutOfTimeIsNotAGrade(t *testing.T) {
@@ -67,6 +71,7 @@ func TestAModuleThatTheTeacherLacksIsNotTheStudentsFault(t *testing.T) {
 
 func TestImportingASolutionCostsOnlyTheStagesThatItSolves(t *testing.T) {
 	for path, solved := range map[string][]int{
+		"insideetcd/ch02-raft/paper":    {2, 3, 5, 6},
 		"insideetcd/ch03-etcdraft/raft": {2, 3, 5, 6},
 		"insideetcd/ch05-wal-snap/wal":  {4},
 		"insideetcd/ch06-storage/mvcc":  {1, 7},

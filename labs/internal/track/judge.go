@@ -65,7 +65,7 @@ type Verdict struct {
 type Failure struct {
 	Rule      string      // the name of the rule
 	Meaning   string      // what the rule requires
-	Safety    bool        // whether Rule is a safety rule; breaking one costs all the points of the stage
+	Safety    bool        // whether Rule is a safety rule, such as "an acknowledged write is never lost"
 	Detail    string      // how the rule was broken
 	Hints     []lang.Text // questions that lead toward the cause
 	Seed      uint64

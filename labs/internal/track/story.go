@@ -75,9 +75,6 @@ func Tell(steps []Step) string {
 // Summary returns a message that names the broken rule and explains how it was broken.
 func (f *Failure) Summary(in lang.Language) string {
 	text := fmt.Sprintf(texts.RuleBroken.In(in), f.Rule, f.Meaning)
-	if f.Safety {
-		text += "\n" + texts.CostsStage.In(in)
-	}
 	return text + "\n\n" + report.Printable(f.Detail)
 }
 
