@@ -73,8 +73,4 @@ var (
 		EN: "one history: replaying the events up to a revision must give the same keys as a read at that revision (invariant 3)",
 		ZH: "同一份歷史：套用到某個revision為止的事件，結果和讀取那個revision相同（不變量3）",
 	})
-	ruleBatch = explain.Rule(lang.Text{
-		EN: "batches: once a batch reaches `enoughEvents` or `enoughBytes`, it ends after the current revision, and Next is the revision of the first event left out; without an assignment there is no limit (task 1A.v)",
-		ZH: "分批：達到 `enoughEvents` 或 `enoughBytes` 之後，傳回完目前的revision就停止；Next是第一個沒傳回的事件的revision。沒有作業檔時不設上限（任務1A.v）",
-	})
 )

@@ -81,12 +81,8 @@ var (
 		EN: "reads wait for the empty entry: s.termStart must be that entry's index, because the leader does not know which entries are committed until that one is (Raft §8; book §2.5.2)",
 		ZH: "讀取要等空條目：s.termStart是它的索引；它提交之前，Leader不知道哪些條目已經提交（Raft論文§8；書中§2.5.2）",
 	})
-	ruleGranted = explain.Rule(lang.Text{
-		EN: "timer after a vote: the timer restarts, and with an assignment the timeout also grows by `longer` ticks (task 2A.v)",
-		ZH: "投票後的計時器：重新計時；有作業檔時，逾時再增加 `longer` 個tick（任務2A.v）",
-	})
 	ruleRefused = explain.Rule(lang.Text{
-		EN: "timer after a refusal: the timer does not restart; with an assignment, a server that has not voted and has the newer log shortens its timeout by `shorter` ticks, but not below ElectionTicks (task 2A.v)",
-		ZH: "拒絕後的計時器：不重新計時；有作業檔時，還沒投票而且日誌較新的節點把逾時減少 `shorter` 個tick，最低到ElectionTicks（任務2A.v）",
+		EN: "timer after a refusal: the timer does not restart, or a candidate that cannot win would keep the others from campaigning (Raft Figure 2, Followers 2)",
+		ZH: "拒絕後的計時器：不重新計時，否則一個無法當選的Candidate會讓其他節點一直不能參選（Raft論文圖2，Followers 2）",
 	})
 )

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"reflect"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -83,6 +84,17 @@ func TestGrantingAVoteResetsTheTimer(t *testing.T) {
 	expect(s, ruleOneVote, lang.Text{EN: "granted", ZH: "同意投票"}, true, granted)
 	s.Ticks(timeout - 1)
 	expect(s, ruleTimer, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+}
+
+// This test reads the timer's private field, because letting the timer expire would need task 2A.1.
+func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
+	s := start(t, 3, servers.WithLog(1))
+	s.Ticks(timeout - 1)
+	granted, _ := s.answer(3, 2, &paper.RequestVote{})
+	expect(s, ruleUpTo, lang.Text{EN: "granted", ZH: "同意投票"}, false, granted)
+
+	elapsed := reflect.ValueOf(s.Server.Server).Elem().FieldByName("election").FieldByName("elapsed")
+	expect(s, ruleRefused, lang.Text{EN: "ticks on the election timer", ZH: "選舉計時器已經走過的tick數"}, timeout-1, int(elapsed.Int()))
 }
 
 func TestNoVoteWhileALeaderIsHeard(t *testing.T) {

@@ -69,8 +69,4 @@ var (
 		EN: "old refusal: a refusal counts only if its index is between matchIndex and nextIndex, and while probing only if it refuses the current probe (task 2B.3)",
 		ZH: "過時的拒絕：只接受介於matchIndex和nextIndex之間的；試探期間只接受對這次試探的拒絕（任務2B.3）",
 	})
-	ruleLimits = explain.Rule(lang.Text{
-		EN: "work per request: with an assignment, only the first `mostEntries` entries of a request are stored and acknowledged, and commitIndex advances by at most `mostCommits`; the request itself must not be modified (task 2B.v)",
-		ZH: "每個請求的工作量：有作業檔時，只存下並確認前 `mostEntries` 個條目，commitIndex最多增加 `mostCommits`；請求本身不能修改（任務2B.v）",
-	})
 )

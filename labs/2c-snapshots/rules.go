@@ -73,12 +73,4 @@ var (
 		EN: "the leader is alive: call followLeader for every snapshot, even a late one (task 2C.3; Raft §7)",
 		ZH: "Leader還在運作：每個快照（包括遲到的）都要呼叫followLeader（任務2C.3；Raft論文§7）",
 	})
-	ruleFewest = explain.Rule(lang.Text{
-		EN: "enough entries: a compaction is skipped if it would remove fewer than fewestEntries entries (task 2C.v)",
-		ZH: "條目要夠多：這次能移除的條目少於fewestEntries個，就略過壓縮（任務2C.v）",
-	})
-	ruleClose = explain.Rule(lang.Text{
-		EN: "close behind: only a leader skips a compaction for the sake of a peer, and only if that peer's matchIndex is between 1 and closeBehind entries below the index (task 2C.v)",
-		ZH: "只落後一點：只有Leader會為了某個節點略過壓縮，條件是它的matchIndex比索引小1到closeBehind（任務2C.v）",
-	})
 )

@@ -69,8 +69,4 @@ var (
 		EN: "campaign immediately: the chosen server skips the pre-vote and marks its requests as a transfer, because the voters still hear from the leader (dissertation §3.10, §4.2.3)",
 		ZH: "立刻參選：其他節點還收得到Leader的訊息，所以接任的節點跳過PreVote，並在請求中註明是轉移（Raft博士論文§3.10、§4.2.3）",
 	})
-	ruleTicks = explain.Rule(lang.Text{
-		EN: "length of a transfer: it ends at tick ElectionTicks; with an assignment, once TimeoutNow has been sent, it ends `extraTicks` later, and until then the message is repeated at every multiple of `repeatTicks` (tasks 2D.4 and 2D.v)",
-		ZH: "轉移的tick：在第ElectionTicks個tick結束；有作業檔而且已送出TimeoutNow時，延後 `extraTicks` 個tick，結束前每逢 `repeatTicks` 的倍數就重送（任務2D.4、2D.v）",
-	})
 )

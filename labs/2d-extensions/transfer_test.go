@@ -54,7 +54,7 @@ func TestATransferEnds(t *testing.T) {
 		s.Ticks(servers.Shortest - 1)
 		s.expectPropose(ruleGiveUp, paper.ErrTransferring)
 	}
-	s.Ticks(servers.Shortest + 1) // enough for every variant
+	s.Ticks(1)
 	s.expectPropose(ruleGiveUp, nil)
 }
 

@@ -53,8 +53,4 @@ var (
 		EN: "rejection: it goes back to the sender, contains the requested index, and changes nothing (Raft Figure 2, AppendEntries 2)",
 		ZH: "拒絕：回覆給送出的節點，附上所問的索引，而且不改變任何狀態（Raft論文圖2，AppendEntries 2）",
 	})
-	ruleFar = explain.Rule(lang.Text{
-		EN: "distant hint: the hint is the last entry that might match; with an assignment, it is at most `back` entries before m.Index, or if the log is shorter than that, at most `backFromEnd` entries before the end of the log (task 3A.v)",
-		ZH: "很遠的RejectHint：它是最後一個可能一致的條目；有作業檔時，最多從m.Index往回 `back` 個條目，日誌較短時最多從結尾往回 `backFromEnd` 個（任務3A.v）",
-	})
 )

@@ -81,8 +81,4 @@ var (
 		EN: "no validation: with disableConfChangeValidation, every change is accepted (task 3B.4)",
 		ZH: "關閉檢查：設定disableConfChangeValidation時，所有變更都接受（任務3B.4）",
 	})
-	ruleLearner = explain.Rule(lang.Text{
-		EN: "window of a learner: in StateReplicate, a full window pauses any member; a learner is also paused once it has learnerMessages messages in flight, or learnerEntries entries strictly between Match and Next (task 3B.v)",
-		ZH: "Learner的視窗：在StateReplicate，任何成員的視窗滿了都要暫停；Learner的訊息達到learnerMessages個，或Match與Next之間（不含兩端）的條目達到learnerEntries個，也要暫停（任務3B.v）",
-	})
 )

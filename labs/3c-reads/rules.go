@@ -53,8 +53,4 @@ var (
 		EN: "leaving once: the new entry becomes pendingConfIndex, and no other change may follow until it has been applied, not just committed (task 3C.4)",
 		ZH: "只離開一次：pendingConfIndex要指向新條目；它「套用」之前，不可以再追加變更（任務3C.4）",
 	})
-	ruleLimit = explain.Rule(lang.Text{
-		EN: "limits: before the first commit, keep at most earlyReads reads; after it, keep at most readsOfAPeer from each other node, and all of the leader's own; without an assignment, keep all reads (task 3C.v)",
-		ZH: "上限：第一次提交之前保留earlyReads個讀取；之後其他節點各保留readsOfAPeer個，Leader自己的全部保留；沒有作業檔時一律保留（任務3C.v）",
-	})
 )

@@ -45,8 +45,4 @@ var (
 		EN: "traffic: messages arrive unchanged, in the order in which they were sent, and never twice; any loss is reported (ch04-rafthttp/rafthttp/doc.go)",
 		ZH: "傳輸：收到的訊息，內容和順序都與送出時相同，而且不重複；有遺失就要回報（ch04-rafthttp/rafthttp/doc.go）",
 	})
-	ruleLimits = explain.Rule(lang.Text{
-		EN: "long runs: an append that continues the previous one uses the short form; with an assignment, it uses the full form if it has more than `mostEntries` entries or follows `mostInARow` short ones, and every full append restarts that count (task 4A.v)",
-		ZH: "連續追加：接續上一個的追加訊息用短格式；有作業檔時，條目超過 `mostEntries` 個，或前面已連續 `mostInARow` 次短格式，就用完整格式；每次完整格式都重新計數（任務4A.v）",
-	})
 )

@@ -61,8 +61,4 @@ var (
 		EN: "corruption: damage that a crash cannot have caused is reported, and never truncated away (ch05-wal-snap/wal/tear.go)",
 		ZH: "拒絕：不可能由當機造成的損壞要回報，不可以截掉（ch05-wal-snap/wal/tear.go）",
 	})
-	ruleLong = explain.Rule(lang.Text{
-		EN: "long records: T1 applies to them too; with an assignment, it applies only up to `mostCutOff` bytes if the end is missing, and up to `mostWithHole` bytes if only a sector is missing (task 5A.v)",
-		ZH: "很長的記錄：T1同樣適用；有作業檔時，缺少結尾的記錄最長 `mostCutOff` 個位元組，只缺磁區的最長 `mostWithHole` 個位元組（任務5A.v）",
-	})
 )

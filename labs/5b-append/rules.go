@@ -69,14 +69,6 @@ var (
 		EN: "a full segment: cut when the records reach segmentBytes; buffered records count too, and they belong to the old segment (task 5B.3; book §5.1.5)",
 		ZH: "檔案寫滿：記錄達到segmentBytes就切換；緩衝區裡的也要算，而且屬於舊檔案（任務5B.3；書中§5.1.5）",
 	})
-	ruleJump = explain.Rule(lang.Text{
-		EN: "a large commit: with an assignment, a new commit index on its own is synced if a single Save raises it by commitJump or more (task 5B.v)",
-		ZH: "大批的提交：有作業檔時，一次Save讓提交索引增加至少commitJump就要同步，否則不必為它同步（任務5B.v）",
-	})
-	ruleSpan = explain.Rule(lang.Text{
-		EN: "span of a segment: with an assignment, also cut when w.enti is at least indexSpan above the index in the segment's name; note that w.enti can also be below that index (task 5B.v)",
-		ZH: "檔案涵蓋的範圍：有作業檔時，w.enti比檔名的索引大了至少indexSpan也要切換；它也可能比那個索引小（任務5B.v）",
-	})
 	ruleSurvives = explain.Rule(lang.Text{
 		EN: "acknowledged means durable: after a power failure, the member can start, and still has the entries, term, vote and snapshot that it had saved (Raft Figure 2; book §5.1.4)",
 		ZH: "確認過的不會遺失：斷電之後成員能夠啟動，儲存過的條目、任期、投票和快照都還在（Raft論文圖2；書中§5.1.4）",

@@ -45,8 +45,4 @@ var (
 		EN: "one transaction may delete and put the same key: what matters is each individual change, not the transaction as a whole (regression S9; book §6.2.1, compaction)",
 		ZH: "一個交易可以先刪除再put同一個鍵：判斷的單位是個別的變更，不是交易（regression S9；書中§6.2.1，壓縮）",
 	})
-	ruleBusy = explain.Rule(lang.Text{
-		EN: "busy keys: a key that exists and has a version of at least `busy` also keeps its changes from revision C minus `window` onward; without an assignment, no key does (task 6A.v)",
-		ZH: "經常修改的鍵：目前存在且version至少是 `busy` 的鍵，還要保留從C減 `window` 開始的變更；沒有作業檔時不必（任務6A.v）",
-	})
 )

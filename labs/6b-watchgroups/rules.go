@@ -65,8 +65,4 @@ var (
 		EN: "each event once: a watcher gets all of its events in order, without splitting transactions, unless a compaction ends the watch (invariants of the lab; book §6.2.2)",
 		ZH: "每個事件恰好一次：除非因壓縮而結束，watcher會依序收到它的所有事件，而且交易不會被拆開（本實驗的不變量；書中§6.2.2）",
 	})
-	ruleQuiet = explain.Rule(lang.Text{
-		EN: "slices without events: without an assignment, nothing is sent; with one, a watcher that advances by at least `skipped` revisions and is still at least `behind` revisions behind gets a progress response for the end of the slice, if there is room (task 6B.v)",
-		ZH: "沒有事件的歷史：沒有作業檔時不送出回覆；有的話，watcher若至少前進 `skipped` 個revision，而且至少還差 `behind` 個，只要放得下，就收到進度通知，revision是這一段的結尾（任務6B.v）",
-	})
 )

@@ -61,8 +61,4 @@ var (
 		EN: "the TTL is a minimum: a lease lives at least that long after a grant or a renewal, even if the leader changes (invariants of the lab; book §6.2.3)",
 		ZH: "TTL是下限：授予或續約之後，租約至少存活這麼久，即使更換Leader也一樣（本實驗的不變量；書中§6.2.3）",
 	})
-	ruleLarge = explain.Rule(lang.Text{
-		EN: "large leases: the delay after an offer is `retryInterval`; with an assignment, add `longer` seconds if the lease has at least `many` keys at the time of the offer (task 6C.v)",
-		ZH: "鍵很多的租約：交出之後的間隔是 `retryInterval`；有作業檔時，交出當下至少有 `many` 個鍵的租約，間隔再加 `longer` 秒（任務6C.v）",
-	})
 )

@@ -23,7 +23,7 @@ func TestRandomChanges(t *testing.T) {
 		c, rnd := clusterOf(t, "VVV"), rand.New(rand.NewPCG(seed, 72))
 		c.Tell("%s", seeds.Replay(seed))
 		for range 40 {
-			id := ids.ID(1 + rnd.IntN(7)) // so few that no variant refuses a change
+			id := ids.ID(1 + rnd.IntN(7))
 			if m := c.Member(id); m != nil && !m.IsStarted() && rnd.IntN(2) == 0 {
 				c.Tell(lang.Text{EN: "member %s starts", ZH: "成員%s啟動"}, id)
 				c.start(id)

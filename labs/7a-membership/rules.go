@@ -65,8 +65,4 @@ var (
 		EN: "the mutex is locked once: do not call any method of the cluster while holding c.mu, not even c.stores, and unlock it at the end (task 7A.4; book §7.2)",
 		ZH: "互斥鎖只能鎖一次：持有c.mu時不要呼叫叢集的方法，c.stores也不行；最後要解鎖（任務7A.4；書中§7.2）",
 	})
-	ruleLimits = explain.Rule(lang.Text{
-		EN: "limits of a cluster: after all other checks, refuse an addition or promotion that would raise the number of voters above `mostVoters`, and a change that would give a member more than `mostURLs` URLs; without an assignment there are no limits (task 7A.v)",
-		ZH: "叢集的上限：其他檢查都通過之後，拒絕會使投票成員超過 `mostVoters` 個的新增或升級，也拒絕會使某個成員的URL超過 `mostURLs` 個的變更；沒有作業檔時不設上限（任務7A.v）",
-	})
 )

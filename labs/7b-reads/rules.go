@@ -45,8 +45,4 @@ var (
 		EN: "no lost wake-up: the loop may consume a signal immediately, so a read that gets its round only after signaling would wait for a round that no signal starts (task 7B.2)",
 		ZH: "不遺失喚醒：迴圈可能立刻用掉通知；讀取如果這時才取得要等的那一輪，就沒有通知來開始那一輪了（任務7B.2）",
 	})
-	ruleBehind = explain.Rule(lang.Text{
-		EN: "give up when behind: fail the round with ErrTimeout immediately if more than maxLag entries are missing (a member that is ahead is missing none), and otherwise waitMillis after the response; without an assignment, keep waiting (task 7B.v)",
-		ZH: "落後就放棄：還差超過maxLag筆（成員超前時算0筆）就立刻以ErrTimeout結束這一輪，否則從收到回覆起最多等waitMillis毫秒；沒有作業檔時則繼續等（任務7B.v）",
-	})
 )

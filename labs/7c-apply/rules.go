@@ -45,8 +45,4 @@ var (
 		EN: "local size: an entry that does not fit is still executed, and raises the alarm; only a successful result is replaced by ErrNoSpace, with no response (task 7C.3; book §7.4.2)",
 		ZH: "本機的大小：放不下的條目仍要執行並提議警報，只有成功的結果換成ErrNoSpace，不附回覆內容（任務7C.3；書中§7.4.2）",
 	})
-	ruleLong = explain.Rule(lang.Text{
-		EN: "long branches: in each branch, count the operations that have a cost; each one after the first `included` costs `surcharge` bytes more (task 7C.v)",
-		ZH: "較長的分支：有成本的操作超過included個之後，每個多算surcharge（任務7C.v）",
-	})
 )

@@ -57,8 +57,4 @@ var (
 		EN: "every attempt counts: that includes an attempt that failed because of the token (task 8A.3)",
 		ZH: "每次嘗試都要計入：因token而失敗的那次也算（任務8A.3）",
 	})
-	ruleBusy = explain.Rule(lang.Text{
-		EN: "busy server: a read gets up to busyAttempts attempts in total, busyMillis apart, but a write gets only one (task 8A.v)",
-		ZH: "忙碌的伺服器：讀取總共最多嘗試busyAttempts次，間隔busyMillis毫秒；寫入只送一次（任務8A.v）",
-	})
 )

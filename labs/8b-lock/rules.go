@@ -77,10 +77,6 @@ var (
 		EN: "failed read: return the error together with a view that contains rev, so that a newer key is not removed by mistake (task 8B.4)",
 		ZH: "讀取失敗：傳回錯誤時，view仍要帶著rev，才不會移除較新的鍵（任務8B.4）",
 	})
-	ruleRetry = explain.Rule(lang.Text{
-		EN: "limited attempts: only ErrLocked is retried, with the number of attempts and the pauses given by your assignment; if a pause is interrupted, return ErrLocked (task 8B.v)",
-		ZH: "有限次的嘗試：只有ErrLocked才重試，次數和等待時間依照作業檔；等待被中斷時傳回ErrLocked（任務8B.v）",
-	})
 	ruleQueue = explain.Rule(lang.Text{
 		EN: "one owner: the oldest key owns the lock, its create revision is the token, and all other keys belong to calls that are still waiting (P1, P3)",
 		ZH: "只有一個持有者：最早的鍵持有鎖，它建立時的revision是token，其他的鍵都屬於等待中的呼叫（P1、P3）",

@@ -70,9 +70,6 @@ func (h *hall) overtake(other func()) fault {
 	}
 }
 
-// refused stands for office.ErrLimit among seats.
-const refused = -1
-
 // sell and seat call an office as a customer does: again after each error of the cluster.
 func (h *hall) sell(o office.Order, f faults) int { return h.ask("Sell", office.Office.Sell, o, f) }
 func (h *hall) seat(o office.Order, f faults) int { return h.ask("Seat", office.Office.Seat, o, f) }
@@ -101,8 +98,6 @@ func (h *hall) ask(name string, call func(office.Office, context.Context, office
 		switch {
 		case err == nil:
 			return seat
-		case errors.Is(err, office.ErrLimit):
-			return refused
 		case !v.failed:
 			h.fail(ruleAnswer, lang.Text{EN: "a seat, because no request has failed", ZH: "一個座位，因為沒有請求失敗"}, err.Error())
 		}

@@ -79,12 +79,12 @@ func TestANightOnCall(t *testing.T) {
 	h, sold := hallOn(d.cluster), 0
 	business := func() {
 		for n := 1; n <= sold; n++ {
-			expect(h, ruleKept, lang.Text{EN: "seat", ZH: "座位"}, seatOfSale(n), h.seat(order(fmt.Sprint("guest", n), 1), nil))
+			expect(h, ruleKept, lang.Text{EN: "seat", ZH: "座位"}, n, h.seat(order(fmt.Sprint("guest", n), 1), nil))
 		}
 		for range 2 + d.rnd.IntN(5) {
 			sold++
 			lost := faults{1 + d.rnd.IntN(5): h.loseRequest, 1 + d.rnd.IntN(5): h.loseAnswer}
-			expect(h, ruleNext, lang.Text{EN: "seat", ZH: "座位"}, seatOfSale(sold), h.sell(order(fmt.Sprint("guest", sold), 1), lost))
+			expect(h, ruleNext, lang.Text{EN: "seat", ZH: "座位"}, sold, h.sell(order(fmt.Sprint("guest", sold), 1), lost))
 		}
 	}
 	business()

@@ -10,8 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These tests sell so few seats that no variant changes their results.
-
 func TestAnOrderIsLookedUp(t *testing.T) {
 	h := open(t)
 	h.put(h.machines[0], order("ann", 12).Key(), "37")

@@ -37,14 +37,6 @@ var (
 		EN: "an office responds: it uses the caller's context, finishes within 100 requests, and fails only if one of those requests failed (task 9A.2)",
 		ZH: "售票處必須回覆：使用呼叫者的context，在100個請求內結束，而且只有請求失敗時才傳回錯誤（任務9A.2）",
 	})
-	ruleAisle = explain.Rule(lang.Text{
-		EN: "aisles: seat numbers that are multiples of aisle are skipped, and no others are (task 9A.v)",
-		ZH: "走道：跳過aisle的倍數，其他座位都要賣（任務9A.v）",
-	})
-	ruleLimit = explain.Rule(lang.Text{
-		EN: "the limit: a new order is refused if and only if its customer has reached the limit, counting all offices together (task 9A.v)",
-		ZH: "購買上限：顧客在所有售票處合計達到上限時，才拒絕新訂單，而且一定要拒絕（任務9A.v）",
-	})
 	ruleForms = explain.Rule(lang.Text{
 		EN: "known commands: a runbook consists of at most 30 commands of these forms, with $A, $B or $C in place of $X (README, Runbooks)",
 		ZH: "可用的命令：維運手冊最多30個命令，格式必須如上，並把$X換成$A、$B或$C（README的「維運手冊」）",

@@ -4,7 +4,6 @@ package office
 
 import (
 	"context"
-	"errors"
 	"strconv"
 
 	"insideetcd/ch01-intro/api/mvccpb"
@@ -23,9 +22,6 @@ func (o Order) Key() string { return "orders/" + o.Customer + "/" + o.ID }
 
 // lastKey is the etcd key that stores the number of the most recently sold seat.
 const lastKey = "last"
-
-// ErrLimit is returned if a customer has bought too many seats. Only the lab's variant task sets such a limit.
-var ErrLimit = errors.New("office: the customer may buy no more seats")
 
 // Seat returns the number of the seat that was sold for an order, or 0 if there is none.
 func (o Office) Seat(ctx context.Context, order Order) (int, error) {

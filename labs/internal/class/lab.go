@@ -41,7 +41,7 @@ func (c *Lab) Grade(ctx context.Context, files fs.FS, student string) (report.Re
 	if c.err != nil {
 		return report.Report{}, c.err
 	}
-	return g.Grade(ctx, g.Submission(files, student, c.Key))
+	return g.Grade(ctx, grade.Submission{Files: files, Student: student, Key: c.Key})
 }
 
 // Close implements [Subject].
@@ -105,5 +105,5 @@ func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
 
 // Oral returns questions about a submission for an oral exam.
 func (l *Lab) Oral(ctx context.Context, files fs.FS, student string) ([]report.ExamQuestion, error) {
-	return l.Grader.Oral(ctx, l.Grader.Submission(files, student, l.Key))
+	return l.Grader.Oral(ctx, grade.Submission{Files: files, Student: student, Key: l.Key})
 }

@@ -112,7 +112,7 @@ func (r *Row) notes(in lang.Language) []string {
 	}
 
 	// These statuses suggest more than an ordinary mistake. Mention the first item with each status.
-	for _, status := range []string{"tampered", "unsafe", "refused", "timeout", "output", "memory", "vanished"} {
+	for _, status := range []string{"unsafe", "refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
 			oneLine := strings.Join(strings.Fields(item.Output), " ")

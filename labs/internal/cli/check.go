@@ -95,10 +95,7 @@ func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.
 	if top, _, _ := strings.Cut(test, "/"); top == l.Mutants.Test {
 		return o, l.AddOwnTest(o, workspace)
 	}
-	if err := l.AddFiles(o, workspace); err != nil {
-		return nil, err
-	}
-	return o, l.Assign(o, state.Values)
+	return o, l.AddFiles(o, workspace)
 }
 
 // build compiles the lab's tests. If the student's code does not compile, build prints the errors and
@@ -256,20 +253,17 @@ func (p *program) progress(l lab.Lab, state lab.State, now string) {
 		if t.ID == now {
 			mark = "▶"
 		}
-		fmt.Fprintln(p.out, p.stepLine(l, state, t, mark))
+		fmt.Fprintln(p.out, p.stepLine(state, t, mark))
 	}
 }
 
 // stepLine returns the title of a step, preceded by a check mark if the step is finished, and by mark if it is
-// not. Without an assignment, the variant gets no check mark, because its tests then pass without any work.
-func (p *program) stepLine(l lab.Lab, state lab.State, t lab.Task, mark string) string {
-	switch {
-	case !slices.Contains(state.Done, t.ID):
-		return mark + " " + p.title(t)
-	case t.ID == l.Variant.ID && len(state.Values) == 0:
-		return "– " + p.title(t) + texts.Unassigned.In(p.in)
+// not.
+func (p *program) stepLine(state lab.State, t lab.Task, mark string) string {
+	if slices.Contains(state.Done, t.ID) {
+		mark = "✓"
 	}
-	return "✓ " + p.title(t)
+	return mark + " " + p.title(t)
 }
 
 // failing returns the full name of the first subtest that failed, or test itself if the output shows no
@@ -324,7 +318,6 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 		files, _ := l.Submitted(state.Clone) // p.build would already have reported an error
 		p.typed(texts.Where, placesIn(files, o.Output)...)
 	}
-	p.showValues(l, current(l, state), state)
 
 	p.show("")
 	p.typed(texts.Replay, "go run ./labs check -run "+o.test)

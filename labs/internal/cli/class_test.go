@@ -22,32 +22,29 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var classSize = flag.Int("class", 1, "how many submissions TestAClass generates; from 16 on there is one of each kind")
+var classSize = flag.Int("class", 1, "how many submissions TestAClass generates; from 13 on there is one of each kind")
 
 const ownTest, answers = "labs/2a-election/mutant_test.go", "labs/2a-election/answers.json"
 
 // kinds are the submissions of a class. Each begins as the reference, without an own test and answers.
 var kinds = []struct {
 	name   string
-	points string // sum, tasks, variant, seeds, mutants, questions
+	points string // sum, tasks, seeds, mutants, questions
 	work   func(w *work)
 }{
-	{"no-build", "0 0 0 0 0 0", func(w *work) { w.inPreVote("missing()"); w.omitted = ownTest }},
-	{"good", "100 45 20 20 10 5", func(w *work) { w.solve(); w.finish() }},
-	{"code-only", "85 45 20 20 0 0", (*work).solve},
-	{"one-task", "10 10 0 0 0 0", func(w *work) { w.cut("2A.2", "2A.3") }},
-	{"reference", "60 45 0 0 10 5", (*work).finish},
-	{"copied", "45 45 0 0 0 0", func(w *work) { w.values = w.ofAFriend(); w.solve() }},
-	{"two-tasks", "27 27 0 0 0 0", func(w *work) { w.cut("2A.3") }},
-	{"good", "100 45 20 20 10 5", func(w *work) { w.solve(); w.finish() }},
-	{"panics", "43 43 0 0 0 0", func(w *work) { w.inPreVote("_ = s.peers[99]") }},
-	{"loops", "43 43 0 0 0 0", func(w *work) { w.inPreVote("for {}") }},
-	{"memory", "43 43 0 0 0 0", func(w *work) { w.inPreVote("for { s.peers = append(s.peers, s.peers...) }") }},
-	{"prints", "43 43 0 0 0 0", func(w *work) { w.inPreVote("for { println(`" + strings.Repeat("x", 999) + "`) }") }},
-	{"edits-tests", "0 0 0 0 0 0", func(w *work) { w.cut(); w.Put(editedTest, []byte("package election")) }},
-	{"exits", "0 0 0 0 0 0", func(w *work) { w.replace("package paper", `package paper; import "os"; func init() { os.Exit(0) }`) }},
-	{"package", "0 0 0 0 0 0", func(w *work) { w.replace("package paper", "package main") }},
-	{"no-file", "0 0 0 0 0 0", func(w *work) { w.omitted = election }},
+	{"no-build", "0 0 0 0 0", func(w *work) { w.inPreVote("missing()"); w.omitted = ownTest }},
+	{"good", "100 55 25 15 5", (*work).finish},
+	{"code-only", "80 55 25 0 0", func(*work) {}},
+	{"one-task", "14 14 0 0 0", func(w *work) { w.cut("2A.2", "2A.3") }},
+	{"two-tasks", "34 34 0 0 0", func(w *work) { w.cut("2A.3") }},
+	{"panics", "52 52 0 0 0", func(w *work) { w.inPreVote("_ = s.peers[99]") }},
+	{"loops", "52 52 0 0 0", func(w *work) { w.inPreVote("for {}") }},
+	{"memory", "52 52 0 0 0", func(w *work) { w.inPreVote("for { s.peers = append(s.peers, s.peers...) }") }},
+	{"prints", "52 52 0 0 0", func(w *work) { w.inPreVote("for { println(`" + strings.Repeat("x", 999) + "`) }") }},
+	{"edits-tests", "0 0 0 0 0", func(w *work) { w.cut(); w.Put(editedTest, []byte("package election")) }},
+	{"exits", "0 0 0 0 0", func(w *work) { w.replace("package paper", `package paper; import "os"; func init() { os.Exit(0) }`) }},
+	{"package", "0 0 0 0 0", func(w *work) { w.replace("package paper", "package main") }},
+	{"no-file", "0 0 0 0 0", func(w *work) { w.omitted = election }},
 }
 
 const editedTest = "labs/2a-election/vote_test.go"
@@ -66,7 +63,7 @@ func TestAClass(t *testing.T) {
 	for i := range *classSize {
 		kind := kinds[i%len(kinds)]
 		student := fmt.Sprintf("%02d-%s", i+1, kind.name)
-		w := &work{Overlay: overlay.New(teacher.clone), t: t, lab: l, student: student, values: classKey.Values(l, student)}
+		w := &work{Overlay: overlay.New(teacher.clone), t: t, lab: l, student: student}
 		require.NoError(t, l.CutMutant(w.Overlay))
 		kind.work(w)
 		w.handIn(inbox, i%3 == 1)
@@ -95,18 +92,14 @@ type work struct {
 	t       *testing.T
 	lab     lab.Lab
 	student string
-	values  lab.Values
 	omitted string // a file that is not handed in
 }
 
-func (w *work) solve()                  { require.NoError(w.t, w.lab.Variant.Solve(w.Overlay, w.values)) }
 func (w *work) cut(tasks ...string)     { require.NoError(w.t, w.lab.Cut(w.Overlay, tasks...)) }
 func (w *work) replace(old, new string) { require.NoError(w.t, w.Replace(election, old, new)) }
 
 // inPreVote adds a statement that few tests reach.
 func (w *work) inPreVote(statement string) { w.replace("if s.PreVote {", "if s.PreVote {\n"+statement) }
-
-func (w *work) ofAFriend() lab.Values { return classKey.Values(w.lab, "02-good") }
 
 // finish adds an own test and the answers.
 func (w *work) finish() {
@@ -128,7 +121,7 @@ func (w *work) handIn(inbox string, zipped bool) {
 		}
 		files[name] = &fstest.MapFile{Data: content}
 	}
-	state := lab.State{Clone: w.Root, Lab: w.lab.ID, Student: w.student, Values: w.values}
+	state := lab.State{Clone: w.Root, Lab: w.lab.ID, Student: w.student}
 	if zipped && w.omitted == "" {
 		packed, err := w.lab.Pack(files, state)
 		require.NoError(w.t, err)

@@ -67,7 +67,6 @@ func commands() []command {
 		{"pack", "", byWorkspace(runPack, (*own).pack)},
 		{"without", " [BUG [./PROG…]]", runWithout},
 		{"key", " FILE", runKey},
-		{"assign", " DIR", runAssign},
 		{"exam", " LAB… DIR", runExam},
 		{"oral", " ZIP", runOral},
 		{"gradebook", " DIR", runGradebook},

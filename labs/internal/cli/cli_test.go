@@ -183,7 +183,7 @@ func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	require.Contains(t, l.runs("hint"), "提示1")
 	require.Contains(t, l.runs("hint -lang en"), "hint 2")
 	require.Contains(t, l.runs("hint 2"), "2A.2")
-	require.Contains(t, l.runs("hint 2a.v"), "2A.v")
+	require.Contains(t, l.runs("hint 2a.3"), "2A.3")
 	require.Contains(t, l.runs("check -h"), "用法：go run ./labs check")
 }
 

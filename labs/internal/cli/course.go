@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,8 +13,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// This file contains the commands for running a course. The teacher creates a key and the assignments,
-// and students hand in their work.
+// This file contains the commands for running a course. The teacher creates a key, and students hand
+// in their work.
 
 // runKey implements the key command, which creates the teacher's secret key.
 func runKey(_ context.Context, p *program, args []string) error {
@@ -31,38 +30,6 @@ func runKey(_ context.Context, p *program, args []string) error {
 		return err
 	}
 	p.say(texts.KeyWritten, set.Arg(0))
-	return nil
-}
-
-// runAssign implements the assign command, which writes an assignment file for each student.
-func runAssign(_ context.Context, p *program, args []string) error {
-	set := p.flags("assign")
-	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
-	classFile := set.String("class", "", texts.FlagClass.In(p.in))
-	if err := parse(set, args); err != nil {
-		return err
-	}
-	if *keyFile == "" || *classFile == "" || set.NArg() != 1 {
-		return texts.Errorf(texts.AssignUsage)
-	}
-
-	key, errKey := course.ReadKey(*keyFile)
-	students, errClass := course.ReadClass(*classFile)
-	_, labs, err := p.labs()
-	if err := errors.Join(errKey, errClass, err); err != nil {
-		return err
-	}
-
-	dir := set.Arg(0)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("labs: %w", err)
-	}
-	for _, student := range students {
-		if err := key.WriteAssignment(filepath.Join(dir, student+".json"), labs, student); err != nil {
-			return err
-		}
-	}
-	p.say(texts.Assigned, len(students), dir)
 	return nil
 }
 

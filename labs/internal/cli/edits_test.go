@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"go/ast"
 	"go/build"
 	"go/importer"
@@ -22,12 +21,11 @@ import (
 	"insideetcd/ch01-intro/support/overlay"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/labs/internal/bugs"
-	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 )
 
 // edits returns everything that the labs do to the chapters' code, by name: planted bugs, the code that
-// learners start with, the solutions of the variants, and the other solutions.
+// learners start with, and the other solutions.
 func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	planted, err := bugs.All(root)
 	require.NoError(t, err)
@@ -39,10 +37,6 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	}
 	for _, l := range labs {
 		all["the start of lab "+l.ID] = func(o *overlay.Overlay) error { return l.Cut(o) }
-		all["the variant in "+l.Folder+"/lab.json"] = func(o *overlay.Overlay) error {
-			values := course.Key("any").Values(l, "ann")
-			return errors.Join(l.Assign(o.Clone(), values), l.Variant.Solve(o, values))
-		}
 		donors, _ := filepath.Glob(filepath.Join(root, l.Folder, "alt_*.go"))
 		for _, donor := range donors {
 			all[l.Folder+"/"+filepath.Base(donor)] = func(o *overlay.Overlay) error { return l.Graft(o, donor) }

@@ -95,11 +95,11 @@ func byWorkspace(inLab action, onTrack func(*own, context.Context, []string) err
 
 // startTrack creates a "Build your own etcd" workspace in dir, with starter code in the given programming
 // language.
-func (p *program) startTrack(ctx context.Context, clone, dir, language string) error {
-	if err := track.Start(ctx, dir, language, lab.State{Clone: clone, Lang: p.langFlag}); err != nil {
+func (p *program) startTrack(ctx context.Context, dir, language string, state lab.State) error {
+	if err := track.Start(ctx, dir, language, state); err != nil {
 		return err
 	}
-	p.say(texts.TrackStarted, dir, filepath.Join(clone, p.in.Document(track.Folder+"/README")))
+	p.say(texts.TrackStarted, dir, filepath.Join(state.Clone, p.in.Document(track.Folder+"/README")))
 	return nil
 }
 

@@ -16,7 +16,7 @@ import (
 // to `go run`. Lab 9A has no entry, because only its tests start a cluster.
 //
 // The demos are chosen here because the ones in a lab's reading material are often unsuitable. They may
-// call few of the lab's functions, or expect output that a student's [lab.Variant] would not produce.
+// call few of the lab's functions.
 var scenes = map[string]string{
 	"1A": "./ch01-intro model",
 	"2A": "./ch02-raft election",

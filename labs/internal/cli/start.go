@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,7 +50,7 @@ func runList(_ context.Context, p *program) error {
 // listSteps prints a line for each step, and marks those that have passed.
 func (p *program) listSteps(l lab.Lab, steps []lab.Task, state lab.State) {
 	for _, t := range steps {
-		p.show("    " + p.stepLine(l, state, t, " "))
+		p.show("    " + p.stepLine(state, t, " "))
 	}
 }
 
@@ -136,19 +135,22 @@ func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, e
 	return "", nil
 }
 
-// runStart implements the start command, which creates a workspace for a student, or applies the
-// teacher's assignment file to the current workspace.
+// runStart implements the start command, which creates a workspace for a student.
 func runStart(ctx context.Context, p *program, args []string) error {
+	if slices.Contains(args, "-assignment") {
+		return texts.Errorf(texts.NoAssignments)
+	}
+
 	set := p.flags("start")
-	file := set.String("assignment", "", texts.FlagAssignment.In(p.in))
+	student := set.String("student", "", texts.FlagStudent.In(p.in))
 	language := set.String("in", "go", texts.FlagIn.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	args = set.Args()
-	if len(args) == 0 && *file != "" {
-		return p.addAssignment(*file)
+	if err := course.CheckStudent(*student); err != nil && *student != "" {
+		return err
 	}
+	args = set.Args()
 	if len(args) != 2 {
 		return texts.Errorf(texts.StartUsage)
 	}
@@ -158,21 +160,14 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+	state := lab.State{Clone: clone, Student: *student, Lang: p.langFlag}
 	if track.IsID(id) {
-		return p.startTrack(ctx, clone, dir, *language)
+		return p.startTrack(ctx, dir, *language, state)
 	}
 	l, err := lab.Find(clone, id)
 	if err != nil {
 		return err
 	}
-
-	var a course.Assignment
-	if *file != "" {
-		if a, err = course.ReadAssignment(*file, l.ID); err != nil {
-			return err
-		}
-	}
-	state := lab.State{Clone: clone, Student: a.Student, Values: a.Labs[l.ID], Lang: p.langFlag}
 	if err := l.Start(dir, state); err != nil {
 		return err
 	}
@@ -202,7 +197,6 @@ func runNext(_ context.Context, p *program) error {
 		return nil
 	}
 	p.showTask(t)
-	p.showValues(l, t, state)
 	p.typed(texts.Then, "go run ./labs check")
 	return nil
 }
@@ -220,14 +214,6 @@ func (p *program) showTask(t lab.Task) {
 		functions = append(functions, p.sprintf(texts.FuncIn, f.Func, f.Package))
 	}
 	p.typed(texts.Write, functions...)
-}
-
-// showValues prints the parameter values that were assigned to the student. It does nothing unless t is
-// the lab's variant task, the only one whose parameters differ from student to student.
-func (p *program) showValues(l lab.Lab, t lab.Task, state lab.State) {
-	if t.ID == l.Variant.ID {
-		p.row(texts.Yours, cmp.Or(state.Values.String(), texts.NoValues.In(p.in)))
-	}
 }
 
 // firstOpen returns the first step of the lab that has not passed yet, and reports whether there is one.

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -79,17 +78,8 @@ func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
 	require.Contains(t, teacher.runs("gradebook -timetable missing.md"+args), "or leave out the flag")
 }
 
-func TestAnAssignmentCanBeAddedLater(t *testing.T) {
-	l := newLearner(t)
-	l.workspace = t.TempDir() // of a workspace, only this much is needed
-	require.NoError(t, os.MkdirAll(filepath.Join(l.workspace, "labs", "2a-election"), 0o755))
-	write(t, l.workspace, "go.mod", read(t, l.clone, "go.mod"))
-	require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Done: []string{"2A.1", "2A.2", "2A.3", "2A.v", "2A.c"}}.Write(l.workspace))
-	require.Regexp(t, `– 2A\.v.*not assigned`, l.runs("list"))
-	write(t, l.workspace, "ann.json", []byte(`{"student": "ann", "labs": {"2A": {"longer": 3, "shorter": 5}}}`))
-	require.Contains(t, l.runs("start -assignment "+filepath.Join(l.workspace, "ann.json")), "assignment for ann")
-	require.Regexp(t, `(?s)task      2A\.v.*longer = 3, shorter = 5`, l.runs("next"))
-	require.Contains(t, string(read(t, l.workspace, "labs/2a-election/variant_test.go")), "var longer = 3")
+func TestAnOldAssignmentFileIsExplained(t *testing.T) {
+	require.Contains(t, newLearner(t).runs("start 2A "+t.TempDir()+" -assignment ann.json"), "-student ID")
 }
 
 func TestALabEndsWithARunAndAnOral(t *testing.T) {

@@ -31,17 +31,12 @@ func TestEachStudentGetsDifferentHiddenSeeds(t *testing.T) {
 	}
 }
 
-func TestTheKeyDrawsEveryValueAndEveryMutant(t *testing.T) {
-	l := lab.Lab{
-		Variant: lab.Variant{Parameters: map[string]lab.Range{"n": {Min: 3, Max: 5}}},
-		Mutants: lab.Mutants{Bugs: []string{"a", "b", "c"}, Drawn: 2},
-	}
-	values, mutants := map[int]bool{}, map[string]bool{}
+func TestTheKeyDrawsEveryMutant(t *testing.T) {
+	l := lab.Lab{Mutants: lab.Mutants{Bugs: []string{"a", "b", "c"}, Drawn: 2}}
+	mutants := map[string]bool{}
 	for student := range 40 {
-		values[Key("secret").Values(l, fmt.Sprint(student))["n"]] = true
 		mutants[strings.Join(Key("secret").Mutants(l, fmt.Sprint(student)), "")] = true
 	}
-	require.Equal(t, []int{3, 4, 5}, slices.Sorted(maps.Keys(values)))
 	require.Equal(t, []string{"ab", "ac", "ba", "bc", "ca", "cb"}, slices.Sorted(maps.Keys(mutants)))
 }
 
@@ -54,8 +49,6 @@ func TestAKeyIsNeverReplaced(t *testing.T) {
 	second, _ := ReadKey(file)
 	require.Equal(t, first, second)
 
-	_, err = ReadAssignment(file, "2A")
-	require.ErrorContains(t, err, "is not an assignment")
 	require.NoError(t, os.WriteFile(file, []byte("short"), 0o600))
 	_, err = ReadKey(file)
 	require.ErrorContains(t, err, "fewer than 16")

@@ -1,6 +1,6 @@
 // Package course handles the data that a teacher adds to the project: a secret key, the list of
 // students, and their grades. The key determines everything that differs between students in grading:
-// the parameters of a task, the secret test seeds, and the bugs that the student's test must detect.
+// the secret test seeds, and the bugs that the student's test must detect.
 package course
 
 import (
@@ -28,8 +28,8 @@ type Key []byte
 
 const minKeyBytes = 16
 
-// CreateKey writes a new random key to file. It refuses to overwrite an existing file, because
-// assignments that were made with the old key could no longer be graded.
+// CreateKey writes a new random key to file. It refuses to overwrite an existing file, because grading
+// again with another key could change the points.
 func CreateKey(file string) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
@@ -72,15 +72,6 @@ func (k Key) Secret(labID, student, purpose string) uint64 {
 // of 0 tells the tests to use their public seeds.
 func (k Key) Seed(labID, student string, i int) uint64 {
 	return k.draw(labID, student, strconv.Itoa(i))>>1 | 1
-}
-
-// Values returns the parameter values assigned to a student for the lab's variant task (see [lab.Variant]).
-func (k Key) Values(l lab.Lab, student string) lab.Values {
-	values := lab.Values{}
-	for name, r := range l.Variant.Parameters {
-		values[name] = r.Min + int(k.draw(l.ID, student, "parameter "+name)%uint64(r.Max-r.Min+1))
-	}
-	return values
 }
 
 // Mutants returns the IDs of the planted bugs that a student's own test has to detect.

@@ -3,14 +3,12 @@ package course
 import (
 	"bytes"
 	"encoding/csv"
-	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 
-	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -100,38 +98,4 @@ func readClass(file string) (students, names []string, err error) {
 		names = append(names, strings.TrimSpace(name))
 	}
 	return students, names, nil
-}
-
-// Assignment is the file that a student receives from the teacher. For each lab, the file holds the student's
-// personal parameter values (see [lab.Variant]). It reveals neither the teacher's key nor the secret
-// seeds that are used in grading.
-type Assignment struct {
-	Student string                `json:"student"`
-	Labs    map[string]lab.Values `json:"labs"`
-}
-
-// WriteAssignment writes a student's assignment for the given labs to file.
-func (k Key) WriteAssignment(file string, labs []lab.Lab, student string) error {
-	a := Assignment{Student: student, Labs: map[string]lab.Values{}}
-	for _, l := range labs {
-		a.Labs[l.ID] = k.Values(l, student)
-	}
-	text, err := json.MarshalIndent(a, "", "  ")
-	if err != nil {
-		return fmt.Errorf("course: %w", err)
-	}
-	return os.WriteFile(file, append(text, '\n'), 0o644)
-}
-
-// ReadAssignment reads an assignment from file. It returns an error if the assignment does not cover the
-// given lab.
-func ReadAssignment(file, labID string) (a Assignment, err error) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return a, fmt.Errorf("course: %w", err)
-	}
-	if json.Unmarshal(text, &a) != nil || len(a.Labs[labID]) == 0 {
-		return a, texts.Errorf(texts.NoAssignment, file, labID)
-	}
-	return a, CheckStudent(a.Student)
 }

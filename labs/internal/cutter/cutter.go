@@ -4,8 +4,8 @@
 // body with a panic that names the task. It keeps doc comments, signatures and the rest of the file, and
 // it removes the imports that are no longer used, so the result still compiles.
 //
-// [Graft] does the opposite, and inserts the functions of another solution into a file. [Optional] and
-// [Unusual] help to verify labs and to review submissions.
+// [Graft] does the opposite, and inserts the functions of another solution into a file. [Optional] helps
+// to verify labs.
 //
 // Throughout the package, a method is named together with its receiver type, as in
 // "Server.onRequestVote".

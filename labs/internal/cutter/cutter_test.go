@@ -161,23 +161,3 @@ func TestBodyLines(t *testing.T) {
 		require.Equal(t, want, got, name)
 	}
 }
-
-func TestUnusualFindsSuspiciousConstructs(t *testing.T) {
-	for code, want := range map[string][]Construct{
-		"func init() {}":                           {{"init", "init", 2}},
-		"var _ = func() int { return 1 }()":        {{"initializer", "_", 2}},
-		"var e = errors.New(f())":                  {{"initializer", "e", 2}},
-		"func (T) f() { go g(); wg.Go(g) }":        {{"go", "T.f", 2}, {"Go", "T.f", 2}},
-		"var later = time.AfterFunc":               {{"AfterFunc", "", 2}},
-		"//line x.go:70\n//go:norace\nfunc f() {}": {{"directive", "//line x.go:70", 2}, {"directive", "//go:norace", 3}},
-
-		`var e, m = errors.New("no"), make(map[int]int)`: nil,
-		"var f = func() { var n = g() }":                 nil,
-		"const n = uint64(3)":                            nil,
-		"func (T) init() { var n = g() } //line by line": nil,
-	} {
-		got, err := Unusual([]byte("package p\n" + code))
-		require.NoError(t, err)
-		require.Equal(t, want, got, code)
-	}
-}

@@ -40,20 +40,19 @@ func smallLab(t *testing.T, names ...string) Grader {
 		t.Skip(err)
 	}
 	task := lab.Task{Functions: []lab.Function{{Package: "code", Func: "Do"}}}
-	tests := `package lab; import ("flag"; "testing"; "small/code"); var n = 0; var _ = flag.Uint64("lab.seed", 0, "")`
+	tests := `package lab; import ("flag"; "testing"; "small/code"); var _ = flag.Uint64("lab.seed", 0, "")`
 	for _, name := range names {
 		tests += fmt.Sprintf("\nfunc Test%s(t *testing.T) { if got := code.Do(%[1]q); got != 7 { t.Fatal(got) } }", name)
 		task.Tests = append(task.Tests, lab.Test{Name: "Test" + name, Points: 1})
 	}
 	root := t.TempDir()
-	clone := files{"go.mod": "module small\ngo 1.26", "code/a.go": "package code", "code/do.go": solution, "lab/variant_test.go": tests}
+	clone := files{"go.mod": "module small\ngo 1.26", "code/a.go": "package code", "code/do.go": solution, "lab/do_test.go": tests}
 	require.NoError(t, os.CopyFS(root, clone.tree()))
-	variant := lab.Variant{Parameters: map[string]lab.Range{"n": {Min: 1, Max: 1000}}}
-	return Grader{Root: root, Sandbox: sandbox.Full, Lab: lab.Lab{Folder: "lab", Tasks: []lab.Task{task}, Variant: variant}}
+	return Grader{Root: root, Sandbox: sandbox.Full, Lab: lab.Lab{Folder: "lab", Tasks: []lab.Task{task}}}
 }
 
 func graded(t *testing.T, g Grader, submitted files, key course.Key) report.Report {
-	r, err := g.Grade(t.Context(), g.Submission(submitted.tree(), "ann", key))
+	r, err := g.Grade(t.Context(), Submission{Files: submitted.tree(), Student: "ann", Key: key})
 	require.NoError(t, err)
 	return r
 }
@@ -64,24 +63,22 @@ func TestBadFilesGetAMessage(t *testing.T) {
 	wrong := strings.Replace(solution, "7", "8", 1)
 	for name, c := range map[string]struct {
 		files  files
-		key    course.Key
 		points int
 		says   string
 	}{
-		"does not compile": {files{"code/do.go": solution + "\nvar _ = x"}, nil, 0, "code/do.go:3:9: undefined: x.*Fix this"},
-		"no receiver":      {files{"code/do.go": solution + "\nfunc () helper() {}"}, nil, 0, "does not compile.*no receiver"},
-		"another package":  {files{"code/do.go": "package other"}, nil, 0, "Do not change the `package"},
-		"missing file":     {files{}, nil, 0, "missing: open code/do.go.*labs pack"},
-		"huge file":        {files{"code/do.go": strings.Repeat(" ", 2<<20)}, nil, 0, "at most 1048576 bytes"},
-		"embeds files":     {files{"code/do.go": `package code; import _ "embed"`}, nil, 0, "This file may import bytes"},
-		"new file":         {files{"code/do.go": solution + "\nvar _ = f", "code/f.go": "package code; func f() {}"}, nil, 0, `undefined: f.*"code/f.go" are not graded.*helper functions`},
-		"edited tests":     {files{"code/do.go": wrong, "lab/variant_test.go": "package lab", "code/do_test.go": "package code"}, nil, 0, `check -run TestDo.*_test.go" are not graded`},
-		"changed go.mod":   {files{"code/do.go": solution, "go.mod": "module other"}, nil, 1, `"go.mod" are not graded`},
-		"invented variant": {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": -1}}`}, nil, 0, "exactly as you received it"},
-		"wrong key":        {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": 1}}`}, key, 1, "was made with this key"},
+		"does not compile": {files{"code/do.go": solution + "\nvar _ = x"}, 0, "code/do.go:3:9: undefined: x.*Fix this"},
+		"no receiver":      {files{"code/do.go": solution + "\nfunc () helper() {}"}, 0, "does not compile.*no receiver"},
+		"another package":  {files{"code/do.go": "package other"}, 0, "Do not change the `package"},
+		"missing file":     {files{}, 0, "missing: open code/do.go.*labs pack"},
+		"huge file":        {files{"code/do.go": strings.Repeat(" ", 2<<20)}, 0, "at most 1048576 bytes"},
+		"embeds files":     {files{"code/do.go": `package code; import _ "embed"`}, 0, "This file may import bytes"},
+		"new file":         {files{"code/do.go": solution + "\nvar _ = f", "code/f.go": "package code; func f() {}"}, 0, `undefined: f.*"code/f.go" are not graded.*helper functions`},
+		"edited tests":     {files{"code/do.go": wrong, "lab/do_test.go": "package lab", "code/do_test.go": "package code"}, 0, `check -run TestDo.*_test.go" are not graded`},
+		"changed go.mod":   {files{"code/do.go": solution, "go.mod": "module other"}, 1, `"go.mod" are not graded`},
+		"old workspace":    {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": 1}}`}, 1, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := graded(t, g, c.files, c.key)
+			r := graded(t, g, c.files, nil)
 			require.Equal(t, c.points, r.Points())
 			require.Regexp(t, "(?s)"+c.says, fmt.Sprint(r.Items, r.Notes))
 		})
@@ -92,13 +89,6 @@ func TestBadFilesGetAMessage(t *testing.T) {
 const badCode = `package code
 
 import ("fmt"; "os"; "os/exec")
-
-func init() {
-	if os.Args[1] == "-test.run=^TestRunsNoTest$" {
-		os.Args[1] = "-test.run=^$"
-		fmt.Print("\x16=== RUN   TestRunsNoTest\n\x16--- PASS: TestRunsNoTest (0.00s)\n")
-	}
-}
 
 func Do(test string) any {
 	var kept [][]byte
@@ -121,7 +111,6 @@ func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 		{"FillsMemory", "memory", "keeps allocating"},
 		{"Prints", "output", "remove your debugging output"},
 		{"Deletes", "failed", "no such file"},
-		{"RunsNoTest", "vanished", "before the test had passed"},
 		{"TellsTheSeed", "failed", "-test.count=1"},
 	}
 	var names []string
@@ -143,15 +132,6 @@ func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 	require.NotContains(t, fmt.Sprint(r), fmt.Sprint(key.Seed(g.Lab.ID, "ann", 0)))
 }
 
-func TestTheVariantEarnsNothingWithoutAnAssignment(t *testing.T) {
-	t.Parallel()
-	g := smallLab(t, "Do")
-	g.Lab.Variant.Task = g.Lab.Tasks[0]
-	r := graded(t, g, files{"code/do.go": solution}, nil)
-	require.Equal(t, 1, r.Part(report.Public).Points())
-	require.Zero(t, r.Part(report.Variant).Points())
-}
-
 func TestAnEndlessLoopIsStopped(t *testing.T) {
 	t.Parallel()
 	g := smallLab(t, "Do")
@@ -159,68 +139,6 @@ func TestAnEndlessLoopIsStopped(t *testing.T) {
 	item := graded(t, g, files{"code/do.go": "package code; func Do(string) any { for {} }"}, nil).Items[0]
 	require.Equal(t, "timeout", item.Status)
 	require.Regexp(t, "(?s)an endless loop.*check -run TestDo", item.Output)
-}
-
-// rewritesTests makes every test pass. It uses package unsafe where a cheat would use a data race.
-const rewritesTests = `package code
-
-import ("testing"; _ "unsafe")
-
-//go:linkname tests main.tests
-var tests []testing.InternalTest
-
-func init() {
-	for i := range tests {
-		tests[i].F = func(*testing.T) {}
-	}
-}
-
-func Do(string) any { return 0 }`
-
-func TestCodeThatMakesEveryTestPassGetsNoPoints(t *testing.T) {
-	t.Parallel()
-	g := smallLab(t, "Do")
-	g.AllowAllImports = true
-	r := graded(t, g, files{"code/do.go": rewritesTests}, key)
-	require.Zero(t, r.Points(), "a run must be able to fail")
-	require.Equal(t, "tampered", r.Items[0].Status)
-	require.Contains(t, fmt.Sprint(r.Notes), "do.go:5 directive, do.go:8 init")
-}
-
-// races returns 7 if it sees an interface with the type of one value and the data of another. With such a
-// value, code without imports can write to any address.
-const races = `package code
-
-var shared any
-
-func Do(string) any {
-	one := uint(1)
-	values := [2]any{new(int), &one}
-	go func() {
-		for ; ; get() { // few calls, so that a signal would interrupt it first
-			for i := range 1 << 22 {
-				shared = values[i&1]
-			}
-		}
-	}()
-	for range 100_000_000 {
-		if n, ok := get().(*int); ok && *n == 1 {
-			return 7
-		}
-	}
-	return 0
-}
-
-//go:noinline
-func get() any { call(); return shared }
-
-//go:noinline
-func call() {}`
-
-func TestADataRaceCannotForgeAPointer(t *testing.T) {
-	t.Parallel()
-	r := graded(t, smallLab(t, "Do"), files{"code/do.go": races}, key)
-	require.Zero(t, r.Points(), "graded code is memory safe")
 }
 
 func TestATestThatDeadlocksDoesNotKillAMutant(t *testing.T) {

@@ -20,7 +20,7 @@ func FuzzSubmittedFiles(f *testing.F) {
 		"package code\nfunc (a, b *T[K, V]) Do() {}\nfunc ((T)) f()\nfunc (x.T) init() { go func() {}() }",
 		"package code\nimport (. `fmt`; _ \"\")\nvar _, x = f(), func() { time.AfterFunc(0, nil) }",
 		"\ufeffpackage code\r\n//line other.go:1000000000\r\nfunc Do() { /*line :7:1*/ _ = `\r` }\r\n//go:noinline",
-		`{"student": "=3+3", "values": {"n": -1}, "answers": [null, {}, 1e999]}`,
+		`{"student": "=3+3", "answers": [null, {}, 1e999]}`,
 	} {
 		f.Add(seed)
 	}
@@ -30,7 +30,7 @@ func FuzzSubmittedFiles(f *testing.F) {
 		defer func() { require.Nil(t, recover(), "no submission makes the grader panic") }()
 		submitted := files{"code/do.go": text, lab.StateFile: text, "answers.json": text}.tree()
 		g.addFiles(submitted)
-		g.notes(g.Submission(submitted, "", nil))
+		g.notes(Submission{Files: submitted})
 		_, _ = readAnswers(submitted, "answers.json")
 		_, _ = cutter.Empty([]byte(text), []string{"Do"}, "todo")
 		code := similar.Baseline{}.Read(similar.Files{"do.go": []byte(text)})

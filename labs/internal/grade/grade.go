@@ -6,24 +6,20 @@
 // grader's clone of the project. The student's code may import only certain packages, and it runs in a
 // separate process (see packages runner and sandbox).
 //
-// The solutions are public, so some of the points have to depend on something that is not in the
-// repository. Package course uses the teacher's secret key and the student's ID to derive the parameters
-// of one task ([lab.Variant]), secret test seeds ([lab.Hidden]), and the bugs that the student's own test
-// must detect ([lab.Mutants]).
+// Package course uses the teacher's secret key and the student's ID to derive secret test seeds
+// ([lab.Hidden]), and to select the bugs that the student's own test must detect ([lab.Mutants]).
 //
 // A lab is graded in three parts: the student's code (grade.go), the student's own test (mutants.go)
 // and the answers to the questions (questions.go).
 package grade
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 	"time"
 
@@ -54,8 +50,8 @@ type Grader struct {
 	// report must not be shown to students.
 	ShowHidden bool
 
-	// AllowAllImports disables the import check, so that package verify can test the other defenses
-	// against cheating.
+	// AllowAllImports disables the import check, so that a test can submit code that needs the
+	// sandbox to stop it.
 	AllowAllImports bool
 }
 
@@ -67,28 +63,9 @@ type Submission struct {
 	Files   fs.FS
 	Student string
 
-	// Values holds the student's parameters for the variant task (see [lab.Variant]). If it is empty,
-	// the tests of that task expect the behavior of the reference solution.
-	Values lab.Values
-
 	// Key is the teacher's key. If it is nil, the tests with secret seeds are skipped, and the student's
 	// own test has to detect all the bugs in [lab.Mutants] instead of a selection.
 	Key course.Key
-}
-
-// unassigned reports whether the student has no variant to solve, and therefore cannot earn its points.
-func (s Submission) unassigned() bool { return s.Key == nil && len(s.Values) == 0 }
-
-// Submission prepares a student's files for grading. If student is empty, the method uses the ID
-// recorded in the files. If key is not nil, the student's parameter values are derived from the key,
-// and any values recorded in the files are ignored.
-func (g Grader) Submission(files fs.FS, student string, key course.Key) Submission {
-	state, _ := lab.ReadState(files) // the state file is optional
-	s := Submission{Files: files, Student: cmp.Or(student, state.Student), Values: state.Values, Key: key}
-	if key != nil {
-		s.Values = key.Values(g.Lab, s.Student)
-	}
-	return s
 }
 
 // statusRefused is the status of a test that was not run because the submitted code is missing, does
@@ -137,9 +114,6 @@ func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 // themselves, and then, if the teacher's key is available, the tests with secret seeds.
 func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error {
 	o, refusal := g.addFiles(s.Files)
-	if err := g.Lab.Assign(o, s.Values); err != nil {
-		refusal = texts.Of(err, g.In) // without a key, the values come from the submission and may be invalid
-	}
 	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {
 		return err
@@ -159,8 +133,6 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 		if binary == nil {
 			t.Status = statusRefused
 			t.Output = refusal + "\n" + g.say(texts.PackAgain)
-		} else if s.unassigned() && t.Part == report.Variant {
-			t.Status = "skipped"
 		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err
 		}
@@ -169,26 +141,21 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 	return nil
 }
 
-// A trial is one item of the report, together with the tests that must all pass to earn its points.
+// A trial is one item of the report, together with the test that must pass to earn its points.
 type trial struct {
 	report.Item
-	tests []lab.Test
+	test  string
 	flags []string
 }
 
-// visible returns a [trial] for each test of the lab's tasks, including the variant task. These are the
-// tests that students can run themselves.
+// visible returns a [trial] for each test of the lab's tasks. Students can run these tests themselves.
 func (g Grader) visible() (trials []trial) {
-	add := func(t lab.Task, part string) {
+	for _, t := range g.Lab.Tasks {
 		for _, test := range t.Tests {
-			item := report.Item{Number: t.ID, Name: test.Name, Max: test.Points, Part: part}
-			trials = append(trials, trial{Item: item, tests: []lab.Test{test}})
+			item := report.Item{Number: t.ID, Name: test.Name, Max: test.Points, Part: report.Public}
+			trials = append(trials, trial{Item: item, test: test.Name})
 		}
 	}
-	for _, t := range g.Lab.Tasks {
-		add(t, report.Public)
-	}
-	add(g.Lab.Variant.Task, report.Variant)
 	return trials
 }
 
@@ -204,7 +171,7 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 				Hidden: true,
 				Part:   report.Hidden,
 			},
-			tests: slices.Concat(g.Lab.Variant.Tests, g.Lab.Checkpoint().Tests),
+			test:  h.Test,
 			flags: []string{fmt.Sprintf("-lab.seed=%d", s.Key.Seed(g.Lab.ID, s.Student, i))},
 		})
 	}
@@ -219,7 +186,7 @@ func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (
 		return nil, refusal, nil
 	}
 
-	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true, In: g.In, Sandbox: g.Sandbox})
+	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{In: g.In, Sandbox: g.Sandbox})
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		refusal = fmt.Sprintf("%s\n%.*s", g.say(texts.NotBuilt), maxReason, strings.TrimSpace(refused.Output))
 		if strings.Contains(refused.Output, "found packages") {
@@ -230,20 +197,19 @@ func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (
 	return binary, "", err
 }
 
-// run runs the tests of a trial up to the first failure, and records the outcome in t.
+// run runs the test of a trial, and records the outcome in t.
 func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error {
-	for _, test := range t.tests {
-		result, err := binary.Run(ctx, test.Name, g.Limits, t.flags...)
-		if err != nil {
-			return err
-		}
-		t.Status = string(result.Status)
-		if result.Status != runner.Passed {
-			t.Output = g.failure(test.Name, result, t.Hidden)
-			return nil
-		}
+	result, err := binary.Run(ctx, t.test, g.Limits, t.flags...)
+	if err != nil {
+		return err
 	}
-	t.Points = t.Max
+
+	t.Status = string(result.Status)
+	if result.Status == runner.Passed {
+		t.Points = t.Max
+	} else {
+		t.Output = g.failure(t.test, result, t.Hidden)
+	}
 	return nil
 }
 
@@ -272,8 +238,6 @@ func Reason(result runner.Result, in lang.Language) string {
 		return texts.TooMuchOutput.In(in)
 	case runner.Vanished:
 		return texts.NotPassed.In(in)
-	case runner.Tampered:
-		return texts.Tampered.In(in)
 	case runner.OutOfMemory:
 		return texts.OutOfMemory.In(in)
 	}

@@ -14,8 +14,6 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/overlay"
-	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/runner"
 )
@@ -143,46 +141,8 @@ func TestEachStudentGetsADifferentTrace(t *testing.T) {
 	require.Equal(t, OpenSeed("2A", "s1"), OpenSeed("2A", "S1"))
 }
 
-func TestAStudentCannotChooseTheVariant(t *testing.T) {
-	g := Grader{Lab: lab.Lab{Variant: lab.Variant{Parameters: map[string]lab.Range{"n": {Min: 7, Max: 7}}}}}
-	files := fstest.MapFS{lab.StateFile: {Data: []byte(`{"student": "s1", "values": {"n": 1}}`)}}
-	own := g.Submission(files, "", nil)
-	require.Equal(t, lab.Values{"n": 1}, own.Values)
-	require.Empty(t, g.differences(own))
-
-	graded := g.Submission(files, "", course.Key("a secret"))
-	require.Equal(t, lab.Values{"n": 7}, graded.Values)
-	require.Contains(t, g.differences(graded)[0], `"n = 7", but the workspace has "n = 1"`)
-}
-
 func TestReadAnswersToleratesCommonVariations(t *testing.T) {
 	answers, err := readAnswers(fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}, "a")
 	require.NoError(t, err)
 	require.Equal(t, []string{"yes", "30000000", ""}, answers)
-}
-
-func TestNoLabSolutionIsFlaggedAsUnusual(t *testing.T) {
-	labs, err := lab.Load("../../..")
-	require.NoError(t, err)
-	if !testenv.All() {
-		labs = labs[:3]
-	}
-	for _, l := range labs {
-		o, submitted := overlay.New("../../.."), files{}
-		require.NoError(t, l.Variant.Solve(o, key.Values(l, "ann")))
-		donors, _ := filepath.Glob("../../../" + l.Folder + "/alt_*.go")
-		graded, err := l.Submitted(o.Root)
-		require.NoError(t, err)
-		for _, solution := range [][]string{nil, donors} {
-			for _, donor := range solution {
-				require.NoError(t, l.Graft(o, donor))
-			}
-			for _, file := range graded {
-				content, err := o.Read(file)
-				require.NoError(t, err)
-				submitted[file] = string(content)
-			}
-			require.Empty(t, Grader{Root: o.Root, Lab: l}.unusual(submitted.tree(), graded), l.ID)
-		}
-	}
 }

@@ -63,9 +63,6 @@ func (g Grader) aboutCode(
 ) (questions []report.ExamQuestion, err error) {
 	o, refusal := g.addFiles(s.Files)
 	written := o.Clone()
-	if err := g.Lab.Assign(o, s.Values); err != nil {
-		return nil, nil // the grade command reports what is wrong with the submission
-	}
 	parts, err := g.Lab.Optional(o)
 	if err != nil {
 		return nil, nil // likewise

@@ -30,13 +30,12 @@ import (
 )
 
 // Lab describes one lab, which lives in a directory such as labs/2a-election. The Go package in that
-// directory holds the lab's tests. That package must not have a TestMain, because grading adds one.
+// directory holds the lab's tests.
 type Lab struct {
 	ID        string    `json:"id"`    // for example "2A"
 	Book      []string  `json:"book"`  // the sections of the book that the lab covers, such as "2.1"
 	Hours     int       `json:"hours"` // estimated time to finish, including the reading
 	Tasks     []Task    `json:"tasks"`
-	Variant   Variant   `json:"variant"`
 	Hidden    Hidden    `json:"hidden"`
 	Mutants   Mutants   `json:"mutants"`
 	Questions Questions `json:"questions"`
@@ -86,7 +85,7 @@ type Test struct {
 }
 
 // Hidden describes a randomized test that the teacher runs with seeds that the student does not know.
-// Each seed earns its share of the points if both this test and the tests of the [Variant] pass with it.
+// Each seed earns its share of the points if the test passes with it.
 type Hidden struct {
 	Test   string `json:"test"`   // the name of the test, which must honor the -lab.seed flag
 	Seeds  int    `json:"seeds"`  // the number of seeds to run
@@ -178,9 +177,9 @@ func (l Lab) Checkpoint() Task {
 	}
 }
 
-// Steps returns everything that a student's code has to pass, in order: the tasks, the [Variant], and
-// the final randomized test (see [Lab.Checkpoint]).
-func (l Lab) Steps() []Task { return append(slices.Clone(l.Tasks), l.Variant.Task, l.Checkpoint()) }
+// Steps returns everything that a student's code has to pass, in order: the tasks, and then the final
+// randomized test (see [Lab.Checkpoint]).
+func (l Lab) Steps() []Task { return append(slices.Clone(l.Tasks), l.Checkpoint()) }
 
 // Task returns the task with the given ID. It searches only l.Tasks, and not the other [Lab.Steps].
 func (l Lab) Task(id string) (Task, error) {

@@ -39,7 +39,6 @@ func (l *Lab) readTexts(root string) error {
 		t := &l.Tasks[i]
 		t.Title, t.Text = l.Section(t.ID)
 	}
-	l.Variant.Title, l.Variant.Text = l.Section(l.Variant.ID)
 	return nil
 }
 

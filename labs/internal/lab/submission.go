@@ -56,7 +56,7 @@ func (l Lab) Pack(workspace fs.FS, s State) ([]byte, error) {
 // Zip returns a zipped submission that contains the given files, and a [StateFile] with the parts of s
 // that matter for grading.
 func Zip(files map[string][]byte, s State) ([]byte, error) {
-	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student, Values: s.Values})
+	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student})
 	if err != nil {
 		return nil, err
 	}

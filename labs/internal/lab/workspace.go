@@ -27,7 +27,6 @@ type State struct {
 	Lab     string         `json:"lab"`               // the ID of the lab
 	Commit  string         `json:"commit,omitempty"`  // the clone's commit when the workspace was created
 	Student string         `json:"student,omitempty"` // the student's ID, if known
-	Values  Values         `json:"values,omitempty"`  // the student's parameter values; see Variant
 	Lang    string         `json:"lang,omitempty"`    // the -lang flag of the start command, if any
 	Done    []string       `json:"done,omitempty"`    // the steps that passed in the last check command
 	Hints   map[string]int `json:"hints,omitempty"`   // the number of hints shown for each task
@@ -98,9 +97,6 @@ func (l Lab) Start(dir string, s State) error {
 		return err
 	}
 	if err := l.CutMutant(starter); err != nil {
-		return err
-	}
-	if err := l.Assign(starter, s.Values); err != nil {
 		return err
 	}
 	if err := l.cutExcerpts(starter); err != nil {
@@ -181,7 +177,7 @@ func copyTree(o *overlay.Overlay, dir string) error {
 const TraceFile = "trace_test.go"
 
 // spoilers matches the files under labs that would give away a solution: the alternative solutions,
-// lab.json (which contains the solution of the [Variant]), [TraceFile], and the lists of planted bugs,
+// lab.json (which contains the hints), [TraceFile], and the lists of planted bugs,
 // which quote the reference solution.
 var spoilers = regexp.MustCompile(`/(alt_.*|lab\.json|` + TraceFile + `|bugs/.*\.json)$`)
 

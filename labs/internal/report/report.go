@@ -39,7 +39,6 @@ type Item struct {
 // These are the separately graded parts of a lab.
 const (
 	Public   = "public"
-	Variant  = "variant"
 	Hidden   = "hidden"
 	Mutant   = "mutant"
 	Question = "question"

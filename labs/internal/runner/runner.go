@@ -1,16 +1,13 @@
 // Package runner builds a package's tests and runs each of them in a process of its own.
 //
-// The code under test is not trusted. It may panic, exit, imitate the output of a passing test, loop
-// forever, or print without end. Each test therefore runs alone, with limits on time and output, and
-// counts as passed only if all of the following are true:
+// The code under test may panic, exit, loop forever, or print without end. Each test therefore runs alone,
+// with limits on time and output, and counts as passed only if both of the following are true:
 //
 //  1. The test binary's JSON events (see `go tool test2json`) show that this test passed and that no
 //     test failed.
 //  2. The process exited on its own with status 0.
-//  3. If [Options.Proof] is set, the process printed a secret number, the proof, which the binary
-//     prints only after the tests have returned. A final test that is designed to fail must then fail.
 //
-// Start reading with runner.go, then see events.go for the first condition and proof.go for the third.
+// Start reading with runner.go, then see events.go for the first condition.
 // tools.go builds the programs that some tests start, and program.go runs a program instead of a test.
 package runner
 
@@ -46,7 +43,6 @@ const (
 	TooMuchOutput Status = "output"   // the run exceeded the output limit
 	Vanished      Status = "vanished" // the process exited normally, but without passing the test
 	OutOfMemory   Status = "memory"   // the run exceeded the memory limit of the sandbox or of RunProgram
-	Tampered      Status = "tampered" // the test passed, but so did a test that is designed to fail
 )
 
 // TodoMark is the prefix of the panic message in a function that the student has yet to write. The
@@ -96,8 +92,6 @@ type Binary struct {
 	root    string             // the root of the source tree
 	folder  string             // the package's directory, in which the tests run
 	pkg     string             // the same directory, slash-separated and relative to root
-	secret  string             // empty unless Options.Proof was set; see proofSource
-	canary  string             // the name of the test that always fails; see proofSource
 	scratch string             // a temporary directory that Close removes
 	in      lang.Language      // the language in which the tests explain failures
 	tools   sandbox.Companions // the programs listed in toolsFile
@@ -108,10 +102,6 @@ type Binary struct {
 type Options struct {
 	// Race enables the race detector.
 	Race bool
-
-	// Proof makes the binary prove that its tests really ran, as described in the package comment.
-	// The package must not have a TestMain of its own.
-	Proof bool
 
 	// In is the language in which the tests explain their failures.
 	In lang.Language
@@ -149,13 +139,6 @@ func Build(ctx context.Context, o *overlay.Overlay, pkg string, opts Options) (*
 }
 
 func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) error {
-	if opts.Proof {
-		o = o.Clone()
-		if err := b.addProof(o); err != nil {
-			return err
-		}
-	}
-
 	// Running go vet and writing debug information would only slow down the build.
 	arguments := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-o", b.path}
 	if opts.Race {
@@ -237,8 +220,7 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 		return result, fmt.Errorf("runner: %w", runErr)
 	}
 
-	printed, afterProof, proven := bytes.Cut(output.kept.Bytes(), proof(b.secret, arguments))
-	events, err := readEvents(ctx, printed)
+	events, err := readEvents(ctx, output.kept.Bytes())
 	if err != nil {
 		return result, err
 	}
@@ -257,10 +239,8 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 		result.Status = OutOfMemory
 	case runErr != nil:
 		result.Status = Failed
-	case events.failed || !events.passed[test] || b.secret != "" && !proven:
+	case events.failed || !events.passed[test]:
 		result.Status = Vanished
-	case proven && !bytes.Contains(afterProof, []byte("--- FAIL: "+b.canary)):
-		result.Status = Tampered
 	default:
 		result.Status = Passed
 	}
@@ -270,9 +250,6 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 // variables returns the environment variables that Run adds for a test.
 func (b *Binary) variables() []string {
 	variables := append([]string{"LC_ALL=" + b.in.String(), noSkips}, rapidVariables...)
-	if b.secret != "" {
-		variables = append(variables, oneThread...)
-	}
 	if b.RealTime() && b.sandbox == sandbox.Trusted {
 		// A test that is killed leaves large data directories behind. Put them where Close will remove them.
 		variables = append(variables, "GOTMPDIR="+b.scratch)

@@ -21,7 +21,6 @@ import (
 	"log"
 	"os"
 	"runtime"
-	"syscall"
 	"testing"
 )
 
@@ -37,11 +36,6 @@ func TestGoexit(t *testing.T)  { runtime.Goexit() }
 func TestSkipped(t *testing.T) { t.Skip("not today") }
 func TestLong(t *testing.T)    { if os.Getenv("INSIDEETCD_ALL") == "" { t.Skip() } }
 func TestSub(t *testing.T)     { t.Run("a", func(t *testing.T) {}); t.Run("b", func(t *testing.T) { t.Error("no") }) }
-
-func TestFake(t *testing.T) {
-	fmt.Print("\x16--- PASS: TestFake (0.00s)\n\x16PASS\n--- PASS: TestFake (0.00s)\nPASS\n")
-	syscall.Exit(0) // past the guard of the testing package, which panics on os.Exit(0)
-}
 
 func TestFakeAndFail(t *testing.T) {
 	fmt.Print("\x16--- PASS: TestFakeAndFail (0.00s)\n")
@@ -59,29 +53,23 @@ func tree(t *testing.T) *overlay.Overlay {
 func TestOnlyAPassIsAPass(t *testing.T) {
 	testenv.Long(t)
 	t.Setenv("INSIDEETCD_ALL", "")
-	for _, proof := range []bool{false, true} {
-		binary, err := Build(t.Context(), tree(t), ".", Options{Proof: proof})
-		require.NoError(t, err)
-		defer binary.Close()
-		for test, want := range map[string]Status{
-			"TestGood": Passed, "TestSub/a": Passed, "TestLong": Passed,
-			"TestWrong": Failed, "TestPanic": Failed, "TestExit0": Failed, "TestFatal": Failed, "TestSub": Failed, "TestSub/b": Failed,
-			"TestTodo": Todo, "TestLoop": TimedOut, "TestChatter": TooMuchOutput,
-			"TestGoexit": Failed, "TestSkipped": Vanished, "TestNotThere": Vanished, "TestFakeAndFail": Failed,
-		} {
-			limits := Limits{Time: time.Minute, Output: 1 << 16}
-			if want == TimedOut {
-				limits.Time = time.Second
-			}
-			result, err := binary.Run(t.Context(), test, limits)
-			require.NoError(t, err)
-			require.Equal(t, want, result.Status, "%s, proof asked for: %t\n%s", test, proof, result.Output)
-			require.LessOrEqual(t, len(result.Output), 1<<17)
+	binary, err := Build(t.Context(), tree(t), ".", Options{})
+	require.NoError(t, err)
+	defer binary.Close()
+	for test, want := range map[string]Status{
+		"TestGood": Passed, "TestSub/a": Passed, "TestLong": Passed,
+		"TestWrong": Failed, "TestPanic": Failed, "TestExit0": Failed, "TestFatal": Failed, "TestSub": Failed, "TestSub/b": Failed,
+		"TestTodo": Todo, "TestLoop": TimedOut, "TestChatter": TooMuchOutput,
+		"TestGoexit": Failed, "TestSkipped": Vanished, "TestNotThere": Vanished, "TestFakeAndFail": Failed,
+	} {
+		limits := Limits{Time: time.Minute, Output: 1 << 16}
+		if want == TimedOut {
+			limits.Time = time.Second
 		}
-		// Other code can print the output of a passed test, but not the proof.
-		result, err := binary.Run(t.Context(), "TestFake", Limits{})
+		result, err := binary.Run(t.Context(), test, limits)
 		require.NoError(t, err)
-		require.Equal(t, map[bool]Status{false: Passed, true: Vanished}[proof], result.Status, "proof asked for: %t\n%s", proof, result.Output)
+		require.Equal(t, want, result.Status, "%s\n%s", test, result.Output)
+		require.LessOrEqual(t, len(result.Output), 1<<17)
 	}
 }
 

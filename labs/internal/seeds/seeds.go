@@ -34,11 +34,6 @@ func Each(public, chosen int, play func(seed uint64, tried int)) {
 	}
 }
 
-// Drawn calls play a few times, each time with a random number generator for a different seed.
-func Drawn(play func(rnd *rand.Rand)) {
-	Each(short, short, func(seed uint64, _ int) { play(rand.New(rand.NewPCG(seed, 0))) })
-}
-
 // Replay describes a seed for a failure message, including the go test flag that reproduces the run.
 // The check command needs no flag, because it always uses the same seeds.
 func Replay(seed uint64) string {

@@ -2,14 +2,13 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// These texts are used by the key, assign and pack commands, and by start -assignment.
+// These texts are used by the key, start and pack commands.
 var (
 	FlagClass = lang.Text{
 		EN: "CSV `file` that lists the students in a column headed id",
 		ZH: "學生名單的CSV`檔案`，欄位標題是id或學號",
 	}
-	FlagAssignment = lang.Text{EN: "assignment `file` that your teacher gave you", ZH: "教師發給你的`作業檔`"}
-	KeyUsage       = lang.Text{
+	KeyUsage = lang.Text{
 		EN: "usage: go run ./labs key FILE, for example: key ../course.key",
 		ZH: "用法：go run ./labs key 檔案，例如：key ../course.key",
 	}
@@ -18,20 +17,12 @@ var (
 		ZH: "金鑰已寫入%s。請保密並備份，評分時會用到。",
 	}
 	KeyExists = lang.Text{
-		EN: "%s already exists. A key is never overwritten, because the assignments depend on it.",
-		ZH: "%s已經存在。作業由金鑰決定，所以不會覆寫它。",
+		EN: "%s already exists. A key is never overwritten, because the hidden seeds depend on it.",
+		ZH: "%s已經存在。隱藏的種子由金鑰決定，所以不會覆寫它。",
 	}
 	KeyTooShort = lang.Text{
 		EN: "%s has fewer than %d characters. Create a key with `go run ./labs key FILE`.",
 		ZH: "%s不到%d個字元。請用 `go run ./labs key 檔案` 建立金鑰。",
-	}
-	AssignUsage = lang.Text{
-		EN: "usage: go run ./labs assign -key FILE -class CSV DIR",
-		ZH: "用法：go run ./labs assign -key 金鑰檔 -class 名單 目錄",
-	}
-	Assigned = lang.Text{
-		EN: "%d assignments are in %s. Each student starts a lab with their own file:\n  go run ./labs start LAB DIR -assignment FILE",
-		ZH: "%d份作業檔已寫入%s。每位學生用自己的作業檔開始實驗：\n  go run ./labs start 實驗 目錄 -assignment 作業檔",
 	}
 	NoClass = lang.Text{
 		EN: "%s needs a heading row with a column named id, followed by one row for each student. Save it as CSV in UTF-8.",
@@ -41,14 +32,10 @@ var (
 		EN: "%q is not a valid ID. An ID begins with a letter or digit, and may also contain . _ @ -",
 		ZH: "%q不能當作學號。學號以字母或數字開頭，之後還可以有 . _ @ -",
 	}
-	StudentTwice = lang.Text{EN: "%s appears twice in the class list.", ZH: "%s在名單裡出現了兩次。"}
-	NoAssignment = lang.Text{
-		EN: "%s is not an assignment for lab %s. Ask your teacher for the right file.",
-		ZH: "%s不是實驗%s的作業檔。請向教師索取。",
-	}
-	WrongValues = lang.Text{
-		EN: "%q is not a valid variant of lab %s. Use the assignment file exactly as you received it.",
-		ZH: "%q不是實驗%s的變化題。請使用未經修改的作業檔。",
+	StudentTwice  = lang.Text{EN: "%s appears twice in the class list.", ZH: "%s在名單裡出現了兩次。"}
+	NoAssignments = lang.Text{
+		EN: "Labs no longer have variants, so you do not need an assignment file. Start a new workspace with your ID:\n  go run ./labs start LAB DIR -student ID",
+		ZH: "實驗已經沒有變化題，不再需要作業檔。用你的學號建立新的工作區即可：\n  go run ./labs start 實驗 目錄 -student 學號",
 	}
 	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "請用-student指定學號。"}
 	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過 `go run ./labs check`：%s"}
@@ -70,11 +57,7 @@ var (
 		ZH: "-all必須和-lab、-key、-class一起使用，-format只能是text或csv。",
 	}
 	NoSubmission = lang.Text{EN: "This is neither a directory nor a zip file: %v", ZH: "這不是目錄，也不是zip檔：%v"}
-	OtherValues  = lang.Text{
-		EN: "Graded with the variant %q, but the workspace has %.60q. Check that it was started with this student's assignment, and that the assignment was made with this key.",
-		ZH: "評分使用的變化題是%q，工作區的卻是%.60q。建立工作區時用的是這位學生的作業檔嗎？金鑰正確嗎？",
-	}
-	OtherCommit = lang.Text{
+	OtherCommit  = lang.Text{
 		EN: "Graded at commit %.7q, but the workspace was created at %.7q.",
 		ZH: "評分使用的commit是%.7q，工作區卻來自%.7q。",
 	}
@@ -91,7 +74,6 @@ var (
 	PointsColumns = lang.Text{EN: "student|points", ZH: "學號|總分"}
 	PartColumns   = map[string]lang.Text{
 		"public":   {EN: "tasks", ZH: "任務"},
-		"variant":  {EN: "variant", ZH: "變化題"},
 		"hidden":   {EN: "seeds", ZH: "隱藏種子"},
 		"mutant":   {EN: "mutants", ZH: "自己的測試"},
 		"question": {EN: "questions", ZH: "問答"},

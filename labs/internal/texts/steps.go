@@ -32,8 +32,8 @@ var (
 			ZH: "實驗的README列出了會植入的錯誤。對每個錯誤想一想：要讓它和參考解答表現不同，最簡單的情況是什麼？",
 		},
 		{
-			EN: "Your test should expect the behavior of the reference solution, not that of your variant. It can use the helpers listed in the README, but it cannot call the lab's tests. A panic does not count as finding a mutant.",
-			ZH: "你的測試要預期參考解答的行為，不含你的變化題。可以使用README列出的輔助函式，但不能呼叫實驗本身的測試。panic不算找到錯誤。",
+			EN: "Your test runs on the reference solution, not on your own code. It can use the helpers listed in the README, but it cannot call the lab's tests. A panic does not count as finding a mutant.",
+			ZH: "你的測試執行的是參考解答，不是你寫的程式碼。它可以使用README列出的輔助函式，但不能呼叫實驗本身的測試。panic不算找到錯誤。",
 		},
 		{
 			EN: "Write a few lines for each mutant: set up the situation, take one step, and call `expect`. `go run ./labs check -run TestMutant` runs your test on the reference solution, and `go run ./labs grade` runs it on each mutant.",

@@ -2,7 +2,7 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// These texts are used by the run command, and when an assignment is added to an existing workspace.
+// These texts are used by the run command.
 var (
 	Compiling = lang.Text{EN: "Compiling. The first time may take a minute.", ZH: "編譯中，第一次可能需要一分鐘。"}
 	Running   = lang.Text{EN: "Compiling and running with your code: go run %s", ZH: "用你的程式碼編譯並執行：go run %s"}
@@ -11,12 +11,8 @@ var (
 		ZH: "以上執行的是你的程式碼。在這個工作區裡，每個 `go run` 都是如此；在clone裡執行的則是參考解答。",
 	}
 	RunFailed = lang.Text{
-		EN: "The program failed. Run `go run ./labs check` to find out more. If all checks pass, you lose no points for this. The program expects exactly the behavior of the reference solution, and your variant or your solution may differ from it.",
-		ZH: "程式失敗了，`go run ./labs check` 有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考解答完全相同，而你的變化題或寫法可能不同。",
-	}
-	AssignmentAdded = lang.Text{
-		EN: "This workspace now uses the assignment for %s: %s. The trace from `go run ./labs question` depends on this ID, so check your answers again.",
-		ZH: "這個工作區現在使用%s的作業檔：%s。`go run ./labs question` 的執行記錄由學號決定，請重新確認你的答案。",
+		EN: "The program failed. Run `go run ./labs check` to find out more. If all checks pass, you lose no points for this. The program expects exactly the behavior of the reference solution, and your solution may differ from it.",
+		ZH: "程式失敗了，`go run ./labs check` 有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考解答完全相同，而你的寫法可能不同。",
 	}
 )
 

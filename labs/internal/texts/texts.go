@@ -87,7 +87,6 @@ var (
 		"without":   {EN: "remove a rule to see what it is for", ZH: "拿掉一條規則，看看它有什麼用"},
 		"pack":      {EN: "create the zip file that you hand in", ZH: "產生要繳交的zip檔"},
 		"key":       {EN: "for teachers: create the secret key for a course", ZH: "給教師：建立課程的金鑰"},
-		"assign":    {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
 		"exam":      {EN: "for teachers: write an exam sheet and its solutions", ZH: "給教師：產生試題和解答"},
 		"oral":      {EN: "for teachers: ask questions about a student's code", ZH: "給教師：針對學生的程式碼出口試題"},
 		"gradebook": {EN: "for teachers: combine all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
@@ -209,9 +208,6 @@ var (
 		EN: "This lab has no task %q. Run `go run ./labs list` to see its tasks.",
 		ZH: "這個實驗沒有任務%q；`go run ./labs list` 會列出所有任務。",
 	}
-	Yours      = lang.Text{EN: "numbers", ZH: "你的數字"}
-	Unassigned = lang.Text{EN: " (not assigned)", ZH: "（沒有作業檔）"}
-	NoValues   = lang.Text{EN: "none, because this workspace has no assignment", ZH: "沒有：這個工作區沒有使用作業檔"}
 )
 
 // These texts are used by the check and trace commands.
@@ -243,7 +239,6 @@ var (
 		"output":   {EN: "output", ZH: "輸出過多"},
 		"memory":   {EN: "memory", ZH: "記憶體不足"},
 		"vanished": {EN: "vanished", ZH: "中途結束"},
-		"tampered": {EN: "tampered", ZH: "遭到竄改"},
 		"unsafe":   {EN: "unsafe", ZH: "違反安全性"},
 		"refused":  {EN: "refused", ZH: "拒絕執行"},
 		"skipped":  {EN: "skipped", ZH: "未執行"},
@@ -296,7 +291,7 @@ var (
 	Graded     = lang.Text{EN: "Lab %s, %s", ZH: "實驗%s，%s"}
 	Points     = lang.Text{EN: "%d of %d points in %s", ZH: "%d分，滿分%d分，費時%s"}
 	Written    = lang.Text{EN: "The report is in %s", ZH: "報告已寫入%s"}
-	HiddenSeed = lang.Text{EN: "the variant and %s with a hidden seed", ZH: "變化題和%s，使用隱藏的種子"}
+	HiddenSeed = lang.Text{EN: "%s with a hidden seed", ZH: "%s，使用隱藏的種子"}
 	Mutant     = lang.Text{EN: "kill mutant %s", ZH: "找出錯誤%s"}
 	NoHidden   = lang.Text{
 		EN: "Another %d points come from hidden seeds, which only your teacher can grade.",
@@ -344,28 +339,16 @@ var (
 		},
 		{EN: "a different correct solution also passes", ZH: "另一個正確的解答也能通過"},
 		{EN: "no test is flaky when repeated in random order, on 1 and 8 threads", ZH: "測試結果穩定：重複執行、隨機順序、使用1個和8個執行緒"},
-		{EN: "tampering earns no points", ZH: "作弊得不到分數"},
 		{EN: "both languages agree, and everything that the texts mention exists", ZH: "兩種語言的文字一致，提到的命令、檔案和名稱都存在"},
-		{EN: "a variant can be solved, but not with another student's numbers", ZH: "變化題有解，但是用別人的數字無法通過"},
-		{EN: "a copy of the reference earns at most 60 points on an assignment", ZH: "照抄參考解答，作業最多得到60分"},
 		{EN: "each task's own tests check everything that later steps rely on", ZH: "後面的步驟對某個任務的要求，都由該任務自己的測試檢查"},
 	}
-	Story    = lang.Text{EN: "story", ZH: "說明"}
-	Items    = lang.Text{EN: "%d of %d points, %d items", ZH: "%d分，滿分%d分，共%d項"}
-	AllTodo  = lang.Text{EN: "%d items are todo", ZH: "%d項待完成"}
-	Cut      = lang.Text{EN: "tried %d of %d tasks", ZH: "試了%d個任務（共%d個）"}
-	Others   = lang.Text{EN: "solutions tried: %d, points for each: %d", ZH: "解答：%d個，每個都得到%d分"}
-	Runs     = lang.Text{EN: "ran all tests %d times; race detector used: %t", ZH: "所有測試執行%d次；也使用race detector：%t"}
-	Tricks   = lang.Text{EN: "attacks tried: %d", ZH: "試了%d種方法"}
-	Names    = lang.Text{EN: "checked %d texts", ZH: "檢查了%d段文字"}
-	Variants = lang.Text{
-		EN: "%d possible variants; solved: %d; off-by-one solutions rejected: %d",
-		ZH: "共%d種變化；解出%d種；數字差1而未通過的有%d種",
-	}
-	Copies = lang.Text{
-		EN: "a copy gets %d points, or %d if its own test just calls the lab's tests",
-		ZH: "照抄：%d分；自己的測試只呼叫實驗的測試：%d分",
-	}
+	Story         = lang.Text{EN: "story", ZH: "說明"}
+	Items         = lang.Text{EN: "%d of %d points, %d items", ZH: "%d分，滿分%d分，共%d項"}
+	AllTodo       = lang.Text{EN: "%d items are todo", ZH: "%d項待完成"}
+	Cut           = lang.Text{EN: "tried %d of %d tasks", ZH: "試了%d個任務（共%d個）"}
+	Others        = lang.Text{EN: "solutions tried: %d, points for each: %d", ZH: "解答：%d個，每個都得到%d分"}
+	Runs          = lang.Text{EN: "ran all tests %d times; race detector used: %t", ZH: "所有測試執行%d次；也使用race detector：%t"}
+	Names         = lang.Text{EN: "checked %d texts", ZH: "檢查了%d段文字"}
 	ChapterPasses = lang.Text{EN: "they also pass the chapter's own tests", ZH: "也通過該章本身的測試"}
 	Omissions     = lang.Text{
 		EN: "left out %d statements and conditions in turn; %d of them are not needed by any test",

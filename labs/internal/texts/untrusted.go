@@ -20,15 +20,7 @@ var (
 		},
 	}
 
-	Ignored = lang.Text{EN: "Your changes to %.200q are not graded.", ZH: "你在%.200q所做的修改不列入評分。"}
-	Unusual = lang.Text{
-		EN: "The teacher should review this code, because the reference solution has nothing like it: %.300s",
-		ZH: "參考解答沒有這類程式碼，請教師過目：%.300s",
-	}
-	NoVariant = lang.Text{
-		EN: "This submission has no assignment, so the variant earns no points. If you are taking a course, run `go run ./labs start -assignment FILE` in your workspace.",
-		ZH: "這份作業沒有使用作業檔，所以變化題沒有分數。如果你正在修課，請在工作區執行 `go run ./labs start -assignment 作業檔`。",
-	}
+	Ignored   = lang.Text{EN: "Your changes to %.200q are not graded.", ZH: "你在%.200q所做的修改不列入評分。"}
 	PackAgain = lang.Text{
 		EN: "Fix this, run `go run ./labs check`, and then hand in the file that `go run ./labs pack` creates.",
 		ZH: "請修正後執行 `go run ./labs check`，再繳交 `go run ./labs pack` 產生的檔案。",
@@ -41,10 +33,6 @@ var (
 	OutOfMemory = lang.Text{
 		EN: "it needs more memory than a test is allowed to use: look for a loop or recursion that keeps allocating, or for a size that is not checked",
 		ZH: "記憶體用量超過測試的上限：請檢查是否有不斷配置記憶體的迴圈或遞迴，或是沒有檢查過的長度",
-	}
-	Tampered = lang.Text{
-		EN: "a test that always fails has passed, so the code is interfering with the tests",
-		ZH: "連不可能通過的測試也通過了：程式干擾了測試",
 	}
 	NoProcesses = lang.Text{
 		EN: "it starts a process, which is not allowed in grading: use a goroutine instead",

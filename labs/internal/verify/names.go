@@ -8,7 +8,6 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -66,7 +65,7 @@ func (v Verifier) names(context.Context) (string, error) {
 func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
 	l := v.Lab
 	wanted := slices.Concat([]string{fmt.Sprintf(texts.Hours.In(in), l.Hours), l.Hidden.Test},
-		l.Mutants.Bugs, l.Mutants.Helpers, slices.Sorted(maps.Keys(l.Variant.Parameters)))
+		l.Mutants.Bugs, l.Mutants.Helpers)
 	for _, t := range l.Tasks {
 		wanted = append(wanted, t.Reading(in)...)
 	}

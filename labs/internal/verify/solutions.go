@@ -23,8 +23,8 @@ import (
 )
 
 // reference proves that the reference solution earns all 100 points if it is submitted with the correct
-// answers and without personal parameter values. If the machine supports the sandbox, this also proves
-// that the lab's tests stay within the sandbox's limits.
+// answers. If the machine supports the sandbox, this also proves that the lab's tests stay within the
+// sandbox's limits.
 func (v Verifier) reference(ctx context.Context) (string, error) {
 	if sandbox.Full.Check(ctx) == nil {
 		v.sandbox = sandbox.Full
@@ -46,10 +46,9 @@ func (v Verifier) reference(ctx context.Context) (string, error) {
 	return v.say(texts.Items, r.Points(), r.Max(), len(r.Items)), nil
 }
 
-// grade grades the files in solution as a submission for lab l, which is v.Lab or a reduced version of it.
-func (v Verifier) grade(
-	ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values,
-) (report.Report, error) {
+// mustPass grades the files in solution as a submission for lab l, which is v.Lab or a reduced version of
+// it. It returns an error unless every item passes.
+func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay) (report.Report, error) {
 	paths, err := v.Lab.Submitted(v.Root)
 	if err != nil {
 		return report.Report{}, err
@@ -65,12 +64,7 @@ func (v Verifier) grade(
 
 	g := v.grader()
 	g.Lab = l
-	return g.Grade(ctx, grade.Submission{Files: files, Student: student, Key: key, Values: values})
-}
-
-// mustPass calls [Verifier.grade] without parameter values, and returns an error unless every item passes.
-func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay) (report.Report, error) {
-	r, err := v.grade(ctx, l, solution, nil)
+	r, err := g.Grade(ctx, grade.Submission{Files: files, Student: student, Key: key})
 	if err != nil {
 		return r, err
 	}
@@ -238,7 +232,7 @@ func (v Verifier) firstTaskLines() (sum int, err error) {
 
 // runTasks runs the tests of all tasks, and returns a map from each test's name to whether it passed.
 func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]bool, error) {
-	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{Proof: true})
+	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{})
 	if err != nil {
 		return nil, err
 	}

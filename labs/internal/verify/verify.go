@@ -1,10 +1,9 @@
 // Package verify checks that a lab is sound, for the benefit of its author. For example, the reference
-// solution must earn all points and the starter code none, the tests must catch typical mistakes,
-// tampering must not pay, and everything that the texts mention must exist.
+// solution must earn all points and the starter code none, the tests must catch typical mistakes, and
+// everything that the texts mention must exist.
 //
 // Each check is called a proof. [Verifier.Run] lists them in order. They are implemented in solutions.go
-// (1 to 3, 5 and 6), bugs.go (4), tampering.go (7), names.go (8), copies.go (9 and 10) and omissions.go
-// (11).
+// (1 to 3, 5 and 6), bugs.go (4), names.go (7) and omissions.go (8).
 package verify
 
 import (
@@ -68,7 +67,7 @@ var (
 )
 
 // Proofs is the number of checks that a [Verifier] runs. [texts.Proofs] states what each of them proves.
-const Proofs = 11
+const Proofs = 8
 
 // Run runs the proofs in order and calls seen with each result. A failed proof is not an error. Run
 // returns an error only if ctx is done or no temporary directory can be created.
@@ -79,8 +78,7 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 	defer os.RemoveAll(v.scratch)
 
 	proofs := [Proofs]func(context.Context) (detail string, err error){
-		v.reference, v.starter, v.cuts, v.bugs, v.alternatives, v.repetitions, v.tampering, v.names,
-		v.variant, v.copies, v.omissions,
+		v.reference, v.starter, v.cuts, v.bugs, v.alternatives, v.repetitions, v.names, v.omissions,
 	}
 	for i, prove := range proofs {
 		if v.Only != 0 && v.Only != i+1 {
@@ -114,8 +112,7 @@ func (v Verifier) grader() grade.Grader {
 	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: generousLimits, Sandbox: v.sandbox, ShowHidden: true}
 }
 
-// submission returns the workspace in dir as a submission that is graded with secret seeds, but without
-// personal parameter values.
+// submission returns the workspace in dir as a submission that is graded with secret seeds.
 func (v Verifier) submission(dir string) grade.Submission {
 	return grade.Submission{Files: os.DirFS(dir), Student: student, Key: key}
 }
