@@ -115,6 +115,15 @@ func (e *etcd) round(i int) {
 	}
 }
 
+// waitForClusterVersion waits until etcd has decided on its cluster version, which it does in the background.
+// Every later snapshot contains that version.
+func (e *etcd) waitForClusterVersion() {
+	request, err := http.NewRequest("GET", e.client+"/version", nil)
+	require.NoError(e.t, err)
+	decided := func() bool { return bytes.Contains(e.ask(request), []byte(`"etcdcluster":"3.4.0"`)) }
+	require.Eventually(e.t, decided, time.Minute, 10*time.Millisecond, "etcd has no cluster version")
+}
+
 // waitForSnapshots waits until the log names n snapshots: etcd saves them in the background, on a
 // busy disk long after the requests were answered.
 func (e *etcd) waitForSnapshots(n int) {
@@ -154,6 +163,7 @@ type etcdRun struct {
 func runEtcd(t *testing.T) etcdRun {
 	dir := filepath.Join(t.TempDir(), "data")
 	e := startEtcd(t, dir, "--snapshot-count", "15")
+	e.waitForClusterVersion()
 	for i := range 12 {
 		e.round(i)
 	}
