@@ -85,20 +85,6 @@ func TestEachStageHasItsTexts(t *testing.T) {
 	}
 }
 
-func TestAnExamAsksThreeQuestionsAboutEachStage(t *testing.T) {
-	testenv.Long(t)
-	dir := t.TempDir()
-	write(t, dir, map[string]string{"key": "a secret of the teacher"})
-	run(t, clone, "go", "run", "./labs", "exam", "-lang", "en", "-key", filepath.Join(dir, "key"),
-		"own.1", "own.2", "own.3", "own.4", "own.5", "own.6", "own.7", filepath.Join(dir, "final"))
-
-	sheet := read(t, dir, "final", "exam.md")
-	require.Equal(t, 7, strings.Count(sheet, "\n3. "))
-	require.NotContains(t, sheet, "broke a rule")
-	require.NotRegexp(t, "respond .*\n```", sheet, "the response to the last request is the answer")
-	require.Regexp(t, `"op":"put".*\n +respond .*"revision"`, read(t, dir, "final", "solutions.md"))
-}
-
 // TestACourse follows a student to the first green check, and then grades a class that tries to cheat.
 func TestACourse(t *testing.T) {
 	testenv.Long(t)
@@ -141,8 +127,6 @@ func TestACourse(t *testing.T) {
 	} {
 		write(t, filepath.Join(inbox, student), files)
 	}
-	oral := labs("oral", "-key", key, "-lab", "own.1", "own-honest.zip")
-	require.Regexp(t, `(?s)1\. Which revision.*2\. The node broke a rule.*# Answers.*respond.*the data model`, oral)
 
 	table := run(t, clone, "go", "run", "./labs", "grade", "-all", inbox, "-lab", "own.1", "-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
 	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()

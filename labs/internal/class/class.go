@@ -36,9 +36,6 @@ type Subject interface {
 	// submission's fault.
 	Grade(ctx context.Context, files fs.FS, student string) (report.Report, error)
 
-	// Oral returns questions about a submission for an oral exam.
-	Oral(ctx context.Context, files fs.FS, student string) ([]report.ExamQuestion, error)
-
 	// Inputs returns a string that captures everything that the grade depends on, apart from the
 	// project's own code and the student's ID. A saved report is reused while this string is unchanged.
 	Inputs(files fs.FS) (string, error)

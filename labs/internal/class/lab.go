@@ -102,8 +102,3 @@ func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
 	}
 	return sources, err
 }
-
-// Oral returns questions about a submission for an oral exam.
-func (l *Lab) Oral(ctx context.Context, files fs.FS, student string) ([]report.ExamQuestion, error) {
-	return l.Grader.Oral(ctx, grade.Submission{Files: files, Student: student, Key: l.Key})
-}

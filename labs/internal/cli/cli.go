@@ -67,8 +67,6 @@ func commands() []command {
 		{"pack", "", byWorkspace(runPack, (*own).pack)},
 		{"without", " [BUG [./PROG…]]", runWithout},
 		{"key", " FILE", runKey},
-		{"exam", " LAB… DIR", runExam},
-		{"oral", " ZIP", runOral},
 		{"gradebook", " DIR", runGradebook},
 		{"export", " TO LAB", runExport},
 		{"verify", " LAB…", onlyForLabs(runVerify)},

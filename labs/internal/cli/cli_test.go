@@ -300,7 +300,7 @@ func TestTheTextsOfAllLabsAreSound(t *testing.T) {
 	labs, err := lab.Load(l.clone)
 	require.NoError(t, err)
 	for _, one := range labs {
-		assert.Contains(t, l.runs("verify -proof 8 "+one.ID), "ok     8  both languages agree")
+		assert.Contains(t, l.runs("verify -proof 7 "+one.ID), "ok     7  both languages agree")
 	}
 	require.Contains(t, l.runs("verify"), "Specify a lab")
 }

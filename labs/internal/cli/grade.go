@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"runtime"
 	"slices"
@@ -175,17 +174,6 @@ func (p *program) stageGrader(g grading) (*track.Grader, error) {
 
 // gradeOne grades a single submission and writes the report to w.
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
-	return p.examine(ctx, g, func(subject class.Subject, files fs.FS, student string) error {
-		r, err := subject.Grade(ctx, files, student)
-		if err != nil {
-			return err
-		}
-		return report.Write(w, g.format, r, g.in)
-	})
-}
-
-// examine opens a single submission, and calls use with its grader, its files and the student's ID.
-func (p *program) examine(ctx context.Context, g grading, use func(class.Subject, fs.FS, string) error) error {
 	files, closer, err := lab.Open(g.submission)
 	if err != nil {
 		return err
@@ -210,7 +198,12 @@ func (p *program) examine(ctx context.Context, g grading, use func(class.Subject
 	if err := g.sandbox.Check(ctx); err != nil {
 		return err
 	}
-	return use(subject, files, g.student)
+
+	r, err := subject.Grade(ctx, files, g.student)
+	if err != nil {
+		return err
+	}
+	return report.Write(w, g.format, r, g.in)
 }
 
 // gradeClass grades the submissions of a whole class and writes the table of results to w.

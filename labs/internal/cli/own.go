@@ -280,7 +280,11 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(o.cache("failure.json"), text); err != nil {
+	file := o.cache("failure.json")
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
+	}
+	if err := os.WriteFile(file, text, 0o644); err != nil {
 		return err
 	}
 

@@ -13,14 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// desk has a teacher's key and the list of a class.
-func desk(t *testing.T) (dir, key, class string) {
-	dir = t.TempDir()
-	write(t, dir, "key", []byte("the same key in every run"))
-	write(t, dir, "class.csv", []byte("id,name\nann,Ann Lee\n"))
-	return dir, " -key " + filepath.Join(dir, "key"), " -class " + filepath.Join(dir, "class.csv")
-}
-
 func TestEveryLabHasASceneAndAnswers(t *testing.T) {
 	clone := newLearner(t).clone
 	labs, err := lab.Load(clone)
@@ -61,13 +53,13 @@ func TestTheTimetableIsTranslatedAndNamesWalksWithPictures(t *testing.T) {
 }
 
 func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {
-	dir, _, class := desk(t)
-	points := t.TempDir()
+	dir, points := t.TempDir(), t.TempDir()
+	write(t, dir, "class.csv", []byte("id,name\nann,Ann Lee\n"))
 	write(t, points, "exam.csv", []byte("ann,50"))
 	write(t, points, "own.3.csv", []byte("ann,100"))
 	write(t, dir, "mine.md", []byte("| own.3 | 60% |\r\n| exam | 40% |\r\n"))
 	teacher := newLearner(t)
-	args := class + " -o " + filepath.Join(dir, "book") + " " + points
+	args := " -class " + filepath.Join(dir, "class.csv") + " -o " + filepath.Join(dir, "book") + " " + points
 
 	teacher.runs("gradebook" + args)
 	require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,19.5,")
@@ -82,7 +74,7 @@ func TestAnOldAssignmentFileIsExplained(t *testing.T) {
 	require.Contains(t, newLearner(t).runs("start 2A "+t.TempDir()+" -assignment ann.json"), "-student ID")
 }
 
-func TestALabEndsWithARunAndAnOral(t *testing.T) {
+func TestALabEndsWithARun(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	l.starts("")
@@ -90,22 +82,4 @@ func TestALabEndsWithARunAndAnOral(t *testing.T) {
 	require.Contains(t, l.runs("run"), "task 2A.1 has not been written yet")
 	write(t, l.workspace, election, read(t, l.clone, election))
 	require.Regexp(t, `(?s)S1 leader.*That ran on your code`, l.runs("run"))
-
-	_, key, _ := desk(t)
-	l.runs("pack -student ann")
-	said := l.runs("oral -sandbox none " + filepath.Join(l.workspace, "lab-2A-ann.zip") + key)
-	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show where.*# Answers.*\nrule `, said)
-}
-
-func TestEachExamGroupGetsDifferentTraces(t *testing.T) {
-	testenv.Long(t)
-	dir, key, _ := desk(t)
-	sheet := func(group string) string {
-		require.Contains(t, newLearner(t).runs("exam 1A "+filepath.Join(dir, group)+key), "solutions.md are in")
-		require.Regexp(t, `\n5\. .* \*\*\d+\*\*\n`, string(read(t, dir, group+"/solutions.md")))
-		_, body, _ := strings.Cut(string(read(t, dir, group+"/exam.md")), "\n## ")
-		require.NotContains(t, body, "**")
-		return body
-	}
-	require.NotEqual(t, sheet("a"), sheet("b"))
 }

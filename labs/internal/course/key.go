@@ -62,12 +62,6 @@ func (k Key) draw(labID, student, purpose string) uint64 {
 	return binary.BigEndian.Uint64(mac.Sum(nil))
 }
 
-// Secret derives a pseudorandom number from the key, for uses other than grading a lab, such as exams. The
-// number is positive, and small enough to be the first of a series of consecutive seeds.
-func (k Key) Secret(labID, student, purpose string) uint64 {
-	return k.draw(labID, student, purpose)>>2 + 1
-}
-
 // Seed returns the i-th secret seed for grading a student's code. The result is never 0, because a seed
 // of 0 tells the tests to use their public seeds.
 func (k Key) Seed(labID, student string, i int) uint64 {

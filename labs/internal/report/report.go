@@ -128,10 +128,3 @@ var controls = regexp.MustCompile(`[^\PC\n\t]`)
 func Printable(text string) string { return controls.ReplaceAllString(text, "") }
 
 func status(i Item, in lang.Language) string { return texts.Statuses[i.Status].In(in) }
-
-// ExamQuestion is a question for a written or oral exam.
-type ExamQuestion struct {
-	Asked  string // what the teacher asks
-	Shown  string // the code or trace that the student looks at
-	Answer string // the expected answer, for the teacher
-}

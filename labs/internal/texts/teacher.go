@@ -16,44 +16,6 @@ var (
 	}
 )
 
-// These texts are used by the exam and oral commands.
-var (
-	ExamUsage = lang.Text{
-		EN: "usage: go run ./labs exam -key FILE LAB… DIR",
-		ZH: "用法：go run ./labs exam -key 金鑰檔 實驗… 目錄",
-	}
-	ExamHead = lang.Text{
-		EN: "# Written exam\n\nName: ________________ ID: ____________ Version: %s\n\nEach section is worth the same number of points, divided equally among its questions.\n",
-		ZH: "# 筆試試題\n\n姓名：________________ 學號：____________ 版本：%s\n\n各大題分值相同，大題的分數由各小題平分。\n",
-	}
-	SolutionsHead = lang.Text{EN: "# Solutions\n\nVersion: %s\n", ZH: "# 解答\n\n版本：%s\n"}
-	ExamWritten   = lang.Text{EN: "exam.md and solutions.md are in %s.", ZH: "exam.md和solutions.md已寫入%s。"}
-
-	OralUsage = lang.Text{
-		EN: "usage: go run ./labs oral -key FILE [-lab STAGE] ZIP, where ZIP was created by `pack`",
-		ZH: "用法：go run ./labs oral -key 金鑰檔 [-lab 階段] 作業，作業是 `pack` 產生的檔案",
-	}
-	OralExplain = lang.Text{
-		EN: "Explain your %s. When is it called, and what must be true when it returns?",
-		ZH: "請說明你的%s：它何時被呼叫？結束之後必須滿足什麼？",
-	}
-	OralWithout = lang.Text{
-		EN: "Leave out this statement or condition from your code (function:line:column). Describe a run that then goes wrong.",
-		ZH: "拿掉你的這個敘述或條件（函式、行、欄）。請舉出一個會出錯的情況。",
-	}
-	OralWhich = lang.Text{
-		EN: "Your code did this when one of its statements or conditions was left out. Which one was it?",
-		ZH: "你的程式少了一個敘述或條件之後，發生了這件事。少了哪一個？",
-	}
-	OralTrace = lang.Text{
-		EN: "Show where the answer to question %d appears in your trace.",
-		ZH: "請在你的執行記錄裡指出第%d題的答案。",
-	}
-	OralShowCode = lang.Text{EN: " Show where your code handles this.", ZH: "請指出你的程式碼在哪裡處理這種情況。"}
-	OralGiven    = lang.Text{EN: "%s (the student answered %.40q)", ZH: "%s（繳交的答案：%.40q）"}
-	OralAnswers  = lang.Text{EN: "\n# Answers (for the teacher)\n", ZH: "\n# 解答（給教師）\n"}
-)
-
 // These texts are used by the gradebook command.
 var (
 	FlagTimetable = lang.Text{
@@ -82,7 +44,7 @@ var (
 	Held       = lang.Text{EN: "held", ZH: "待定"}
 	Decide     = lang.Text{
 		EN: "%s: the points of %s are held. Read the notes in %[1]s.csv, and then enter the points that you award in %[3]s, as in this example:\n  id,assignment,points,penalty\n  %[2]s,%[1]s,85,",
-		ZH: "%s：%s的成績待定。先看%[1]s.csv裡的備註，再把你決定給的分數寫進%[3]s，例如：\n  學號,作業,分數,扣分比例\n  %[2]s,%[1]s,85,",
+		ZH: "%s：%s的成績待定。先看%[1]s.csv裡的備註，再把你決定給的分數寫進%[3]s，例如：\n  id,assignment,points,penalty\n  %[2]s,%[1]s,85,",
 	}
 	Decided = lang.Text{
 		EN: "%s: your decision changes the points of %s from %s to %s.",
@@ -90,7 +52,7 @@ var (
 	}
 	NoDecisionHeadings = lang.Text{
 		EN: "%s must be saved in UTF-8, and begin with this row: id,assignment,points,penalty",
-		ZH: "%s必須存成UTF-8，並以這些標題開頭：學號,作業,分數,扣分比例",
+		ZH: "%s必須存成UTF-8，並以這些標題開頭：id,assignment,points,penalty",
 	}
 	BadDecision = lang.Text{
 		EN: "%s: %.80q is not a valid decision. It needs an ID from the class list and an assignment from the timetable. The points and the penalty in percent must each be empty or between 0 and 100.",

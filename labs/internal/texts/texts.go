@@ -87,8 +87,6 @@ var (
 		"without":   {EN: "remove a rule to see what it is for", ZH: "拿掉一條規則，看看它有什麼用"},
 		"pack":      {EN: "create the zip file that you hand in", ZH: "產生要繳交的zip檔"},
 		"key":       {EN: "for teachers: create the secret key for a course", ZH: "給教師：建立課程的金鑰"},
-		"exam":      {EN: "for teachers: write an exam sheet and its solutions", ZH: "給教師：產生試題和解答"},
-		"oral":      {EN: "for teachers: ask questions about a student's code", ZH: "給教師：針對學生的程式碼出口試題"},
 		"gradebook": {EN: "for teachers: combine all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
 		"export":    {EN: "for teachers: create the autograder zip for Gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
 		"verify":    {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},

@@ -48,12 +48,12 @@ var (
 	ShowRoutine = lang.Text{EN: "also show events that changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
 
 	NoStage = lang.Text{
-		EN: "Specify one of the stages own.1 to own.%d. For grade and oral, use the flag -lab.",
-		ZH: "請指定own.1到own.%d中的一個階段。grade和oral用-lab指定。",
+		EN: "Specify one of the stages own.1 to own.%d. For grade, use the flag -lab.",
+		ZH: "請指定own.1到own.%d中的一個階段。grade用-lab指定。",
 	}
 	OnlyForLabs = lang.Text{
-		EN: "`%s` is only for the labs. On the track, students test their node and their machine with `check`, and teachers ask questions with `oral` and `exam`.",
-		ZH: "`%s` 只適用於實驗。對於own的各個階段，學生請用 `check` 檢查節點和電腦，教師請用 `oral` 和 `exam` 出題。",
+		EN: "`%s` is only for the labs. On the track, use `check` to test your node and your machine.",
+		ZH: "`%s` 只適用於實驗。在own的各個階段，用 `check` 檢查節點和電腦。",
 	}
 	NoTrackWorkspace = lang.Text{
 		EN: "Run this command in your workspace for the track. To create one:\n  go run ./labs start own DIR",

@@ -26,10 +26,6 @@ func (j scriptedJudge) Try(ctx context.Context, t Trial) (Verdict, error) {
 	return Verdict{Failure: j[t.Check]}, ctx.Err()
 }
 
-func (scriptedJudge) Questions(context.Context, Trial) ([]report.ExamQuestion, error) {
-	return nil, nil
-}
-
 func TestWhatAFailureCosts(t *testing.T) {
 	grade := func(j scriptedJudge) (r report.Report) {
 		g := Grader{Judge: j}

@@ -6,7 +6,6 @@ import (
 	"os/exec"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/labs/internal/report"
 )
 
 // A Judge tests a student's node against the checks of a stage. Package judge has the only implementation.
@@ -20,9 +19,6 @@ type Judge interface {
 	// Try runs one check. If the node fails the check, that is reported in the verdict. An error means
 	// that the check could not be completed for some other reason.
 	Try(ctx context.Context, t Trial) (Verdict, error)
-
-	// Questions returns exam questions about what the node does in the trial's stage. It ignores t.Check.
-	Questions(ctx context.Context, t Trial) ([]report.ExamQuestion, error)
 }
 
 // A Check is one of the tests of a stage. The judge runs each check several times, with different seeds.
