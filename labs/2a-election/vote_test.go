@@ -89,12 +89,19 @@ func TestGrantingAVoteResetsTheTimer(t *testing.T) {
 // This test reads the timer's private field, because letting the timer expire would need task 2A.1.
 func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1))
-	s.Ticks(timeout - 1)
-	granted, _ := s.answer(3, 2, &paper.RequestVote{})
-	expect(s, ruleUpTo, lang.Text{EN: "granted", ZH: "同意投票"}, false, granted)
+	refuses := func(rule string, request *paper.RequestVote) {
+		s.Ticks(3)
+		granted, _ := s.answer(3, 2, request)
+		expect(s, rule, lang.Text{EN: "granted", ZH: "同意投票"}, false, granted)
 
-	elapsed := reflect.ValueOf(s.Server.Server).Elem().FieldByName("election").FieldByName("elapsed")
-	expect(s, ruleRefused, lang.Text{EN: "ticks on the election timer", ZH: "選舉計時器已經走過的tick數"}, timeout-1, int(elapsed.Int()))
+		elapsed := reflect.ValueOf(s.Server.Server).Elem().FieldByName("election").FieldByName("elapsed")
+		expect(s, ruleRefused, lang.Text{EN: "ticks on the election timer", ZH: "選舉計時器已經走過的tick數"}, 3, int(elapsed.Int()))
+	}
+	upToDate := &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
+
+	refuses(ruleUpTo, &paper.RequestVote{})
+	s.answer(2, 2, upToDate)
+	refuses(ruleOneVote, upToDate)
 }
 
 func TestNoVoteWhileALeaderIsHeard(t *testing.T) {

@@ -56,6 +56,15 @@ func TestATransferEnds(t *testing.T) {
 	}
 	s.Ticks(1)
 	s.expectPropose(ruleGiveUp, nil)
+
+	// The same limit applies if the target never catches up, so that TimeoutNow is never sent.
+	s = leader(t, 3)
+	s.Write()
+	s.transfer(2)
+	s.Ticks(servers.Shortest - 1)
+	s.expectPropose(ruleGiveUp, paper.ErrTransferring)
+	s.Ticks(1)
+	s.expectPropose(ruleGiveUp, nil)
 }
 
 func TestTheChosenServerCampaignsAtOnce(t *testing.T) {

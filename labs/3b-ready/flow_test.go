@@ -34,6 +34,10 @@ func TestWhenAMemberIsPaused(t *testing.T) {
 			pr.Next++
 		}
 		expect(s, rulePaused, "IsPaused", row.paused, pr.IsPaused())
+
+		s.Tell(lang.Text{EN: "the same member is a learner", ZH: "把這個成員換成Learner"})
+		pr.IsLearner = true
+		expect(s, rulePaused, "IsPaused", row.paused, pr.IsPaused())
 	}
 }
 

@@ -18,6 +18,7 @@ func TestAReadIsRetried(t *testing.T) {
 		explain.Expect(s, ruleRead, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Range Range Range] ok", s.call("Range", failing(codes.Unavailable, 2)...))
 		explain.Expect(s, ruleRead, lang.Text{EN: "both pauses, without their jitter", ZH: "兩次等待的總時間（不計隨機的增減）"}, 50*time.Millisecond, time.Since(start).Round(25*time.Millisecond))
 		explain.Expect(s, ruleRead, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Range] error", s.call("Range", failing(codes.InvalidArgument, 1)...))
+		explain.Expect(s, ruleRead, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Range] error", s.call("Range", failing(codes.ResourceExhausted, 1)...))
 	})
 }
 

@@ -40,7 +40,7 @@ func TestUnlockDeletesTheKey(t *testing.T) {
 		expect(s, ruleRelease, lang.Text{EN: "queue", ZH: "佇列"}, "[jobs/b@3]", s.queue())
 		a.unlock()
 		a.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
-		expect(s, ruleNotHeld, lang.Text{EN: "requests", ZH: "請求數"}, 0, len(s.requests))
+		expect(s, ruleNotHeld, lang.Text{EN: "requests", ZH: "請求數"}, 0, s.requests)
 	})
 }
 

@@ -38,10 +38,9 @@ type server struct {
 	store       *model.Store
 	client      *clientv3.Client
 	watches     []*watch
-	beforeWatch func()          // may be nil
-	faults      []fault         // of the next requests
-	began       time.Time       // of the last step
-	requests    []time.Duration // when each request of the last step arrived
+	beforeWatch func()  // may be nil
+	faults      []fault // of the next requests
+	requests    int     // the number of requests in the last step
 }
 
 // fault decides whether and when a request is executed, and what the client learns.
@@ -88,7 +87,8 @@ func (s *server) Invoke(ctx context.Context, _ string, request, reply any, _ ...
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if s.requests = append(s.requests, time.Since(s.began)); len(s.requests) > 100 {
+	s.requests++
+	if s.requests > 100 {
 		return errLoop
 	}
 	next := answered
@@ -133,7 +133,7 @@ func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOptio
 // step does something, and lets all calls run until they have returned or wait.
 func (s *server) step(what explain.Words, do func()) {
 	s.Tell("%s", explain.Phrase(what))
-	s.began, s.requests = time.Now(), nil
+	s.requests = 0
 	do()
 	for more := true; more; more = s.notifyOne() {
 		time.Sleep(time.Minute) // virtual, and longer than any pause of a call

@@ -108,8 +108,7 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	for _, row := range rows {
 		group.Go(func() error {
 			resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
-			if texts.Is(err, texts.StageTooSlow) || texts.Is(err, texts.StarterFails) {
-				// These problems affect only this submission, so the others can still be graded.
+			if affectsOneSubmission(err) {
 				// The journal does not save errors, so the next run grades this submission again.
 				row.unfinished = true
 				row.Report = report.Report{Took: row.Report.Took, Notes: []string{texts.Of(err, c.In)}}
@@ -132,6 +131,11 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 		})
 	}
 	return group.Wait()
+}
+
+// affectsOneSubmission reports whether the other submissions can still be graded after err.
+func affectsOneSubmission(err error) bool {
+	return texts.Is(err, texts.StageTooSlow) || texts.Is(err, texts.NoRuntime) || texts.Is(err, texts.StarterFails)
 }
 
 // collect returns a row for each submission in dir, and a row for each student who handed in nothing. If

@@ -78,8 +78,9 @@ func (s *failsOnce) Grade(_ context.Context, _ fs.FS, student string) (r report.
 
 func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 	for name, err := range map[string]error{
-		"too slow":    texts.Errorf(texts.StageTooSlow, "a while"),
-		"no compiler": texts.Errorf(texts.StarterFails, "rust", "rustc was not found"),
+		"too slow":        texts.Errorf(texts.StageTooSlow, "a while"),
+		"no interpreter":  texts.Errorf(texts.NoRuntime, "perl", "not found", "perl"),
+		"broken compiler": texts.Errorf(texts.StarterFails, "rust", "the linker failed"),
 	} {
 		c := Class{Subject: &failsOnce{err: err}, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
 		for _, want := range []string{"?", "40"} {
@@ -110,7 +111,8 @@ func TestEachStudentGetsFeedbackOnTheBestSubmission(t *testing.T) {
 		return &Row{Student: "bob", Report: report.Report{Items: []report.Item{item}}}
 	}
 	table := Table{{Student: "ann", unfinished: true}, bob(0), bob(85), bob(0), {Student: "cy", Problem: "missing"}}
-	dir := filepath.Join(t.TempDir(), "feedback")
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ann.txt"), []byte("about an earlier version"), 0o644))
 	require.NoError(t, table.WriteFeedback(dir, lang.English))
 
 	files, err := os.ReadDir(dir)

@@ -191,6 +191,13 @@ func (t Table) WriteFeedback(dir string, in lang.Language) error {
 		return fmt.Errorf("class: %w", err)
 	}
 
+	// Remove the reports of earlier runs, because a new version of a submission may not have been graded.
+	for _, row := range t.graded() {
+		if err := os.RemoveAll(filepath.Join(dir, row.Student+".txt")); err != nil {
+			return fmt.Errorf("class: %w", err)
+		}
+	}
+
 	// Go from the worst report to the best, so that a better one overwrites a worse one.
 	rows := slices.DeleteFunc(t.graded(), func(r *Row) bool { return r.unfinished })
 	slices.SortStableFunc(rows, func(a, b *Row) int { return a.Report.Points() - b.Report.Points() })

@@ -122,7 +122,8 @@ func TestAStudentSolvesATask(t *testing.T) {
 	require.Contains(t, l.runs("next -h"), "start LAB DIR", "the list of commands")
 	require.Contains(t, l.runs("hint -h"), "usage: go run ./labs hint [TASK]")
 	require.Contains(t, l.runs("hint 7"), `no task "7"`)
-	require.Contains(t, l.runs("pack -student s1"), "yet: 2A.1")
+	require.Regexp(t, "(?s)Your ID is now s1.*yet: 2A.1", l.runs("pack -student s1"))
+	require.NotContains(t, l.runs("pack"), "Your ID is now", "the workspace remembers the ID")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
@@ -39,9 +40,16 @@ func runPack(_ context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	state.Student, err = p.packingStudent(state, args)
+	student, err := p.packingStudent(state, args)
 	if err != nil {
 		return err
+	}
+	if !strings.EqualFold(student, state.Student) {
+		p.say(texts.NewStudent, student)
+		state.Student = student
+		if err := state.Write(p.root); err != nil {
+			return err
+		}
 	}
 
 	packed, err := l.Pack(os.DirFS(p.root), state)

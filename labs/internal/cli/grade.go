@@ -66,6 +66,9 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	if !slices.Contains(report.Formats, g.format) {
 		return texts.Errorf(texts.NoFormat, g.format, strings.Join(report.Formats, ", "))
 	}
+	if g.feedback != "" && g.all == "" {
+		return texts.Errorf(texts.FeedbackUsage)
+	}
 	if g.submission == "" && g.all == "" {
 		if track.IsID(g.lab) && !p.isTrack {
 			return texts.Errorf(texts.NoTrackWorkspace)

@@ -33,10 +33,11 @@ func (d decision) apply(graded float64) float64 {
 	return math.Round(graded*(100-d.penalty)) / 100
 }
 
-// readDecisions reads a CSV file with the columns student, assignment, points and penalty. The first row
-// holds the headings, which can be in any language. Further columns are free for the teacher's remarks.
-// The file does not have to exist, but a row that cannot be understood is an error, because ignoring it
-// would silently change a grade.
+// decisionColumns are the first headings of [decisionsFile]. Further columns are free for the teacher's remarks.
+var decisionColumns = []string{"id", "assignment", "points", "penalty"}
+
+// readDecisions reads the teacher's decisions from a CSV file. The file does not have to exist, but a row that
+// cannot be understood is an error, because ignoring it would silently change a grade.
 func readDecisions(file string, students []string, weights []Weight) (decisions []decision, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -45,7 +46,9 @@ func readDecisions(file string, students []string, weights []Weight) (decisions 
 		return nil, fmt.Errorf("course: %w", err)
 	}
 
-	rows := table(text, func(row []string) bool { return len(row) >= 4 && idHeading.MatchString(row[0]) })
+	rows := table(text, func(row []string) bool {
+		return len(row) >= 4 && slices.EqualFunc(row[:4], decisionColumns, strings.EqualFold)
+	})
 	if len(rows) == 0 {
 		return nil, texts.Errorf(texts.NoDecisionHeadings, file)
 	}

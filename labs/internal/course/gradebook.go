@@ -175,12 +175,12 @@ func readPoints(file string, students []string, note func(lang.Text, ...any)) (m
 		switch {
 		case row[1] == "": // the student handed in nothing
 		case n == 0 && at < 0 && !ok: // the heading row
+		case at < 0:
+			note(texts.NotInClass, file, row[0])
 		case strings.HasSuffix(row[1], HeldMark):
 			points[at] = math.NaN()
 		case !ok:
 			return nil, texts.Errorf(texts.NoPoints, file, row[0]+" "+row[1])
-		case at < 0:
-			note(texts.NotInClass, file, row[0])
 		case twice:
 			note(texts.BestCounts, file, row[0])
 			fallthrough

@@ -87,6 +87,7 @@ func TestDecisionsChangeThePointsFromGrading(t *testing.T) {
 
 func TestAMistakeInADecisionIsAnError(t *testing.T) {
 	for decisions, want := range map[string]string{
+		"id,assignment,penalty,points\nb01,2A,20,": "begin with this row",
 		"b01,2A,85,":                               "begin with this row",
 		decisionHeadings + "b09,2A,85,":            "not a valid decision",
 		decisionHeadings + "b01,3A,85,":            "not a valid decision",

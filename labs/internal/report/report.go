@@ -86,8 +86,8 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 }
 
 // Text writes r as a table for people to read, followed by the notes and explanations of the failures.
-// For brevity, if several tests have the same status, only the first is explained. However, every planted
-// bug that the student's own test missed gets an explanation.
+// For brevity, if several items of one part have the same status, only the first is explained. However, every
+// planted bug that the student's own test missed gets an explanation.
 func Text(w io.Writer, r Report, in lang.Language) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, texts.Graded.In(in)+"\n\n", r.Lab, r.Title)
@@ -98,15 +98,16 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 	}
 
 	var reasons []string
-	explained := map[string]bool{}
+	explained := map[[2]string]bool{}
 	for _, i := range r.Items {
 		label := lang.Pad(status(i, in), statusColumns)
 		prefix := fmt.Sprintf("%2d / %-2d  %s  %-7s ", i.Points, i.Max, label, i.Number)
 		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(prefix))
 		fmt.Fprintln(&b, prefix+strings.Join(name, "\n"+lang.Pad("", lang.Width(prefix))))
 
-		first := !explained[i.Status] && i.Part != Question
-		explained[i.Status] = true
+		kind := [2]string{i.Part, i.Status}
+		first := !explained[kind] && i.Part != Question
+		explained[kind] = true
 		wanted := first || i.Part == Mutant
 		if wanted && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
 			reasons = append(reasons, i.Output)

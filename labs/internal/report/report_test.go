@@ -69,6 +69,15 @@ func TestText(t *testing.T) {
 	require.Contains(t, chinese.String(), "10 / 10  通過    2A.1    TestTimer\n 0 / 20  未通過  2A.2    TestVote\n", "a Chinese character takes two columns")
 }
 
+func TestEveryFailedCheckOfAStageIsExplained(t *testing.T) {
+	var text bytes.Buffer
+	require.NoError(t, Text(&text, Report{Items: []Item{
+		{Part: "crashes", Status: "unsafe", Output: "a write was lost"},
+		{Part: "votes", Status: "unsafe", Output: "a term has two leaders"},
+	}}, lang.English))
+	require.Contains(t, text.String(), "a write was lost\na term has two leaders\n")
+}
+
 func TestNoCellIsAFormula(t *testing.T) {
 	for student, cell := range map[string]string{"=3+3": "'=3+3", " @A1": "' @A1", "a;-1": "a;'-1", "b-01": "b-01"} {
 		var out bytes.Buffer

@@ -55,8 +55,8 @@ const (
 		--ro-bind /usr/bin/prlimit /prlimit --dev-bind /dev/null /dev/null `
 
 	// isolate is the full bwrap command line for a test binary, which also gets an empty /tmp. The
-	// binary is passed as file descriptor 3 and mounted execute-only, so that it cannot read secrets
-	// from its own file. The system call filter is passed as file descriptor 4.
+	// binary is passed as file descriptor 3 and mounted execute-only. The system call filter is passed as
+	// file descriptor 4.
 	isolate = namespaces + noProcesses + `
 		--perms 0111 --ro-bind-data 3 /program
 		` + limitTmp + ` --tmpfs /tmp --chdir /tmp --remount-ro /`

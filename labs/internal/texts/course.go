@@ -37,6 +37,10 @@ var (
 		EN: "Labs no longer have variants, so you do not need an assignment file. Start a new workspace with your ID:\n  go run ./labs start LAB DIR -student ID",
 		ZH: "實驗已經沒有變化題，不再需要作業檔。用你的學號建立新的工作區即可：\n  go run ./labs start 實驗 目錄 -student 學號",
 	}
+	NewStudent = lang.Text{
+		EN: "Your ID is now %s. The trace from `go run ./labs question` depends on the ID, so check your answers against it, and pack again if they change.",
+		ZH: "學號已設為%s。`go run ./labs question` 的執行記錄由學號決定，請重新核對答案；如有修改，再打包一次。",
+	}
 	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "請用-student指定學號。"}
 	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過 `go run ./labs check`：%s"}
 	Packed       = lang.Text{
@@ -51,6 +55,10 @@ var (
 	FlagFeedback = lang.Text{
 		EN: "with -all, write a report for each student to this `directory`",
 		ZH: "和-all一起使用，把每位學生的評分報告寫入這個`目錄`",
+	}
+	FeedbackUsage = lang.Text{
+		EN: "-feedback requires -all. Use -o to save a single report.",
+		ZH: "-feedback必須和-all一起使用。單份報告用-o寫入檔案。",
 	}
 	GradeAllUsage = lang.Text{
 		EN: "-all requires -lab, -key and -class, and its -format is text or csv.",

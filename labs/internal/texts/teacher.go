@@ -51,8 +51,8 @@ var (
 		ZH: "%s：按你的決定，%s的分數由%s改為%s。",
 	}
 	NoDecisionHeadings = lang.Text{
-		EN: "%s must be saved in UTF-8, and begin with this row: id,assignment,points,penalty",
-		ZH: "%s必須存成UTF-8，並以這些標題開頭：id,assignment,points,penalty",
+		EN: "%s must be a valid CSV file, with no stray quotation marks, and begin with this row: id,assignment,points,penalty",
+		ZH: "%s必須是有效的CSV檔案，不能有多餘的英文引號，並以這些標題開頭：id,assignment,points,penalty",
 	}
 	BadDecision = lang.Text{
 		EN: "%s: %.80q is not a valid decision. It needs an ID from the class list and an assignment from the timetable. The points and the penalty in percent must each be empty or between 0 and 100.",

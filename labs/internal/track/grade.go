@@ -61,7 +61,8 @@ func (g *Grader) Close() { os.RemoveAll(g.scratch) }
 
 // Grade builds a submission and runs all checks of the stage. Problems with the submission go into the
 // report. An error means that the grading itself failed. The error matches texts.StageTooSlow if it
-// took too long, and texts.StarterFails if the compiler does not work on this machine (see [texts.Is]).
+// took too long, and texts.NoRuntime or texts.StarterFails if the submission's language does not work on this
+// machine (see [texts.Is]).
 func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.Report, error) {
 	began := time.Now()
 	r := report.Report{Lab: g.Task.ID, Title: g.Task.Title.In(g.In), Student: student}
@@ -261,7 +262,7 @@ func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	// A language that the teacher has added may have no starter code.
 	if files, _ := starter(g.Root, language); len(files) > 0 {
 		if _, err := g.build(ctx, language, files); err != nil {
-			return texts.Errorf(texts.StarterFails, language, err)
+			return cmp.Or(ctx.Err(), texts.Errorf(texts.StarterFails, language, err))
 		}
 	}
 	g.proven[language] = true

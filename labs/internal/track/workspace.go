@@ -9,6 +9,7 @@
 package track
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -119,6 +120,7 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 	old, _ := lab.ReadState(os.DirFS(dir)) // a new workspace has no state yet
 	s.Lab = ID
 	s.Commit = module.Commit(s.Clone)
+	s.Student = cmp.Or(s.Student, old.Student)
 	s.Done, s.Hints = old.Done, old.Hints
 	return s.Write(dir)
 }
