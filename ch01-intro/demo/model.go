@@ -313,7 +313,7 @@ var (
 	}
 	changesMeaning = lang.Text{
 		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers start over at revision 5.",
-		ZH: "revision屬於整個鍵空間：任何一個鍵改變，它都會增加。鍵下面的三個數字只屬於那個鍵。revision 4刪除size，結束了它的第一代；revision 5重新建立size，三個數字都重新計算。",
+		ZH: "revision屬於整個鍵空間：任何一個鍵改變，它都會增加。鍵下面的三個數字只屬於那個鍵。revision 4刪除size，結束了它的第一代；revision 5重新創建size，三個數字都重新計算。",
 	}
 	txnScene = lang.Text{
 		EN: "2. Two clients have read lang at mod_revision 6. Both now send: if it is still 6, put two keys.",

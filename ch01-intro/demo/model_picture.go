@@ -141,7 +141,7 @@ var (
 	}
 	isCreated = lang.Text{
 		EN: "The first put creates revision 2, and the key size with version 1.",
-		ZH: "第一個put產生revision 2，並建立size，version是1。",
+		ZH: "第一個put產生revision 2，並創建size，version是1。",
 	}
 	isPutAgain = lang.Text{
 		EN: "A second put changes mod_revision and version, but not create_revision.",
@@ -153,7 +153,7 @@ var (
 	}
 	isReborn = lang.Text{
 		EN: "size is created again: create_revision 5, and version 1.",
-		ZH: "再次建立size：create_revision是5，version是1。",
+		ZH: "再次創建size：create_revision是5，version是1。",
 	}
 	isOtherKey = lang.Text{
 		EN: "Writing another key advances the revision, but leaves size alone.",

@@ -11,7 +11,7 @@ import (
 var (
 	proposing = lang.Text{
 		EN: "1. The leader of three nodes gets a proposal, and then S2 responds:",
-		ZH: "1. 向三個節點的Leader發起提議，接著S2回覆：",
+		ZH: "1. 向三個節點的Leader發起提案，接著S2回覆：",
 	}
 	reading = lang.Text{
 		EN: "2. A read triggers a heartbeat, and S2 responds:",
@@ -19,7 +19,7 @@ var (
 	}
 	handingOver = lang.Text{
 		EN: "3. A proposal arrives during a leadership transfer to S2:",
-		ZH: "3. 在Leader轉移給S2的期間發起提議：",
+		ZH: "3. 在Leader轉移給S2的期間發起提案：",
 	}
 	stopped = lang.Text{
 		EN: "4. After Stop:",

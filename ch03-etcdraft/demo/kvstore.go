@@ -15,7 +15,7 @@ var (
 	}
 	snapshotting = lang.Text{
 		EN: "2. A learner is added, and x=1 is written. A snapshot is taken after 5 entries:",
-		ZH: "2. 加入一個Learner，再寫入x=1。每套用5個條目就建立快照：",
+		ZH: "2. 加入一個Learner，再寫入x=1。每套用5個條目就創建快照：",
 	}
 	recovering = lang.Text{
 		EN: "3. The member restarts:",

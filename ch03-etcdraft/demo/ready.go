@@ -12,7 +12,7 @@ import (
 var (
 	leaderReady = lang.Text{
 		EN: "1. A leader gets a proposal. Here is its Ready, and when the message may be sent:",
-		ZH: "1. Leader收到提議。以下是它的Ready，以及訊息何時可以送出：",
+		ZH: "1. Leader收到提案。以下是它的Ready，以及訊息何時可以送出：",
 	}
 	voterReady = lang.Text{
 		EN: "2. S2 asks a follower for its vote, and the power fails. Then S3 asks:",

@@ -11,7 +11,7 @@ import (
 var (
 	noLeader = lang.Text{
 		EN: "1. No leader is known. A caller proposes, and waits for 20 ms:",
-		ZH: "1. 還不知道Leader是誰。呼叫者發起提議，最多等20毫秒：",
+		ZH: "1. 還不知道Leader是誰。呼叫者發起提案，最多等20毫秒：",
 	}
 	offered = lang.Text{
 		EN: "2. The node campaigns. Before the application takes the Ready, a caller asks for the status:",
@@ -19,7 +19,7 @@ var (
 	}
 	whileWriting = lang.Text{
 		EN: "3. While a leader writes entry 3, two more proposals arrive:",
-		ZH: "3. Leader還在寫入條目3，又來了兩個提議：",
+		ZH: "3. Leader還在寫入條目3，又來了兩個提案：",
 	}
 )
 

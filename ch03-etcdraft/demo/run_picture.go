@@ -178,7 +178,7 @@ var (
 	}
 	keepsVotes = lang.Text{
 		EN: "The loop has built the Ready again, with both vote requests.",
-		ZH: "迴圈重新建立了Ready，兩個投票請求都還在。",
+		ZH: "迴圈重新創建了Ready，兩個投票請求都還在。",
 	}
 	losesVotes = lang.Text{
 		EN: "The vote requests were thrown away with the first Ready.",

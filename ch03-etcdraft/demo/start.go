@@ -14,7 +14,7 @@ var (
 	}
 	counting = lang.Text{
 		EN: "2. The node is elected. Its state machine is a counter, and each proposal adds one:",
-		ZH: "2. 節點當選。它的狀態機是計數器，每個提議加一：",
+		ZH: "2. 節點當選。它的狀態機是計數器，每個提案加一：",
 	}
 	restartEmpty = lang.Text{
 		EN: "3. RestartNode. The counter was only in memory, so it starts at 0:",

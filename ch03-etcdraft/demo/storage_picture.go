@@ -47,7 +47,7 @@ var (
 	isEmpty       = lang.Text{EN: "A new storage has only the dummy, at index 0.", ZH: "新的Storage只有dummy，索引是0。"}
 	isAppended    = lang.Text{EN: "Four entries follow the dummy.", ZH: "dummy之後有四個條目。"}
 	isOverwritten = lang.Text{EN: "3/t2 replaces 3/t1, and 4/t1 is removed too.", ZH: "3/t2取代了3/t1，4/t1也一併刪除。"}
-	hasSnapshot   = lang.Text{EN: "Taking a snapshot at index 3 does not remove any entries.", ZH: "在3建立快照，不會刪除任何條目。"}
+	hasSnapshot   = lang.Text{EN: "Taking a snapshot at index 3 does not remove any entries.", ZH: "在3創建快照，不會刪除任何條目。"}
 	isCompacted   = lang.Text{
 		EN: "Entry 3 is the dummy now. FirstIndex is above LastIndex.",
 		ZH: "條目3成了dummy，FirstIndex比LastIndex大。",

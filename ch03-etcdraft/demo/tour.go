@@ -17,7 +17,7 @@ var Tour = scene.Tour{
 		{
 			Intro: lang.Text{
 				EN: "A write begins as a proposal. This Ready asks the leader S1 to save it as entry 3 of term 2 (3/t2), and to send it to S2. The message may leave while the disk is still writing (SendNow).",
-				ZH: "一次寫入從提議開始。下面的Ready要求Leader S1把提議存為任期2的第3個條目（3/t2），並送給S2。這個訊息不必等磁碟寫完就可以送出（SendNow）。",
+				ZH: "一次寫入從提案開始。下面的Ready要求Leader S1把提案存為任期2的第3個條目（3/t2），並送給S2。這個訊息不必等磁碟寫完就可以送出（SendNow）。",
 			},
 			Scene: "ready 1",
 		},

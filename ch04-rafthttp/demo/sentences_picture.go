@@ -235,7 +235,7 @@ var readerCaptions = captions{
 	},
 	"proposals": {
 		EN: "Two proposals wait in member 2. The heartbeat passes them.",
-		ZH: "一個提議在Process中等待，下一個排在後面，心跳卻先到了。",
+		ZH: "一個提案在Process中等待，下一個排在後面，心跳卻先到了。",
 	},
 	"cut": {
 		EN: "The link is cut, and neither member knows.",

@@ -87,7 +87,7 @@ var (
 	}
 	waitingProposal = lang.Text{
 		EN: "3. A proposal waits in Process for a leader. Another proposal and a heartbeat follow:",
-		ZH: "3. 一個提議在Process中等待Leader，後面又來了一個提議和一個心跳：",
+		ZH: "3. 一個提案在Process中等待Leader，後面又來了一個提案和一個心跳：",
 	}
 	cutLink = lang.Text{
 		EN: "4. The link is cut. No connection reports an error:",

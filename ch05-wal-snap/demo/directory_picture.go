@@ -164,8 +164,8 @@ var afterCall = map[simdisk.Op]lang.Text{
 		EN: "Any %s left by an earlier start is removed.",
 		ZH: "先前的啟動如果留下了%s，就把它刪除。",
 	},
-	simdisk.Mkdir:       {EN: "The directory %s is created.", ZH: "建立目錄%s。"},
-	simdisk.Create:      {EN: "%s is created. Its name is not on disk yet.", ZH: "建立%s，它的名稱還不在磁碟上。"},
+	simdisk.Mkdir:       {EN: "The directory %s is created.", ZH: "創建目錄%s。"},
+	simdisk.Create:      {EN: "%s is created. Its name is not on disk yet.", ZH: "創建%s，它的名稱還不在磁碟上。"},
 	simdisk.Truncate:    {EN: "%s is truncated to remove any unused bytes.", ZH: "截斷%s，不留下沒用到的位元組。"},
 	simdisk.Preallocate: {EN: "%s is extended to its full size with zeros.", ZH: "%s取得完整的大小，內容全是零。"},
 	simdisk.Write:       {EN: "%s is written, but not synced.", ZH: "%s已寫入，但還沒同步。"},
@@ -225,7 +225,7 @@ var (
 
 	isOwn = lang.Text{
 		EN: "Another member has made its own snapshot. The v3 keys are not in it, but in db.",
-		ZH: "另一個成員建立了自己的快照。快照不含v3的鍵，它們在db裡。",
+		ZH: "另一個成員創建了自己的快照。快照不含v3的鍵，它們在db裡。",
 	}
 	isBackup = lang.Text{
 		EN: "A backup is a copy of db with a checksum, without WAL and .snap.",

@@ -13,7 +13,7 @@ import (
 
 var (
 	createAbout = lang.Text{EN: "a new log is either complete or absent", ZH: "新的日誌不是完整存在，就是完全不存在"}
-	createCalls = lang.Text{EN: "1. A member creates its log and saves entry 1.", ZH: "1. 成員建立日誌，並儲存條目1。"}
+	createCalls = lang.Text{EN: "1. A member creates its log and saves entry 1.", ZH: "1. 成員創建日誌，並儲存條目1。"}
 	createAgain = lang.Text{
 		EN: "2. The records of a new log, and a second Create:",
 		ZH: "2. 新日誌中的記錄，以及第二次呼叫Create的結果：",

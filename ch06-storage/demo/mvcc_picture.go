@@ -182,7 +182,7 @@ var historyWords = map[string]lang.Text{
 	"generation": {EN: "a generation", ZH: "生命週期"},
 	"tombstone":  {EN: "a tombstone", ZH: "墓碑"},
 	"version":    {EN: "version {}", ZH: "版本{}"},
-	"created":    {EN: "created at {}", ZH: "建立於{}"},
+	"created":    {EN: "created at {}", ZH: "創建於{}"},
 	"unsaved":    {EN: "not on disk yet", ZH: "尚未提交到檔案"},
 	"entry":      {EN: "entry {}", ZH: "條目{}"},
 	"crash":      {EN: "lost in the crash", ZH: "當機時遺失"},

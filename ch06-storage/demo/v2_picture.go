@@ -261,7 +261,7 @@ var v2Words = map[string]lang.Text{
 	"clock":     {EN: "clock {} s", ZH: "時鐘{}秒"},
 	"expires":   {EN: "until {} s", ZH: "{}秒到期"},
 	"absent":    {EN: "not in the tree", ZH: "不在樹中"},
-	"indexes":   {EN: "created {}, modified {}", ZH: "建立於{}，修改於{}"},
+	"indexes":   {EN: "created {}, modified {}", ZH: "創建於{}，修改於{}"},
 	"hub":       {EN: "Watchers in the hub: {}", ZH: "hub中有{}個watcher"},
 	"recursive": {EN: "recursive", ZH: "遞迴"},
 	"once":      {EN: "once", ZH: "單次"},
@@ -283,13 +283,13 @@ var v2Words = map[string]lang.Text{
 	"refused": {EN: "refused", ZH: "被拒絕"},
 	"log":     {EN: "Log", ZH: "日誌"},
 	"events":  {EN: "Events", ZH: "事件"},
-	"created": {EN: "created {}", ZH: "建立於{}"},
+	"created": {EN: "created {}", ZH: "創建於{}"},
 }
 
 var nodeFrames = map[string]lang.Text{
 	"host": {
 		EN: "One write creates a file and two directories, all with index 1.",
-		ZH: "一次寫入建立了一個檔案和兩個目錄，索引都是1。",
+		ZH: "一次寫入創建了一個檔案和兩個目錄，索引都是1。",
 	},
 	"owner": {
 		EN: "The second write has index 2. The directory above it does not change.",

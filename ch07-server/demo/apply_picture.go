@@ -77,7 +77,7 @@ var v2Captions = []caption{{
 }, {
 	Request: "POST\nq job",
 	EN:      "POST creates a key of its own below /1/q.",
-	ZH:      "POST在/1/q之下建立一個新的鍵。",
+	ZH:      "POST在/1/q之下創建一個新的鍵。",
 }, {
 	Request: "QGET\nk",
 	EN:      "A quorum read changes nothing, but takes an index.",

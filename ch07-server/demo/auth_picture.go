@@ -68,6 +68,6 @@ var authCaptions = []caption{{
 }, {
 	Request: "app:\nput a",
 	EN:      "A put that was proposed at auth revision 10 is executed.",
-	ZH:      "在auth revision 10提議的put執行了。",
+	ZH:      "在auth revision 10提案的put執行了。",
 	Expect:  facts{"result": "OK"},
 }}

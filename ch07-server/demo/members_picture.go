@@ -65,9 +65,9 @@ func replaceFilm(story lang.Story, g *group) *film {
 }
 
 var membersWords = map[string]lang.Text{
-	"voter":     {EN: "voter", ZH: "投票成員"},
+	"voter":     {EN: "voter", ZH: "投票者"},
 	"learner":   {EN: "learner", ZH: "Learner"},
-	"voters":    {EN: "voters: {}", ZH: "投票成員：{}"},
+	"voters":    {EN: "voters: {}", ZH: "投票者：{}"},
 	"votes":     {EN: "Votes", ZH: "票數"},
 	"majority":  {EN: "majority: {} of {}", ZH: "多數：{}票（共{}票）"},
 	"removed":   {EN: "removed", ZH: "已移除"},

@@ -142,13 +142,13 @@ var (
 	lockHint = lang.Text{EN: "A lane is thick while its program believes that it holds the lock. A number in a circle is a revision.", ZH: "程式自認持有鎖的期間，它的線是粗的。圓點裡的數字是revision。"}
 
 	joinsQueue     = lang.Text{EN: "%s calls Lock, which puts its key into the queue.", ZH: "%s呼叫Lock，把自己的鍵放進佇列。"}
-	isOldest       = lang.Text{EN: "%s's key is the oldest in the queue, so it gets the lock.", ZH: "%s的鍵在佇列中最早建立，所以它得到鎖。"}
+	isOldest       = lang.Text{EN: "%s's key is the oldest in the queue, so it gets the lock.", ZH: "%s的鍵在佇列中最早創建，所以它得到鎖。"}
 	waitsInQueue   = lang.Text{EN: "%s adds its key, and waits for the key just ahead of it.", ZH: "%s寫入自己的鍵，然後等待緊排在前面的那個鍵。"}
 	stopsRenewing  = lang.Text{EN: "A stops renewing", ZH: "A不再續約"}
 	isPaused       = lang.Text{EN: "A no longer renews its lease, like a program that is paused.", ZH: "A不再續約，就像程式被暫停了。"}
 	followsOn      = lang.Text{EN: "A's lease has expired, and %s gets the lock. Nobody tells A.", ZH: "A的租約結束，%s得到了鎖，卻沒有誰通知A。"}
-	isFenced       = lang.Text{EN: "%s's key from revision %d is gone, so etcd refuses its write.", ZH: "%s在revision %d建立的鍵已經不在，所以etcd拒絕它的寫入。"}
-	isStillOwner   = lang.Text{EN: "%s's key from revision %d still exists, so its write succeeds.", ZH: "%s在revision %d建立的鍵還在，所以寫入成功。"}
+	isFenced       = lang.Text{EN: "%s's key from revision %d is gone, so etcd refuses its write.", ZH: "%s在revision %d創建的鍵已經不在，所以etcd拒絕它的寫入。"}
+	isStillOwner   = lang.Text{EN: "%s's key from revision %d still exists, so its write succeeds.", ZH: "%s在revision %d創建的鍵還在，所以寫入成功。"}
 	leaseEnds      = lang.Text{EN: "C loses its lease", ZH: "C的租約結束"}
 	losesItsKey    = lang.Text{EN: "C's key is deleted with its lease. C is still waiting for B.", ZH: "C的鍵隨著租約消失，C仍然在等B。"}
 	unlocks        = lang.Text{EN: "B deletes its key. That wakes C.", ZH: "B刪除自己的鍵，喚醒了C。"}

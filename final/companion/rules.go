@@ -146,7 +146,7 @@ var chineseRules = map[string]string{
 	"PreVote 2 refused":  "拒絕：剛收到Leader的訊息，或是對方的日誌比自己的舊",
 	"PreVote 3":          "多數節點同意：開始選舉",
 	"Disruptive servers": "剛收到Leader的訊息：忽略這個Candidate和它的任期",
-	"CheckQuorum":        "一個選舉逾時之內沒有多數節點回覆：Leader卸任",
+	"CheckQuorum":        "一個選舉逾時之內沒有多數節點回覆：Leader退位",
 	"ReadIndex 2":        "讀取等待在它之後開始的一輪心跳",
 	"ReadIndex 3":        "多數節點回覆了這一輪：它仍是Leader，可以回覆讀取",
 	"Lease":              "多數節點在租約期間內回覆過：還不可能有其他Leader",

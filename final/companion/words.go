@@ -126,7 +126,7 @@ var paneWords = map[string]lang.Text{
 	"propose":   {EN: "Write {}", ZH: "寫入{}"},
 	"read":      {EN: "Read x", ZH: "讀取x"},
 	"readLocal": {EN: "Read x from its own state", ZH: "直接從它的狀態讀取x"},
-	"compact":   {EN: "Take a snapshot", ZH: "建立快照"},
+	"compact":   {EN: "Take a snapshot", ZH: "創建快照"},
 	"fast":      {EN: "Finish writing", ZH: "寫完磁碟"},
 	"isolate":   {EN: "Cut off", ZH: "隔離"},
 	"partition": {EN: "Cut off together with", ZH: "一起隔離"},

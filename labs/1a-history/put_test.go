@@ -58,7 +58,7 @@ func TestTheResponseToAPut(t *testing.T) {
 func TestAPutCanKeepValueOrLease(t *testing.T) {
 	s := example(t)
 	state := func() string { return fmt.Sprintf("value %s, lease %d", s.get("a").GetValue(), s.get("a").GetLease()) }
-	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "建立租約9"})
+	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "創建租約9"})
 	s.do(&pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，使用租約9，設定IgnoreValue"})
 	expect(s, ruleKeep, "a", "value z, lease 9", state())
 	s.do(&pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，設定IgnoreLease"})

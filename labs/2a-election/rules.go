@@ -75,7 +75,7 @@ var (
 	})
 	ruleHeard = explain.Rule(lang.Text{
 		EN: "time to reply: a new leader sets each peer's heardAt to s.clock; otherwise CheckQuorum makes it step down before any reply can arrive (dissertation §6.2)",
-		ZH: "留時間等回覆：新Leader要把每個peer的heardAt設為s.clock，否則回覆還沒到，CheckQuorum就會讓它卸任（Raft博士論文§6.2）",
+		ZH: "留時間等回覆：新Leader要把每個peer的heardAt設為s.clock，否則回覆還沒到，CheckQuorum就會讓它退位（Raft博士論文§6.2）",
 	})
 	ruleTermStart = explain.Rule(lang.Text{
 		EN: "reads wait for the empty entry: s.termStart must be that entry's index, because the leader does not know which entries are committed until that one is (Raft §8; book §2.5.2)",

@@ -34,7 +34,7 @@ func TestTwoChangesInOneProposal(t *testing.T) {
 
 func TestAnImpossibleChangeIsRefused(t *testing.T) {
 	n := alone(t)
-	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "條目（kept表示保留，empty表示變成空條目）"}, "[empty]", n.propose(lang.Text{EN: "remove the only voter", ZH: "移除唯一的投票成員"}, n.change(pb.ConfChangeRemoveNode, 1)))
+	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "條目（kept表示保留，empty表示變成空條目）"}, "[empty]", n.propose(lang.Text{EN: "remove the only voter", ZH: "移除唯一的投票者"}, n.change(pb.ConfChangeRemoveNode, 1)))
 	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "條目（kept表示保留，empty表示變成空條目）"}, "[empty]", n.propose(lang.Text{EN: "a damaged change", ZH: "內容損壞的變更"}, pb.Entry{Type: pb.EntryConfChange, Data: []byte{0xff}}))
 	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "條目（kept表示保留，empty表示變成空條目）"}, "[empty]", n.propose(lang.Text{EN: "an EntryConfChangeV2 leaves a joint configuration, but there is none", ZH: "用EntryConfChangeV2離開聯合共識，但目前不在聯合共識中"}, pb.Entry{Type: pb.EntryConfChangeV2}))
 }

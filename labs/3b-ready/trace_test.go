@@ -40,7 +40,7 @@ func TestTrace(t *testing.T) {
 	answers = append(answers, n.Status().Progress[2].Next)
 
 	single, kept := alone(silent), uint64(0)
-	single.Tell(lang.Text{EN: "its application declines each change when it applies it, so node 1 stays the only voter", ZH: "應用程式在套用時取消每個變更，所以節點1始終是唯一的投票成員"})
+	single.Tell(lang.Text{EN: "its application declines each change when it applies it, so node 1 stays the only voter", ZH: "應用程式在套用時取消每個變更，所以節點1始終是唯一的投票者"})
 	for id := uint64(2); id <= 8; id++ {
 		if single.propose(explain.Sprintf(lang.Text{EN: "add node %d", ZH: "加入節點%d"}, id), single.add(id))[0] == "kept" {
 			kept = single.LogStatus().Last

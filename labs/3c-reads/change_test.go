@@ -46,7 +46,7 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 		text := fmt.Sprint(recover())
 		n.Tell(lang.Text{EN: "it panics with: %s", ZH: "panic的內容：%s"}, text)
 		for _, part := range []string{"cannot apply", "there is no joint configuration to leave"} {
-			expect(n, ruleImpossible, explain.Sprintf(lang.Text{EN: "the text has %q", ZH: "訊息包含%q"}, part), true, strings.Contains(text, part))
+			expect(n, ruleImpossible, explain.Sprintf(lang.Text{EN: "the message contains %q", ZH: "內容是否包含%q"}, part), true, strings.Contains(text, part))
 		}
 	}()
 	n.change(pb.ConfChangeTransitionAuto, "")
@@ -82,8 +82,8 @@ func TestTheLeaderLeavesOnce(t *testing.T) {
 	n.apply()
 	expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 5, n.lastIndex())
 	n.apply()
-	expect(n, ruleLeave, lang.Text{EN: "indexes of the empty changes that it has sent", ZH: "已送出的空變更的索引"}, "[6]", n.leavesSent())
-	expect(n, ruleLeave, lang.Text{EN: "still joint", ZH: "仍是聯合組態"}, true, n.Status().Config.Joint())
+	expect(n, ruleLeave, lang.Text{EN: "indexes of the empty changes that it has sent", ZH: "已發出的空變更的索引"}, "[6]", n.leavesSent())
+	expect(n, ruleLeave, lang.Text{EN: "still joint", ZH: "是否仍處於聯合組態"}, true, n.Status().Config.Joint())
 	n.commit(5)
 	n.apply() // the Ready that has written the change
 	n.commit(6)

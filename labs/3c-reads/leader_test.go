@@ -39,7 +39,7 @@ func TestAReadWaitsForItsOwnRound(t *testing.T) {
 func TestWhichAnswersCount(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
-	n.Tell(lang.Text{EN: "node 3 answers a heartbeat without a context", ZH: "節點3回覆一個沒有context的心跳"})
+	n.Tell(lang.Text{EN: "node 3 answers a heartbeat without a context", ZH: "節點3發來心跳回應，其中沒有context"})
 	n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: 3, Term: 2})
 	n.ack(1, 2, 2, 6)
 	n.expectAnswered(ruleQuorum)
@@ -64,7 +64,7 @@ func TestWhichAnswersCount(t *testing.T) {
 func TestALeaseBeginsWithItsRound(t *testing.T) {
 	for _, rounds := range [][]int{{2}, {2, 4}, {3, 3, 1}} {
 		n := lead(t, three, withLease)
-		n.Tell(lang.Text{EN: "leaseTicks is 15; round n begins at tick n; with a lease, reads do not wait", ZH: "leaseTicks是15；第n輪在第n個tick開始；持有租約時，讀取會立刻得到回覆"})
+		n.Tell(lang.Text{EN: "leaseTicks is 15; round n begins at tick n; with a lease, reads do not wait", ZH: "leaseTicks是15；第n輪在第n個tick發起；租約有效時，讀請求立即得到結果"})
 		n.tick(5)
 		for _, round := range rounds {
 			n.ack(uint64(round), 2)

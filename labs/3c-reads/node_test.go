@@ -112,7 +112,7 @@ func (n *node) receiveFromAll(m pb.Message) {
 }
 
 func (n *node) follow() {
-	n.Tell(lang.Text{EN: "leader 2 sends a heartbeat with commit index 3", ZH: "Leader 2送來心跳，提交索引是3"})
+	n.Tell(lang.Text{EN: "leader 2 sends a heartbeat with commit index 3", ZH: "Leader（節點2）發來心跳，提交索引是3"})
 	n.receive(pb.Message{Type: pb.MsgHeartbeat, From: 2, Term: 1, Commit: 3})
 }
 
@@ -125,7 +125,7 @@ func (n *node) elect() {
 
 // propose extends the log up to last.
 func (n *node) propose(last uint64) {
-	n.Tell(lang.Text{EN: "it appends proposals up to index %d", ZH: "它追加提案，直到索引%d"}, last)
+	n.Tell(lang.Text{EN: "it appends proposals up to index %d", ZH: "它不斷追加提案，日誌增長到索引%d"}, last)
 	for range last - n.lastIndex() {
 		require.NoError(n.T, n.Propose([]byte("x")))
 	}
@@ -135,7 +135,7 @@ func (n *node) propose(last uint64) {
 func (n *node) lastIndex() uint64 { return n.LogStatus().Last }
 
 func (n *node) commit(index uint64) {
-	n.Tell(lang.Text{EN: "all voters acknowledge the entries up to %d", ZH: "所有投票成員都確認收到索引%d為止的條目"}, index)
+	n.Tell(lang.Text{EN: "all voters acknowledge the entries up to %d", ZH: "所有投票者都確認收到了條目%d及之前的條目"}, index)
 	n.receiveFromAll(pb.Message{Type: pb.MsgAppResp, Term: 2, Index: index})
 }
 
@@ -156,21 +156,21 @@ func request(from uint64, name string) pb.Message {
 }
 
 func (n *node) read(name string) {
-	n.Tell(lang.Text{EN: "read %s arrives", ZH: "讀取%s到達"}, name)
+	n.Tell(lang.Text{EN: "read %s arrives", ZH: "讀請求%s到達"}, name)
 	n.receive(request(raft.None, name))
 }
 
 // ack answers the heartbeats of a round.
 func (n *node) ack(round uint64, from ...uint64) {
 	for _, id := range from {
-		n.Tell(lang.Text{EN: "node %d answers round %d", ZH: "節點%d回覆第%d輪"}, id, round)
+		n.Tell(lang.Text{EN: "node %d answers round %d", ZH: "節點%d回應第%d輪心跳"}, id, round)
 		n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: id, Term: 2, Context: binary.BigEndian.AppendUint64(nil, round)})
 	}
 }
 
 // tick lets time pass. With a lease, or if reads wait, each tick begins a round.
 func (n *node) tick(ticks int) {
-	n.Tell(lang.Text{EN: "ticks that pass (with a lease or a waiting read, each begins a round): %d", ZH: "經過%d個tick（使用租約或有讀取在等待時，每個tick都開始新的一輪）"}, ticks)
+	n.Tell(lang.Text{EN: "ticks that pass (with a lease or a waiting read, each begins a round): %d", ZH: "經過%d個tick（啟用了租約或有讀請求在等待時，每個tick都發起新的一輪）"}, ticks)
 	for range ticks {
 		n.Tick()
 	}
@@ -179,10 +179,10 @@ func (n *node) tick(ticks int) {
 
 func (n *node) expectAnswered(rule string, want ...string) {
 	n.T.Helper()
-	expect(n, rule, lang.Text{EN: "reads answered so far, as name@index", ZH: "至今回覆的讀取（名稱@索引）"}, want, n.answered)
+	expect(n, rule, lang.Text{EN: "reads answered so far, as ID@index", ZH: "已得到結果的讀請求（標識@索引）"}, want, n.answered)
 }
 
 func (n *node) expectRounds(rule string, want ...uint64) {
 	n.T.Helper()
-	expect(n, rule, lang.Text{EN: "rounds of the heartbeats so far (0: none)", ZH: "至今各次心跳的輪次（0表示沒有輪次）"}, want, n.rounds)
+	expect(n, rule, lang.Text{EN: "rounds of the heartbeats so far (0: none)", ZH: "已發出的心跳的輪次（0表示不帶輪次）"}, want, n.rounds)
 }

@@ -25,7 +25,7 @@ func TestADroppedMessageIsReported(t *testing.T) {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgProp, From: uint64(me), To: uint64(other), Entries: []pb.Entry{{Data: large}}}})
 			sent++
 		}
-		a.Tell(lang.Text{EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB", ZH: "b建立了message stream卻不讀取；a送給它%d個1 MiB的提案"}, sent)
+		a.Tell(lang.Text{EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB", ZH: "b創建了message stream卻不讀取；a送給它%d個1 MiB的提案"}, sent)
 		unreachable, _ := a.Reports()
 		expect(a, ruleReported, lang.Text{EN: "raft was told of most of them", ZH: "其中大部分回報給了raft"}, true, unreachable > 256 && unreachable < sent)
 	})

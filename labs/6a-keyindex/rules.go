@@ -19,11 +19,11 @@ var (
 	})
 	ruleOnce = explain.Rule(lang.Text{
 		EN: "a key that was put once: it has no `past`, but it does have an open generation at version 1 (task 6A.2)",
-		ZH: "只put過一次的鍵：沒有 `past`，但有還沒結束的generation，version是1（任務6A.2）",
+		ZH: "只put過一次的鍵：沒有`past`，但有還沒結束的generation，version是1（任務6A.2）",
 	})
 	ruleCompacted = explain.Rule(lang.Text{
 		EN: "compacted puts still count: `past.open` holds the version and create revision, even if `past.older` is empty (task 6A.2)",
-		ZH: "已被壓縮的put仍然算數：即使 `past.older` 是空的，`past.open` 仍記著version和create_revision（任務6A.2）",
+		ZH: "已被壓縮的put仍然算數：即使`past.older`是空的，`past.open`仍記著version和create_revision（任務6A.2）",
 	})
 	ruleAbort = explain.Rule(lang.Text{
 		EN: "an aborted put leaves no trace: the open generation is the same as before (book §6.2.1, storeTxnWrite)",

@@ -21,7 +21,7 @@ func TestLeasesAreOfferedAtTheirExpiry(t *testing.T) {
 		m.expectOffers(ruleExpired, 9.999)
 		m.expectOffers(ruleExpired, 10, 3)
 		m.expectOffers(ruleExpired, 12.5, 2, 1)
-		m.tell(lang.Text{EN: "S1 is demoted", ZH: "S1卸任"})
+		m.tell(lang.Text{EN: "S1 is demoted", ZH: "S1退位"})
 		m.Demote()
 		m.expectOffers(ruleExpired, 100)
 	})

@@ -83,7 +83,7 @@ func (c *clients) step() {
 		next.promote()
 		c.wait()
 		c.renewAt(old, id)
-		c.tell(lang.Text{EN: "%s is demoted", ZH: "%s卸任"}, old.name)
+		c.tell(lang.Text{EN: "%s is demoted", ZH: "%s退位"}, old.name)
 		old.Demote()
 	}
 }
@@ -95,7 +95,7 @@ func (c *clients) tick(lost bool) {
 		what := explain.Sprintf(lang.Text{EN: "lease %d is offered before %gs", ZH: "租約%d在第%g秒之前就被交出"}, id, c.promised[id].Seconds())
 		expect(c, ruleMinimum, what, false, c.now < c.promised[id])
 		if lost {
-			c.tell(lang.Text{EN: "the proposal to revoke lease %d is lost", ZH: "撤銷租約%d的提議遺失了"}, id)
+			c.tell(lang.Text{EN: "the proposal to revoke lease %d is lost", ZH: "撤銷租約%d的提案遺失了"}, id)
 			continue
 		}
 		for _, m := range c.members {

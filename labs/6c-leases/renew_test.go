@@ -15,7 +15,7 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		m.at(6)
 		expect(m, ruleRenew, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
 		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
-		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提議的checkpoint數"}, 0, m.proposals)
+		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提案的checkpoint數"}, 0, m.proposals)
 		m.at(10)
 		expect(m, ruleRenew, lang.Text{EN: "a checkpoint is still due at 10s", ZH: "第10秒仍有該送出的checkpoint"}, false, m.DueCheckpoints() != nil)
 		m.at(5) // a real promotion would need task 6C.1
@@ -39,7 +39,7 @@ func TestRefusedRenewals(t *testing.T) {
 		m.at(15)
 		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, waits, m.renew(1))
 		expect(m, ruleRefuse, lang.Text{EN: "expiry", ZH: "到期時間"}, 15, m.expiry(1))
-		expect(m, ruleRefuse, lang.Text{EN: "proposed checkpoints", ZH: "提議的checkpoint數"}, 0, m.proposals)
+		expect(m, ruleRefuse, lang.Text{EN: "proposed checkpoints", ZH: "提案的checkpoint數"}, 0, m.proposals)
 	})
 }
 
@@ -51,7 +51,7 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		renew := func(proposals int) {
 			m.proposals = 0
 			expect(m, ruleClear, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
-			expect(m, ruleClear, lang.Text{EN: "proposals of the last renewal", ZH: "上一次續約的提議數"}, proposals, m.proposals)
+			expect(m, ruleClear, lang.Text{EN: "proposals of the last renewal", ZH: "上一次續約的提案數"}, proposals, m.proposals)
 		}
 		m.at(10)
 		m.checkpoint(1, 50)

@@ -40,6 +40,6 @@ func TestTrace(t *testing.T) {
 			offers, last = offers+1, c.now.Seconds()
 		}
 	}
-	c.Tell(lang.Text{EN: "all proposals of S2 are lost", ZH: "S2的所有提議都遺失了"})
+	c.Tell(lang.Text{EN: "all proposals of S2 are lost", ZH: "S2的所有提案都遺失了"})
 	explain.Ask(t, c.Text()+"\n", old.expiry(1), next.expiry(1), next.expiry(2), offers, last)
 }

@@ -11,23 +11,23 @@ import (
 var (
 	ruleUpdate = explain.Rule(lang.Text{
 		EN: "an update is only a proposal: it is a ConfChangeUpdateNode for the ID, whose context is the member with a sorted copy of the URLs (task 7A.1; book §7.2)",
-		ZH: "更新只是提議：針對該ID的ConfChangeUpdateNode，Context裡的成員帶有URL排序後的副本（任務7A.1；書中§7.2）",
+		ZH: "更新只是提案：針對該ID的ConfChangeUpdateNode，Context裡的成員帶有URL排序後的副本（任務7A.1；書中§7.2）",
 	})
 	ruleRole = explain.Rule(lang.Text{
 		EN: "an update keeps the role: it carries the member's current IsLearner, or false if the ID is unknown (task 7A.1; book §7.2)",
-		ZH: "更新不改變身分：提議帶有目前的IsLearner；ID不存在時是false（任務7A.1；書中§7.2）",
+		ZH: "更新不改變身分：提案帶有目前的IsLearner；ID不存在時是false（任務7A.1；書中§7.2）",
 	})
 	ruleMajority = explain.Rule(lang.Text{
 		EN: "a started majority: more than half of the remaining voters must have started, and learners do not count (task 7A.2; book §7.2)",
-		ZH: "啟動過的要過半：剩下的投票成員中，啟動過的必須超過半數；Learner不算（任務7A.2；書中§7.2）",
+		ZH: "啟動過的要過半：剩下的投票者中，啟動過的必須超過半數；Learner不算（任務7A.2；書中§7.2）",
 	})
 	ruleGrow = explain.Rule(lang.Text{
 		EN: "adding a voter: the new member counts as a voter, but not as started; the majority is waived only if there is a single voter and it has started (task 7A.2; book §7.2)",
-		ZH: "新增投票成員：它計入投票成員，但不算啟動過；只有唯一的投票成員啟動過時，才不要求過半（任務7A.2；書中§7.2）",
+		ZH: "新增投票者：它計入投票者，但不算啟動過；只有唯一的投票者啟動過時，才不要求過半（任務7A.2；書中§7.2）",
 	})
 	rulePromote = explain.Rule(lang.Text{
 		EN: "promoting: check in this order that the ID has not been removed, is known, is a learner and has started; it then counts as a started voter (task 7A.2; book §7.2)",
-		ZH: "升級：依序確認ID沒有被移除、存在、是Learner、啟動過；然後把它算成啟動過的投票成員（任務7A.2；書中§7.2）",
+		ZH: "升級：依序確認ID沒有被移除、存在、是Learner、啟動過；然後把它算成啟動過的投票者（任務7A.2；書中§7.2）",
 	})
 	ruleRemoved = explain.Rule(lang.Text{
 		EN: "a removed ID stays removed: check this first, for every kind of change (task 7A.3; book §7.2)",

@@ -15,7 +15,7 @@ var (
 	})
 	ruleReport = explain.Rule(lang.Text{
 		EN: "delivering a report: new events reach the caller only if `to` is the watch and the second result is true (task 8A.2)",
-		ZH: "送達回報：`to` 是這個watch，而且第二個傳回值是true，呼叫端才收得到新事件（任務8A.2）",
+		ZH: "送達回報：`to`是這個watch，而且第二個傳回值是true，呼叫端才收得到新事件（任務8A.2）",
 	})
 	ruleOnce = explain.Rule(lang.Text{
 		EN: "each event once: new events are reported along with the header, with all events of a revision kept together, and events that were already reported are dropped (task 8A.2; book §8.2.3)",

@@ -11,7 +11,7 @@ import (
 var (
 	ruleFence = explain.Rule(lang.Text{
 		EN: "fencing: the condition is true for exactly as long as the key that was created at the token's revision exists (task 8B.1)",
-		ZH: "fencing：在token那個revision建立的鍵還在，條件就成立，否則不成立（任務8B.1）",
+		ZH: "fencing：在token那個revision創建的鍵還在，條件就成立，否則不成立（任務8B.1）",
 	})
 	ruleNoToken = explain.Rule(lang.Text{
 		EN: "no token: if the lock is not held, the condition must never be true, even though a missing key has a create revision of 0 (task 8B.1; P5)",
@@ -19,7 +19,7 @@ var (
 	})
 	ruleRelease = explain.Rule(lang.Text{
 		EN: "release your own key: delete only the key that was created at the token's revision, and then clear the token (task 8B.2)",
-		ZH: "釋放自己的鍵：只刪除在token那個revision建立的鍵，然後清除token（任務8B.2）",
+		ZH: "釋放自己的鍵：只刪除在token那個revision創建的鍵，然後清除token（任務8B.2）",
 	})
 	ruleNotHeld = explain.Rule(lang.Text{
 		EN: "nothing to release: if its key is gone, Unlock succeeds and clears the token; if there is no token, it returns ErrLockReleased without sending a request (task 8B.2)",
@@ -39,7 +39,7 @@ var (
 	})
 	ruleOldest = explain.Rule(lang.Text{
 		EN: "the oldest key owns the lock: read it in the same transaction, and use its create revision as the token (task 8B.3; P1)",
-		ZH: "最早的鍵持有鎖：在同一個交易裡讀出它，它建立時的revision就是token（任務8B.3；P1）",
+		ZH: "最早的鍵持有鎖：在同一個交易裡讀出它，它創建時的revision就是token（任務8B.3；P1）",
 	})
 	ruleHeader = explain.Rule(lang.Text{
 		EN: "keep the header: the owner stores the header of the response that gave it the lock (tasks 8B.3 and 8B.4)",
@@ -59,7 +59,7 @@ var (
 	})
 	ruleWatch = explain.Rule(lang.Text{
 		EN: "wait for the deletion: `watch` already starts after the revision that you give it; ignore puts, and return its result (task 8B.4)",
-		ZH: "等待刪除：`watch` 自己就會從傳入的revision之後開始；忽略put，並傳回它的結果（任務8B.4）",
+		ZH: "等待刪除：`watch`自己就會從傳入的revision之後開始；忽略put，並傳回它的結果（任務8B.4）",
 	})
 	ruleOneRead = explain.Rule(lang.Text{
 		EN: "one waiter reads once: a deletion wakes only the waiter right behind that key, and that waiter sends a single request (task 8B.4; P4)",
@@ -67,11 +67,11 @@ var (
 	})
 	ruleAhead = explain.Rule(lang.Text{
 		EN: "the key ahead: it is the newest key that is older than yours; if there is none, you own the lock, and your key's create revision is the token (task 8B.4; P1)",
-		ZH: "前面的鍵：比自己早的鍵當中最新的一個；沒有的話就取得鎖，token是自己的鍵建立時的revision（任務8B.4；P1）",
+		ZH: "前面的鍵：比自己早的鍵當中最新的一個；沒有的話就取得鎖，token是自己的鍵創建時的revision（任務8B.4；P1）",
 	})
 	ruleOwnKey = explain.Rule(lang.Text{
 		EN: "check your own key: if it is not the one that was created at rev, you have lost your place in the queue, so return an empty view (task 8B.4; P1, P2)",
-		ZH: "檢查自己的鍵：如果它不是在rev建立的那一個，就失去了位置，要傳回空的view（任務8B.4；P1、P2）",
+		ZH: "檢查自己的鍵：如果它不是在rev創建的那一個，就失去了位置，要傳回空的view（任務8B.4；P1、P2）",
 	})
 	ruleFailedRead = explain.Rule(lang.Text{
 		EN: "failed read: return the error together with a view that contains rev, so that a newer key is not removed by mistake (task 8B.4)",
@@ -79,6 +79,6 @@ var (
 	})
 	ruleQueue = explain.Rule(lang.Text{
 		EN: "one owner: the oldest key owns the lock, its create revision is the token, and all other keys belong to calls that are still waiting (P1, P3)",
-		ZH: "只有一個持有者：最早的鍵持有鎖，它建立時的revision是token，其他的鍵都屬於等待中的呼叫（P1、P3）",
+		ZH: "只有一個持有者：最早的鍵持有鎖，它創建時的revision是token，其他的鍵都屬於等待中的呼叫（P1、P3）",
 	})
 )

@@ -125,7 +125,7 @@ func (d *drill) checkPayments() {
 
 func (d *drill) checkWhole() {
 	running, _ := d.voters()
-	expect(d, ruleWhole, lang.Text{EN: "running members that vote", ZH: "正在執行的投票成員"}, len(d.machines), len(running))
+	expect(d, ruleWhole, lang.Text{EN: "running members that vote", ZH: "正在執行的投票者"}, len(d.machines), len(running))
 	alarms := await(d.cluster, d.A, d.A.client.AlarmList).Alarms
 	expect(d, ruleWhole, lang.Text{EN: "an alarm is on", ZH: "還有警報"}, false, len(alarms) > 0)
 }
@@ -150,7 +150,7 @@ func (d *drill) hasMajority() bool {
 
 func (d *drill) needMajority(rule string) {
 	if running, listed := d.voters(); !d.hasMajority() {
-		d.fail(rule, lang.Text{EN: "more than half of the voters run", ZH: "過半數的投票成員正在執行"}, explain.Sprintf(lang.Text{EN: "%d of %d", ZH: "%d個，共%d個"}, len(running), listed))
+		d.fail(rule, lang.Text{EN: "more than half of the voters run", ZH: "過半數的投票者正在執行"}, explain.Sprintf(lang.Text{EN: "%d of %d", ZH: "%d個，共%d個"}, len(running), listed))
 	}
 }
 

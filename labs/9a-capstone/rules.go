@@ -55,7 +55,7 @@ var (
 	})
 	ruleMajority = explain.Rule(lang.Text{
 		EN: "a majority first: a membership change needs a majority of the listed voters, and a newly added voter counts even before it is running (book §7.2)",
-		ZH: "先要過半數：變更需要名單上過半數的投票成員同意；新成員還沒啟動就已經算在名單內（書中§7.2）",
+		ZH: "先要過半數：變更需要名單上過半數的投票者同意；新成員還沒啟動就已經算在名單內（書中§7.2）",
 	})
 	ruleServing = explain.Rule(lang.Text{
 		EN: "keep serving: if a majority survived the incident, the runbook must never lose that majority (README, Invariants)",

@@ -338,11 +338,11 @@ func networkCaption(network []pb.Message) lang.Text {
 var (
 	commandSentences = map[string]lang.Text{
 		"propose":      {EN: "A client writes to S%s.", ZH: "用戶端向S%s寫入。"},
-		"propose-conf": {EN: "S%s is asked to change the membership.", ZH: "S%s收到成員變更的提議。"},
+		"propose-conf": {EN: "S%s is asked to change the membership.", ZH: "S%s收到成員變更的提案。"},
 		"read":         {EN: "A read at S%s waits for its read index.", ZH: "S%s上的讀取在等待read index。"},
 		"isolate":      {EN: "S%s is cut off.", ZH: "S%s斷線了。"},
 		"join":         {EN: "S%s starts with an empty log. It is not a member yet.", ZH: "S%s帶著空的日誌啟動，還不是成員。"},
-		"compact":      {EN: "S%s has taken a snapshot.", ZH: "S%s建立了快照。"},
+		"compact":      {EN: "S%s has taken a snapshot.", ZH: "S%s創建了快照。"},
 		"transfer":     {EN: "S%s is asked to transfer its leadership.", ZH: "S%s要交出Leader的位置。"},
 		"restart":      {EN: "S%s restarts with what is on its disk.", ZH: "S%s用磁碟上的資料重新啟動。"},
 	}

@@ -22,7 +22,7 @@ var (
 	}
 	KeyTooShort = lang.Text{
 		EN: "%s has fewer than %d characters. Create a key with `go run ./labs key FILE`.",
-		ZH: "%s不到%d個字元。請用 `go run ./labs key 檔案` 建立金鑰。",
+		ZH: "%s不到%d個字元。請用`go run ./labs key 檔案`創建金鑰。",
 	}
 	NoClass = lang.Text{
 		EN: "%s needs a heading row with a column named id, followed by one row for each student. Save it as CSV in UTF-8.",
@@ -35,17 +35,17 @@ var (
 	StudentTwice  = lang.Text{EN: "%s appears twice in the class list.", ZH: "%s在名單裡出現了兩次。"}
 	NoAssignments = lang.Text{
 		EN: "Labs no longer have variants, so you do not need an assignment file. Start a new workspace with your ID:\n  go run ./labs start LAB DIR -student ID",
-		ZH: "實驗已經沒有變化題，不再需要作業檔。用你的學號建立新的工作區即可：\n  go run ./labs start 實驗 目錄 -student 學號",
+		ZH: "實驗已經沒有變化題，不再需要作業檔。用你的學號創建新的工作區即可：\n  go run ./labs start 實驗 目錄 -student 學號",
 	}
 	NewStudent = lang.Text{
 		EN: "Your ID is now %s. The trace from `go run ./labs question` depends on the ID, so check your answers against it, and pack again if they change.",
-		ZH: "學號已設為%s。`go run ./labs question` 的執行記錄由學號決定，請重新核對答案；如有修改，再打包一次。",
+		ZH: "學號已設為%s。`go run ./labs question`的執行記錄由學號決定，請重新核對答案；如有修改，再打包一次。",
 	}
 	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "請用-student指定學號。"}
-	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過 `go run ./labs check`：%s"}
+	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過`go run ./labs check`：%s"}
 	Packed       = lang.Text{
 		EN: "`go run ./labs grade` shows your points, including those for your own test and your answers. Hand in this file:\n  %s",
-		ZH: "`go run ./labs grade` 會顯示你的分數，包括自己的測試和問答。請繳交這個檔案：\n  %s",
+		ZH: "`go run ./labs grade`會顯示你的分數，包括自己的測試和問答。請繳交這個檔案：\n  %s",
 	}
 )
 

@@ -13,7 +13,7 @@ var (
 	CheckpointHints = []lang.Text{
 		{
 			EN: "`go run ./labs trace` shows the events that led up to the failure. What is the first event that you did not expect, and which part of your code was running at that point?",
-			ZH: "`go run ./labs trace` 會顯示失敗之前的事件。第一個出乎你意料的事件是哪一個？當時執行的是你寫的哪個部分？",
+			ZH: "`go run ./labs trace`會顯示失敗之前的事件。第一個出乎你意料的事件是哪一個？當時執行的是你寫的哪個部分？",
 		},
 		{
 			EN: "The checkpoint calls your functions many times on the same state. Reread the tasks in the README. Is there a requirement that your code meets only on the first call, or only for small numbers?",
@@ -21,7 +21,7 @@ var (
 		},
 		{
 			EN: "Print the arguments and results of the function that you suspect, and `go run ./labs check` will show the last lines of that output. If that does not help, `go run ./labs reveal` compares your code with the reference solution.",
-			ZH: "把那個函式的參數和結果印出來，`go run ./labs check` 會顯示最後幾行。如果還是找不到，`go run ./labs reveal` 可以比較你的程式碼和參考解答。",
+			ZH: "把那個函式的參數和結果印出來，`go run ./labs check`會顯示最後幾行。如果還是找不到，`go run ./labs reveal`可以比較你的程式碼和參考實作。",
 		},
 	}
 
@@ -29,15 +29,15 @@ var (
 	OwnTestHints = []lang.Text{
 		{
 			EN: "The lab's README lists the mutants, which are the bugs that your test has to find. For each one, what is the simplest situation in which it behaves differently from the reference solution?",
-			ZH: "實驗的README列出了會植入的錯誤。對每個錯誤想一想：要讓它和參考解答表現不同，最簡單的情況是什麼？",
+			ZH: "實驗的README列出了會植入的錯誤。對每個錯誤想一想：要讓它和參考實作表現不同，最簡單的情況是什麼？",
 		},
 		{
 			EN: "Your test runs on the reference solution, not on your own code. It can use the helpers listed in the README, but it cannot call the lab's tests. A panic does not count as finding a mutant.",
-			ZH: "你的測試執行的是參考解答，不是你寫的程式碼。它可以使用README列出的輔助函式，但不能呼叫實驗本身的測試。panic不算找到錯誤。",
+			ZH: "你的測試執行的是參考實作，不是你寫的程式碼。它可以使用README列出的輔助函式，但不能呼叫實驗本身的測試。panic不算找到錯誤。",
 		},
 		{
 			EN: "Write a few lines for each mutant: set up the situation, take one step, and call `expect`. `go run ./labs check -run TestMutant` runs your test on the reference solution, and `go run ./labs grade` runs it on each mutant.",
-			ZH: "每個錯誤寫幾行：建立情況、執行一步、呼叫 `expect`。`go run ./labs check -run TestMutant` 用參考解答執行你的測試，`go run ./labs grade` 則逐一植入錯誤再執行。",
+			ZH: "每個錯誤寫幾行：建立情況、執行一步、呼叫`expect`。`go run ./labs check -run TestMutant`用參考實作執行你的測試，`go run ./labs grade`則逐一植入錯誤再執行。",
 		},
 	}
 )

@@ -8,11 +8,11 @@ var (
 	Running   = lang.Text{EN: "Compiling and running with your code: go run %s", ZH: "用你的程式碼編譯並執行：go run %s"}
 	Ran       = lang.Text{
 		EN: "That ran on your code, as does every `go run` in this workspace. In the clone, the same command runs the reference solution.",
-		ZH: "以上執行的是你的程式碼。在這個工作區裡，每個 `go run` 都是如此；在clone裡執行的則是參考解答。",
+		ZH: "以上執行的是你的程式碼。在這個工作區裡，每個`go run`都是如此；在clone裡執行的則是參考實作。",
 	}
 	RunFailed = lang.Text{
 		EN: "The program failed. Run `go run ./labs check` to find out more. If all checks pass, you lose no points for this. The program expects exactly the behavior of the reference solution, and your solution may differ from it.",
-		ZH: "程式失敗了，`go run ./labs check` 有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考解答完全相同，而你的寫法可能不同。",
+		ZH: "程式失敗了，`go run ./labs check`有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考實作完全相同，而你的寫法可能不同。",
 	}
 )
 

@@ -71,7 +71,7 @@ var (
 	Commands = map[string]lang.Text{
 		"list":   {EN: "list the labs and your progress", ZH: "所有實驗，以及你的進度"},
 		"doctor": {EN: "check this machine and the reference code", ZH: "檢查這台電腦和參考程式碼"},
-		"start":  {EN: "create a workspace for a lab, or for the track (own)", ZH: "為一個實驗或own建立工作區"},
+		"start":  {EN: "create a workspace for a lab, or for the track (own)", ZH: "為一個實驗或own創建工作區"},
 		"next":   {EN: "show the next task and what to read for it", ZH: "下一個任務，以及該先讀什麼"},
 		"check":  {EN: "run the tests and explain the first failure", ZH: "執行測試，說明第一個沒有通過的測試"},
 		"hint":   {EN: "get a hint for the task; repeat for more", ZH: "這個任務的提示；每次多說一點"},
@@ -83,10 +83,10 @@ var (
 		},
 		"question":  {EN: "show your personal trace and the questions about it", ZH: "你專屬的執行記錄，以及相關的問題"},
 		"grade":     {EN: "show your points, or export them for a teaching platform", ZH: "你的分數；也能產生教學平台使用的檔案"},
-		"reveal":    {EN: "compare your passing code with the reference solution", ZH: "通過測試之後，比較你的程式碼和參考解答"},
+		"reveal":    {EN: "compare your passing code with the reference solution", ZH: "通過測試之後，比較你的程式碼和參考實作"},
 		"without":   {EN: "remove a rule to see what it is for", ZH: "拿掉一條規則，看看它有什麼用"},
 		"pack":      {EN: "create the zip file that you hand in", ZH: "產生要繳交的zip檔"},
-		"key":       {EN: "for teachers: create the secret key for a course", ZH: "給教師：建立課程的金鑰"},
+		"key":       {EN: "for teachers: create the secret key for a course", ZH: "給教師：創建課程的金鑰"},
 		"gradebook": {EN: "for teachers: combine all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
 		"export":    {EN: "for teachers: create the autograder zip for Gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
 		"verify":    {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},
@@ -133,7 +133,7 @@ var (
 	}
 	NoWorkspace = lang.Text{
 		EN: "This is not a workspace. Create one with `go run ./labs start LAB DIR`, and change to that directory.",
-		ZH: "這裡不是工作區。請用 `go run ./labs start 實驗 目錄` 建立一個，再切換過去。",
+		ZH: "這裡不是工作區。請用`go run ./labs start 實驗 目錄`創建一個，再切換過去。",
 	}
 	CloneMoved = lang.Text{
 		EN: "This workspace was created from a clone at %s, which is no longer there. Move it back, or put its new path in %s.",
@@ -141,11 +141,11 @@ var (
 	}
 	Renamed = lang.Text{
 		EN: "Files or functions may have been renamed since commit %.7s, when this workspace was created. Either start a new workspace and copy your functions into it, or switch the clone to that commit before you check or grade:\n  git switch --detach %[1]s",
-		ZH: "工作區建立於commit %.7s，之後檔案或函式可能已經改名。請建立新的工作區，把你的函式複製過去；或是把clone切換到那個commit，再檢查和評分：\n  git switch --detach %[1]s",
+		ZH: "工作區創建於commit %.7s，之後檔案或函式可能已經改名。請創建新的工作區，把你的函式複製過去；或是把clone切換到那個commit，再檢查和評分：\n  git switch --detach %[1]s",
 	}
 	NoLab = lang.Text{
 		EN: "There is no lab %q. Run `go run ./labs list` to see all labs.",
-		ZH: "沒有%q這個實驗；`go run ./labs list` 會列出所有實驗。",
+		ZH: "沒有%q這個實驗；`go run ./labs list`會列出所有實驗。",
 	}
 	StartUsage = lang.Text{
 		EN: "usage: go run ./labs start LAB DIR, for example: start 2A ../raft-lab",
@@ -164,12 +164,12 @@ var (
 	NoTest      = lang.Text{EN: "This lab has no test %q.", ZH: "這個實驗沒有%q這個測試。"}
 	VerifyUsage = lang.Text{
 		EN: "Specify a lab, or use -all or -by. For details, run `go run ./labs verify -h`.",
-		ZH: "請指定實驗，或使用-all、-by；請見 `go run ./labs verify -h`。",
+		ZH: "請指定實驗，或使用-all、-by；請見`go run ./labs verify -h`。",
 	}
 	NoFormat = lang.Text{EN: "There is no format %q. The formats are %s.", ZH: "沒有%q這個格式；可以使用%s。"}
 	NoBug    = lang.Text{
 		EN: "There is no planted bug %q. Run `go run ./labs bugs -list` to see them all.",
-		ZH: "沒有%q這個植入的錯誤；`go run ./labs bugs -list` 會列出所有錯誤。",
+		ZH: "沒有%q這個植入的錯誤；`go run ./labs bugs -list`會列出所有錯誤。",
 	}
 )
 
@@ -186,11 +186,11 @@ var (
 	GoCommand    = lang.Text{EN: "go command: %s, %d cores", ZH: "go命令：%s，%d個核心"}
 	Temporary    = lang.Text{EN: "temporary files: %s", ZH: "暫存檔目錄：%s"}
 	Clone        = lang.Text{EN: "clone: %s", ZH: "clone：%s"}
-	ReferenceRun = lang.Text{EN: "lab %s: the reference passes its tests", ZH: "實驗%s：參考解答通過測試"}
+	ReferenceRun = lang.Text{EN: "lab %s: the reference passes its tests", ZH: "實驗%s：參考實作通過測試"}
 
 	Started = lang.Text{
 		EN: "The workspace for lab %s, %s, is ready. Next:\n\n  cd %s\n  go run ./labs check\n\nRead %s first. These are the files that you will edit:",
-		ZH: "實驗%s「%s」的工作區已經建立。接下來：\n\n  cd %s\n  go run ./labs check\n\n請先閱讀%s。你要寫的檔案：",
+		ZH: "實驗%s「%s」的工作區已經創建。接下來：\n\n  cd %s\n  go run ./labs check\n\n請先閱讀%s。你要寫的檔案：",
 	}
 	Read     = lang.Text{EN: "read", ZH: "閱讀"}
 	Write    = lang.Text{EN: "write", ZH: "撰寫"}
@@ -199,12 +199,12 @@ var (
 	AllGreen = lang.Text{EN: "All tasks pass their tests.", ZH: "所有任務的測試都通過了。"}
 	MoreWork = lang.Text{
 		EN: "There are two more ways to earn points. Write your own test in %[1]s/%[2]s, and answer the questions from `go run ./labs question` in %[1]s/%[3]s.",
-		ZH: "另外兩個計分項目：在%[1]s/%[2]s寫自己的測試，並回答 `go run ./labs question` 的問題，答案寫在%[1]s/%[3]s。",
+		ZH: "另外兩個計分項目：在%[1]s/%[2]s寫自己的測試，並回答`go run ./labs question`的問題，答案寫在%[1]s/%[3]s。",
 	}
 	Hint   = lang.Text{EN: "%s, hint %d of %d", ZH: "%s，提示%d（共%d個）"}
 	NoTask = lang.Text{
 		EN: "This lab has no task %q. Run `go run ./labs list` to see its tasks.",
-		ZH: "這個實驗沒有任務%q；`go run ./labs list` 會列出所有任務。",
+		ZH: "這個實驗沒有任務%q；`go run ./labs list`會列出所有任務。",
 	}
 )
 
@@ -214,7 +214,7 @@ var (
 	NotBuilt   = lang.Text{EN: "Your code does not compile:", ZH: "你的程式碼無法編譯："}
 	CheckedAll = lang.Text{
 		EN: "All tests pass, including the checkpoint. Use `go run ./labs run` to see your code in action, `go run ./labs next` to find out how to earn the remaining points, and `go run ./labs reveal` to compare your code with the reference solution.",
-		ZH: "所有測試都通過了，包括綜合測試。`go run ./labs run` 讓你看到自己的程式碼運作，`go run ./labs next` 說明還有哪些分數，`go run ./labs reveal` 比較你的程式碼和參考解答。",
+		ZH: "所有測試都通過了，包括綜合測試。`go run ./labs run`讓你看到自己的程式碼運作，`go run ./labs next`說明還有哪些分數，`go run ./labs reveal`比較你的程式碼和參考實作。",
 	}
 	OnlyThese = lang.Text{
 		EN: "\nOnly these files from your workspace are used, so put any helper functions in them:\n  %s",
@@ -226,7 +226,7 @@ var (
 	}
 	NothingFailed = lang.Text{
 		EN: "No test failed at the last check. Run `go run ./labs check` again.",
-		ZH: "上次檢查沒有失敗的測試。請重新執行 `go run ./labs check`。",
+		ZH: "上次檢查沒有失敗的測試。請重新執行`go run ./labs check`。",
 	}
 
 	Statuses = map[string]lang.Text{
@@ -273,7 +273,7 @@ var (
 	}
 	NotShown = lang.Text{
 		EN: "There is no rule %q, or no program that shows its effect. Run `go run ./labs without` to see the rules that you can remove.",
-		ZH: "沒有%q這條規則，或是沒有命令能顯示它的作用；`go run ./labs without` 會列出可以拿掉的規則。",
+		ZH: "沒有%q這條規則，或是沒有命令能顯示它的作用；`go run ./labs without`會列出可以拿掉的規則。",
 	}
 	SameOutput = lang.Text{EN: "The program's output is the same without this rule.", ZH: "沒有這條規則，程式的輸出仍然相同。"}
 
@@ -301,7 +301,7 @@ var (
 	}
 	PassFirst = lang.Text{
 		EN: "Your own test must pass on the reference solution first. It is compiled with %s, but without the lab's tests:\n%s",
-		ZH: "你自己的測試必須先在參考解答上通過。它和%s一起編譯，不包含實驗本身的測試：\n%s",
+		ZH: "你自己的測試必須先在參考實作上通過。它和%s一起編譯，不包含實驗本身的測試：\n%s",
 	}
 	Survived = lang.Text{
 		EN: "Your own test still passes with the bug %s planted. See %s.",
@@ -319,16 +319,16 @@ var (
 	}
 	WrongAnswer = lang.Text{
 		EN: "%.60q is not the right answer. Run `go run ./labs question` to see the trace again.",
-		ZH: "答案不是%.60q。請看 `go run ./labs question`。",
+		ZH: "答案不是%.60q。請看`go run ./labs question`。",
 	}
 	NotYet = lang.Text{EN: "%s: not shown until it passes `check`", ZH: "%s：通過check之後才會顯示"}
-	Same   = lang.Text{EN: "Your finished tasks are identical to the reference solution.", ZH: "已完成的任務與參考解答相同。"}
+	Same   = lang.Text{EN: "Your finished tasks are identical to the reference solution.", ZH: "已完成的任務與參考實作相同。"}
 )
 
 // These texts are used by the verify and bugs commands.
 var (
 	Proofs = []lang.Text{
-		{EN: "the reference solution earns all points", ZH: "參考解答得到滿分"},
+		{EN: "the reference solution earns all points", ZH: "參考實作得到滿分"},
 		{EN: "the starter code compiles, passes go vet, and earns no points", ZH: "起始程式碼可以編譯、通過go vet，而且沒有分數：全部待完成"},
 		{EN: "emptying one task makes its own tests fail, and no others", ZH: "清空一個任務的程式碼，只有它的測試會失敗"},
 		{

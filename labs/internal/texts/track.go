@@ -20,7 +20,7 @@ var (
 
 	TrackStarted = lang.Text{
 		EN: "Your workspace is ready. Next:\n\n  cd %s\n  go run ./labs next\n\nThe guide:\n  %s",
-		ZH: "工作區已經建立。接下來：\n\n  cd %s\n  go run ./labs next\n\n指南：\n  %s",
+		ZH: "工作區已經創建。接下來：\n\n  cd %s\n  go run ./labs next\n\n指南：\n  %s",
 	}
 	Track       = lang.Text{EN: "%s  %s (about %d hours)", ZH: "%s  %s（約%d小時）"}
 	TrackListed = lang.Text{
@@ -29,7 +29,7 @@ var (
 	}
 	TrackPacked = lang.Text{
 		EN: "Make sure that your node needs only these files: %s\n\n`go run ./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s",
-		ZH: "請確認你的節點只需要這些檔案：%s\n\n`go run ./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s",
+		ZH: "請確認你的節點只需要這些檔案：%s\n\n`go run ./labs grade -lab own.N`會顯示某個階段的分數。請繳交這個檔案：\n  %s",
 	}
 	RunsPassed  = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d次，%.1f秒"}
 	StagePassed = lang.Text{
@@ -53,16 +53,16 @@ var (
 	}
 	OnlyForLabs = lang.Text{
 		EN: "`%s` is only for the labs. On the track, use `check` to test your node and your machine.",
-		ZH: "`%s` 只適用於實驗。在own的各個階段，用 `check` 檢查節點和電腦。",
+		ZH: "`%s`只適用於實驗。在own的各個階段，用`check`檢查節點和電腦。",
 	}
 	NoTrackWorkspace = lang.Text{
 		EN: "Run this command in your workspace for the track. To create one:\n  go run ./labs start own DIR",
-		ZH: "請在own的工作區裡執行這個命令。建立工作區的方法：\n  go run ./labs start own 目錄",
+		ZH: "請在own的工作區裡執行這個命令。創建工作區的方法：\n  go run ./labs start own 目錄",
 	}
 	NoCheck   = lang.Text{EN: "Stage %s has no check %q.", ZH: "階段%s沒有%q這項檢查。"}
 	NoStarter = lang.Text{
 		EN: "There is no language %q. Choose one of %s, or none for an empty workspace.",
-		ZH: "沒有%q這個語言。請從%s之中選擇，或用none建立空的工作區。",
+		ZH: "沒有%q這個語言。請從%s之中選擇，或用none創建空的工作區。",
 	}
 	NoNodeLine = lang.Text{
 		EN: "Write one line in %s: either your language (%s), or the command that starts your node.",

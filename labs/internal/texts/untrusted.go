@@ -23,9 +23,9 @@ var (
 	Ignored   = lang.Text{EN: "Your changes to %.200q are not graded.", ZH: "你在%.200q所做的修改不列入評分。"}
 	PackAgain = lang.Text{
 		EN: "Fix this, run `go run ./labs check`, and then hand in the file that `go run ./labs pack` creates.",
-		ZH: "請修正後執行 `go run ./labs check`，再繳交 `go run ./labs pack` 產生的檔案。",
+		ZH: "請修正後執行`go run ./labs check`，再繳交`go run ./labs pack`產生的檔案。",
 	}
-	KeepPackage = lang.Text{EN: "Do not change the `package …` line.", ZH: "請不要修改 `package …` 那一行。"}
+	KeepPackage = lang.Text{EN: "Do not change the `package …` line.", ZH: "請不要修改`package …`那一行。"}
 	RunItAgain  = lang.Text{
 		EN: "To reproduce this in your workspace: go run ./labs check -run %s",
 		ZH: "在工作區重新執行：go run ./labs check -run %s",
@@ -40,7 +40,7 @@ var (
 	}
 	HiddenFailed = lang.Text{
 		EN: "%s does not pass. Its output is not shown, because it would reveal the seed. Run `go run ./labs check`, and then try some seeds of your own:\n  go test ./%s -run %[1]s -lab.seed=1000",
-		ZH: "%s沒有通過。輸出會洩漏種子，所以不顯示。請先執行 `go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s -lab.seed=1000",
+		ZH: "%s沒有通過。輸出會洩漏種子，所以不顯示。請先執行`go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s -lab.seed=1000",
 	}
 )
 

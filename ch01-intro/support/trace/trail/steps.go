@@ -47,9 +47,9 @@ var steps = map[hop.Step]description{
 	hop.Proposed: {
 		meaning: lang.Text{
 			EN: "The request now has an ID. This goroutine sends the proposal over a channel to the raft node, and waits on another channel, which is registered under that ID.",
-			ZH: "請求得到編號。這個goroutine經由channel把提議交給raft節點，再從另一個channel等待結果；那個channel以請求編號登記。",
+			ZH: "請求得到編號。這個goroutine經由channel把提案交給raft節點，再從另一個channel等待結果；那個channel以請求編號登記。",
 		},
-		label: lang.Text{EN: "propose", ZH: "提議"},
+		label: lang.Text{EN: "propose", ZH: "提案"},
 		layer: "server",
 		walk:  "8.2.2",
 	},
@@ -268,7 +268,7 @@ var steps = map[hop.Step]description{
 		meaning: lang.Text{
 			EN: "The server creates a watcher in its store. From now on, this goroutine serves the stream " +
 				"and waits for a client to write the key.",
-			ZH: "伺服器建立一個watcher。從現在起，這個goroutine負責這條stream，等待客戶端寫入這個鍵。",
+			ZH: "伺服器創建一個watcher。從現在起，這個goroutine負責這條stream，等待客戶端寫入這個鍵。",
 		},
 		layer: "gRPC",
 		walk:  "6.2.2",
