@@ -11,9 +11,9 @@ import (
 
 func TestTheComparisonOfLanguagesCanFail(t *testing.T) {
 	for chinese, want := range map[string]string{
-		"- 呼叫`Tick`。":   "",
+		"- 呼叫`Tick`。":    "",
 		"- Call `Tick`.": "not in both languages",
-		"呼叫`Tick`。":     "headings or lists differ",
+		"呼叫`Tick`。":      "headings or lists differ",
 		"- 呼叫它。":         "only one language has `Tick`",
 		"- 呼叫: `Tick`":   "half-width punctuation: 叫:",
 	} {
