@@ -37,7 +37,7 @@ var (
 		},
 		{
 			EN: "Write a few lines for each mutant: set up the situation, take one step, and call `expect`. `go run ./labs check -run TestMutant` runs your test on the reference solution, and `go run ./labs grade` runs it on each mutant.",
-			ZH: "每個錯誤寫幾行：建立情況、執行一步、呼叫`expect`。`go run ./labs check -run TestMutant`用參考實作執行你的測試，`go run ./labs grade`則逐一植入錯誤再執行。",
+			ZH: "每個缺陷寫幾行：構造場景、執行一步、呼叫`expect`。`go run ./labs check -run TestMutant`用參考實作執行你的測試，`go run ./labs grade`則逐一植入錯誤再執行。",
 		},
 	}
 )
