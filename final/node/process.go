@@ -255,51 +255,51 @@ func (s *Status) hasEntryWithoutTerm() bool {
 var (
 	noJSON = lang.Text{
 		EN: "The node wrote %.200q, which is not a JSON object. Standard output is for effects, so write your log to standard error.",
-		ZH: "它寫出%.200q，這不是JSON物件。標準輸出只用來寫效果，日誌訊息請寫到標準錯誤。",
+		ZH: "節點輸出了%.200q，這不是JSON物件。標準輸出只能用來寫動作，除錯資訊要寫到標準錯誤。",
 	}
 	wrongJSON = lang.Text{
 		EN: "The node wrote %.300s, which is not a valid effect: %.200v.",
-		ZH: "它寫出%.300s，這不是合法的效果：%.200v。",
+		ZH: "節點輸出了%.300s，這不是合法的動作：%.200v。",
 	}
 	notOne = lang.Text{
 		EN: "The node wrote %.300s. Each line must contain exactly one effect.",
-		ZH: "它寫出%.300s。每一行必須恰好有一個效果。",
+		ZH: "節點輸出了%.300s。每一行必須有且只有一個動作。",
 	}
 	noPeer = lang.Text{
 		EN: "The node wrote %.300s. A message must have a body and be addressed to one of the peers %v.",
-		ZH: "它寫出%.300s。訊息必須有body，而且只能送給%v之中的節點。",
+		ZH: "節點輸出了%.300s。訊息必須帶有body，接收方必須是%v中的某個節點。",
 	}
 	afterDone = lang.Text{
 		EN: "After the line \"done\", the node wrote %.200q. It must wait for the next event.",
-		ZH: "它在done那一行之後又寫出%.200q。它必須等待下一個事件。",
+		ZH: "節點輸出done之後，又輸出了%.200q。done之後必須等待下一個事件。",
 	}
 	halfLine = lang.Text{
 		EN: "The node wrote %.200q, but did not finish the line.",
-		ZH: "它寫出%.200q，卻沒有結束這一行。",
+		ZH: "節點輸出了%.200q，但末尾沒有換行。",
 	}
-	exits = lang.Text{EN: "The node exited unexpectedly (%s).", ZH: "它自己結束了（%s）。"}
+	exits = lang.Text{EN: "The node exited unexpectedly (%s).", ZH: "節點意外退出（%s）。"}
 	hangs = lang.Text{
 		EN: "The node did not write the line \"done\" within %v. Is it stuck in a loop, or did it forget to flush its output?",
-		ZH: "它沒有在%v之內寫出done那一行。是陷入無窮迴圈，還是沒有flush輸出？",
+		ZH: "節點在%v內沒有輸出done。是陷入了無窮迴圈，還是忘了flush？",
 	}
 	wrongFileOp = lang.Text{
 		EN: "The node wrote %.300s. The op must be one of %v, the offset must not be negative, and a file name may contain only a-z, 0-9, _, . and -.",
-		ZH: "它寫出%.300s。op必須是%v之一，offset不能是負數，檔名只能有a-z、0-9、_、.和-。",
+		ZH: "節點輸出了%.300s。op必須是%v之一，offset不能是負數，檔名只能包含小寫字母、數字、「_」、「.」和「-」。",
 	}
 	wrongStatus = lang.Text{
 		EN: "The node wrote %.300s. The role must be one of %v, the leader must be a node or 0, and no number may be negative.",
-		ZH: "它寫出%.300s。role必須是%v之一，leader必須是某個節點或0，數字不能是負數。",
+		ZH: "節點輸出了%.300s。role必須是%v之一，leader必須是某個節點的編號或0，各個數字都不能是負數。",
 	}
 	termZero = lang.Text{
 		EN: "The node wrote %.300s. Entries and snapshots must have a term of at least 1. If your log has a dummy entry at index 0, leave it out.",
-		ZH: "它寫出%.300s。條目和快照的任期至少是1；索引0的佔位條目不要列出。",
+		ZH: "節點輸出了%.300s。條目和快照的任期至少是1。如果你的日誌在索引0放了佔位條目，不要把它列出來。",
 	}
 	tooManyBytes = lang.Text{
 		EN: "The node wrote more than %d MiB for one event. Its last line began with %.100q.",
-		ZH: "它為一個事件寫出超過%d MiB，最後是%.100q。",
+		ZH: "節點處理一個事件時，輸出超過了%d MiB。最後一行的開頭是%.100q。",
 	}
 	tooManyEffects = lang.Text{
 		EN: "The node wrote more than %d effects for one event.",
-		ZH: "它為一個事件寫出超過%d個效果。",
+		ZH: "節點處理一個事件時，輸出的動作超過了%d個。",
 	}
 )

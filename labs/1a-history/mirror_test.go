@@ -20,7 +20,7 @@ func TestMirrors(t *testing.T) {
 	seeds.Each(20, 12, func(seed uint64, _ int) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		s := &store{model.New(), explain.Begin(explain.Silent(t))}
-		s.Tell(lang.Text{EN: "a new store, %s", ZH: "全新的store，%s"}, seeds.Replay(seed))
+		s.Tell(lang.Text{EN: "a new store, %s", ZH: "創建一個空的儲存，%s"}, seeds.Replay(seed))
 		w, mirror := s.watch("a", "z", 1), make([]*mvccpb.KeyValue, keys)
 		w.Request.PrevKv = true
 		for range 4 {
@@ -30,7 +30,7 @@ func TestMirrors(t *testing.T) {
 			for w.Next <= s.Rev() {
 				s.follow(w, mirror)
 			}
-			expect(s, ruleMirror, lang.Text{EN: "keys of the client", ZH: "客戶端的鍵"}, s.read(0), show(mirror...))
+			expect(s, ruleMirror, lang.Text{EN: "keys of the client", ZH: "客戶端的副本"}, s.read(0), show(mirror...))
 			if s.Compacted() < s.Rev() && rnd.IntN(2) == 0 {
 				s.compact(s.Rev())
 			}
@@ -55,7 +55,7 @@ func (s *store) request(rnd *rand.Rand) {
 		version := rnd.Int64N(2)
 		want := s.get(key).GetVersion() == version
 		what := explain.Sprintf(lang.Text{EN: "version of %s = %d, put %[1]s and d", ZH: "%s的version = %d，就寫入%[1]s和d"}, key, version)
-		expect(s, ruleEvery, lang.Text{EN: "succeeded", ZH: "比較成立"}, want, s.succeeds(what, versionIs(key, "", version), putOp(key, value), putOp("d", value)))
+		expect(s, ruleEvery, lang.Text{EN: "succeeded", ZH: "條件是否成立"}, want, s.succeeds(what, versionIs(key, "", version), putOp(key, value), putOp("d", value)))
 	default:
 		version := s.get(key).GetVersion()
 		s.put(key, value)
@@ -68,7 +68,7 @@ func (s *store) follow(w *model.Watcher, mirror []*mvccpb.KeyValue) {
 	s.T.Helper()
 	from := w.Next
 	events := s.events(w)
-	expect(s, ruleNext, lang.Text{EN: "Next has grown", ZH: "Next變大了"}, true, w.Next > from)
+	expect(s, ruleNext, lang.Text{EN: "Next has grown", ZH: "Next是否變大"}, true, w.Next > from)
 	for i, e := range events {
 		at, rev := e.Kv.Key[0]-'a', e.Kv.ModRevision
 		expect(s, rulePrevious, explain.Sprintf(lang.Text{EN: "PrevKv of %s", ZH: "%s的PrevKv"}, changes(events[i:i+1])), show(mirror[at]), show(e.PrevKv))
@@ -76,7 +76,7 @@ func (s *store) follow(w *model.Watcher, mirror []*mvccpb.KeyValue) {
 			mirror[at] = nil
 		}
 		if i == len(events)-1 || events[i+1].Kv.ModRevision != rev {
-			expect(s, ruleMirror, explain.Sprintf(lang.Text{EN: "keys of the client at revision %d", ZH: "客戶端在revision %d時的鍵"}, rev), s.read(rev), show(mirror...))
+			expect(s, ruleMirror, explain.Sprintf(lang.Text{EN: "keys of the client at revision %d", ZH: "重放到revision %d時客戶端的副本"}, rev), s.read(rev), show(mirror...))
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestAPutBeginsOrContinuesAGeneration(t *testing.T) {
 	s.put("a", "z")
 	expect(s, ruleGeneration, lang.Text{EN: "an existing key", ZH: "已存在的鍵"}, "a=z (create 2, mod 8, version 4)", show(s.get("a")))
 	s.put("b", "y")
-	expect(s, ruleGeneration, lang.Text{EN: "a key that was deleted", ZH: "刪除過的鍵"}, "b=y (create 9, mod 9, version 1)", show(s.get("b")))
+	expect(s, ruleGeneration, lang.Text{EN: "a key that was deleted", ZH: "刪除後重建的鍵"}, "b=y (create 9, mod 9, version 1)", show(s.get("b")))
 }
 
 func TestThePutsOfATransactionHaveOneRevision(t *testing.T) {
@@ -31,8 +31,8 @@ func TestAPutDoesNotChangeThePast(t *testing.T) {
 	s := example(t)
 	past := s.Timeline()
 	r := &pb.PutRequest{Key: []byte("a"), Value: []byte("v"), PrevKv: true}
-	previous := s.do(r, lang.Text{EN: "put a = v, with PrevKv", ZH: "寫入a = v，設定PrevKv"}).(*pb.PutResponse).PrevKv
-	s.Tell(lang.Text{EN: "the client overwrites the bytes of its request and of the response", ZH: "客戶端覆寫請求和回覆裡的位元組"})
+	previous := s.do(r, lang.Text{EN: "put a = v, with PrevKv", ZH: "寫入a = v，PrevKv為true"}).(*pb.PutResponse).PrevKv
+	s.Tell(lang.Text{EN: "the client overwrites the bytes of its request and of the response", ZH: "客戶端改寫了請求和回應中的位元組"})
 	clear(r.Key)
 	clear(r.Value)
 	clear(previous.GetValue())
@@ -47,21 +47,21 @@ func (s *store) expectHistory(want string) {
 func TestTheResponseToAPut(t *testing.T) {
 	s := example(t)
 	r := s.put("a", "v")
-	expect(s, ruleResponse, lang.Text{EN: "revision in the header", ZH: "Header裡的revision"}, 7, r.GetHeader().GetRevision())
+	expect(s, ruleResponse, lang.Text{EN: "revision in the header", ZH: "Header中的revision"}, 7, r.GetHeader().GetRevision())
 	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
-	r = s.do(&pb.PutRequest{Key: []byte("a"), PrevKv: true}, lang.Text{EN: "put a, with PrevKv", ZH: "寫入a，設定PrevKv"}).(*pb.PutResponse)
+	r = s.do(&pb.PutRequest{Key: []byte("a"), PrevKv: true}, lang.Text{EN: "put a, with PrevKv", ZH: "寫入a，PrevKv為true"}).(*pb.PutResponse)
 	expect(s, ruleResponse, "PrevKv", "a=v (create 2, mod 7, version 4)", show(r.PrevKv))
-	r = s.do(&pb.PutRequest{Key: []byte("b"), PrevKv: true}, lang.Text{EN: "put b, with PrevKv", ZH: "寫入b，設定PrevKv"}).(*pb.PutResponse)
+	r = s.do(&pb.PutRequest{Key: []byte("b"), PrevKv: true}, lang.Text{EN: "put b, with PrevKv", ZH: "寫入b，PrevKv為true"}).(*pb.PutResponse)
 	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
 }
 
 func TestAPutCanKeepValueOrLease(t *testing.T) {
 	s := example(t)
 	state := func() string { return fmt.Sprintf("value %s, lease %d", s.get("a").GetValue(), s.get("a").GetLease()) }
-	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "創建租約9"})
-	s.do(&pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，使用租約9，設定IgnoreValue"})
+	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "申請租約9"})
+	s.do(&pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，帶上租約9，IgnoreValue為true"})
 	expect(s, ruleKeep, "a", "value z, lease 9", state())
-	s.do(&pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，設定IgnoreLease"})
+	s.do(&pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，IgnoreLease為true"})
 	expect(s, ruleKeep, "a", "value v, lease 9", state())
 	s.put("a", "w")
 	expect(s, ruleKeep, "a", "value w, lease 0", state())

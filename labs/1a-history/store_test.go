@@ -26,7 +26,7 @@ var expect = explain.Expect
 func start(t testing.TB) *store {
 	t.Helper()
 	s := &store{model.New(), explain.Begin(t)}
-	s.Tell(lang.Text{EN: "a new store, at revision 1", ZH: "全新的store，revision是1"})
+	s.Tell(lang.Text{EN: "a new store, at revision 1", ZH: "創建一個空的儲存，revision是1"})
 	return s
 }
 
@@ -41,7 +41,7 @@ func example(t testing.TB) *store {
 		written("a", "z", 2, 5, 3),
 		deleted("b", 6),
 	}
-	s.Tell(lang.Text{EN: "it gets this history:\n%s", ZH: "它的歷史如下：\n%s"}, strings.TrimSpace(s.Timeline()))
+	s.Tell(lang.Text{EN: "it gets this history:\n%s", ZH: "給它填入這段歷史：\n%s"}, strings.TrimSpace(s.Timeline()))
 	return s
 }
 
@@ -169,7 +169,7 @@ func (s *store) events(w *model.Watcher) []*mvccpb.Event {
 	s.Tell(lang.Text{EN: "Events is called with Next = %d", ZH: "呼叫Events，Next = %d"}, w.Next)
 	events, next, err := s.Events(*w)
 	expect(s, ruleEnded, lang.Text{EN: "error", ZH: "錯誤"}, nil, err)
-	expect(s, ruleNext, lang.Text{EN: "the returned watcher has its Request", ZH: "傳回的watcher保有Request"}, true, next.Request != nil)
+	expect(s, ruleNext, lang.Text{EN: "the returned watcher has its Request", ZH: "傳回的watcher是否保留了Request"}, true, next.Request != nil)
 	*w = next
 	return events
 }

@@ -15,7 +15,7 @@ func TestAWatchGetsTheChangesOfItsKeys(t *testing.T) {
 	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "3 PUT a, 5 PUT a", changes(s.events(s.watch("a", "", 3))))
 	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "4 PUT c, 4 PUT b, 6 DELETE b", changes(s.events(s.watch("b", "z", 1))))
 	w := s.watch("b", "", 1)
-	s.Tell(lang.Text{EN: "the watch has the filter NOPUT", ZH: "這個watch的過濾條件是NOPUT"})
+	s.Tell(lang.Text{EN: "the watch has the filter NOPUT", ZH: "這個watch帶有過濾條件NOPUT，即不接收put事件"})
 	w.Request.Filters = []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT}
 	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "6 DELETE b", changes(s.events(w)))
 }
@@ -47,9 +47,9 @@ func TestAnEventHasThePreviousValue(t *testing.T) {
 		s.Tell(lang.Text{EN: "PrevKv of the request is %t", ZH: "請求的PrevKv是%t"}, wanted)
 		w.Request.PrevKv = wanted
 		events := s.events(w)
-		expect(s, ruleEvents, lang.Text{EN: "there are events", ZH: "有事件"}, true, len(events) > 0)
+		expect(s, ruleEvents, lang.Text{EN: "there are events", ZH: "是否有事件"}, true, len(events) > 0)
 		text, past := show(events[0].PrevKv), s.Timeline()
-		s.Tell(lang.Text{EN: "the client overwrites the bytes of the first event", ZH: "客戶端覆寫第一個事件裡的位元組"})
+		s.Tell(lang.Text{EN: "the client overwrites the bytes of the first event", ZH: "客戶端改寫了第一個事件中的位元組"})
 		clear(events[0].Kv.Value)
 		clear(events[0].PrevKv.GetValue())
 		s.expectHistory(past)

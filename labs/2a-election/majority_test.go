@@ -21,12 +21,12 @@ func TestAMajorityMakesALeader(t *testing.T) {
 			s.campaigns(3)
 			needed := map[int]int{2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4}[n]
 			for votes := 1; votes < needed; votes++ { // its own is the first
-				expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票（共%d票）時的角色"}, votes, n), paper.Candidate, s.Status().Role)
+				expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票時的角色（共%d個節點）"}, votes, n), paper.Candidate, s.Status().Role)
 				s.vote(uint64(votes)+1, true)
 			}
-			expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票（共%d票）時的角色"}, needed, n), paper.Leader, s.Status().Role)
+			expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票時的角色（共%d個節點）"}, needed, n), paper.Leader, s.Status().Role)
 			expect(s, ruleWin, lang.Text{EN: "term", ZH: "任期"}, 4, s.Status().Term)
-			expect(s, ruleWin, lang.Text{EN: "leader", ZH: "Leader"}, 1, s.Status().Leader)
+			expect(s, ruleWin, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 1, s.Status().Leader)
 		})
 	}
 }
@@ -52,17 +52,17 @@ func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	s.vote(3, true)
 	out := s.Output()
 	st := s.Status()
-	expect(s, ruleLeader, lang.Text{EN: "last entry index/term", ZH: "最後一個條目的索引／任期"}, "3/t2", fmt.Sprintf("%d/t%d", st.LastIndex, st.LastTerm))
+	expect(s, ruleLeader, lang.Text{EN: "last entry index/term", ZH: "最後一個條目"}, "3/t2", fmt.Sprintf("%d/t%d", st.LastIndex, st.LastTerm))
 	e, _ := s.EntryAt(3)
-	expect(s, ruleLeader, lang.Text{EN: "its command", ZH: "這個條目的命令"}, "none", map[bool]string{true: "none", false: fmt.Sprintf("%q", e.Command)}[e.Command == nil])
+	expect(s, ruleLeader, lang.Text{EN: "its command", ZH: "這個條目的內容（none表示空）"}, "none", map[bool]string{true: "none", false: fmt.Sprintf("%q", e.Command)}[e.Command == nil])
 	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
-	expect(s, ruleLeader, lang.Text{EN: "AppendEntries to", ZH: "AppendEntries的收件者"}, []uint64{2, 3}, servers.Receivers(heartbeats))
+	expect(s, ruleLeader, lang.Text{EN: "AppendEntries to", ZH: "AppendEntries的接收方"}, []uint64{2, 3}, servers.Receivers(heartbeats))
 	s.EachPeer(func(id, next, match uint64) {
 		expect(s, rulePeers, explain.Sprintf(lang.Text{EN: "matchIndex of %d", ZH: "節點%d的matchIndex"}, id), 0, match)
 	})
 	for _, m := range heartbeats {
 		a := m.Body.(*paper.AppendEntries)
-		expect(s, rulePeers, lang.Text{EN: "previous entry in the first AppendEntries", ZH: "第一個AppendEntries所指的前一個條目"}, "2/t1", fmt.Sprintf("%d/t%d", a.PrevLogIndex, a.PrevLogTerm))
+		expect(s, rulePeers, lang.Text{EN: "previous entry in the first AppendEntries", ZH: "第一個AppendEntries中的PrevLogIndex和PrevLogTerm"}, "2/t1", fmt.Sprintf("%d/t%d", a.PrevLogIndex, a.PrevLogTerm))
 	}
 }
 
@@ -80,7 +80,7 @@ func (s *server) acknowledge(match uint64) (reads int) {
 	s.Ticks(s.HeartbeatTicks)
 	out := s.Output()
 	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
-	expect(s, ruleLeader, lang.Text{EN: "AppendEntries are sent", ZH: "送出了AppendEntries"}, true, len(heartbeats) > 0)
+	expect(s, ruleLeader, lang.Text{EN: "AppendEntries are sent", ZH: "是否發出了AppendEntries"}, true, len(heartbeats) > 0)
 	stamp := heartbeats[len(heartbeats)-1].Body.(*paper.AppendEntries).Stamp
 	s.Receive(3, s.Status().Term, &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: stamp})
 	return len(out.Reads) + len(s.Output().Reads)
@@ -88,7 +88,7 @@ func (s *server) acknowledge(match uint64) (reads int) {
 
 func (s *server) read() {
 	s.T.Helper()
-	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端要求線性一致的讀取"})
+	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端發起一個線性一致讀"})
 	require.NoError(s.T, s.Read(1))
 }
 
@@ -105,8 +105,8 @@ func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
 	s.Receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
 	s.wins()
 	s.read()
-	expect(s, ruleTermStart, lang.Text{EN: "reads answered before entry 3 is committed", ZH: "條目3提交之前回覆的讀取數"}, 0, s.acknowledge(2))
-	expect(s, ruleTermStart, lang.Text{EN: "reads answered after entry 3 is committed", ZH: "條目3提交之後回覆的讀取數"}, 1, s.acknowledge(3))
+	expect(s, ruleTermStart, lang.Text{EN: "reads answered before entry 3 is committed", ZH: "條目3提交之前，得到結果的讀請求數"}, 0, s.acknowledge(2))
+	expect(s, ruleTermStart, lang.Text{EN: "reads answered after entry 3 is committed", ZH: "條目3提交之後，得到結果的讀請求數"}, 1, s.acknowledge(3))
 }
 
 func TestASecondLeadershipResetsThePeers(t *testing.T) {
@@ -121,5 +121,5 @@ func TestASecondLeadershipResetsThePeers(t *testing.T) {
 	})
 	s.read()
 	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
-	expect(s, rulePeers, lang.Text{EN: "reads answered without a reply to a later heartbeat", ZH: "之後的心跳還沒得到回覆，就已回覆的讀取數"}, 0, len(s.Output().Reads))
+	expect(s, rulePeers, lang.Text{EN: "reads answered without a reply to a later heartbeat", ZH: "新一輪心跳還沒有回應時，得到結果的讀請求數"}, 0, len(s.Output().Reads))
 }

@@ -11,78 +11,78 @@ import (
 var (
 	ruleTimeout = explain.Rule(lang.Text{
 		EN: "election timeout: a follower starts an election when a full election timeout passes without it hearing from the leader or granting a vote, and not before (Raft Figure 2, Followers 2; §5.2; book §2.1)",
-		ZH: "選舉逾時：Follower在整段選舉逾時內沒有收到Leader的訊息，也沒有投票，才會參選（Raft論文圖2，Followers 2；§5.2；書中§2.1）",
+		ZH: "選舉逾時：Follower在整整一個選舉逾時內既沒有收到Leader的訊息，也沒有投票，就要發起選舉，但不能提前（Raft論文圖2，Followers 2；§5.2；書中§2.1）",
 	})
 	ruleBegin = explain.Rule(lang.Text{
 		EN: "starting an election: increment the term, vote for yourself, reset the timer, and ask all other servers for their votes (Raft Figure 2, Candidates 1; book §2.1)",
-		ZH: "發起選舉：任期加一、投給自己、重設計時器、向其他所有節點要求投票（Raft論文圖2，Candidates 1；書中§2.1）",
+		ZH: "發起選舉：任期加一，投自己一票，重置計時器，再向其他所有節點拉票（Raft論文圖2，Candidates 1；書中§2.1）",
 	})
 	ruleNoTransfer = explain.Rule(lang.Text{
 		EN: "no transfer: an election caused by a timeout must not be marked as a leadership transfer (dissertation §4.2.3; book §2.5.4)",
-		ZH: "不是Leader轉移：逾時引起的選舉，並不是Leader要求的（Raft博士論文§4.2.3；書中§2.5.4）",
+		ZH: "不是Leader轉移：逾時引起的選舉不能標記為Leader轉移（Raft博士論文§4.2.3；書中§2.5.4）",
 	})
 	ruleAgain = explain.Rule(lang.Text{
 		EN: "try again: a candidate that times out starts a new election in a new term (Raft Figure 2, Candidates 4)",
-		ZH: "重新選舉：Candidate逾時之後，用新的任期再選一次（Raft論文圖2，Candidates 4）",
+		ZH: "重新選舉：Candidate逾時之後，要在新的任期再選一次（Raft論文圖2，Candidates 4）",
 	})
 	rulePreVote = explain.Rule(lang.Text{
 		EN: "PreVote: ask first, and do not change the term or the vote until a majority says that it would vote for you (dissertation §9.6; book §2.5.3)",
-		ZH: "PreVote：先詢問；多數節點表示願意投票之前，任期和投票都不改變（Raft博士論文§9.6；書中§2.5.3）",
+		ZH: "預投票：先問其他節點願不願意選自己；多數派同意之前，任期和投票都不能變（Raft博士論文§9.6；書中§2.5.3）",
 	})
 	ruleSaved = explain.Rule(lang.Text{
 		EN: "persistent state: the term and the vote must be on disk before any message that depends on them is sent (Raft Figure 2, State)",
-		ZH: "持久狀態：任期和投票先寫入磁碟，依賴它們的訊息才可以送出（Raft論文圖2，State）",
+		ZH: "先落盤：任期和投票落盤之後，才能拉票或者回應拉票（Raft論文圖2，State）",
 	})
 	ruleAnswer = explain.Rule(lang.Text{
 		EN: "one reply: the candidate gets exactly one reply, even if the vote is refused (Raft Figure 2, RequestVote RPC)",
-		ZH: "回覆一次：不論同意或拒絕，都要回覆Candidate一次（Raft論文圖2，RequestVote RPC）",
+		ZH: "回應一次：不管同意還是拒絕，都要給Candidate一個回應，而且只給一個（Raft論文圖2，RequestVote RPC）",
 	})
 	ruleOneVote = explain.Rule(lang.Text{
 		EN: "one vote per term: a server votes for at most one candidate in each term, on a first-come, first-served basis (Raft §5.2; Figure 2, RequestVote 2)",
-		ZH: "每個任期一票：節點在一個任期內最多投給一個Candidate，先到先得（Raft論文§5.2；圖2，RequestVote 2）",
+		ZH: "一個任期一票：節點在一個任期內最多投給一個Candidate，先到先得（Raft論文§5.2；圖2，RequestVote 2）",
 	})
 	ruleNewTerm = explain.Rule(lang.Text{
 		EN: "a new term, a new vote: a vote cast in an earlier term does not count (Raft §5.1)",
-		ZH: "新任期重新投票：先前任期投過的票不算（Raft論文§5.1）",
+		ZH: "新任期重新投票：以前的任期投過票，不影響本任期再投（Raft論文§5.1）",
 	})
 	ruleUpTo = explain.Rule(lang.Text{
 		EN: "up-to-date: the candidate's last entry must have a later term than the voter's, or the same term and an index that is at least as high (Raft §5.4.1)",
-		ZH: "日誌夠新：Candidate最後一個條目的任期較大；或是任期相同，而索引至少一樣大（Raft論文§5.4.1）",
+		ZH: "日誌夠新：先比最後一個條目的任期，任期相同再比索引；Candidate的日誌不比本節點的舊，才能得到這一票（Raft論文§5.4.1）",
 	})
 	ruleTimer = explain.Rule(lang.Text{
 		EN: "granting a vote resets the election timer (Raft Figure 2, Followers 2)",
-		ZH: "投出一票之後，要重設選舉計時器（Raft論文圖2，Followers 2）",
+		ZH: "投出贊成票之後，要重置選舉計時器（Raft論文圖2，Followers 2）",
 	})
 	ruleDisrupt = explain.Rule(lang.Text{
 		EN: "no disruption: with CheckQuorum, a server that still hears from a leader (s.disrupts) grants no new vote, but it does repeat a vote that it has already given (dissertation §4.2.3)",
-		ZH: "不干擾Leader：啟用CheckQuorum時，還收得到Leader訊息的節點（s.disrupts）不投出新的票，但已經投過的票仍然再次同意（Raft博士論文§4.2.3）",
+		ZH: "不干擾Leader：啟用CheckQuorum時，如果Leader應該還活著（s.disrupts傳回true），就不投新的票；已經得到這一票的Candidate再來問，仍然同意（Raft博士論文§4.2.3）",
 	})
 	ruleWin = explain.Rule(lang.Text{
 		EN: "majority: a candidate becomes leader with the votes of more than half of all servers, including its own (Raft Figure 2, Candidates 2)",
-		ZH: "多數：連同自己的一票，得到超過半數節點的票就當選（Raft論文圖2，Candidates 2）",
+		ZH: "多數派：算上自己的一票，得票超過節點總數的一半，Candidate就當選（Raft論文圖2，Candidates 2）",
 	})
 	ruleOnce = explain.Rule(lang.Text{
 		EN: "each server counts once: a duplicated reply is not a second vote, and a refusal is not a vote at all (Raft §5.2)",
-		ZH: "每個節點只算一票：重複的訊息不是第二票，拒絕也不算票（Raft論文§5.2）",
+		ZH: "每個節點只算一票：重複的回應不能重複計票，反對票也不能算進去（Raft論文§5.2）",
 	})
 	ruleLeader = explain.Rule(lang.Text{
 		EN: "a new leader sends AppendEntries immediately, and its first entry is empty: before sending, it sets every peer's nextIndex to the index of that entry (Raft Figure 2, Leaders 1; §8)",
-		ZH: "新Leader立刻送出AppendEntries，它的第一個條目是空的；送出之前，先把每個peer的nextIndex設為這個條目的索引（Raft論文圖2，Leaders 1；§8）",
+		ZH: "新Leader要追加一個空條目，並立即發出AppendEntries：發出之前，先把每個peer的nextIndex設為空條目的索引（Raft論文圖2，Leaders 1；§8）",
 	})
 	rulePeers = explain.Rule(lang.Text{
 		EN: "peers are reset: after each election, nextIndex is the index of the empty entry, matchIndex is 0, and earlier replies (acked) no longer count (Raft Figure 2, State on leaders)",
-		ZH: "重設peers：每次當選後，nextIndex是空條目的索引，matchIndex是0，先前的回覆（acked）都不算（Raft論文圖2，State on leaders）",
+		ZH: "重置peer：每次當選後，都要把nextIndex設為空條目的索引，並把matchIndex和acked清零（Raft論文圖2，State on leaders）",
 	})
 	ruleHeard = explain.Rule(lang.Text{
 		EN: "time to reply: a new leader sets each peer's heardAt to s.clock; otherwise CheckQuorum makes it step down before any reply can arrive (dissertation §6.2)",
-		ZH: "留時間等回覆：新Leader要把每個peer的heardAt設為s.clock，否則回覆還沒到，CheckQuorum就會讓它退位（Raft博士論文§6.2）",
+		ZH: "留出等回應的時間：新Leader要把每個peer的heardAt設為s.clock，否則回應還沒到，CheckQuorum就讓它退位了（Raft博士論文§6.2）",
 	})
 	ruleTermStart = explain.Rule(lang.Text{
 		EN: "reads wait for the empty entry: s.termStart must be that entry's index, because the leader does not know which entries are committed until that one is (Raft §8; book §2.5.2)",
-		ZH: "讀取要等空條目：s.termStart是它的索引；它提交之前，Leader不知道哪些條目已經提交（Raft論文§8；書中§2.5.2）",
+		ZH: "讀請求要等空條目提交：把空條目的索引記在s.termStart中；在它提交之前，Leader還不知道哪些條目已經提交（Raft論文§8；書中§2.5.2）",
 	})
 	ruleRefused = explain.Rule(lang.Text{
 		EN: "timer after a refusal: the timer does not restart, or a candidate that cannot win would keep the others from campaigning (Raft Figure 2, Followers 2)",
-		ZH: "拒絕後的計時器：不重新計時，否則一個無法當選的Candidate會讓其他節點一直不能參選（Raft論文圖2，Followers 2）",
+		ZH: "拒絕時不重置計時器：否則一個無法當選的Candidate反覆拉票，其他節點就一直沒有機會參選（Raft論文圖2，Followers 2）",
 	})
 )

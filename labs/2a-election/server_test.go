@@ -43,9 +43,9 @@ func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, aft
 	s.Receive(from, term, ask)
 	out := s.Output()
 	replies, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
-	expect(s, ruleAnswer, lang.Text{EN: "RequestVoteReply to", ZH: "RequestVoteReply的收件者"}, []uint64{from}, servers.Receivers(replies))
+	expect(s, ruleAnswer, lang.Text{EN: "RequestVoteReply to", ZH: "RequestVoteReply的接收方"}, []uint64{from}, servers.Receivers(replies))
 	granted = replies[0].Body.(*paper.RequestVoteReply).VoteGranted
-	s.Tell(lang.Text{EN: "server 1 answers: %v", ZH: "節點1回覆：%v"}, replies[0].Body)
+	s.Tell(lang.Text{EN: "server 1 answers: %v", ZH: "節點1回應：%v"}, replies[0].Body)
 	return granted, afterSave
 }
 

@@ -17,11 +17,11 @@ func TestAFollowerWithoutALeaderCampaigns(t *testing.T) {
 	s.Ticks(1)
 	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
 	expect(s, ruleBegin, lang.Text{EN: "term", ZH: "任期"}, 3, s.Status().Term)
-	expect(s, ruleBegin, lang.Text{EN: "vote", ZH: "投票對象"}, 1, s.Status().VotedFor)
+	expect(s, ruleBegin, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 1, s.Status().VotedFor)
 	out := s.Output()
 	asked, afterSave := servers.Sent(out, paper.KindRequestVote)
-	expect(s, ruleBegin, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64{2, 3}, servers.Receivers(asked))
-	expect(s, ruleSaved, lang.Text{EN: "the requests wait for the save", ZH: "請求等到寫入磁碟才送出"}, true, afterSave)
+	expect(s, ruleBegin, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, []uint64{2, 3}, servers.Receivers(asked))
+	expect(s, ruleSaved, lang.Text{EN: "the requests wait for the save", ZH: "拉票請求是否等到落盤才發出"}, true, afterSave)
 	expect(s, ruleNoTransfer, "Transfer", false, asked[0].Body.(*paper.RequestVote).Transfer)
 }
 
@@ -46,7 +46,7 @@ func TestACandidateTriesAgain(t *testing.T) {
 	expect(s, ruleAgain, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
 	out := s.Output()
 	asked, _ := servers.Sent(out, paper.KindRequestVote)
-	expect(s, ruleAgain, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64{2, 3, 4, 5}, servers.Receivers(asked))
+	expect(s, ruleAgain, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, []uint64{2, 3, 4, 5}, servers.Receivers(asked))
 }
 
 func TestPreVoteComesFirst(t *testing.T) {
@@ -54,10 +54,10 @@ func TestPreVoteComesFirst(t *testing.T) {
 	s.Ticks(timeout)
 	expect(s, rulePreVote, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
 	expect(s, rulePreVote, lang.Text{EN: "term", ZH: "任期"}, 1, s.Status().Term)
-	expect(s, rulePreVote, lang.Text{EN: "vote", ZH: "投票對象"}, 0, s.Status().VotedFor)
+	expect(s, rulePreVote, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 0, s.Status().VotedFor)
 	out := s.Output()
 	asked, _ := servers.Sent(out, paper.KindPreVote)
-	expect(s, rulePreVote, lang.Text{EN: "PreVote to", ZH: "PreVote的收件者"}, []uint64{2, 3}, servers.Receivers(asked))
+	expect(s, rulePreVote, lang.Text{EN: "PreVote to", ZH: "PreVote的接收方"}, []uint64{2, 3}, servers.Receivers(asked))
 	campaign, _ := servers.Sent(out, paper.KindRequestVote)
-	expect(s, rulePreVote, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64(nil), servers.Receivers(campaign))
+	expect(s, rulePreVote, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, []uint64(nil), servers.Receivers(campaign))
 }

@@ -50,7 +50,7 @@ func askOneVoter(t *testing.T) (answers []any, story string) {
 		ids := rnd.Perm(6)
 		for _, i := range slices.Concat([]int{rnd.IntN(2)}, rnd.Perm(4), rnd.Perm(4)[:2]) {
 			m := paper.Message{From: 2 + uint64(ids[i]), To: 1, Term: term, Body: &logs[i]}
-			s.Tell(lang.Text{EN: "server %d sends %v (term %d) %v", ZH: "節點%d送來%v（任期%d）%v"}, m.From, m.Body.Kind(), term, m.Body)
+			s.Tell(lang.Text{EN: "server %d sends %v (term %d) %v", ZH: "節點%d發來%v（任期%d）%v"}, m.From, m.Body.Kind(), term, m.Body)
 			s.Step(m)
 			if s.Output().SendAfterSave[0].Body.(*paper.RequestVoteReply).VoteGranted {
 				grants++

@@ -29,7 +29,7 @@ func TestAMajorityCommits(t *testing.T) {
 func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 	s := start(t, 3)
 	s.Lead()
-	s.Tell(lang.Text{EN: "its own disk is slow", ZH: "它自己的磁碟很慢"})
+	s.Tell(lang.Text{EN: "its own disk is slow", ZH: "它自己的磁碟很慢，空條目還沒有落盤"})
 	s.Acknowledge(2, 1, 1)
 	s.expectCommit(ruleMajority, 0)
 	s.save()
@@ -38,13 +38,13 @@ func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 
 func TestFigure8(t *testing.T) {
 	s := start(t, 5, 1, 2)
-	s.Tell(lang.Text{EN: "server 5 has led term 3, and has an entry 2/t3 that no other server has", ZH: "節點5當過任期3的Leader，只有它有條目2/t3"})
+	s.Tell(lang.Text{EN: "server 5 has led term 3, and has an entry 2/t3 that no other server has", ZH: "節點5當過任期3的Leader，留下了別的節點都沒有的條目2/t3"})
 	s.Receive(5, 3, &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1})
 	s.Lead()
 	s.save()
 	s.Acknowledge(2, 2, 1)
 	s.Acknowledge(3, 2, 1)
-	s.Tell(lang.Text{EN: "2/t2 is on a majority, but server 5 can still win the votes of 2, 3 and 4, and replace it", ZH: "2/t2已經複製到多數節點，但節點5仍然可能得到節點2、3、4的票，然後取代這個條目"})
+	s.Tell(lang.Text{EN: "2/t2 is on a majority, but server 5 can still win the votes of 2, 3 and 4, and replace it", ZH: "2/t2已經複製到多數派，但節點5仍然可能靠節點2、3、4的票當選，然後覆蓋它"})
 	s.expectCommit(ruleOwnTerm, 0)
 	s.Acknowledge(2, 3, 1)
 	s.Acknowledge(3, 3, 1)
@@ -53,9 +53,9 @@ func TestFigure8(t *testing.T) {
 
 func TestACommitAnswersWaitingReads(t *testing.T) {
 	s := leader(t, 3)
-	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端要求線性一致的讀取"})
+	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端發起一個線性一致讀"})
 	expect(s, ruleReads, lang.Text{EN: "error", ZH: "錯誤"}, nil, s.Read(1))
 	s.Ticks(s.HeartbeatTicks)
 	s.Acknowledge(2, 1, 2)
-	expect(s, ruleReads, lang.Text{EN: "reads answered", ZH: "已回覆的讀取數"}, 1, len(s.Output().Reads))
+	expect(s, ruleReads, lang.Text{EN: "reads answered", ZH: "得到結果的讀請求數"}, 1, len(s.Output().Reads))
 }

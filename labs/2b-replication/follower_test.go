@@ -13,12 +13,12 @@ import (
 
 func TestThePreviousEntryMustMatch(t *testing.T) {
 	s := start(t, 3, 1, 2, 2)
-	expect(s, rulePrevious, lang.Text{EN: "reply", ZH: "回覆"}, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
-	expect(s, rulePrevious, lang.Text{EN: "reply", ZH: "回覆"}, "conflict after 3: try 2, mine is of t2", s.answer(after(3, 3), 1))
-	expect(s, rulePrevious, lang.Text{EN: "terms of the log", ZH: "日誌各條目的任期"}, "[1 2 2]", s.terms())
+	expect(s, rulePrevious, lang.Text{EN: "reply", ZH: "回應"}, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
+	expect(s, rulePrevious, lang.Text{EN: "reply", ZH: "回應"}, "conflict after 3: try 2, mine is of t2", s.answer(after(3, 3), 1))
+	expect(s, rulePrevious, lang.Text{EN: "terms of the log", ZH: "日誌中各條目的任期"}, "[1 2 2]", s.terms())
 	s.expectCommit(rulePrevious, 0)
-	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "成功"}, true, s.answer(after(3, 2, 3), 0).Success)
-	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "成功"}, true, s.answer(after(0, 0), 0).Success)
+	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(3, 2, 3), 0).Success)
+	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(0, 0), 0).Success)
 }
 
 func TestOnlyAConflictCutsTheLog(t *testing.T) {
@@ -28,7 +28,7 @@ func TestOnlyAConflictCutsTheLog(t *testing.T) {
 		want    string
 	}{
 		{lang.Text{EN: "new entries", ZH: "收到新的條目"}, after(4, 2, 2, 3), "[1 1 2 2 2 3]"},
-		{lang.Text{EN: "known and new entries", ZH: "收到已有的和新的條目"}, after(2, 1, 2, 2, 3), "[1 1 2 2 3]"},
+		{lang.Text{EN: "known and new entries", ZH: "同時收到已有的條目和新條目"}, after(2, 1, 2, 2, 3), "[1 1 2 2 3]"},
 		{lang.Text{EN: "a late request", ZH: "收到遲到的請求"}, after(1, 1, 1, 2), "[1 1 2 2]"},
 		{lang.Text{EN: "a late heartbeat", ZH: "收到遲到的心跳"}, after(1, 1), "[1 1 2 2]"},
 		{lang.Text{EN: "a conflict at entry 3", ZH: "條目3發生衝突"}, after(1, 1, 1, 3), "[1 1 3]"},
@@ -36,18 +36,18 @@ func TestOnlyAConflictCutsTheLog(t *testing.T) {
 	} {
 		s := start(t, 3, 1, 1, 2, 2)
 		s.answer(c.request, 0)
-		expect(s, ruleCut, explain.Sprintf(lang.Text{EN: "terms of the log after %s", ZH: "日誌各條目的任期（%s之後）"}, explain.Phrase(c.reason)), c.want, s.terms())
+		expect(s, ruleCut, explain.Sprintf(lang.Text{EN: "terms of the log after %s", ZH: "%s之後，日誌中各條目的任期"}, explain.Phrase(c.reason)), c.want, s.terms())
 	}
 	s := start(t, 3, 1, 2, 2)
 	s.Receive(2, leaderTerm, after(1, 1, 3))
-	expect(s, ruleSaved, lang.Text{EN: "entries to be saved", ZH: "要寫入磁碟的條目數"}, 1, len(s.Output().Save.Entries))
+	expect(s, ruleSaved, lang.Text{EN: "entries to be saved", ZH: "要落盤的條目數"}, 1, len(s.Output().Save.Entries))
 }
 
 func TestARequestProvesOnlyItsOwnEntries(t *testing.T) {
 	s := start(t, 3, 1, 1, 1, 2, 2)
-	expect(s, ruleProved, lang.Text{EN: "reply", ZH: "回覆"}, "success match 2", s.answer(after(1, 1, 1), 1))
+	expect(s, ruleProved, lang.Text{EN: "reply", ZH: "回應"}, "success match 2", s.answer(after(1, 1, 1), 1))
 	s.expectCommit(ruleFollow, 1)
-	expect(s, ruleProved, lang.Text{EN: "reply", ZH: "回覆"}, "success match 3", s.answer(after(3, 1), 5))
+	expect(s, ruleProved, lang.Text{EN: "reply", ZH: "回應"}, "success match 3", s.answer(after(3, 1), 5))
 	s.expectCommit(ruleFollow, 3)
 	s.answer(after(1, 1), 5)
 	s.expectCommit(ruleFollow, 3)
@@ -61,7 +61,7 @@ func TestEveryRequestIsAHeartbeat(t *testing.T) {
 		expect(s, ruleReply, "Stamp", a.Stamp, s.answer(a, 0).Stamp)
 		s.Ticks(servers.Timeout - 1)
 		expect(s, ruleHeard, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
-		expect(s, ruleHeard, lang.Text{EN: "leader", ZH: "Leader"}, 2, s.Status().Leader)
+		expect(s, ruleHeard, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 2, s.Status().Leader)
 	}
 }
 
@@ -69,14 +69,14 @@ func TestCommittedEntriesStay(t *testing.T) {
 	s := &server{servers.Start(t, map[string]string{"P4": ruleCommitted}, 3, func(_ *paper.Config, disk *paper.Stored) {
 		disk.Snapshot, disk.Applied = paper.Snapshot{Index: 3, Term: 1}, 3
 	})}
-	s.Tell(lang.Text{EN: "a snapshot has replaced the entries up to 3", ZH: "快照已經取代了到索引3為止的條目"})
+	s.Tell(lang.Text{EN: "a snapshot has replaced the entries up to 3", ZH: "條目1到3已經被快照代替"})
 	for _, c := range []struct {
 		request *paper.AppendEntries
 		replies int
 	}{{after(1, 1, 1, 1, 2), 1}, {after(3, 1, 3), 0}} {
 		c.request.LeaderCommit = 4
 		s.Receive(2, leaderTerm, c.request)
-		expect(s, ruleCommitted, lang.Text{EN: "terms of the log from 4 on", ZH: "日誌從索引4起各條目的任期"}, "[2]", s.terms())
-		expect(s, ruleCommitted, lang.Text{EN: "replies", ZH: "回覆的個數"}, c.replies, len(s.Output().SendAfterSave))
+		expect(s, ruleCommitted, lang.Text{EN: "terms of the log from 4 on", ZH: "從索引4起，各條目的任期"}, "[2]", s.terms())
+		expect(s, ruleCommitted, lang.Text{EN: "replies", ZH: "回應的個數"}, c.replies, len(s.Output().SendAfterSave))
 	}
 }

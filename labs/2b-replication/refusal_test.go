@@ -28,9 +28,9 @@ func sending(t *testing.T, match, next uint64) *server {
 func TestARefusalStartsAProbe(t *testing.T) {
 	s := sending(t, 0, 8)
 	sent := s.refuse(6, 4, 3)
-	expect(s, ruleProbe, lang.Text{EN: "messages sent", ZH: "送出的訊息"}, 1, len(sent))
-	expect(s, ruleProbe, lang.Text{EN: "the message has entries", ZH: "訊息帶有條目"}, false, strings.Contains(sent[0], "entr"))
-	expect(s, ruleSkip, lang.Text{EN: "message", ZH: "訊息"}, "to 2: prev 3/t2 commit 0", sent[0])
+	expect(s, ruleProbe, lang.Text{EN: "messages sent", ZH: "發出的訊息數"}, 1, len(sent))
+	expect(s, ruleProbe, lang.Text{EN: "the message has entries", ZH: "訊息是否帶有條目"}, false, strings.Contains(sent[0], "entr"))
+	expect(s, ruleSkip, lang.Text{EN: "message", ZH: "發出的訊息"}, "to 2: prev 3/t2 commit 0", sent[0])
 }
 
 func TestARefusalSkipsATerm(t *testing.T) {
@@ -55,7 +55,7 @@ func TestAnOldRefusalIsIgnored(t *testing.T) {
 	ignored := func(s *server, prev uint64) {
 		t.Helper()
 		next := s.nextIndex()
-		expect(s, ruleOld, lang.Text{EN: "messages sent", ZH: "送出的訊息"}, "[]", s.refuse(prev, 1, 0))
+		expect(s, ruleOld, lang.Text{EN: "messages sent", ZH: "發出的訊息"}, "[]", s.refuse(prev, 1, 0))
 		expect(s, ruleOld, "nextIndex", next, s.nextIndex())
 	}
 	ignored(sending(t, 4, 8), 4)
@@ -65,5 +65,5 @@ func TestAnOldRefusalIsIgnored(t *testing.T) {
 	ignored(s, 6)
 	ignored(s, 3)
 	s.refuse(5, 4, 3)
-	expect(s, ruleOld, lang.Text{EN: "nextIndex after the probe itself is refused", ZH: "試探也被拒絕之後的nextIndex"}, 4, s.nextIndex())
+	expect(s, ruleOld, lang.Text{EN: "nextIndex after the probe itself is refused", ZH: "探測也被拒絕之後的nextIndex"}, 4, s.nextIndex())
 }

@@ -35,7 +35,7 @@ func leader(t testing.TB, n int, terms ...uint64) *server {
 
 func (s *server) save() {
 	s.T.Helper()
-	s.Tell(lang.Text{EN: "it saves its log", ZH: "它把日誌寫入磁碟"})
+	s.Tell(lang.Text{EN: "it saves its log", ZH: "它的日誌落盤了"})
 	s.Output()
 }
 
@@ -71,8 +71,8 @@ func (s *server) answer(a *paper.AppendEntries, commit uint64) *paper.AppendEntr
 	a.LeaderCommit = commit
 	s.Receive(2, leaderTerm, a)
 	replies, afterSave := servers.Sent(s.Output(), paper.KindAppendEntriesReply)
-	expect(s, ruleReply, lang.Text{EN: "AppendEntriesReply to", ZH: "AppendEntriesReply的收件者"}, []uint64{2}, servers.Receivers(replies))
-	expect(s, ruleSaved, lang.Text{EN: "the reply waits for the save", ZH: "回覆等到寫入磁碟才送出"}, true, afterSave)
+	expect(s, ruleReply, lang.Text{EN: "AppendEntriesReply to", ZH: "AppendEntriesReply的接收方"}, []uint64{2}, servers.Receivers(replies))
+	expect(s, ruleSaved, lang.Text{EN: "the reply waits for the save", ZH: "回應是否等到落盤才發出"}, true, afterSave)
 	return replies[0].Body.(*paper.AppendEntriesReply)
 }
 

@@ -18,7 +18,7 @@ func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 		expect(s, ruleInstall, "commitIndex", 10, s.Status().CommitIndex)
 		expect(s, ruleState, "lastApplied", 3, s.Status().LastApplied)
 		out := s.Output()
-		expect(s, ruleInstall, lang.Text{EN: "snapshot to be saved", ZH: "要寫入磁碟的快照"}, `10/t3 "state 10"`, show(out.Save.Snapshot))
+		expect(s, ruleInstall, lang.Text{EN: "snapshot to be saved", ZH: "要落盤的快照"}, `10/t3 "state 10"`, show(out.Save.Snapshot))
 		expect(s, ruleState, lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}, `10/t3 "state 10"`, show(out.Snapshot))
 	}
 }
@@ -30,7 +30,7 @@ func TestTheLogContinuesAfterTheSnapshot(t *testing.T) {
 		entries := []paper.Entry{{Index: 11, Term: 3}, {Index: 12, Term: 3}}
 		s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 10, PrevLogTerm: 3, Entries: entries, LeaderCommit: 11})
 		out := s.Output()
-		expect(s, ruleTaken, lang.Text{EN: "entries to be saved", ZH: "要寫入磁碟的條目"}, "[11 12]", indexes(out.Save.Entries))
+		expect(s, ruleTaken, lang.Text{EN: "entries to be saved", ZH: "要落盤的條目"}, "[11 12]", indexes(out.Save.Entries))
 		expect(s, ruleTaken, lang.Text{EN: "entries to be applied", ZH: "等待套用的條目"}, "[11]", indexes(out.Committed))
 	}
 }
@@ -62,7 +62,7 @@ func TestEverySnapshotIsAnswered(t *testing.T) {
 		reply := s.answer()
 		expect(s, ruleMatch, "MatchIndex", max(index, 8), reply.MatchIndex)
 		expect(s, ruleReply, "Stamp", leaderStamp, reply.Stamp)
-		expect(s, ruleAlive, lang.Text{EN: "leader", ZH: "Leader"}, 2, s.Status().Leader)
+		expect(s, ruleAlive, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 2, s.Status().Leader)
 		s.Ticks(servers.Timeout - 1)
 		s.receiveSnapshot(index, 2)
 		s.Ticks(servers.Timeout - 1)

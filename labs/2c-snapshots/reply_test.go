@@ -9,13 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 2C.1: the follower has answered.
+// Task 2C.1: handling the follower's reply.
 
 func TestReplicationResumesAfterTheReply(t *testing.T) {
 	s := leader(t)
 	s.refuse(50, 45)
 	s.confirm(48, 1)
-	expect(s, ruleResume, lang.Text{EN: "entries sent to server 2", ZH: "送給節點2的條目"}, "[49 50 51]", s.sentEntries())
+	expect(s, ruleResume, lang.Text{EN: "entries sent to server 2", ZH: "發給節點2的條目"}, "[49 50 51]", s.sentEntries())
 	s.confirm(40, 1)
 	_, match := s.progress()
 	expect(s, ruleResume, "matchIndex", 48, match)
@@ -24,11 +24,11 @@ func TestReplicationResumesAfterTheReply(t *testing.T) {
 func TestTheReplyConfirmsTheLeader(t *testing.T) {
 	s := leader(t)
 	s.Acknowledge(3, 51, 1)
-	s.Tell(lang.Text{EN: "a client asks for a linearizable read, which waits for round 2", ZH: "客戶端要求線性一致讀取，這個讀取要等第2輪的確認"})
+	s.Tell(lang.Text{EN: "a client asks for a linearizable read, which waits for round 2", ZH: "客戶端發起一個線性一致讀，它要等第2輪心跳得到確認"})
 	require.NoError(t, s.Read(1))
 	s.Ticks(s.HeartbeatTicks)
 	for round := uint64(1); round <= 2; round++ {
 		s.confirm(40, round)
-		expect(s, ruleStamp, explain.Sprintf(lang.Text{EN: "reads answered after a reply of round %d", ZH: "收到第%d輪的回覆後，完成的讀取個數"}, round), round-1, len(s.Output().Reads))
+		expect(s, ruleStamp, explain.Sprintf(lang.Text{EN: "reads answered after a reply of round %d", ZH: "收到第%d輪的回應後，得到結果的讀請求數"}, round), round-1, len(s.Output().Reads))
 	}
 }

@@ -23,7 +23,7 @@ func start(t testing.TB, ones, twos int, applied uint64) *server {
 	t.Helper()
 	terms := append(slices.Repeat([]uint64{1}, ones), slices.Repeat([]uint64{2}, twos)...)
 	s := &server{servers.Start(t, nil, 3, servers.WithLog(terms...), func(_ *paper.Config, disk *paper.Stored) { disk.Applied = applied })}
-	s.Tell(lang.Text{EN: "the entries up to %d are of term 1, later ones of term 2; committed and applied up to %d", ZH: "到索引%d為止的條目屬於任期1，之後的屬於任期2；已提交並套用到%d"}, ones, applied)
+	s.Tell(lang.Text{EN: "the entries up to %d are of term 1, later ones of term 2; committed and applied up to %d", ZH: "前%d個條目屬於任期1，其餘屬於任期2；已經提交並套用到索引%d"}, ones, applied)
 	return s
 }
 
@@ -63,7 +63,7 @@ func (s *server) compact(rule string, index uint64) {
 func (s *server) expectLog(rule string, snapshot, last uint64) {
 	s.T.Helper()
 	expect(s, rule, lang.Text{EN: "index of the snapshot", ZH: "快照的索引"}, snapshot, s.Status().FirstIndex-1)
-	expect(s, rule, lang.Text{EN: "last index", ZH: "最後一個索引"}, last, s.Status().LastIndex)
+	expect(s, rule, lang.Text{EN: "last index", ZH: "最後索引"}, last, s.Status().LastIndex)
 }
 
 // leaderTerm is the term in which server 2 leads.
@@ -82,8 +82,8 @@ func (s *server) receiveSnapshot(index, term uint64) {
 func (s *server) answer() *paper.InstallSnapshotReply {
 	s.T.Helper()
 	replies, afterSave := servers.Sent(s.Output(), paper.KindInstallSnapshotReply)
-	expect(s, ruleReply, lang.Text{EN: "InstallSnapshotReply to", ZH: "InstallSnapshotReply的接收者"}, "[2]", servers.Receivers(replies))
-	expect(s, ruleReply, lang.Text{EN: "the reply waits for the save", ZH: "回覆等資料寫入磁碟才送出"}, true, afterSave)
+	expect(s, ruleReply, lang.Text{EN: "InstallSnapshotReply to", ZH: "InstallSnapshotReply的接收方"}, "[2]", servers.Receivers(replies))
+	expect(s, ruleReply, lang.Text{EN: "the reply waits for the save", ZH: "回應是否等到落盤才發出"}, true, afterSave)
 	return replies[0].Body.(*paper.InstallSnapshotReply)
 }
 

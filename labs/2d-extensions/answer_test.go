@@ -15,13 +15,13 @@ func TestAPreVoteNeedsSilenceAndAGoodLog(t *testing.T) {
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
 	s.Receive(2, 3, &paper.AppendEntries{})
 	s.Ticks(servers.Shortest - 1)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "refused", s.preVote(3, 2, 2).Body)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "refused", s.preVote(3, 2, 2).Body)
 	s.Ticks(1)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "granted", s.preVote(3, 2, 2).Body)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "refused", s.preVote(3, 5, 1).Body)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "granted", s.preVote(3, 2, 2).Body)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "refused", s.preVote(3, 5, 1).Body)
 
 	s = leader(t, 3)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "refused", s.preVote(3, 3, 3).Body)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "refused", s.preVote(3, 3, 3).Body)
 }
 
 func TestAPreVoteChangesNothing(t *testing.T) {
@@ -29,14 +29,14 @@ func TestAPreVoteChangesNothing(t *testing.T) {
 	s.Ticks(servers.Timeout - 1)
 	s.preVote(7, 2, 2)
 	expect(s, ruleNoChange, lang.Text{EN: "term", ZH: "任期"}, 2, s.Status().Term)
-	expect(s, ruleNoChange, lang.Text{EN: "vote", ZH: "投票對象"}, 0, s.Status().VotedFor)
+	expect(s, ruleNoChange, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 0, s.Status().VotedFor)
 	s.Ticks(1)
-	expect(s, ruleNoChange, lang.Text{EN: "role at its own timeout", ZH: "自己逾時之後的角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleNoChange, lang.Text{EN: "role at its own timeout", ZH: "原定的選舉逾時到期後的角色"}, paper.Candidate, s.Status().Role)
 }
 
 func TestTheTermOfTheReply(t *testing.T) {
 	s := start(t, 3)
 	s.Ticks(servers.Shortest)
-	expect(s, ruleReply, lang.Text{EN: "term of the grant", ZH: "同意時回覆的任期"}, 7, s.preVote(7, 2, 2).Term)
-	expect(s, ruleReply, lang.Text{EN: "term of the refusal", ZH: "拒絕時回覆的任期"}, 2, s.preVote(7, 1, 1).Term)
+	expect(s, ruleReply, lang.Text{EN: "term of the grant", ZH: "同意時，回應中的任期"}, 7, s.preVote(7, 2, 2).Term)
+	expect(s, ruleReply, lang.Text{EN: "term of the refusal", ZH: "拒絕時，回應中的任期"}, 2, s.preVote(7, 1, 1).Term)
 }

@@ -19,19 +19,19 @@ func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 	s.read(7)
 	for range 2 {
 		s.Ticks(servers.Timeout - 1)
-		expect(s, ruleAsk, lang.Text{EN: "PreVote before the timeout to", ZH: "逾時之前PreVote的收件者"}, "[]", s.sentTo(paper.KindPreVote))
+		expect(s, ruleAsk, lang.Text{EN: "PreVote before the timeout to", ZH: "還沒逾時就發出的PreVote的接收方"}, "[]", s.sentTo(paper.KindPreVote))
 		s.Ticks(1)
 		expect(s, ruleAsk, lang.Text{EN: "term", ZH: "任期"}, 3, s.Status().Term)
-		expect(s, ruleAsk, lang.Text{EN: "vote", ZH: "投票對象"}, 2, s.Status().VotedFor)
+		expect(s, ruleAsk, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 2, s.Status().VotedFor)
 		expect(s, ruleAsk, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
-		expect(s, ruleAsk, lang.Text{EN: "leader", ZH: "Leader"}, 0, s.Status().Leader)
+		expect(s, ruleAsk, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 0, s.Status().Leader)
 		asked, _ := servers.Sent(s.Output(), paper.KindPreVote)
-		expect(s, ruleAsk, lang.Text{EN: "PreVote to", ZH: "PreVote的收件者"}, "[2 3]", servers.Receivers(asked))
+		expect(s, ruleAsk, lang.Text{EN: "PreVote to", ZH: "PreVote的接收方"}, "[2 3]", servers.Receivers(asked))
 		expect(s, ruleAsk, lang.Text{EN: "request", ZH: "請求"}, "last 3/t2", asked[0].Body)
 		expect(s, ruleAsk, lang.Text{EN: "term of the request", ZH: "請求的任期"}, 3, asked[0].Term)
 	}
 	s.Receive(2, 3, &paper.ReadIndexReply{ID: 7, Index: 3})
-	expect(s, ruleForwarded, lang.Text{EN: "answered", ZH: "已回覆的讀取"}, "[]", s.answered())
+	expect(s, ruleForwarded, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[]", s.answered())
 }
 
 func TestAMajorityStartsTheElection(t *testing.T) {

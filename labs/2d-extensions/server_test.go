@@ -48,15 +48,15 @@ func (s *server) preVote(term, index, lastTerm uint64) paper.Message {
 	s.T.Helper()
 	s.Receive(3, term, &paper.PreVote{LastLogIndex: index, LastLogTerm: lastTerm})
 	replies, afterSave := servers.Sent(s.Output(), paper.KindPreVoteReply)
-	expect(s, ruleReply, lang.Text{EN: "PreVoteReply to", ZH: "PreVoteReply的收件者"}, "[3]", servers.Receivers(replies))
+	expect(s, ruleReply, lang.Text{EN: "PreVoteReply to", ZH: "PreVoteReply的接收方"}, "[3]", servers.Receivers(replies))
 	expect(s, ruleReply, "From", 1, replies[0].From)
-	expect(s, ruleReply, lang.Text{EN: "the reply waits for the save", ZH: "回覆等到寫入磁碟才送出"}, true, afterSave)
+	expect(s, ruleReply, lang.Text{EN: "the reply waits for the save", ZH: "回應是否等到落盤才發出"}, true, afterSave)
 	return replies[0]
 }
 
 func (s *server) read(id uint64) {
 	s.T.Helper()
-	s.Tell(lang.Text{EN: "a client asks for read %d", ZH: "客戶端送來讀取%d"}, id)
+	s.Tell(lang.Text{EN: "a client asks for read %d", ZH: "客戶端發起讀請求%d"}, id)
 	expect(s, ruleBusy, lang.Text{EN: "error", ZH: "錯誤"}, nil, s.Read(id))
 }
 

@@ -39,7 +39,7 @@ func TestTrace(t *testing.T) {
 	var reply paper.Message
 	for i := range uint64(6) {
 		f.Tick()
-		f.Tell(lang.Text{EN: "ticks since the heartbeat: %d", ZH: "收到心跳之後已經過%d個tick"}, 8+i)
+		f.Tell(lang.Text{EN: "ticks since the heartbeat: %d", ZH: "距離上次收到心跳已有%d個tick"}, 8+i)
 		index, term := 1+rnd.Uint64N(4), 1+rnd.Uint64N(3)
 		switch i {
 		case 1: // refused only because of the leader

@@ -14,7 +14,7 @@ import (
 func TestTheChosenServerGetsTheLogFirst(t *testing.T) {
 	s := leader(t, 3)
 	s.transfer(2)
-	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的收件者"}, "[2]", s.sentTo(paper.KindTimeoutNow))
+	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}, "[2]", s.sentTo(paper.KindTimeoutNow))
 	s.expectPropose(ruleHandOver, paper.ErrTransferring)
 
 	s = leader(t, 3)
@@ -24,9 +24,9 @@ func TestTheChosenServerGetsTheLogFirst(t *testing.T) {
 	for _, m := range s.Output().Send {
 		sent = append(sent, fmt.Sprintf("%v to %d", m.Body.Kind(), m.To))
 	}
-	expect(s, ruleHandOver, lang.Text{EN: "sent", ZH: "送出的訊息"}, "[AppendEntries to 2]", sent)
+	expect(s, ruleHandOver, lang.Text{EN: "sent", ZH: "發出的訊息"}, "[AppendEntries to 2]", sent)
 	s.Acknowledge(2, 4, 1)
-	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的收件者"}, "[2]", s.sentTo(paper.KindTimeoutNow))
+	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}, "[2]", s.sentTo(paper.KindTimeoutNow))
 }
 
 func TestSomeTransfersAreIgnored(t *testing.T) {
@@ -34,7 +34,7 @@ func TestSomeTransfersAreIgnored(t *testing.T) {
 		t.Helper()
 		s.Output()
 		s.transfer(to)
-		expect(s, ruleIgnored, lang.Text{EN: "messages sent by the last call", ZH: "最後一次呼叫送出的訊息數"}, 0, len(s.Output().Send))
+		expect(s, ruleIgnored, lang.Text{EN: "messages sent by the last call", ZH: "最後一次呼叫發出的訊息數"}, 0, len(s.Output().Send))
 	}
 	ignored(start(t, 3), 2)
 	s := leader(t, 3)
@@ -50,7 +50,7 @@ func TestATransferEnds(t *testing.T) {
 	for to := uint64(2); to <= 3; to++ {
 		s.Output()
 		s.transfer(to)
-		expect(s, ruleGiveUp, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的收件者"}, []uint64{to}, s.sentTo(paper.KindTimeoutNow))
+		expect(s, ruleGiveUp, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}, []uint64{to}, s.sentTo(paper.KindTimeoutNow))
 		s.Ticks(servers.Shortest - 1)
 		s.expectPropose(ruleGiveUp, paper.ErrTransferring)
 	}
@@ -71,6 +71,6 @@ func TestTheChosenServerCampaignsAtOnce(t *testing.T) {
 	s := start(t, 3, withPreVote)
 	s.Receive(2, 2, &paper.TimeoutNow{})
 	asked, _ := servers.Sent(s.Output(), paper.KindRequestVote)
-	expect(s, ruleAtOnce, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, "[2 3]", servers.Receivers(asked))
+	expect(s, ruleAtOnce, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, "[2 3]", servers.Receivers(asked))
 	expect(s, ruleAtOnce, lang.Text{EN: "request", ZH: "請求"}, "last 2/t2 transfer", asked[0].Body)
 }

@@ -15,13 +15,13 @@ func TestEntriesAreWrittenOnce(t *testing.T) {
 	n := start(t, 1, 1, 1)
 	n.receiveAppend(2, 1, 2, 1, 1, 1)
 	rd := n.takeReady()
-	expect(n, ruleOnce, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(3, 1, 1)), show(rd.Entries))
+	expect(n, ruleOnce, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 1, 1)), show(rd.Entries))
 	n.receiveAppend(2, 1, 4, 1, 1) // while the first two are being written
 	n.finishWrite(rd)
 	rd = n.writeReady()
-	expect(n, ruleOnce, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(5, 1)), show(rd.Entries))
+	expect(n, ruleOnce, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(5, 1)), show(rd.Entries))
 	expect(n, ruleOnce, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
-	expect(n, ruleOnce, lang.Text{EN: "there is something to do", ZH: "是否還有Ready"}, false, n.HasReady())
+	expect(n, ruleOnce, lang.Text{EN: "another Ready is pending", ZH: "是否還有待處理的Ready"}, false, n.HasReady())
 }
 
 func TestALateAppendTruncatesNothing(t *testing.T) {
@@ -30,13 +30,13 @@ func TestALateAppendTruncatesNothing(t *testing.T) {
 	n.writeReady()
 	n.receiveAppend(2, 1, 0, 0, 1, 1) // an earlier message, come late
 	rd := n.writeReady()
-	expect(n, ruleLate, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, "[]", show(rd.Entries))
+	expect(n, ruleLate, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, "[]", show(rd.Entries))
 	n.receiveAppend(2, 1, 4, 1, 1)
 	n.writeReady()
 	expect(n, ruleLate, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
 	n.receiveAppend(2, 1, 1, 1, 1, 1, 1, 1, 1) // half known, half new
 	rd = n.writeReady()
-	expect(n, ruleLate, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(6, 1)), show(rd.Entries))
+	expect(n, ruleLate, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(6, 1)), show(rd.Entries))
 }
 
 func TestAConflictReplacesTheTail(t *testing.T) {
@@ -73,7 +73,7 @@ func TestAReadyIsNotChangedLater(t *testing.T) {
 		rd := n.takeReady()
 		before := slices.Clone(rd.Entries)
 		n.receiveAppend(3, 3, prev, prev, 3, 3)
-		expect(n, ruleUnchanged, lang.Text{EN: "the Ready that is being written", ZH: "正在寫入的Ready"}, show(before), show(rd.Entries))
+		expect(n, ruleUnchanged, lang.Text{EN: "the Ready that is being written", ZH: "已經交出、正在落盤的Ready中的條目"}, show(before), show(rd.Entries))
 	}
 }
 
@@ -85,7 +85,7 @@ func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	n.receiveAppend(3, 3, 2, 2, 3)
 	n.finishWrite(rd) // … of which 3/t2 is not in the log any more
 	rd = n.writeReady()
-	expect(n, ruleWritten, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(3, 3)), show(rd.Entries))
+	expect(n, ruleWritten, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 3)), show(rd.Entries))
 	expect(n, ruleWritten, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 2, 3)), show(n.stored()))
 }
 
@@ -100,10 +100,10 @@ func TestAReplacedEntryMayComeBack(t *testing.T) {
 	defer func() { // if U5 is broken, Ready slices out of range
 		found := recover()
 		if err, ok := found.(runtime.Error); ok {
-			expect(n, ruleOffsets, lang.Text{EN: "panic of the next Ready", ZH: "下一個Ready的panic"}, nil, err)
+			expect(n, ruleOffsets, lang.Text{EN: "panic of the next Ready", ZH: "取下一個Ready時發生的panic"}, nil, err)
 		} else if found != nil {
 			panic(found)
 		}
 	}()
-	expect(n, ruleOffsets, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(3, 4)), show(n.takeReady().Entries))
+	expect(n, ruleOffsets, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 4)), show(n.takeReady().Entries))
 }

@@ -95,14 +95,14 @@ func (n *node) takeReady() (rd raft.Ready) {
 	n.T.Helper()
 	n.run(explain.Phrase(lang.Text{EN: "hands out a Ready", ZH: "交出一個Ready"}), func() { rd = n.Ready() })
 	rd.Messages = slices.Clone(rd.Messages) // Advance takes the array back
-	n.Tell(lang.Text{EN: "it is to be written: %s", ZH: "要寫入的條目：%s"}, show(rd.Entries))
+	n.Tell(lang.Text{EN: "it asks to save %s", ZH: "這個Ready要求保存%s"}, show(rd.Entries))
 	return rd
 }
 
 // finishWrite stores what a Ready asks for, and says so.
 func (n *node) finishWrite(rd raft.Ready) {
 	n.T.Helper()
-	n.run(explain.Sprintf(lang.Text{EN: "is told that %s are written", ZH: "得知%s已經寫入"}, show(rd.Entries)), func() {
+	n.run(explain.Sprintf(lang.Text{EN: "is told that %s are written", ZH: "上層程式保存了%s，並呼叫Advance"}, show(rd.Entries)), func() {
 		if !raft.IsEmptyHardState(rd.HardState) {
 			require.NoError(n.T, n.disk.SetHardState(rd.HardState))
 		}
@@ -137,7 +137,7 @@ func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 	rd := n.writeReady()
 	for _, m := range rd.Messages {
 		if m.Type == kind {
-			n.Tell(lang.Text{EN: "it answers: %s", ZH: "回覆：%s"}, raft.DescribeMessage(m))
+			n.Tell(lang.Text{EN: "it answers: %s", ZH: "發出回應%s"}, raft.DescribeMessage(m))
 			return m
 		}
 	}

@@ -40,7 +40,7 @@ func TestARefusalNamesWhereLogsMayAgree(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			n := start(t, 1, c.mine...)
 			m := n.refuses(c.index, c.term)
-			expect(n, ruleHint, lang.Text{EN: "hint, index/term", ZH: "Hint（索引/任期）"}, c.want, fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
+			expect(n, ruleHint, lang.Text{EN: "hint, index/term", ZH: "提示（RejectHint和LogTerm）"}, c.want, fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
 		})
 	}
 }
@@ -50,8 +50,8 @@ func TestARefusalChangesNothing(t *testing.T) {
 	n.receive(pb.Message{Type: pb.MsgApp, From: 2, Term: 4, Index: 3, LogTerm: 2, Commit: 3, Entries: entries(4, 4)})
 	m := n.answer(pb.MsgAppResp)
 	expect(n, ruleRefuse, lang.Text{EN: "refused", ZH: "是否拒絕"}, true, m.Reject)
-	expect(n, ruleRefuse, lang.Text{EN: "to", ZH: "接收的節點"}, 2, m.To)
-	expect(n, ruleRefuse, lang.Text{EN: "about index", ZH: "被拒絕的索引"}, 3, m.Index)
+	expect(n, ruleRefuse, lang.Text{EN: "recipient", ZH: "回應的接收方"}, 2, m.To)
+	expect(n, ruleRefuse, lang.Text{EN: "Index of the response", ZH: "回應中的Index"}, 3, m.Index)
 	expect(n, ruleRefuse, lang.Text{EN: "commit", ZH: "提交索引"}, 0, n.Status().Commit)
 	expect(n, ruleRefuse, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1)), show(n.stored()))
 }
@@ -80,6 +80,6 @@ func drawnHints(t *testing.T, seed uint64) {
 		n := start(t, 1, mine...)
 		m := n.refuses(index, term)
 		hint, hintTerm := mayAgree(mine, index, term)
-		expect(n, ruleHint, lang.Text{EN: "hint, index/term", ZH: "Hint（索引/任期）"}, fmt.Sprintf("%d/t%d", hint, hintTerm), fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
+		expect(n, ruleHint, lang.Text{EN: "hint, index/term", ZH: "提示（RejectHint和LogTerm）"}, fmt.Sprintf("%d/t%d", hint, hintTerm), fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
 	}
 }

@@ -22,7 +22,7 @@ func TestTrace(t *testing.T) {
 	leads, follows, common := drawPair(rnd)
 	leader, follower := start(explain.Silent(t), 1, leads...), start(explain.Silent(t), 2, follows...)
 	var told strings.Builder
-	told.WriteString(explain.Sprintf(lang.Text{EN: "entries as index/term\nnode 1: %s\nnode 2: %s\n", ZH: "條目以「索引/任期」表示\n節點1：%s\n節點2：%s\n"}, show(leader.stored()), show(follower.stored())))
+	told.WriteString(explain.Sprintf(lang.Text{EN: "entries as index/term\nnode 1: %s\nnode 2: %s\n", ZH: "7/t3表示索引為7、任期為3的條目\n節點1的日誌：%s\n節點2的日誌：%s\n"}, show(leader.stored()), show(follower.stored())))
 	require.NoError(t, leader.Campaign())
 	refusals, firstHint := 0, uint64(0)
 	for range 20 {

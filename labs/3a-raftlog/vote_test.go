@@ -17,12 +17,12 @@ var asked = []struct {
 	index, term uint64 // of the candidate's last entry
 	want        bool
 }{
-	{lang.Text{EN: "empty, as mine", ZH: "和本節點一樣是空的"}, nil, 0, 0, true},
-	{lang.Text{EN: "equal to mine", ZH: "和本節點相同"}, []uint64{1, 2}, 2, 2, true},
-	{lang.Text{EN: "of the same last term and longer", ZH: "最後的任期相同，比較長"}, []uint64{1, 2}, 3, 2, true},
-	{lang.Text{EN: "of the same last term and shorter", ZH: "最後的任期相同，比較短"}, []uint64{1, 2, 2}, 2, 2, false},
-	{lang.Text{EN: "of a later last term and shorter", ZH: "最後的任期較大，比較短"}, []uint64{1, 1, 1, 1}, 2, 2, true},
-	{lang.Text{EN: "of an earlier last term and longer", ZH: "最後的任期較小，比較長"}, []uint64{1, 3}, 9, 2, false},
+	{lang.Text{EN: "empty, as mine", ZH: "和本節點的都是空的"}, nil, 0, 0, true},
+	{lang.Text{EN: "equal to mine", ZH: "和本節點的相同"}, []uint64{1, 2}, 2, 2, true},
+	{lang.Text{EN: "of the same last term and longer", ZH: "更長，最後一個條目的任期相同"}, []uint64{1, 2}, 3, 2, true},
+	{lang.Text{EN: "of the same last term and shorter", ZH: "更短，最後一個條目的任期相同"}, []uint64{1, 2, 2}, 2, 2, false},
+	{lang.Text{EN: "of a later last term and shorter", ZH: "更短，但最後一個條目的任期更大"}, []uint64{1, 1, 1, 1}, 2, 2, true},
+	{lang.Text{EN: "of an earlier last term and longer", ZH: "更長，但最後一個條目的任期更小"}, []uint64{1, 3}, 9, 2, false},
 	{lang.Text{EN: "empty, and mine is not", ZH: "是空的，而本節點有條目"}, []uint64{1}, 0, 0, false},
 }
 
@@ -31,7 +31,7 @@ func votes(t *testing.T, request, response pb.MessageType) {
 		t.Run(c.reason.EN, func(t *testing.T) {
 			n := start(t, 1, c.mine...)
 			n.receive(pb.Message{Type: request, From: 2, Term: 9, Index: c.index, LogTerm: c.term})
-			expect(n, ruleUpTo, explain.Sprintf(lang.Text{EN: "%v for a log %s is granted", ZH: "是否同意%v（Candidate的日誌：%s）"}, request, explain.Phrase(c.reason)), c.want, !n.answer(response).Reject)
+			expect(n, ruleUpTo, explain.Sprintf(lang.Text{EN: "%v is granted (the candidate's log is %s)", ZH: "是否同意%v（Candidate的日誌%s）"}, request, explain.Phrase(c.reason)), c.want, !n.answer(response).Reject)
 		})
 	}
 }

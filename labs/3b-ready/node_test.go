@@ -97,7 +97,7 @@ type disk struct {
 // FirstIndex is called at each attempt to send entries.
 func (d *disk) FirstIndex() (uint64, error) {
 	if d.reads++; d.reads > 10000 {
-		expect(d, ruleStop, lang.Text{EN: "the leader stops calling sendAppend", ZH: "Leader停止呼叫sendAppend"}, true, false)
+		expect(d, ruleStop, lang.Text{EN: "the leader stops calling sendAppend", ZH: "Leader是否已經停止呼叫sendAppend"}, true, false)
 	}
 	return d.MemoryStorage.FirstIndex()
 }
@@ -130,11 +130,11 @@ func elect(t testing.TB, voters []uint64, last uint64, change ...func(*raft.Conf
 	rn, err := raft.NewRawNode(config)
 	require.NoError(t, err)
 	n := &node{RawNode: rn, Story: d.Story, disk: d}
-	n.Tell(lang.Text{EN: "node 1 of %v campaigns; entry 1 is applied, and its empty entry will be %d", ZH: "叢集%v的節點1發起選舉；條目1已套用，它當選後的空條目會在索引%d"}, voters, last)
+	n.Tell(lang.Text{EN: "node 1 of %v campaigns; entry 1 is applied, and its empty entry will be %d", ZH: "投票者是%v，節點1發起選舉；它已經套用到條目1，當選後追加的空條目將是條目%d"}, voters, last)
 	require.NoError(t, n.Campaign())
 	if len(voters) > 1 {
 		n.handleReady()
-		n.receive(lang.Text{EN: "node 2 votes for it", ZH: "節點2投票給它"}, pb.Message{Type: pb.MsgVoteResp, From: 2})
+		n.receive(lang.Text{EN: "node 2 votes for it", ZH: "節點2把票投給節點1"}, pb.Message{Type: pb.MsgVoteResp, From: 2})
 	}
 	return n
 }
@@ -172,12 +172,12 @@ func (n *node) receive(what explain.Words, m pb.Message) (sent [][]uint64) {
 
 func (n *node) acknowledge(from, index uint64) (sent [][]uint64) {
 	n.T.Helper()
-	return n.receive(explain.Sprintf(lang.Text{EN: "node %d acknowledges the entries up to %d", ZH: "節點%d確認了到%d為止的條目"}, from, index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
+	return n.receive(explain.Sprintf(lang.Text{EN: "node %d acknowledges the entries up to %d", ZH: "節點%d確認到條目%d"}, from, index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
 }
 
 func (n *node) answerHeartbeat() (sent [][]uint64) {
 	n.T.Helper()
-	return n.receive(lang.Text{EN: "node 2 answers a heartbeat", ZH: "節點2回覆心跳"}, pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
+	return n.receive(lang.Text{EN: "node 2 answers a heartbeat", ZH: "節點2回應了心跳"}, pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
 }
 
 // probing returns the leader of three nodes, with a log up to last. It has sent node 2 a probe with the
@@ -185,16 +185,16 @@ func (n *node) answerHeartbeat() (sent [][]uint64) {
 func probing(t testing.TB, last uint64, window int) *node {
 	t.Helper()
 	n := elect(t, []uint64{1, 2, 3}, last, func(c *raft.Config) { c.MaxInflightMsgs = window })
-	n.Tell(lang.Text{EN: "a message holds 2 entries of 10 bytes, and the window %d messages", ZH: "一個訊息容得下2個各10位元組的條目，視窗容得下%d個訊息"}, window)
-	sent := n.receive(lang.Text{EN: "node 2 refuses the first probe: its log ends at 1", ZH: "節點2拒絕第一次探測：它的日誌只到1"}, pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
+	n.Tell(lang.Text{EN: "a message holds 2 entries of 10 bytes, and the window %d messages", ZH: "每個條目有10位元組資料，每個訊息最多帶2個條目，視窗是%d個訊息"}, window)
+	sent := n.receive(lang.Text{EN: "node 2 refuses the first probe: its log ends at 1", ZH: "節點2拒絕了第一則探測訊息，因為它的日誌只到條目1"}, pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
 	n.expectSent(ruleProbe, "[[2 3]]", sent)
-	n.Tell(lang.Text{EN: "the next probe has the entries 2 and 3", ZH: "下一次探測帶有條目2和3"})
+	n.Tell(lang.Text{EN: "the next probe has the entries 2 and 3", ZH: "Leader再發一則探測訊息，其中是條目2和3"})
 	return n
 }
 
 func (n *node) expectSent(rule, want string, sent [][]uint64) {
 	n.T.Helper()
-	expect(n, rule, lang.Text{EN: "entries of each MsgApp to node 2", ZH: "送給節點2的各個MsgApp所帶的條目"}, want, sent)
+	expect(n, rule, lang.Text{EN: "entries of each MsgApp to node 2", ZH: "發給節點2的每個MsgApp中的條目"}, want, sent)
 }
 
 // alone returns a leader that is the only voter, so it commits at once. Its log ends at 2, and is applied.
@@ -208,7 +208,7 @@ func alone(t testing.TB, change ...func(*raft.Config)) *node {
 func (n *node) applyNext() {
 	n.T.Helper()
 	n.handleReady()
-	n.Tell(lang.Text{EN: "committed up to %d, applied up to %d", ZH: "已提交到%d，已套用到%d"}, n.Status().Commit, n.Status().Applied)
+	n.Tell(lang.Text{EN: "committed up to %d, applied up to %d", ZH: "處理完一個Ready，已經提交到條目%d，套用到條目%d"}, n.Status().Commit, n.Status().Applied)
 }
 
 // change returns the entry of a configuration change.
@@ -225,7 +225,7 @@ func (n *node) add(id uint64) pb.Entry { return n.change(pb.ConfChangeAddNode, i
 func (n *node) propose(what explain.Words, list ...pb.Entry) (outcomes []string) {
 	n.T.Helper()
 	first := n.LogStatus().Last + 1
-	n.Tell(lang.Text{EN: "a proposal from index %d on: %s", ZH: "從索引%d開始的提案：%s"}, first, explain.Phrase(what))
+	n.Tell(lang.Text{EN: "a proposal from index %d on: %s", ZH: "收到提案，索引從%d開始：%s"}, first, explain.Phrase(what))
 	require.NoError(n.T, n.Step(pb.Message{Type: pb.MsgProp, From: 1, Entries: slices.Clone(list)}))
 	for i, proposed := range list {
 		if e, _ := n.EntryAt(first + uint64(i)); e.Type == proposed.Type && slices.Equal(e.Data, proposed.Data) {

@@ -23,7 +23,7 @@ func (p *planner) expectSend(rule string, early bool, rd raft.Ready, sent ...pb.
 	}
 	expect(p, rule, "SendNow", types(want.SendNow), types(plan.SendNow))
 	expect(p, rule, "SendAfterSave", types(want.SendAfterSave), types(plan.SendAfterSave))
-	expect(p, rulePromise, lang.Text{EN: "one of the two is nil", ZH: "SendNow和SendAfterSave有一個是nil"}, true, plan.SendNow == nil || plan.SendAfterSave == nil)
+	expect(p, rulePromise, lang.Text{EN: "one of the two is nil", ZH: "SendNow和SendAfterSave中是否有一個為nil"}, true, plan.SendNow == nil || plan.SendAfterSave == nil)
 }
 
 // expectApply plans rd with the committed entries 4 to 6. The first n of them need not wait.
@@ -81,6 +81,6 @@ func TestAPlanNamesTheLastChange(t *testing.T) {
 	log[1].Type, log[3].Type, log[5].Type = pb.EntryConfChange, pb.EntryConfChangeV2, pb.EntryConfChange
 	for committed, want := range []int{0, 0, 2, 2, 4, 4} {
 		plan := p.Plan(raft.Ready{Entries: log[3:], CommittedEntries: log[:committed]})
-		expect(p, ruleLastChange, explain.Sprintf(lang.Text{EN: "ConfChange for Entries [4 5 6], CommittedEntries %v", ZH: "Entries是[4 5 6]、CommittedEntries是%v時的ConfChange"}, indexes(log[:committed])), want, plan.ConfChange)
+		expect(p, ruleLastChange, explain.Sprintf(lang.Text{EN: "ConfChange for Entries [4 5 6], CommittedEntries %v", ZH: "ConfChange（Entries是[4 5 6]，CommittedEntries是%v）"}, indexes(log[:committed])), want, plan.ConfChange)
 	}
 }

@@ -70,7 +70,7 @@ func TestAReadyIsSavedInOrder(t *testing.T) {
 		{withSnapshot, "[SaveSnapshot(5) Save(Term 2 Commit 6, [6 7])]", 7},
 	} {
 		r := newRecorder(t, 0)
-		expect(r, ruleError, lang.Text{EN: "error", ZH: "錯誤"}, nil, r.saveReady(row.rd))
+		expect(r, ruleError, lang.Text{EN: "error", ZH: "傳回的錯誤"}, nil, r.saveReady(row.rd))
 		expect(r, ruleOrder, lang.Text{EN: "calls of log", ZH: "對log的呼叫"}, row.calls, r.calls)
 		expect(r, ruleDiskFirst, lang.Text{EN: "last index of storage", ZH: "storage的最後一個索引"}, row.last, r.lastIndex())
 	}
@@ -79,12 +79,12 @@ func TestAReadyIsSavedInOrder(t *testing.T) {
 func TestAnErrorEndsTheSave(t *testing.T) {
 	for failing := 1; failing <= 2; failing++ {
 		r := newRecorder(t, failing)
-		expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "傳回了這個錯誤"}, true, errors.Is(r.saveReady(withSnapshot), errDisk))
+		expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"}, true, errors.Is(r.saveReady(withSnapshot), errDisk))
 		expect(r, ruleError, lang.Text{EN: "number of calls of log", ZH: "呼叫log的次數"}, failing, len(r.calls))
 		expect(r, ruleError, lang.Text{EN: "last index of storage", ZH: "storage的最後一個索引"}, 0, r.lastIndex())
 	}
 	r, newer := newRecorder(t, 0), raft.NewMemoryStorage()
 	require.NoError(t, newer.ApplySnapshot(snapshot(9)))
-	r.Tell(lang.Text{EN: "storage has a snapshot up to 9, and refuses one up to 5", ZH: "storage已有到9為止的快照，會拒絕到5為止的快照"})
-	expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "傳回了這個錯誤"}, true, errors.Is(raft.SaveReady(withSnapshot, r, newer), raft.ErrSnapOutOfDate))
+	r.Tell(lang.Text{EN: "storage has a snapshot up to 9, and refuses one up to 5", ZH: "storage中的快照已經涵蓋到條目9，再存入只涵蓋到條目5的快照就會出錯"})
+	expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"}, true, errors.Is(raft.SaveReady(withSnapshot, r, newer), raft.ErrSnapOutOfDate))
 }

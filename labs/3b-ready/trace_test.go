@@ -33,14 +33,14 @@ func TestTrace(t *testing.T) {
 	answers = append(answers, len(n.acknowledge(2, match)))
 	n.Tell("-- C --")
 	n.acknowledge(2, match+uint64(2+2*rnd.IntN(window)))
-	n.Tell(lang.Text{EN: "node 2 is reported as unreachable", ZH: "應用程式回報節點2無法連線"})
+	n.Tell(lang.Text{EN: "node 2 is reported as unreachable", ZH: "上層程式報告節點2連不上"})
 	n.ReportUnreachable(2)
 	n.answerHeartbeat()
 	n.Tell("-- D --")
 	answers = append(answers, n.Status().Progress[2].Next)
 
 	single, kept := alone(silent), uint64(0)
-	single.Tell(lang.Text{EN: "its application declines each change when it applies it, so node 1 stays the only voter", ZH: "應用程式在套用時取消每個變更，所以節點1始終是唯一的投票者"})
+	single.Tell(lang.Text{EN: "its application declines each change when it applies it, so node 1 stays the only voter", ZH: "上層程式套用到成員變更的條目時，不會真的修改成員，所以節點1始終是唯一的投票者"})
 	for id := uint64(2); id <= 8; id++ {
 		if single.propose(explain.Sprintf(lang.Text{EN: "add node %d", ZH: "加入節點%d"}, id), single.add(id))[0] == "kept" {
 			kept = single.LogStatus().Last

@@ -17,7 +17,7 @@ import (
 func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfState {
 	changes, err := pb.ConfChangesFromString(text)
 	require.NoError(n.T, err)
-	n.Tell(lang.Text{EN: "it applies the changes [%s] with %s", ZH: "它套用變更[%s]，方式是%s"}, text, transition)
+	n.Tell(lang.Text{EN: "it applies the changes [%s] with %s", ZH: "它套用變更[%s]，Transition欄位是%s"}, text, transition)
 	return n.ApplyConfChange(pb.ConfChangeV2{Transition: transition, Changes: changes})
 }
 

@@ -144,7 +144,9 @@ func (n *node) commit(index uint64) {
 func (n *node) apply() {
 	rd := *n.unapplied
 	applied := n.Status().Applied + uint64(len(rd.CommittedEntries))
-	n.Tell(lang.Text{EN: "it has applied the entries up to %d", ZH: "它已套用到索引%d"}, applied)
+	if len(rd.CommittedEntries) > 0 {
+		n.Tell(lang.Text{EN: "it has applied the entries up to %d", ZH: "它已套用到索引%d"}, applied)
+	}
 	n.unapplied = nil
 	n.Advance(rd)
 	n.settle()

@@ -43,7 +43,7 @@ func TestTrace(t *testing.T) {
 		n.apply()
 	}
 	n.commit(31)
-	n.Tell(lang.Text{EN: "entry 31 is an empty ConfChangeV2", ZH: "條目31是空的ConfChangeV2"})
+	n.Tell(lang.Text{EN: "entry 31 is an empty ConfChangeV2, which leaves the joint configuration", ZH: "條目31是空的ConfChangeV2，表示退出聯合組態"})
 	n.change(pb.ConfChangeTransitionAuto, "")
 	n.settle()
 	heartbeats := slices.DeleteFunc(n.sent, func(m pb.Message) bool { return m.Type != pb.MsgHeartbeat })

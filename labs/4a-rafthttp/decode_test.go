@@ -26,7 +26,7 @@ func reads(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {
 			b.msgapp <- piece
 			a.Tell(lang.Text{EN: "b writes %x", ZH: "b寫入%x"}, piece)
 		}
-		expect(a, rule, lang.Text{EN: "raft gets", ZH: "raft收到"}, fmt.Sprint(want), fmt.Sprint(a.Received()))
+		expect(a, rule, lang.Text{EN: "raft gets", ZH: "raft收到的訊息"}, fmt.Sprint(want), fmt.Sprint(a.Received()))
 	})
 }
 
@@ -60,11 +60,11 @@ func TestAWrongLengthCostsNoMemory(t *testing.T) {
 		// The small number is first: a decoder that trusts the large one panics.
 		{what: lang.Text{EN: "a million entries", ZH: "一百萬個條目"}, bytes: word(1_000_000)},
 		{what: lang.Text{EN: "2^60 entries", ZH: "2^60個條目"}, bytes: word(1 << 60)},
-		{what: lang.Text{EN: "two entries that are exactly at the limit", ZH: "兩個條目，合計剛好等於上限"}, bytes: slices.Concat(firstOfTwo, word(most-2-2*entryWeight))},
-		{lang.Text{EN: "two entries that are one byte above the limit, with entryWeight", ZH: "兩個條目，連同entryWeight比上限多一個位元組"}, slices.Concat(firstOfTwo, word(most-1-2*entryWeight)), true, true},
-		{lang.Text{EN: "an entry of 2^62 bytes", ZH: "一個2^62位元組的條目"}, slices.Concat(word(1), word(1<<62)), true, true},
-		{lang.Text{EN: "lengths whose sum wraps around", ZH: "加總後會溢位的長度"}, slices.Concat(firstOfTwo, word(1<<64-40)), true, true},
-		{lang.Text{EN: "an entry that is no protobuf", ZH: "一個條目，但內容不是protobuf"}, slices.Concat(word(1), word(2), []byte{0xff, 0xff}), true, false},
+		{what: lang.Text{EN: "two entries that are exactly at the limit", ZH: "兩個條目，算上entryWeight恰好達到上限"}, bytes: slices.Concat(firstOfTwo, word(most-2-2*entryWeight))},
+		{lang.Text{EN: "two entries that are one byte above the limit, with entryWeight", ZH: "兩個條目，算上entryWeight比上限多一個位元組"}, slices.Concat(firstOfTwo, word(most-1-2*entryWeight)), true, true},
+		{lang.Text{EN: "an entry of 2^62 bytes", ZH: "一個長度為2^62位元組的條目"}, slices.Concat(word(1), word(1<<62)), true, true},
+		{lang.Text{EN: "lengths whose sum wraps around", ZH: "兩個條目，長度相加會溢位"}, slices.Concat(firstOfTwo, word(1<<64-40)), true, true},
+		{lang.Text{EN: "an entry that is not valid protobuf", ZH: "一個條目，但內容不是合法的protobuf編碼"}, slices.Concat(word(1), word(2), []byte{0xff, 0xff}), true, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := startPair(t)
@@ -73,18 +73,18 @@ func TestAWrongLengthCostsNoMemory(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			bytes := append([]byte{1}, c.bytes...)
 			b.msgapp <- bytes
-			a.Tell(lang.Text{EN: "b announces %s: %x", ZH: "b宣稱有%s：%x"}, explain.Phrase(c.what), bytes)
+			a.Tell(lang.Text{EN: "b announces %s: %x", ZH: "b聲稱有%s：%x"}, explain.Phrase(c.what), bytes)
 			got := a.Received()
 			runtime.ReadMemStats(&after)
-			expect(a, ruleLength, lang.Text{EN: "raft gets", ZH: "raft收到"}, fmt.Sprint([]pb.Message(nil)), fmt.Sprint(got))
-			expect(a, ruleLength, lang.Text{EN: "less than 4 MiB were allocated", ZH: "配置的記憶體少於4 MiB"}, true, after.TotalAlloc-before.TotalAlloc < 4<<20)
+			expect(a, ruleLength, lang.Text{EN: "raft gets", ZH: "raft收到的訊息"}, fmt.Sprint([]pb.Message(nil)), fmt.Sprint(got))
+			expect(a, ruleLength, lang.Text{EN: "less than 4 MiB were allocated", ZH: "分配的記憶體是否少於4 MiB"}, true, after.TotalAlloc-before.TotalAlloc < 4<<20)
 			err := a.StreamError()
 			if c.ends {
-				expect(a, ruleLength, lang.Text{EN: "the decoder returns an error at once", ZH: "解碼器立刻傳回錯誤"}, true, err != nil)
+				expect(a, ruleLength, lang.Text{EN: "the decoder returns an error at once", ZH: "解碼器是否立即傳回了錯誤"}, true, err != nil)
 			}
 			if c.tooLong {
 				a.Tell(lang.Text{EN: "the error is %q", ZH: "錯誤是%q"}, err)
-				expect(a, ruleLength, lang.Text{EN: `it contains "append of more than"`, ZH: "錯誤包含「append of more than」"}, true, strings.Contains(err.Error(), "append of more than"))
+				expect(a, ruleLength, lang.Text{EN: `it contains "append of more than"`, ZH: "錯誤是否包含「append of more than」"}, true, strings.Contains(err.Error(), "append of more than"))
 			}
 		})
 	}

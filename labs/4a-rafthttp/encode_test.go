@@ -24,8 +24,8 @@ func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
 		defer stream.Close()
 		for i, m := range messages {
 			a.Tr.Send([]pb.Message{m})
-			a.Tell(lang.Text{EN: "a sends %d entries of term %d, after entry %d of term %d", ZH: "a在任期%[2]d送出%[1]d個條目，接在任期%[4]d的條目%[3]d之後"}, len(m.Entries), m.Term, m.Index, m.LogTerm)
-			expect(a, rule, lang.Text{EN: "first byte (01: short, 02: whole)", ZH: "第一個位元組（01是短格式，02是完整格式）"}, hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
+			a.Tell(lang.Text{EN: "a sends %d entries of term %d, after entry %d of term %d", ZH: "a發出MsgApp：任期是%[2]d，前一個條目是%[3]d/t%[4]d，帶著%[1]d個條目"}, len(m.Entries), m.Term, m.Index, m.LogTerm)
+			expect(a, rule, lang.Text{EN: "first byte (01: short form, 02: long form)", ZH: "第一個位元組（01是短格式，02是長格式）"}, hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
 			expect(a, rule, lang.Text{EN: "the other bytes", ZH: "其餘的位元組"}, hex.EncodeToString(want[i][1:]), hex.EncodeToString(read(t, stream, len(want[i])-1)))
 		}
 	})
@@ -56,14 +56,14 @@ func TestALinkHeartbeatIsOneByte(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
-		a.Tell(lang.Text{EN: "nothing is sent for five seconds", ZH: "五秒內沒有送出任何訊息"})
+		a.Tell(lang.Text{EN: "nothing is sent for five seconds", ZH: "a有五秒沒有訊息要發"})
 		got := make([]byte, 2)
 		_, err := io.ReadFull(stream, got)
 		require.NoError(t, err)
-		expect(a, ruleBytes, lang.Text{EN: "two link heartbeats", ZH: "兩次連線心跳"}, "0000", hex.EncodeToString(got))
+		expect(a, ruleBytes, lang.Text{EN: "two link heartbeats", ZH: "兩個鏈路心跳的編碼"}, "0000", hex.EncodeToString(got))
 		m := appends(me, other, 3, 0, 0, 0, newEntries(1, 3, 1)...)
 		a.Tr.Send([]pb.Message{m})
-		a.Tell(lang.Text{EN: "then an append", ZH: "接著送出一個追加訊息"})
+		a.Tell(lang.Text{EN: "then an append", ZH: "接著a發出一條MsgApp"})
 		expect(a, ruleBytes, lang.Text{EN: "bytes on the stream", ZH: "stream上的位元組"}, hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
 	})
 }

@@ -25,9 +25,9 @@ func TestADroppedMessageIsReported(t *testing.T) {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgProp, From: uint64(me), To: uint64(other), Entries: []pb.Entry{{Data: large}}}})
 			sent++
 		}
-		a.Tell(lang.Text{EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB", ZH: "b創建了message stream卻不讀取；a送給它%d個1 MiB的提案"}, sent)
+		a.Tell(lang.Text{EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB", ZH: "b建立了message stream，卻一直不讀；a給它發了%d個1 MiB的提案，佇列放不下"}, sent)
 		unreachable, _ := a.Reports()
-		expect(a, ruleReported, lang.Text{EN: "raft was told of most of them", ZH: "其中大部分回報給了raft"}, true, unreachable > 256 && unreachable < sent)
+		expect(a, ruleReported, lang.Text{EN: "b was reported unreachable more than 256 times, but not for every message", ZH: "報告不可達的次數是否多於256，又少於發出的條數"}, true, unreachable > 256 && unreachable < sent)
 	})
 }
 
@@ -39,14 +39,14 @@ func TestADroppedSnapshotIsReportedAsFailed(t *testing.T) {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
 			synctest.Wait()
 		}
-		a.Tell(lang.Text{EN: "b answers no request; a sends %d snapshots without a database, which is what the pipeline holds", ZH: "b不回覆任何請求；a送出%d個不含資料庫的快照，剛好塞滿pipeline"}, pipelineHolds)
+		a.Tell(lang.Text{EN: "b answers no request; a sends %d snapshots without a database, which is what the pipeline holds", ZH: "b不回應任何POST；a發出%d條不帶資料庫的MsgSnap，恰好塞滿pipeline"}, pipelineHolds)
 		unreachable, snapshots := a.Reports()
-		expect(a, ruleReported, lang.Text{EN: "raft was told", ZH: "raft收到的回報（無法連線的次數、快照的結果）"}, "0 unreachable, []", fmt.Sprintf("%d unreachable, %v", unreachable, snapshots))
+		expect(a, ruleReported, lang.Text{EN: "raft was told", ZH: "raft收到的報告（不可達的次數、快照的結果）"}, "0 unreachable, []", fmt.Sprintf("%d unreachable, %v", unreachable, snapshots))
 		a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
-		a.Tell(lang.Text{EN: "and one more", ZH: "再送一個"})
+		a.Tell(lang.Text{EN: "and one more", ZH: "a又發出一條MsgSnap"})
 		unreachable, snapshots = a.Reports()
-		expect(a, ruleReported, lang.Text{EN: "raft was told that b is unreachable", ZH: "回報b無法連線的次數"}, 1, unreachable)
-		expect(a, ruleSnap, lang.Text{EN: "raft was told of snapshots", ZH: "回報的快照結果"}, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
+		expect(a, ruleReported, lang.Text{EN: "raft was told that b is unreachable", ZH: "報告b不可達的次數"}, 1, unreachable)
+		expect(a, ruleSnap, lang.Text{EN: "raft was told of snapshots", ZH: "報告的快照結果"}, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
 		close(b.hold)
 		synctest.Wait()
 	})

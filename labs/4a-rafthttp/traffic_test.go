@@ -57,17 +57,17 @@ func play(t *testing.T, seed uint64) {
 	for _, m := range got {
 		at := slices.IndexFunc(sent[next:], func(s pb.Message) bool { return fmt.Sprint(s) == fmt.Sprint(m) })
 		if at < 0 {
-			wrong = explain.Sprintf(lang.Text{EN: "%v, behind the %d messages that are right", ZH: "%v，在%d個正確的訊息之後"}, m, next)
+			wrong = explain.Sprintf(lang.Text{EN: "%v, which matches nothing that was sent after message %d", ZH: "收到了%v，但a在第%d條之後沒有發過這樣的訊息"}, m, next)
 			break
 		}
 		next += at + 1
 	}
-	given := explain.Sprintf(lang.Text{EN: "%d appends, connections broken %d times, %s", ZH: "%d個追加訊息，連線中斷%d次，%s"}, len(sent), broken, seeds.Replay(seed))
-	explain.That(t, wrong == "", explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "what arrives was sent, in that order", ZH: "收到的都是送出過的訊息，順序也相同"}), Got: wrong, Rule: ruleTraffic})
-	explain.That(t, next == len(sent), explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "the last message arrives: streams have come back", ZH: "stream已經恢復，最後一個訊息會送達"}), Got: explain.Sprintf(lang.Text{EN: "the last that arrived is %d of %d", ZH: "最後送達的是第%d個，共送出%d個"}, next, len(sent)), Rule: ruleTraffic})
+	given := explain.Sprintf(lang.Text{EN: "%d appends, connections broken %d times, %s", ZH: "a發出%d條MsgApp，其間連線斷開%d次，%s"}, len(sent), broken, seeds.Replay(seed))
+	explain.That(t, wrong == "", explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "what arrives was sent, in that order", ZH: "b收到的每條訊息都是a發過的，順序也相同"}), Got: wrong, Rule: ruleTraffic})
+	explain.That(t, next == len(sent), explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "the last message arrives: streams have come back", ZH: "stream已經恢復，最後一條訊息應該送達"}), Got: explain.Sprintf(lang.Text{EN: "the last that arrived is %d of %d", ZH: "最後送達的是第%d條，一共發了%d條"}, next, len(sent)), Rule: ruleTraffic})
 	lost := len(sent) - len(got)
 	unreachable, _ := a.Reports()
-	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "raft is told if anything was lost", ZH: "有遺失就回報給raft"}), Got: explain.Sprintf(lang.Text{EN: "%d lost, told %d times", ZH: "遺失%d個，回報%d次"}, lost, unreachable), Rule: ruleTraffic})
+	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "raft is told if anything was lost", ZH: "丟了訊息就要報告給raft"}), Got: explain.Sprintf(lang.Text{EN: "%d lost, told %d times", ZH: "丟了%d條，報告了%d次"}, lost, unreachable), Rule: ruleTraffic})
 }
 
 // draw makes appends as leaders send them: mostly each after the last one, now and then back, or in a new

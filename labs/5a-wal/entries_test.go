@@ -53,7 +53,7 @@ func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 func snapshotted(t *testing.T, behind ...pb.Entry) *testLog {
 	b := begin(t, 1<<16)
 	b.save(3, entries(1, 1, 1, 1, 1, 1)...)
-	b.Tell("SaveSnapshot 1/3")
+	b.Tell("SaveSnapshot 3/t1")
 	require.NoError(t, b.w.SaveSnapshot(walpb.Snapshot{Index: 3, Term: 1}))
 	if len(behind) > 0 {
 		b.save(3, behind...)
@@ -76,10 +76,10 @@ func TestAGapIsRefused(t *testing.T) {
 		expect(b, ruleGap, lang.Text{EN: "is the error ErrSliceOutOfRange", ZH: "錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
 		text := fmt.Sprintf("entry %d follows entry %d", index, last)
 		explain.That(t, strings.Contains(err.Error(), text), explain.Case{Given: b.Given(),
-			Expected: explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的文字包含%q"}, text), Got: err.Error(), Rule: ruleGap})
-		expect(b, ruleGap, lang.Text{EN: "entries", ZH: "條目"}, "[]", show(got))
+			Expected: explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text), Got: err.Error(), Rule: ruleGap})
+		expect(b, ruleGap, lang.Text{EN: "entries", ZH: "讀到的條目"}, "[]", show(got))
 		err = b.cfg.Verify(dir, from)
-		expect(b, ruleGap, lang.Text{EN: "is Verify's error ErrSliceOutOfRange", ZH: "Verify的錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
+		expect(b, ruleGap, lang.Text{EN: "is Verify's error ErrSliceOutOfRange", ZH: "Verify傳回的錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
 	}
 	b := begin(t, 1<<16)
 	b.save(0, entries(2, 1)...)

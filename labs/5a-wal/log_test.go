@@ -70,11 +70,11 @@ func large(index, term uint64, bytes int) pb.Entry {
 	return pb.Entry{Index: index, Term: term, Data: []byte(strings.Repeat("x", bytes))}
 }
 
-// show writes entries as term/index.
+// show writes entries as index/tTERM, such as 7/t3.
 func show(list []pb.Entry) string {
 	var b strings.Builder
 	for _, e := range list {
-		fmt.Fprintf(&b, "%d/%d ", e.Term, e.Index)
+		fmt.Fprintf(&b, "%d/t%d ", e.Index, e.Term)
 	}
 	return "[" + strings.TrimSpace(b.String()) + "]"
 }
@@ -87,7 +87,7 @@ func showRepair(r wal.RepairReport) string {
 	if !r.Repaired {
 		return explain.Phrase(lang.Text{EN: "Repair cuts nothing off", ZH: "Repair沒有截掉任何內容"})
 	}
-	return explain.Sprintf(lang.Text{EN: "Repair cuts the log off at byte %d", ZH: "Repair在位置%d截掉日誌"}, r.Offset)
+	return explain.Sprintf(lang.Text{EN: "Repair cuts the log off at byte %d", ZH: "Repair在位置%d截斷了日誌"}, r.Offset)
 }
 
 // save saves entries with a HardState of the last one's term.
@@ -108,7 +108,7 @@ func (b *testLog) close() *testLog {
 // read reads the log from a snapshot on.
 func (b *testLog) read(from walpb.Snapshot) (pb.HardState, []pb.Entry, error) {
 	b.T.Helper()
-	b.Tell(lang.Text{EN: "read from the snapshot at %d/%d on", ZH: "從快照%d/%d之後開始讀取"}, from.Term, from.Index)
+	b.Tell(lang.Text{EN: "read from the snapshot at %d/t%d on", ZH: "從快照%d/t%d開始讀日誌"}, from.Index, from.Term)
 	r, err := b.cfg.OpenForRead(dir, from)
 	require.NoError(b.T, err)
 	defer r.Close()
@@ -132,7 +132,7 @@ func (r record) String() string {
 	case wal.EntryType:
 		var e pb.Entry
 		if e.Unmarshal(r.rec.Data) == nil {
-			return explain.Sprintf(lang.Text{EN: "entry %d/%d", ZH: "條目%d/%d"}, e.Term, e.Index)
+			return explain.Sprintf(lang.Text{EN: "entry %d/t%d", ZH: "條目%d/t%d"}, e.Index, e.Term)
 		}
 	case wal.StateType:
 		var st pb.HardState
@@ -187,8 +187,8 @@ var expect = explain.Expect
 func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entry) {
 	b.T.Helper()
 	_, got, err := b.read(from)
-	expect(b, rule, lang.Text{EN: "error", ZH: "錯誤"}, nil, err)
-	expect(b, rule, lang.Text{EN: "entries", ZH: "條目"}, show(want), show(got))
+	expect(b, rule, lang.Text{EN: "error", ZH: "讀日誌時的錯誤"}, nil, err)
+	expect(b, rule, lang.Text{EN: "entries", ZH: "讀到的條目"}, show(want), show(got))
 	for i := range got {
 		expect(b, rule, explain.Sprintf(lang.Text{EN: "data of entry %s", ZH: "條目%s的資料"}, show(got[i:i+1])), fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
 	}
@@ -199,12 +199,12 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 func (b *testLog) expectRepair(rule string, at int64) {
 	b.T.Helper()
 	report, err := b.cfg.Repair(dir)
-	expect(b, rule, lang.Text{EN: "error of Repair", ZH: "Repair的錯誤"}, nil, err)
-	expect(b, rule, lang.Text{EN: "cut off", ZH: "是否截掉"}, true, report.Repaired)
-	expect(b, rule, lang.Text{EN: "cut off at byte", ZH: "截掉的位置"}, at, report.Offset)
+	expect(b, rule, lang.Text{EN: "error of Repair", ZH: "Repair傳回的錯誤"}, nil, err)
+	expect(b, rule, lang.Text{EN: "cut off", ZH: "是否截斷了日誌"}, true, report.Repaired)
+	expect(b, rule, lang.Text{EN: "cut off at byte", ZH: "截斷的位置"}, at, report.Offset)
 	all := b.records()
 	last := all[len(all)-1]
-	expect(b, rule, lang.Text{EN: "the log then ends at byte", ZH: "之後日誌結束的位置"}, at, last.Offset+last.Bytes)
+	expect(b, rule, lang.Text{EN: "the log then ends at byte", ZH: "截斷後日誌末尾的位置"}, at, last.Offset+last.Bytes)
 }
 
 // expectRefusal expects that Repair tells where the damage is, and changes nothing.
@@ -212,10 +212,10 @@ func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
 	b.T.Helper()
 	report, err := b.cfg.Repair(dir)
 	var damage *wal.DamageError
-	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError", ZH: "Repair以*DamageError拒絕"}), Got: showRepair(report), Rule: rule})
-	expect(b, rule, lang.Text{EN: "torn", ZH: "是否算不完整"}, false, damage.Torn)
-	expect(b, rule, lang.Text{EN: "damaged at byte", ZH: "損壞的位置"}, at, damage.Offset)
-	expect(b, rule, lang.Text{EN: "the file has changed", ZH: "檔案是否改變"}, false, !bytes.Equal(content, b.content(len(content))))
+	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError", ZH: "Repair拒絕修復，傳回*DamageError"}), Got: showRepair(report), Rule: rule})
+	expect(b, rule, lang.Text{EN: "torn", ZH: "是否被當作不完整的記錄"}, false, damage.Torn)
+	expect(b, rule, lang.Text{EN: "damaged at byte", ZH: "壞記錄的位置"}, at, damage.Offset)
+	expect(b, rule, lang.Text{EN: "the file has changed", ZH: "檔案是否被修改"}, false, !bytes.Equal(content, b.content(len(content))))
 }
 
 func (b *testLog) content(n int) []byte {

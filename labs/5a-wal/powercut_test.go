@@ -163,10 +163,10 @@ func (s *powerCuts) restart() {
 	if errors.Is(err, wal.ErrTorn) {
 		report, repairErr := s.cfg.Repair(dir)
 		s.Tell(lang.Text{EN: "power is back; %v", ZH: "恢復供電；%v"}, showRepair(report))
-		s.check(repairErr == nil, lang.Text{EN: "Repair mends what a power cut has left", ZH: "Repair能修復斷電留下的日誌"}, repairErr)
+		s.check(repairErr == nil, lang.Text{EN: "Repair fixes the log after a power failure", ZH: "斷電之後，Repair能修復日誌"}, repairErr)
 		st, list, err = s.open()
 	}
-	s.check(err == nil, lang.Text{EN: "the log opens after a power cut", ZH: "斷電之後能開啟日誌"}, err)
+	s.check(err == nil, lang.Text{EN: "the log opens after a power cut", ZH: "斷電之後，日誌能正常讀取"}, err)
 	s.Tell(lang.Text{EN: "read %s, %s", ZH: "讀到%s，%s"}, show(list), showState(st))
 
 	fits := -1 // how many entries of the Save that did not return
@@ -175,14 +175,14 @@ func (s *powerCuts) restart() {
 			fits = n
 		}
 	}
-	s.check(fits >= 0, explain.Sprintf(lang.Text{EN: "%s, and any number of %s", ZH: "%s，再加上%s開頭的任意幾個"}, show(s.log), show(s.pending)), show(list))
+	s.check(fits >= 0, explain.Sprintf(lang.Text{EN: "%s, with any prefix of %s saved on top", ZH: "在%s的基礎上，寫入了%s中的前幾個條目（也可以一個都沒有）"}, show(s.log), show(s.pending)), show(list))
 	known := false
 	for _, promised := range s.state {
 		known = known || promised == st
 	}
-	s.check(known, explain.Sprintf(lang.Text{EN: "a HardState of %v", ZH: "HardState是%v的其中之一"}, s.state), st)
+	s.check(known, explain.Sprintf(lang.Text{EN: "one of the HardStates %v", ZH: "HardState是%v中的一個"}, s.state), st)
 	err = wal.CheckComplete(uint64(len(list)), st.Commit, s.state[0].Commit)
-	s.check(err == nil, lang.Text{EN: "nothing was promised beyond the log", ZH: "提交索引和consistent index都沒有超過日誌"}, err)
+	s.check(err == nil, lang.Text{EN: "neither the commit index nor the consistent index is beyond the end of the log", ZH: "提交索引和consistent index都沒有超出日誌末尾"}, err)
 	s.log, s.pending, s.state = list, nil, []pb.HardState{st}
 	s.term = max(s.term, st.Term)
 }
@@ -229,7 +229,7 @@ func (s *powerCuts) damage() {
 	file, err := fileutil.ReadFile(s.disk, r.File)
 	require.NoError(s.T, err)
 	at := r.end(file) - 1 - s.rnd.Int64N(8) // in the entry's data
-	s.Tell(lang.Text{EN: "a bit of byte %d is flipped in %s, in the record at byte %d", ZH: "%[2]s的位置%[1]d有一個位元翻轉，位於從位置%[3]d開始的記錄"}, at, r.File, r.Offset)
+	s.Tell(lang.Text{EN: "a bit of byte %d is flipped in %s, in the record at byte %d", ZH: "在%[2]s中，位置%[1]d翻轉了一個位元，它所在的記錄從位置%[3]d開始"}, at, r.File, r.Offset)
 	f, err := s.disk.OpenFile(r.File, os.O_RDWR, 0)
 	require.NoError(s.T, err)
 	_, err = f.WriteAt([]byte{file[at] ^ 1<<s.rnd.IntN(7)}, at)
@@ -238,7 +238,7 @@ func (s *powerCuts) damage() {
 	_, err = s.cfg.Repair(dir)
 	var damage *wal.DamageError
 	explain.That(s.T, errors.As(err, &damage) && !damage.Torn, explain.Case{Given: s.Given(),
-		Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError that is not torn", ZH: "Repair以*DamageError拒絕，而且Torn是false"}), Got: fmt.Sprint(err), Rule: ruleRefused})
+		Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError that is not torn", ZH: "Repair拒絕修復，傳回*DamageError，其中Torn為false"}), Got: fmt.Sprint(err), Rule: ruleRefused})
 	gone := wal.CheckComplete(s.last(), s.last(), s.last()+1)
 	explain.That(s.T, errors.Is(gone, wal.ErrLostEntries), explain.Case{Given: asked(s.last(), s.last(), s.last()+1),
 		Expected: "ErrLostEntries", Got: fmt.Sprint(gone), Rule: rulePromise})

@@ -14,7 +14,7 @@ import (
 // Task 5A.1: detecting lost entries. The tests ask CheckComplete alone.
 
 func asked(last, commit, applied uint64) string {
-	return explain.Sprintf(lang.Text{EN: "the log ends at index %d, HardState.Commit is %d, the backend's consistent index %d", ZH: "日誌到索引%d為止，提交索引是%d，consistent index是%d"}, last, commit, applied)
+	return explain.Sprintf(lang.Text{EN: "the log ends at index %d, HardState.Commit is %d, the backend's consistent index is %d", ZH: "最後一個條目的索引是%d，提交索引是%d，consistent index是%d"}, last, commit, applied)
 }
 
 func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
@@ -54,9 +54,9 @@ func TestMissingEntriesAreReported(t *testing.T) {
 				explain.That(t, ok, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase(expected), Got: fmt.Sprint(err), Rule: rulePromise})
 			}
 			says(err != nil, lang.Text{EN: "an error", ZH: "傳回錯誤"})
-			says(errors.Is(err, wal.ErrLostEntries), lang.Text{EN: "an error that wraps ErrLostEntries", ZH: "包裝ErrLostEntries的錯誤"})
+			says(errors.Is(err, wal.ErrLostEntries), lang.Text{EN: "an error that wraps ErrLostEntries", ZH: "包裝了ErrLostEntries的錯誤"})
 			text := fmt.Sprintf("the log ends at index %d, %s", c.last, c.index)
-			says(strings.Contains(err.Error(), text), explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的文字包含%q"}, text))
+			says(strings.Contains(err.Error(), text), explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text))
 		})
 	}
 }

@@ -29,11 +29,11 @@ func TestTrace(t *testing.T) {
 	at := hit.Offset + 9 + rnd.Int64N(hit.end(file)-hit.Offset-9)
 
 	var told strings.Builder
-	told.WriteString(explain.Sprintf(lang.Text{EN: "%s\n\nbyte  record, entries as term/index\n", ZH: "%s\n\n位置  記錄（位置以位元組計；條目以「任期/索引」表示）\n"}, b.Text()))
+	told.WriteString(explain.Sprintf(lang.Text{EN: "%s\n\nbyte  record, entries as index/tTERM\n", ZH: "%s\n\n位置  記錄（位置的單位是位元組；7/t3表示索引7、任期3的條目）\n"}, b.Text()))
 	for _, r := range all {
 		fmt.Fprintf(&told, "%4d  %s\n", r.Offset, r)
 	}
-	told.WriteString(explain.Sprintf(lang.Text{EN: "\nThe last Save does not return: the power fails, and then the file is zero from byte %d on.\n", ZH: "\n最後一次Save還沒返回就斷電，檔案從位置%d起全是零。\n"}, at))
+	told.WriteString(explain.Sprintf(lang.Text{EN: "\nThe last Save does not return: the power fails, and then the file is zero from byte %d on.\n", ZH: "\n最後一次Save還沒返回就斷電了，檔案從位置%d起全是零。\n"}, at))
 
 	cut := b.put(zeroed(file, at, int64(len(file))), lang.Text{EN: "the power fails", ZH: "斷電"})
 	report, err := cut.cfg.Repair(dir)

@@ -22,10 +22,10 @@ func TestTheStepsOfACut(t *testing.T) {
 	m := begin(t, small)
 	expect(m, ruleSteps, lang.Text{EN: "calls", ZH: "磁碟操作"}, "[write 0-0.wal, datasync 0-0.wal, truncate 0-0.wal, sync 0-0.wal, "+next, m.save(state(1, 1, 0), filling(1, 1)))
 	_, err := m.disk.TryLockFile(walDir+"/0000000000000001-0000000000000002.wal", os.O_RDWR, 0)
-	expect(m, ruleSteps, lang.Text{EN: "openSegment has locked the new segment", ZH: "openSegment已鎖定新的日誌檔案"}, true, errors.Is(err, fileutil.ErrLocked))
+	expect(m, ruleSteps, lang.Text{EN: "openSegment has locked the new segment", ZH: "新的日誌檔案是否已由openSegment加鎖"}, true, errors.Is(err, fileutil.ErrLocked))
 
 	m = begin(t, small)
-	m.Tell(lang.Text{EN: "unsafeNoFsync is set", ZH: "設定了unsafeNoFsync"})
+	m.Tell(lang.Text{EN: "unsafeNoFsync is set", ZH: "unsafeNoFsync為true"})
 	m.w.SetUnsafeNoFsync()
 	expect(m, ruleSteps, lang.Text{EN: "calls", ZH: "磁碟操作"}, "[write 0-0.wal, truncate 0-0.wal, "+next, m.save(state(1, 1, 0), filling(1, 1)))
 }
@@ -36,7 +36,7 @@ func TestTheNextSegmentContinuesTheLog(t *testing.T) {
 	m.save(unchanged, filling(2, 3))
 	expect(m, ruleName, lang.Text{EN: "segments", ZH: "日誌檔案"}, "[0-0.wal 1-4.wal]", m.segments())
 	m.save(unchanged, entries(2, 4, 4)...)
-	m.expectRecords(ruleHead, "1-4.wal", "[term 2 vote 3 commit 1, entry 2/4]")
+	m.expectRecords(ruleHead, "1-4.wal", "[term 2 vote 3 commit 1, entry 4/t2]")
 }
 
 func TestWhenASegmentIsFull(t *testing.T) {
@@ -51,7 +51,7 @@ func TestWhenASegmentIsFull(t *testing.T) {
 	for free, segments := range []int{2, 1} {
 		m := write(size + int64(free))
 		m.Tell(lang.Text{EN: "the records have %d bytes", ZH: "記錄共有%d位元組"}, size)
-		expect(m, ruleFull, lang.Text{EN: "segments", ZH: "日誌檔案"}, segments, len(m.segments()))
+		expect(m, ruleFull, lang.Text{EN: "segments", ZH: "日誌檔案的個數"}, segments, len(m.segments()))
 		m.expectRecords(ruleFull, "0-0.wal", all)
 	}
 	m := begin(t, 8)
@@ -64,6 +64,6 @@ func TestAFailedCutIsFinal(t *testing.T) {
 		m.expectFailureAt(call, filling(1, 1))
 		m.must(m.w.Close())
 		_, err := m.disk.TryLockFile(walDir+"/0.tmp", os.O_RDWR, 0)
-		expect(m, ruleFinal, lang.Text{EN: "0.tmp is still open", ZH: "0.tmp還沒關閉"}, false, errors.Is(err, fileutil.ErrLocked))
+		expect(m, ruleFinal, lang.Text{EN: "0.tmp is still open", ZH: "0.tmp是否還沒關閉"}, false, errors.Is(err, fileutil.ErrLocked))
 	}
 }

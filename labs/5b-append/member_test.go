@@ -41,7 +41,7 @@ type member struct {
 	failIn int      // 1: the next call to the disk fails, 2: the one after it, …
 }
 
-// begin creates a log. Its first records are a checksum, the metadata and snapshot 0/0.
+// begin creates a log. Its first records are a checksum, the metadata and snapshot 0/t0.
 func begin(t testing.TB, segmentBytes int64) *member {
 	t.Helper()
 	return beginOn(t, simdisk.New(1), segmentBytes)
@@ -52,7 +52,7 @@ func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
 	quiet := slog.New(slog.DiscardHandler)
 	m := &member{Story: explain.Begin(t), disk: disk, snaps: snap.NewOn(disk, quiet, snapDir)}
 	m.cfg = wal.Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
-	m.Tell(lang.Text{EN: "a new log; a segment is full at %d bytes", ZH: "新的日誌；日誌檔案達到%d位元組就算寫滿"}, segmentBytes)
+	m.Tell(lang.Text{EN: "a new log; a segment is full at %d bytes", ZH: "創建一份日誌，每個日誌檔案到%d位元組就算寫滿"}, segmentBytes)
 	m.must(fileutil.MakeDirAllIn(disk, snapDir))
 	var err error
 	m.w, err = m.cfg.Create(walDir, []byte("me"))
@@ -101,11 +101,11 @@ func show[V any](list ...V) string {
 	for _, v := range list {
 		switch v := any(v).(type) {
 		case pb.Entry:
-			all = append(all, fmt.Sprintf("entry %d/%d", v.Term, v.Index))
+			all = append(all, fmt.Sprintf("entry %d/t%d", v.Index, v.Term))
 		case pb.HardState:
 			all = append(all, fmt.Sprintf("term %d vote %d commit %d", v.Term, v.Vote, v.Commit))
 		case walpb.Snapshot:
-			all = append(all, fmt.Sprintf("snapshot %d/%d", v.Term, v.Index))
+			all = append(all, fmt.Sprintf("snapshot %d/t%d", v.Index, v.Term))
 		default:
 			all = append(all, fmt.Sprint(v))
 		}
@@ -129,19 +129,19 @@ func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
 // save returns the calls to the disk, as in "[write 0-0.wal, datasync 0-0.wal]".
 func (m *member) save(st pb.HardState, list ...pb.Entry) string {
 	m.T.Helper()
-	expect(m, ruleSucceeds, lang.Text{EN: "error of Save", ZH: "Save的錯誤"}, nil, m.trySave(st, list...))
+	expect(m, ruleSucceeds, lang.Text{EN: "error of Save", ZH: "Save傳回的錯誤"}, nil, m.trySave(st, list...))
 	return show(m.calls...)
 }
 
 func (m *member) saveFile(s walpb.Snapshot) error {
 	m.T.Helper()
-	m.Tell(lang.Text{EN: "SaveSnap writes the file of %s", ZH: "SaveSnap寫入%s的檔案"}, show(s))
+	m.Tell(lang.Text{EN: "SaveSnap writes the file of %s", ZH: "SaveSnap寫入快照檔案%s"}, show(s))
 	return m.snaps.SaveSnap(pb.Snapshot{Data: []byte("keys"), Metadata: pb.SnapshotMetadata{Term: s.Term, Index: s.Index}})
 }
 
 func (m *member) saveRecord(s walpb.Snapshot) error {
 	m.T.Helper()
-	m.Tell(lang.Text{EN: "SaveSnapshot writes and syncs the record of %s", ZH: "SaveSnapshot寫入並同步%s的記錄"}, show(s))
+	m.Tell(lang.Text{EN: "SaveSnapshot writes and syncs the record of %s", ZH: "SaveSnapshot寫入快照記錄%s並落盤"}, show(s))
 	return m.w.SaveSnapshot(s)
 }
 
@@ -193,7 +193,7 @@ func (m *member) records(segment string) (text string, end int64) {
 func (m *member) expectRecords(rule, segment, want string) {
 	m.T.Helper()
 	got, _ := m.records(segment)
-	expect(m, rule, explain.Sprintf(lang.Text{EN: "entries and states in %s", ZH: "%s裡的條目和狀態"}, segment), want, got)
+	expect(m, rule, explain.Sprintf(lang.Text{EN: "entries and states in %s", ZH: "%s中的條目和HardState"}, segment), want, got)
 }
 
 func (m *member) segments() (names []string) {

@@ -16,6 +16,6 @@ func TestMutant(t *testing.T) {
 	m.expectRecords(ruleHead, "1-20.wal", "[term 1 vote 2 commit 0]")
 	m.must(m.saveFile(at(1, 40)))
 	m.must(m.saveRecord(at(1, 40)))
-	expect(m, ruleValid, "valid", "[snapshot 0/0]", m.valid())
+	expect(m, ruleValid, "valid", "[snapshot 0/t0]", m.valid())
 	expect(m, ruleNamed, "loaded", snap.ErrNoSnapshot, m.load(at(2, 40)))
 }

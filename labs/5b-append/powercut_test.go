@@ -25,14 +25,14 @@ func TestPowerCuts(t *testing.T) {
 			err = f.step(rnd)
 		}
 		f.Tell(lang.Text{EN: "the power fails (%s)", ZH: "斷電了（%s）"}, seeds.Replay(seed))
-		expect(f, ruleFinal, lang.Text{EN: "the last call returns the disk's error", ZH: "最後一次呼叫傳回磁碟的錯誤"}, true, errors.Is(err, errDisk))
+		expect(f, ruleFinal, lang.Text{EN: "the last call returns the disk's error", ZH: "最後一次呼叫是否傳回了磁碟的錯誤"}, true, errors.Is(err, errDisk))
 		f.disk.PowerCut(simdisk.InOrder)
 		found := f.restart()
-		f.expectAtLeast(lang.Text{EN: "last index", ZH: "最後一個索引"}, f.last, found.LastIndex())
+		f.expectAtLeast(lang.Text{EN: "last index", ZH: "最後一個條目的索引"}, f.last, found.LastIndex())
 		f.expectAtLeast(lang.Text{EN: "index of the snapshot", ZH: "快照索引"}, f.snapshot, found.Snapshot.Metadata.Index)
 		f.expectAtLeast(lang.Text{EN: "term", ZH: "任期"}, f.state.Term, found.HardState.Term)
 		if found.HardState.Term == f.state.Term && f.state.Vote != 0 {
-			expect(f, ruleSurvives, lang.Text{EN: "vote", ZH: "投票"}, f.state.Vote, found.HardState.Vote)
+			expect(f, ruleSurvives, lang.Text{EN: "vote", ZH: "重啟後的投票"}, f.state.Vote, found.HardState.Vote)
 		}
 	})
 	// No seed counts without the central rule of the lab, which a random run may miss.
@@ -100,5 +100,5 @@ func (m *member) restart() durable.Found {
 
 func (m *member) expectAtLeast(what explain.Words, want, got uint64) {
 	m.T.Helper()
-	expect(m, ruleSurvives, explain.Sprintf(lang.Text{EN: "%s after the restart", ZH: "重新啟動後的%s"}, explain.Phrase(what)), want, min(want, got))
+	expect(m, ruleSurvives, explain.Sprintf(lang.Text{EN: "%s after the restart", ZH: "重啟後，%s"}, explain.Phrase(what)), want, min(want, got))
 }

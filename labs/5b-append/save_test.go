@@ -19,7 +19,7 @@ func TestEntriesComeBeforeTheState(t *testing.T) {
 	m.save(unchanged, entries(1, 3, 3)...)
 	m.save(state(2, 0, 2))
 	m.must(m.w.Sync())
-	m.expectRecords(ruleOrder, "0-0.wal", "[entry 1/1, entry 1/2, term 1 vote 1 commit 2, entry 1/3, term 2 vote 0 commit 2]")
+	m.expectRecords(ruleOrder, "0-0.wal", "[entry 1/t1, entry 2/t1, term 1 vote 1 commit 2, entry 3/t1, term 2 vote 0 commit 2]")
 }
 
 func TestWhatMustBeSynced(t *testing.T) {
@@ -43,7 +43,7 @@ func TestTheCommitOfASnapshot(t *testing.T) {
 	m = begin(t, neverFull)
 	m.must(m.saveRecord(at(1, 5)))
 	expect(m, ruleCommit, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(state(1, 1, 6), entries(1, 6, 6)...))
-	m.expectRecords(ruleCommit, "0-0.wal", "[term 1 vote 1 commit 5, entry 1/6, term 1 vote 1 commit 6]")
+	m.expectRecords(ruleCommit, "0-0.wal", "[term 1 vote 1 commit 5, entry 6/t1, term 1 vote 1 commit 6]")
 }
 
 func TestAFailureIsFinal(t *testing.T) {
@@ -53,16 +53,16 @@ func TestAFailureIsFinal(t *testing.T) {
 	m := begin(t, neverFull)
 	m.Tell(lang.Text{EN: "the log is closed", ZH: "日誌已關閉"})
 	m.must(m.w.Close())
-	expect(m, ruleFinal, lang.Text{EN: "error", ZH: "錯誤"}, wal.ErrClosed, m.trySave(unchanged))
+	expect(m, ruleFinal, lang.Text{EN: "error", ZH: "Save傳回的錯誤"}, wal.ErrClosed, m.trySave(unchanged))
 }
 
 func (m *member) expectFailureAt(call int, e pb.Entry) {
 	m.T.Helper()
 	m.failIn = call
 	err := m.trySave(state(1, 1, 0), e)
-	expect(m, ruleFinal, lang.Text{EN: "Save returns the disk's error", ZH: "Save傳回磁碟的錯誤"}, true, errors.Is(err, errDisk))
+	expect(m, ruleFinal, lang.Text{EN: "Save returns the disk's error", ZH: "Save是否傳回了磁碟的錯誤"}, true, errors.Is(err, errDisk))
 	expect(m, ruleFinal, lang.Text{EN: "calls after the failure", ZH: "失敗之後的磁碟操作"}, noCalls, show(m.calls[call:]...))
-	expect(m, ruleFinal, lang.Text{EN: "error of the next Save", ZH: "下一次Save的錯誤"}, err, m.trySave(state(2, 0, 0)))
+	expect(m, ruleFinal, lang.Text{EN: "error of the next Save", ZH: "下一次Save傳回的錯誤"}, err, m.trySave(state(2, 0, 0)))
 	expect(m, ruleFinal, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, show(m.calls...))
 }
 
@@ -80,5 +80,5 @@ func TestSaveHoldsTheMutex(t *testing.T) {
 		return nil
 	})
 	m.save(state(1, 1, 0))
-	expect(m, ruleMutex, lang.Text{EN: "that call returns before Save", ZH: "那個呼叫比Save先返回"}, false, overlaps)
+	expect(m, ruleMutex, lang.Text{EN: "that call returns before Save", ZH: "ReleaseLockTo是否比Save先返回"}, false, overlaps)
 }

@@ -19,18 +19,18 @@ import (
 func TestTheNewestNamedFileIsLoaded(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 2/6]", m.load(at(1, 3), at(2, 6)))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 2/9]", m.load(at(2, 9), at(1, 3)))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 1/3]", m.load(at(1, 3), at(2, 7), at(3, 9)))
+	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 6/t2]", m.load(at(1, 3), at(2, 6)))
+	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 9/t2]", m.load(at(2, 9), at(1, 3)))
+	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 7), at(3, 9)))
 	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, snap.ErrNoSnapshot, m.load())
 }
 
 func TestADamagedFileIsSkipped(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(m.saveFile(at(1, 3)))
-	m.Tell(lang.Text{EN: "the file of snapshot 2/6 is damaged", ZH: "快照2/6的檔案損壞了"})
+	m.Tell(lang.Text{EN: "the file of snapshot 6/t2 is damaged", ZH: "快照6/t2的檔案損壞了"})
 	m.writeFile(snapDir+"/"+snap.FileName(2, 6), []byte("damaged"))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 1/3]", m.load(at(1, 3), at(2, 6)))
+	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 6)))
 }
 
 func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
@@ -61,7 +61,7 @@ func TestOnlyATornRecordIsTolerated(t *testing.T) {
 		l = byHand(t)
 		l.segment(0, at(0, 0), undecodable(kind), state(1, 1, 0))
 		_, failed := l.valid().(error)
-		expect(l, ruleTorn, lang.Text{EN: "an error is returned", ZH: "傳回了錯誤"}, true, failed)
+		expect(l, ruleTorn, lang.Text{EN: "an error is returned", ZH: "是否傳回了錯誤"}, true, failed)
 	}
 }
 
@@ -88,7 +88,7 @@ func (u undecodable) String() string {
 func (l *handmade) segment(index uint64, messages ...message) (path string, content []byte) {
 	path = fmt.Sprintf("%s/%016x-%016x.wal", walDir, l.seq, index)
 	l.seq++
-	l.Tell(lang.Text{EN: "%s has %s", ZH: "%s裡有%s"}, shortName(path), show(messages...))
+	l.Tell(lang.Text{EN: "%s has %s", ZH: "%s中有%s"}, shortName(path), show(messages...))
 	content = append(l.frame(wal.CrcType, nil), l.frame(wal.MetadataType, []byte("me"))...)
 	for _, m := range messages {
 		kind := wal.EntryType

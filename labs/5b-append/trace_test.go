@@ -21,7 +21,7 @@ func TestTrace(t *testing.T) {
 	if rnd.IntN(2) == 0 {
 		f.must(f.saveRecord(unfinished))
 	}
-	f.Tell(lang.Text{EN: "the process is killed, and loses the buffer of its encoder; no segment was full", ZH: "行程被強制終止，編碼器緩衝區的內容遺失了；過程中沒有任何日誌檔案寫滿"})
+	f.Tell(lang.Text{EN: "the process is killed, and loses the buffer of its encoder; no segment was full", ZH: "行程被kill，編碼器緩衝區中的記錄丟了；整個過程中沒有切換過日誌檔案"})
 	f.disk.Restart()
 	records, _ := f.records("0-0.wal")
 	found := f.restart()

@@ -26,14 +26,14 @@ func TestAReadFindsTheNewestNotAbove(t *testing.T) {
 		{2, "2.0"}, {3, "2.0"}, {4, "4.0"}, {5, "nothing"}, {7, "nothing"}, {8, "8.0"},
 		{9, "9.1"}, {10, "9.1"}, {11, "nothing"}, {13, "nothing"},
 	} {
-		expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of k at %d", ZH: "在%d讀取k"}, c.at), c.want, s.finds("k", c.at))
+		expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of k at %d", ZH: "在revision %d讀取k"}, c.at), c.want, s.finds("k", c.at))
 	}
-	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在2讀取x"}, "nothing", s.finds("x", 2))
-	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在13讀取x"}, "13.0", s.finds("x", 13))
+	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在revision 2讀取x"}, "nothing", s.finds("x", 2))
+	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在revision 13讀取x"}, "13.0", s.finds("x", 13))
 
 	s = stored(t, txn{"+x"}, txn{"+k"}) // k has no past
-	expect(s, ruleRead, lang.Text{EN: "a read of k at 2", ZH: "在2讀取k"}, "nothing", s.finds("k", 2))
-	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在3讀取k"}, "3.0", s.finds("k", 3))
+	expect(s, ruleRead, lang.Text{EN: "a read of k at 2", ZH: "在revision 2讀取k"}, "nothing", s.finds("k", 2))
+	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在revision 3讀取k"}, "3.0", s.finds("k", 3))
 }
 
 func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
@@ -65,10 +65,10 @@ func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
 
 func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	s := example(t)
-	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在9讀取k"}, "9.1", s.finds("k", 9))
+	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))
 	s.compact(9)
 	expect(s, ruleSame, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "9.0† 9.1 11.0†", s.disk("k"))
-	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在9讀取k"}, "9.1", s.finds("k", 9))
+	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))
 
 	s = stored(t, txn{"+k", "-k", "+k"}, txn{"+x"})
 	s.compact(3)

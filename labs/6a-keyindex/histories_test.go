@@ -69,7 +69,7 @@ func compare(s *store, m *model, compacted int64) {
 		expect(s, ruleVersion, explain.Sprintf(lang.Text{EN: "the newest record of %s", ZH: "%s最新的記錄"}, key), m.newestRecord(key), s.newestRecord(key))
 		expect(s, ruleGenerations, explain.Sprintf(lang.Text{EN: "generations of %s", ZH: "%s的generation"}, key), fmt.Sprint(m.generations(key)), fmt.Sprint(s.Generations([]byte(key))))
 		for at := max(2, compacted); at <= m.rev; at++ {
-			expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of %s at %d", ZH: "在%[2]d讀取%[1]s"}, key, at), m.finds(key, at), s.finds(key, at))
+			expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of %s at %d", ZH: "在revision %[2]d讀取%[1]s"}, key, at), m.finds(key, at), s.finds(key, at))
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestAGenerationContinuesAfterACompaction(t *testing.T) {
 	m.apply(txn{"+k"})
 	m.compact(3)
 	s := storedModel(t, m)
-	s.Tell(lang.Text{EN: "2.0 was compacted; the record of 3.0 has create revision 2, version 2", ZH: "2.0已被壓縮；3.0這筆記錄的create_revision是2，version是2"})
+	s.Tell(lang.Text{EN: "2.0 was compacted; the record of 3.0 has create revision 2, version 2", ZH: "記錄2.0已被壓縮清除；記錄3.0的create_revision是2，version是2"})
 	s.do("+k")
 	expect(s, ruleCompacted, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
 }

@@ -64,7 +64,7 @@ func (s *store) restart() {
 	s.close()
 	s.b = openBackend(s.T, s.path)
 	s.open()
-	s.Tell(lang.Text{EN: "restarted", ZH: "重新啟動"})
+	s.Tell(lang.Text{EN: "restarted", ZH: "重啟"})
 }
 
 // do is one transaction: "+k" puts k, "-k" deletes it. It returns the revision.
@@ -89,7 +89,7 @@ func (s *store) abort(key string) {
 	w := s.Write()
 	defer w.Abort()
 	w.Put([]byte(key), nil, 0)
-	s.Tell(lang.Text{EN: "+%s, aborted", ZH: "+%s，隨後取消"}, key)
+	s.Tell(lang.Text{EN: "+%s, aborted", ZH: "+%s，隨後交易中止"}, key)
 }
 
 // finds is the revision that a read of key gets at revision at, "nothing" if there is none.
@@ -109,9 +109,9 @@ func (s *store) compact(rev int64) {
 	select {
 	case <-done:
 	case <-time.After(10 * time.Second):
-		s.T.Fatal(explain.Phrase(lang.Text{EN: "the compaction does not come to its end", ZH: "壓縮一直沒有結束"}))
+		s.T.Fatal(explain.Phrase(lang.Text{EN: "the compaction did not finish", ZH: "壓縮一直沒有結束"}))
 	}
-	s.Tell(lang.Text{EN: "compacted at %d", ZH: "在%d壓縮"}, rev)
+	s.Tell(lang.Text{EN: "compacted at %d", ZH: "壓縮到revision %d"}, rev)
 }
 
 // records visits what stands on disk, in the order of revisions.

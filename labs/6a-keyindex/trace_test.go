@@ -29,7 +29,7 @@ func TestTrace(t *testing.T) {
 	for i, changes := range history {
 		fmt.Fprintf(&told, "%d: %s\n", i+2, strings.Join(changes, " "))
 	}
-	told.WriteString(explain.Sprintf(lang.Text{EN: "then a compaction at %d, and one more put of k at %d\n", ZH: "接著在%d壓縮，然後在%d再put一次k\n"}, at, s.Rev()))
+	told.WriteString(explain.Sprintf(lang.Text{EN: "then a compaction at %d, and one more put of k at %d\n", ZH: "接著壓縮到revision %d，然後再put一次k，這次put的revision是%d\n"}, at, s.Rev()))
 	explain.Ask(t, told.String(), lives, found, len(before)-len(strings.Fields(after)), strings.Count(after, "†"), version(s))
 }
 

@@ -49,7 +49,7 @@ func TestCompactionEndsAWatcher(t *testing.T) {
 	s.sync()
 	s.expectWatchers(ruleCompacted, 1, 0, 0)
 	_, err := s.stream.Watch(interval.Point([]byte("a")), mvcc.WatchOptions{ID: 1})
-	expect(s, ruleCompacted, lang.Text{EN: "error for another watcher with ID 1", ZH: "另一個watcher使用ID 1時的錯誤"}, mvcc.ErrWatcherDuplicateID, err)
+	expect(s, ruleCompacted, lang.Text{EN: "error for another watcher with ID 1", ZH: "用ID 1再創建一個watcher時傳回的錯誤"}, mvcc.ErrWatcherDuplicateID, err)
 	s.expectTaken(ruleCompacted, "W1 compacted at 3 rev 4", "W2 [-a@3 +a@4] rev 4")
 }
 
@@ -75,7 +75,7 @@ func TestCanceledDuringARead(t *testing.T) {
 	s.watch("a", 3)
 	s.watch("a", 3)
 	s.disk.onRead = func() {
-		s.Tell(lang.Text{EN: "W1 and W2 are canceled during the read", ZH: "W1和W2在讀取期間被取消"})
+		s.Tell(lang.Text{EN: "W1 and W2 are canceled during the read", ZH: "後台迴圈讀歷史期間，客戶端取消了W1和W2"})
 		require.NoError(t, s.stream.Cancel(1))
 		require.NoError(t, s.stream.Cancel(2))
 	}
@@ -94,7 +94,7 @@ func TestAfterASlice(t *testing.T) {
 	s.watch("b", 2)
 	s.sync()
 	s.watch("a", 2)
-	s.Tell(lang.Text{EN: "W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)", ZH: "W2必須等到下一輪；接收端請求所有watcher的進度通知（W-1）"})
+	s.Tell(lang.Text{EN: "W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)", ZH: "W2要等後台迴圈掃描下一遍；客戶端為整個stream請求進度通知（這種通知的ID是-1，寫作W-1）"})
 	s.stream.RequestProgressAll()
 	s.sync()
 	s.expectTaken(ruleAfter, "W1 [+b@3] rev 3")

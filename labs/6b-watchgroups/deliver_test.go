@@ -25,7 +25,7 @@ func TestPreviousValues(t *testing.T) {
 	s := stored(t, "+a")
 	s.watchWith("a", mvcc.WatchOptions{StartRev: 3, PrevKV: true})
 	s.watch("a", 3)
-	s.Tell(lang.Text{EN: "only W1 has prevKV", ZH: "只有W1設定了prevKV"})
+	s.Tell(lang.Text{EN: "only W1 has prevKV", ZH: "只有W1的prevKV為true"})
 	s.write("+a")
 	s.expectTaken(rulePrevious, "W1 [+a@3(prev @2)] rev 3", "W2 [+a@3] rev 3")
 }
@@ -55,7 +55,7 @@ func TestAVictimRemembersItsRevision(t *testing.T) {
 	s.write("+a", "+a", "+a!!")
 	s.expectWatchers(ruleVictim, 0, 0, 1)
 	s.responses()
-	s.Tell(lang.Text{EN: "revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1", ZH: "revision 4放不下；為了看出W1從哪裡繼續，測試清空store，但是保留W1"})
+	s.Tell(lang.Text{EN: "revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1", ZH: "revision 4的事件放不下。為了看出W1會從哪裡補起，測試保留W1，清空資料，再從revision 2重新寫入"})
 	require.NoError(t, s.Restore(newDisk(t)))
 	s.write("+a", "+a", "+a", "+a")
 	s.expectTaken(ruleVictim, "W1 [+a@4 +a@5] rev 5")

@@ -113,13 +113,13 @@ func (c *receiver) receive() {
 	for _, r := range c.responses() {
 		c.Tell("  %s", describe(r))
 		p := c.positions[r.WatchID-1]
-		expect(c, ruleCompacted, lang.Text{EN: "a response after the last one", ZH: "watcher結束之後還有回覆"}, false, p.ended)
+		expect(c, ruleCompacted, lang.Text{EN: "a response after the last one", ZH: "watcher結束之後又收到了回應"}, false, p.ended)
 		switch {
 		case r.IsProgress():
-			expect(c, ruleNoProgress, lang.Text{EN: "progress goes back", ZH: "進度倒退"}, false, r.Revision+1 < p.next)
-			expect(c, ruleNoProgress, lang.Text{EN: "missing events", ZH: "遺漏的事件"}, "[]", c.moveTo(p, r.Revision))
+			expect(c, ruleNoProgress, lang.Text{EN: "progress goes back", ZH: "進度通知讓客戶端的進度倒退了"}, false, r.Revision+1 < p.next)
+			expect(c, ruleNoProgress, lang.Text{EN: "missing events", ZH: "收到進度通知時還缺的事件"}, "[]", c.moveTo(p, r.Revision))
 		case r.CompactRevision != 0:
-			expect(c, ruleCompacted, lang.Text{EN: "it needs a compacted revision", ZH: "它需要的revision已被壓縮"}, true, p.next < c.compacted)
+			expect(c, ruleCompacted, lang.Text{EN: "it needs a compacted revision", ZH: "watcher結束時，它需要的revision確實已被壓縮"}, true, p.next < c.compacted)
 			p.ended = true
 		default:
 			last := r.Events[len(r.Events)-1].KV().ModRevision()
@@ -132,13 +132,13 @@ func (c *receiver) receive() {
 func (c *receiver) finish() {
 	c.receive()
 	for round := 0; c.Watchers().Unsynced > 0; round++ {
-		expect(c, ruleCatchUp, lang.Text{EN: "the sync loop ends", ZH: "sync loop會結束"}, true, round < 500)
+		expect(c, ruleCatchUp, lang.Text{EN: "the sync loop ends", ZH: "後台迴圈在500步之內補發完所有事件"}, true, round < 500)
 		c.sync()
 		c.receive()
 	}
 	for i, p := range c.positions {
 		if !p.ended {
-			expect(c, ruleOnce, explain.Sprintf(lang.Text{EN: "missing events of W%d", ZH: "W%d遺漏的事件"}, i+1), "[]", c.moveTo(p, c.Rev()))
+			expect(c, ruleOnce, explain.Sprintf(lang.Text{EN: "missing events of W%d", ZH: "W%d漏掉的事件"}, i+1), "[]", c.moveTo(p, c.Rev()))
 		}
 	}
 }

@@ -124,29 +124,29 @@ func (s *store) watchWith(keys string, o mvcc.WatchOptions) {
 	o.ID = s.lastID
 	_, err := s.stream.Watch(interval.New([]byte{keys[0]}, []byte{keys[len(keys)-1] + 1}), o)
 	require.NoError(s.T, err)
-	s.Tell(lang.Text{EN: "W%d watches %c from revision %d", ZH: "W%[1]d從revision %[3]d開始watch %[2]c"}, o.ID, []byte(keys), o.StartRev)
+	s.Tell(lang.Text{EN: "W%d watches %c from revision %d", ZH: "創建W%[1]d，從revision %[3]d開始關注%[2]c"}, o.ID, []byte(keys), o.StartRev)
 }
 
 func (s *store) requestProgress(id mvcc.WatchID) {
-	s.Tell(lang.Text{EN: "W%d requests progress", ZH: "W%d請求進度通知"}, id)
+	s.Tell(lang.Text{EN: "W%d requests progress", ZH: "客戶端為W%d請求進度通知"}, id)
 	s.stream.RequestProgress(id)
 }
 
 // sync reads one slice for the unsynced watchers, if there are any.
 func (s *store) sync() {
-	s.Tell(lang.Text{EN: "one step of the sync loop", ZH: "sync loop執行一步"})
+	s.Tell(lang.Text{EN: "one step of the sync loop", ZH: "後台迴圈處理一段歷史"})
 	s.Run(lang.Text{EN: "advance panics", ZH: "advance發生panic"}, func(string) string { return rulePlace }, func() { s.SyncWatchers() })
 }
 
 func (s *store) compact(rev int64) {
 	_, err := s.Compact(rev)
 	require.NoError(s.T, err)
-	s.Tell(lang.Text{EN: "compaction at %d", ZH: "在revision %d壓縮"}, rev)
+	s.Tell(lang.Text{EN: "compaction at %d", ZH: "壓縮到revision %d"}, rev)
 }
 
 // responses takes the responses from the stream, if it was signaled.
 func (s *store) responses() (list []mvcc.WatchResponse) {
-	s.Tell(lang.Text{EN: "the receiver takes the responses", ZH: "接收端取走回覆"})
+	s.Tell(lang.Text{EN: "the receiver takes the responses", ZH: "客戶端取走回應"})
 	if len(s.stream.Chan()) == 0 {
 		return nil
 	}
@@ -156,7 +156,7 @@ func (s *store) responses() (list []mvcc.WatchResponse) {
 	select {
 	case list = <-taken:
 	case <-time.After(5 * time.Second): // only after a mistake; synctest cannot see a blocked mutex
-		expect(s, ruleFlush, lang.Text{EN: "the stream", ZH: "stream（released表示已解鎖，locked表示仍鎖住）"}, "released", "locked")
+		expect(s, ruleFlush, lang.Text{EN: "the stream", ZH: "stream的鎖（released表示已解鎖，locked表示沒有解鎖）"}, "released", "locked")
 	}
 	return list
 }
@@ -170,18 +170,18 @@ func (s *store) expectTaken(rule string, want ...string) {
 	for _, r := range list {
 		got = append(got, describe(r))
 	}
-	expect(s, rule, lang.Text{EN: "responses", ZH: "回覆"}, cmp.Or(strings.Join(want, "; "), "none"), cmp.Or(strings.Join(got, "; "), "none"))
+	expect(s, rule, lang.Text{EN: "responses", ZH: "取走的回應（none表示沒有）"}, cmp.Or(strings.Join(want, "; "), "none"), cmp.Or(strings.Join(got, "; "), "none"))
 }
 
 func (s *store) expectSignal() {
 	s.T.Helper()
-	expect(s, ruleFlush, lang.Text{EN: "a response was offered and flushed", ZH: "已放入回覆並呼叫flush"}, true, len(s.stream.Chan()) > 0)
+	expect(s, ruleFlush, lang.Text{EN: "a response was offered and flushed", ZH: "已經放入回應，並呼叫了flush"}, true, len(s.stream.Chan()) > 0)
 }
 
 func (s *store) expectWatchers(rule string, synced, unsynced, victims int) {
 	s.T.Helper()
 	want := mvcc.WatcherCounts{Synced: synced, Unsynced: unsynced, Victims: victims}
-	expect(s, rule, lang.Text{EN: "watchers", ZH: "各狀態的watcher數"}, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
+	expect(s, rule, lang.Text{EN: "watchers", ZH: "各組的watcher數量"}, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
 }
 
 // describe returns "W1 [+a@2 -a@3] rev 3", "W1 progress rev 3" or "W1 compacted at 2 rev 3".

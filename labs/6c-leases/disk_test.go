@@ -32,7 +32,7 @@ type diskBackend struct {
 func (b diskBackend) BatchTx() backend.BatchTx { return b.disk }
 
 func (d *disk) Lock() {
-	expect(d, ruleTogether, lang.Text{EN: "the backend is locked twice", ZH: "backend被重複上鎖"}, false, d.locked)
+	expect(d, ruleTogether, lang.Text{EN: "the backend is locked twice", ZH: "對backend重複加鎖"}, false, d.locked)
 	d.locked = true
 }
 

@@ -32,7 +32,7 @@ func TestAnOfferIsRepeated(t *testing.T) {
 		m.promote()
 		m.grant(1, 10)
 		m.expectOffers(ruleRetry, 11, 1)
-		expect(m, ruleRetry, lang.Text{EN: "the lease exists and is expired", ZH: "租約存在，而且已到期"}, true, m.IsExpired(1))
+		expect(m, ruleRetry, lang.Text{EN: "the lease exists and is expired", ZH: "租約還在，而且仍然是過期的"}, true, m.IsExpired(1))
 		m.expectOffers(ruleRetry, 13.999)
 		m.expectOffers(ruleRetry, 14, 1)
 		m.expectOffers(ruleRetry, 100, 1)
@@ -42,15 +42,15 @@ func TestAnOfferIsRepeated(t *testing.T) {
 func TestOffersAreLimited(t *testing.T) {
 	play(t, func(m *member) {
 		m.promote()
-		m.tell(lang.Text{EN: "501 leases are granted with TTL 10; the limit is 500", ZH: "授予501個租約，TTL都是10；limit是500"})
+		m.tell(lang.Text{EN: "501 leases are granted with TTL 10; the limit is 500", ZH: "創建501個租約，TTL都是10；limit是500"})
 		for id := range lease.ID(501) {
 			_, err := m.Grant(id+1, 10)
 			require.NoError(m.T, err)
 		}
 		m.at(11)
-		expect(m, ruleLimit, lang.Text{EN: "number of offers", ZH: "交出的租約數"}, 500, len(m.offers()))
+		expect(m, ruleLimit, lang.Text{EN: "number of offers", ZH: "上報的租約個數"}, 500, len(m.offers()))
 		rest := m.Expired()
-		expect(m, ruleLimit, lang.Text{EN: "number of offers in the next call", ZH: "下一次呼叫交出的租約數"}, 1, len(rest))
-		expect(m, ruleExpired, lang.Text{EN: "the snapshot", ZH: "租約的snapshot"}, lease.Lease{ID: 501, TTL: 10, Remaining: -time.Second}, *rest[0])
+		expect(m, ruleLimit, lang.Text{EN: "number of offers in the next call", ZH: "下一次呼叫上報的租約個數"}, 1, len(rest))
+		expect(m, ruleExpired, lang.Text{EN: "the snapshot", ZH: "傳回的租約副本"}, lease.Lease{ID: 501, TTL: 10, Remaining: -time.Second}, *rest[0])
 	})
 }

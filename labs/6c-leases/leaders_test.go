@@ -92,10 +92,10 @@ func (c *clients) step() {
 func (c *clients) tick(lost bool) {
 	require.NoError(c.T, c.leader.propose(c.leader.DueCheckpoints()))
 	for _, id := range c.leader.offers() {
-		what := explain.Sprintf(lang.Text{EN: "lease %d is offered before %gs", ZH: "租約%d在第%g秒之前就被交出"}, id, c.promised[id].Seconds())
+		what := explain.Sprintf(lang.Text{EN: "lease %d is offered before %gs", ZH: "租約%d還沒到承諾的第%g秒就被上報了"}, id, c.promised[id].Seconds())
 		expect(c, ruleMinimum, what, false, c.now < c.promised[id])
 		if lost {
-			c.tell(lang.Text{EN: "the proposal to revoke lease %d is lost", ZH: "撤銷租約%d的提案遺失了"}, id)
+			c.tell(lang.Text{EN: "the proposal to revoke lease %d is lost", ZH: "撤銷租約%d的提案丟了"}, id)
 			continue
 		}
 		for _, m := range c.members {

@@ -21,7 +21,7 @@ func TestANewLeaderGivesTheWholeTTL(t *testing.T) {
 
 func TestANewLeaderUsesACheckpoint(t *testing.T) {
 	play(t, func(m *member) {
-		m.Tell(lang.Text{EN: "checkpoints are off at S1, but were on at an earlier leader", ZH: "S1的checkpoint是關閉的，但先前的Leader曾經開啟"})
+		m.Tell(lang.Text{EN: "checkpoints are off at S1, but were on at an earlier leader", ZH: "S1沒有啟用checkpoint功能，但以前的Leader啟用過"})
 		m.grant(1, 60)
 		m.checkpoint(1, 20)
 		m.promote()

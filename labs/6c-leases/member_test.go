@@ -63,7 +63,7 @@ func (c *cluster) addMember() *member {
 // clock also ends a Renew that tries again forever.
 func (c *cluster) clock() time.Time {
 	if c.clockReads++; c.clockReads == 10_000 {
-		expect(c, ruleConfirm, lang.Text{EN: "Renew", ZH: "Renew（應該返回，卻不斷重試）"}, "returns", "tries again without end")
+		expect(c, ruleConfirm, lang.Text{EN: "Renew", ZH: "Renew的表現（應該結束，卻一直在重試）"}, "returns", "tries again without end")
 	}
 	return time.Unix(0, 0).Add(c.now)
 }
@@ -79,7 +79,7 @@ func (c *cluster) at(seconds float64) {
 }
 
 func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
-	c.tell(lang.Text{EN: "lease %d is granted with TTL %d and keys %v", ZH: "授予租約%d，TTL是%d，附上的鍵是%v"}, id, ttlSeconds, keys)
+	c.tell(lang.Text{EN: "lease %d is granted with TTL %d and keys %v", ZH: "創建租約%d，TTL是%d，綁定的鍵是%v"}, id, ttlSeconds, keys)
 	for _, m := range c.members {
 		_, err := m.Grant(id, ttlSeconds)
 		require.NoError(c.T, err)
@@ -91,7 +91,7 @@ func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
 
 // checkpoint applies a checkpoint; 0 clears it.
 func (c *cluster) checkpoint(id lease.ID, remainingSeconds int64) {
-	c.tell(lang.Text{EN: "the checkpoint of lease %d becomes %d", ZH: "租約%d的checkpoint變成%d"}, id, remainingSeconds)
+	c.tell(lang.Text{EN: "the checkpoint of lease %d becomes %d", ZH: "套用租約%d的checkpoint，剩餘秒數是%d（0表示清除）"}, id, remainingSeconds)
 	for _, m := range c.members {
 		require.NoError(c.T, m.Checkpoint(id, remainingSeconds))
 	}
@@ -105,7 +105,7 @@ func (m *member) promote() {
 }
 
 func (m *member) useCheckpoints() {
-	m.tell(lang.Text{EN: "%s turns checkpoints on, with an interval of %v", ZH: "%s開啟checkpoint，間隔是%v"}, m.name, checkpointInterval)
+	m.tell(lang.Text{EN: "%s turns checkpoints on, with an interval of %v", ZH: "%s啟用checkpoint功能，間隔是%v"}, m.name, checkpointInterval)
 	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error { return m.propose(r) })
 }
 
@@ -121,7 +121,7 @@ func (m *member) propose(r *pb.LeaseCheckpointRequest) error {
 }
 
 func (m *member) useConfirmations() {
-	m.tell(lang.Text{EN: "%s gets a Leadership", ZH: "%s設定了Leadership"}, m.name)
+	m.tell(lang.Text{EN: "%s gets a Leadership", ZH: "%s啟用Leader身分確認（s.leadership不再是nil）"}, m.name)
 	m.SetLeadership(m)
 }
 
@@ -156,7 +156,7 @@ func (m *member) revoke(id lease.ID) error {
 
 // offers returns the leases that m offers now.
 func (m *member) offers() (ids []lease.ID) {
-	m.tell(lang.Text{EN: "%s looks for expired leases", ZH: "%s尋找到期的租約"}, m.name)
+	m.tell(lang.Text{EN: "%s looks for expired leases", ZH: "%s查找該上報的租約"}, m.name)
 	m.Run(lang.Text{EN: "expired panics", ZH: "expired發生panic"}, func(string) string { return ruleExpired }, func() {
 		for _, l := range m.Expired() {
 			ids = append(ids, l.ID)
@@ -169,7 +169,7 @@ func (m *member) offers() (ids []lease.ID) {
 func (m *member) expectOffers(rule string, seconds float64, want ...lease.ID) {
 	m.T.Helper()
 	m.at(seconds)
-	expect(m, rule, lang.Text{EN: "offered leases", ZH: "交出的租約"}, want, m.offers())
+	expect(m, rule, lang.Text{EN: "offered leases", ZH: "上報的租約"}, want, m.offers())
 }
 
 // expiry returns the second at which a lease expires on a primary.

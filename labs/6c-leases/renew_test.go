@@ -15,11 +15,11 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		m.at(6)
 		expect(m, ruleRenew, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
 		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
-		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提案的checkpoint數"}, 0, m.proposals)
+		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}, 0, m.proposals)
 		m.at(10)
-		expect(m, ruleRenew, lang.Text{EN: "a checkpoint is still due at 10s", ZH: "第10秒仍有該送出的checkpoint"}, false, m.DueCheckpoints() != nil)
+		expect(m, ruleRenew, lang.Text{EN: "a checkpoint is still due at 10s", ZH: "續約之後，仍然在第10秒發出checkpoint"}, false, m.DueCheckpoints() != nil)
 		m.at(5) // a real promotion would need task 6C.1
-		m.tell(lang.Text{EN: "the clock is set back, so that more than one TTL is left, as after a promotion", ZH: "把時鐘往回調，讓剩餘時間超過一個TTL，就像剛成為primary時一樣"})
+		m.tell(lang.Text{EN: "the clock is set back, so that more than one TTL is left, as after a promotion", ZH: "把時鐘往回撥，讓剩餘時間超過一個TTL，模擬剛成為primary時的情況"})
 		m.renew(1)
 		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
 	})
@@ -39,7 +39,7 @@ func TestRefusedRenewals(t *testing.T) {
 		m.at(15)
 		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, waits, m.renew(1))
 		expect(m, ruleRefuse, lang.Text{EN: "expiry", ZH: "到期時間"}, 15, m.expiry(1))
-		expect(m, ruleRefuse, lang.Text{EN: "proposed checkpoints", ZH: "提案的checkpoint數"}, 0, m.proposals)
+		expect(m, ruleRefuse, lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}, 0, m.proposals)
 	})
 }
 
@@ -51,18 +51,18 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		renew := func(proposals int) {
 			m.proposals = 0
 			expect(m, ruleClear, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
-			expect(m, ruleClear, lang.Text{EN: "proposals of the last renewal", ZH: "上一次續約的提案數"}, proposals, m.proposals)
+			expect(m, ruleClear, lang.Text{EN: "proposals of the last renewal", ZH: "這次續約為清除checkpoint發起的提案個數"}, proposals, m.proposals)
 		}
 		m.at(10)
 		m.checkpoint(1, 50)
 		renew(1)
 		m.at(20)
-		m.tell(lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "checkpoint已送出，但還沒套用"})
+		m.tell(lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "發出了一個checkpoint，但還沒套用"})
 		m.DueCheckpoints()
 		renew(1)
 		renew(0)
 
-		m.tell(lang.Text{EN: "S1 turns checkpoints off", ZH: "S1關閉checkpoint"})
+		m.tell(lang.Text{EN: "S1 turns checkpoints off", ZH: "S1關閉checkpoint功能"})
 		m.SetCheckpointer(nil)
 		m.checkpoint(1, 50)
 		renew(0)
@@ -80,7 +80,7 @@ func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
 		m.at(5)
 		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, "TTL 10", m.renew(1))
 		expect(m, ruleConfirm, lang.Text{EN: "confirmations", ZH: "確認Leader身分的次數"}, 1, m.confirmations)
-		m.tell(lang.Text{EN: "S1 is cut off", ZH: "S1被隔離"})
+		m.tell(lang.Text{EN: "S1 is cut off", ZH: "S1與其他成員斷開"})
 		m.leader = nil
 		m.at(5.999)
 		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, "TTL 10", m.renew(1))

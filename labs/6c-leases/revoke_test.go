@@ -16,11 +16,11 @@ func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 		m.grant(3, 10)
 		for _, id := range []lease.ID{1, 3} {
 			m.disk.before["end"] = func() {
-				expect(m, ruleTogether, lang.Text{EN: "the lease is forgotten before End", ZH: "租約在End之前已從記憶體移除"}, true, m.Lookup(id) == nil)
+				expect(m, ruleTogether, lang.Text{EN: "the lease is forgotten before End", ZH: "呼叫End之前，已經刪除了記憶體中的租約"}, true, m.Lookup(id) == nil)
 			}
 			expect(m, ruleTogether, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(id))
 		}
-		expect(m, ruleTogether, lang.Text{EN: "keys of each ended transaction", ZH: "以End結束的各筆交易所刪除的鍵"}, "[[a c d e] []]", m.disk.keys)
+		expect(m, ruleTogether, lang.Text{EN: "keys of each ended transaction", ZH: "每個交易刪除的鍵（只算呼叫了End的交易）"}, "[[a c d e] []]", m.disk.keys)
 		expect(m, ruleTogether, lang.Text{EN: "deleted records", ZH: "刪除的記錄"}, "[1 3]", m.disk.records)
 	})
 }
@@ -29,16 +29,16 @@ func TestAChangeRightBeforeTheTransaction(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "a", "b")
 		m.disk.before["begin"] = func() {
-			m.tell(lang.Text{EN: "while beginDelete waits, another transaction detaches a and attaches c", ZH: "beginDelete等待期間，另一筆交易把a移出租約，並附上c"})
+			m.tell(lang.Text{EN: "while beginDelete waits, another transaction detaches a and attaches c", ZH: "beginDelete等待期間，另一個交易把鍵a從租約上解綁，又綁定了鍵c"})
 			require.NoError(m.T, m.Assign([]byte("a"), lease.NoLease))
 			require.NoError(m.T, m.Assign([]byte("c"), 1))
 		}
 		expect(m, ruleKeys, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(1))
-		expect(m, ruleKeys, lang.Text{EN: "keys of each ended transaction", ZH: "以End結束的各筆交易所刪除的鍵"}, "[[b c]]", m.disk.keys)
+		expect(m, ruleKeys, lang.Text{EN: "keys of each ended transaction", ZH: "每個交易刪除的鍵（只算呼叫了End的交易）"}, "[[b c]]", m.disk.keys)
 
 		m.grant(2, 10)
 		m.disk.before["begin"] = func() {
-			m.tell(lang.Text{EN: "while beginDelete waits, another call revokes the lease", ZH: "beginDelete等待期間，另一個呼叫撤銷了租約"})
+			m.tell(lang.Text{EN: "while beginDelete waits, another call revokes the lease", ZH: "beginDelete等待期間，另一次Revoke呼叫撤銷了這個租約"})
 			require.NoError(m.T, m.Revoke(2))
 		}
 		expect(m, ruleKeys, lang.Text{EN: "error", ZH: "錯誤"}, lease.ErrLeaseNotFound, m.revoke(2))
@@ -59,7 +59,7 @@ func TestAFailedRevocationChangesNothing(t *testing.T) {
 			m.tell(lang.Text{EN: "DeleteRange panics", ZH: "DeleteRange發生panic"})
 			expect(m, ruleAbort, lang.Text{EN: "the panic that the caller sees", ZH: "呼叫者看到的panic"}, broken, found)
 			expect(m, ruleAbort, lang.Text{EN: "the backend is still locked", ZH: "backend還沒解鎖"}, false, m.disk.locked)
-			expect(m, ruleAbort, lang.Text{EN: "ended transactions", ZH: "以End結束的交易數"}, 0, len(m.disk.keys))
+			expect(m, ruleAbort, lang.Text{EN: "ended transactions", ZH: "呼叫了End的交易個數"}, 0, len(m.disk.keys))
 			expect(m, ruleAbort, lang.Text{EN: "keys of the lease", ZH: "租約的鍵"}, "[a b]", m.Keys(1))
 			expect(m, ruleAbort, lang.Text{EN: "deleted records", ZH: "刪除的記錄"}, "[]", m.disk.records)
 		}()
@@ -72,6 +72,6 @@ func TestALeaseIsRevokedOnce(t *testing.T) {
 		m.grant(1, 10, "a", "b")
 		expect(m, ruleOnce, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(1))
 		expect(m, ruleOnce, lang.Text{EN: "error", ZH: "錯誤"}, lease.ErrLeaseNotFound, m.revoke(1))
-		expect(m, ruleOnce, lang.Text{EN: "transactions", ZH: "交易數"}, 1, m.disk.begun)
+		expect(m, ruleOnce, lang.Text{EN: "transactions", ZH: "開始過的交易個數"}, 1, m.disk.begun)
 	})
 }

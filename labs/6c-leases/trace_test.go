@@ -31,7 +31,7 @@ func TestTrace(t *testing.T) {
 	old.renew(1)
 	wait(4)
 	next.promote()
-	c.tell(lang.Text{EN: "S1 is cut off, and still primary", ZH: "S1被隔離，但仍是primary"})
+	c.tell(lang.Text{EN: "S1 is cut off, and still primary", ZH: "S1與其他成員斷開了，但仍然以為自己是primary"})
 	wait(3)
 	old.renew(1)
 	offers, last := 0, 0.0
@@ -40,6 +40,6 @@ func TestTrace(t *testing.T) {
 			offers, last = offers+1, c.now.Seconds()
 		}
 	}
-	c.Tell(lang.Text{EN: "all proposals of S2 are lost", ZH: "S2的所有提案都遺失了"})
+	c.Tell(lang.Text{EN: "all proposals of S2 are lost", ZH: "S2的提案全都丟了"})
 	explain.Ask(t, c.Text()+"\n", old.expiry(1), next.expiry(1), next.expiry(2), offers, last)
 }

@@ -23,11 +23,11 @@ func TestEachChangeIsApplied(t *testing.T) {
 		{add(voter(4, "u4")), "1[u1], 2[u9], 3[u3] learner unstarted, 4[u4] unstarted"},
 	} {
 		expect(c, ruleApply, lang.Text{EN: "error", ZH: "錯誤"}, nil, c.apply(step.change))
-		expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員"}, step.want, show(c.Members()...))
+		expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員列表"}, step.want, show(c.Members()...))
 		c.restart()
-		expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員"}, step.want, show(c.Members()...))
+		expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員列表"}, step.want, show(c.Members()...))
 	}
-	expect(c, ruleApply, lang.Text{EN: "it is refused", ZH: "被拒絕"}, true, c.apply(damaged(add(voter(5, "u5")))) != nil)
+	expect(c, ruleApply, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, true, c.apply(damaged(add(voter(5, "u5")))) != nil)
 }
 
 func TestARemovalReachesThreePlaces(t *testing.T) {
@@ -40,7 +40,7 @@ func TestARemovalReachesThreePlaces(t *testing.T) {
 	c.SetBackend(b)
 	expect(c, ruleApply, lang.Text{EN: "error", ZH: "錯誤"}, nil, c.apply(remove(2)))
 	for range 2 {
-		expect(c, rulePlaces, lang.Text{EN: "members", ZH: "成員"}, "1[u1]", show(c.Members()...))
+		expect(c, rulePlaces, lang.Text{EN: "members", ZH: "成員列表"}, "1[u1]", show(c.Members()...))
 		expect(c, rulePlaces, "IsIDRemoved(2)", true, c.IsIDRemoved(2))
 		c.restart()
 	}

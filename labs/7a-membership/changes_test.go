@@ -30,7 +30,7 @@ func TestRandomChanges(t *testing.T) {
 			}
 			ch, after, possible := c.draw(rnd, id)
 			valid := possible && consistent(after)
-			expect(c, ruleInvariants, lang.Text{EN: "it is refused", ZH: "被拒絕"}, !valid, c.validate(ch) != nil)
+			expect(c, ruleInvariants, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, !valid, c.validate(ch) != nil)
 			if !valid {
 				continue
 			}
@@ -38,8 +38,8 @@ func TestRandomChanges(t *testing.T) {
 			if rnd.IntN(3) == 0 {
 				c.restart()
 			}
-			expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員"}, show(after...), show(c.Members()...))
-			c.Tell(lang.Text{EN: "members: %s", ZH: "成員：%s"}, show(after...))
+			expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員列表"}, show(after...), show(c.Members()...))
+			c.Tell(lang.Text{EN: "members: %s", ZH: "成員列表：%s"}, show(after...))
 		}
 	})
 }
@@ -52,7 +52,7 @@ func (c *cluster) draw(rnd *rand.Rand, id ids.ID) (ch change, after []*membershi
 	case kind == 0:
 		if m != nil && !m.IsLearner {
 			c.Tell("CheckRemoveVotingMember(%s)", id)
-			expect(c, ruleMajority, lang.Text{EN: "it is refused", ZH: "被拒絕"}, !canCommit(after), c.CheckRemoveVotingMember(id) != nil)
+			expect(c, ruleMajority, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, !canCommit(after), c.CheckRemoveVotingMember(id) != nil)
 		}
 		return remove(id), after, m != nil
 	case kind == 1 || m == nil:

@@ -51,7 +51,7 @@ func clusterOf(t testing.TB, letters string) *cluster {
 		}
 	}
 	require.NoError(t, c.Recover(nil))
-	c.Tell(lang.Text{EN: "members: %s", ZH: "成員：%s"}, show(c.Members()...))
+	c.Tell(lang.Text{EN: "members: %s", ZH: "成員列表：%s"}, show(c.Members()...))
 	return c
 }
 
@@ -88,42 +88,42 @@ type change struct {
 }
 
 func add(m *membership.Member) change {
-	return change{membership.AddConfChange(m), explain.Sprintf(lang.Text{EN: "add %s", ZH: "新增%s"}, show(m))}
+	return change{membership.AddConfChange(m), explain.Sprintf(lang.Text{EN: "add %s", ZH: "新增成員%s"}, show(m))}
 }
 
 func promote(id ids.ID) change {
-	return change{membership.PromoteConfChange(id), explain.Sprintf(lang.Text{EN: "promote %s", ZH: "升級%s"}, id)}
+	return change{membership.PromoteConfChange(id), explain.Sprintf(lang.Text{EN: "promote %s", ZH: "提升成員%s"}, id)}
 }
 
 func remove(id ids.ID) change {
-	return change{membership.RemoveConfChange(id), explain.Sprintf(lang.Text{EN: "remove %s", ZH: "移除%s"}, id)}
+	return change{membership.RemoveConfChange(id), explain.Sprintf(lang.Text{EN: "remove %s", ZH: "移除成員%s"}, id)}
 }
 
 func update(m *membership.Member) change {
 	cc := membership.AddConfChange(m)
 	cc.Type = raftpb.ConfChangeUpdateNode
-	return change{cc, explain.Sprintf(lang.Text{EN: "update %s to %+v", ZH: "把%s更新為%+v"}, m.ID, m.RaftAttributes)}
+	return change{cc, explain.Sprintf(lang.Text{EN: "update %s to %+v", ZH: "把成員%s更新為%+v"}, m.ID, m.RaftAttributes)}
 }
 
 // proposeURLs calls UpdateConfChange, and returns the member in its context.
 func (c *cluster) proposeURLs(id ids.ID, urls ...string) *membership.Member {
-	c.Tell(lang.Text{EN: "a client gives %s the URLs %v", ZH: "客戶端要把%s的URL改成%v"}, id, urls)
+	c.Tell(lang.Text{EN: "a client gives %s the URLs %v", ZH: "客戶端要把成員%s的URL改成%v"}, id, urls)
 	cc, m := c.UpdateConfChange(id, urls), new(membership.Member)
-	expect(c, ruleUpdate, lang.Text{EN: "error of decoding the context", ZH: "解碼Context的錯誤"}, nil, json.Unmarshal(cc.Context, m))
-	expect(c, ruleUpdate, lang.Text{EN: "Type, NodeID and the ID in the context", ZH: "Type、NodeID和Context裡的ID"},
+	expect(c, ruleUpdate, lang.Text{EN: "error of decoding the context", ZH: "解碼Context時的錯誤"}, nil, json.Unmarshal(cc.Context, m))
+	expect(c, ruleUpdate, lang.Text{EN: "Type, NodeID and the ID in the context", ZH: "提案的Type、NodeID，以及Context中的ID"},
 		[]any{raftpb.ConfChangeUpdateNode, id, id}, []any{cc.Type, ids.ID(cc.NodeID), m.ID})
 	return m
 }
 
 func (c *cluster) validate(ch change) error {
-	c.Tell(lang.Text{EN: "validate: %s", ZH: "驗證：%s"}, ch.text)
+	c.Tell(lang.Text{EN: "validate: %s", ZH: "檢查是否有效：%s"}, ch.text)
 	return c.ValidateConfigurationChange(ch.ConfChange)
 }
 
 func (c *cluster) apply(ch change) (err error) {
 	c.Tell(lang.Text{EN: "apply: %s", ZH: "套用：%s"}, ch.text)
 	call := explain.Go(func() { err = c.Apply(ch.ConfChange); c.ID() })
-	expect(c, ruleLock, lang.Text{EN: "the cluster stays locked", ZH: "叢集一直被鎖住"}, false, call.Blocked())
+	expect(c, ruleLock, lang.Text{EN: "the cluster stays locked", ZH: "c.mu一直沒有解鎖"}, false, call.Blocked())
 	return err
 }
 
@@ -134,7 +134,7 @@ func (c *cluster) start(id ids.ID) {
 
 // restart replaces the membership in memory by that in the v2 tree.
 func (c *cluster) restart() {
-	c.Tell(lang.Text{EN: "a restart reads the v2 tree", ZH: "重新啟動，從v2樹讀回成員"})
+	c.Tell(lang.Text{EN: "a restart reads the v2 tree", ZH: "重啟，從v2樹讀回成員列表"})
 	require.NoError(c.T, c.Recover(nil))
 }
 

@@ -36,7 +36,7 @@ func TestAURLBelongsToOneMember(t *testing.T) {
 	c := clusterOf(t, "VV")
 	c.judges(ruleURLs, nil, add(voter(4, "u4")), update(voter(1, "u9")), update(voter(1, "u1", "u9")))
 	c.AddMember(learner(3, "u3", "u7"))
-	c.Tell(lang.Text{EN: "members: %s", ZH: "成員：%s"}, show(c.Members()...))
+	c.Tell(lang.Text{EN: "members: %s", ZH: "成員列表：%s"}, show(c.Members()...))
 	c.judges(ruleURLs, membership.ErrPeerURLexists,
 		add(voter(4, "u1")), add(voter(4, "u4", "u7")), add(learner(4, "u2")), update(voter(1, "u1", "u2")))
 }

@@ -88,7 +88,7 @@ type read struct {
 func (f *follower) read() *read {
 	r := &read{number: len(f.reads) + 1, err: errWaiting}
 	f.reads = append(f.reads, r)
-	f.Tell(lang.Text{EN: "read %d begins; the applied index is %d", ZH: "讀取%d開始；目前套用到索引%d"}, r.number, f.server.AppliedIndex())
+	f.Tell(lang.Text{EN: "read %d begins; the applied index is %d", ZH: "讀請求%d到達，此時成員已套用到索引%d"}, r.number, f.server.AppliedIndex())
 	ctx, cancel := context.WithCancel(f.T.Context())
 	r.cancel = cancel
 	go func() {
@@ -102,22 +102,22 @@ func (f *follower) read() *read {
 }
 
 func (f *follower) cancel(r *read) {
-	f.Tell(lang.Text{EN: "read %d is canceled", ZH: "讀取%d被取消"}, r.number)
+	f.Tell(lang.Text{EN: "read %d is canceled", ZH: "讀請求%d被取消"}, r.number)
 	r.cancel()
 	f.settle()
 }
 
 // answer answers a ReadIndex request. The first one has number 1.
 func (f *follower) answer(request int, index uint64) {
-	expect(f, ruleShare, explain.Sprintf(lang.Text{EN: "request %d was sent", ZH: "請求%d已送出"}, request), true, request <= f.requests)
-	f.Tell(lang.Text{EN: "the leader answers request %d with index %d", ZH: "Leader回覆請求%d，索引是%d"}, request, index)
+	expect(f, ruleShare, explain.Sprintf(lang.Text{EN: "request %d was sent", ZH: "是否已發出ReadIndex請求%d"}, request), true, request <= f.requests)
+	f.Tell(lang.Text{EN: "the leader answers request %d with index %d", ZH: "Leader回應ReadIndex請求%d，給出的索引是%d"}, request, index)
 	id := binary.BigEndian.AppendUint64(nil, f.recorded(hop.Asked)[request-1].Request)
 	f.receive(raftpb.Message{Type: raftpb.MsgReadIndexResp, Index: index, Entries: []raftpb.Entry{{Data: id}}})
 }
 
 // applyUpTo sends committed entries one by one, which the follower applies.
 func (f *follower) applyUpTo(index uint64) {
-	f.Tell(lang.Text{EN: "the entries up to index %d are applied one by one", ZH: "逐筆套用到索引%d"}, index)
+	f.Tell(lang.Text{EN: "the entries up to index %d are applied one by one", ZH: "成員逐個套用條目，直到索引%d"}, index)
 	for last := f.server.AppliedIndex(); last < index; last++ {
 		f.receive(raftpb.Message{
 			Type: raftpb.MsgApp, Index: last, LogTerm: f.lastTerm, Commit: last + 1,
@@ -135,7 +135,7 @@ func (f *follower) changeLeader() {
 
 // pass advances the virtual time. Heartbeats keep the follower from campaigning.
 func (f *follower) pass(d time.Duration) {
-	f.Tell(lang.Text{EN: "time passes: %v", ZH: "經過%v"}, d)
+	f.Tell(lang.Text{EN: "time passes: %v", ZH: "時間過去了%v"}, d)
 	for ; d > 0; d -= retryInterval {
 		time.Sleep(min(d, retryInterval))
 		f.receive(raftpb.Message{Type: raftpb.MsgHeartbeat})
@@ -148,7 +148,7 @@ func (f *follower) stop() {
 	case <-f.server.StopNotify():
 		synctest.Wait()
 	case <-time.After(time.Minute):
-		expect(f, ruleStop, lang.Text{EN: "Stop has returned", ZH: "Stop已返回"}, true, false)
+		expect(f, ruleStop, lang.Text{EN: "Stop has returned", ZH: "Stop是否已返回"}, true, false)
 	}
 }
 
@@ -158,7 +158,7 @@ func (f *follower) expect(rule string, want error, reads ...*read) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, r := range reads {
-		expect(f, rule, explain.Sprintf(lang.Text{EN: "result of read %d", ZH: "讀取%d的結果"}, r.number), want, r.err)
+		expect(f, rule, explain.Sprintf(lang.Text{EN: "result of read %d", ZH: "讀請求%d的結果"}, r.number), want, r.err)
 	}
 }
 
@@ -182,7 +182,7 @@ func (f *follower) settle() {
 	synctest.Wait()
 	for range f.recorded(hop.Asked)[f.requests:] {
 		f.requests++
-		f.Tell(lang.Text{EN: "  the follower sends ReadIndex request %d", ZH: "  follower送出ReadIndex請求%d"}, f.requests)
+		f.Tell(lang.Text{EN: "  the follower sends ReadIndex request %d", ZH: "  Follower發出ReadIndex請求%d"}, f.requests)
 	}
 }
 

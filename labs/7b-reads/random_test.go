@@ -65,6 +65,6 @@ func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
 		f.expect(ruleApplied, nil, reads...)
 	}
 	f.expect(ruleNext, errWaiting, next...)
-	expect(f, ruleShare, lang.Text{EN: "requests", ZH: "請求數"}, first+retries+min(1, len(next)), f.requests)
+	expect(f, ruleShare, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, first+retries+min(1, len(next)), f.requests)
 	return next
 }

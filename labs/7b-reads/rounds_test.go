@@ -11,7 +11,7 @@ import (
 
 func TestAReadWaitsForItsIndex(t *testing.T) {
 	follow(t, func(f *follower) {
-		expect(f, ruleShare, lang.Text{EN: "requests before the first read", ZH: "第一次讀取之前的請求數"}, 0, f.requests)
+		expect(f, ruleShare, lang.Text{EN: "requests before the first read", ZH: "還沒有讀請求時發出的ReadIndex請求的個數"}, 0, f.requests)
 		r := f.read()
 		f.expect(ruleApplied, errWaiting, r)
 		f.answer(1, 5)
@@ -27,13 +27,13 @@ func TestLaterReadsShareTheNextRound(t *testing.T) {
 		a, b, c := f.read(), f.read(), f.read()
 		f.answer(1, 4)
 		d := f.read()
-		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "請求數"}, 1, f.requests)
+		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 1, f.requests)
 		f.applyUpTo(4)
 		f.expect(ruleApplied, nil, a)
 		f.expect(ruleNext, errWaiting, b, c, d)
 		f.answer(2, 4)
 		f.expect(ruleShare, nil, b, c, d)
-		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "請求數"}, 2, f.requests)
+		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 2, f.requests)
 	})
 }
 
@@ -41,13 +41,13 @@ func TestWhichAnswerCounts(t *testing.T) {
 	follow(t, func(f *follower) {
 		a := f.read()
 		f.pass(2 * retryInterval)
-		expect(f, ruleTime, lang.Text{EN: "requests", ZH: "請求數"}, 3, f.requests)
+		expect(f, ruleTime, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 3, f.requests)
 		f.answer(2, 3)
 		f.expect(ruleAnswer, nil, a)
 		b := f.read()
 		f.answer(3, 3)
 		f.expect(ruleAnswer, errWaiting, b)
-		expect(f, ruleAnswer, lang.Text{EN: "requests", ZH: "請求數"}, 4, f.requests)
+		expect(f, ruleAnswer, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 4, f.requests)
 		f.answer(4, 3)
 		f.expect(ruleAnswer, nil, b)
 	})

@@ -33,7 +33,7 @@ func TestWhichTransactionsAreSerializable(t *testing.T) {
 		{"Then(Txn())", ops{nest()}, nil, false},
 	} {
 		s := explain.Begin(t)
-		s.Tell(lang.Text{EN: "a transaction with one compare and %s", ZH: "交易含有一個比較，以及%s"}, c.branches)
+		s.Tell(lang.Text{EN: "a transaction with one compare and %s", ZH: "交易有一個比較條件，分支是%s"}, c.branches)
 		txn := &pb.TxnRequest{Compare: []*pb.Compare{{Key: []byte("k")}}, Success: c.success, Failure: c.failure}
 		expect(s, ruleSerializable, "Serializable", c.want, apply.IsTxnSerializable(txn))
 	}

@@ -26,9 +26,9 @@ func TestNoWakeUpIsLost(t *testing.T) {
 		server := f.withUnreadableNext(wanted)
 		ctx, cancel := context.WithCancel(f.T.Context())
 		cancel() // a read that does not use next returns, too
-		f.Tell(lang.Text{EN: "a read begins, and is stopped right before it first uses r.next", ZH: "一次讀取開始，在第一次使用r.next之前被暫停"})
+		f.Tell(lang.Text{EN: "a read begins, and is stopped right before it first uses r.next", ZH: "一個讀請求到達，測試讓它停在第一次使用r.next之前"})
 		stopped := faults(func() { _ = server.LinearizableReadNotify(ctx) })
-		expect(f, ruleWakeUp, lang.Text{EN: "the loop could take its signal already", ZH: "迴圈已經可以取走它的通知"}, false, stopped && len(wanted) > 0)
+		expect(f, ruleWakeUp, lang.Text{EN: "the read has already signaled the loop", ZH: "此時是否已經發出通知"}, false, stopped && len(wanted) > 0)
 	})
 }
 

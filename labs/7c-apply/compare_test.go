@@ -32,7 +32,7 @@ func TestAMissingKey(t *testing.T) {
 	explain.Expect(m, ruleMissing, lang.Text{EN: `the compare value(b) = "" holds`, ZH: `比較value(b) = ""成立`}, false, m.succeeds(value("b", pb.Compare_EQUAL, "")))
 	explain.Expect(m, ruleMissing, lang.Text{EN: `the compare value(b) != "x" holds`, ZH: `比較value(b) != "x"成立`}, false, m.succeeds(value("b", pb.Compare_NOT_EQUAL, "x")))
 
-	m.Tell(lang.Text{EN: "from here on every read fails", ZH: "從這裡開始，每次讀取都失敗"})
+	m.Tell(lang.Text{EN: "from here on every read fails", ZH: "從現在起，每次讀取都會出錯"})
 	m.applier = apply.NewApplierV3(unreadable{m.kv}, nil, m.alarms, nil)
 	explain.Expect(m, ruleUnread, lang.Text{EN: "version(b) = 0", ZH: "比較version(b) = 0成立"}, false, m.succeeds(versionIs("b", 0)))
 }
@@ -50,13 +50,13 @@ func (failingRead) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult
 
 func TestEveryKeyOfAnInterval(t *testing.T) {
 	m := newMember(t, "a", "b", "c", "c", "d")
-	explain.Expect(m, ruleEvery, lang.Text{EN: "versions in [a, c) = 1", ZH: "區間[a, c)的version都是1"}, true, m.succeeds(versionsAre("a", "c", 1)))
-	explain.Expect(m, ruleEvery, lang.Text{EN: "versions in [a, e) = 1", ZH: "區間[a, e)的version都是1"}, false, m.succeeds(versionsAre("a", "e", 1)))
+	explain.Expect(m, ruleEvery, lang.Text{EN: "versions in [a, c) = 1", ZH: "比較「區間[a, c)中所有鍵的version都是1」成立"}, true, m.succeeds(versionsAre("a", "c", 1)))
+	explain.Expect(m, ruleEvery, lang.Text{EN: "versions in [a, e) = 1", ZH: "比較「區間[a, e)中所有鍵的version都是1」成立"}, false, m.succeeds(versionsAre("a", "e", 1)))
 }
 
 func TestNestedTransactions(t *testing.T) {
 	m := newMember(t, "a")
-	m.Tell(lang.Text{EN: "if version(a) = 9 else { put a; { if version(a) = 2 then put b else put c } }", ZH: "如果version(a) = 9，就什麼都不做，否則｛put a；｛如果version(a) = 2，就put b，否則put c｝｝"})
+	m.Tell(lang.Text{EN: "if version(a) = 9 then nothing else { put a; { if version(a) = 2 then put b else put c } }", ZH: "如果version(a) = 9，就什麼都不做，否則｛put a；｛如果version(a) = 2，就put b，否則put c｝｝"})
 	inner := nest(txn(ops{put("b")}, ops{put("c")}, versionIs("a", 2)))
 	m.apply(txn(nil, ops{put("a"), nest(txn(ops{inner}, nil))}, versionIs("a", 9)))
 	explain.Expect(m, ruleNested, lang.Text{EN: "versions of b and c", ZH: "b和c的version"}, []int64{0, 1}, []int64{m.version("b"), m.version("c")})

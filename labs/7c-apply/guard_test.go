@@ -48,7 +48,7 @@ type outcome struct {
 func (m *member) expectGuard(rule string, r request, d database, want outcome) {
 	m.T.Helper()
 	s, raised := m.Branch(), 0
-	s.Tell(lang.Text{EN: "entry 7: %s; fits before its execution: %t, after it: false; its own error: %v", ZH: "條目7：%s；執行前是否放得下：%t，執行後：false；條目本身的錯誤：%v"}, explain.Phrase(r.name), !d.full, d.err)
+	s.Tell(lang.Text{EN: "entry 7: %s; fits before its execution: %t, after it: false; its own error: %v", ZH: "條目7的請求：%s；執行前AvailableAtApply傳回%t，執行後傳回false；執行本身的錯誤：%v"}, explain.Phrase(r.name), !d.full, d.err)
 	got := apply.Guard(&d, m.alarms, &d, func() { raised++ }).Apply(7, r.InternalRaftRequest)
 	var executed []uint64
 	if want.executed {
@@ -56,7 +56,7 @@ func (m *member) expectGuard(rule string, r request, d database, want outcome) {
 	}
 	explain.Expect(s, rule, lang.Text{EN: "executed entries", ZH: "已執行的條目"}, executed, d.executed)
 	explain.Expect(s, rule, lang.Text{EN: "error", ZH: "錯誤"}, want.err, got.Err)
-	explain.Expect(s, rule, lang.Text{EN: "has a response", ZH: "有回覆內容"}, want.err == nil, got.Resp != nil)
+	explain.Expect(s, rule, lang.Text{EN: "has a response", ZH: "Resp不是nil"}, want.err == nil, got.Resp != nil)
 	explain.Expect(s, rule, lang.Text{EN: "calls of raise", ZH: "呼叫raise的次數"}, want.raised, raised)
 }
 

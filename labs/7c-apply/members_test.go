@@ -23,7 +23,7 @@ func TestMembersAgree(t *testing.T) {
 			rule string
 		}{{0, ruleBranch}, {quotaBytes, ruleFull}} {
 			m := newMember(t)
-			m.Tell(lang.Text{EN: "%s; the database has %d of %d bytes", ZH: "%s；資料庫已使用%d個位元組，上限是%d"}, seeds.Replay(seed), c.size, quotaBytes)
+			m.Tell(lang.Text{EN: "%s; the database has %d of %d bytes", ZH: "%s；資料庫已有%d位元組，配額是%d位元組"}, seeds.Replay(seed), c.size, quotaBytes)
 			m.play(rand.New(rand.NewPCG(seed, 74)), 40, c.size, c.rule)
 		}
 	})

@@ -80,7 +80,7 @@ func codesOf(errs []error) string {
 // call makes a Put or a Range with a timeout of a minute. It returns what the server has received
 // and how the call ended, as in "[Range Range] ok".
 func (s *server) call(method string, failures ...error) string {
-	s.Tell(lang.Text{EN: "the caller makes a %s; the server will answer %v, then OK", ZH: "呼叫端發出%s；伺服器會依序回覆%v，之後都回覆OK"}, method, codesOf(failures))
+	s.Tell(lang.Text{EN: "the caller makes a %s; the server will answer %v, then OK", ZH: "呼叫方發起%s；伺服器先依次傳回%v，之後一律傳回OK"}, method, codesOf(failures))
 	s.calls, s.failures = nil, failures
 	op := clientv3.OpGet("k")
 	if method == "Put" {
@@ -129,7 +129,7 @@ func (s *stream) RecvMsg(m any) error {
 }
 
 func (s *server) watch(from int64) clientv3.WatchChan {
-	s.Tell(lang.Text{EN: "the caller watches from revision %d", ZH: "呼叫端從revision %d開始watch"}, from)
+	s.Tell(lang.Text{EN: "the caller watches from revision %d", ZH: "呼叫方從revision %d開始watch"}, from)
 	w := s.client.Watch(s.T.Context(), "k", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFragment())
 	<-s.starts
 	return w
@@ -137,17 +137,17 @@ func (s *server) watch(from int64) clientv3.WatchChan {
 
 // send answers the first watch with events of these revisions; without any, that is progress.
 func (s *server) send(header int64, revs ...int64) {
-	s.Tell(lang.Text{EN: "the server sends events %v, header %d", ZH: "伺服器送出事件%v，標頭的revision是%d"}, revs, header)
+	s.Tell(lang.Text{EN: "the server sends events %v, header %d", ZH: "伺服器發來事件%v，header是%d"}, revs, header)
 	s.answer(&pb.WatchResponse{}, header, revs)
 }
 
 func (s *server) fragment(header int64, revs ...int64) {
-	s.Tell(lang.Text{EN: "the server sends a fragment with events %v, header %d", ZH: "伺服器送出含有事件%v的片段，標頭的revision是%d"}, revs, header)
+	s.Tell(lang.Text{EN: "the server sends a fragment with events %v, header %d", ZH: "伺服器發來一個片段，帶有事件%v，header是%d"}, revs, header)
 	s.answer(&pb.WatchResponse{Fragment: true}, header, revs)
 }
 
 func (s *server) progressOfAll(header int64) {
-	s.Tell(lang.Text{EN: "the server sends progress of all watches, header %d", ZH: "伺服器通知所有watch的進度，標頭的revision是%d"}, header)
+	s.Tell(lang.Text{EN: "the server sends progress of all watches, header %d", ZH: "伺服器發來所有watch的進度通知，header是%d"}, header)
 	s.answer(&pb.WatchResponse{WatchId: -1}, header, nil)
 }
 
@@ -162,7 +162,7 @@ func (s *server) answer(r *pb.WatchResponse, header int64, revs []int64) {
 
 // breakStream returns the revision from which the only watch is requested again, -1 if it is not.
 func (s *server) breakStream() int64 {
-	s.Tell(lang.Text{EN: "the stream breaks", ZH: "stream中斷"})
+	s.Tell(lang.Text{EN: "the stream breaks", ZH: "stream斷開"})
 	s.answers <- nil
 	synctest.Wait()
 	if len(s.starts) == 0 {

@@ -36,7 +36,7 @@ type tally struct {
 func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 	w, rev, header := s.watch(2), int64(1), int64(1)
 	interrupt := func() {
-		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "接續的revision"}, rev+1, s.breakStream())
+		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, rev+1, s.breakStream())
 		n.resumed = append(n.resumed, rev+1)
 	}
 	for _, incident := range rnd.Perm(transactions) {
@@ -48,7 +48,7 @@ func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 			s.fragment(header, revs[:cut]...)
 		}
 		s.send(header, revs[cut:]...)
-		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新的回報"}, fmt.Sprint(revs, " header ", header), reports(w))
+		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint(revs, " header ", header), reports(w))
 		n.events += len(revs)
 		n.reports++
 		switch incident % 4 {
@@ -58,20 +58,20 @@ func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 			interrupt()
 			rev++
 			s.send(header, rev, rev)
-			explain.Expect(s, ruleFragments, lang.Text{EN: "new reports", ZH: "新的回報"}, fmt.Sprint([]int64{rev, rev}, " header ", header), reports(w))
+			explain.Expect(s, ruleFragments, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint([]int64{rev, rev}, " header ", header), reports(w))
 			n.events, n.reports, n.dropped = n.events+2, n.reports+1, n.dropped+1
 		case 1:
 			interrupt()
 			s.send(header, revs...)
-			explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新的回報"}, "none", reports(w))
+			explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "none", reports(w))
 			n.dropped += len(revs)
 		case 2:
 			rev = header
 			s.send(header)
-			explain.Expect(s, ruleQuiet, lang.Text{EN: "new reports", ZH: "新的回報"}, fmt.Sprint("[] header ", header), reports(w))
+			explain.Expect(s, ruleQuiet, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint("[] header ", header), reports(w))
 		case 3:
 			s.progressOfAll(header)
-			explain.Expect(s, ruleAll, lang.Text{EN: "new reports", ZH: "新的回報"}, fmt.Sprint("[] header ", header), reports(w))
+			explain.Expect(s, ruleAll, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint("[] header ", header), reports(w))
 		}
 	}
 	interrupt()

@@ -12,8 +12,8 @@ func TestProgressReachesEveryWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		first, second := s.watch(3), s.watch(5)
 		s.progressOfAll(9)
-		explain.Expect(s, ruleAll, lang.Text{EN: "reports of the first", ZH: "第一個watch的回報"}, "[] header 9", reports(first))
-		explain.Expect(s, ruleAll, lang.Text{EN: "reports of the second", ZH: "第二個watch的回報"}, "[] header 9", reports(second))
+		explain.Expect(s, ruleAll, lang.Text{EN: "reports of the first", ZH: "第一個watch收到的報告"}, "[] header 9", reports(first))
+		explain.Expect(s, ruleAll, lang.Text{EN: "reports of the second", ZH: "第二個watch收到的報告"}, "[] header 9", reports(second))
 	})
 }
 
@@ -21,7 +21,7 @@ func TestProgressOfAllMovesNoWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
 		s.progressOfAll(9)
-		explain.Expect(s, ruleAll, lang.Text{EN: "resumes at", ZH: "接續的revision"}, 3, s.breakStream())
+		explain.Expect(s, ruleAll, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 3, s.breakStream())
 	})
 }
 
@@ -30,12 +30,12 @@ func TestEventsAreReportedOnce(t *testing.T) {
 		w := s.watch(3)
 		s.send(9, 3, 5, 5)
 		got := reports(w)
-		explain.Expect(s, ruleReport, lang.Text{EN: "the caller gets a report", ZH: "呼叫端收到回報"}, true, got != "none")
-		explain.Expect(s, ruleOnce, lang.Text{EN: "reports", ZH: "回報"}, "[3 5 5] header 9", got)
+		explain.Expect(s, ruleReport, lang.Text{EN: "the caller gets a report", ZH: "呼叫方是否收到了報告"}, true, got != "none")
+		explain.Expect(s, ruleOnce, lang.Text{EN: "reports", ZH: "收到的報告"}, "[3 5 5] header 9", got)
 		s.send(9, 3)
-		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新的回報"}, "none", reports(w))
+		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "none", reports(w))
 		s.send(9, 5, 5, 6)
-		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新的回報"}, "[6] header 9", reports(w))
+		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "[6] header 9", reports(w))
 	})
 }
 
@@ -43,9 +43,9 @@ func TestAWatchResumesAfterItsLastEvent(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
 		s.send(20, 4, 7)
-		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "接續的revision"}, 8, s.breakStream())
+		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 8, s.breakStream())
 		s.send(20, 4)
-		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "接續的revision"}, 8, s.breakStream())
+		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 8, s.breakStream())
 	})
 }
 
@@ -53,12 +53,12 @@ func TestFragmentsAreJoined(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)
 		s.fragment(9, 4, 5)
-		explain.Expect(s, ruleFragments, lang.Text{EN: "reports", ZH: "回報"}, "none", reports(w))
-		explain.Expect(s, ruleFragments, lang.Text{EN: "resumes at", ZH: "接續的revision"}, 3, s.breakStream())
+		explain.Expect(s, ruleFragments, lang.Text{EN: "reports", ZH: "收到的報告"}, "none", reports(w))
+		explain.Expect(s, ruleFragments, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 3, s.breakStream())
 		s.fragment(9, 4, 5)
 		s.fragment(9, 5)
 		s.send(9, 5)
-		explain.Expect(s, ruleFragments, lang.Text{EN: "reports", ZH: "回報"}, "[4 5 5 5] header 9", reports(w))
+		explain.Expect(s, ruleFragments, lang.Text{EN: "reports", ZH: "收到的報告"}, "[4 5 5 5] header 9", reports(w))
 	})
 }
 
@@ -67,10 +67,10 @@ func TestAQuietWatchAdvances(t *testing.T) {
 		w := s.watch(3)
 		s.send(4, 4)
 		s.send(9)
-		explain.Expect(s, ruleQuiet, lang.Text{EN: "reports", ZH: "回報"}, "[4] header 4, [] header 9", reports(w))
-		explain.Expect(s, ruleQuiet, lang.Text{EN: "resumes at", ZH: "接續的revision"}, 10, s.breakStream())
+		explain.Expect(s, ruleQuiet, lang.Text{EN: "reports", ZH: "收到的報告"}, "[4] header 4, [] header 9", reports(w))
+		explain.Expect(s, ruleQuiet, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 10, s.breakStream())
 		s.send(6, 4)
 		s.send(6)
-		explain.Expect(s, ruleQuiet, lang.Text{EN: "resumes at", ZH: "接續的revision"}, 10, s.breakStream())
+		explain.Expect(s, ruleQuiet, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 10, s.breakStream())
 	})
 }

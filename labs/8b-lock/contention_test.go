@@ -76,12 +76,12 @@ func (r *run) act(u *user, choice int) {
 		r.notify()
 		r.order = r.order[1:]
 	case at == 0:
-		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, true, u.write())
+		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, u.write())
 	case hasToken && choice == 0:
 		u.unlock()
 		u.expect(ruleNotHeld, ok, 0)
 	case hasToken:
-		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, false, u.write())
+		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, u.write())
 		r.fenced++
 	case choice == 0 && len(r.order) > 0:
 		u.tryLock()

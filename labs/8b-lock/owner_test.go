@@ -10,24 +10,24 @@ import (
 func TestAFormerOwnerCannotWrite(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, true, a.write())
+		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, a.write())
 		a.expire()
 		b.lock()
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, false, a.write())
+		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
 		s.put("jobs/b")
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, true, b.write())
+		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, b.write())
 		s.delete("jobs/b")
 		s.put("jobs/b")
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "寫入已執行"}, false, b.write())
+		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, b.write())
 	})
 }
 
 func TestNoWriteWithoutAToken(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		s.Tell(lang.Text{EN: "a has never called Lock", ZH: "a從未呼叫過Lock"})
-		expect(s, ruleNoToken, lang.Text{EN: "executed", ZH: "寫入已執行"}, false, a.write())
+		expect(s, ruleNoToken, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
 		s.put("jobs/a")
-		expect(s, ruleNoToken, lang.Text{EN: "executed", ZH: "寫入已執行"}, false, a.write())
+		expect(s, ruleNoToken, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
 	})
 }
 
@@ -40,7 +40,7 @@ func TestUnlockDeletesTheKey(t *testing.T) {
 		expect(s, ruleRelease, lang.Text{EN: "queue", ZH: "佇列"}, "[jobs/b@3]", s.queue())
 		a.unlock()
 		a.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
-		expect(s, ruleNotHeld, lang.Text{EN: "requests", ZH: "請求數"}, 0, s.requests)
+		expect(s, ruleNotHeld, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 0, s.requests)
 	})
 }
 
@@ -64,7 +64,7 @@ func TestUnlockDespiteFailures(t *testing.T) {
 		s.inject(lang.Text{EN: "the next request is refused", ZH: "下一個請求會被拒絕"}, refused)
 		a.unlock()
 		a.expect(ruleFailedUnlock, errRefused, 2)
-		s.inject(lang.Text{EN: "the next answer is lost", ZH: "下一個回覆會遺失"}, answerLost)
+		s.inject(lang.Text{EN: "the next answer is lost", ZH: "下一個請求會執行，但回應會丟失"}, answerLost)
 		a.unlock()
 		a.expect(ruleFailedUnlock, ok, 0)
 		b.lock()

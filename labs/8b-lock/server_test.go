@@ -164,17 +164,17 @@ func (s *server) notifyOne() bool {
 
 // put and delete change the store at once. Waiters learn of it in the next step.
 func (s *server) put(key string) {
-	s.Tell(lang.Text{EN: "another call puts %s", ZH: "另一個呼叫寫入%s"}, key)
+	s.Tell(lang.Text{EN: "another call puts %s", ZH: "其他程式直接寫入%s"}, key)
 	must(s.store.Put(&pb.PutRequest{Key: []byte(key)}))
 }
 
 func (s *server) delete(key string) {
-	s.Tell(lang.Text{EN: "another call deletes %s", ZH: "另一個呼叫刪除%s"}, key)
+	s.Tell(lang.Text{EN: "another call deletes %s", ZH: "其他程式直接刪除%s"}, key)
 	must(s.store.DeleteRange(&pb.DeleteRangeRequest{Key: []byte(key)}))
 }
 
 func (s *server) notify() {
-	s.step(lang.Text{EN: "the watches get their events", ZH: "各個watch收到事件"}, func() {})
+	s.step(lang.Text{EN: "the watches get their events", ZH: "伺服器把事件發給各個watch"}, func() {})
 }
 
 // queue returns the keys of the lock with their create revisions, as in "[jobs/b@2 jobs/a@3]".

@@ -58,7 +58,7 @@ func (u *user) lock()    { u.call("Lock", u.Lock) }
 func (u *user) tryLock() { u.call("TryLock", u.TryLock) }
 func (u *user) unlock()  { u.call("Unlock", u.Unlock) }
 func (u *user) cancel() {
-	u.server.step(explain.Sprintf(lang.Text{EN: "%s cancels its call", ZH: "%s取消自己的呼叫"}, u.name), u.stop)
+	u.server.step(explain.Sprintf(lang.Text{EN: "%s cancels its call", ZH: "%s取消了這次呼叫"}, u.name), u.stop)
 }
 
 func (u *user) expire() {
@@ -70,9 +70,9 @@ func (u *user) expire() {
 // write reports whether a put that depends on IsOwner is executed.
 func (u *user) write() (executed bool) {
 	c := u.server.client
-	u.server.step(explain.Sprintf(lang.Text{EN: "%s puts the key data if IsOwner", ZH: "%s以IsOwner為條件，put鍵data"}, u.name), func() {
+	u.server.step(explain.Sprintf(lang.Text{EN: "%s puts the key data if IsOwner", ZH: "%s以IsOwner為條件，對鍵data發起put"}, u.name), func() {
 		r, err := c.Txn(c.Ctx()).If(u.IsOwner()).Then(clientv3.OpPut("data", u.name)).Commit()
-		expect(u.server, ruleFence, lang.Text{EN: "error of the transaction", ZH: "交易的錯誤"}, nil, err)
+		expect(u.server, ruleFence, lang.Text{EN: "error of the transaction", ZH: "交易傳回的錯誤"}, nil, err)
 		executed = r.Succeeded
 	})
 	return executed

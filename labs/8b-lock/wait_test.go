@@ -21,9 +21,9 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 		lockInTurn(b, c, a)
 		c.expect(ruleWatch, waiting, 0)
 		b.expire()
-		expect(s, ruleOneRead, lang.Text{EN: "requests", ZH: "請求數"}, 1, s.requests)
+		expect(s, ruleOneRead, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
 		c.expect(ruleAhead, ok, 3)
-		expect(s, ruleHeader, lang.Text{EN: "revision of c's header", ZH: "c的header裡的revision"}, 5, c.Header().GetRevision())
+		expect(s, ruleHeader, lang.Text{EN: "revision of c's header", ZH: "c記下的header中的revision"}, 5, c.Header().GetRevision())
 		a.expect(ruleAhead, waiting, 0)
 		c.expire()
 		a.expect(ruleAhead, ok, 4)
@@ -38,7 +38,7 @@ func TestAWaiterLeavesTheMiddle(t *testing.T) {
 		c.expect(ruleWatch, context.Canceled, 0)
 		d.expect(ruleAhead, waiting, 0)
 		b.expire()
-		expect(s, ruleOneRead, lang.Text{EN: "requests", ZH: "請求數"}, 1, s.requests)
+		expect(s, ruleOneRead, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
 		a.expire()
 		d.expect(ruleAhead, ok, 5)
 	})
@@ -64,11 +64,11 @@ func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 		b.expect(ruleWatch, waiting, 0)
 		s.put("jobs/a")
 		s.notify()
-		expect(s, ruleWatch, lang.Text{EN: "requests", ZH: "請求數"}, 0, s.requests)
+		expect(s, ruleWatch, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 0, s.requests)
 		s.delete("jobs/a")
 		s.notify()
 		s.beforeWatch = func() {
-			s.Tell(lang.Text{EN: "c has read the queue, and does not watch yet", ZH: "c已讀取佇列，但還沒開始watch"})
+			s.Tell(lang.Text{EN: "c has read the queue, and does not watch yet", ZH: "c已經讀完佇列，還沒有開始watch"})
 			s.delete("jobs/b")
 		}
 		c.lock()
@@ -79,7 +79,7 @@ func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 func TestFailuresWhileWaiting(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		endWatch := func(what explain.Words, r clientv3.WatchResponse) {
-			expect(s, ruleWatch, lang.Text{EN: "watches", ZH: "watch數"}, 1, len(s.watches))
+			expect(s, ruleWatch, lang.Text{EN: "watches", ZH: "進行中的watch數"}, 1, len(s.watches))
 			s.step(what, func() { s.watches[0].reports <- r })
 		}
 		lockInTurn(a, b)

@@ -8,6 +8,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/lab"
 
 	"github.com/stretchr/testify/require"
@@ -38,18 +39,13 @@ func TestEveryLabHasASceneAndAnswers(t *testing.T) {
 	}
 }
 
-func TestTheTimetableIsTranslatedAndNamesWalksWithPictures(t *testing.T) {
+func TestTheTimetableHasTheSameWeightsInBothLanguages(t *testing.T) {
 	clone := newLearner(t).clone
-	rows := regexp.MustCompile(`(?m)^\| \d.*`)
-	english, chinese := string(read(t, clone, "labs/TEACHERS.md")), string(read(t, clone, "labs/TEACHERS.zh-TW.md"))
-	require.Equal(t, rows.FindAllString(english, -1), rows.FindAllString(strings.ReplaceAll(chinese, "、", ", "), -1))
-	for _, row := range rows.FindAllString(english, -1) {
-		for _, walk := range regexp.MustCompile(`\d[\w.]+`).FindAllString(strings.Split(row, "|")[2], -1) {
-			files, _ := filepath.Glob(filepath.Join(clone, "ch*", "book", "en", walk+".md"))
-			require.Len(t, files, 1, walk)
-			require.Contains(t, string(read(t, "", files[0])), "<!-- cue: ", walk)
-		}
-	}
+	english, err := course.Weights(string(read(t, clone, "labs/TEACHERS.md")))
+	require.NoError(t, err)
+	chinese, err := course.Weights(string(read(t, clone, "labs/TEACHERS.zh-TW.md")))
+	require.NoError(t, err)
+	require.Equal(t, english, chinese)
 }
 
 func TestTheGradebookTakesItsWeightsFromATimetable(t *testing.T) {

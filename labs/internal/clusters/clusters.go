@@ -25,7 +25,7 @@ const lastEvents = 60
 
 var rule = explain.Rule(lang.Text{
 	EN: "%v: this invariant is defined in ch02-raft/sim/check.go (Raft Figure 3; book §%s)",
-	ZH: "%v：這個不變量的定義在ch02-raft/sim/check.go（Raft論文圖3；書中§%s）",
+	ZH: "%v：這個不變量的定義見ch02-raft/sim/check.go（Raft論文圖3；書中§%s）",
 })
 
 // Legend returns a legend for the output of [trace.Narrate]. That output is always in English, so the
@@ -33,11 +33,11 @@ var rule = explain.Rule(lang.Text{
 func Legend() string {
 	return explain.Phrase(lang.Text{
 		EN: "S1 is server 1; → sends to, ← receives from, ✗ does not receive from\n",
-		ZH: `S1是節點1；→：送給對方；←：收到對方的訊息；✗：沒收到（loss：遺失；cut：斷線；down：已當機）
+		ZH: `S1是節點1；→：發給對方；←：收到對方的訊息；✗：沒收到（loss：訊息遺失；cut：網路斷開；down：節點當機）
 term：任期；votes for：投給；granted：同意；refused：拒絕；IS LEADER：當選；follower of：跟隨
 starts：啟動；crashes：當機；fault：故障；all faults end：所有故障結束；VIOLATION：違反不變量
-log up to、last：日誌的最後一個條目；appends：追加；writes：開始寫入；has it on disk：已寫入磁碟
-commits：提交；applies、applied：套用；snapshot：快照；is asked：收到請求；answers：回覆；rule：規則
+log up to、last：日誌的最後一個條目；appends：追加；writes：開始寫磁碟；has it on disk：已落盤
+commits：提交；applies、applied：套用；snapshot：快照；is asked：收到請求；answers：回應客戶端；rule：規則
 `,
 	})
 }
@@ -94,7 +94,7 @@ func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string
 		Given: explain.Sprintf(lang.Text{EN: "%d servers, %s", ZH: "%d個節點，%s"}, c.Nodes, seeds.Replay(c.Seed)),
 		Expected: explain.Phrase(lang.Text{
 			EN: "all of the simulator's invariants hold, and a leader is elected once the faults stop",
-			ZH: "模擬器的每個不變量都成立，而且所有故障結束之後能選出Leader",
+			ZH: "模擬器檢查的不變量始終成立，而且故障全部結束後能選出Leader",
 		}),
 		Got:  failure.Error(),
 		Rule: fmt.Sprintf(rule, failure.Invariant, section),

@@ -64,7 +64,7 @@ func (s *Story) Run(what Words, rule func(panicked string) string, input func())
 		s.T.Helper()
 		found := recover()
 		if text := fmt.Sprint(found); found != nil && strings.Contains(text, "invariant ") {
-			expected := Phrase(lang.Text{EN: "the numbered invariants hold", ZH: "有編號的不變量都成立"})
+			expected := Phrase(lang.Text{EN: "the numbered invariants hold", ZH: "程式碼中帶編號的不變量全部成立"})
 			given := s.Given() + "\n" + Phrase(what)
 			That(s.T, false, Case{Given: given, Expected: expected, Got: text, Rule: rule(text)})
 		} else if found != nil {

@@ -49,7 +49,7 @@ func faultless(name string, points, level int, title lang.Text) check {
 
 // chaos returns a check that injects random faults. Every stage that uses a cluster ends with such a check.
 func chaos(clients, level int) check {
-	title := lang.Text{EN: "random faults", ZH: "隨機的故障"}
+	title := lang.Text{EN: "random faults", ZH: "隨機故障"}
 	info := track.Check{Name: "chaos", Points: 50, Runs: 160, Title: title}
 	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
@@ -81,15 +81,15 @@ func fewRuns(c *check)  { c.Runs = 2 }
 // except in stage 1, where the second argument selects the kinds of requests.
 var checks = map[int][]check{
 	1: {
-		central(singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"})),
+		central(singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "讀寫單個鍵"})),
 		singleNode("ranges", ranges, lang.Text{EN: "intervals, limits and deletions", ZH: "區間、limit和刪除"}),
 		singleNode("txn", txns, lang.Text{EN: "transactions", ZH: "交易"}),
 		singleNode("past", past, lang.Text{EN: "past revisions and compaction", ZH: "過去的revision與壓縮"}),
-		singleNode("lock", locks, lang.Text{EN: "the ranges that a lock needs", ZH: "鎖需要的範圍查詢"}),
+		singleNode("lock", locks, lang.Text{EN: "the ranges that a lock needs", ZH: "實作鎖所需的range選項"}),
 	},
 	2: {
 		scheduled("calm", 25, calm, anySize,
-			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader，而且不再更換"}, manyRuns),
+			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader並保持穩定"}, manyRuns),
 		central(scheduled("failover", 25, failover, threeOrFive,
 			lang.Text{EN: "leaders crash", ZH: "Leader當機"}, manyRuns)),
 		chaos(0, puts),
@@ -98,33 +98,33 @@ var checks = map[int][]check{
 		central(faultless("agree", 20, locks,
 			lang.Text{EN: "five clients, no faults", ZH: "五個客戶端，沒有故障"})),
 		faultless("retry", 15, retries,
-			lang.Text{EN: "requests arrive twice", ZH: "請求重複送達"}),
+			lang.Text{EN: "requests arrive twice", ZH: "收到重複的請求"}),
 		scheduled("failover", 15, failover, threeOrFive,
 			lang.Text{EN: "leaders crash after a write", ZH: "Leader在寫入之後當機"}),
 		chaos(8, retries),
 	},
 	4: {
 		central(scheduled("restart", 30, restarts, three,
-			lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}, fewRuns)),
+			lang.Text{EN: "all nodes restart", ZH: "所有節點重啟"}, fewRuns)),
 		scheduled("cost", 20, syncs, three,
-			lang.Text{EN: "syncs and bytes per write", ZH: "每次寫入的sync次數和位元組數"}, fewRuns),
+			lang.Text{EN: "syncs and bytes per write", ZH: "每次寫入的sync次數和資料量"}, fewRuns),
 		chaos(8, retries),
 	},
 	5: {
 		central(scheduled("bounded", 25, boundedDisk, three,
-			lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}, fewRuns)),
+			lang.Text{EN: "disk and log stop growing", ZH: "檔案和日誌不會一直變大"}, fewRuns)),
 		scheduled("behind", 25, farBehind, three,
 			lang.Text{
 				EN: "a node that is far behind catches up and leads",
-				ZH: "落後很多的節點追上，並且成為Leader",
+				ZH: "落後很多的節點追上並當選",
 			}),
 		chaos(8, retries),
 	},
 	6: {
 		central(scheduled("cheap", 30, cheapReads, three,
-			lang.Text{EN: "reads are up to date and write nothing", ZH: "讀到最新的資料，而且不產生寫入"}, fewRuns)),
+			lang.Text{EN: "reads are up to date and write nothing", ZH: "讀請求不寫磁碟，也不讀到舊值"}, fewRuns)),
 		scheduled("returning", 20, returning, threeOrFive,
-			lang.Text{EN: "a returning node does not disturb the leader", ZH: "節點回來時不干擾Leader"}),
+			lang.Text{EN: "a returning node does not disturb the leader", ZH: "重新連上的節點不干擾Leader"}),
 		chaos(8, serializable),
 	},
 	7: {
@@ -133,9 +133,9 @@ var checks = map[int][]check{
 		faultless("lease", 15, leases,
 			lang.Text{EN: "leases, no faults", ZH: "租約，沒有故障"}),
 		scheduled("renewals", 10, renewals, three,
-			lang.Text{EN: "a lease survives crashes and then expires", ZH: "租約撐過當機，之後到期"}),
+			lang.Text{EN: "a lease survives crashes and then expires", ZH: "當機後租約仍有效，且最終過期"}),
 		scheduled("late-renewal", 10, lateRenewal, three,
-			lang.Text{EN: "a renewal races with the expiry", ZH: "續約和到期同時發生"}),
+			lang.Text{EN: "a renewal races with the expiry", ZH: "續約時恰逢租約過期"}),
 		chaos(8, leases),
 	},
 }

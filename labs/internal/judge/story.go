@@ -320,26 +320,26 @@ func difference(a, b *run) string {
 
 // These are the notes that the judge adds to a run's record of events.
 var (
-	allOpen      = lang.Text{EN: "All links are open.", ZH: "所有連線都通了。"}
-	allCut       = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}
-	someOpen     = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些連線是通的：%s"}
-	clocksRun    = lang.Text{EN: "Only these clocks are running: %s", ZH: "這些節點的時鐘在走：%s"}
+	allOpen      = lang.Text{EN: "All links are open.", ZH: "所有節點之間的網路都已連通。"}
+	allCut       = lang.Text{EN: "All links are cut.", ZH: "所有節點之間的網路都已斷開。"}
+	someOpen     = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些節點之間的網路是通的：%s"}
+	clocksRun    = lang.Text{EN: "Only these clocks are running: %s", ZH: "只有這些節點的時鐘在走：%s"}
 	lateMessage  = lang.Text{EN: "← S%d (late) %s", ZH: "← S%d（遲到）%s"}
 	faultsEnd    = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
 	diskResumes  = lang.Text{EN: "its syncs complete again", ZH: "sync恢復正常"}
 	crashes      = lang.Text{EN: "power failure", ZH: "斷電"}
-	diskStalls   = lang.Text{EN: "from now on, its syncs do not complete", ZH: "從現在起sync不會完成"}
+	diskStalls   = lang.Text{EN: "from now on, its syncs do not complete", ZH: "從現在起，sync一直卡住，無法完成"}
 	responseLost = lang.Text{
 		EN: "Client %d will send its write again, as if the response had been lost.",
-		ZH: "客戶端%d會再送一次同樣的寫入，就像回覆遺失了一樣。",
+		ZH: "客戶端%d假裝沒有收到回應，將重發同一個寫請求。",
 	}
 	lateCopy = lang.Text{
 		EN: "A late copy of an earlier write of client %d arrives.",
-		ZH: "客戶端%d較早的一次寫入，有一份遲到的副本送達。",
+		ZH: "客戶端%d以前發過的一個寫請求，現在又到達了一次。",
 	}
 
 	differs = lang.Text{
 		EN: "Two runs with seed %d differ, starting at S%d, tick %.2f:\n event   %s\n first   %s\n second  %s\nThe most likely cause is iterating over a map or a set. Other causes are reading a real clock or a real file, and random numbers that do not come from the seed. This costs no points, but failures cannot be shrunk and may not be reproducible.",
-		ZH: "種子%d的兩次執行不一樣，最早的差異在S%d，tick %.2f：\n 事件    %s\n 第一次  %s\n 第二次  %s\n最可能的原因是map或set的順序；也可能是用了真正的時鐘、不是來自seed的亂數，或真正的檔案。這不會扣分，但是失敗的案例無法縮小，也不一定能重現。",
+		ZH: "用種子%d跑了兩遍，節點的行為卻不一樣。第一處差異出現在S%d，tick %.2f：\n 事件    %s\n 第一遍  %s\n 第二遍  %s\n最常見的原因是走訪map或set時順序不固定。也可能是讀了真正的時鐘或檔案，或者亂數沒有用seed做種子。這不會扣分，但評測程式無法精簡失敗的過程，失敗也不一定能重現。",
 	}
 )

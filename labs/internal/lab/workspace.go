@@ -129,6 +129,7 @@ func CheckNewDir(root, dir string) error {
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	id := regexp.QuoteMeta(l.ID)
 	solution := regexp.MustCompile(`(?s)<!-- generated code, a solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
+	placeholder := []byte("```go\n// This code is left out, because you write it in lab " + l.ID + ".\n```\n")
 	walks, _ := fs.Glob(os.DirFS(o.Root), "ch*/book/*/*.md") // the patterns are well-formed
 	lessons, _ := fs.Glob(os.DirFS(o.Root), "ch*/README*.md")
 	for _, file := range append(walks, lessons...) {
@@ -136,7 +137,7 @@ func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
-		o.Put(file, solution.ReplaceAll(text, nil))
+		o.Put(file, solution.ReplaceAllLiteral(text, placeholder))
 	}
 	o.Put(walk.CommentsFile, nil) // it quotes the comments in the solution
 	return nil

@@ -17,7 +17,7 @@ import (
 
 var ruleInvariants = explain.Rule(lang.Text{
 	EN: "the numbered invariants in the comment on type Server (ch02-raft/paper/server.go)",
-	ZH: "Server型別上方列出的不變量（ch02-raft/paper/server.go）",
+	ZH: "Server型別的註解中列出的不變量必須始終成立（ch02-raft/paper/server.go）",
 })
 
 // Shortest is the shortest possible election timeout, in ticks.
@@ -92,7 +92,7 @@ func (s *Server) state() string {
 	st := s.Status()
 	return explain.Sprintf(lang.Text{
 		EN: "as %v in term %d, vote %d, log up to %d/t%d",
-		ZH: "角色是%v，任期%d，votedFor是%d，日誌到%d/t%d",
+		ZH: "角色是%v，任期是%d，votedFor是%d，最後一個條目是%d/t%d",
 	}, st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
 }
 
@@ -119,10 +119,10 @@ func (s *Server) Receive(from, term uint64, body paper.Body) {
 	s.T.Helper()
 	what := explain.Sprintf(lang.Text{
 		EN: "server %d sends %v (term %d) %v",
-		ZH: "節點%d送來%v（任期%d）%v",
+		ZH: "節點%d發來%v（任期%d）%v",
 	}, from, body.Kind(), term, body)
 	s.Run(what, s.broken, func() { s.Step(paper.Message{From: from, To: 1, Term: term, Body: body}) })
-	s.Tell(lang.Text{EN: "%s: now %s", ZH: "%s：現在%s"}, what, s.state())
+	s.Tell(lang.Text{EN: "%s: now %s", ZH: "%s；節點1現在的%s"}, what, s.state())
 }
 
 // Output returns the server's pending output, and immediately tells the server that its state has
@@ -133,12 +133,12 @@ func (s *Server) Output() paper.Output {
 
 	// Log these lines without calling Tell, so that they appear in a full trace but not in a failure message.
 	for _, rule := range out.Rules {
-		s.T.Log(explain.Sprintf(lang.Text{EN: "it followed the rule %v", ZH: "它依據的規則是%v"}, rule))
+		s.T.Log(explain.Sprintf(lang.Text{EN: "it followed the rule %v", ZH: "它執行了規則%v"}, rule))
 	}
 	for _, m := range slices.Concat(out.Send, out.SendAfterSave) {
 		s.T.Log(explain.Sprintf(lang.Text{
 			EN: "it sends server %d %v (term %d) %v",
-			ZH: "它向節點%d送出%v（任期%d）%v",
+			ZH: "它向節點%d發出%v（任期%d）%v",
 		}, m.To, m.Body.Kind(), m.Term, m.Body))
 	}
 
@@ -184,7 +184,7 @@ func (s *Server) Lead() {
 	}
 	s.Tell(lang.Text{
 		EN: "it wins an election and sends its empty entry in round 1: now %s",
-		ZH: "它當選，並在第1輪送出空條目：現在%s",
+		ZH: "它當選了，並在第1輪心跳中發出空條目；現在的%s",
 	}, s.state())
 }
 
@@ -194,7 +194,7 @@ func (s *Server) Acknowledge(from, match, round uint64) {
 	s.T.Helper()
 	what := explain.Sprintf(lang.Text{
 		EN: "server %d replies to round %d: it has saved the log up to %d",
-		ZH: "節點%d回覆第%d輪：到索引%d為止的日誌已寫入磁碟",
+		ZH: "節點%d回應第%d輪心跳：日誌已落盤到索引%d",
 	}, from, round, match)
 	body := &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: paper.Stamp{Round: round}}
 	s.Run(what, s.broken, func() { s.Step(paper.Message{From: from, To: 1, Term: s.Status().Term, Body: body}) })
@@ -207,7 +207,7 @@ func (s *Server) Write() {
 	require.NoError(s.T, s.Propose([]byte("x")))
 	s.Tell(lang.Text{
 		EN: "a client writes: the leader saves and sends entry %d",
-		ZH: "客戶端寫入：Leader把條目%d寫入磁碟並送出",
+		ZH: "客戶端發起寫入：Leader追加條目%d，落盤並發給Follower",
 	}, s.Status().LastIndex)
 	s.Output()
 }

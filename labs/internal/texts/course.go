@@ -6,7 +6,7 @@ import "insideetcd/ch01-intro/support/lang"
 var (
 	FlagClass = lang.Text{
 		EN: "CSV `file` that lists the students in a column headed id",
-		ZH: "學生名單的CSV`檔案`，欄位標題是id或學號",
+		ZH: "學生名單的CSV`檔案`，表頭中要有「id」或「學號」",
 	}
 	KeyUsage = lang.Text{
 		EN: "usage: go run ./labs key FILE, for example: key ../course.key",
@@ -14,38 +14,38 @@ var (
 	}
 	KeyWritten = lang.Text{
 		EN: "The key is in %s. Keep it secret, and make a backup, because you will need it for grading.",
-		ZH: "金鑰已寫入%s。請保密並備份，評分時會用到。",
+		ZH: "金鑰已寫入%s。評分時要用到它，注意保密並做好備份。",
 	}
 	KeyExists = lang.Text{
 		EN: "%s already exists. A key is never overwritten, because the hidden seeds depend on it.",
-		ZH: "%s已經存在。隱藏的種子由金鑰決定，所以不會覆寫它。",
+		ZH: "%s已經存在。評分用的保密種子由金鑰決定，所以不能覆寫已有的金鑰。",
 	}
 	KeyTooShort = lang.Text{
 		EN: "%s has fewer than %d characters. Create a key with `go run ./labs key FILE`.",
-		ZH: "%s不到%d個字元。請用`go run ./labs key 檔案`創建金鑰。",
+		ZH: "%s的內容不足%d個字元。可以用`go run ./labs key 檔案`創建金鑰。",
 	}
 	NoClass = lang.Text{
 		EN: "%s needs a heading row with a column named id, followed by one row for each student. Save it as CSV in UTF-8.",
-		ZH: "%s要有一行含有id或學號這個標題，之後每位學生一行，並存成UTF-8的CSV檔。",
+		ZH: "%s必須是UTF-8編碼的CSV檔案：表頭中要有「id」或「學號」，下面每位學生佔一行。",
 	}
 	NoStudentID = lang.Text{
 		EN: "%q is not a valid ID. An ID begins with a letter or digit, and may also contain . _ @ -",
-		ZH: "%q不能當作學號。學號以字母或數字開頭，之後還可以有 . _ @ -",
+		ZH: "%q不是合法的學號。學號必須以字母或數字開頭，只能包含字母、數字和這些符號：. _ @ -",
 	}
 	StudentTwice  = lang.Text{EN: "%s appears twice in the class list.", ZH: "%s在名單裡出現了兩次。"}
 	NoAssignments = lang.Text{
 		EN: "Labs no longer have variants, so you do not need an assignment file. Start a new workspace with your ID:\n  go run ./labs start LAB DIR -student ID",
-		ZH: "實驗已經沒有變化題，不再需要作業檔。用你的學號創建新的工作區即可：\n  go run ./labs start 實驗 目錄 -student 學號",
+		ZH: "實驗不再按學生分配不同的題目，所以不需要題目分配檔案。用你的學號新建一個工作區即可：\n  go run ./labs start 實驗 目錄 -student 學號",
 	}
 	NewStudent = lang.Text{
 		EN: "Your ID is now %s. The trace from `go run ./labs question` depends on the ID, so check your answers against it, and pack again if they change.",
-		ZH: "學號已設為%s。`go run ./labs question`的執行記錄由學號決定，請重新核對答案；如有修改，再打包一次。",
+		ZH: "學號已設為%s。`go run ./labs question`給出的執行軌跡因學號而異，所以要重新核對答案。如果改了答案，就再打包一次。",
 	}
-	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "請用-student指定學號。"}
+	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "需要用-student指定學號。"}
 	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過`go run ./labs check`：%s"}
 	Packed       = lang.Text{
 		EN: "`go run ./labs grade` shows your points, including those for your own test and your answers. Hand in this file:\n  %s",
-		ZH: "`go run ./labs grade`會顯示你的分數，包括自己的測試和問答。請繳交這個檔案：\n  %s",
+		ZH: "用`go run ./labs grade`可以查看得分，其中包括「自己寫測試」和問答題兩項。要繳交的檔案是：\n  %s",
 	}
 )
 
@@ -64,25 +64,25 @@ var (
 		EN: "-all requires -lab, -key and -class, and its -format is text or csv.",
 		ZH: "-all必須和-lab、-key、-class一起使用，-format只能是text或csv。",
 	}
-	NoSubmission = lang.Text{EN: "This is neither a directory nor a zip file: %v", ZH: "這不是目錄，也不是zip檔：%v"}
+	NoSubmission = lang.Text{EN: "This is neither a directory nor a zip file: %v", ZH: "既不是目錄，也不是zip檔案：%v"}
 	OtherCommit  = lang.Text{
 		EN: "Graded at commit %.7q, but the workspace was created at %.7q.",
-		ZH: "評分使用的commit是%.7q，工作區卻來自%.7q。",
+		ZH: "評分用的是commit %.7q，而工作區是從commit %.7q創建的。",
 	}
 	OtherLab = lang.Text{EN: "Not graded: it is for lab %.10q.", ZH: "未評分：這是實驗%.10q的作業。"}
 	NoOwner  = lang.Text{
 		EN: "Not graded: it does not match any student in the class. Rename it to the student's ID.",
-		ZH: "未評分：無法對應到名單裡的學生。請把名稱改成學號。",
+		ZH: "未評分：在名單中找不到這份作業對應的學生。把它的檔名改成學號即可。",
 	}
-	NotHandedIn   = lang.Text{EN: "Nothing was handed in.", ZH: "沒有繳交。"}
+	NotHandedIn   = lang.Text{EN: "Nothing was handed in.", ZH: "未交作業。"}
 	HandedInTwice = lang.Text{
 		EN: "%d submissions claim to be from this student. Remove or rename the wrong ones.",
-		ZH: "有%d份作業記載這個學號。請把不對的移除或改名。",
+		ZH: "有%d份作業用了這個學號。把不屬於這位學生的刪除或改名。",
 	}
 	PointsColumns = lang.Text{EN: "student|points", ZH: "學號|總分"}
 	PartColumns   = map[string]lang.Text{
 		"public":   {EN: "tasks", ZH: "任務"},
-		"hidden":   {EN: "seeds", ZH: "隱藏種子"},
+		"hidden":   {EN: "seeds", ZH: "保密種子"},
 		"mutant":   {EN: "mutants", ZH: "自己的測試"},
 		"question": {EN: "questions", ZH: "問答"},
 	}
@@ -90,9 +90,9 @@ var (
 	FileColumn   = lang.Text{EN: "file", ZH: "檔案"}
 	NotesColumn  = lang.Text{EN: "notes", ZH: "備註"}
 	Published    = lang.Text{EN: "a published solution", ZH: "公開的解答"}
-	Shares       = lang.Text{EN: "Shares code (%d%%) with %s: %.300s", ZH: "有%d%%和%s相同：%.300s"}
+	Shares       = lang.Text{EN: "Shares code (%d%%) with %s: %.300s", ZH: "有%d%%的程式碼與%s相同：%.300s"}
 	AboutShares  = lang.Text{
 		EN: "The last columns show what percentage of the student's code also appears in a published solution, and in the most similar other submission. A question mark after the points means that they are held until you decide. Similar code is not proof of copying, so talk to the student first.",
-		ZH: "最後幾欄是學生的程式碼有百分之幾也出現在公開的解答裡，以及最相似的另一份作業裡。分數後面的問號表示成績待定，要由你決定。程式碼相似不等於抄襲，請先向學生了解情況。",
+		ZH: "最後幾欄是程式碼的重複率：「同解答」是與公開的解答相比，「同他人」是與最相似的另一份作業相比。分數後面帶問號的，表示成績待定，要由你決定。程式碼相似不等於抄襲，建議先向學生了解情況。",
 	}
 )

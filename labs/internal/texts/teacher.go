@@ -4,15 +4,15 @@ import "insideetcd/ch01-intro/support/lang"
 
 // These texts are used by the run command.
 var (
-	Compiling = lang.Text{EN: "Compiling. The first time may take a minute.", ZH: "編譯中，第一次可能需要一分鐘。"}
-	Running   = lang.Text{EN: "Compiling and running with your code: go run %s", ZH: "用你的程式碼編譯並執行：go run %s"}
+	Compiling = lang.Text{EN: "Compiling. The first time may take a minute.", ZH: "正在編譯，第一次可能需要一分鐘。"}
+	Running   = lang.Text{EN: "Compiling and running with your code: go run %s", ZH: "正在用你的程式碼編譯並執行：go run %s"}
 	Ran       = lang.Text{
 		EN: "That ran on your code, as does every `go run` in this workspace. In the clone, the same command runs the reference solution.",
-		ZH: "以上執行的是你的程式碼。在這個工作區裡，每個`go run`都是如此；在clone裡執行的則是參考實作。",
+		ZH: "剛才跑的是你的程式碼。在這個工作區裡，所有`go run`命令用的都是你的程式碼；回到原專案目錄，同樣的命令用的就是參考實作。",
 	}
 	RunFailed = lang.Text{
 		EN: "The program failed. Run `go run ./labs check` to find out more. If all checks pass, you lose no points for this. The program expects exactly the behavior of the reference solution, and your solution may differ from it.",
-		ZH: "程式失敗了，`go run ./labs check`有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考實作完全相同，而你的寫法可能不同。",
+		ZH: "程式出錯了，可以用`go run ./labs check`查找原因。如果檢查全部通過，就不會扣分：這個示範程式要求行為與參考實作完全一致，而你的寫法可能略有不同。",
 	}
 )
 
@@ -24,7 +24,7 @@ var (
 	}
 	NoTimetable = lang.Text{
 		EN: "The timetable cannot be read: %v\nPass an edited copy of labs/TEACHERS.md to -timetable, or leave out the flag.",
-		ZH: "無法讀取課表：%v\n請複製並修改labs/TEACHERS.md，再用-timetable指定這個檔案；或者省略-timetable。",
+		ZH: "無法讀取課表：%v\n把labs/TEACHERS.md複製一份，修改後用-timetable指定。不加-timetable則使用預設的課表。",
 	}
 	GradebookUsage = lang.Text{
 		EN: "usage: go run ./labs gradebook -class CSV [-timetable FILE] -o FILE DIR",
@@ -33,12 +33,12 @@ var (
 	GradebookColumns = lang.Text{EN: "student|name|grade", ZH: "學號|姓名|總成績"}
 	WrongWeights     = lang.Text{
 		EN: "The weights in the timetable add up to %g instead of 100. Each row should end like this: | 2A | 10%% |",
-		ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2A | 10%% |",
+		ZH: "課表中各項比重之和是%g，應該是100。每一行都要以這樣的格式結尾：| 2A | 10%% |",
 	}
 	NotGradedYet = lang.Text{EN: "There is no %s, so it counts as 0.", ZH: "沒有%s，這一項以0分計算。"}
 	NoPoints     = lang.Text{
 		EN: "%s must have the student's ID in the first column, and 0 to 100 points in the second. %.60s",
-		ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s",
+		ZH: "%s的每一行都必須先寫學號，再寫0到100之間的分數。%.60s",
 	}
 	NotInClass = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}
 	Held       = lang.Text{EN: "held", ZH: "待定"}
@@ -52,7 +52,7 @@ var (
 	}
 	NoDecisionHeadings = lang.Text{
 		EN: "%s must be a valid CSV file, with no stray quotation marks, and begin with this row: id,assignment,points,penalty",
-		ZH: "%s必須是有效的CSV檔案，不能有多餘的英文引號，並以這些標題開頭：id,assignment,points,penalty",
+		ZH: "%s必須是合法的CSV檔案，不能有多餘的英文引號，第一行必須是：id,assignment,points,penalty",
 	}
 	BadDecision = lang.Text{
 		EN: "%s: %.80q is not a valid decision. It needs an ID from the class list and an assignment from the timetable. The points and the penalty in percent must each be empty or between 0 and 100.",
@@ -60,7 +60,7 @@ var (
 	}
 	DecidedTwice = lang.Text{
 		EN: "%s has several rows for %s and %s. Combine them into one.",
-		ZH: "%s裡有多條關於%s的作業%s的決定，請合併成一條。",
+		ZH: "%s中，學生%s的作業%s出現了多次，需要合併成一行。",
 	}
-	BestCounts = lang.Text{EN: "%s: %s has several rows, so the best one counts.", ZH: "%s：%s有好幾列，以最高分計算。"}
+	BestCounts = lang.Text{EN: "%s: %s has several rows, so the best one counts.", ZH: "%s：%s有多行成績，按最高分計算。"}
 )

@@ -6,41 +6,41 @@ import "insideetcd/ch01-intro/support/lang"
 var (
 	FlagSandbox = lang.Text{
 		EN: "`level` of protection against submitted code: full, user or none",
-		ZH: "隔離學生程式碼的`程度`：full、user或none",
+		ZH: "學生程式碼的隔離`等級`：full、user或none",
 	}
 	NoSandbox = lang.Text{
 		EN: "Nothing was graded, because the sandbox %q failed to start:\n%s\nIt requires Linux and bubblewrap (apt-get install bubblewrap). Alternatively, use the container described in labs/REFERENCE.md. With -sandbox none, submitted code runs with all of your permissions.",
-		ZH: "沙箱%q無法啟動，所以沒有評分：\n%s\n沙箱需要Linux和bubblewrap（apt-get install bubblewrap），也可以照labs/REFERENCE.md的說明使用容器。加上-sandbox none，學生的程式碼就會以你的全部權限執行。",
+		ZH: "沙箱%q啟動失敗，所以沒有評分：\n%s\n沙箱需要Linux和bubblewrap（apt-get install bubblewrap）。也可以按labs/REFERENCE.md的說明改用容器。如果加上-sandbox none，學生的程式碼將擁有你的全部權限。",
 	}
 	WeakSandbox = map[string]lang.Text{
 		"none": {EN: "Graded without a sandbox.", ZH: "評分時沒有使用沙箱。"},
 		"user": {
 			EN: "Graded without the full sandbox. The code ran as an unprivileged user with resource limits, but it had access to the network.",
-			ZH: "評分時沒有使用完整的沙箱：程式有資源上限，也沒有特殊權限，但是可以使用網路。",
+			ZH: "評分時沒有使用完整的沙箱：程式以普通使用者的身分運行，資源用量也受到限制，但仍然可以存取網路。",
 		},
 	}
 
-	Ignored   = lang.Text{EN: "Your changes to %.200q are not graded.", ZH: "你在%.200q所做的修改不列入評分。"}
+	Ignored   = lang.Text{EN: "Your changes to %.200q are not graded.", ZH: "你對%.200q的修改不參與評分。"}
 	PackAgain = lang.Text{
 		EN: "Fix this, run `go run ./labs check`, and then hand in the file that `go run ./labs pack` creates.",
-		ZH: "請修正後執行`go run ./labs check`，再繳交`go run ./labs pack`產生的檔案。",
+		ZH: "改好之後先執行`go run ./labs check`，再用`go run ./labs pack`重新打包並繳交。",
 	}
-	KeepPackage = lang.Text{EN: "Do not change the `package …` line.", ZH: "請不要修改`package …`那一行。"}
+	KeepPackage = lang.Text{EN: "Do not change the `package …` line.", ZH: "不要修改`package …`這一行。"}
 	RunItAgain  = lang.Text{
 		EN: "To reproduce this in your workspace: go run ./labs check -run %s",
-		ZH: "在工作區重新執行：go run ./labs check -run %s",
+		ZH: "在工作區中重現：go run ./labs check -run %s",
 	}
 	OutOfMemory = lang.Text{
 		EN: "it needs more memory than a test is allowed to use: look for a loop or recursion that keeps allocating, or for a size that is not checked",
-		ZH: "記憶體用量超過測試的上限：請檢查是否有不斷配置記憶體的迴圈或遞迴，或是沒有檢查過的長度",
+		ZH: "記憶體用量超過了測試的上限：檢查是否有迴圈或遞迴在不停地分配記憶體，或者分配之前沒有校驗長度",
 	}
 	NoProcesses = lang.Text{
 		EN: "it starts a process, which is not allowed in grading: use a goroutine instead",
-		ZH: "評分時不能啟動其他程式：請改用goroutine",
+		ZH: "評分時不允許啟動新的行程：可以改用goroutine",
 	}
 	HiddenFailed = lang.Text{
 		EN: "%s does not pass. Its output is not shown, because it would reveal the seed. Run `go run ./labs check`, and then try some seeds of your own:\n  go test ./%s -run %[1]s -lab.seed=1000",
-		ZH: "%s沒有通過。輸出會洩漏種子，所以不顯示。請先執行`go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s -lab.seed=1000",
+		ZH: "%s沒有通過。為了不洩露種子，不顯示它的輸出。先執行`go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s -lab.seed=1000",
 	}
 )
 
