@@ -19,11 +19,16 @@ func (d *director) prepareCandidate() {
 		}
 	}
 
+	d.catchUp(d.favorite)
+}
+
+// catchUp connects a node to the leader alone, until it has the leader's whole log.
+func (d *director) catchUp(m *member) {
 	leader := d.leader()
-	d.resumeDisk(d.favorite)
-	d.connect(leader, d.favorite)
+	d.resumeDisk(m)
+	d.connect(leader, m)
 	d.clocks(leader)
-	d.until(d.timeouts(1), func() bool { return !d.favorite.isBehind(leader) })
+	d.until(d.timeouts(1), func() bool { return !m.isBehind(leader) })
 }
 
 // nominate makes a node campaign among a bare majority. It prefers nodes that ought to win, but sometimes judges them

@@ -69,6 +69,10 @@ var ruleHints = map[*rule]lang.Text{
 		EN: "List the nodes that the leader counted toward its majority. Had each of them confirmed exactly that, in the current term? Did any of them later remove an entry that it had confirmed?",
 		ZH: "列出Leader算進多數派的節點。它們真的都投了這一票，或者確認了這個條目嗎？是在本任期內嗎？有沒有節點後來又刪掉了自己確認過的條目？",
 	},
+	truncation: {
+		EN: "Look at the message that made the log shorter. Did it conflict with any entry, or was it only older than the messages that the node had already received?",
+		ZH: "看看是哪一則訊息讓日誌變短的。它真的和某個條目衝突嗎？還是只不過比節點先前收到的訊息舊？",
+	},
 	linearizability: {
 		EN: "Was the response out of date, meant for another request, or computed from a damaged store? In the first case, how did the node know that it had applied every committed write? In the second, which entry was the request waiting for? In the third, check stage 1 again.",
 		ZH: "先判斷這個回應錯在哪裡。如果它讀到了舊資料，那麼節點憑什麼認為自己已經套用了所有已提交的寫入？如果它是另一個請求的結果，那麼這個請求等的是哪個條目？如果儲存中的資料本身就不對，就重新跑一遍階段1的檢查。",

@@ -333,7 +333,9 @@ func (m *member) updateStatus(s node.Status, cause node.Event) {
 		r.fail(bounds, m.id, tooManyEntries, appended, r.maxEntries)
 	}
 
+	before := m.status
 	m.status = s
+	m.checkTruncation(before)
 	m.show(s)
 	if term := termAt(m.shown, s.Commit); s.Commit > r.commit.index && term > 0 {
 		r.commit = entryID{index: s.Commit, term: term}
@@ -352,6 +354,26 @@ func (m *member) show(s node.Status) {
 		s.Terms = slices.Concat(m.shown.Terms[:replaced], s.Terms)
 	}
 	m.shown = s
+}
+
+// checkTruncation checks that the node has not removed an entry that its leader holds. The leader may have counted that
+// entry toward a majority, so the removal is a bug even in the many runs in which no committed entry happens to be lost.
+func (m *member) checkTruncation(before node.Status) {
+	leader := m.run.leader()
+	if !leader.leads() || leader == m || leader.status.Term != m.status.Term {
+		return
+	}
+
+	for index := lastIndex(before); index > before.Snapshot; index-- {
+		entry := entryID{index, termAt(before, index)}
+		if termAt(leader.status, index) != entry.term {
+			continue
+		}
+		if !m.holds(entry) {
+			m.run.fail(truncation, m.id, wronglyRemoved, entry.index, entry.term, leader.id)
+		}
+		return
+	}
 }
 
 // checkReplication checks that a majority of the nodes holds the last committed entry, either in the

@@ -84,10 +84,14 @@ func (d *director) awaitMoment() {
 
 // awaitSnapshot keeps the cluster busy until the node in focus gets a new snapshot.
 func (d *director) awaitSnapshot() {
-	m := d.focus
-	old := m.status.Snapshot
+	m, old := d.focus, d.focus.status.Snapshot
+	d.keepBusy(func() bool { return m.status.Snapshot > old })
+}
+
+// keepBusy sends a request to the leader at every tick until done returns true, or it has sent a dozen.
+func (d *director) keepBusy(done func() bool) {
 	for range 12 {
-		if d.until(1, func() bool { return m.status.Snapshot > old }) {
+		if d.until(1, done) {
 			return
 		}
 		d.sendRandom(d.leader())

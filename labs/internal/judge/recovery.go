@@ -73,6 +73,14 @@ func (d *director) recoverBriefly() {
 	d.rates = d.plan.Rates
 }
 
+// auditBriefly suspends the faults to audit the node in focus.
+func (d *director) auditBriefly() {
+	d.endFaults()
+	d.finishRequests()
+	d.audit(d.focus)
+	d.rates = d.plan.Rates
+}
+
 // finishRequests waits until every request other than a watch has been answered.
 func (r *run) finishRequests() {
 	r.resumeRetries()

@@ -103,6 +103,14 @@ var (
 		},
 		safety: true,
 	}
+	truncation = &rule{
+		name: lang.Text{EN: "only conflicts are removed", ZH: "只刪除衝突的條目"},
+		meaning: lang.Text{
+			EN: "A follower keeps every entry that matches its leader's log, until a snapshot covers it (Raft Figures 2 and 13).",
+			ZH: "和Leader的日誌一致的條目，Follower必須保留，除非它已經包含在快照中（Raft論文圖2、圖13）。",
+		},
+		safety: true,
+	}
 	linearizability = &rule{
 		name: lang.Text{EN: "linearizability", ZH: "線性一致性"},
 		meaning: lang.Text{
@@ -303,6 +311,10 @@ var (
 	notElected = lang.Text{
 		EN: "The node claims to be the leader of term %d, but in that term it has heard from %d of its %d peers.",
 		ZH: "節點自稱是任期%d的Leader，但它在這個任期只收到過%d個節點的訊息（其他節點共有%d個），不可能得到多數派的票。",
+	}
+	wronglyRemoved = lang.Text{
+		EN: "The node removed entry %d/t%d from its log, although its leader, S%d, has the same entry.",
+		ZH: "節點從日誌中刪除了條目%d/t%d，可是它的Leader（S%d）也有這個條目。",
 	}
 	notReplicated = lang.Text{
 		EN: "Entry %d/t%d is committed, but only these logs contain it now: %s.\n%s",

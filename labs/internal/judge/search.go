@@ -8,13 +8,14 @@ import (
 )
 
 // This file searches for bugs that nobody has anticipated. Faults at random times find few of them, because a cluster
-// spends nearly all of its time exchanging heartbeats. The search does five things instead:
+// spends nearly all of its time exchanging heartbeats. The search does six things instead:
 //
 //   - It changes leaders all the time, and lets each work with a bare majority or less, so that the logs diverge and
 //     no spare copy hides a mistake (elections.go).
 //   - It delivers old messages when they are most likely to be mistaken for new ones (replay.go).
 //   - It strikes just after a node has done something that is still rare in this run (moments.go).
 //   - It keeps returning to the node that it struck last, because many bugs need two accidents at the same node.
+//   - It puts one node through a random series of situations that seldom arise by chance (accidents.go).
 //   - It uses a different mix of faults for each seed.
 //
 // A plan is a list of actions. Each has its own seed and chooses its nodes only when its turn comes, so a plan still
@@ -35,6 +36,7 @@ var actions = map[string]func(*director){
 	"load":    (*director).load,
 
 	// Choosing when and where to strike.
+	"refocus":         func(d *director) { d.focus = pick(d, d.members...) },
 	"focus on leader": func(d *director) { d.focus = d.leader() },
 	"await snapshot":  (*director).awaitSnapshot,
 	"step":            (*director).step,
@@ -43,24 +45,38 @@ var actions = map[string]func(*director){
 	"recover":         (*director).recoverBriefly,
 	"idle":            (*director).idle,
 
+	// Accidents of the node in focus.
+	"fall behind":    (*director).fallBehind,
+	"include":        (*director).include,
+	"rejoin":         (*director).rejoin,
+	"take over":      (*director).takeOver,
+	"strand entries": (*director).strandEntries,
+	"sync":           (*director).syncSome,
+	"audit":          (*director).auditBriefly,
+
 	// Faults of the network.
 	"rewire":           (*director).rewire,
-	"connect minority": func(d *director) { d.connectLeader(d.leader(), d.plan.Nodes/2) },
-	"connect majority": func(d *director) { d.connectLeader(d.leader(), d.plan.Nodes/2+1) },
+	"connect minority": func(d *director) { d.connectLeader(d.leader(), d.victim(), d.plan.Nodes/2) },
+	"connect majority": func(d *director) { d.connectLeader(d.leader(), d.victim(), d.plan.Nodes/2+1) },
 	"block replies":    (*director).blockReplies,
-	"replay":           func(d *director) { d.replaySome(d.victim()) },
+	"replay":           func(d *director) { d.replaySome(d.focus) },
 	"replay to leader": (*director).replayToLeader,
 
 	// Faults of disks and power. A crashed node restarts immediately.
-	"stall disk":   func(d *director) { d.stallDisk(d.victim()) },
+	"stall disk":   func(d *director) { d.stallDisk(d.focus) },
 	"crash":        func(d *director) { d.restart(d.focus) },
 	"crash voters": func(d *director) { d.restart(d.voters...) },
 	"crash winner": (*director).crashWinner,
 	"crash all":    func(d *director) { d.restart(d.members...) },
 }
 
-// planLength is the approximate number of actions in a run with faults.
-const planLength = 120
+const (
+	// planLength is the approximate number of actions in a run with faults.
+	planLength = 120
+
+	// accidentsCost is by how many actions a series of accidents shortens the plan, because its actions take longer.
+	accidentsCost = 25
+)
 
 // drawPlan generates the settings and the actions for the run with the given seed.
 func (t trial) drawPlan(seed uint64) sim.Case {
@@ -105,8 +121,7 @@ func (g generator) disturb(rates *sim.Rates) {
 // A planner builds the list of actions for a run with faults.
 type planner struct {
 	generator
-	hasSnapshots bool
-	kinds        []string
+	kinds []string
 }
 
 func (p *planner) add(kinds ...string) { p.kinds = append(p.kinds, kinds...) }
@@ -169,13 +184,6 @@ func (p *planner) work() {
 	// A node that acknowledges an entry before it is on disk loses that entry here.
 	p.maybe(8, "connect majority", "stall disk", "commit", "crash")
 
-	// After a crash in the middle of a snapshot, the next snapshot has to cope with the files that were left behind.
-	if p.hasSnapshots && p.oneIn(6) {
-		p.add("connect majority", "await snapshot")
-		p.maybe(2, "step")
-		p.add("crash", "await snapshot", "commit", "crash")
-	}
-
 	p.maybe(5, "recover", "replay")
 	p.maybe(4, "block replies", pick(p, "read", "request"), "wait")
 	p.maybe(12, "idle")
@@ -184,23 +192,35 @@ func (p *planner) work() {
 
 // faults returns the kinds of the actions for a run with faults.
 func (g generator) faults(stage int) []string {
-	p := planner{generator: g, hasSnapshots: stage >= 5}
+	p := planner{generator: g}
 	tenure := pick(g, 1, 2, 4)           // the average number of periods of work for which a leader lasts
 	divergence := pick(g, 0, 25, 50, 90) // the percentage of periods in which the logs diverge instead
 	if stage <= 3 {
 		divergence = pick(g, divergence, 90)
 	}
 
+	unlucky := 0 // the percentage of periods in which one node has a series of accidents instead
+	if stage >= 3 {
+		unlucky = pick(g, 0, 0, 25, 100)
+	}
+	if stage >= 5 {
+		unlucky = pick(g, unlucky, 100)
+	}
+
 	p.elect()
-	for len(p.kinds) < planLength {
-		if g.IntN(100) < divergence {
+	for length := planLength; len(p.kinds) < length; {
+		switch {
+		case unlucky > 0 && g.IntN(100) < unlucky:
+			p.accidents()
+			length -= accidentsCost
+		case g.IntN(100) < divergence:
 			p.diverge()
 			p.elect()
-			continue
-		}
-		p.work()
-		if g.oneIn(tenure) {
-			p.elect()
+		default:
+			p.work()
+			if g.oneIn(tenure) {
+				p.elect()
+			}
 		}
 	}
 
@@ -208,6 +228,9 @@ func (g generator) faults(stage int) []string {
 	var omitted []string
 	if stage < 4 || g.oneIn(4) {
 		omitted = append(omitted, "stall disk", "crash", "crash voters", "crash winner", "crash all")
+	}
+	if stage < 5 {
+		omitted = append(omitted, "await snapshot")
 	}
 	if stage < 3 {
 		omitted = append(omitted, "request", "read", "commit", "load")
@@ -278,10 +301,10 @@ func (d *director) others(except ...*member) []*member {
 	return slices.DeleteFunc(d.shuffled(), func(m *member) bool { return slices.Contains(except, m) })
 }
 
-// connectLeader connects a leader to a group of the given size, which counts the leader itself and usually includes the
-// node in focus. It stops all other clocks, so that nobody starts an election.
-func (d *director) connectLeader(leader *member, size int) {
-	group := slices.Compact([]*member{leader, d.victim()})
+// connectLeader connects a leader to a group of the given size, which counts the leader itself. The follower is in
+// the group if there is room. It stops all other clocks, so that nobody starts an election.
+func (d *director) connectLeader(leader, follower *member, size int) {
+	group := slices.Compact([]*member{leader, follower})
 	group = append(group, d.others(group...)...)
 	d.connect(group[:size]...)
 	d.clocks(leader)
@@ -302,5 +325,5 @@ func (d *director) rewire() {
 		d.link(func(from, to *member) bool { return open>>(8*from.id+to.id)&1 == 1 })
 		return
 	}
-	d.connectLeader(d.anyLeader(), pick(d, d.plan.Nodes/2+1, d.plan.Nodes/2+1, d.plan.Nodes))
+	d.connectLeader(d.anyLeader(), d.focus, pick(d, d.plan.Nodes/2+1, d.plan.Nodes/2+1, d.plan.Nodes))
 }

@@ -38,7 +38,7 @@ func TestStages(t *testing.T) {
 				if i > 0 {
 					testenv.Long(t)
 				}
-				v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: min(c.Runs, testenv.Size(4, 16)), Workers: 2, Launch: launch})
+				v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: min(c.Runs, testenv.Size(4, 32)), Workers: 2, Launch: launch})
 				require.NoError(t, err)
 				if f := v.Failure; f != nil {
 					t.Fatalf("%s\n%s\n%s", track.Tell(f.Short()), f.Summary(0), track.Replay(fmt.Sprint("own.", stage), c.Name, f.Seed))
