@@ -4,7 +4,7 @@ import "insideetcd/labs/internal/similar"
 
 // notablePercent is the threshold for flagging possible copying. If two solutions share at least this
 // percentage of their code, the table of results lists the shared lines, and the points are held.
-const notablePercent = 70
+const notablePercent = 80
 
 // compare records in each row how much code the submission shares with the most similar published
 // solution, and with the most similar submission by another student.

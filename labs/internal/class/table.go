@@ -122,7 +122,12 @@ func (r *Row) notes(in lang.Language) []string {
 
 	shares := func(s similar.Share, with string) {
 		if s.Percent >= notablePercent {
-			notes = append(notes, fmt.Sprintf(texts.Shares.In(in), s.Percent, with, strings.Join(s.Lines, " ")))
+			const maxRanges = 12
+			lines := strings.Join(s.Lines[:min(len(s.Lines), maxRanges)], " ")
+			if len(s.Lines) > maxRanges {
+				lines += " …"
+			}
+			notes = append(notes, fmt.Sprintf(texts.Shares.In(in), s.Percent, with, lines))
 		}
 	}
 	shares(r.InSolution, texts.Published.In(in))

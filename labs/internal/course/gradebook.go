@@ -77,8 +77,10 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 			if d.assignment == w.Name {
 				graded := points[d.student]
 				points[d.student] = d.apply(graded)
-				note(texts.Decided, w.Name, students[d.student],
-					formatPoints("%g", graded, in), formatPoints("%g", points[d.student], in))
+				if !math.IsNaN(points[d.student]) { // a penalty alone does not release held points
+					note(texts.Decided, w.Name, students[d.student],
+						formatPoints("%g", graded, in), formatPoints("%g", points[d.student], in))
+				}
 			}
 		}
 

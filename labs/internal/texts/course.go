@@ -42,8 +42,11 @@ var (
 		ZH: "學號已設為%s。`go run ./labs question`給出的執行軌跡因學號而異，所以要重新核對答案。如果改了答案，就再打包一次。",
 	}
 	WhichStudent = lang.Text{EN: "Specify the student with -student ID.", ZH: "需要用-student指定學號。"}
-	Unfinished   = lang.Text{EN: "This step has not passed `go run ./labs check` yet: %s", ZH: "這一步還沒有通過`go run ./labs check`：%s"}
-	Packed       = lang.Text{
+	Unfinished   = lang.Text{
+		EN: "This step has either failed or not been checked yet: %s\nRun `go run ./labs check` to find out which.",
+		ZH: "這一步還沒有檢查過，或者沒有通過：%s\n執行`go run ./labs check`就能知道是哪種情況。",
+	}
+	Packed = lang.Text{
 		EN: "`go run ./labs grade` shows your points, including those for your own test and your answers. Hand in this file:\n  %s",
 		ZH: "用`go run ./labs grade`可以查看得分，其中包括「自己寫測試」和問答題兩項。要繳交的檔案是：\n  %s",
 	}
@@ -90,7 +93,7 @@ var (
 	FileColumn   = lang.Text{EN: "file", ZH: "檔案"}
 	NotesColumn  = lang.Text{EN: "notes", ZH: "備註"}
 	Published    = lang.Text{EN: "a published solution", ZH: "公開的解答"}
-	Shares       = lang.Text{EN: "Shares code (%d%%) with %s: %.300s", ZH: "有%d%%的程式碼與%s相同：%.300s"}
+	Shares       = lang.Text{EN: "Shares code (%d%%) with %s: %.400s", ZH: "有%d%%的程式碼與%s相同：%.400s"}
 	AboutShares  = lang.Text{
 		EN: "The last columns show what percentage of the student's code also appears in a published solution, and in the most similar other submission. A question mark after the points means that they are held until you decide. Similar code is not proof of copying, so talk to the student first.",
 		ZH: "最後幾欄是程式碼的重複率：「同解答」是與公開的解答相比，「同他人」是與最相似的另一份作業相比。分數後面帶問號的，表示成績待定，要由你決定。程式碼相似不等於抄襲，建議先向學生了解情況。",
