@@ -357,7 +357,7 @@ func (m *member) show(s node.Status) {
 }
 
 // checkTruncation checks that the node has not removed an entry that its leader holds. The leader may have counted that
-// entry toward a majority, so the removal is a bug even in the many runs in which no committed entry happens to be lost.
+// entry toward a majority, so the removal is a bug even if no committed entry happens to be lost.
 func (m *member) checkTruncation(before node.Status) {
 	leader := m.run.leader()
 	if !leader.leads() || leader == m || leader.status.Term != m.status.Term {
