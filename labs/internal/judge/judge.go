@@ -13,11 +13,11 @@
 // (schedules.go). In the second, all faults end and the cluster has to recover (recovery.go). Both phases
 // are driven by the loop in run.until, which is the best place to start reading.
 //
-// Within a run, a member connects one node to the simulator (member.go, process.go). Clients make up
-// requests (draw.go) and retry them until they are answered (clients.go), and the history checks the responses
-// (history.go, leases.go). The run stops as soon as a rule is broken (rules.go). The judge then looks
-// for a smaller run that breaks the same rule (judge.go), and reports that run's events (story.go)
-// together with hints (hints.go).
+// Within a run, a member connects one node to the simulator (member.go, process.go), and checks each
+// status that the node reports (status.go). Clients make up requests (draw.go) and retry them until they are
+// answered (clients.go), and the history checks the responses (history.go, leases.go). The run stops as soon
+// as a rule is broken (rules.go). The judge then looks for a smaller run that breaks the same rule (judge.go),
+// and reports that run's events (story.go) together with hints (hints.go).
 package judge
 
 import (
