@@ -44,6 +44,14 @@ type Config struct {
 	// a new connection.
 	RoundTrip time.Duration
 
+	// ConfigFiles makes each member read its settings from a file, as on a real host; see
+	// [Member.Configure]. Flags is then ignored. The members connect to each other directly, so their links
+	// cannot be cut or delayed.
+	ConfigFiles bool
+
+	// TLS makes the members serve clients over TLS; see [Cluster.IssueCertificate]. It requires ConfigFiles.
+	TLS bool
+
 	// Output, if not nil, is called with every line that a member prints.
 	Output func(member, line string)
 }
@@ -56,6 +64,7 @@ type Cluster struct {
 	cfg    Config
 	before []address // the addresses of the cluster that ran in cfg.Dir before, if there was one
 	links  *links
+	ca     *authority // nil without TLS
 
 	mu          sync.Mutex
 	members     []*Member
@@ -85,6 +94,12 @@ func Start(cfg Config) (*Cluster, error) {
 		partitioned: map[string]func(){},
 	}
 	c.links.roundTrip = cfg.RoundTrip
+	if cfg.TLS {
+		c.ca, err = newAuthority(filepath.Join(cfg.Dir, "pki"))
+		if err != nil {
+			return nil, err
+		}
+	}
 	for i, command := range cfg.Commands {
 		if _, err := c.prepare(fmt.Sprintf("m%d", i+1), command); err != nil {
 			c.Close()
@@ -98,11 +113,11 @@ func Start(cfg Config) (*Cluster, error) {
 
 	for i, m := range c.members {
 		c.setID(m, membership.NewMember(m.Name, []string{m.PeerURL}, clusterToken, nil).ID)
-		m.flags = c.flags(m, "new")
-		if i >= len(c.members)-cfg.Later {
-			continue
+		err := c.configure(m, "new")
+		if err == nil && i < len(c.members)-cfg.Later {
+			err = m.Start()
 		}
-		if err := m.Start(); err != nil {
+		if err != nil {
 			c.Close()
 			return nil, err
 		}
@@ -119,11 +134,6 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 			"opening the ports of member %s: %w; stop whatever is listening there, or start a new cluster on other ports",
 			name, err)
 	}
-	target, err := loopback.FreeAddr() // the member's real peer port, behind the proxy
-	if err != nil {
-		l.Close()
-		return nil, err
-	}
 
 	m := &Member{
 		Name:      name,
@@ -132,10 +142,26 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 		PeerURL:   "http://" + l.Addr().String(),
 		Command:   command,
 		output:    c.cfg.Output,
-		proxy:     newProxy(l, name, target, c.links, c.name),
 		state:     Stopped,
 		process:   new(testenv.Process),
 	}
+	if c.ca != nil {
+		m.ClientURL = "https://" + client
+		m.caFile = c.ca.file("ca.crt")
+	}
+
+	if c.cfg.ConfigFiles {
+		m.ConfigFile = filepath.Join(c.cfg.Dir, name+".yml")
+		l.Close() // the member listens there itself
+	} else {
+		target, err := loopback.FreeAddr() // the member's real peer port, behind the proxy
+		if err != nil {
+			l.Close()
+			return nil, err
+		}
+		m.proxy = newProxy(l, name, target, c.links, c.name)
+	}
+
 	c.mu.Lock()
 	c.members = append(c.members, m)
 	c.mu.Unlock()
@@ -160,21 +186,6 @@ func (c *Cluster) listen(i int) (client string, peer net.Listener, err error) {
 		peer, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+1))
 	}
 	return client, peer, err
-}
-
-// flags returns the etcd flags for one member. state is the value for --initial-cluster-state.
-func (c *Cluster) flags(m *Member, state string) []string {
-	var all []string
-	for _, other := range c.members {
-		all = append(all, other.Name+"="+other.PeerURL)
-	}
-	return append([]string{
-		"--name", m.Name, "--data-dir", m.Dir,
-		"--listen-client-urls", m.ClientURL, "--advertise-client-urls", m.ClientURL,
-		"--listen-peer-urls", "http://" + m.proxy.target, "--initial-advertise-peer-urls", m.PeerURL,
-		"--initial-cluster", strings.Join(all, ","), "--initial-cluster-state", state,
-		"--initial-cluster-token", clusterToken,
-	}, c.cfg.Flags...)
 }
 
 // name returns the name of the member with this ID, or "".
@@ -204,7 +215,9 @@ func (c *Cluster) ID(m *Member) ids.ID {
 // membership API, and pass the ID that the cluster assigned.
 func (c *Cluster) Join(m *Member, id ids.ID) error {
 	c.setID(m, id)
-	m.flags = c.flags(m, "existing")
+	if err := c.configure(m, "existing"); err != nil {
+		return err
+	}
 	return m.Start()
 }
 
@@ -238,7 +251,10 @@ func (c *Cluster) Endpoints() (all []string) {
 	return all
 }
 
-func host(url string) string { return strings.TrimPrefix(url, "http://") }
+func host(url string) string {
+	_, address, _ := strings.Cut(url, "://")
+	return address
+}
 
 // Healthy waits until all running members are healthy.
 func (c *Cluster) Healthy(ctx context.Context) error {
@@ -312,7 +328,9 @@ func (c *Cluster) Close() {
 	}
 	all.Wait()
 	for _, m := range members {
-		m.proxy.close()
+		if m.proxy != nil {
+			m.proxy.close()
+		}
 	}
 }
 

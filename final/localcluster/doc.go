@@ -14,5 +14,7 @@
 // closes the connection.
 //
 // Start reading with cluster.go. Then read member.go, which manages one process, and proxy.go, which
-// implements the links.
+// implements the links. The other files let a person operate the cluster by hand, as in the drills:
+// settings.go gives the members their flags or configuration files, tls.go issues their certificates, and
+// units.go starts and stops them on behalf of the command in systemctl/.
 package localcluster

@@ -41,9 +41,13 @@ type Member struct {
 	Command   []string // the program and its first arguments
 	Further   []string // extra flags that are passed last; a change takes effect at the next Start
 
+	// ConfigFile is the path of the member's configuration file, or "" if it is configured with flags.
+	ConfigFile string
+
 	flags  []string
 	output func(member, line string)
-	proxy  *proxy
+	proxy  *proxy // nil if the member has a configuration file
+	caFile string // "" without TLS
 
 	mu      sync.Mutex
 	state   State
@@ -103,7 +107,10 @@ func (w *lineWriter) flush() {
 // exited is called when the member's process has exited. It closes the connections that the member's proxy
 // still holds, and sets the state to Ended unless the process was stopped or killed on purpose.
 func (m *Member) exited() {
-	m.proxy.reset()
+	if m.proxy != nil {
+		m.proxy.reset()
+	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.state == Running {
@@ -208,8 +215,22 @@ func (m *Member) Health(ctx context.Context) error {
 // Leads reports whether the member considers itself the leader. A leader that is cut off from the other
 // members may still report true after they have elected a new leader.
 func (m *Member) Leads(ctx context.Context) bool {
+	isLeader, _ := m.Metric(ctx, "etcd_server_is_leader")
+	return isLeader == 1
+}
+
+// Metric returns the value of one of the member's metrics, which must not have labels.
+func (m *Member) Metric(ctx context.Context, name string) (value float64, err error) {
 	metrics, err := m.get(ctx, "/metrics")
-	return err == nil && bytes.Contains(metrics, []byte("\netcd_server_is_leader 1\n"))
+	if err != nil {
+		return 0, err
+	}
+
+	_, rest, _ := strings.Cut(string(metrics), "\n"+name+" ")
+	if _, err := fmt.Sscan(rest, &value); err != nil {
+		return 0, fmt.Errorf("member %s has no metric %s: %w", m.Name, name, err)
+	}
+	return value, nil
 }
 
 const maxResponse = 4 << 20 // in bytes
@@ -220,7 +241,11 @@ func (m *Member) get(ctx context.Context, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	client, err := m.httpClient()
+	if err != nil {
+		return nil, err
+	}
+	resp, err := client.Do(req)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,98 @@
+package localcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// A Unit is a program that can be started and stopped, such as a [Member]. The name comes from systemd.
+type Unit interface {
+	Start() error // does nothing if the unit is running
+	Stop()        // does nothing unless the unit is running
+	State() State
+}
+
+// startupTime is how long a started unit is observed. Most mistakes make a member exit within this time.
+const startupTime = time.Second
+
+// ServeUnits lets the command in systemctl/ start and stop the given units, by name, until stop is called. It
+// listens on a Unix socket at the given path, which web pages cannot reach. Once stop has returned, no
+// command is in progress.
+func ServeUnits(socket string, units map[string]Unit) (stop func(), err error) {
+	listener, err := net.Listen("unix", socket)
+	if err != nil {
+		return nil, fmt.Errorf("%w; if the path is too long for a socket, choose a shorter directory", err)
+	}
+
+	var oneAtATime sync.Mutex
+	server := &http.Server{ReadHeaderTimeout: 10 * time.Second}
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		oneAtATime.Lock()
+		defer oneAtATime.Unlock()
+		if err := systemctl(w, units, r.URL.Query()["arg"]); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		}
+	})
+	go func() { _ = server.Serve(listener) }() // returns when the server is shut down
+	return func() { _ = server.Shutdown(context.Background()) }, nil
+}
+
+// systemctl executes a command such as "restart m1 m2".
+func systemctl(out io.Writer, units map[string]Unit, args []string) error {
+	all := slices.Sorted(maps.Keys(units))
+	usage := fmt.Errorf("usage: systemctl start|stop|restart|status UNIT...\nThe units are: %s", strings.Join(all, " "))
+	if len(args) == 1 && args[0] == "status" {
+		args = append(args, all...)
+	}
+	isUnknown := func(name string) bool { return units[name] == nil }
+	if len(args) < 2 || slices.ContainsFunc(args[1:], isUnknown) {
+		return usage
+	}
+
+	verb, names := args[0], args[1:]
+	for _, name := range names {
+		switch verb {
+		case "status":
+			fmt.Fprintf(out, "%-8s %s\n", name, activeStates[units[name].State()])
+		case "stop", "restart":
+			units[name].Stop()
+		case "start":
+		default:
+			return usage
+		}
+	}
+	if verb == "start" || verb == "restart" {
+		return startUnits(units, names)
+	}
+	return nil
+}
+
+// activeStates gives systemd's word for each state.
+var activeStates = map[State]string{Running: "active", Stopped: "inactive", Killed: "failed", Ended: "failed"}
+
+// startUnits starts the named units, and returns an error for each one that exits right away.
+func startUnits(units map[string]Unit, names []string) error {
+	for _, name := range names {
+		if err := units[name].Start(); err != nil {
+			return err
+		}
+	}
+
+	time.Sleep(startupTime)
+	var errs []error
+	for _, name := range names {
+		if units[name].State() != Running {
+			errs = append(errs, fmt.Errorf("%s has exited; for the reason, run: tail %[1]s.log", name))
+		}
+	}
+	return errors.Join(errs...)
+}
