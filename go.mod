@@ -53,5 +53,4 @@ tool (
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc
 	google.golang.org/protobuf/cmd/protoc-gen-go
 	insideetcd/final/cmd/etcd
-	insideetcd/final/cmd/etcdctl
 )

@@ -27,6 +27,7 @@
 //	rules.go      finds the code that implements each rule of the Raft paper
 //	home.go       renders the front door, a map on which a put travels through the lessons
 //	live.go       renders the page that shows a running cluster
+//	drill.go      renders the page that shows a running drill
 //	contents.go   renders the table of contents
 //	search.go     builds the index that the browser searches
 //	site/         writes all pages as static files
@@ -49,6 +50,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/ch02-raft/sim/record"
+	"insideetcd/final/drill/incident"
 	"insideetcd/final/upstream"
 )
 
@@ -76,6 +78,9 @@ type Options struct {
 	// Cluster handles the requests under /members/, which come from the page that shows a running cluster; see
 	// final/cmd/cluster/web.go. It is nil if no cluster is running.
 	Cluster http.Handler
+
+	// Drill, if not nil, returns the state of the drill that is running; see final/drill.
+	Drill func() incident.Report
 
 	// File, if not nil, is a recorded failure or trace to show on the Raft playground page.
 	File *record.Recording
@@ -121,6 +126,8 @@ func New(o Options) http.Handler {
 	first := "/" + o.Language.String() + "/"
 	if o.Cluster != nil {
 		mux.Handle("/members/", o.Cluster)
+	} else if o.Drill != nil {
+		first += "live"
 	} else if o.File != nil {
 		first += "playground?scene=" + fileScene
 	}
@@ -147,6 +154,9 @@ func New(o Options) http.Handler {
 		routes["etcd/{path...}"] = c.etcdFile
 		routes["lines/{event}"] = c.functionsThatRan
 		routes["lines.json"] = c.serveLines
+	}
+	if o.Drill != nil {
+		routes["live"] = c.drill
 	}
 	if o.Site {
 		routes["code"] = func(p *page) { p.render(http.StatusOK, "code") }

@@ -78,7 +78,7 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 		paragraph, _ := strconv.Atoi(m[2]) // 0 if the command has no number
 		beginning = walk.Cue{Script: m[1], Paragraph: max(paragraph, 1)}
 	}
-	first, err := c.findMoment(english, beginning)
+	first, err := c.findMoment(beginning)
 	if err != nil {
 		return
 	}
@@ -116,7 +116,7 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 
 // findCue looks up the step of the animation and the lines of code to which a cue in a walk refers.
 func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
-	at, err := c.findMoment(w, written)
+	at, err := c.findMoment(written)
 	found := cue{moment: at, Mark: written.Mark, Exact: written.Event != ""}
 	if err != nil || written.Code.First == "" {
 		return found, err
@@ -129,10 +129,10 @@ func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 }
 
 // findMoment returns the scene and the step to which a cue in a walk refers.
-func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
+func (c *companion) findMoment(written walk.Cue) (moment, error) {
 	// Only chapter 2's scripts are divided into paragraphs. A cue without a paragraph names a frame of a recording.
 	if written.Paragraph == 0 {
-		scene := w.Chapter + "/" + cmp.Or(written.Bug, written.Script)
+		scene := written.Chapter + "/" + cmp.Or(written.Bug, written.Script)
 		step, err := c.findFrame(scene, written.Event)
 		return moment{scene, step}, err
 	}

@@ -95,7 +95,7 @@ var mapWords = map[string]lang.Text{
 	"elected":  {EN: "{leader} has won the election, and has its own copy.", ZH: "{leader}當選為新的Leader，它有自己的那份副本。"},
 	"reading":  {EN: "The client asks {leader} for the key.", ZH: "客戶端向{leader}讀取這個鍵。"},
 	"checking": {EN: "{leader} first checks with a majority that it is still the leader.", ZH: "{leader}先向多數節點確認自己仍是Leader，然後才讀。"},
-	"survived": {EN: "The write survived the crash. The lessons explain how.", ZH: "資料還在！這八課講的就是其中的原理。"},
+	"survived": {EN: "The write survived the crash. The lessons explain how.", ZH: "資料還在！這些課講的就是其中的原理。"},
 	"changed":  {EN: "Another client has changed the key in the meantime.", ZH: "在此期間，別的客戶端修改了這個鍵。"},
 	"noLeader": {EN: "The cluster has no leader, so it cannot accept writes.", ZH: "叢集現在沒有Leader，無法接受寫入。"},
 	"failed":   {EN: "That did not work.", ZH: "這次沒有成功。"},

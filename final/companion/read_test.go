@@ -82,7 +82,7 @@ func TestEveryLessonHasItsCodeAndItsPicture(t *testing.T) {
 			assert.Equal(t, len(w.Stops), strings.Count(text, `class="source"`), w.File())
 			assert.Equal(t, len(w.Cues), strings.Count(text, `class="cue"`), w.File())
 			assert.NotContains(t, text, "<img", "%s has a still picture next to the moving one", w.File())
-			assert.Contains(t, text, `href="../labs/`, w.File())
+			assert.Contains(t, text, "../labs/", w.File())
 		}
 	}
 }

@@ -30,12 +30,12 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 			continue
 		}
 		seen[cue.Bug] = true
-		divergence, err := c.findMoment(w, cue)
+		divergence, err := c.findMoment(cue)
 		if err != nil {
 			continue
 		}
 
-		correct := w.Chapter + "/" + cue.Script
+		correct := cue.Chapter + "/" + cue.Script
 		if scene, err := scenario.SceneOf(cue.Script, cue.Paragraph); err == nil {
 			correct = scene.Name
 		}

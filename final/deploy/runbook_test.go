@@ -21,7 +21,7 @@ func TestTheRunbook(t *testing.T) {
 	r := newRunbook(t)
 	sections := []func(){
 		r.install, r.lostDisk, r.lostMajority, r.damagedWhileStopped, r.damagedWhileRunning,
-		r.restore, r.fullDatabase, r.renew, r.upgrade, r.toEtcdAndBack,
+		r.deletedKeys, r.restore, r.fullDatabase, r.renew, r.upgrade, r.toEtcdAndBack,
 	}
 	for _, section := range sections {
 		section()
@@ -116,6 +116,16 @@ func (r *runbook) reconfigure(script string) {
 	for _, n := range allHosts {
 		r.sh(n, "sed -i '"+script+"' /etc/etcd/etcd.yml && systemctl restart etcd")
 	}
+}
+
+func (r *runbook) deletedKeys() {
+	before := r.sh(1, `printf 'two\nlines\n' | etcdctl --endpoints $ME put 'fir tree' -w fields | `+printRevision)
+	r.sh(1, "etcdctl --endpoints $ME del fir --prefix")
+	r.refused("undelete", "PREFIX", 1)
+
+	r.sh(1, "PREFIX=fir BEFORE="+before+"\n"+r.block("undelete"))
+	r.sh(1, `etcdctl --endpoints $ME get 'fir tree' --print-value-only | cmp - <(printf 'two\nlines\n\n')`)
+	r.sh(1, "{\n"+r.block("compare")+"} | cut -d, -f2 | uniq -c | grep '^ *3 '")
 }
 
 // restore restores a backup, then one that was made after that restore, and then the first one again. Each

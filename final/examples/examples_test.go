@@ -14,7 +14,6 @@ import (
 	// The test builds the examples. These imports make the go command run it again after a change of
 	// their packages.
 	"insideetcd/ch01-intro/support/testenv"
-	_ "insideetcd/ch08-client/clientv2"
 	_ "insideetcd/ch08-client/clientv3/concurrency"
 	_ "insideetcd/final/examples/playground"
 )

@@ -10,116 +10,162 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch08-client/clientv3"
 	"insideetcd/labs/9a-capstone/office"
 	"insideetcd/labs/internal/explain"
 
 	"google.golang.org/grpc"
 )
 
-// hall runs offices on a cluster, and sees each of their requests.
+// A hall has one office for each member of a cluster, and intercepts the offices' requests.
 type hall struct {
 	*cluster
-	kv clientv3.KV
+	offices []office.Office // in the order of the members
 
-	behind     bool // serializable reads find nothing, as at a member that is far behind
-	overtaking bool // the calls are those of another office
+	behind     bool // whether serializable reads find nothing, as on a member that is far behind
+	overtaking bool // whether the current call is made while another one is delayed
 }
 
-// open returns a hall on a new cluster of one member.
+// open returns a hall on a new single-member cluster.
 func open(t testing.TB) *hall { return hallOn(start(t, 1)) }
 
 func hallOn(c *cluster) *hall {
 	h := &hall{cluster: c}
-	h.kv = c.connect(c.machines[0].Member, grpc.WithChainUnaryInterceptor(h.intercept))
+	for _, m := range c.members {
+		client := c.connect(m.Member, grpc.WithChainUnaryInterceptor(h.intercept))
+		h.offices = append(h.offices, office.Office{KV: client})
+	}
 	return h
 }
 
-// order returns the n-th order of a customer.
+// order returns a customer's order with the ID n.
 func order(customer string, n int) office.Order {
 	return office.Order{Customer: customer, ID: fmt.Sprint(n)}
 }
 
-// A fault happens to one request of an office. send sends this request.
+// A fault interferes with one request. It calls send if the request is to reach the cluster, and returns the
+// error that the office gets.
 type fault func(send func() error) error
 
-// faults has a fault for some requests of an order. They are counted from 1.
+// faults assigns faults to the requests for one order, which are numbered from 1.
 type faults map[int]fault
 
 var errTimeout = errors.New("request timed out")
 
 func (h *hall) loseRequest(func() error) error {
-	h.Tell(lang.Text{EN: "  this request is lost", ZH: "  這個請求遺失了"})
+	h.Tell(lang.Text{EN: "  this request is lost", ZH: "  這個請求丟失了"})
 	return errTimeout
 }
 
-func (h *hall) loseAnswer(send func() error) error {
-	h.Tell(lang.Text{EN: "  it is executed, but its answer is lost", ZH: "  請求執行了，但回覆遺失了"})
+func (h *hall) loseResponse(send func() error) error {
+	h.Tell(lang.Text{EN: "  it is executed, but its response is lost", ZH: "  請求執行了，但回應丟失了"})
 	return errors.Join(send(), errTimeout)
 }
 
 // overtake delays a request until other has run.
 func (h *hall) overtake(other func()) fault {
 	return func(send func() error) error {
-		h.Tell(lang.Text{EN: "  this request is delayed; meanwhile, at another office:", ZH: "  這個請求延遲了；同時在另一個售票處："})
+		h.Tell(lang.Text{
+			EN: "  this request is delayed; meanwhile, at another office:",
+			ZH: "  這個請求在路上耽擱了。與此同時，在另一個售票處：",
+		})
 		h.overtaking = true
 		other()
 		h.overtaking = false
-		h.Tell(lang.Text{EN: "  the delayed request of the first office arrives", ZH: "  原售票處延遲的請求送達"})
+		h.Tell(lang.Text{EN: "  the first office's delayed request arrives", ZH: "  先前耽擱的請求到達了"})
 		return send()
 	}
 }
 
-// sell and seat call an office as a customer does: again after each error of the cluster.
-func (h *hall) sell(o office.Order, f faults) int { return h.ask("Sell", office.Office.Sell, o, f) }
-func (h *hall) seat(o office.Order, f faults) int { return h.ask("Seat", office.Office.Seat, o, f) }
+// sell calls Sell at the first office, and seat calls Seat. Both return the seat.
+func (h *hall) sell(o office.Order, f faults) int {
+	return h.ask("Sell", office.Office.Sell, &visit{order: o, faults: f})
+}
 
-// visit is the requests for one order. Their context has it.
+func (h *hall) seat(o office.Order, f faults) int {
+	return h.ask("Seat", office.Office.Seat, &visit{order: o, faults: f})
+}
+
+// A visit is a customer's attempt to get a result for one order, including all retries. The context of each
+// request carries its visit.
 type visit struct {
-	faults   faults
+	order  office.Order
+	office int // an index into hall.offices
+	faults faults
+
+	// pause, if not nil, is called before each request, which is sent only after pause returns.
+	pause func(isWrite bool)
+
+	name     string // the call, as the story shows it
 	requests int
-	failed   bool // a request of the current call
+	failed   bool // whether a request of the current call has failed
 }
 
 type visitKey struct{}
 
 const maxRequests = 100
 
-func (h *hall) ask(name string, call func(office.Office, context.Context, office.Order) (int, error), o office.Order, f faults) int {
-	name = fmt.Sprintf("%s(%s/%s)", name, o.Customer, o.ID)
+// ask calls a method of an office as a customer would, which means again after each error from the cluster.
+func (h *hall) ask(name string, method func(office.Office, context.Context, office.Order) (int, error), v *visit) int {
+	v.name = fmt.Sprintf("%s(%s/%s)", name, v.order.Customer, v.order.ID)
 	if h.overtaking {
-		name = explain.Sprintf(lang.Text{EN: "%s of the other office", ZH: "另一個售票處的%s"}, name)
+		v.name = explain.Sprintf(lang.Text{EN: "%s at the other office", ZH: "另一個售票處的%s"}, v.name)
+	} else if len(h.offices) > 1 {
+		v.name = explain.Sprintf(lang.Text{EN: "%s via %s", ZH: "%[2]s上的%[1]s"}, v.name, h.members[v.office].Name)
 	}
-	defer time.AfterFunc(patience, func() { panic(name + ": " + ruleAnswer) }).Stop() // nothing else ends a loop
-	for v := (&visit{faults: f}); ; v.failed = false {
-		h.Tell(lang.Text{EN: "%s is called", ZH: "呼叫%s"}, name)
-		seat, err := call(office.Office{KV: h.kv}, context.WithValue(h.T.Context(), visitKey{}, v), o)
-		h.Tell(lang.Text{EN: "%s returns %d, %v", ZH: "%s傳回%d, %v"}, name, seat, err)
-		switch {
-		case err == nil:
+
+	// Only a panic can end a loop that sends no requests.
+	watchdog := time.AfterFunc(timeout, func() { panic(v.name + ": " + ruleResponds) })
+	defer watchdog.Stop()
+
+	ctx := context.WithValue(h.T.Context(), visitKey{}, v)
+	for {
+		h.Tell(lang.Text{EN: "%s is called", ZH: "呼叫%s"}, v.name)
+		v.failed = false
+		seat, err := method(h.offices[v.office], ctx, v.order)
+		h.Tell(lang.Text{EN: "%s returns %d, %v", ZH: "%s傳回%d, %v"}, v.name, seat, err)
+		if err == nil {
 			return seat
-		case !v.failed:
-			h.fail(ruleAnswer, lang.Text{EN: "a seat, because no request has failed", ZH: "一個座位，因為沒有請求失敗"}, err.Error())
+		}
+		if !v.failed {
+			expected := lang.Text{EN: "no error, because no request has failed", ZH: "沒有請求失敗，所以不傳回錯誤"}
+			h.fail(ruleResponds, expected, err.Error())
 		}
 		h.settle()
 	}
 }
 
-func (h *hall) intercept(ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) (err error) {
+// intercept adds an office's request to the story, and sends it unless a fault says otherwise.
+func (h *hall) intercept(
+	ctx context.Context, method string, request, response any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) (err error) {
 	v, ok := ctx.Value(visitKey{}).(*visit)
-	expect(h, ruleAnswer, lang.Text{EN: "the request has the caller's context", ZH: "請求帶有呼叫者的context"}, true, ok)
-	if v.requests++; v.requests > maxRequests {
-		h.fail(ruleAnswer, lang.Text{EN: "an answer", ZH: "得到回覆"}, explain.Sprintf(lang.Text{EN: "more than %d requests", ZH: "超過%d個請求"}, maxRequests))
+	expect(h, ruleResponds, lang.Text{EN: "the request uses the given ctx", ZH: "請求使用了傳入的ctx"}, true, ok)
+	read, isRead := request.(*pb.RangeRequest)
+	if v.pause != nil {
+		v.pause(!isRead)
 	}
+
+	v.requests++
+	if v.requests > maxRequests {
+		expected := explain.Sprintf(lang.Text{EN: "at most %d requests", ZH: "最多%d個請求"}, maxRequests)
+		h.fail(ruleResponds, expected, v.requests)
+	}
+
 	what := path.Base(method)
-	if read, ok := request.(*pb.RangeRequest); ok {
+	if isRead {
 		what = fmt.Sprintf("Get %s", read.Key)
 		if read.Serializable && h.behind {
 			read.Revision = 1
 		}
 	}
-	h.Tell(lang.Text{EN: "  request %d: %s", ZH: "  第%d個請求：%s"}, v.requests, what)
-	send := func() error { return invoke(ctx, method, request, answer, conn, options...) }
+	if v.pause == nil {
+		h.Tell(lang.Text{EN: "  request %d: %s", ZH: "  第%d個請求：%s"}, v.requests, what)
+	} else {
+		h.Tell(lang.Text{EN: "  %s, request %d: %s", ZH: "  %s，第%d個請求：%s"}, v.name, v.requests, what)
+	}
+
+	send := func() error { return invoke(ctx, method, request, response, conn, options...) }
 	if fault := v.faults[v.requests]; fault != nil {
 		err = fault(send)
 	} else {

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTheClusterFitsIntoTheSandbox plays the incident that needs the most memory, as a teacher's grader does.
+// TestTheClusterFitsIntoTheSandbox runs the checkpoint in the sandbox, as a teacher's grader does.
 func TestTheClusterFitsIntoTheSandbox(t *testing.T) {
 	testenv.Long(t)
 	if err := sandbox.Full.Check(t.Context()); err != nil || testing.Short() {
@@ -21,10 +21,11 @@ func TestTheClusterFitsIntoTheSandbox(t *testing.T) {
 	t.Parallel()
 	root, err := module.Find(".")
 	require.NoError(t, err)
-	binary, err := runner.Build(t.Context(), overlay.New(root), "labs/9a-capstone", runner.Options{Sandbox: sandbox.Full})
+	options := runner.Options{Sandbox: sandbox.Full}
+	binary, err := runner.Build(t.Context(), overlay.New(root), "labs/9a-capstone", options)
 	require.NoError(t, err)
 	defer binary.Close()
-	result, err := binary.Run(t.Context(), "TestAFullDatabase", runner.Limits{})
+	result, err := binary.Run(t.Context(), "TestSalesSurviveCrashes", runner.Limits{})
 	require.NoError(t, err)
 	require.Equal(t, runner.Passed, result.Status, result.Output)
 }

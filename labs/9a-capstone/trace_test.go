@@ -15,13 +15,18 @@ func TestTrace(t *testing.T) {
 	before := 2 + rnd.IntN(20)
 	h.sellTo("guest", before)
 	h.Story = explain.Begin(h.T)
-	h.Tell(lang.Text{EN: "%d seats are sold, and the store is at revision %d", ZH: "已賣出%d個座位，目前的revision是%d"}, before, h.revision(h.machines[0]))
+	revision := func() int64 { return h.get(h.members[0], "any").Header.Revision }
+	h.Tell(lang.Text{
+		EN: "%d seats have been sold, and the store is at revision %d",
+		ZH: "已經賣出%d個座位，目前的revision是%d",
+	}, before, revision())
 	customers, seats := []string{"ann", "bob", "cy", "dee"}, make([]any, 4)
 	for _, i := range rnd.Perm(len(customers)) {
 		other := h.overtake(func() { h.sell(order("eve", 1+rnd.IntN(3)), nil) })
-		lose := []fault{h.loseRequest, h.loseAnswer}[rnd.IntN(2)]
+		lose := []fault{h.loseRequest, h.loseResponse}[rnd.IntN(2)]
 		seats[i] = h.sell(order(customers[i], 1), faults{3: lose, 4 + rnd.IntN(2): other})
 	}
-	trace := regexp.MustCompile(`\d+, <nil>`).ReplaceAllString(h.Text(), explain.Phrase(lang.Text{EN: "a seat", ZH: "一個座位"}))
-	explain.Ask(t, trace, append(seats, h.revision(h.machines[0]))...)
+	hidden := explain.Phrase(lang.Text{EN: "a seat", ZH: "一個座位"})
+	trace := regexp.MustCompile(`\d+, <nil>`).ReplaceAllString(h.Text(), hidden)
+	explain.Ask(t, trace, append(seats, revision())...)
 }

@@ -3,6 +3,7 @@ package lang
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // A Picture is the animated version of a scene (a demonstration). The web pages in final/companion
@@ -54,8 +55,14 @@ func (s Story) Draw(name string, state any, sentence Text) {
 	s.Picture.Frames = append(s.Picture.Frames, Frame{Name: name, Sentence: sentence, State: values})
 }
 
-// With uses the English and Chinese versions of t as format strings for args, and returns the
-// formatted Text.
+// With uses the English and Chinese versions of t as format strings for args, and returns the formatted Text.
+// An argument that is itself a Text is inserted in the matching language.
 func (t Text) With(args ...any) Text {
-	return Text{EN: fmt.Sprintf(t.EN, args...), ZH: fmt.Sprintf(t.ZH, args...)}
+	english, chinese := slices.Clone(args), slices.Clone(args)
+	for i, arg := range args {
+		if text, ok := arg.(Text); ok {
+			english[i], chinese[i] = text.EN, text.ZH
+		}
+	}
+	return Text{EN: fmt.Sprintf(t.EN, english...), ZH: fmt.Sprintf(t.ZH, chinese...)}
 }

@@ -20,7 +20,8 @@ import (
 //
 // The first form refers to a script from chapter 2, and the second to a frame of any other scene
 // (see lang.Picture). The five parts, separated by "|", fill in Sentence, Script (followed by
-// Paragraph, for a script), Event, Mark and Code. Trailing parts may be empty or omitted.
+// Paragraph, for a script), Event, Mark and Code. Trailing parts may be empty or omitted. A scene of
+// another chapter is written with its folder, as in "ch06-storage/mvcc".
 //
 // Writing "mvcc without" instead of "mvcc" selects a run of the scene with a bug planted in the code,
 // namely the bug that a command in the same section plants. If there are several, it is the nearest one
@@ -32,6 +33,7 @@ import (
 type Cue struct {
 	Sentence  string   // caption for the moment
 	Notes     []string // up to two labels for nodes, written after the sentence as in " // S5: can still win"
+	Chapter   string   // folder of the chapter that the script or the scene belongs to
 	Script    string   // name of the script or the scene
 	Paragraph int      // paragraph of the script, as in go run ./ch02-raft replication 2
 	Bug       string   // ID of the planted bug, if any
@@ -104,6 +106,11 @@ func (r *reader) nextFigure() string {
 
 // moment parses the second part of a cue, such as "replication 2" or "mvcc without", into c.
 func (r *reader) moment(c *Cue, text string) {
+	c.Chapter = r.walk.Chapter
+	if chapter, rest, found := strings.Cut(text, "/"); found {
+		c.Chapter, text = chapter, rest
+	}
+
 	m := cueMoment.FindStringSubmatch(text)
 	if m == nil || m[2] == "" && c.Event == "" || m[2] != "" && !cueMark.MatchString(c.Mark) {
 		r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | scene | frame | mark | first … last")

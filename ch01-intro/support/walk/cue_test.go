@@ -16,7 +16,7 @@ func TestCues(t *testing.T) {
 	}
 	w, err := parse(lang.English, english, "S1 leads. // S2: follows | election 3 | IS LEADER | 2/t1 | a || b … c")
 	require.NoError(t, err)
-	require.Equal(t, []Cue{{"S1 leads.", []string{"S2: follows"}, "election", 3, "", "IS LEADER", "2/t1", Span{"a || b", "c"}, 27, ""}}, w.Cues)
+	require.Equal(t, []Cue{{"S1 leads.", []string{"S2: follows"}, "ch02", "election", 3, "", "IS LEADER", "2/t1", Span{"a || b", "c"}, 27, ""}}, w.Cues)
 	require.Contains(t, w.Sections[2].Text.Markdown, "<!-- cue:", "go generate writes the text back")
 	require.Equal(t, "The state.\n\n", w.Sections[2].Text.Prose())
 

@@ -12,6 +12,20 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
+// lastLesson is the folder of lesson 9, which has no chapter in the book.
+const lastLesson = "final/drill"
+
+// LessonID returns the number of the lesson that a folder's README holds, or "" if it holds none.
+func LessonID(folder string) string {
+	if folder == lastLesson {
+		return "9"
+	}
+	if isChapter, _ := path.Match("ch0?*", folder); isChapter {
+		return folder[3:4]
+	}
+	return ""
+}
+
 // Read returns the lessons and walks of all chapters in one language. They are in the order of the book.
 // Each lesson comes before the walks of its chapter, and a walk that explains a design decision comes
 // after the other walks for its section. A page that has mistakes is omitted, and the error lists each
@@ -21,18 +35,23 @@ func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 	if len(files) == 0 {
 		return nil, errors.New("no walks here: run this in the top folder of the project")
 	}
-	lessons, _ := fs.Glob(top, "ch0*/README.md")
+
+	var pages []Walk
+	for _, file := range files {
+		chapter, _, _ := strings.Cut(file, "/")
+		pages = append(pages, Walk{Chapter: chapter, ID: strings.TrimSuffix(path.Base(file), ".md"), In: l})
+	}
+	for _, pattern := range []string{"ch0*", lastLesson} {
+		lessons, _ := fs.Glob(top, pattern+"/README.md")
+		for _, file := range lessons {
+			pages = append(pages, Walk{Chapter: path.Dir(file), ID: LessonID(path.Dir(file)), In: l})
+		}
+	}
 
 	var walks []Walk
 	var errs []error
-	for _, file := range append(files, lessons...) {
-		chapter, _, _ := strings.Cut(file, "/")
-		id := strings.TrimSuffix(path.Base(file), ".md")
-		if id == "README" {
-			id, _, _ = strings.Cut(strings.TrimPrefix(chapter, "ch0"), "-")
-		}
-
-		w, err := read(top, Walk{Chapter: chapter, ID: id, In: l})
+	for _, page := range pages {
+		w, err := read(top, page)
 		errs = append(errs, err)
 		if err == nil {
 			walks = append(walks, w)

@@ -50,12 +50,8 @@ func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	return declared[s.Symbol], err
 }
 
-// Labs returns the folders of the labs that belong to the chapter with the given number. The capstone,
-// lab 9, counts as part of chapter 8.
+// Labs returns the folders of the labs that belong to the chapter with the given number.
 func Labs(top fs.FS, chapter string) []string {
-	if chapter == "8" {
-		chapter = "[89]"
-	}
 	folders, _ := fs.Glob(top, "labs/"+chapter+"*") // the pattern is well-formed
 	return folders
 }

@@ -21,15 +21,7 @@ func readCommands(ctx context.Context, c *controller, s *screen, in io.Reader) {
 	var requests background
 	defer requests.stop()
 
-	typed := make(chan string)
-	go func() {
-		defer close(typed)
-		lines := bufio.NewScanner(in)
-		for lines.Scan() {
-			typed <- strings.TrimSpace(lines.Text())
-		}
-	}()
-
+	typed := readLines(in)
 	for {
 		select {
 		case <-ctx.Done():
@@ -40,13 +32,28 @@ func readCommands(ctx context.Context, c *controller, s *screen, in io.Reader) {
 				return
 			}
 			s.typed(line)
-			if line == "quit" || line == "q" || line == "exit" {
+			if isQuit(line) {
 				return
 			}
 			execute(ctx, c, s, line, &requests)
 		}
 	}
 }
+
+// readLines returns a channel that delivers each line of the input, and is closed at its end.
+func readLines(in io.Reader) <-chan string {
+	typed := make(chan string)
+	go func() {
+		defer close(typed)
+		lines := bufio.NewScanner(in)
+		for lines.Scan() {
+			typed <- strings.TrimSpace(lines.Text())
+		}
+	}()
+	return typed
+}
+
+func isQuit(line string) bool { return line == "quit" || line == "q" || line == "exit" }
 
 // background keeps track of the goroutines that run the terminal's requests. Only watches keep running after
 // their first reply.

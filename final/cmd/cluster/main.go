@@ -10,6 +10,7 @@
 //	go run ./final/cmd/cluster -use /usr/bin/etcd     use another etcd as every member
 //	go run ./final/cmd/cluster -node ./mynode         use a student's own etcd (see labs/own)
 //	go run ./final/cmd/cluster storm -for 10m         inject random faults, and check every response
+//	go run ./final/cmd/cluster drill                  list the incidents that you can practice repairing
 //
 // Each member runs in a separate process, so that it can be stopped, killed or disconnected from the
 // others. That process is this same program, started as "cluster member". After each action the command
@@ -20,9 +21,9 @@
 // in a browser.
 //
 // Start reading with main.go. In the terminal, commands.go executes what the user types, and watch.go polls
-// the members for changes. Both print through screen.go, using the texts in words.go. storm.go and node.go
-// implement the storm command and the -node flag. upstream.go builds the real etcd, and lines.go records which
-// of its lines run.
+// the members for changes. Both print through screen.go, using the texts in words.go. storm.go, drill.go and
+// node.go implement the two subcommands and the -node flag. upstream.go builds the real etcd, and lines.go
+// records which of its lines run.
 //
 // Requests such as "put a 1" take the same path from the terminal and from the browser: request.go parses
 // them, console.go sends them, and trace.go follows them through the members.
@@ -65,7 +66,7 @@ func main() {
 		os.Exit(runMember(os.Args[2:], os.Stderr, true))
 	}
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if len(os.Args) > 2 && os.Args[1] == "node" {
 		os.Exit(runNode(ctx, os.Args[2], os.Args[3:]))
@@ -74,7 +75,12 @@ func main() {
 		os.Exit(runStorm(ctx, os.Args[2:], os.Stdout))
 	}
 
-	if err := run(ctx, os.Args[1:], os.Stdin, os.Stdout); err != nil && !errors.Is(err, flag.ErrHelp) {
+	command, args := run, os.Args[1:]
+	if len(args) > 0 && args[0] == "drill" {
+		command, args = runDrill, args[1:]
+	}
+	err := command(ctx, args, os.Stdin, os.Stdout)
+	if err != nil && !errors.Is(err, flag.ErrHelp) && ctx.Err() == nil { // after Ctrl-C, any step may fail
 		fmt.Fprintln(os.Stderr, "cluster:", err)
 		stop()
 		os.Exit(1)
@@ -107,6 +113,14 @@ func (o options) allRun(program string) bool {
 	return true
 }
 
+// goRun returns the beginning of a command that runs one of the project's programs.
+func (o options) goRun() string {
+	if o.root != "." { // the user is outside the project, for example in a workspace
+		return `go run -C "` + o.root + `"`
+	}
+	return "go run"
+}
+
 const maxMembers = 9
 
 // emulatedVersion is the version that this project's members report to clients. They need to claim a recent
@@ -114,14 +128,15 @@ const maxMembers = 9
 // option is set.
 const emulatedVersion = "3.6.14"
 
-// parse defines the flags that the interactive command and the storm subcommand have in common, and then
+// parse defines the flags that the interactive command and the subcommands have in common, and then
 // parses args. port is the default for -port.
 func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
 	o.use = map[int]string{}
 	fs.SetOutput(out)
 	fs.IntVar(&o.members, "n", 3, "number of members, from 1 to 9")
 	fs.StringVar(&o.dir, "dir", "",
-		"keep the data in this `directory`, and reuse any data that is there (default: a temporary directory)")
+		"keep the data in this `directory`, and reuse any data that is there; a drill needs an empty one "+
+			"(default: a temporary directory)")
 	fs.IntVar(&o.port, "port", port,
 		"client `port` of the first member; the others follow in steps of 100. With 0, the members and the page "+
 			"use any free ports. An existing cluster in -dir keeps its ports")
@@ -155,7 +170,7 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	}
 
 	if fs.NArg() > 0 {
-		return o, fmt.Errorf("%q is not a flag; the only subcommand is storm, and it must come first", fs.Arg(0))
+		return o, fmt.Errorf("%q is not a flag; write storm or drill NAME before the flags", fs.Arg(0))
 	}
 	if o.members < 1 || o.members > maxMembers {
 		return o, fmt.Errorf("-n %d: want 1 to %d members", o.members, maxMembers)
@@ -264,16 +279,11 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 		control.lines = &lineRecorder{cluster: c}
 		site.Recorded = control.lines.recorded
 	}
-	page, stopServing, err := servePages(o, site)
+	page, stopServing, err := servePages(o, site, s)
 	if err != nil {
 		return err
 	}
 	defer stopServing()
-	if o.open {
-		if err := companion.OpenBrowser(page); err != nil {
-			s.show(err.Error())
-		}
-	}
 
 	watching, stopWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
@@ -288,12 +298,7 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 // greet prints the address of the web page and the list of commands.
 func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSources bool) {
 	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // to fit in 80 columns
-	goRun := "go run"
-	if o.root != "." { // the user is outside the project, for example in a workspace
-		goRun += ` -C "` + o.root + `"`
-	}
-
-	s.show(fmt.Sprintf(welcome.In(s.in), s.help, endpoints, page, goRun))
+	s.show(fmt.Sprintf(welcome.In(s.in), s.help, endpoints, page, o.goRun()))
 	s.show("")
 	if o.node == "" && len(o.use) < o.members {
 		s.say(emulating, emulatedVersion)

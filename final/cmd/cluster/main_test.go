@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -52,11 +53,14 @@ type program struct {
 
 // start runs the command with its data in dir.
 func start(t testing.TB, dir string, args ...string) *program {
+	return launch(t, run, append([]string{"-lang", "en", "-dir", dir, "-port", "0"}, args...)...)
+}
+
+// launch runs the command, or one of its subcommands, in the background.
+func launch(t testing.TB, main func(context.Context, []string, io.Reader, io.Writer) error, args ...string) *program {
 	in, keyboard := io.Pipe()
 	c := &program{t: t, keyboard: keyboard, ended: make(chan error, 1)}
-	go func() {
-		c.ended <- run(t.Context(), append([]string{"-lang", "en", "-dir", dir, "-port", "0"}, args...), in, c)
-	}()
+	go func() { c.ended <- main(t.Context(), args, in, c) }()
 	return c
 }
 

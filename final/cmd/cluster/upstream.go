@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -29,52 +28,63 @@ var (
 	}
 )
 
-// buildRelease builds the release that a value of -use stands for, and returns the path of the program. The
-// program is kept in the user's cache, so that the go command can tell if it is up to date.
+// buildRelease builds the release that a value of -use stands for, and returns the path of the program.
 func buildRelease(ctx context.Context, release, root string, s *screen) (string, error) {
-	top, errTop := companion.FindProject(root)
-	cache, err := os.UserCacheDir()
-	if err := cmp.Or(errTop, err); err != nil {
+	top, err := companion.FindProject(root)
+	if err != nil {
 		return "", err
 	}
-
-	module, flags := "etcd37", []string{"-buildvcs=false"}
-	if release == useBook {
-		module = "etcd33"
-		flags = append(flags, "-cover", "-covermode=atomic", "-coverpkg=.,github.com/coreos/etcd/...")
-	}
-	program := filepath.Join(cache, "insideetcd", module+".exe")
-	command := func(arguments ...string) *exec.Cmd {
-		cmd := exec.CommandContext(ctx, "go", arguments...)
-		cmd.Dir = filepath.Join(top, "final", "interop", module)
-		return cmd
+	if release == useLatest {
+		folder, err := build(ctx, top, "final/interop/etcd37", s, ".")
+		return filepath.Join(folder, "etcd37"), err
 	}
 
-	s.say(building, "final/interop/"+module)
-	download := command("list", "-deps")
-	download.Stderr = os.Stderr // shows the progress of the downloads and any errors
-	if err := download.Run(); err != nil {
-		return "", fmt.Errorf(cannotBuild.In(s.in), module, err)
-	}
-
-	build := func(flag string) *exec.Cmd {
-		return command(append([]string{"build", flag, "-o", program}, flags...)...)
-	}
-	err = gobuild.Run(build, showProgress(s))
+	folder, err := build(ctx, top, "final/interop/etcd33", s,
+		"-cover", "-covermode=atomic", "-coverpkg=.,github.com/coreos/etcd/...", ".")
 	if err != nil {
-		return "", fmt.Errorf(cannotBuild.In(s.in), module, err)
+		return "", err
 	}
 
 	// Get what the first recording needs, so that the reader does not have to wait then. The go command compiles
 	// covdata when it is first used. Any errors will occur again, and be reported at that point.
-	if release == useBook {
-		_ = command("tool", "covdata", "help").Run()
-	}
-	if release == useBook && upstream.Cached() == nil {
+	_ = exec.CommandContext(ctx, "go", "-C", top, "tool", "covdata", "help").Run()
+	if upstream.Cached() == nil {
 		s.say(downloading)
 		_, _ = upstream.Download(showProgress(s))
 	}
-	return program, nil
+	return filepath.Join(folder, "etcd33"), nil
+}
+
+// build runs go build with the given arguments in one of the project's modules, and returns the folder that
+// holds the programs. That folder is in the user's cache, so that the go command can tell if they are up to date.
+func build(ctx context.Context, top, module string, s *screen, arguments ...string) (folder string, err error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	folder = filepath.Join(cache, "insideetcd", "bin", filepath.Base(module)) + string(filepath.Separator)
+	command := func(first ...string) *exec.Cmd {
+		cmd := exec.CommandContext(ctx, "go", append(first, arguments...)...)
+		cmd.Dir = filepath.Join(top, module)
+		return cmd
+	}
+
+	name := module
+	if module == "." {
+		name = "final/cmd/etcd"
+	}
+	s.say(building, name)
+	download := command("list", "-deps")
+	download.Stderr = os.Stderr // shows the progress of the downloads and any errors
+	err = download.Run()
+	if err == nil {
+		compile := func(flag string) *exec.Cmd { return command("build", flag, "-buildvcs=false", "-o", folder) }
+		err = gobuild.Run(compile, showProgress(s))
+	}
+	if err != nil {
+		return "", fmt.Errorf(cannotBuild.In(s.in), name, err)
+	}
+	return folder, nil
 }
 
 // showProgress returns a function that prints a line whenever another tenth of some work is done.

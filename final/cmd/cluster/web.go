@@ -15,18 +15,25 @@ import (
 	"insideetcd/final/companion"
 )
 
-// servePages starts serving the companion web site, and returns its URL. It completes site with the settings from
-// the command line. If the default port is taken, servePages uses any free port.
-func servePages(o options, site companion.Options) (url string, stop func(), err error) {
+// servePages starts serving the companion web site, opens it if -open was given, and returns its URL. It completes
+// site with the settings from the command line. If the default port is taken, servePages uses any free port.
+func servePages(o options, site companion.Options, s *screen) (url string, stop func(), err error) {
 	site.Root, site.Language, site.Host = o.root, o.language, o.host
 	site.ShowEtcd = true
 	pages := companion.New(site)
 	if o.port != 0 {
-		if url, stop, err := companion.Serve(companion.DefaultPort, pages); err == nil {
-			return url, stop, nil
+		url, stop, err = companion.Serve(companion.DefaultPort, pages)
+	}
+	if o.port == 0 || err != nil {
+		url, stop, err = companion.Serve(0, pages)
+	}
+
+	if err == nil && o.open {
+		if err := companion.OpenBrowser(url); err != nil {
+			s.show(err.Error())
 		}
 	}
-	return companion.Serve(0, pages)
+	return url, stop, err
 }
 
 // web serves the HTTP API for inspecting and controlling the cluster, which is used by the web page and by shell

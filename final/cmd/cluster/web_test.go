@@ -57,7 +57,7 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 func TestTheHostFlagReachesThePages(t *testing.T) {
 	o, err := parse(flag.NewFlagSet("", flag.ContinueOnError), []string{"-host", "box.test"}, 0, io.Discard)
 	require.NoError(t, err)
-	page, stop, err := servePages(o, companion.Options{Cluster: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})})
+	page, stop, err := servePages(o, companion.Options{Cluster: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}, nil)
 	require.NoError(t, err)
 	defer stop()
 

@@ -109,6 +109,7 @@ var Words = map[string]lang.Text{
 		EN: "This time your write never got an OK. The client reads x and gets {}, which breaks no promise.",
 		ZH: "這一次你的寫入沒有得到「ok」。客戶端讀到的x是{}，這不違背任何承諾。",
 	},
+	"drills":    {EN: "Next: repair a real cluster", ZH: "下一步：修復真實的叢集"},
 	"lesson":    {EN: "Read the lesson", ZH: "閱讀講解"},
 	"nextLevel": {EN: "Next level", ZH: "下一關"},
 	"tryIt":     {EN: "Try it yourself", ZH: "自己試試"},

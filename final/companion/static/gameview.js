@@ -170,6 +170,7 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
   const isWon = phase === "won";
   const next = levels[levels.indexOf(level) + 1];
   const lesson = linkTo(`${top}ch02-raft/book/${language}/${level.Lesson}.md`);
+  const drills = linkTo(`${top}final/drill/README${language === "en" ? "" : "." + language}.md`);
   return html`
     <div class="verdict">
       ${isWon && html`<${Receipt} lost=${run.lost} read=${run.read} />`}
@@ -179,6 +180,7 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
         <div class="row">
           ${isWon && button("putBack", on.restore, "primary")}
           ${next && button("nextLevel", () => on.open(next), isWon ? "" : "primary")}
+          ${!next && !isWon && html`<a class="button primary" href=${drills}>${say("drills")}</a>`}
           ${!isWon && html`<a class="button" href=${lesson}>${say("lesson")}</a>`}
           ${isWatching ? button("tryIt", on.restart) : button("share", on.share)}
           <span role="status">${boast && isCopied && say("copied")}</span>

@@ -104,7 +104,7 @@ function setUpDialogs() {
 }
 
 // addCopyButton adds a button that copies the commands in a code block.
-function addCopyButton(block) {
+export function addCopyButton(block) {
   const { copy, copied } = words;
   const code = $("code", block);
   const button = element("button", { ariaLive: "polite" }, copy);

@@ -56,7 +56,7 @@ func story(ctx context.Context) error {
 	<-ended
 	put("workers", "32")
 	put("greeting", "welcome back")
-	if err := compact(ctx, client); err != nil {
+	if err := cluster.Compact(ctx); err != nil {
 		return err
 	}
 	watching, pause = context.WithCancel(ctx)
@@ -75,26 +75,4 @@ func putUntilAnswered(ctx context.Context, client *clientv3.Client, key, value s
 			return
 		}
 	}
-}
-
-// compact discards the history. It then makes a linearizable read on each member, to wait until that member
-// has applied the compaction. Otherwise a lagging member could still serve the old changes to the watcher.
-func compact(ctx context.Context, client *clientv3.Client) error {
-	now, err := client.Get(ctx, prefix)
-	if err != nil {
-		return err
-	}
-	if _, err := client.Compact(ctx, now.Header.Revision); err != nil {
-		return err
-	}
-
-	for _, endpoint := range client.Endpoints() {
-		one, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DisableRetry: true})
-		if err != nil {
-			return err
-		}
-		_, _ = one.Get(ctx, prefix) // fails for the member that was stopped
-		_ = one.Close()
-	}
-	return nil
 }

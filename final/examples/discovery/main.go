@@ -1,118 +1,120 @@
-// Discovery shows how services can find each other with the v2 API. Each instance maintains a key with a
-// short TTL, and clients watch the directory that contains those keys.
+// Discovery shows how the instances of a service can be found. Each instance keeps its address in a key
+// that is attached to a lease, and clients watch those keys.
 //
 //	# Run a demo on a temporary cluster.
 //	go run ./final/examples/discovery
-//	# Print the instances under /services/web as they come and go.
-//	go run ./final/examples/discovery --endpoints=http://127.0.0.1:2379
+//	# Print the instances under /services/web/ as they come and go.
+//	go run ./final/examples/discovery --endpoints=127.0.0.1:2379
 //	# Register an instance.
-//	go run ./final/examples/discovery --endpoints=http://127.0.0.1:2379 --register=10.0.0.1
+//	go run ./final/examples/discovery --endpoints=127.0.0.1:2379 --name=a --address=10.0.0.1
 //
-// The server must be started with --enable-v2. When an instance dies, it stops refreshing its key, and the
-// key expires. Refreshing a key does not notify the watchers.
+// The functions putIfUnchanged, register and follow also work with etcd's own client, if you change the imports.
 package main
 
 import (
 	"context"
 	"flag"
 	"fmt"
+	"log"
 	"os"
 	"os/signal"
-	"path"
-	"slices"
 	"strings"
 	"time"
 
-	"insideetcd/ch08-client/clientv2"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
 const (
-	directory = "/services/web"
-	ttl       = 2 * time.Second
+	service    = "/services/web/"
+	ttlSeconds = 2 // short for the sake of the demo; a real service would choose 10 or more
 )
 
-// register creates the key for an instance and refreshes it until ctx is done. It then leaves the key to
-// expire, as it would if the process had died.
-func register(ctx context.Context, keys clientv2.KeysAPI, address string) error {
-	refresh := time.NewTicker(ttl / 4)
-	defer refresh.Stop()
-
-	key := path.Join(directory, address)
-	options := &clientv2.SetOptions{TTL: ttl}
-	for ctx.Err() == nil {
-		value := address
-		if options.Refresh {
-			value = "" // only the TTL is renewed
-		}
-		_, err := keys.Set(ctx, key, value, options)
-
-		// Once the key exists, only refresh it. If it has expired during an outage, create it again. After
-		// any other error, simply repeat the request at the next tick.
-		switch {
-		case err == nil:
-			options = &clientv2.SetOptions{TTL: ttl, Refresh: true, PrevExist: clientv2.PrevExist}
-		case clientv2.IsKeyNotFound(err):
-			options = &clientv2.SetOptions{TTL: ttl}
-			continue
-		}
-		select {
-		case <-ctx.Done():
-		case <-refresh.C:
-		}
-	}
-	return ctx.Err()
-}
-
-// registry is a client's view of the registered instances.
-type registry struct {
-	changes clientv2.Watcher
-	known   []string // sorted
-}
-
-func newRegistry(keys clientv2.KeysAPI) *registry {
-	return &registry{changes: clientv2.Follow(keys, directory, true)}
-}
-
-// next waits for the next change and updates the list of known instances. It reports whether it had to read
-// the whole list, which happens on the first call, and whenever the client has fallen too far behind the
-// server.
-func (r *registry) next(ctx context.Context) (all bool, err error) {
-	change, err := r.changes.Next(ctx)
+// putIfUnchanged writes key only if its mod_revision is still rev, and reports whether it did. A rev of 0
+// stands for a missing key. After an error, the outcome is unknown.
+func putIfUnchanged(
+	ctx context.Context, client *clientv3.Client, key, value string, rev int64, opts ...clientv3.OpOption,
+) (bool, error) {
+	response, err := client.Txn(ctx).
+		If(clientv3.Compare(clientv3.ModRevision(key), "=", rev)).
+		Then(clientv3.OpPut(key, value, opts...)).
+		Commit()
 	if err != nil {
 		return false, err
 	}
+	return response.Succeeded, nil
+}
 
-	if change.Action == "get" {
-		r.known = nil
-		if change.Node != nil {
-			for _, n := range change.Node.Nodes {
-				r.known = append(r.known, path.Base(n.Key))
+// register keeps address in key until ctx is done, and then leaves the key to expire. If another instance
+// has the key, register tries again every second.
+func register(ctx context.Context, client *clientv3.Client, key, address string) {
+	for ; ctx.Err() == nil; time.Sleep(time.Second) {
+		session, err := concurrency.NewSession(client, concurrency.WithTTL(ttlSeconds), concurrency.WithContext(ctx))
+		if err != nil {
+			log.Println("granting a lease:", err)
+			continue
+		}
+
+		created, err := putIfUnchanged(ctx, client, key, address, 0, clientv3.WithLease(session.Lease()))
+		switch {
+		case err != nil:
+			log.Println("registering:", err)
+		case !created:
+			log.Println(key, "is taken")
+		default:
+			<-session.Done()
+			if ctx.Err() != nil {
+				return
 			}
+			log.Println(key, "has lost its lease")
 		}
-		slices.Sort(r.known)
-		return true, nil
-	}
 
-	removed := change.Action == "delete" || change.Action == "expire"
-	if !strings.HasPrefix(change.Node.Key, directory+"/") { // the directory itself, or one of its parents
-		if removed {
-			r.known = nil
+		// The lease may still hold our key, which would block the next attempt. If Close fails to
+		// revoke the lease, it expires by itself.
+		_ = session.Close()
+	}
+}
+
+// follow keeps a copy of the keys under prefix until ctx is done. It calls report whenever it has updated
+// the copy. The map is valid only during that call.
+func follow(ctx context.Context, client *clientv3.Client, prefix string, report func(map[string]string)) {
+	ctx = clientv3.WithRequireLeader(ctx)
+	for ; ctx.Err() == nil; time.Sleep(time.Second) {
+		list, err := client.Get(ctx, prefix, clientv3.WithPrefix())
+		if err != nil {
+			log.Println("reading:", err)
+			continue
 		}
-		return false, nil
-	}
 
-	address := path.Base(change.Node.Key)
-	r.known = slices.DeleteFunc(r.known, func(a string) bool { return a == address })
-	if !removed {
-		r.known = append(r.known, address)
-		slices.Sort(r.known)
+		// Start with an empty map, because keys may have been deleted while we were not watching.
+		values := map[string]string{}
+		for _, kv := range list.Kvs {
+			values[string(kv.Key)] = string(kv.Value)
+		}
+		report(values)
+
+		changes := client.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithRev(list.Header.Revision+1))
+		for response := range changes {
+			if err := response.Err(); err != nil {
+				log.Println("watching:", err)
+				break
+			}
+			for _, event := range response.Events {
+				if event.Type == clientv3.EventTypeDelete {
+					delete(values, string(event.Kv.Key))
+				} else {
+					values[string(event.Kv.Key)] = string(event.Kv.Value)
+				}
+			}
+			report(values)
+		}
 	}
-	return false, nil
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "comma-separated client URLs (default: run a demo on a temporary cluster)")
-	address := flag.String("register", "", "register an instance with this address")
+	endpoints := flag.String("endpoints", "", "comma-separated client URLs (default: a demo on a temporary cluster)")
+	name := flag.String("name", "", "register an instance with this name (default: print the instances)")
+	address := flag.String("address", "", "address of the instance")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -121,30 +123,25 @@ func main() {
 	if *endpoints == "" {
 		err = story(ctx)
 	} else {
-		err = join(ctx, strings.Split(*endpoints, ","), *address)
+		err = join(ctx, strings.Split(*endpoints, ","), *name, *address)
 	}
 	if err != nil && ctx.Err() == nil {
-		fmt.Fprintln(os.Stderr, "discovery:", err)
-		os.Exit(1)
+		log.Fatalln("discovery:", err)
 	}
 }
 
-// join registers an instance on an existing cluster or, if address is empty, prints the instances.
-func join(ctx context.Context, endpoints []string, address string) error {
-	client, err := clientv2.New(clientv2.Config{Endpoints: endpoints})
+// join registers an instance on an existing cluster or, if name is empty, prints the instances.
+func join(ctx context.Context, endpoints []string, name, address string) error {
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
 	if err != nil {
 		return err
 	}
-	keys := clientv2.NewKeysAPI(client)
-	if address != "" {
-		return register(ctx, keys, address)
-	}
+	defer client.Close()
 
-	r := newRegistry(keys)
-	for {
-		if _, err := r.next(ctx); err != nil {
-			return err
-		}
-		fmt.Println("instances:", r.known)
+	if name != "" {
+		register(ctx, client, service+name, address)
+	} else {
+		follow(ctx, client, service, func(instances map[string]string) { fmt.Println(instances) })
 	}
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/final/embed"
 )
@@ -28,7 +29,7 @@ type Cluster struct {
 	running []*embed.Etcd
 }
 
-// Start starts a cluster with the v2 API enabled, and waits until every member is serving clients.
+// Start starts a cluster, and waits until every member is serving clients.
 func Start() (_ *Cluster, err error) {
 	c := &Cluster{}
 	defer func() {
@@ -76,7 +77,6 @@ func (c *Cluster) start(peer, cluster string) error {
 	cfg.Dir = filepath.Join(c.dir, name)
 	cfg.InitialCluster = cluster
 	cfg.TickMs, cfg.ElectionMs = 50, 500 // so that a new leader is elected within a second
-	cfg.EnableV2 = true
 	cfg.Logger = slog.New(slog.DiscardHandler)
 
 	var err error
@@ -119,6 +119,28 @@ func (c *Cluster) StopLeader() error {
 		}
 	}
 	return errors.New("the cluster has no leader")
+}
+
+// Compact discards the history before the current revision. It returns when every member has done so,
+// because a lagging member could still serve the old changes to a watcher.
+func (c *Cluster) Compact(ctx context.Context) error {
+	// A linearizable read of any key waits until its member has caught up.
+	read := &pb.RangeRequest{Key: []byte("any")}
+	first := c.running[0].Server
+	now, err := first.Range(ctx, read)
+	if err != nil {
+		return err
+	}
+	if _, err := first.Compact(ctx, &pb.CompactionRequest{Revision: now.Header.Revision}); err != nil {
+		return err
+	}
+
+	for _, m := range c.running {
+		if _, err := m.Server.Range(ctx, read); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Close stops all members and removes their data.

@@ -36,7 +36,7 @@ func guides(top fs.FS) (output, error) {
 		found, _ := fs.Glob(top, lang.Traditional.Document(pattern)) // the pattern is well-formed
 		for _, file := range found {
 			name := strings.TrimSuffix(file, lang.Traditional.Document(""))
-			if isLesson, _ := path.Match("ch*/README", name); !isLesson {
+			if path.Base(name) != "README" || walk.LessonID(path.Dir(name)) == "" {
 				names = append(names, name)
 			}
 		}

@@ -91,19 +91,19 @@ func neededRecordings() ([]recording, error) {
 	var all []recording
 	sources := map[string][]byte{}
 	for _, w := range walks {
-		if sources[w.Chapter] == nil {
-			sources[w.Chapter], err = sourceSum(w.Chapter)
-			if err != nil {
-				return nil, err
-			}
-		}
-
 		for _, cue := range w.Cues {
+			if sources[cue.Chapter] == nil {
+				sources[cue.Chapter], err = sourceSum(cue.Chapter)
+				if err != nil {
+					return nil, err
+				}
+			}
+
 			r := recording{
-				file:   walk.RecordingFile(w.Chapter, cmp.Or(cue.Bug, cue.Script)),
+				file:   walk.RecordingFile(cue.Chapter, cmp.Or(cue.Bug, cue.Script)),
 				cue:    fmt.Sprintf("%s:%d", w.File(), cue.Line),
 				bug:    cue.Bug,
-				inputs: slices.Concat(sources[w.Chapter], bugs[cue.Bug]),
+				inputs: slices.Concat(sources[cue.Chapter], bugs[cue.Bug]),
 			}
 
 			// The companion web app runs chapter 2's scripts itself, unless they need a planted bug.
@@ -113,7 +113,7 @@ func neededRecordings() ([]recording, error) {
 				continue
 			}
 
-			r.command, err = commandOf(w.Chapter, cue)
+			r.command, err = commandOf(cue)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", r.cue, err)
 			}
@@ -124,14 +124,14 @@ func neededRecordings() ([]recording, error) {
 }
 
 // commandOf returns the "go run" arguments that produce the [recording] for cue.
-func commandOf(chapter string, cue walk.Cue) ([]string, error) {
-	command := []string{"./" + chapter, cue.Script, "-frames"}
+func commandOf(cue walk.Cue) ([]string, error) {
+	command := []string{"./" + cue.Chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
 		scene, err := scenario.SceneOf(cue.Script, cue.Paragraph)
 		if err != nil {
 			return nil, err
 		}
-		command = []string{"./" + chapter, "record", scene.Name}
+		command = []string{"./" + cue.Chapter, "record", scene.Name}
 	}
 	if cue.Bug != "" {
 		command = append([]string{"./labs", "without", cue.Bug}, command...)

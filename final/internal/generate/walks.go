@@ -99,7 +99,7 @@ func walks(top fs.FS) (output, error) {
 			}
 			var parts []string
 			if w.IsLesson() {
-				parts = append(lessonParts(w, code[w.ID]), generated("", listOfWalksAndLabs(top, w, all)))
+				parts = append(lessonParts(w, code[w.ID]), listOfWalksAndLabs(top, w, all))
 			} else {
 				parts = walkParts(w, code[w.ID], bridge)
 			}
@@ -243,22 +243,25 @@ func lessonParts(w walk.Walk, code []stopCode) (parts []string) {
 }
 
 // listOfWalksAndLabs returns the last section of a lesson. It lists the chapter's walks, each with the
-// first two questions that it answers, and the chapter's labs.
+// first two questions that it answers, and the chapter's labs. It returns "" if there are no walks.
 func listOfWalksAndLabs(top fs.FS, lesson walk.Walk, all []walk.Walk) string {
-	list := walksAndLabs.In(lesson.In) + "\n|---|---|\n"
+	rows := ""
 	for _, w := range all {
 		if w.Chapter == lesson.Chapter && !w.IsLesson() {
 			questions := w.Questions[:min(2, len(w.Questions))]
-			list += "| " + linkTo(lesson.File(), w.Title, w.File()) + " | " + strings.Join(questions, "<br>") + " |\n"
+			rows += "| " + linkTo(lesson.File(), w.Title, w.File()) + " | " + strings.Join(questions, "<br>") + " |\n"
 		}
 	}
+	if rows == "" {
+		return ""
+	}
 
-	list += "\n" + labsIntro.In(lesson.In) + "\n\n"
+	list := walksAndLabs.In(lesson.In) + "\n|---|---|\n" + rows + "\n" + labsIntro.In(lesson.In) + "\n\n"
 	for _, lab := range walk.Labs(top, lesson.ID) {
 		text, _ := readGuide(top, lab+"/README", lesson.In) // the guides function reports a missing file
 		list += "- " + linkTo(lesson.File(), walk.TitleOf(text), lesson.In.Document(lab+"/README")) + "\n"
 	}
-	return list
+	return generated("", list)
 }
 
 // linkTo returns a Markdown link to file with the given text. The link is relative to from, the path of

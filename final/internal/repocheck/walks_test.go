@@ -42,6 +42,9 @@ func TestWalksNameWhatExists(t *testing.T) {
 		inChapter[chapter] = sources + readFile(t, walk.BridgeFile)
 		anywhere += sources
 	}
+	drills, err := textsBelow(top, "final/drill")
+	require.NoError(t, err)
+	anywhere += drills
 
 	for _, w := range slices.Concat(walksIn(t, lang.English), walksIn(t, lang.Traditional)) {
 		known := inChapter[w.Chapter]
@@ -270,6 +273,9 @@ func compareRuns(t *testing.T, built programs, w walk.Walk, runs []walk.Run) {
 	t.Helper()
 	var byHand []walk.Run
 	for _, run := range runs {
+		if strings.HasPrefix(run.Command, "go run ./final/cmd/cluster drill") {
+			continue // final/drill plays the drills
+		}
 		if run.ByHand {
 			byHand = append(byHand, run)
 			continue

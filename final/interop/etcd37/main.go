@@ -5,7 +5,7 @@
 //	go run ./final/cmd/benchmark compare put get --reference /tmp/etcd37
 //
 // The command is a separate module, so that this project does not depend on etcd. The module's go.mod
-// selects the release.
+// selects the release. It also lists that release's etcdctl and etcdutl as tools, which the drills use.
 package main
 
 import (

@@ -183,7 +183,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	if only != "" {
 		ran[0], err = runTest(ctx, binary, l, only)
 	} else {
-		ran, state.Done, err = runSteps(ctx, binary, l, state.Done)
+		ran, state.Done, err = runSteps(ctx, binary, l)
 	}
 	if err != nil {
 		return err
@@ -215,24 +215,11 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	return p.warnOfImports(l, state)
 }
 
-// runSteps runs the tests of the lab's steps in order, up to the first one that does not pass. It takes
-// the IDs of the steps that had passed before, and returns the updated list.
-//
-// Steps that have already passed are run again, because a later change may have broken them. That
-// usually takes milliseconds. If the tests run in real time, however, it takes seconds, so runSteps
-// then starts at the first unfinished step and repeats the earlier steps last.
-func runSteps(
-	ctx context.Context, binary *runner.Binary, l lab.Lab, before []string,
-) (ran []outcome, done []string, err error) {
-	steps := l.Steps()
-	if binary.RealTime() {
-		open := max(0, slices.IndexFunc(steps, func(t lab.Task) bool { return !slices.Contains(before, t.ID) }))
-		steps = slices.Concat(steps[open:], steps[:open])
-		done = slices.Clone(before)
-	}
-
-	for _, t := range steps {
-		done = slices.DeleteFunc(done, func(id string) bool { return id == t.ID })
+// runSteps runs the tests of the lab's steps in order, up to the first one that does not pass. It also returns
+// the IDs of the steps that passed. Steps that passed in an earlier check are run again, because a later
+// change may have broken them.
+func runSteps(ctx context.Context, binary *runner.Binary, l lab.Lab) (ran []outcome, done []string, err error) {
+	for _, t := range l.Steps() {
 		for _, test := range t.Tests {
 			o, err := runTest(ctx, binary, l, test.Name)
 			ran = append(ran, o)

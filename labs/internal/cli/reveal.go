@@ -38,7 +38,7 @@ func runReveal(_ context.Context, p *program) error {
 		_ = l.Cut(mine, t.ID) // if the student's file does not parse, it is shown unchanged
 	}
 
-	files, err := l.Editable(state.Clone)
+	files, err := l.Files(state.Clone)
 	if err != nil {
 		return err
 	}

@@ -172,7 +172,7 @@ func runStart(ctx context.Context, p *program, args []string) error {
 		return err
 	}
 
-	files, err := l.Editable(clone)
+	files, err := l.Files(clone)
 	if err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func (p *program) showTask(t lab.Task) {
 	p.show("\n" + t.Text.In(p.in) + "\n")
 	p.typed(texts.Read, t.Reading(p.in)...)
 
-	functions := strings.Fields(t.Data) // the task's data file, if it has one
+	var functions []string
 	for _, f := range t.Functions {
 		functions = append(functions, p.sprintf(texts.FuncIn, f.Func, f.Package))
 	}

@@ -56,10 +56,6 @@ type Task struct {
 	// Functions lists the functions that the student writes.
 	Functions []Function `json:"functions"`
 
-	// Data is set instead of Functions if the student writes a text file, which the tests embed.
-	// Data is the path of that file relative to the module root.
-	Data string `json:"data"`
-
 	Tests []Test `json:"tests"`
 
 	// Hints holds three increasingly specific hints: a question, the invariant, and an outline.
@@ -220,18 +216,6 @@ func (f File) FunctionsOf(task string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return f.Functions[name] != task })
 }
 
-// Editable returns all files that a student edits to solve the tasks: the result of [Lab.Files],
-// followed by the tasks' data files. A data file is listed as having one function with an empty name.
-func (l Lab) Editable(root string) ([]File, error) {
-	files, err := l.Files(root)
-	for _, t := range l.Tasks {
-		if t.Data != "" {
-			files = append(files, File{Path: t.Data, Functions: map[string]string{"": t.ID}})
-		}
-	}
-	return files, err
-}
-
 // Files returns the Go files that contain the functions that the student writes, sorted by path.
 func (l Lab) Files(root string) ([]File, error) {
 	byPath := map[string]File{}
@@ -283,9 +267,9 @@ func fileOf(root string, f Function) (string, error) {
 
 // Cut turns the reference solution in o into starter code for the given tasks, or for all tasks if none
 // are given. It replaces each function body with a panic whose message is [runner.TodoMark] followed by
-// the ID of the task. A task's data file is reduced to a single comment.
+// the ID of the task.
 func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
-	files, err := l.Editable(o.Root)
+	files, err := l.Files(o.Root)
 	if err != nil {
 		return err
 	}
@@ -305,11 +289,6 @@ func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
 
 // empty turns the file f in o into starter code for task t, by removing that task's solution.
 func empty(o *overlay.Overlay, f File, t Task) error {
-	if f.Path == t.Data {
-		o.Put(f.Path, fmt.Appendf(nil, "# %s %s · %s\n", t.ID, t.Title.EN, t.Title.ZH))
-		return nil
-	}
-
 	names := f.FunctionsOf(t.ID)
 	if len(names) == 0 {
 		return nil

@@ -29,7 +29,7 @@ const (
 
 // Submitted returns the paths of all files that are graded.
 func (l Lab) Submitted(root string) ([]string, error) {
-	files, err := l.Editable(root)
+	files, err := l.Files(root)
 	paths := []string{path.Join(l.Folder, l.Mutants.File), path.Join(l.Folder, l.Questions.File)}
 	for _, f := range files {
 		paths = append(paths, f.Path)

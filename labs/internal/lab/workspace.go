@@ -197,10 +197,10 @@ func excluded(p string) bool {
 	return base == "bin" || slices.Contains([]string{".etcd", ".test", ".prof"}, path.Ext(base))
 }
 
-// AddFiles copies the student's versions of the [Lab.Editable] files from a workspace or submission
+// AddFiles copies the student's versions of the files in [Lab.Files] from a workspace or submission
 // into o. All other files are ignored, so editing the tests has no effect.
 func (l Lab) AddFiles(o *overlay.Overlay, workspace fs.FS) error {
-	files, err := l.Editable(o.Root)
+	files, err := l.Files(o.Root)
 	if err != nil {
 		return err
 	}

@@ -21,9 +21,9 @@ const (
 	// with one argument per line. The rest of the variable's name is the companion's name.
 	companionVariable = "LABS_COMPANION_"
 
-	// companionAddresses limits a companion's address space to 64 GiB. etcd reserves 10 GiB for each
-	// open database, and defragmentation opens a second database. To allow this, the sandboxed program's
-	// own limit becomes a soft limit, which prlimit raises when it starts a companion.
+	// companionAddresses limits a companion's address space to 64 GiB. etcd reserves 10 GiB for its
+	// database alone. To allow this, the sandboxed program's own limit becomes a soft limit, which prlimit
+	// raises when it starts a companion.
 	companionAddresses = "68719476736"
 )
 

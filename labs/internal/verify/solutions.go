@@ -252,7 +252,7 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 }
 
 // alternatives proves that the tests accept other correct solutions. It grades each alt_*.go file in the
-// lab's directory. If a task is solved in a data file NAME, the alternative solution is in alt_NAME.
+// lab's directory.
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
 	if err != nil || len(donors) == 0 {
@@ -261,11 +261,6 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 
 	for _, donor := range donors {
 		o := overlay.New(v.Root)
-		for _, t := range v.Lab.Tasks {
-			if other, err := o.Read(v.Lab.Folder + "/alt_" + filepath.Base(t.Data)); err == nil {
-				o.Put(t.Data, other)
-			}
-		}
 		if err := v.Lab.Graft(o, donor); err != nil {
 			return "", err
 		}

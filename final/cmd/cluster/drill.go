@@ -1,0 +1,311 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/final/companion"
+	"insideetcd/final/drill"
+	"insideetcd/final/drill/incident"
+)
+
+var (
+	drillsIntro = lang.Text{
+		EN: "In a drill, you are on call for a shop that keeps its data in a real cluster. Something has gone wrong, " +
+			"and you repair it with the usual tools. The easier drills come first:",
+		ZH: "在演練中，你是一家網店的值班工程師，網店的資料存在一個真實的etcd叢集裡。叢集出了問題，你要用常用的維運工具修好它。下面的演練由易到難：",
+	}
+	drillsHowTo = lang.Text{
+		EN: "Start one with: %s ./final/cmd/cluster drill writes-fail -open",
+		ZH: "開始演練：%s ./final/cmd/cluster drill writes-fail -open",
+	}
+	noSuchDrill = lang.Text{EN: "there is no drill %q", ZH: "沒有%q這個演練"}
+	needsUnix   = lang.Text{
+		EN: "the drills need a Unix shell and its tools; on Windows, run them in WSL",
+		ZH: "演練需要Unix的shell和工具；在Windows上，請在WSL裡執行",
+	}
+	settingUp = lang.Text{EN: "Setting up the cluster and the shop…", ZH: "正在準備叢集和網店……"}
+	briefing  = lang.Text{
+		EN: `Open another terminal, and paste this:
+
+  %[1]s
+
+That puts you in the drill's directory, where you have:
+
+  m1.yml  m1.log  m1.etcd/     settings, log and data of m1; likewise m2, m3
+  shop.yml  shop.log           settings and log of the shop
+  backups/                     last night's backup
+  etcdctl --endpoints $ALL     without that flag, it asks 127.0.0.1:2379
+  etcdutl                      inspects and restores backups
+  systemctl restart m1         imitates systemd; also start, stop, status
+  $M1  $ALL  $PEER1  $CLUSTER  the members' URLs; see the file env
+
+%[2]s has the procedures. It is written for real hosts,
+so adapt its commands. Follow the drill in a browser:
+
+  %[3]s`,
+		ZH: `另開一個終端機，執行這條命令：
+
+  %[1]s
+
+執行後會進入演練的目錄，可用的檔案、命令和變數如下：
+
+  m1.yml  m1.log  m1.etcd/     m1的設定檔、日誌和資料；m2、m3同理
+  shop.yml  shop.log           網店的設定檔和日誌
+  backups/                     昨晚的備份
+  etcdctl --endpoints $ALL     不加這個參數時，連127.0.0.1:2379
+  etcdutl                      查看和恢復備份
+  systemctl restart m1         模擬的systemctl，也支援start、stop、status
+  $M1  $ALL  $PEER1  $CLUSTER  各成員的URL，詳見env檔案
+
+操作步驟見%[2]s。它是針對真實主機寫的，
+命令要按演練的目錄調整。用瀏覽器觀察演練：
+
+  %[3]s`,
+	}
+	drillCommands = lang.Text{
+		EN: "Commands in this terminal: hint, again (start over), quit.",
+		ZH: "在這個終端機可以輸入hint（提示）、again（重來）或quit（退出）。",
+	}
+	tryAgain       = lang.Text{EN: "Type again to start over, or quit.", ZH: "輸入again重來，或輸入quit退出。"}
+	drillNews      = lang.Text{EN: "%s (shop: %s)", ZH: "%s（網店：%s）"}
+	harm           = lang.Text{EN: "✕ Warning: %s", ZH: "✕ 注意：%s"}
+	nthHint        = lang.Text{EN: "Hint %d of 3: %s", ZH: "提示%d/3：%s"}
+	postmortem     = lang.Text{EN: "Postmortem", ZH: "事故復盤"}
+	furtherReading = lang.Text{
+		EN: "The lessons:      %s, %s\nA public report:  %s\nA model solution: final/drill/incident/solutions/%s.sh",
+		ZH: "相關章節：%s、%s\n真實案例：%s\n參考答案：final/drill/incident/solutions/%s.sh",
+	}
+)
+
+// runDrill implements the drill subcommand.
+func runDrill(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
+	name := ""
+	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+		name, args = args[0], args[1:]
+	}
+	o, err := parse(flag.NewFlagSet("cluster drill", flag.ContinueOnError), args, 2379, out)
+	if err != nil {
+		return err
+	}
+
+	s := newScreen(out, o)
+	chosen := incident.Find(name)
+	switch {
+	case name == "":
+		listDrills(s, o)
+		return nil
+	case chosen == nil:
+		listDrills(s, o)
+		return fmt.Errorf(noSuchDrill.In(s.in), name)
+	case runtime.GOOS == "windows":
+		return errors.New(needsUnix.In(s.in))
+	case o.members != 3 || o.node != "" || o.verbose || o.use[1] == useBook || !o.allRun(o.use[1]):
+		return errors.New("a drill needs three members that all run etcd 3.4 or later; it takes neither -node nor -v")
+	}
+
+	// If the output is a pipe whose reader has exited, keep running, and clean up as usual.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+
+	cfg, err := drillConfig(ctx, o, s)
+	if err != nil {
+		return err
+	}
+	if o.dir == "" {
+		defer os.RemoveAll(cfg.Dir)
+	}
+	cfg.Incident = chosen
+	return playDrills(ctx, cfg, o, s, readLines(in))
+}
+
+func listDrills(s *screen, o options) {
+	s.say(drillsIntro)
+	list := "\n"
+	for _, story := range incident.All {
+		list += fmt.Sprintf("  %-17s%s\n", story.Name, story.Title.In(s.in))
+	}
+	list += "\n" + fmt.Sprintf(drillsHowTo.In(s.in), o.goRun())
+	if s.in != lang.Preferred() {
+		list += " -lang " + s.in.String()
+	}
+	s.show(list)
+}
+
+// drillConfig builds the programs, and chooses the directory.
+func drillConfig(ctx context.Context, o options, s *screen) (cfg drill.Config, err error) {
+	if files, _ := os.ReadDir(o.dir); len(files) > 0 {
+		return cfg, fmt.Errorf("-dir %s: a drill erases its directory, so choose one that is new or empty", o.dir)
+	}
+
+	cfg.BasePort = o.port
+	cfg.Root, err = companion.FindProject(o.root)
+	if err != nil {
+		return cfg, err
+	}
+	cfg.Programs, err = drillPrograms(ctx, o.use[1], cfg.Root, s)
+	if err != nil {
+		return cfg, err
+	}
+
+	if o.dir == "" {
+		cfg.Dir, err = os.MkdirTemp("", "drill-")
+	} else {
+		cfg.Dir, err = filepath.Abs(o.dir)
+	}
+	return cfg, err
+}
+
+// drillPrograms returns the paths of the programs for a drill, by name. use is the value of -use.
+func drillPrograms(ctx context.Context, use, root string, s *screen) (map[string]string, error) {
+	ours, err := build(ctx, root, ".", s, "./final/cmd/etcd", "./final/cmd/etcdctl", "./final/localcluster/systemctl")
+	if err != nil {
+		return nil, err
+	}
+	programs := map[string]string{
+		"etcd":      filepath.Join(ours, "etcd"),
+		"etcdctl":   filepath.Join(ours, "etcdctl"),
+		"etcdutl":   filepath.Join(ours, "etcdctl"), // this project's etcdctl also restores backups
+		"systemctl": filepath.Join(ours, "systemctl"),
+	}
+
+	switch use {
+	case "":
+	case useLatest:
+		theirs, err := build(ctx, root, "final/interop/etcd37", s, ".", "tool")
+		programs["etcd"] = filepath.Join(theirs, "etcd37")
+		programs["etcdctl"] = filepath.Join(theirs, "etcdctl")
+		programs["etcdutl"] = filepath.Join(theirs, "etcdutl")
+		return programs, err
+	default:
+		found, errFind := exec.LookPath(use)
+		programs["etcd"], err = filepath.Abs(found)
+		return programs, cmp.Or(errFind, err)
+	}
+	return programs, nil
+}
+
+// playDrills serves the page, and plays the drill for as long as the user wants to start it again.
+func playDrills(ctx context.Context, cfg drill.Config, o options, s *screen, typed <-chan string) error {
+	var current atomic.Pointer[drill.Drill]
+	s.say(settingUp)
+	d, err := drill.Start(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	current.Store(d)
+	defer func() { current.Load().Close() }()
+
+	project, _ := companion.OpenProject(o.root) // drillConfig has found it
+	report := func() incident.Report { return current.Load().Report() }
+	page, stopServing, err := servePages(o, companion.Options{Project: project, Drill: report}, s)
+	if err != nil {
+		return err
+	}
+	defer stopServing()
+
+	for again := playDrill(ctx, d, page, s, typed); again; {
+		current.Load().Close()
+		s.say(settingUp)
+		d, err := drill.Start(ctx, cfg)
+		if err != nil && ctx.Err() == nil { // for example, a member that the user started by hand still has its port
+			s.sayError(err)
+			s.paragraphs(tryAgain)
+		}
+		if err != nil {
+			again = nextLine(ctx, typed) == "again"
+			continue
+		}
+		current.Store(d)
+		again = playDrill(ctx, d, page, s, typed)
+	}
+	s.say(stopping)
+	return nil
+}
+
+// nextLine returns the next line that the user types, or "" if there will be none.
+func nextLine(ctx context.Context, typed <-chan string) string {
+	select {
+	case line := <-typed:
+		return line
+	case <-ctx.Done():
+		return ""
+	}
+}
+
+// playDrill shows the alert and each change, and executes what the user types. It reports whether the user wants
+// to start again.
+func playDrill(ctx context.Context, d *drill.Drill, page string, s *screen, typed <-chan string) bool {
+	runbook := s.in.Document("final/deploy/RUNBOOK")
+	s.show("\n== " + d.Incident.Title.In(s.in) + " ==\n")
+	s.paragraphs(d.Incident.Alert)
+	s.show("\n" + fmt.Sprintf(briefing.In(s.in), d.Report().Command, runbook, page) + "\n\n" + drillCommands.In(s.in) + "\n ")
+
+	ticker := time.NewTicker(watchPoll)
+	defer ticker.Stop()
+	shown := ""
+	for hints := 0; ; {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-ticker.C:
+			r := d.Report()
+			shop := r.Lanes[len(r.Lanes)-1].Detail
+			if news := drillNews.With(r.Sentence, shop).In(s.in); news != shown {
+				shown = news
+				s.show(time.Time{}.Add(r.Elapsed).Format("[04:05] ") + news)
+				showOutcome(s, r)
+			}
+		case line, ok := <-typed:
+			switch {
+			case !ok: // the input has ended, as it does in a script, so keep running until a signal arrives
+				typed = nil
+			case line == "hint":
+				hints = min(hints+1, len(d.Incident.Hints))
+				s.paragraphs(nthHint.With(hints, d.Incident.Hints[hints-1]))
+			case line == "again" || isQuit(line):
+				return line == "again"
+			case line != "":
+				s.say(drillCommands)
+			}
+		}
+	}
+}
+
+// showOutcome prints the postmortem if there is one, and says how to start again if the drill is over.
+func showOutcome(s *screen, r incident.Report) {
+	if r.Postmortem != nil {
+		s.show("\n== " + postmortem.In(s.in) + " ==")
+		for _, finding := range r.Postmortem.Findings() {
+			if finding.IsHarm {
+				finding.Text = harm.With(finding.Text)
+			}
+			s.paragraphs(finding.Text)
+		}
+		s.paragraphs(r.Incident.Cause)
+		running, mechanism := s.in.Document("final/drill/README"), s.in.Document(r.Incident.Lesson+"/README")
+		s.paragraphs(furtherReading.With(running, mechanism, r.Incident.Report, r.Incident.Name))
+	}
+	if r.Postmortem != nil || r.IsHopeless {
+		s.paragraphs(tryAgain)
+	}
+}
+
+// paragraphs prints Markdown, with an empty line before each paragraph. It does not wrap the lines, so that the
+// commands in them can be copied.
+func (s *screen) paragraphs(text lang.Text) {
+	s.show("\n" + strings.ReplaceAll(text.In(s.in), "**", ""))
+}

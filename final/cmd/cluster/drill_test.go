@@ -1,0 +1,61 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/drill/incident"
+)
+
+func TestTheDrillsAreListedAndMistakesAreRefused(t *testing.T) {
+	var list strings.Builder
+	require.NoError(t, runDrill(t.Context(), []string{"-lang", "en"}, nil, &list))
+	require.Regexp(t, `no-leader +Every request times out`, list.String())
+
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "thesis"), nil, 0o600))
+	for want, args := range map[string][]string{
+		`there is no drill "fire"`:     {"fire"},
+		"a drill needs three members":  {"no-leader", "-n", "5"},
+		"all run etcd 3.4 or later":    {"no-leader", "-use", "book"},
+		"a drill erases its directory": {"no-leader", "-dir", dir},
+	} {
+		require.ErrorContains(t, runDrill(t.Context(), append(args, "-lang", "en"), nil, io.Discard), want)
+	}
+	require.FileExists(t, filepath.Join(dir, "thesis"))
+}
+
+func TestADrillCanBeRepeatedAndLeavesNothingBehind(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	c := launch(t, runDrill, "no-prices", "-lang", "en", "-port", "0")
+	dir := c.await(`\. '(.*)/env'`)[1]
+	fmt.Fprintln(c.keyboard, "hint\nhint\nagain")
+	c.await(`(?s)Hint 1 of 3.*Hint 2 of 3.*== The shop has no prices ==`)
+
+	script := ". ./env; echo $ALL\n" + incident.Find("no-prices").Solution()
+	repair := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	repair.Dir = dir
+	output, err := repair.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	c.await(`(?s)== Postmortem ==.*None of the \d+ acknowledged writes was lost`)
+
+	c.quit()
+	require.NoDirExists(t, dir)
+	for _, address := range regexp.MustCompile(`127.0.0.1:\d+`).FindAllString(string(output), 3) {
+		_, err := net.Dial("tcp", address)
+		require.Error(t, err, "the member at %s is still running", address)
+	}
+}

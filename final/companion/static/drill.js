@@ -1,0 +1,40 @@
+// This module keeps the page of a drill up to date. The server renders the whole page, so the module
+// only fetches it again, and replaces the parts that have changed. The other parts stay as the reader
+// has left them, with their open hints and selected text.
+
+import { $, $$, addCopyButton } from "./page.js";
+
+const interval = 1000; // in milliseconds
+const parts = $$(".changing");
+
+// rendered holds the HTML that the server last sent for each part. The page differs from that HTML
+// once it has buttons for copying, or the reader has opened a hint.
+const rendered = new Map();
+
+async function fetchPage() {
+  const response = await fetch(location.href);
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  if (!$(".drill", page)) throw new Error("another program is serving this address");
+  return page;
+}
+
+function update(part, html) {
+  if (rendered.get(part) === html) return;
+
+  rendered.set(part, html);
+  part.innerHTML = html;
+  $$("pre.command", part).forEach(addCopyButton);
+}
+
+async function refresh() {
+  const page = await fetchPage().catch(() => null);
+  $(".drill").classList.toggle("over", !page);
+  if (page) {
+    for (const part of parts) update(part, page.getElementById(part.id).innerHTML);
+  } else {
+    update($("#sentence"), $("#sentence").dataset.gone);
+  }
+  setTimeout(refresh, interval);
+}
+
+refresh();

@@ -1,0 +1,23 @@
+// Package drill lets a person practice repairing etcd. A drill runs three real members and a small
+// application, the shop. It then breaks something, and observes until the cluster and the shop are healthy
+// again. README.md is the lesson that goes with the drills, and `cluster drill` starts one.
+//
+// The reader works in the drill's directory, with the same tools as on a real host:
+//
+//	env                  prepares a shell: it sets the PATH and a few variables
+//	bin/                 etcd, etcdctl, etcdutl, and a stand-in for systemctl
+//	m1.yml, m1.etcd/     a member's configuration file and data directory; likewise m2 and m3
+//	m1.log, shop.log     the logs
+//	shop.yml             the shop's configuration file
+//	backups/             last night's backup
+//
+// The drill never looks at which commands were typed. It judges only their results, so any repair that works
+// is accepted. The shop remembers every write that the cluster has acknowledged, which is how the postmortem
+// can tell what a repair has cost.
+//
+// Start reading with drill.go, which sets a drill up and runs it. Then read shop.go, and health.go, which
+// decides whether the incident is over. history.go records what has happened, and writes the postmortem.
+//
+// The remaining files give away the causes, so play the drills before you read them. faults.go and service.go
+// cause the incidents, and the package incident has their texts and their model solutions.
+package drill

@@ -1,0 +1,179 @@
+//go:build unix
+
+package drill
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/final/drill/incident"
+	_ "insideetcd/final/embed" // makes the go command run these tests again when the server changes
+)
+
+var root, binaries string
+
+func TestMain(m *testing.M) {
+	root, _ = filepath.Abs("../..")
+	binaries, _ = os.MkdirTemp("", "drill-bin-")
+	defer os.RemoveAll(binaries)
+	m.Run()
+}
+
+// build compiles packages of the module in dir into a new folder, and returns that folder.
+func build(dir string, packages ...string) (string, error) {
+	folder := filepath.Join(binaries, filepath.Base(dir)) + "/"
+	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-o", folder}, packages...)...)
+	cmd.Dir = dir
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%w\n%s", err, output)
+	}
+	return folder, nil
+}
+
+var buildOurs = sync.OnceValues(func() (string, error) {
+	return build(root, "./final/cmd/etcd", "./final/cmd/etcdctl", "./final/localcluster/systemctl")
+})
+
+func ourPrograms(t *testing.T) map[string]string {
+	folder, err := buildOurs()
+	require.NoError(t, err)
+	return map[string]string{
+		"etcd":      folder + "etcd",
+		"etcdctl":   folder + "etcdctl",
+		"etcdutl":   folder + "etcdctl",
+		"systemctl": folder + "systemctl",
+	}
+}
+
+// timeout limits every wait. It is long, because several clusters may share a slow machine.
+const timeout = 2 * time.Minute
+
+// A player plays one drill through a shell, as a reader does.
+type player struct {
+	*Drill
+	t *testing.T
+}
+
+func play(t *testing.T, name string, programs map[string]string) player {
+	dir, err := os.MkdirTemp("", "drill #'") // needs quoting; t.TempDir can be too long for a socket
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(dir) })
+
+	began := time.Now()
+	d, err := Start(t.Context(), Config{Incident: incident.Find(name), Dir: dir, Root: root, Programs: programs})
+	require.NoError(t, err)
+	t.Cleanup(d.Close)
+	t.Logf("ready after %.1f s: %s", time.Since(began).Seconds(), d.Report().Sentence.EN)
+	return player{d, t}
+}
+
+// run runs a script, all of whose commands must succeed, and returns its output.
+func (p player) run(script string) string {
+	p.t.Helper()
+	ctx, cancel := context.WithTimeout(p.t.Context(), timeout)
+	defer cancel()
+
+	cmd := testenv.Command(ctx, "sh", "-ec", ". ./env\n"+script)
+	cmd.Dir, cmd.WaitDelay = p.Dir, time.Second
+	output, err := cmd.CombinedOutput()
+	require.NoError(p.t, err, "%s", output)
+	return string(output)
+}
+
+// await waits until the drill says the given sentence.
+func (p player) await(sentence lang.Text) incident.Report {
+	p.t.Helper()
+	ctx, cancel := context.WithTimeout(p.t.Context(), timeout)
+	defer cancel()
+
+	var r incident.Report
+	_ = poll(ctx, "the sentence", func() bool { // the comparison below explains a timeout
+		r = p.Report()
+		return r.Sentence == sentence || r.Postmortem != nil
+	})
+	require.Equal(p.t, sentence.EN, r.Sentence.EN, "postmortem: %+v; the shop's log: %q", r.Postmortem, r.ShopLog)
+	return r
+}
+
+// staysOpen checks that the drill does not end in twice the time that it needs to notice a repair.
+func (p player) staysOpen() {
+	p.t.Helper()
+	isOver := func() bool { return p.Report().Postmortem != nil }
+	require.Never(p.t, isOver, 10*time.Second, checkInterval, "the drill ended without a repair")
+}
+
+// solve runs the model solution, and checks that it does no harm.
+func (p player) solve() {
+	p.t.Helper()
+	p.run(p.Incident.Solution())
+	finished := time.Now()
+	postmortem := p.await(repaired).Postmortem
+	p.t.Logf("noticed after %.1f s: %+v", time.Since(finished).Seconds(), postmortem)
+
+	require.Len(p.t, p.unavoidable, postmortem.Lost, "the model solution loses exactly the unavoidable writes")
+}
+
+// forEachDrill runs a parallel subtest for each incident.
+func forEachDrill(t *testing.T, programs map[string]string, test func(player)) {
+	for _, story := range incident.All {
+		t.Run(story.Name, func(t *testing.T) {
+			if _, err := exec.LookPath("openssl"); err != nil && faults[story.Name].usesTLS {
+				t.Skip("openssl is not installed")
+			}
+			t.Parallel()
+			test(play(t, story.Name, programs))
+		})
+	}
+}
+
+func TestADrillFromTheAlertToThePostmortem(t *testing.T) {
+	p := play(t, "writes-fail", ourPrograms(t))
+	r := p.await(lang.Text{EN: "There is an alarm, reported by m1, m2 and m3.", ZH: "m1、m2和m3報告叢集有未解除的警報。"})
+	require.Contains(t, p.run(r.Command), "m3       active", "the first command works as it is")
+
+	require.Equal(t, "m1       active\nshop     inactive\n", p.run("systemctl stop shop; systemctl status m1 shop"))
+	require.Contains(t, p.run("! systemctl start m4"), "The units are: m1 m2 m3 shop")
+	p.run("systemctl start shop")
+
+	p.solve()
+	require.Positive(t, p.Report().Postmortem.Downtime)
+}
+
+func TestTheModelSolutions(t *testing.T) {
+	testenv.Long(t)
+	forEachDrill(t, ourPrograms(t), player.solve)
+}
+
+// Debian's etcdctl cannot raise the revision, so this project's etcdctl restores the backup.
+func TestTheDrillsOnEtcd34(t *testing.T) {
+	testenv.Long(t)
+	programs := ourPrograms(t)
+	programs["etcd"] = testenv.Reference(t, "etcdctl")
+	programs["etcdctl"], _ = exec.LookPath("etcdctl")
+	forEachDrill(t, programs, player.solve)
+}
+
+func TestTheDrillsOnEtcd37(t *testing.T) {
+	testenv.Long(t)
+	folder, err := build(filepath.Join(root, "final/interop/etcd37"), ".", "tool")
+	require.NoError(t, err)
+
+	programs := ourPrograms(t)
+	programs["etcd"], programs["etcdctl"], programs["etcdutl"] = folder+"etcd37", folder+"etcdctl", folder+"etcdutl"
+	forEachDrill(t, programs, player.solve)
+}
+
+func TestDoingNothingRepairsNothing(t *testing.T) {
+	testenv.Long(t)
+	forEachDrill(t, ourPrograms(t), player.staysOpen)
+}

@@ -1,0 +1,50 @@
+package drill
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch08-client/clientv3"
+)
+
+// healthyCluster returns what the members of a healthy cluster say. m1 is its leader.
+func healthyCluster() observation {
+	data := map[string]string{orderKey(1): "tea for 88.00"}
+	for i, product := range products {
+		data[pricePrefix+product] = today[i]
+	}
+
+	var o observation
+	for i, name := range []string{"m1", "m2", "m3"} {
+		header := &pb.ResponseHeader{ClusterId: 7, MemberId: uint64(i + 1)}
+		status := &clientv3.StatusResponse{Header: header, Leader: 1, DbSize: 80}
+		o.members = append(o.members, memberView{name: name, status: status, size: 3, quota: 100, data: maps.Clone(data)})
+	}
+	return o
+}
+
+func TestEveryProblemOfAMemberKeepsTheIncidentOpen(t *testing.T) {
+	_, hasProblem := healthyCluster().problem()
+	require.False(t, hasProblem)
+
+	for want, spoil := range map[string]func(m3 *memberView){
+		"The health check fails for m3.":      func(m3 *memberView) { m3.status = nil },
+		"There is no leader for m3.":          func(m3 *memberView) { m3.status.Leader = 0 },
+		"m3 is still a learner":               func(m3 *memberView) { m3.status.IsLearner = true },
+		"does not have three members":         func(m3 *memberView) { m3.size = 4 },
+		"does not have the same leader as m3": func(m3 *memberView) { m3.status.Header.ClusterId = 8 },
+		"There is an alarm":                   func(m3 *memberView) { m3.status.Errors = []string{"alarm:CORRUPT"} },
+		"Reads fail on m3.":                   func(m3 *memberView) { m3.data = nil },
+		"nearly full on m3":                   func(m3 *memberView) { m3.status.DbSize++ },
+		"the same data":                       func(m3 *memberView) { m3.data[orderKey(2)] = "rice for 20.00" },
+	} {
+		o := healthyCluster()
+		spoil(&o.members[2])
+		sentence, hasProblem := o.problem()
+		require.True(t, hasProblem, want)
+		require.Contains(t, sentence.EN, want)
+	}
+}

@@ -1,0 +1,262 @@
+// Package incident holds what the reader of a drill is told: the story of each incident (incident.go), and the
+// report on a drill that is running (report.go). It is separate from package drill, so that the web pages do not
+// depend on the client and the cluster.
+package incident
+
+import (
+	"embed"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// An Incident is the story of one drill. Its longer texts are in Markdown.
+type Incident struct {
+	Name  string    // as typed on the command line; like the title, it must not give away the cause
+	Title lang.Text // what the person on call is told first
+	Alert lang.Text
+	Hints [3]lang.Text // the first says only where to look
+
+	// These fields are for the postmortem.
+	Cause  lang.Text
+	Lesson string // the folder of the lesson that explains the mechanism
+	Report string // the URL of a public report of such an incident
+}
+
+//go:embed solutions
+var solutions embed.FS
+
+// Solution returns the incident's model solution, which is a script for the shell that [Report.Command] has prepared.
+func (i *Incident) Solution() string {
+	script, _ := solutions.ReadFile("solutions/" + i.Name + ".sh") // a test runs every one
+	return string(script)
+}
+
+// Find returns the incident with the given name, or nil if there is none.
+func Find(name string) *Incident {
+	for _, incident := range All {
+		if incident.Name == name {
+			return incident
+		}
+	}
+	return nil
+}
+
+// All lists all incidents, with the easier ones first.
+var All = []*Incident{
+	{
+		Name:  "writes-fail",
+		Title: lang.Text{EN: "Reads work, but writes fail", ZH: "能讀，不能寫"},
+		Alert: lang.Text{
+			EN: "Customers can see the prices, but every order fails. Nobody has deployed anything this week.",
+			ZH: "顧客看得到價格，卻一單也下不了。本週沒有任何上線或變更。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "Read the error in `shop.log`, and run `etcdctl alarm list`.",
+			ZH: "看看`shop.log`裡的報錯，再執行`etcdctl alarm list`。",
+		}, {
+			EN: "The quota limits the size of each member's database file. The current keys are small, so what else is in that file? And what makes a file shrink?",
+			ZH: "配額限制的是每個成員的資料庫檔案有多大。現有的鍵都不大，檔案裡還存著什麼？怎樣才能讓檔案變小？",
+		}, {
+			EN: "Find the current revision with `etcdctl get any -w fields`, and pass it to `etcdctl compaction --physical`. Then run `etcdctl --endpoints $ALL defrag`, and last `etcdctl alarm disarm`.",
+			ZH: "用`etcdctl get any -w fields`查出當前的revision，傳給`etcdctl compaction --physical`。然後執行`etcdctl --endpoints $ALL defrag`，最後執行`etcdctl alarm disarm`。",
+		}},
+		Cause: lang.Text{
+			EN: "A job kept overwriting the large key `/reports/sales`. Nothing compacted the history, so the old values filled the quota, and the NOSPACE alarm blocked all puts. Deleting a key only adds a revision. Compaction frees the space inside the file, defragmentation shrinks the file, and the alarm stays until it is disarmed. On a real cluster, the job would fill the database again, unless you set `auto-compaction-retention` on every member, to a period whose writes fit into the quota.\n\nA member of real etcd serves no keys while it is being defragmented, which is why etcdctl does one member at a time. This project's server keeps serving.",
+			ZH: "一個定時任務不停地改寫`/reports/sales`這個很大的鍵。歷史版本從未清理過，舊值占滿了配額，於是觸發NOSPACE警報，所有put都被拒絕。把鍵刪掉並不釋放空間，只會新增一個revision。壓縮（compaction）才能騰出檔案內部的空間，碎片整理才能讓檔案變小，最後還要手動解除警報。在生產環境中，這個任務還會再次寫滿資料庫，所以要給每個成員加上`auto-compaction-retention`參數，並確保保留期內的寫入量小於配額。\n\n官方etcd的成員在碎片整理期間不處理讀寫，所以etcdctl是逐個成員整理的。本專案的服務端在整理期間仍可讀寫。",
+		},
+		Lesson: "ch06-storage",
+		Report: "https://github.com/etcd-io/etcd/issues/11309",
+	},
+	{
+		Name:  "member-down",
+		Title: lang.Text{EN: "A member is down", ZH: "一個成員掉線了"},
+		Alert: lang.Text{
+			EN: "**EtcdMemberDown:** m2 is not responding, and one more failure will stop the shop. The data center says that it has repaired the host.",
+			ZH: "**EtcdMemberDown**：m2沒有回應，再壞一個成員，網店就得停業。機房說主機已經修好了。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "Before you start anything, compare the data directories: `ls -R m1.etcd m2.etcd`.",
+			ZH: "先別急著啟動，比較一下資料目錄：`ls -R m1.etcd m2.etcd`。",
+		}, {
+			EN: "The others remember which entries m2 has confirmed, but m2 does not. It has to come back as a new member, with a new ID.",
+			ZH: "m2確認過哪些條目，其他成員還記得，它自己卻忘了。它必須換一個ID，作為新成員加入。",
+		}, {
+			EN: "Find its ID with `etcdctl member list`, and pass it to `etcdctl member remove`. Run `etcdctl member add m2 --peer-urls $PEER2 --learner`, and start m2 with an empty data directory. Then pass the new ID to `etcdctl member promote`.",
+			ZH: "用`etcdctl member list`查出它的ID，傳給`etcdctl member remove`。執行`etcdctl member add m2 --peer-urls $PEER2 --learner`，確保資料目錄是空的，再啟動m2。最後把新ID傳給`etcdctl member promote`。",
+		}},
+		Cause: lang.Text{
+			EN: "The host of m2 was given a new, empty disk. A member's ID stands for its log and its votes, so a member without them needs a new ID. Remove the old member before you add the new one. Otherwise only two of four members would be running, so etcd refuses with `unhealthy cluster`.\n\nThis project's server refuses to start empty under its old ID. Real etcd panics with `tocommit … is out of range`, or, if the leader has changed in the meantime, silently rejoins.",
+			ZH: "m2的主機換了一塊空磁碟。成員的ID代表著它的日誌和投票記錄，這些沒了，就得換一個ID。要先移除舊成員，再加入新成員，否則四個成員只有兩個在運行，湊不成多數派，etcd會以`unhealthy cluster`拒絕。\n\n本專案的服務端不允許空成員沿用舊ID啟動。官方etcd會panic，報`tocommit … is out of range`；如果這期間換過Leader，它還會悄悄地重新加入。",
+		},
+		Lesson: "ch02-raft",
+		Report: "https://github.com/etcd-io/etcd/issues/10254",
+	},
+	{
+		Name:  "blackout",
+		Title: lang.Text{EN: "The power is back, but one member is not", ZH: "供電恢復了，有個成員卻起不來"},
+		Alert: lang.Text{
+			EN: "**EtcdMemberDown:** The whole rack lost power for a minute. All three hosts have booted again, but m2 is not responding.",
+			ZH: "**EtcdMemberDown**：整個機櫃斷電了一分鐘。三台主機都已重新開機，但m2沒有回應。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "A member says why it exits: `tail m2.log`.",
+			ZH: "成員退出之前會說明原因：`tail m2.log`。",
+		}, {
+			EN: "The damaged file is m2's only record of what it has promised the others, so deleting it is not safe. But m1 and m3 still have all the data.",
+			ZH: "m2對其他成員的承諾，只記在那個損壞的檔案裡，刪掉它並不安全。好在m1和m3的資料是完整的。",
+		}, {
+			EN: "Replace the member. Remove it with `etcdctl member remove`, and move all of `m2.etcd` aside. Run `etcdctl member add m2 --peer-urls $PEER2 --learner`, start m2, and promote it.",
+			ZH: "替換這個成員：用`etcdctl member remove`移除它，把整個`m2.etcd`挪走。執行`etcdctl member add m2 --peer-urls $PEER2 --learner`，啟動m2，再把它提升為投票者。",
+		}},
+		Cause: lang.Text{
+			EN: "The disk of m2 had reported a write as synced, and then garbled it when the power failed. etcd repairs a record that was cut off at the end of the write-ahead log, because that record was never confirmed. This one was in the middle, so m2 refused to start. Deleting the log would make m2 forget its votes and the entries that it has confirmed. The safe repair is to replace the member.\n\nReal etcd reports this damage as `walpb: crc mismatch`. If you delete the log, it may silently rejoin under its old ID, which this project's server refuses to do.",
+			ZH: "斷電損壞了m2的WAL中的一條記錄，儘管磁碟此前已經報告落盤成功。如果只是末尾的記錄沒寫完，etcd會自行修復，因為它從未被確認；但這次損壞的記錄在中間，所以m2拒絕啟動。刪掉WAL，m2就會忘記自己投過的票和確認過的條目。安全的做法是替換這個成員。\n\n官方etcd對這種損壞的報錯是`walpb: crc mismatch`。刪掉WAL之後，它可能沿用舊ID悄悄地重新加入，本專案的服務端則會拒絕。",
+		},
+		Lesson: "ch05-wal-snap",
+		Report: "https://github.com/etcd-io/etcd/issues/11488",
+	},
+	{
+		Name:  "no-leader",
+		Title: lang.Text{EN: "Every request times out", ZH: "所有請求都逾時"},
+		Alert: lang.Text{
+			EN: "**EtcdNoMajority:** The shop cannot take orders. The data center had trouble with its storage a moment ago, and says that all hosts are usable again.",
+			ZH: "**EtcdNoMajority**：網店無法接單。機房有幾塊磁碟剛才出過故障，據說現在所有主機都能用了。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "Find out which copies of the data are left, and how recent they are: `ls m?.etcd backups`, `etcdctl --endpoints $M3 endpoint status -w json` and `etcdutl snapshot status backups/last-night.db -w table`.",
+			ZH: "查清資料還剩哪幾份，各有多新：`ls m?.etcd backups`、`etcdctl --endpoints $M3 endpoint status -w json`和`etcdutl snapshot status backups/last-night.db -w table`。",
+		}, {
+			EN: "m3 has newer data than the backup. But it cannot remove the other two members, because that takes a majority too. One setting lets it drop them without asking.",
+			ZH: "m3的資料比備份新。可是移除成員也需要多數派，它自己做不到。有一個參數能讓它不經表決就去掉另外兩個成員。",
+		}, {
+			EN: "Add `force-new-cluster: true` to `m3.yml`, restart m3, and remove that line again. Then add m1 and m2, one at a time. Before you start each one, copy the member list that `member add` prints into `initial-cluster` in its file.",
+			ZH: "在`m3.yml`裡加上`force-new-cluster: true`，重新啟動m3，隨即刪掉這一行。然後逐個加入m1和m2。啟動每個成員之前，把`member add`輸出的成員名單填到它的`initial-cluster`裡。",
+		}},
+		Cause: lang.Text{
+			EN: "m1 and m2 lost their disks, and m3 alone is not a majority. `force-new-cluster` turns the survivor into a cluster of one, with whatever it has. Here m3 had every write. A survivor may lack the last few, and then every client that watches must be restarted. But last night's backup lacks all of today's writes. Outside a drill, make sure first that the other members can never come back, or you will have two clusters.\n\nReal etcd also drops any entries that the survivor has received, but does not know to be committed. This project's server keeps them.",
+			ZH: "m1和m2的磁碟沒了，只剩m3，湊不成多數派。`force-new-cluster`讓倖存者帶著現有的資料自成叢集。這一次，m3上的資料是完整的。倖存者也可能缺少最後幾次寫入，那就得重新啟動所有用到watch的客戶端；而恢復昨晚的備份會丟掉今天的全部寫入。在生產環境中，要先確保另外兩個成員再也不會回來，否則會出現兩個叢集。\n\n對於倖存者已收到、但不確定是否已提交的條目，官方etcd會丟棄，本專案的服務端則會保留。",
+		},
+		Lesson: "ch02-raft",
+		Report: "https://github.com/etcd-io/etcd/issues/3329",
+	},
+	{
+		Name:  "all-down",
+		Title: lang.Text{EN: "Nothing responds", ZH: "全都連不上"},
+		Alert: lang.Text{
+			EN: "**EtcdNoMajority:** No member responds. A maintenance script ran on all three hosts a few minutes ago. The shop is still running, and keeps trying to reconnect.",
+			ZH: "**EtcdNoMajority**：所有成員都沒有回應。幾分鐘前，三台主機上都跑過一個維護腳本。網店還在運行，一直在嘗試重連。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "See what is left: `ls m?.etcd backups`.",
+			ZH: "看看還剩下什麼：`ls m?.etcd backups`。",
+		}, {
+			EN: "Each member needs its own data directory, restored from the same backup. The shop's watch has already seen revisions that the backup does not have. What will it wait for? Read `etcdutl snapshot restore --help`.",
+			ZH: "每個成員都要從同一份備份恢復出自己的資料目錄。網店的watch見過的revision比備份裡的更大，它接下來會等什麼？看看`etcdutl snapshot restore --help`。",
+		}, {
+			EN: "Remove the empty data directories. For m1, run `etcdutl snapshot restore backups/last-night.db --name m1 --data-dir m1.etcd --initial-cluster $CLUSTER --initial-advertise-peer-urls $PEER1 --bump-revision 1000000 --mark-compacted`. Do the same for m2 and m3, and start all three.",
+			ZH: "刪掉空的資料目錄。對m1執行`etcdutl snapshot restore backups/last-night.db --name m1 --data-dir m1.etcd --initial-cluster $CLUSTER --initial-advertise-peer-urls $PEER1 --bump-revision 1000000 --mark-compacted`。m2和m3照做，然後啟動三個成員。",
+		}},
+		Cause: lang.Text{
+			EN: "The script erased all three data directories, so everything after last night's backup is gone. That includes this morning's prices, so the shop is charging yesterday's.\n\nA plain restore also takes the revision back. A client that is still watching then resumes at a revision that the cluster has not reached again, and silently misses every change before it. With `--bump-revision` and `--mark-compacted`, its watch fails instead, and it reads its keys again. Restarting every client works too.",
+			ZH: "腳本清空了三個資料目錄，昨晚備份之後的寫入全都沒了。今早的調價也在其中，所以網店現在用的是昨天的價格。\n\n直接恢復還會讓revision倒退：仍在watch的客戶端等的是一個還沒到來的revision，在那之前的變化它一概收不到。加上`--bump-revision`和`--mark-compacted`，它的watch就會報錯，它便會重新讀取。把所有客戶端重新啟動一遍也可以。",
+		},
+		Lesson: "ch08-client",
+		Report: "https://github.com/kubernetes/kubernetes/issues/107457",
+	},
+	{
+		Name:  "no-prices",
+		Title: lang.Text{EN: "The shop has no prices", ZH: "商品都沒有價格了"},
+		Alert: lang.Text{
+			EN: "Five minutes ago, the shop stopped taking orders, because it cannot find its prices. No alert about etcd has fired. The prices were last changed this morning.",
+			ZH: "五分鐘前，網店因為查不到價格而停止接單。etcd沒有任何告警。價格上一次調整是在今天早上。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "A watch can replay the past: `etcdctl watch /shop/prices/ --prefix --rev 1`. End it with Ctrl-C.",
+			ZH: "watch可以重放歷史：`etcdctl watch /shop/prices/ --prefix --rev 1`，按Ctrl-C結束。",
+		}, {
+			EN: "Until the history is compacted, you can read any key as it was at an earlier revision. Add `-w fields` to the watch to see the revision of each change.",
+			ZH: "只要歷史還沒壓縮，就能讀到任何一個鍵在過去某個revision的值。給watch加上`-w fields`，可以看到每次變化的revision。",
+		}, {
+			EN: "Subtract one from the `ModRevision` of the deletion, and pass it to `etcdctl get /shop/prices/ --prefix --rev`. Write each price back with `etcdctl put`.",
+			ZH: "把刪除事件的`ModRevision`減一，傳給`etcdctl get /shop/prices/ --prefix --rev`，再用`etcdctl put`把每個價格寫回去。",
+		}},
+		Cause: lang.Text{
+			EN: "Somebody ran `etcdctl del /shop/prices/ --prefix` on the wrong cluster. A deletion only adds a revision, so the old values stay readable until the next compaction. Restoring the backup would also bring prices back, but yesterday's, and it would undo all of today's orders. This cluster is never compacted, but most are, and Kubernetes does so every five minutes. So start with `etcdctl snapshot save`, which preserves the history.",
+			ZH: "有人把生產叢集當成了測試叢集，執行了`etcdctl del /shop/prices/ --prefix`。刪除並不抹掉舊值，只是新增一個revision，下一次壓縮之前，舊值都還讀得出來。恢復備份也能找回價格，但那是昨天的價格，而且今天的訂單會全部丟失。這個叢集從不壓縮，但生產環境通常會定期壓縮，比如Kubernetes每五分鐘一次，所以要先執行`etcdctl snapshot save`，把歷史保住。",
+		},
+		Lesson: "ch06-storage",
+		Report: "https://github.com/etcd-io/etcd/issues/13328",
+	},
+	{
+		Name:  "cannot-connect",
+		Title: lang.Text{EN: "The shop has been down since its restart", ZH: "網店重新啟動之後就連不上了"},
+		Alert: lang.Text{
+			EN: "The shop was restarted for a routine update, and has not taken an order since. Rolling the update back did not help. Nobody has touched etcd, or its files in `pki/`, for a year.",
+			ZH: "網店例行更新，重新啟動之後就再也沒接到訂單，回滾也沒有用。etcd和它在`pki/`裡的檔案已經一年沒人動過了。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "The shop only sees a timeout. Read what etcdctl says, and what the members say: `tail m1.log`.",
+			ZH: "網店只知道請求逾時。看看etcdctl怎麼說，再看看成員怎麼說：`tail m1.log`。",
+		}, {
+			EN: "Run `openssl x509 -noout -enddate -in pki/m1.crt`. The CA in the same folder is still valid, and its key is there too.",
+			ZH: "執行`openssl x509 -noout -enddate -in pki/m1.crt`。同一個目錄裡的CA還沒過期，它的私鑰也在。",
+		}, {
+			EN: "In `pki`, run `echo subjectAltName=IP:127.0.0.1 >ext`, and then for each member `openssl req -new -key m1.key -subj /CN=m1 | openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 365 -extfile ext -out m1.crt`. The members need no restart.",
+			ZH: "在`pki`裡先執行`echo subjectAltName=IP:127.0.0.1 >ext`，再為每個成員執行`openssl req -new -key m1.key -subj /CN=m1 | openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 365 -extfile ext -out m1.crt`。成員不需要重新啟動。",
+		}},
+		Cause: lang.Text{
+			EN: "The certificates of the client ports expired nine hours ago. A certificate is checked only when a connection is opened, so the shop kept working until its restart. etcd reads the files again for each new connection, so renewing them is enough. Turning off verification would help only the shop, which would then trust anyone who claims to be etcd. Monitor the expiry date, because nothing else warns you.",
+			ZH: "客戶端連接埠的憑證九小時前就過期了。只有建立連線時才會檢查憑證，所以網店直到重新啟動才出問題。etcd每次接受新連線都會重讀憑證檔案，換上新的就行。關掉驗證只救得了網店這一個客戶端，而且從此誰自稱etcd，它就信誰。到期日要自己監控，沒有別的東西會提醒你。",
+		},
+		Lesson: "ch04-rafthttp",
+		Report: "https://github.com/rancher/rancher/issues/20011",
+	},
+	{
+		Name:  "wrong-price",
+		Title: lang.Text{EN: "Some customers pay too little", ZH: "有些顧客少付了錢"},
+		Alert: lang.Text{
+			EN: "Accounting reports that some orders for tea were charged the wrong price. Most are correct. No alert about etcd has fired.",
+			ZH: "財務發現，有些茶葉（tea）的訂單價格不對，大部分卻是對的。etcd沒有任何告警。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "Look at `grep tea shop.log`, and then ask each member separately for `/shop/prices/tea`.",
+			ZH: "先看`grep tea shop.log`，再分別向每個成員查詢`/shop/prices/tea`。",
+		}, {
+			EN: "Raft keeps the logs the same, but never compares the databases, so being the leader does not make a member right. Pass the same `--rev` to `etcdctl --endpoints $ALL endpoint hashkv`, and see which two agree.",
+			ZH: "Raft只保證日誌一致，從不比較資料庫，所以Leader的資料未必就是對的。給`etcdctl --endpoints $ALL endpoint hashkv`指定一個`--rev`，看哪兩個成員一致。",
+		}, {
+			EN: "Replace the member that differs from the other two: remove it, move its data directory aside, add it as a learner, start it, and promote it. Use `--endpoints` to send these commands to a good member.",
+			ZH: "替換那個與眾不同的成員：移除它，挪走它的資料目錄，以Learner身分加入，啟動，再提升。這些命令要用`--endpoints`發給正常的成員。",
+		}},
+		Cause: lang.Text{
+			EN: "One bit flipped in the database file of m1, and turned 98.00 into 18.00. The database has no checksums for its values, and even a linearizable read is served from the member's own copy. m1 was also the leader, so a replacement for m2 or m3 would have copied its damaged database. Writing the price again fixes that one key, but other keys could be damaged too.\n\netcd can compare its members' data and raise the CORRUPT alarm, but those checks are off by default. This drill runs without them, and `final/deploy/etcd.yml` turns them on.",
+			ZH: "m1的資料庫檔案裡有一個位元翻轉了，98.00變成了18.00。資料庫不給值做校驗，而即使是線性一致讀，讀的也是成員自己的那份資料。m1偏偏又是Leader，如果誤換了m2或m3，新成員就會複製它那份損壞的資料庫。把價格重寫一遍只能修好這一個鍵，別的鍵也可能壞了。\n\netcd能比較各成員的資料並發出CORRUPT警報，但這些檢查預設是關閉的。本演練沒有啟用它們，`final/deploy/etcd.yml`則啟用了。",
+		},
+		Lesson: "ch07-server",
+		Report: "https://github.com/etcd-io/etcd/issues/12535",
+	},
+	{
+		Name:  "missing-service",
+		Title: lang.Text{EN: "A running service cannot be found", ZH: "服務明明在跑，卻找不到它"},
+		Alert: lang.Text{
+			EN: "The shop cannot find the payments service, although that service is running. It is the third time this month, and a restart has always helped. This time, fix it for good. Its source is `payments.go`, its log is `payments.log`, and `systemctl restart payments` compiles and restarts it.",
+			ZH: "payments服務明明在運行，網店卻找不到它。這是本月第三次了，每次都靠重新啟動解決，這次要徹底修好。它的原始碼是`payments.go`，日誌是`payments.log`，`systemctl restart payments`會編譯並重新啟動它。",
+		},
+		Hints: [3]lang.Text{{
+			EN: "Compare `payments.log` with `etcdctl get /services/ --prefix` and `etcdctl lease list`.",
+			ZH: "把`payments.log`與`etcdctl get /services/ --prefix`、`etcdctl lease list`的結果對照一下。",
+		}, {
+			EN: "The service's host froze for longer than the TTL. What happens to the channel from `KeepAlive` when the lease has expired, and what does the program do then?",
+			ZH: "服務所在的主機卡住過，時間超過了TTL。租約過期之後，`KeepAlive`傳回的channel會怎樣？程式接下來做了什麼？",
+		}, {
+			EN: "`register` returns when the lease is lost. Call it in a loop, with a short pause, and restart the service. Keep the TTL short.",
+			ZH: "租約一丟，`register`就結束了。把它放進迴圈，每輪稍等一下，再重新啟動服務。TTL不要調大。",
+		}},
+		Cause: lang.Text{
+			EN: "The host of payments froze for longer than the TTL, so its lease expired, and etcd deleted its key. The client library renews a lease, but never replaces one. It closes the channel from `KeepAlive`, and the program has to get a new lease and write its key again. A restart helps only until the next outage. A very long TTL keeps a dead service in the registry for just as long.",
+			ZH: "payments所在的主機卡了幾秒，超過了租約的TTL，etcd於是刪掉了它的鍵。租約過期後，客戶端函式庫不會申請新租約，只會關閉`KeepAlive`傳回的channel，程式必須自己申請，再重新寫入鍵。重新啟動只能撐到下一次故障。調大TTL也不是辦法：服務真的掛了，註冊資訊也要等TTL過期才消失。",
+		},
+		Lesson: "ch08-client",
+		Report: "https://github.com/smallnest/rpcx/issues/420",
+	},
+}
