@@ -26,7 +26,7 @@ func TestTheContentsMarkTheCurrentAndTheFinishedPages(t *testing.T) {
 		b.waitAt("think")
 		b.press("c")
 		assert.Contains(t, b.text("#drawer [aria-current]"), "7.3.2 Registering handlers")
-		assert.Equal(t, 8, eval[int](b, `$$("#drawer summary").length`))
+		assert.Equal(t, 9, eval[int](b, `$$("#drawer summary").length`))
 
 		b.click(`#drawer [data-page="7c-apply"]`)
 		b.waitFor(`$("[data-remember]")`)
