@@ -96,7 +96,8 @@ func (b *background) stop() {
 }
 
 // requestPattern matches a line that holds a request, such as "put a 1" or "trace m2 put a 1".
-var requestPattern = regexp.MustCompile(`^(trace +)?(?:(m\d) +)?((?:put|get|del|watch|lease)\b.*)`)
+var requestPattern = regexp.MustCompile(
+	`^(trace +)?(?:(m\d) +)?(?:etcdctl +)?((?:put|get|del|txn|watch|lease|member|endpoint)\b.*)`)
 
 // execute executes one command.
 func execute(ctx context.Context, c *controller, s *screen, line string, requests *background) {

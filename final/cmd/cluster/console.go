@@ -63,10 +63,17 @@ type reply struct {
 // run parses a request, sends it, and calls show with the reply. If the request is a watch, run then calls
 // show for each event, and does not return until the watch ends or ctx is canceled.
 func (c *controller) run(ctx context.Context, cmd command, show func(reply)) error {
-	req, err := parseRequest(cmd.line, cmd.in)
+	line := strings.TrimSpace(strings.TrimPrefix(cmd.line, "etcdctl "))
+	if line == "help" {
+		show(reply{Output: usages()})
+		return nil
+	}
+
+	req, err := parseRequest(line, cmd.in)
 	if err != nil {
 		return err
 	}
+	cmd.traced = cmd.traced && !req.isInspection()
 	if req.kind == "watch" {
 		select {
 		case c.watches <- struct{}{}:
@@ -149,8 +156,9 @@ func (c *controller) targets(ctx context.Context, cmd command, req request) ([]*
 	if majority := awaitMajority(ctx, c.cluster); majority != nil {
 		return majority, nil
 	}
+	needsLeader := !req.serializable && !req.isInspection()
 	for _, m := range c.cluster.Members() {
-		if req.serializable && m.State() == localcluster.Running { // such a read needs no leader
+		if !needsLeader && m.State() == localcluster.Running {
 			return []*localcluster.Member{m}, nil
 		}
 	}

@@ -19,13 +19,22 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	before := send(t, page, "put -- k -5")
 
 	for message, lines := range map[string][]string{
-		"There is no request": {" ", "ls", "txn", "lease", "lease keep-alive 1", "snapshot save x", "lock k ls", "kill m1"},
+		"There is no request": {
+			" ", "ls", "lease", "lease keep-alive 1", "snapshot save x", "lock k ls", "kill m1", "member remove 1",
+			"etcdctl --endpoints=example.com:2379 del k", `txn if ver("k") = "1" then ls`,
+		},
+		"a quote is not closed": {`put k "1 2`, `put k "1`, `put k '1`, `del "k`, `txn if ver("k") = "1" then put k "a else b"`},
+		"a transaction has one condition": {
+			"txn", `txn if ver("k") = "1"`, `txn if size("k") = "1" then del k`, `txn if ver("k") = "x" then del k`,
+			`txn if ver("k") = "1" and ver("j") = "1" then del k`, `txn if ver("k") = "1" then del k else watch k`,
+		},
 		"is not supported here": {
 			"watch k -- ls", "watch -- ls", "watch -i", "put k 1 --endpoints=example.com:2379", "get k --cacert /etc/passwd",
 			"put k 1 --prefix", "del k --rev=1", "del k --lease=1", "del k --from-key", "del k -h", "del k -test.v",
+			"endpoint status --endpoints=example.com:2379",
 		},
 		"missing, extra or invalid": {
-			"put k", "put k 1 2", "put k 1; ls", "put k 1\ndel k", `put k "1 2`, "put k 1 --lease", "put k 1 --lease=xyz",
+			"put k", "put k 1 2", "put k 1; ls", "put k 1\ndel k", "put k 1 --lease", "put k 1 --lease=xyz",
 			"del --prefix", "del k z", "del k --prefix=maybe", "get k --rev=-1", "get k --rev=x", "get k --consistency=x",
 			"watch", "lease grant", "lease grant soon", "lease revoke xyz", "lease timetolive 1 2",
 		},
@@ -45,6 +54,23 @@ func TestBadInputIsRejectedAndChangesNothing(t *testing.T) {
 	after := send(t, page, `get "" --prefix`)
 	assert.Equal(t, "k\n-5\n", after.Output)
 	assert.Equal(t, before.Revision, after.Revision)
+	c.quit()
+}
+
+func TestTheConsoleAcceptsTransactionsAndQuestionsAboutMembers(t *testing.T) {
+	t.Parallel()
+	c := start(t, t.TempDir(), "-n", "1")
+	page := c.page()
+
+	const createOnce = `txn if create("k") = "0" then put k "a b" else get k`
+	assert.Equal(t, "SUCCESS\n\nOK\n", send(t, page, createOnce).Output)
+	assert.Equal(t, "FAILURE\n\nk\na b\n", send(t, page, "etcdctl "+createOnce).Output)
+	assert.Contains(t, c.do(`etcdctl txn if val("k") = "a b" then del k`), "SUCCESS")
+
+	assert.Contains(t, send(t, page, "member list").Output, ", started, m1, ")
+	assert.Contains(t, send(t, page, "endpoint status").Output, ", true, false, ", "it leads, and is not a learner")
+	assert.Contains(t, c.do("endpoint status"), emulatedVersion)
+	assert.Contains(t, send(t, page, "help").Output, "lease grant SECONDS\n")
 	c.quit()
 }
 

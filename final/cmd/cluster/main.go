@@ -138,8 +138,8 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 		"keep the data in this `directory`, and reuse any data that is there; a drill needs an empty one "+
 			"(default: a temporary directory)")
 	fs.IntVar(&o.port, "port", port,
-		"client `port` of the first member; the others follow in steps of 100. With 0, the members and the page "+
-			"use any free ports. An existing cluster in -dir keeps its ports")
+		"client `port` of the first member; the others follow in steps of 100, and the page is one below. "+
+			"With 0, they use any free ports. An existing cluster in -dir keeps its ports")
 	fs.StringVar(&o.root, "root", ".", "the project's `folder`, from which the browser shows the walks and the code")
 	companion.HostFlag(fs, &o.host)
 	fs.BoolVar(&o.open, "open", false, "open the page in a browser")
@@ -236,6 +236,9 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	s := newScreen(out, o)
 	return withCluster(ctx, o, s, s, newWeb, func(c *controller, page string, hasSources bool) {
 		greet(s, o, c.cluster, page, hasSources)
+		if o.open || isTerminal(in) { // a script has no use for the game
+			go prepareGame(page)
+		}
 		if isTerminal(in) && isTerminal(out) {
 			s.showHint(hint)
 		}

@@ -3,8 +3,11 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,6 +38,18 @@ var syntaxes = map[string]syntax{
 	"lease grant":      {1, nil, "SECONDS"},
 	"lease revoke":     {1, nil, "ID"},
 	"lease timetolive": {1, nil, "ID"},
+	"member list":      {},
+	"endpoint status":  {},
+
+	"txn": {usage: `if mod("KEY") = "REVISION" then REQUEST [else REQUEST]`},
+}
+
+// usages returns a line for each kind of request.
+func usages() (lines string) {
+	for _, kind := range slices.Sorted(maps.Keys(syntaxes)) {
+		lines += kind + " " + syntaxes[kind].usage + "\n"
+	}
+	return lines
 }
 
 // A request is an etcd request that the user has typed.
@@ -46,21 +61,29 @@ type request struct {
 	revision     int64
 	lease        int64
 	ttl          int64 // in seconds
+	txn          clientv3.Op
 }
 
 // parseRequest parses a line such as "put a 1". It rejects anything that it does not fully understand, because
 // guessing could change a key in a way that the user did not intend. Errors are in the given language.
 func parseRequest(line string, in lang.Language) (request, error) {
 	var r request
+	if console.HasOpenQuote(line) {
+		return r, errors.New(openQuote.In(in))
+	}
+
 	words := console.SplitWords(line)
-	if len(words) > 1 && words[0] == "lease" {
-		r.kind, words = "lease "+words[1], words[2:]
+	if len(words) > 1 && slices.Contains([]string{"lease", "member", "endpoint"}, words[0]) {
+		r.kind, words = words[0]+" "+words[1], words[2:]
 	} else if len(words) > 0 {
 		r.kind, words = words[0], words[1:]
 	}
 	allowed, ok := syntaxes[r.kind]
 	if !ok {
 		return r, fmt.Errorf(noRequest.In(in), printable([]byte(r.kind)))
+	}
+	if r.kind == "txn" {
+		return parseTxn(line, in)
 	}
 
 	for _, word := range words {
@@ -77,6 +100,47 @@ func parseRequest(line string, in lang.Language) (request, error) {
 	}
 	return r, nil
 }
+
+// txnPattern captures the condition and the two requests of a transaction. etcdctl reads these from several lines,
+// but the console has only one.
+var txnPattern = regexp.MustCompile(`^txn +if +(\w+\("[^"]*"\) +\S+ +"[^"]*") +then +(.+?)(?: +else +(.+))?$`)
+
+// parseTxn is like parseRequest, for a line that begins with txn.
+func parseTxn(line string, in lang.Language) (request, error) {
+	malformed := fmt.Errorf(badTxn.In(in), syntaxes["txn"].usage)
+	m := txnPattern.FindStringSubmatch(line)
+	if m == nil {
+		return request{}, malformed
+	}
+	condition, err := console.ParseCompare(m[1])
+	if err != nil {
+		return request{}, malformed
+	}
+
+	var branches [2][]clientv3.Op
+	for i, text := range m[2:] {
+		if text == "" {
+			continue
+		}
+		r, err := parseRequest(text, in)
+		switch {
+		case err != nil:
+			return request{}, err
+		case r.kind == "put":
+			branches[i] = []clientv3.Op{clientv3.OpPut(r.key, r.value, r.options()...)}
+		case r.kind == "get":
+			branches[i] = []clientv3.Op{clientv3.OpGet(r.key, r.options(clientv3.WithLimit(maxResults))...)}
+		case r.kind == "del":
+			branches[i] = []clientv3.Op{clientv3.OpDelete(r.key, r.options()...)}
+		default:
+			return request{}, malformed
+		}
+	}
+	return request{kind: "txn", txn: clientv3.OpTxn([]clientv3.Cmp{condition}, branches[0], branches[1])}, nil
+}
+
+// isInspection reports whether r asks a member about itself or its peers. It needs no leader, and has no trace.
+func (r *request) isInspection() bool { return r.kind == "member list" || r.kind == "endpoint status" }
 
 // parseArguments fills in r from the words that follow its kind. It reports whether they consist of
 // exactly count arguments and any number of flags, all with valid values.
@@ -151,6 +215,25 @@ func (r *request) call(ctx context.Context, client *clientv3.Client, out io.Writ
 			return 0, err
 		}
 		return response.Header.GetRevision(), printer.Del(response)
+	case "txn":
+		response, err := client.Do(ctx, r.txn)
+		if err != nil {
+			return 0, err
+		}
+		return response.Txn().Header.GetRevision(), printer.Txn(response.Txn())
+	case "member list":
+		response, err := client.MemberList(ctx, clientv3.WithSerializable())
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.GetRevision(), printer.MemberList(response)
+	case "endpoint status":
+		endpoint := client.Endpoints()[0]
+		response, err := client.Status(ctx, endpoint)
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.GetRevision(), printer.Rows([][]string{console.StatusRow(endpoint, response)})
 	case "lease grant":
 		response, err := client.Grant(ctx, r.ttl)
 		if err != nil {

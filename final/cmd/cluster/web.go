@@ -13,16 +13,18 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/final/companion"
+	"insideetcd/final/companion/game"
 )
 
 // servePages starts serving the companion web site, opens it if -open was given, and returns its URL. It completes
-// site with the settings from the command line. If the default port is taken, servePages uses any free port.
+// site with the settings from the command line. The site gets the port below the first member's, or any free
+// port if that one is taken.
 func servePages(o options, site companion.Options, s *screen) (url string, stop func(), err error) {
 	site.Root, site.Language, site.Host = o.root, o.language, o.host
 	site.ShowEtcd = true
 	pages := companion.New(site)
 	if o.port != 0 {
-		url, stop, err = companion.Serve(companion.DefaultPort, pages)
+		url, stop, err = companion.Serve(o.port-1, pages)
 	}
 	if o.port == 0 || err != nil {
 		url, stop, err = companion.Serve(0, pages)
@@ -34,6 +36,16 @@ func servePages(o options, site companion.Options, s *screen) (url string, stop 
 		}
 	}
 	return url, stop, err
+}
+
+// prepareGame asks the site at url to compile the game's first level, so that the player does not have to wait for
+// it. If that fails, the game's page tries again, and reports the reason.
+func prepareGame(url string) {
+	response, err := http.Post(url+"compile?bug="+game.Levels[0].Bug, "", nil)
+	if err == nil {
+		_, _ = io.Copy(io.Discard, response.Body)
+		response.Body.Close()
+	}
 }
 
 // web serves the HTTP API for inspecting and controlling the cluster, which is used by the web page and by shell

@@ -44,13 +44,14 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		EN: `  put a 1    write the value 1 to the key a; also get a, del a
   watch a    show every change of a from now on, until you type unwatch
   lease ...  lease grant 60, lease timetolive ID, lease revoke ID
+  txn ...    txn if val("a") = "1" then put a 2 else get a
   m2 get a   send a request to member 2 instead of the leader
   k          kill the leader, as in a crash; k1 kills member 1
   s, s1      shut down the leader, or member 1, cleanly
   r, r1      restart a stopped member, or member 1
   p, p1      disconnect the leader, or member 1, from the other members
   h, h1      reconnect a disconnected member, or member 1
-  status     show the state of each member
+  status     show the state of each member; also member list, endpoint status
   log m1     show the end of member 1's log; log m1 50 shows 50 lines
   trace ...  show every step of a request: trace put a 1, trace m2 get a
   help       this list
@@ -58,13 +59,14 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		ZH: `  put a 1    把鍵a的值寫成1；get a讀取，del a刪除
   watch a    從現在起顯示a的每一次變更，輸入unwatch停止
   lease ...  租約：lease grant 60、lease timetolive ID、lease revoke ID
+  txn ...    交易：txn if val("a") = "1" then put a 2 else get a
   m2 get a   把請求送給成員2，而不是Leader
   k          強制結束Leader，就像當機一樣；k1強制結束成員1
   s, s1      正常停止Leader；s1停止成員1
   r, r1      重新啟動已停止的成員；r1指定成員1
   p, p1      斷開Leader與其他成員的連線；p1指定成員1
   h, h1      恢復已斷線成員的連線；h1指定成員1
-  status     每個成員的狀態
+  status     每個成員的狀態；也可以用member list和endpoint status
   log m1     成員1最後輸出的幾行；log m1 50顯示50行
   trace ...  顯示請求的每一步：trace put a 1、trace m2 get a
   help       顯示這份清單
@@ -116,8 +118,8 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	}
 
 	noRequest = lang.Text{
-		EN: "There is no request %q. Use put, get, del, watch, lease grant, lease revoke or lease timetolive.",
-		ZH: "不支援%q。可用的請求有put、get、del、watch、lease grant、lease revoke和lease timetolive。",
+		EN: "There is no request %q. Type help for a list.",
+		ZH: "不支援%q。輸入help可以看到所有請求。",
 	}
 	badFlag = lang.Text{
 		EN: "Not sent: %q is not supported here. Usage: %s %s",
@@ -127,7 +129,13 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		EN: "Not sent: an argument is missing, extra or invalid. Put quotes around text with spaces. Usage: %s %s",
 		ZH: "請求沒有送出：參數的數量或格式不對，含空格的文字要加引號。用法：%s %s",
 	}
-	notSent = lang.Text{
+	badTxn = lang.Text{
+		EN: "Not sent: a transaction has one condition here (mod, create, ver, val or lease), " +
+			"and each request is a put, get or del. Usage: txn %s",
+		ZH: "請求沒有送出：主控台的交易只能有一個條件（mod、create、ver、val或lease），請求只能是put、get或del。用法：txn %s",
+	}
+	openQuote = lang.Text{EN: "Not sent: a quote is not closed.", ZH: "請求沒有送出：引號沒有成對。"}
+	notSent   = lang.Text{
 		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected, so restart or reconnect one.",
 		ZH: "請求沒有送出：現在沒有Leader。讀寫需要%d個成員（共%d個）在執行，而且互相連線。請先啟動成員或恢復連線。",
 	}

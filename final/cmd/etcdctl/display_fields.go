@@ -4,6 +4,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 // fieldsDisplay prints each field of a response on its own line, in the form "Name" : value. It
@@ -68,7 +69,7 @@ func (d *fieldsDisplay) Txn(r *clientv3.TxnResponse) error {
 	headerFields(r.Header)
 	field("Succeeded", r.Succeeded)
 	for _, op := range r.Responses {
-		if err := showOp(d, op); err != nil {
+		if err := console.PrintOp(d, op); err != nil {
 			return err
 		}
 	}

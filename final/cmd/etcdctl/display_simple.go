@@ -2,9 +2,7 @@ package main
 
 import (
 	"errors"
-	"strings"
 
-	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/cmd/etcdctl/console"
 )
@@ -12,36 +10,6 @@ import (
 // simpleDisplay is the default format. It prints plain lines for people and simple scripts to read.
 type simpleDisplay struct {
 	console.Printer
-}
-
-func (d *simpleDisplay) Txn(r *clientv3.TxnResponse) error {
-	if r.Succeeded {
-		printf("SUCCESS\n")
-	} else {
-		printf("FAILURE\n")
-	}
-	for _, op := range r.Responses {
-		printf("\n")
-		if err := showOp(d, op); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// showOp prints the response to one operation of a transaction.
-func showOp(d display, op *pb.ResponseOp) error {
-	switch r := op.Response.(type) {
-	case *pb.ResponseOp_ResponseRange:
-		return d.Get((*clientv3.GetResponse)(r.ResponseRange))
-	case *pb.ResponseOp_ResponsePut:
-		return d.Put((*clientv3.PutResponse)(r.ResponsePut))
-	case *pb.ResponseOp_ResponseDeleteRange:
-		return d.Del((*clientv3.DeleteResponse)(r.ResponseDeleteRange))
-	case *pb.ResponseOp_ResponseTxn:
-		return d.Txn((*clientv3.TxnResponse)(r.ResponseTxn))
-	}
-	return failf(exitError, "the transaction returned an unexpected response of type %T", op.Response)
 }
 
 func (d *simpleDisplay) KeepAlive(r *clientv3.LeaseKeepAliveResponse) error {
@@ -55,17 +23,6 @@ func (d *simpleDisplay) Leases(r *clientv3.LeaseLeasesResponse) error {
 		printf("%016x\n", int64(l.ID))
 	}
 	return nil
-}
-
-func (d *simpleDisplay) rows(rows [][]string) error {
-	for _, row := range rows {
-		printf("%s\n", strings.Join(row, ", "))
-	}
-	return nil
-}
-
-func (d *simpleDisplay) MemberList(r *clientv3.MemberListResponse) error {
-	return d.rows(memberTable(r).rows)
 }
 
 func (d *simpleDisplay) MemberAdd(r *clientv3.MemberAddResponse) error {
@@ -105,15 +62,15 @@ func (d *simpleDisplay) EndpointHealth(list []endpointHealth) error {
 }
 
 func (d *simpleDisplay) EndpointStatus(list []endpointStatus) error {
-	return d.rows(statusTable(list).rows)
+	return d.Rows(statusTable(list).rows)
 }
 
 func (d *simpleDisplay) EndpointHashKV(list []endpointHash) error {
-	return d.rows(hashTable(list).rows)
+	return d.Rows(hashTable(list).rows)
 }
 
 func (d *simpleDisplay) SnapshotStatus(s snapshotStatus) error {
-	return d.rows(snapshotTable(s).rows)
+	return d.Rows(snapshotTable(s).rows)
 }
 
 // Alarm prints one line per alarm. As in etcdctl 3.4, each line ends with a space.

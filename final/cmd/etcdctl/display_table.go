@@ -2,12 +2,12 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/cmd/etcdctl/console"
 )
 
 // A table holds rows of text and their column headings. The table format draws it with a frame, and
@@ -18,22 +18,8 @@ type table struct {
 }
 
 func memberTable(r *clientv3.MemberListResponse) table {
-	t := table{header: []string{"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"}}
-	for _, m := range r.Members {
-		status := "started"
-		if m.Name == "" {
-			status = "unstarted"
-		}
-		t.rows = append(t.rows, []string{
-			fmt.Sprintf("%x", m.ID),
-			status,
-			m.Name,
-			strings.Join(m.PeerURLs, ","),
-			strings.Join(m.ClientURLs, ","),
-			strconv.FormatBool(m.IsLearner),
-		})
-	}
-	return t
+	header := []string{"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"}
+	return table{header, console.MemberRows(r)}
 }
 
 func healthTable(list []endpointHealth) table {
@@ -48,20 +34,7 @@ func statusTable(list []endpointStatus) table {
 	t := table{header: []string{"ENDPOINT", "ID", "VERSION", "DB SIZE", "IS LEADER", "IS LEARNER",
 		"RAFT TERM", "RAFT INDEX", "RAFT APPLIED INDEX", "ERRORS"}}
 	for _, e := range list {
-		s := e.Status
-		id := s.Header.GetMemberId()
-		t.rows = append(t.rows, []string{
-			e.Endpoint,
-			fmt.Sprintf("%x", id),
-			s.Version,
-			humanBytes(uint64(s.DbSize)),
-			strconv.FormatBool(s.Leader == id),
-			strconv.FormatBool(s.IsLearner),
-			decimal(s.RaftTerm),
-			decimal(s.RaftIndex),
-			decimal(s.RaftAppliedIndex),
-			strings.Join(s.Errors, ", "),
-		})
+		t.rows = append(t.rows, console.StatusRow(e.Endpoint, e.Status))
 	}
 	return t
 }
@@ -69,7 +42,7 @@ func statusTable(list []endpointStatus) table {
 func hashTable(list []endpointHash) table {
 	t := table{header: []string{"ENDPOINT", "HASH"}}
 	for _, e := range list {
-		t.rows = append(t.rows, []string{e.Endpoint, decimal(uint64(e.HashKV.Hash))})
+		t.rows = append(t.rows, []string{e.Endpoint, fmt.Sprint(e.HashKV.Hash)})
 	}
 	return t
 }
@@ -79,27 +52,9 @@ func snapshotTable(s snapshotStatus) table {
 		fmt.Sprintf("%x", s.Hash),
 		strconv.FormatInt(s.Revision, 10),
 		strconv.Itoa(s.TotalKey),
-		humanBytes(uint64(s.TotalSize)),
+		console.HumanBytes(uint64(s.TotalSize)),
 	}
 	return table{header: []string{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"}, rows: [][]string{row}}
-}
-
-func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
-
-// humanBytes formats a size in powers of 1000, for example as "999 B", "1.5 kB" or "25 kB".
-func humanBytes(n uint64) string {
-	if n < 10 {
-		return fmt.Sprintf("%d B", n)
-	}
-
-	units := []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
-	exponent := math.Floor(math.Log(float64(n)) / math.Log(1000))
-	unit := units[int(exponent)]
-	value := math.Floor(float64(n)/math.Pow(1000, exponent)*10+0.5) / 10 // rounded to one decimal place
-	if value < 10 {
-		return fmt.Sprintf("%.1f %s", value, unit)
-	}
-	return fmt.Sprintf("%.0f %s", value, unit)
 }
 
 // tableDisplay draws lists as tables. It does not support other responses.

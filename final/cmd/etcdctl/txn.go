@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -91,52 +90,13 @@ func readBlock[T any](in *bufio.Reader, parse func(line string) (T, error)) ([]T
 	}
 }
 
-var compareTargets = map[string]func(string) clientv3.Cmp{
-	"ver": clientv3.Version, "version": clientv3.Version,
-	"c": clientv3.CreateRevision, "create": clientv3.CreateRevision,
-	"m": clientv3.ModRevision, "mod": clientv3.ModRevision,
-	"val": clientv3.Value, "value": clientv3.Value,
-	"lease": clientv3.LeaseValue,
-}
-
-// parseCompare parses a condition of the form TARGET("KEY") OP "VALUE".
+// parseCompare parses a condition. Its error sets the exit code for invalid input.
 func parseCompare(line string) (clientv3.Cmp, error) {
-	var none clientv3.Cmp
-	target, rest, ok := strings.Cut(line, "(")
-	if !ok {
-		return none, failf(exitInvalidInput, "malformed comparison: %s", line)
-	}
-	var key, op, value string
-	if n, err := fmt.Sscanf(rest, "%q) %s %q", &key, &op, &value); n != 3 || err != nil {
-		return none, failf(exitInvalidInput, "malformed comparison: %s; got %s(%q) %s %q",
-			line, target, key, op, value)
-	}
-
-	newCmp, ok := compareTargets[target]
-	if !ok {
-		return none, failf(exitInvalidInput, "malformed comparison: %s (unknown target %s)", line, target)
-	}
-	if op != "=" && op != "!=" && op != "<" && op != ">" {
-		return none, failf(exitInvalidInput, "malformed comparison: %s (unknown operator %s)", line, op)
-	}
-	operand, err := compareOperand(target, value)
+	condition, err := console.ParseCompare(line)
 	if err != nil {
-		return none, failf(exitInvalidInput, "invalid txn compare request: %s", line)
+		return condition, fail(exitInvalidInput, err)
 	}
-	return clientv3.Compare(newCmp(key), op, operand), nil
-}
-
-// compareOperand parses the right-hand side of a transaction's condition. The syntax depends on
-// the target of the comparison. A key's value is taken literally, a lease ID is parsed as hexadecimal
-// (as it is everywhere in etcdctl), and a revision or version is parsed as decimal.
-func compareOperand(target, value string) (any, error) {
-	switch target {
-	case "val", "value":
-		return value, nil
-	case "lease":
-		return strconv.ParseInt(value, 16, 64)
-	}
-	return strconv.ParseInt(value, 10, 64)
+	return condition, nil
 }
 
 // parseOp parses a get, put or del request. The syntax is the same as on the command line, except

@@ -21,6 +21,7 @@ const examples = [
   "watch /config/ --prefix",
   "del /config/color",
   "lease grant 60",
+  "help",
 ];
 
 // ---------- Running a command ----------
@@ -131,7 +132,7 @@ export function Console({ state, change }) {
 function Line({ kind, text, member, revision }) {
   return html`
     <div data-line=${kind}>
-      ${revision && html`<small>${member}, revision ${revision}</small>`}
+      ${revision > 0 && html`<small>${member}, revision ${revision}</small>`}
       <samp>${kind === "typed" && `${member ?? ""}> `}${text}</samp>
     </div>
   `;

@@ -1,6 +1,6 @@
 // Package console contains the parts of etcdctl's input and output that other packages share. The v2
 // and v3 commands both read passwords and format log lines with it. The console of final/cmd/cluster
-// uses [SplitWords] and [Printer], so that it reads and prints the way etcdctl does.
+// uses its parsers and [Printer], so that it reads and prints the way etcdctl does.
 package console
 
 import (

@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"io"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch08-client/clientv3"
 )
 
-// A Printer prints responses about keys and leases in etcdctl's default format. Its methods always
-// return nil. They have an error result because their counterparts for other formats can fail.
+// A Printer prints responses in etcdctl's default format. Most of its methods never fail. They have
+// an error result because their counterparts for other formats can.
 type Printer struct {
 	Out       io.Writer
 	Format    func([]byte) string // converts a key or a value to text
@@ -47,6 +48,45 @@ func (p Printer) Del(r *clientv3.DeleteResponse) error {
 		p.kv(kv)
 	}
 	return nil
+}
+
+// Txn prints whether the conditions held, followed by the response to each request that was run.
+func (p Printer) Txn(r *clientv3.TxnResponse) error {
+	if r.Succeeded {
+		fmt.Fprintln(p.Out, "SUCCESS")
+	} else {
+		fmt.Fprintln(p.Out, "FAILURE")
+	}
+	for _, op := range r.Responses {
+		fmt.Fprintln(p.Out)
+		if err := PrintOp(p, op); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// An OpPrinter prints the responses to the requests that a transaction can contain.
+type OpPrinter interface {
+	Get(*clientv3.GetResponse) error
+	Put(*clientv3.PutResponse) error
+	Del(*clientv3.DeleteResponse) error
+	Txn(*clientv3.TxnResponse) error
+}
+
+// PrintOp prints the response to one request of a transaction. It fails if the response is of an unknown kind.
+func PrintOp(p OpPrinter, op *pb.ResponseOp) error {
+	switch r := op.Response.(type) {
+	case *pb.ResponseOp_ResponseRange:
+		return p.Get((*clientv3.GetResponse)(r.ResponseRange))
+	case *pb.ResponseOp_ResponsePut:
+		return p.Put((*clientv3.PutResponse)(r.ResponsePut))
+	case *pb.ResponseOp_ResponseDeleteRange:
+		return p.Del((*clientv3.DeleteResponse)(r.ResponseDeleteRange))
+	case *pb.ResponseOp_ResponseTxn:
+		return p.Txn((*clientv3.TxnResponse)(r.ResponseTxn))
+	}
+	return fmt.Errorf("the transaction returned an unexpected response of type %T", op.Response)
 }
 
 // Watch prints the type, the key and the value of each event.

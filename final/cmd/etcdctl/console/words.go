@@ -21,6 +21,17 @@ func SplitWords(line string) []string {
 	}
 }
 
+// HasOpenQuote reports whether a word of line begins with a quote that is never closed.
+func HasOpenQuote(line string) bool {
+	line = strings.TrimSpace(line)
+	if line == "" {
+		return false
+	}
+	word, rest := nextWord(line)
+	isLiteral := word+rest == line
+	return isLiteral && strings.ContainsAny(line[:1], `"'`) || HasOpenQuote(rest)
+}
+
 // nextWord splits line into its first word and the rest, using the quoting rules of [SplitWords]. The
 // line must not be empty or begin with white space.
 func nextWord(line string) (word, rest string) {
