@@ -50,7 +50,7 @@ func generations(story lang.Story, store *model.Store, picture *board.Board) {
 
 	requests := []string{"put size", "put size", "del size", "put size", "put lang"}
 	grid(story, store, requests, "size", "lang")
-	story.Explain(changesMeaning)
+	story.Detail().Explain(changesMeaning)
 
 	at5, at6 := get(store, "size", 5), get(store, "size", 6)
 	check(at5.Version == 1 && at5.CreateRevision == 5, "a put after a delete begins a generation")

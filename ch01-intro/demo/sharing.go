@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -118,7 +119,6 @@ func missChanges(story lang.Story, plain *plainStore) {
 	var copyOfB string
 	listen := func(list string) { copyOfB = list }
 	picture := board.New(story, "missed", servers, plain.state)
-	picture.Draw(shareList)
 	write := func(list, status string) {
 		plain.put(banned, list)
 		story.Show("A put %-8s  B is %-7s  B has %s", list, status, copyOfB)
@@ -138,7 +138,7 @@ func missChanges(story lang.Story, plain *plainStore) {
 	}
 
 	plain.notify = listen
-	story.Show("B is online again           B has %s", copyOfB)
+	story.Show("B is online again             B has %s", copyOfB)
 	picture.Draw(staysWrong, call{Client: 1, Note: hasCopy.With(copyOfB), Wrong: copyOfB != plain.data[banned]})
 }
 
@@ -147,7 +147,8 @@ func missChanges(story lang.Story, plain *plainStore) {
 func resumeWatch(story lang.Story, store *model.Store) {
 	story.Scene(resumeScene)
 	picture := board.New(story, "resume", servers, historyOf("etcd", store))
-	picture.Draw(goesOffline, call{Client: 1, Holds: board.Changes(get(store, banned, 0)), Offline: true})
+	away := call{Client: 1, Holds: board.Changes(get(store, banned, 0)), Offline: true}
+	picture.Draw(goesOffline, away)
 	for _, list := range whileAway {
 		do(store, put(banned, list))
 		story.Show("A put %-8s  revision %d", list, store.Rev())
@@ -156,10 +157,20 @@ func resumeWatch(story lang.Story, store *model.Store) {
 
 	story.Show("B watch from 5 gets %q", valuesFrom(store, banned, 5))
 	received := changesOf(eventsFrom(store, banned, 5))
-	picture.Draw(catchesUp, call{Client: 1, Request: "watch banned --rev=5", WatchFrom: 5, Holds: received})
+	watch := call{Client: 1, Request: "watch banned --rev=5", WatchFrom: 5, Holds: received}
+	picture.Draw(catchesUp, watch)
+
+	// The last two frames show what would have happened if B had stayed away until after a compaction.
+	do(store, put("lang", "Go"), &pb.CompactionRequest{Revision: 7})
+	picture.Draw(staysAway, away)
+
+	_, _, err := store.Events(scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(banned), StartRevision: 5})))
+	scene.Check(errors.Is(err, model.ErrCompacted), "the watch is refused")
+	watch.Holds, watch.Response, watch.Refused = away.Holds, "compacted", true
+	picture.Draw(isTooLate, watch)
 }
 
-// crashServer registers both servers in both stores, and simulates the hour after B has crashed.
+// crashServer registers both servers in both stores, and simulates the ten seconds after B has crashed.
 func crashServer(story lang.Story) {
 	story.Scene(crashScene)
 	plain := &plainStore{data: map[string]string{"web/a": "up", "web/b": "up"}}
@@ -168,15 +179,15 @@ func crashServer(story lang.Story) {
 		&pb.LeaseGrantRequest{ID: 1, TTL: 10}, putLeased("web/a", 1),
 		&pb.LeaseGrantRequest{ID: 2, TTL: 10}, putLeased("web/b", 2))
 	picture := board.New(story, "crash", servers, historyOf("etcd", store), plain.state)
-	picture.Draw(bothRegister)
+	picture.Draw(bothRegister, call{Request: "put web/a"}, call{Client: 1, Request: "put web/b"})
 
-	for second := range 3601 {
+	for second := range 11 {
 		store.Advance(time.Duration(second) * time.Second)
 		do(store, &pb.LeaseKeepAliveRequest{ID: 1}) // only A is alive to renew its lease
 		switch second {
-		case 9, 10, 3600:
+		case 9, 10:
 			inEtcd := keysIn(store, "web/", "web0") // all keys with the prefix web/
-			story.Show("second %4d  plain %v  etcd %v", second, plain.data, inEtcd)
+			story.Show("second %2d  plain %v  etcd %v", second, plain.data, inEtcd)
 			drawSilence(picture, store, "LeaseKeepAlive")
 		}
 	}
@@ -219,6 +230,8 @@ var (
 		ZH: "B看到revision 4之後斷線了。",
 	}
 	catchesUp  = lang.Text{EN: "A watch from revision 5 gets both changes.", ZH: "從revision 5開始的watch，收到了這兩次變更。"}
+	staysAway  = lang.Text{EN: "Suppose that B is still away when we compact at 7.", ZH: "假設壓縮到7時，B還沒連上。"}
+	isTooLate  = lang.Text{EN: "etcd refuses the watch from revision 5.", ZH: "etcd拒絕了從revision 5開始的watch。"}
 	crashScene = lang.Text{
 		EN: "5. Both servers register in a plain store, and in etcd with 10-second leases. Then B crashes:",
 		ZH: "5. 兩台伺服器在普通的儲存和etcd中都註冊了自己，etcd中的鍵帶有10秒的租約。B隨即當機：",

@@ -3,9 +3,6 @@
 package demo
 
 import (
-	"fmt"
-	"strings"
-
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch02-raft/demo/scenario"
@@ -56,22 +53,9 @@ var Scenes = []scene.Scene{
 // cluster. The scene fails if the cluster's behavior differs from the output recorded in the script.
 func playScript(name, section string, about lang.Text) scene.Scene {
 	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
-		output, err := run(name, story.In)
-		for line := range strings.Lines(output) {
-			fmt.Fprintln(story.Out, strings.Join(lang.Fold(strings.TrimSuffix(line, "\n"), 100), "\n   "))
-		}
-		if err != nil {
-			fmt.Fprintln(story.Out) // separate the output from the error message
-		}
+		script := scenario.In(scene.Get(scenario.Text(name)), story.In)
+		output, err := scenario.Run(paperengine.Engine{}, script)
+		scenario.Print(story, script, output)
 		return err
 	}}
-}
-
-// run plays a script, and compares the result with the output recorded in the script.
-func run(name string, in lang.Language) (string, error) {
-	text, err := scenario.Text(name)
-	if err != nil {
-		return "", err
-	}
-	return scenario.Run(paperengine.Engine{}, scenario.In(text, in))
 }

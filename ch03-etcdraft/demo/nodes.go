@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -9,7 +10,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The scenes of sections 3.1 and 3.2 run only node 1, and write the messages of nodes 2 and 3 by hand.
+// The scenes of sections 3.1 and 3.2 run only one node, usually node 1, and write the messages of the others by hand.
 
 var three = pb.ConfState{Voters: []uint64{1, 2, 3}}
 
@@ -56,7 +57,7 @@ func leader(c *raft.Config) node {
 }
 
 func (n node) receive(m pb.Message) {
-	m.To = 1
+	m.To = cmp.Or(m.To, 1)
 	must(n.Step(background, m))
 }
 
@@ -79,12 +80,6 @@ func showReady(s lang.Story, rd raft.Ready) raft.Ready {
 		s.Show("%s", strings.TrimSpace(line))
 	}
 	return rd
-}
-
-func showMessages(s lang.Story, label string, messages []pb.Message) {
-	for _, m := range messages {
-		s.Show("%s: %s", label, raft.DescribeMessage(m))
-	}
 }
 
 // positions formats each entry as its index and term, as in "3/t2".

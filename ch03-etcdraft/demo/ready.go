@@ -11,12 +11,12 @@ import (
 
 var (
 	leaderReady = lang.Text{
-		EN: "1. A leader gets a proposal. Here is its Ready, and when the message may be sent:",
-		ZH: "1. Leader收到提案。以下是它的Ready，以及訊息何時可以送出：",
+		EN: "1. A leader gets a proposal. Its Ready asks for this work:",
+		ZH: "1. Leader收到提案。它的Ready交代了這些事：",
 	}
 	voterReady = lang.Text{
-		EN: "2. S2 asks a follower for its vote, and the power fails. Then S3 asks:",
-		ZH: "2. S2請Follower投票，Follower卻斷電了。接著S3也來請求：",
+		EN: "2. S2 asks S3 for its vote, and the power fails. Then S1 asks:",
+		ZH: "2. S2請S3投票，S3卻斷電了。接著S1也來請求：",
 	}
 )
 
@@ -28,8 +28,7 @@ func playReady(s lang.Story) error {
 	s.Scene(voterReady)
 	disk := diskOfThree()
 	votes := askForVote(s, disk, 2, true, nil)
-	votes = askForVote(s, disk, 3, false, votes)
-	s.Show("nodes that have its vote of term 2: %v", votes)
+	votes = askForVote(s, disk, 1, false, votes)
 	return expect(len(votes) == 1, "one vote in a term")
 }
 
@@ -43,45 +42,47 @@ func leaderSends(s lang.Story) {
 	planner.Plan(raft.Ready{SoftState: &status.SoftState, HardState: status.HardState})
 
 	must(n.Propose(background, []byte("a")))
-	rd := showReady(s, <-n.Ready())
-	plan := planner.Plan(rd)
-	showMessages(s, "SendNow", plan.SendNow)
-	showMessages(s, "SendAfterSave", plan.SendAfterSave)
-	drawCommit(s, n, &planner, rd, plan)
+	rd := showReady(s.Detail(), <-n.Ready())
+	for _, part := range script.Parts(rd)[:2] { // what to save, and what to send
+		s.Show("%s: %s", part.Name, part.Fields[0][1])
+	}
+	drawCommit(s, n, &planner, rd, planner.Plan(rd))
 }
 
-// askForVote starts a node from disk, and passes it a vote request from candidate. If powerFails is set, the node
+// askForVote starts node 3 from disk, and passes it a vote request from candidate. If powerFails is set, the node
 // stops before it saves the resulting Ready. askForVote returns votes, with candidate appended if the node has
 // sent its vote.
 func askForVote(s lang.Story, disk *raft.MemoryStorage, candidate uint64, powerFails bool, votes []uint64) []uint64 {
-	send := func(when string, messages []pb.Message) {
-		showMessages(s, when, messages)
+	send := func(messages []pb.Message) {
 		for _, m := range messages {
 			if !m.Reject {
+				s.Show("S3 sends its vote to S%d", m.To)
 				votes = append(votes, m.To)
 			}
 		}
 	}
 
-	n := restart(config(disk))
+	c := config(disk)
+	c.ID = 3
+	n := restart(c)
 	defer n.Stop()
-	n.receive(pb.Message{From: candidate, Type: pb.MsgVote, Term: 2, LogTerm: 1, Index: 1})
+	n.receive(pb.Message{From: candidate, To: 3, Type: pb.MsgVote, Term: 2, LogTerm: 1, Index: 1})
 	rd := <-n.Ready()
 	plan := new(raft.Planner).Plan(rd)
 	parts := script.PlannedParts(rd, plan)
 
-	send("SendNow", plan.SendNow)
+	send(plan.SendNow)
 	drawVote(s, fmt.Sprint("asked by ", candidate), n.handling(rd, parts, 1), votes, votesInMemory.With(candidate))
 	if powerFails {
 		drawPowerCut(s, disk, votes)
-		s.Show("not saved: %s", raft.DescribeHardState(rd.HardState))
+		s.Show("S3 loses power before it has saved its vote for S%d", candidate)
 		return votes
 	}
 
 	must(disk.Save(rd))
-	s.Show("saved: %s", raft.DescribeHardState(rd.HardState))
+	s.Show("S3 saves its vote for S%d", candidate)
 	drawVote(s, "vote saved", n.handling(rd, parts, 2), votes, savesVote.With(candidate))
-	send("SendAfterSave", plan.SendAfterSave)
+	send(plan.SendAfterSave)
 	drawVote(s, "vote sent", n.handling(rd, parts, 3), votes, sendsVote)
 	return votes
 }

@@ -51,7 +51,7 @@ func drawCommit(s lang.Story, n node, planner *raft.Planner, rd raft.Ready, plan
 // drawVote draws a voter that has sent its vote to the nodes in votes. It marks the frame as a violation if
 // the node has voted twice, or has sent a vote that it has not saved.
 func drawVote(s lang.Story, name string, r script.Ruler, votes []uint64, sentence lang.Text) {
-	r.Votes = map[string]bool{"S2": slices.Contains(votes, 2), "S3": slices.Contains(votes, 3)}
+	r.Votes = map[string]bool{"S1": slices.Contains(votes, 1), "S2": slices.Contains(votes, 2)}
 	switch {
 	case len(votes) > 1:
 		r.Broken, sentence = "now", votesTwice
@@ -102,7 +102,7 @@ var (
 	sendsVote    = lang.Text{EN: "Only now is the vote sent. No crash can undo it.", ZH: "現在才送出這一票，當機也不會忘記它。"}
 	votesUnsaved = lang.Text{EN: "The vote has been sent, but not saved.", ZH: "這一票已經送出，卻還沒有保存。"}
 	votesTwice   = lang.Text{
-		EN: "S2 and S3 have both received this node's vote in term 2.",
-		ZH: "S2和S3都拿到了這個節點在任期2的票。",
+		EN: "S1 and S2 have both received this node's vote in term 2.",
+		ZH: "S1和S2都拿到了這個節點在任期2的票。",
 	}
 )

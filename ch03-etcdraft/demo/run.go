@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/raft"
 )
 
 var (
@@ -82,7 +83,9 @@ func proposeWhileWriting(s lang.Story) error {
 	}
 
 	early := <-n.EarlyReady()
-	showMessages(s, "EarlyReady", early.Messages)
+	for _, m := range early.Messages {
+		s.Show("EarlyReady: %s", raft.DescribeMessage(m))
+	}
 	g.Early = contents(early)
 	g.draw("early", "earlyReadyc", sendsEarly)
 

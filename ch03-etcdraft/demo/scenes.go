@@ -10,7 +10,6 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
@@ -77,6 +76,7 @@ var Scenes = []scene.Scene{
 	playScript("roles", "3.1.5", lang.Text{EN: "ticks and messages in each role", ZH: "各個角色如何處理tick與訊息"}),
 	playScript("election", "3.1.5", lang.Text{EN: "a tie, and a candidate that is behind", ZH: "平手，以及落後的Candidate"}),
 	playScript("election_prevote", "3.1.5", lang.Text{EN: "PreVote and CheckQuorum", ZH: "PreVote與CheckQuorum"}),
+	playScript("slow_follower", "3.1.5", lang.Text{EN: "two ways for a follower to catch up", ZH: "Follower追上來的兩種方式"}),
 	playScript("lost_messages", "3.1.5", lang.Text{EN: "full windows, and lost messages", ZH: "視窗已滿，以及遺失的訊息"}),
 	playScript("snapshot_catch_up", "3.1.5", lang.Text{
 		EN: "a follower needs entries that were compacted",
@@ -98,6 +98,7 @@ var Scenes = []scene.Scene{
 		ZH: "成員變更在套用時才生效",
 	}),
 	playScript("two_changes", "3.2.4", lang.Text{EN: "why only one change may be unapplied", ZH: "為什麼只能有一個尚未套用的變更"}),
+	playScript("dead_machine", "3.2.4", lang.Text{EN: "two orders in which to replace a member", ZH: "更換成員的兩種順序"}),
 	playScript("leader_removal", "3.2.4", lang.Text{EN: "a leader removes itself", ZH: "Leader移除自己"}),
 	playScript("learner_promotion", "", lang.Text{EN: "a new member only listens, and then votes", ZH: "新成員先旁聽，再參與投票"}),
 	playScript("joint_change", "", lang.Text{
@@ -126,8 +127,6 @@ func expect(holds bool, what string) error {
 // playScript returns a scene that plays the named script of package script.
 func playScript(name, section string, about lang.Text) scene.Scene {
 	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
-		output, err := script.Play(story, name)
-		fmt.Fprintln(story.Out, output)
-		return err
+		return script.Play(story, name)
 	}}
 }

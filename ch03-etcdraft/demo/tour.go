@@ -16,15 +16,15 @@ var Tour = scene.Tour{
 	Parts: []scene.Part{
 		{
 			Intro: lang.Text{
-				EN: "A write begins as a proposal. This Ready asks the leader S1 to save it as entry 3 of term 2 (3/t2), and to send it to S2. The message may leave while the disk is still writing (SendNow).",
-				ZH: "一次寫入從提案開始。下面的Ready要求Leader S1把提案存為任期2的第3個條目（3/t2），並送給S2。這個訊息不必等磁碟寫完就可以送出（SendNow）。",
+				EN: "A write begins as a proposal. This Ready asks the leader S1 to save it as entry 3 of term 2 (3/t2), and to send it to S2. The message may leave while the disk is still writing.",
+				ZH: "一次寫入從提案開始。下面的Ready要求Leader S1把提案存為任期2的第3個條目（3/t2），並送給S2。這個訊息不必等磁碟寫完就可以送出。",
 			},
 			Scene: "ready 1",
 		},
 		{
 			Intro: lang.Text{
-				EN: "A vote is different, because it is a promise that must survive a crash. It may leave only after it is saved (SendAfterSave). Here the node forgets its first vote, but nobody has heard of that vote, so it can safely vote again.",
-				ZH: "選票就不同了：它是當機之後也必須遵守的承諾，所以要先持久化才能送出（SendAfterSave）。下面的節點忘了自己投的第一票，但那一票還沒有送出，因此再投一次也是安全的。",
+				EN: "A vote is different, because it is a promise that must survive a crash. It may leave only after it is saved. Here the node forgets its first vote, but nobody has heard of that vote, so it can safely vote again.",
+				ZH: "選票就不同了：它是當機之後也必須遵守的承諾，所以要先持久化才能送出。下面的節點忘了自己投的第一票，但那一票還沒有送出，因此再投一次也是安全的。",
 			},
 			Scene: "ready 2",
 		},

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -15,20 +14,28 @@ import (
 
 var (
 	costOfRequests = lang.Text{
-		EN: "1. Member 1 sends a burst of 60 appends, first without streams, then with them:",
-		ZH: "1. 成員1一次送出60個追加訊息，起初沒有stream，後來有：",
+		EN: "1. S1 sends a burst of 60 appends, first without streams, then with them:",
+		ZH: "1. S1一次送出60個追加訊息，起初沒有stream，後來有：",
 	}
 	costOfOneQueue = lang.Text{
-		EN: "2. A stream carries 10 MiB a second. Member 1 sends 30 appends of 1 MiB, then two small messages:",
-		ZH: "2. 一個stream每秒傳送10 MiB。成員1送出30個1 MiB的追加訊息，再送兩個小訊息：",
+		EN: "2. A stream carries 10 MiB a second. S1 sends 30 appends of 1 MiB, then two small messages:",
+		ZH: "2. 一個stream每秒傳送10 MiB。S1送出30個1 MiB的追加訊息，再送兩個小訊息：",
 	}
 	costOfDelay = lang.Text{
-		EN: "1. Three raft nodes. All messages to member 2 wait for three seconds, as if behind a snapshot:",
-		ZH: "1. 三個raft節點。發給成員2的訊息都要等三秒，就像排在快照後面一樣：",
+		EN: "1. Without PreVote. All messages to S2 wait for three seconds, as if behind a snapshot:",
+		ZH: "1. 沒有PreVote。發給S2的訊息都要等三秒，就像排在快照後面一樣：",
+	}
+	delayWithPreVote = lang.Text{
+		EN: "2. With PreVote. All messages to S2 wait for three seconds:",
+		ZH: "2. 有PreVote。發給S2的訊息都要等三秒：",
+	}
+	delayWithoutSpare = lang.Text{
+		EN: "3. With PreVote. All messages to S2 wait for three seconds, and S3 is down:",
+		ZH: "3. 有PreVote。發給S2的訊息都要等三秒，而且S3停機了：",
 	}
 	costOfDrops = lang.Text{
-		EN: "3. Three raft nodes. The messages between the leader and member 3 are dropped for three writes:",
-		ZH: "3. 三個raft節點。在三次寫入期間，Leader和成員3之間的訊息全部被丟棄：",
+		EN: "3. Three raft nodes. The messages between the leader and S2 are dropped for three writes:",
+		ZH: "3. 三個raft節點。在三次寫入期間，Leader和S2之間的訊息全部被丟棄：",
 	}
 )
 
@@ -92,9 +99,9 @@ func playChannels(w *world) {
 }
 
 // startCluster starts three raft members, and makes the first one the leader. The caller must stop them.
-func startCluster(w *world) []*raftMember {
+func startCluster(w *world, preVote bool) []*raftMember {
 	n := memnet.New()
-	all := []*raftMember{startRaftMember(n, 1), startRaftMember(n, 2), startRaftMember(n, 3)}
+	all := []*raftMember{startRaftMember(n, 1, preVote), startRaftMember(n, 2, preVote), startRaftMember(n, 3, preVote)}
 	for _, m := range all {
 		for _, o := range all {
 			m.tr.AddPeer(o.id, []string{url(o.id)})
@@ -111,7 +118,7 @@ func startCluster(w *world) []*raftMember {
 
 // repairDrops shows that raft itself resends the entries that the transport has dropped.
 func repairDrops(w *world) {
-	all := startCluster(w)
+	all := startCluster(w, true)
 	for _, m := range all {
 		defer m.stop()
 	}
@@ -119,30 +126,43 @@ func repairDrops(w *world) {
 	leader := all[0]
 	report := func(when string) {
 		s := leader.node.Status()
-		third := s.Progress[3]
-		w.Show("%-22s committed: %d; sent to member 3: %d; acknowledged: %d", when, s.Commit, third.Next-1, third.Match)
+		pr := s.Progress[2]
+		w.Show("%-20s commit %d, sent %d, acknowledged %d", when, s.Commit, pr.Next-1, pr.Match)
 		w.drawLogs(when, all, s)
 	}
 	report("before")
 
-	leader.tr.CutPeer(3)
+	leader.tr.CutPeer(2)
 	for _, word := range []string{"a", "b", "c"} {
 		leader.propose(word)
 	}
 	w.settle()
 	report("after three writes")
 
-	leader.tr.MendPeer(3)
+	leader.tr.MendPeer(2)
 	w.pass(tick)
 	report("one heartbeat later")
-	check(all[2].has("c"), "member 3 has caught up")
+	check(all[1].has("c"), "S2 has caught up")
 }
 
-// playStall shows that messages which are only late can cost a healthy cluster its leader.
+// playStall shows what messages that are only late can do to a cluster, and how much PreVote helps.
 func playStall(w *world) {
 	w.startPicture("stall", stallCaptions)
 	w.Scene(costOfDelay)
-	all := startCluster(w)
+	stall(w, "plain", startCluster(w, false))
+
+	w.Scene(delayWithPreVote)
+	stall(w, "prevote", startCluster(w, true))
+
+	w.Scene(delayWithoutSpare)
+	all := startCluster(w, true)
+	all[2].stop()
+	stall(w, "down", all)
+}
+
+// stall holds back the messages to S2 for three seconds, and prints a member's role whenever it changes. It
+// then stops the members. The names of its frames begin with name.
+func stall(w *world, name string, all []*raftMember) {
 	for _, m := range all {
 		defer m.stop()
 	}
@@ -153,18 +173,26 @@ func playStall(w *world) {
 
 	var history [3][]sample // for each member, one sample per tick
 	w.frame.Details = &history
+	var shown [3]string
 	for ticks := range 31 {
 		now := fmt.Sprintf("%.1fs", float64(ticks)*tick.Seconds())
-		line := now
 		for i, m := range all {
 			s := m.sample()
 			history[i] = append(history[i], s)
-			line += fmt.Sprintf("  member %s: %-9s", m.id, s.Role)
+
+			state := s.Role
+			if s.Term > 0 {
+				state += fmt.Sprint(", term ", s.Term)
+			}
+			if state != shown[i] {
+				w.Show("%s  S%s %s", now, m.id, state)
+			}
+			shown[i] = state
 		}
 
-		if _, ok := stallCaptions[now]; ok {
-			w.Show("%s", strings.TrimSpace(line))
-			w.addFrame(now, w.frame)
+		frameName := name + " " + now
+		if _, ok := stallCaptions[frameName]; ok {
+			w.addFrame(frameName, w.frame)
 		}
 		w.pass(tick)
 	}

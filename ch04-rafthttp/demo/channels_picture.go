@@ -160,7 +160,7 @@ func (m *stubMember) endpoint(other ids.ID) endpoint {
 	}
 
 	for _, event := range m.w.noted {
-		if call, ok := strings.CutPrefix(event, m.ID.String()+": "); ok {
+		if call, ok := strings.CutPrefix(event, "S"+m.ID.String()+": "); ok {
 			e.Calls = append(e.Calls, call)
 		}
 	}

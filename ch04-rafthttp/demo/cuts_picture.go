@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// cuttable are the channels from member 1 to member 2, with their requests.
+// cuttable are the channels from S1 to S2, with their requests.
 var cuttable = []struct{ channel, path string }{
 	{"stream msgapp", "/raft/stream/msgapp/2"},
 	{"stream message", "/raft/stream/message/2"},

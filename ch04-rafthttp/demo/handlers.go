@@ -14,30 +14,30 @@ import (
 
 var (
 	goodPost = lang.Text{
-		EN: "1. Member 1 posts a message to member 2, which does not know it. Member 2 responds:",
-		ZH: "1. 成員1用POST送訊息給還不認識它的成員2，成員2回覆：",
+		EN: "1. S1 posts a message to S2, which does not know it. S2 responds:",
+		ZH: "1. S1用POST送訊息給還不認識它的S2，S2回覆：",
 	}
 	badRequests = lang.Text{
-		EN: "2. Requests that member 2 refuses:",
-		ZH: "2. 成員2拒絕的請求：",
+		EN: "2. Requests that S2 refuses:",
+		ZH: "2. S2拒絕的請求：",
 	}
 	badMessages = lang.Text{
-		EN: "3. Messages that member 2 refuses. Its log ends with entry 10; member 9 was removed:",
-		ZH: "3. 成員2拒絕的訊息。它的日誌到條目10為止；成員9已經從叢集移除：",
+		EN: "3. Messages that S2 refuses. Its log ends with entry 10; S9 was removed:",
+		ZH: "3. S2拒絕的訊息。它的日誌到條目10為止；S9已經從叢集移除：",
 	}
 )
 
 func playPipelineHandler(w *world) {
 	w.startPicture("layers", pipelineHandlerCaptions)
 	one, two := w.start(1), w.start(2)
-	// The request always goes to member 2, even if the message is addressed to another member.
+	// The request always goes to S2, even if the message is addressed to another member.
 	post := func(from, to ids.ID, m pb.Message) *http.Request {
 		w.posted = addressed(from, to, m)
 		return request(from, 2, "POST", "/raft", w.posted.AppendTo(nil))
 	}
 
 	w.Scene(goodPost)
-	w.ask("MsgVote from 1 to 2", post(1, 2, vote))
+	w.ask("MsgVote from S1 to S2", post(1, 2, vote))
 	w.settle()
 	two.drawRequest(pipelineSteps, "accepted")
 	two.send(1, pb.Message{Type: pb.MsgVoteResp, Term: term})
@@ -57,17 +57,17 @@ func playPipelineHandler(w *world) {
 	w.Scene(badMessages)
 	two.process = raftWithTenEntries(w)
 	misdirected := pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}
-	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, misdirected))
+	w.ask("MsgHeartbeat commit 12 from S1 to S3", post(1, 3, misdirected))
 	w.frame.Broken = w.hasNoted("panic")
 	two.drawRequest(pipelineSteps, "recipient")
-	w.ask("MsgHup from 1 to 2", post(1, 2, pb.Message{Type: pb.MsgHup}))
+	w.ask("MsgHup from S1 to S2", post(1, 2, pb.Message{Type: pb.MsgHup}))
 	two.drawRequest(pipelineSteps, "type")
-	w.ask("MsgVote from 9 to 2", post(removedID, 2, vote))
+	w.ask("MsgVote from S9 to S2", post(removedID, 2, vote))
 	two.drawRequest(pipelineSteps, "removed")
 	w.settle()
 }
 
-// raftWithTenEntries creates a raft node for member 2, with a log that ends at index 10. It returns a function that
+// raftWithTenEntries creates a raft node for S2, with a log that ends at index 10. It returns a function that
 // passes a message to that node. If the node panics, the function recovers and adds the panic to the scene's output.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
@@ -87,37 +87,37 @@ func raftWithTenEntries(w *world) func(pb.Message) {
 	return func(m pb.Message) {
 		defer func() {
 			if reason := recover(); reason != nil {
-				w.note("2: panic: %v", reason)
+				w.note("S2: panic: %v", reason)
 			}
 		}()
-		w.note("2: Process(%s)", describe(m))
+		w.note("S2: Process(%s)", describe(m))
 		_ = node.Step(m) // the scene is about panics, not about errors
 	}
 }
 
 var (
 	goodStream = lang.Text{
-		EN: "1. Member 2 has asked member 1 for its streams. Member 1 writes into one of the responses:",
-		ZH: "1. 成員2已經向成員1請求stream，成員1把訊息寫進其中一個回覆：",
+		EN: "1. S2 has asked S1 for its streams. S1 writes into one of the responses:",
+		ZH: "1. S2已經向S1請求stream，S1把訊息寫進其中一個回覆：",
 	}
 	badStreams = lang.Text{
-		EN: "2. Requests below /raft/stream/ that member 1 refuses:",
-		ZH: "2. 成員1拒絕的請求（路徑在/raft/stream/之下）：",
+		EN: "2. Requests below /raft/stream/ that S1 refuses:",
+		ZH: "2. S1拒絕的請求（路徑在/raft/stream/之下）：",
 	}
 	secondStream = lang.Text{
-		EN: "3. Member 3 asks for the same stream twice:",
-		ZH: "3. 成員3請求同一個stream兩次：",
+		EN: "3. S3 asks for the same stream twice:",
+		ZH: "3. S3請求同一個stream兩次：",
 	}
 	removedDials = lang.Text{
-		EN: "4. Member 9 does not know that it was removed, and starts again:",
-		ZH: "4. 成員9不知道自己已被移除，又重新啟動：",
+		EN: "4. S9 does not know that it was removed, and starts again:",
+		ZH: "4. S9不知道自己已被移除，又重新啟動：",
 	}
 )
 
 func playStreamHandler(w *world) {
 	w.startPicture("layers", streamHandlerCaptions)
 	one, two := w.start(1), w.start(2)
-	// The request always goes to member 1, even if its header names another recipient.
+	// The request always goes to S1, even if its header names another recipient.
 	get := func(stream string, from, to ids.ID) io.ReadCloser {
 		name := stream + "/" + from.String()
 		r := withHeader(request(from, 1, "GET", "/raft/stream/"+name, nil), "X-Raft-To", to.String())
@@ -165,7 +165,7 @@ func playStreamHandler(w *world) {
 	removed := w.start(removedID)
 	removed.addPeer(one)
 	for len(removed.ErrorC) > 0 {
-		w.note("%s: ErrorC: %v", removed.ID, <-removed.ErrorC)
+		w.note("S%s: ErrorC: %v", removed.ID, <-removed.ErrorC)
 	}
 	w.settle()
 	one.draw(removed, "stops")

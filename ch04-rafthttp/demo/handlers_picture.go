@@ -34,9 +34,9 @@ var stepByResponse = map[string]string{
 	"500 failed to process": "raft",
 }
 
-// requestInChinese translates the description of a request, such as "MsgVote from 1 to 2".
+// requestInChinese translates the description of a request, such as "MsgVote from S1 to S2".
 var requestInChinese = strings.NewReplacer(
-	" from ", "，來自成員", " to ", "，送往成員", " index ", "，索引",
+	" from ", "，來自", " to ", "，送往", " index ", "，索引",
 	"version ", "版本", "cluster ", "叢集", "body ", "內容",
 )
 

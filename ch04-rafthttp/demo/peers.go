@@ -12,20 +12,20 @@ import (
 
 var (
 	beforeAddPeer = lang.Text{
-		EN: "1. Member 1 has started, and does not know member 2 yet:",
-		ZH: "1. 成員1已經啟動，但還不認識成員2：",
+		EN: "1. S1 has started, and does not know S2 yet:",
+		ZH: "1. S1已經啟動，但還不認識S2：",
 	}
 	afterAddPeer = lang.Text{
 		EN: "2. Both call AddPeer:",
 		ZH: "2. 雙方都呼叫AddPeer：",
 	}
 	peerIsDown = lang.Text{
-		EN: "3. Member 2 stops, and two seconds pass:",
-		ZH: "3. 成員2停機，接著過了兩秒：",
+		EN: "3. S2 stops, and two seconds pass:",
+		ZH: "3. S2停機，接著過了兩秒：",
 	}
 	afterRemovePeer = lang.Text{
-		EN: "4. Member 1 calls RemovePeer:",
-		ZH: "4. 成員1呼叫RemovePeer：",
+		EN: "4. S1 calls RemovePeer:",
+		ZH: "4. S1呼叫RemovePeer：",
 	}
 )
 
@@ -39,7 +39,7 @@ func playTransporter(w *world) {
 
 	w.Scene(afterAddPeer)
 	w.connect(one, two)
-	w.Show("1: ActivePeers() = %d", one.ActivePeers())
+	w.Show("S1: ActivePeers() = %d", one.ActivePeers())
 	one.draw(two, "connected")
 	one.send(2, heartbeat)
 	one.draw(two, "heartbeat")
@@ -47,7 +47,7 @@ func playTransporter(w *world) {
 	w.Scene(peerIsDown)
 	two.stop()
 	w.pass(2 * time.Second)
-	w.Show("1: ActivePeers() = %d", one.ActivePeers())
+	w.Show("S1: ActivePeers() = %d", one.ActivePeers())
 	one.draw(two, "stopped")
 	one.send(2, appendOf(11))
 	w.frame.Broken = !w.hasNoted("ReportUnreachable")
@@ -61,12 +61,12 @@ func playTransporter(w *world) {
 
 var (
 	noStreams = lang.Text{
-		EN: "1. Member 2 has not added member 1, so there are no streams. It can still respond:",
-		ZH: "1. 成員2還沒有把成員1加為peer，所以沒有stream，但是它仍然可以回覆：",
+		EN: "1. S2 has not added S1, so there are no streams. It can still respond:",
+		ZH: "1. S2還沒有把S1加為peer，所以沒有stream，但是它仍然可以回覆：",
 	}
 	withStreams = lang.Text{
-		EN: "2. Member 2 adds member 1, and opens its streams:",
-		ZH: "2. 成員2把成員1加為peer，並開啟stream：",
+		EN: "2. S2 adds S1, and opens its streams:",
+		ZH: "2. S2把S1加為peer，並開啟stream：",
 	}
 	stuckStream = lang.Text{
 		EN: "3. A write to the msgapp stream does not return, and more messages follow:",
@@ -116,8 +116,8 @@ func playPeer(w *world) {
 
 var (
 	twoURLs = lang.Text{
-		EN: "1. Member 1 has two URLs for member 2. The first one actually belongs to member 3:",
-		ZH: "1. 成員1有成員2的兩個URL，但是在第一個URL回覆的是成員3：",
+		EN: "1. S1 has two URLs for S2. The first one actually belongs to S3:",
+		ZH: "1. S1有S2的兩個URL，但是在第一個URL回覆的是S3：",
 	}
 	overtaking = lang.Text{
 		EN: "2. The request with entry 11 is delayed by a second, but the next one is not:",

@@ -25,7 +25,8 @@ type raftMember struct {
 	storage *raft.MemoryStorage
 	tr      *rafthttp.Transport
 	server  *http.Server
-	stopc   chan struct{}
+	stopc   <-chan struct{}
+	cancel  func() // closes stopc
 	done    sync.WaitGroup
 	ticks   atomic.Bool // whether the node's clock is running
 
@@ -38,10 +39,10 @@ type raftMember struct {
 	words []string
 }
 
-// startRaftMember starts one member of a cluster whose IDs are 1, 2 and 3. It has etcd's default timeouts and,
-// like etcd 3.3, no PreVote.
-func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
-	m := &raftMember{id: id, storage: raft.NewMemoryStorage(), stopc: make(chan struct{})}
+// startRaftMember starts one member of a cluster whose IDs are 1, 2 and 3. It has etcd's default timeouts.
+func startRaftMember(n *memnet.Network, id ids.ID, preVote bool) *raftMember {
+	ctx, cancel := context.WithCancel(context.Background())
+	m := &raftMember{id: id, storage: raft.NewMemoryStorage(), stopc: ctx.Done(), cancel: cancel}
 	peers := []raft.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
 	quiet := slog.New(slog.DiscardHandler)
 	m.node = raft.StartNode(&raft.Config{
@@ -52,6 +53,7 @@ func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 		MaxSizePerMsg:   1 << 20,
 		MaxInflightMsgs: 256,
 		CheckQuorum:     true,
+		PreVote:         preVote,
 		RandIntn:        func(n int) int { return n - 3 }, // makes every run the same
 		Logger:          raft.NewSlogLogger(quiet),
 	}, peers)
@@ -75,8 +77,9 @@ func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 	return m
 }
 
+// stop stops the member. It may be called more than once.
 func (m *raftMember) stop() {
-	close(m.stopc)
+	m.cancel()
 	must(m.server.Close())
 	m.tr.Stop()
 	m.node.Stop()

@@ -3,7 +3,6 @@ package demo
 import (
 	"cmp"
 	"math"
-	"strings"
 
 	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch03-etcdraft/raft"
@@ -52,8 +51,13 @@ type sample struct {
 	Heartbeats int32  `json:"heartbeats"`
 }
 
+// roles holds the names of the raft.StateTypes.
+var roles = []string{"follower", "candidate", "leader", "pre-candidate"}
+
 func (m *raftMember) sample() sample {
 	s := m.node.Status()
-	role := strings.TrimPrefix(s.RaftState.String(), "State")
-	return sample{strings.ToLower(role), s.Term, m.heartbeats.Load()}
+	if s.ID == 0 { // the node has stopped
+		return sample{Role: "down"}
+	}
+	return sample{roles[s.RaftState], s.Term, m.heartbeats.Load()}
 }

@@ -30,7 +30,7 @@ var Scenes = []scene.Scene{
 	{Name: "channels", Section: "4.2.2", Virtual: true, Play: inWorld(playChannels),
 		About: lang.Text{EN: "the cost of requests, a shared queue and dropped messages", ZH: "逐一請求、共用佇列和丟棄訊息的代價"}},
 	{Name: "stall", Section: "4.2.2", Virtual: true, Play: inWorld(playStall),
-		About: lang.Text{EN: "how late messages depose a healthy leader", ZH: "遲到的訊息如何讓健康的Leader下台"}},
+		About: lang.Text{EN: "what late heartbeats do, with and without PreVote", ZH: "心跳遲到的後果，以及PreVote的作用"}},
 	{Name: "pipeline", Section: "4.2.3", Virtual: true, Play: inWorld(playPipeline),
 		About: lang.Text{EN: "a request for each message", ZH: "每個訊息一個請求"}},
 	{Name: "writer", Section: "4.2.4", Virtual: true, Play: inWorld(playWriter),

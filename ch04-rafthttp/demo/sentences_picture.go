@@ -12,8 +12,8 @@ var transporterCaptions = captions{
 		ZH: "兩個成員的傳輸層都已啟動，但還沒有任何peer。",
 	},
 	"unknown": {
-		EN: "Member 1 has no peer 2. The heartbeat is dropped, without a report.",
-		ZH: "成員1沒有peer 2，心跳被丟棄，也沒有回報。",
+		EN: "S1 has no peer S2. The heartbeat is dropped, without a report.",
+		ZH: "S1沒有peer S2，心跳被丟棄，也沒有回報。",
 	},
 	"connected": {
 		EN: "Both have called AddPeer. The streams open, and the peer is active.",
@@ -24,8 +24,8 @@ var transporterCaptions = captions{
 		ZH: "心跳送達，由Process交給raft。",
 	},
 	"stopped": {
-		EN: "Member 2 has stopped. Its streams fail, and the peer is inactive.",
-		ZH: "成員2停機：stream中斷，peer成為inactive。",
+		EN: "S2 has stopped. Its streams fail, and the peer is inactive.",
+		ZH: "S2停機：stream中斷，peer成為inactive。",
 	},
 	"lost": {
 		EN: "The append is lost. It is not sent again, but raft is told.",
@@ -36,27 +36,27 @@ var transporterCaptions = captions{
 		ZH: "追加訊息遺失了，raft卻沒有得到回報。",
 	},
 	"removed": {
-		EN: "After RemovePeer, no channel leads to member 2.",
-		ZH: "RemovePeer之後，沒有任何通道通往成員2。",
+		EN: "After RemovePeer, no channel leads to S2.",
+		ZH: "RemovePeer之後，沒有任何通道通往S2。",
 	},
 }
 
 var peerCaptions = captions{
 	"start": {
-		EN: "Member 1 has four channels to member 2. The streams are not open yet.",
-		ZH: "成員1有四個通道通往成員2，其中兩個stream還沒有開啟。",
+		EN: "S1 has four channels to S2. The streams are not open yet.",
+		ZH: "S1有四個通道通往S2，其中兩個stream還沒有開啟。",
 	},
 	"vote": {
 		EN: "No stream is open, so the vote takes the pipeline.",
 		ZH: "沒有開啟的stream，所以投票請求走pipeline。",
 	},
 	"response": {
-		EN: "Member 2 has no peer 1. It responds through a remote, which has only a pipeline.",
-		ZH: "成員2沒有peer 1，它用remote回覆：只有pipeline。",
+		EN: "S2 has no peer S1. It responds through a remote, which has only a pipeline.",
+		ZH: "S2沒有peer S1，它用remote回覆：只有pipeline。",
 	},
 	"streams": {
-		EN: "Member 2 has opened two streams, to get the messages of member 1.",
-		ZH: "成員2開啟了兩個stream，接收成員1的訊息。",
+		EN: "S2 has opened two streams, to get the messages of S1.",
+		ZH: "S2開啟了兩個stream，接收S1的訊息。",
 	},
 	"both": {
 		EN: "Appends take one stream, heartbeats the other. The pipeline is idle.",
@@ -106,12 +106,12 @@ var channelsCaptions = captions{
 		ZH: "小的追加訊息最後送達，比心跳晚了三秒。",
 	},
 	"before": {
-		EN: "Three raft nodes have the same log. Member 1 leads.",
-		ZH: "三個raft節點的日誌相同，成員1是Leader。",
+		EN: "Three raft nodes have the same log. S1 leads.",
+		ZH: "三個raft節點的日誌相同，S1是Leader。",
 	},
 	"after three writes": {
-		EN: "Member 3 gets nothing. The other two commit three writes.",
-		ZH: "送給成員3的訊息都被丟棄，另外兩個成員提交了三次寫入。",
+		EN: "S2 gets nothing. The other two commit three writes.",
+		ZH: "送給S2的訊息都被丟棄，另外兩個成員提交了三次寫入。",
 	},
 	"one heartbeat later": {
 		EN: "One heartbeat later, raft has sent the three entries again.",
@@ -124,17 +124,37 @@ var channelsCaptions = captions{
 }
 
 var stallCaptions = captions{
-	"0.0s": {
-		EN: "Member 1 leads. From now on, messages to member 2 are held back.",
-		ZH: "成員1是Leader。從現在起，發給成員2的訊息都要排隊。",
+	"plain 0.0s": {
+		EN: "S1 leads. From now on, messages to S2 wait behind a snapshot.",
+		ZH: "S1是Leader。從現在起，發給S2的訊息都排在快照後面。",
 	},
-	"2.0s": {
-		EN: "Member 2 has heard nothing for too long, and starts an election.",
-		ZH: "成員2太久沒有收到訊息，於是發起選舉。",
+	"plain 1.0s": {
+		EN: "S3 gets its heartbeats, while those for S2 pile up.",
+		ZH: "S3照常收到心跳，發給S2的卻越積越多。",
 	},
-	"3.0s": {
-		EN: "The heartbeats arrive. Member 2 replies with its new term, and member 1 steps down.",
-		ZH: "心跳終於送達。成員2在應答中帶上新任期，成員1只好退位。",
+	"plain 1.7s": {
+		EN: "S2 has heard nothing for too long, and starts an election.",
+		ZH: "S2太久沒有收到訊息，於是發起選舉。",
+	},
+	"plain 3.0s": {
+		EN: "The heartbeats arrive. S2 replies with its new term, and S1 steps down.",
+		ZH: "心跳終於送達。S2在應答中帶上新任期，S1只好退位。",
+	},
+	"prevote 1.7s": {
+		EN: "With PreVote, S2 only asks whether it could win, and keeps its term.",
+		ZH: "有了PreVote，S2只是先問問能否當選，任期不變。",
+	},
+	"prevote 3.0s": {
+		EN: "The heartbeats arrive, and S2 follows S1 again.",
+		ZH: "心跳終於送達，S2重新跟隨S1。",
+	},
+	"down 1.0s": {
+		EN: "This time S3 is down, so S1 needs the replies of S2.",
+		ZH: "這一次S3停機了，S1離不開S2的應答。",
+	},
+	"down 2.0s": {
+		EN: "No majority has replied, so S1 steps down.",
+		ZH: "S1得不到多數派的應答，於是主動退位。",
 	},
 }
 
@@ -144,16 +164,16 @@ var pipelineCaptions = captions{
 		ZH: "四個goroutine等著從同一個佇列取訊息。",
 	},
 	"refused": {
-		EN: "The first URL for member 2 is wrong: member 3 answers there, and refuses the vote.",
-		ZH: "成員2的第一個URL有誤：在那裡回覆的是成員3，它拒絕了投票請求。",
+		EN: "The first URL for S2 is wrong: S3 answers there, and refuses the vote.",
+		ZH: "S2的第一個URL有誤：在那裡回覆的是S3，它拒絕了投票請求。",
 	},
 	"next URL": {
 		EN: "The next message takes the second URL, and arrives.",
 		ZH: "下一個訊息改用第二個URL，順利送達。",
 	},
 	"broken": {
-		EN: "The next message goes to member 3 again, and is lost too.",
-		ZH: "下一個訊息又送到成員3，同樣遺失了。",
+		EN: "The next message goes to S3 again, and is lost too.",
+		ZH: "下一個訊息又送到S3，同樣遺失了。",
 	},
 	"overtaken": {
 		EN: "Each append has its own request, so entry 12 overtakes entry 11.",
@@ -214,16 +234,16 @@ var writerCaptions = captions{
 
 var readerCaptions = captions{
 	"refused": {
-		EN: "Member 2 asks for its streams. Member 1 has no such peer: 404.",
-		ZH: "成員2請求stream；成員1沒有這個peer，回覆404。",
+		EN: "S2 asks for its streams. S1 has no such peer: 404.",
+		ZH: "S2請求stream；S1沒有這個peer，回覆404。",
 	},
 	"again": {
-		EN: "Member 2 keeps asking, and the pauses grow to 0.8 seconds.",
-		ZH: "成員2不斷重試，最後每0.8秒一次。",
+		EN: "S2 keeps asking, and the pauses grow to 0.8 seconds.",
+		ZH: "S2不斷重試，最後每0.8秒一次。",
 	},
 	"open": {
-		EN: "Member 1 has added the peer. The response to the GET is the stream.",
-		ZH: "成員1加入了這個peer，GET的回覆就是stream。",
+		EN: "S1 has added the peer. The response to the GET is the stream.",
+		ZH: "S1加入了這個peer，GET的回覆就是stream。",
 	},
 	"idle": {
 		EN: "After twelve seconds without a message, the same streams are open.",
@@ -234,7 +254,7 @@ var readerCaptions = captions{
 		ZH: "網路正常，stream卻每五秒就重新開啟一次。",
 	},
 	"proposals": {
-		EN: "Two proposals wait in member 2. The heartbeat passes them.",
+		EN: "Two proposals wait in S2. The heartbeat passes them.",
 		ZH: "一個提案在Process中等待，下一個排在後面，心跳卻先到了。",
 	},
 	"cut": {
@@ -242,8 +262,8 @@ var readerCaptions = captions{
 		ZH: "網路斷了，兩個成員都不知道。",
 	},
 	"noticed": {
-		EN: "A read of member 2 has timed out. Only now is its peer inactive.",
-		ZH: "成員2的讀取逾時，這時它的peer才成為inactive。",
+		EN: "A read of S2 has timed out. Only now is its peer inactive.",
+		ZH: "S2的讀取逾時，這時它的peer才成為inactive。",
 	},
 }
 
@@ -269,8 +289,8 @@ var snapshotCaptions = captions{
 		ZH: "1000個位元組只保存了600個，雙方卻都以為成功了。",
 	},
 	"stalled": {
-		EN: "Member 3 reads nothing of its snapshot.",
-		ZH: "成員3完全不讀取它的快照。",
+		EN: "S3 reads nothing of its snapshot.",
+		ZH: "S3完全不讀取它的快照。",
 	},
 	"given up": {
 		EN: "After 30 seconds without progress, the sender gives up.",
@@ -284,8 +304,8 @@ var pipelineHandlerCaptions = captions{
 		ZH: "請求通過了所有檢查；204只表示raft收到了訊息。",
 	},
 	"answer": {
-		EN: "Member 2 has no peer 1. It answers at the URL in the request's headers.",
-		ZH: "成員2沒有peer 1，它用請求標頭中的URL回覆。",
+		EN: "S2 has no peer S1. It answers at the URL in the request's headers.",
+		ZH: "S2沒有peer S1，它用請求標頭中的URL回覆。",
 	},
 	"method": {
 		EN: "A message has to come in a POST.",
@@ -304,59 +324,59 @@ var pipelineHandlerCaptions = captions{
 		ZH: "標頭都正確，但位元組ff不是訊息。",
 	},
 	"recipient": {
-		EN: "A heartbeat for member 3 does not reach the raft of member 2.",
-		ZH: "給成員3的心跳，到不了成員2的raft。",
+		EN: "A heartbeat for S3 does not reach the raft of S2.",
+		ZH: "給S3的心跳，到不了S2的raft。",
 	},
 	"broken": {
-		EN: "The heartbeat for member 3 reaches the raft of member 2, which panics.",
-		ZH: "要給成員3的心跳，被交給了成員2的raft，引發panic。",
+		EN: "The heartbeat for S3 reaches the raft of S2, which panics.",
+		ZH: "要給S3的心跳，被交給了S2的raft，引發panic。",
 	},
 	"type": {
 		EN: "MsgHup starts an election. A node sends it only to itself.",
 		ZH: "MsgHup會發起選舉，節點只會把它送給自己。",
 	},
 	"removed": {
-		EN: "Member 9 was removed. The 403 tells it to stop.",
-		ZH: "成員9已經被移除，403告訴它必須停機。",
+		EN: "S9 was removed. The 403 tells it to stop.",
+		ZH: "S9已經被移除，403告訴它必須停機。",
 	},
 }
 
 var streamHandlerCaptions = captions{
 	"heartbeat": {
-		EN: "The heartbeat travels in the response to a GET of member 2.",
-		ZH: "心跳寫在成員2所發GET的回覆之中。",
+		EN: "The heartbeat travels in the response to a GET of S2.",
+		ZH: "心跳寫在S2所發GET的回覆之中。",
 	},
 	"broken": {
-		EN: "Member 2 has closed the stream. The heartbeat is lost on a healthy network.",
-		ZH: "成員2關閉了stream。網路正常，心跳卻遺失了。",
+		EN: "S2 has closed the stream. The heartbeat is lost on a healthy network.",
+		ZH: "S2關閉了stream。網路正常，心跳卻遺失了。",
 	},
 	"path": {
 		EN: "There are only the streams msgapp and message.",
 		ZH: "stream只有msgapp和message兩種。",
 	},
 	"removed": {
-		EN: "Member 9 was removed, which is final: 410.",
-		ZH: "成員9已經被永久移除：410。",
+		EN: "S9 was removed, which is final: 410.",
+		ZH: "S9已經被永久移除：410。",
 	},
 	"unknown": {
-		EN: "Member 7 is only unknown: 404. That may change.",
-		ZH: "成員1只是還不認識成員7：404。以後可能會認識。",
+		EN: "S7 is only unknown: 404. That may change.",
+		ZH: "S1只是還不認識S7：404。以後可能會認識。",
 	},
 	"recipient": {
-		EN: "Member 2 wants member 3, and has reached member 1.",
-		ZH: "成員2要找的是成員3，卻連到了成員1。",
+		EN: "S2 wants S3, and has reached S1.",
+		ZH: "S2要找的是S3，卻連到了S1。",
 	},
 	"accepted": {
-		EN: "Member 3 gets 200 immediately. The response does not end: it is the stream.",
-		ZH: "成員3立刻得到200。這個回覆不會結束，它就是stream。",
+		EN: "S3 gets 200 immediately. The response does not end: it is the stream.",
+		ZH: "S3立刻得到200。這個回覆不會結束，它就是stream。",
 	},
 	"replaced": {
 		EN: "A second GET ends the first response. The heartbeat is in the second.",
 		ZH: "第二個GET結束了第一個回覆，心跳寫在第二個回覆中。",
 	},
 	"stops": {
-		EN: "Member 9 gets no stream, and learns that it was removed.",
-		ZH: "成員9得不到stream，並得知自己已被移除。",
+		EN: "S9 gets no stream, and learns that it was removed.",
+		ZH: "S9得不到stream，並得知自己已被移除。",
 	},
 }
 
@@ -386,22 +406,21 @@ var snapshotHandlerCaptions = captions{
 		ZH: "心跳在這裡被拒絕，什麼也沒有保存。",
 	},
 	"removed": {
-		EN: "Member 9 is refused before a byte of its database is saved.",
-		ZH: "成員9的資料庫還沒有開始保存，請求就被拒絕了。",
+		EN: "S9 is refused before a byte of its database is saved.",
+		ZH: "S9的資料庫還沒有開始保存，請求就被拒絕了。",
 	},
 }
 
 // labels holds the words that appear inside the pictures.
 var labels = map[string]lang.Text{
-	"hint":   {EN: "Step through the scene, and see what becomes of each message.", ZH: "逐步播放，看每個訊息的去向。"},
-	"member": {EN: "Member {}", ZH: "成員{}"},
-	"bytes":  {EN: "{} bytes", ZH: "{}位元組"},
+	"hint":  {EN: "Step through the scene, and see what becomes of each message.", ZH: "逐步播放，看每個訊息的去向。"},
+	"bytes": {EN: "{} bytes", ZH: "{}位元組"},
 
 	// The views "layers", "routes", "workers" and "inbox" use these labels.
 	"server":     {EN: "server and raft", ZH: "伺服器和raft"},
-	"active":     {EN: "peer {} is active", ZH: "peer {}可達"},
-	"inactive":   {EN: "peer {} is inactive", ZH: "peer {}不可達"},
-	"unknown":    {EN: "no peer {}", ZH: "沒有peer {}"},
+	"active":     {EN: "peer S{} is active", ZH: "peer S{}可達"},
+	"inactive":   {EN: "peer S{} is inactive", ZH: "peer S{}不可達"},
+	"unknown":    {EN: "no peer S{}", ZH: "沒有peer S{}"},
 	"down":       {EN: "stopped", ZH: "已停機"},
 	"closed":     {EN: "not open", ZH: "沒有開啟"},
 	"queue":      {EN: "{} in the queue", ZH: "{}條在排隊"},
@@ -419,21 +438,22 @@ var labels = map[string]lang.Text{
 	"blocked":    {EN: "waits for a leader", ZH: "等待Leader"},
 
 	// The views "stall", "burst" and "repair" use these labels.
-	"leader":     {EN: "leader", ZH: "Leader"},
-	"follower":   {EN: "follower", ZH: "Follower"},
-	"candidate":  {EN: "candidate", ZH: "Candidate"},
-	"term":       {EN: "term {}", ZH: "任期{}"},
-	"held":       {EN: "{} heartbeats held back", ZH: "積壓了{}個心跳"},
-	"heard":      {EN: "{} heartbeats received", ZH: "收到{}個心跳"},
-	"late":       {EN: "{} heartbeats arrive together", ZH: "{}個心跳同時送達"},
-	"reply":      {EN: "reply: term {}", ZH: "應答：任期{}"},
-	"backlog":    {EN: "{} MiB waiting", ZH: "{} MiB在排隊"},
-	"delivered":  {EN: "{} MiB arrived", ZH: "已收到{} MiB"},
-	"election":   {EN: "election timeout", ZH: "選舉逾時"},
-	"roundTrips": {EN: "each POST waits for its response", ZH: "每個POST都要等回應"},
-	"requests":   {EN: "{} appends, {} new requests", ZH: "{}個追加訊息，{}個新請求"},
-	"endless":    {EN: "one response that stays open", ZH: "一個不結束的回應"},
-	"progress":   {EN: "sent up to {}, acknowledged up to {}", ZH: "已發到{}，已確認到{}"},
+	"leader":        {EN: "leader", ZH: "Leader"},
+	"follower":      {EN: "follower", ZH: "Follower"},
+	"candidate":     {EN: "candidate", ZH: "Candidate"},
+	"pre-candidate": {EN: "pre-candidate", ZH: "Pre-candidate"},
+	"term":          {EN: "term {}", ZH: "任期{}"},
+	"held":          {EN: "{} heartbeats wait behind the snapshot", ZH: "{}個心跳排在快照後面"},
+	"heard":         {EN: "{} heartbeats received", ZH: "收到{}個心跳"},
+	"late":          {EN: "{} heartbeats arrive together", ZH: "{}個心跳同時送達"},
+	"reply":         {EN: "reply: term {}", ZH: "應答：任期{}"},
+	"backlog":       {EN: "{} MiB waiting", ZH: "{} MiB在排隊"},
+	"delivered":     {EN: "{} MiB arrived", ZH: "已收到{} MiB"},
+	"election":      {EN: "election timeout", ZH: "選舉逾時"},
+	"roundTrips":    {EN: "each POST waits for its response", ZH: "每個POST都要等回應"},
+	"requests":      {EN: "{} appends, {} new requests", ZH: "{}個追加訊息，{}個新請求"},
+	"endless":       {EN: "one response that stays open", ZH: "一個不結束的回應"},
+	"progress":      {EN: "sent up to {}, acknowledged up to {}", ZH: "已發到{}，已確認到{}"},
 
 	// The views "bytes", "dialing" and "transfer" use these labels.
 	"form":     {EN: "form", ZH: "格式"},
@@ -447,7 +467,7 @@ var labels = map[string]lang.Text{
 	"decodes":  {EN: "raft receives", ZH: "對方的raft收到"},
 	"nothing":  {EN: "nothing", ZH: "沒有訊息"},
 	"link":     {EN: "link heartbeat", ZH: "鏈路心跳"},
-	"silence":  {EN: "How long member {} has been waiting for data", ZH: "成員{}已經多久沒有收到資料"},
+	"silence":  {EN: "How long S{} has been waiting for data", ZH: "S{}已經多久沒有收到資料"},
 	"timeout":  {EN: "timeout: 5 s", ZH: "5秒逾時"},
 	"severed":  {EN: "link cut", ZH: "網路中斷"},
 	"database": {EN: "database", ZH: "資料庫"},
@@ -469,9 +489,9 @@ var labels = map[string]lang.Text{
 	"sender":    {EN: "sender", ZH: "傳送方"},
 	"peer":      {EN: "known", ZH: "是否認識"},
 	"save":      {EN: "save", ZH: "保存"},
-	"handles":   {EN: "A request to member {}: ", ZH: "發給成員{}的請求："},
-	"log":       {EN: "The log of member {}", ZH: "成員{}的日誌"},
-	"disk":      {EN: "The disk of member {}", ZH: "成員{}的磁碟"},
+	"handles":   {EN: "A request to S{}: ", ZH: "發給S{}的請求："},
+	"log":       {EN: "The log of S{}", ZH: "S{}的日誌"},
+	"disk":      {EN: "The disk of S{}", ZH: "S{}的磁碟"},
 	"snapshot":  {EN: "snapshot {}", ZH: "快照{}"},
 	"syncing":   {EN: "syncing…", ZH: "正在落盤…"},
 	"pending":   {EN: "no response yet", ZH: "還沒有回應"},

@@ -24,8 +24,8 @@ var (
 		ZH: "2. 資料庫應該有1000個位元組，卻只讀到600個就結束了：",
 	}
 	stalledReceiver = lang.Text{
-		EN: "3. Member 3 accepts the request and does not read its body:",
-		ZH: "3. 成員3接受了請求，卻不讀取body：",
+		EN: "3. S3 accepts the request and does not read its body:",
+		ZH: "3. S3接受了請求，卻不讀取body：",
 	}
 )
 
@@ -81,16 +81,16 @@ func zeros(n int) io.Reader { return bytes.NewReader(make([]byte, n)) }
 
 var (
 	slowSync = lang.Text{
-		EN: "1. Member 1 posts a snapshot. The disk of member 2 needs eight seconds to sync it:",
-		ZH: "1. 成員1送出快照，成員2的磁碟需要八秒才能完成fsync：",
+		EN: "1. S1 posts a snapshot. The disk of S2 needs eight seconds to sync it:",
+		ZH: "1. S1送出快照，S2的磁碟需要八秒才能完成fsync：",
 	}
 	twoSnapshots = lang.Text{
-		EN: "2. Member 1 posts a snapshot while the previous one is still being saved:",
-		ZH: "2. 前一個快照還在保存，成員1又送出一個：",
+		EN: "2. S1 posts a snapshot while the previous one is still being saved:",
+		ZH: "2. 前一個快照還在保存，S1又送出一個：",
 	}
 	badSnapshots = lang.Text{
-		EN: "3. Requests whose database is not saved. Member 9 was removed from the cluster:",
-		ZH: "3. 這些請求的資料庫不會保存。成員9已經從叢集移除：",
+		EN: "3. Requests whose database is not saved. S9 was removed from the cluster:",
+		ZH: "3. 這些請求的資料庫不會保存。S9已經從叢集移除：",
 	}
 )
 
@@ -104,7 +104,7 @@ func playSnapshotHandler(w *world) {
 		w.posted = m
 		body := m.AppendTo(binary.BigEndian.AppendUint64(nil, uint64(m.Size())))
 		body = append(body, make([]byte, 1000)...) // the database
-		w.ask(fmt.Sprintf("%s from %s", describe(m), from), request(from, 2, "POST", "/raft/snapshot", body))
+		w.ask(fmt.Sprintf("%s from S%s", describe(m), from), request(from, 2, "POST", "/raft/snapshot", body))
 	}
 
 	w.Scene(slowSync)

@@ -24,8 +24,8 @@ var (
 		ZH: "3. 兩秒內沒有訊息要送。msgapp stream的內容：",
 	}
 	brokenStream = lang.Text{
-		EN: "4. The connections are reset, and member 2 cannot open new ones:",
-		ZH: "4. 連線被重設，而且成員2無法建立新的連線：",
+		EN: "4. The connections are reset, and S2 cannot open new ones:",
+		ZH: "4. 連線被重設，而且S2無法建立新的連線：",
 	}
 )
 
@@ -78,8 +78,8 @@ func playWriter(w *world) {
 
 var (
 	dialing = lang.Text{
-		EN: "1. Member 2 asks member 1 for a stream. Member 1 adds member 2 only after three seconds:",
-		ZH: "1. 成員2向成員1請求stream，但是成員1三秒後才把成員2加為peer：",
+		EN: "1. S2 asks S1 for a stream. S1 adds S2 only after three seconds:",
+		ZH: "1. S2向S1請求stream，但是S1三秒後才把S2加為peer：",
 	}
 	idleStream = lang.Text{
 		EN: "2. For twelve seconds there is no message:",
@@ -135,10 +135,10 @@ func playReader(w *world) {
 	w.frame.View = "dialing"
 	w.frame.Cut = true
 	one.draw(two, "cut")
-	w.Show("%s  2: ActivePeers() = %d", now(), two.ActivePeers())
+	w.Show("%s  S2: ActivePeers() = %d", now(), two.ActivePeers())
 	for two.ActivePeers() > 0 && time.Since(w.began) < time.Minute {
 		w.pass(100 * time.Millisecond)
 	}
-	w.Show("%s  2: ActivePeers() = %d", now(), two.ActivePeers())
+	w.Show("%s  S2: ActivePeers() = %d", now(), two.ActivePeers())
 	one.draw(two, "noticed")
 }

@@ -90,7 +90,7 @@ func (m *stubMember) send(to ids.ID, msg pb.Message) {
 }
 
 func (m *stubMember) showSent(to ids.ID, what, channel string) {
-	m.w.Show("%s → %s  %s  [%s]", m.ID, to, what, channel)
+	m.w.Show("S%s → S%s  %s  [%s]", m.ID, to, what, channel)
 }
 
 // sendQuietly sends a message without printing anything, and returns the name of the channel (such as a stream or
@@ -129,7 +129,7 @@ func (m *stubMember) Process(ctx context.Context, msg pb.Message) error {
 		return nil
 	}
 	if ctx.Err() == nil {
-		m.w.note("%s: Process(%s)", m.ID, describe(msg))
+		m.w.note("S%s: Process(%s)", m.ID, describe(msg))
 	}
 	if msg.Type == pb.MsgProp {
 		<-ctx.Done()
@@ -141,7 +141,7 @@ func (m *stubMember) IsIDRemoved(id uint64) bool { return ids.ID(id) == removedI
 
 func (m *stubMember) ReportUnreachable(id uint64) {
 	m.reports.Add(1)
-	m.w.note("%s: ReportUnreachable(%d)", m.ID, id)
+	m.w.note("S%s: ReportUnreachable(S%d)", m.ID, id)
 }
 
 func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
@@ -149,7 +149,7 @@ func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	if status == raft.SnapshotFailure {
 		name = "SnapshotFailure"
 	}
-	m.w.note("%s: ReportSnapshot(%d, %s)", m.ID, id, name)
+	m.w.note("S%s: ReportSnapshot(S%d, %s)", m.ID, id, name)
 }
 
 // SaveDBFrom pretends to save a database. It reads the data into memory, sleeps for m.syncTime to simulate an
@@ -161,7 +161,7 @@ func (m *stubMember) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 		m.syncing.Store(true)
 		time.Sleep(m.syncTime)
 		m.syncing.Store(false)
-		m.w.note("%s: SaveDBFrom(index %d) saved %d bytes", m.ID, index, n)
+		m.w.note("S%s: SaveDBFrom(index %d) saved %d bytes", m.ID, index, n)
 	}
 	return n, err
 }

@@ -57,12 +57,12 @@ func sendHeader(w *world, more string) (outcome string) {
 
 var (
 	silentStream = lang.Text{
-		EN: "1. Member 2 reads requests but never responds. Member 1 asks it for a stream:",
-		ZH: "1. 成員2會讀取請求，但是從不回覆。成員1向它請求stream：",
+		EN: "1. S2 reads requests but never responds. S1 asks it for a stream:",
+		ZH: "1. S2會讀取請求，但是從不回覆。S1向它請求stream：",
 	}
 	silentPost = lang.Text{
-		EN: "2. Member 1 posts a message to it:",
-		ZH: "2. 成員1用POST送訊息給它：",
+		EN: "2. S1 posts a message to it:",
+		ZH: "2. S1用POST送訊息給它：",
 	}
 )
 

@@ -10,8 +10,8 @@ import (
 var Tour = scene.Tour{
 	Chapter: "ch04-rafthttp",
 	Opening: lang.Text{
-		EN: "The raft library only says which messages to send. This chapter's transport carries them between the members over HTTP. Below, 1 → 2 is a message from member 1 to member 2, the brackets name the channel that it takes, and Process means that it has reached the receiver's raft node.",
-		ZH: "raft函式庫只決定要送出哪些訊息，真正透過HTTP在成員之間傳遞訊息的是本章的傳輸層。下面的1 → 2表示成員1送給成員2的訊息，方括號裡是它走的通道，Process表示訊息已經交給接收方的raft節點。",
+		EN: "The raft library only says which messages to send. This chapter's transport carries them between the members over HTTP. Below, the members are S1, S2 and S3. An arrow is a message, the brackets name the channel that it takes, and Process means that it has reached the receiver's raft node.",
+		ZH: "raft函式庫只決定要送出哪些訊息，真正透過HTTP在成員之間傳遞訊息的是本章的傳輸層。下面的S1、S2、S3是成員，箭頭表示一條訊息，方括號裡是它走的通道，Process表示訊息已經交給接收方的raft節點。",
 	},
 	Parts: []scene.Part{
 		{
@@ -19,14 +19,14 @@ var Tour = scene.Tour{
 				EN: "The simplest channel is the pipeline, which makes one HTTP request for each message. It works even before two members have set up anything else.",
 				ZH: "最簡單的通道是pipeline，它為每個訊息發出一個HTTP請求。即使兩個成員之間還沒有建立其他通道，它也能使用。",
 			},
-			Scene: "peer 1",
+			Scene: "peer S1",
 		},
 		{
 			Intro: lang.Text{
 				EN: "A request per message is expensive, so members normally use streams, which are HTTP responses that never end. Log entries (MsgApp) have one stream, and heartbeats and votes have another. A snapshot (MsgSnap) comes with a whole database, so it gets a request of its own.",
 				ZH: "每個訊息一個請求的代價太高，所以成員平時使用stream，也就是一直不結束的HTTP回覆。日誌條目（MsgApp）走一個stream，心跳和選票走另一個。快照（MsgSnap）帶著整個資料庫，所以單獨使用一個請求。",
 			},
-			Scene: "peer 2",
+			Scene: "peer S2",
 		},
 		{
 			Intro: lang.Text{

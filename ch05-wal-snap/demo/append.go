@@ -22,9 +22,14 @@ var (
 		EN: "2. The beginning of the file, one record per line:",
 		ZH: "2. 檔案的開頭，一行是一筆記錄：",
 	}
+	appendCrash = lang.Text{
+		EN: "3. The member crashes just after it has saved entry 1. What a restart finds:",
+		ZH: "3. 成員剛存好條目1就當機了，重新啟動時讀到：",
+	}
 )
 
-// playAppend shows which disk calls the log's Save method makes, and then the bytes that it wrote.
+// playAppend shows which disk calls the log's Save method makes, the bytes that it writes, and
+// what is left of them after a crash.
 func playAppend(story lang.Story) error {
 	story.Scene(appendCalls)
 	m := newMember(0, 2*largeSegment)
@@ -54,6 +59,7 @@ func playAppend(story lang.Story) error {
 	}
 
 	one := save("1 entry:", committed(0), []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("to")}})
+	afterOne := m.segment()
 	many := save("100 entries:", committed(1), batch)
 	commit := save("only Commit:", committed(101), nil)
 	save("Term and Vote:", raftpb.HardState{Term: 2, Vote: 3, Commit: 101}, nil)
@@ -69,6 +75,11 @@ func playAppend(story lang.Story) error {
 		}
 		return nil
 	}))
+
+	story.Scene(appendCrash)
+	story.Show("kill -9:   %v", logOf(afterOne.Seen).Restart.Entries)
+	story.Show("power cut: %v", logOf(afterOne.Durable).Restart.Entries)
+
 	check(one == many && commit == "", "a batch costs one sync, and a commit index none")
 	return nil
 }

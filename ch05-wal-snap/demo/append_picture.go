@@ -106,7 +106,7 @@ var (
 		"cache":        {EN: "in the OS cache", ZH: "在系統快取中"},
 		"disk":         {EN: "on disk", ZH: "在磁碟上"},
 		"risk buffer":  {EN: "lost in any crash", ZH: "行程終止就遺失"},
-		"risk written": {EN: "lost if power fails", ZH: "斷電可能遺失"},
+		"risk written": {EN: "at risk if power fails", ZH: "斷電可能遺失"},
 		"killed":       {EN: "process killed", ZH: "行程被終止"},
 		"power":        {EN: "power cut, at worst", ZH: "斷電，最壞的情況"},
 	})

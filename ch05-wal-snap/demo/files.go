@@ -53,12 +53,13 @@ func playFiles(story lang.Story) error {
 		left := m.directory().since(before)
 		found, err := loadSnapshot(m)
 		found = result(found, err)
-		story.Show("%-9s %s", name+":", found)
 
-		sentence := isNeeded
+		output, sentence := story.Detail(), isNeeded
 		if err == nil {
-			sentence = isForgotten
+			output, sentence = story, isForgotten
 		}
+		output.Show("%-9s %s", name+":", found)
+
 		silentLoss := err == nil && found != whole
 		story.Draw("deleted "+name, left.gives("", found, silentLoss), sentence.With(name))
 		check(found != whole, "each file that the purge leaves is needed")

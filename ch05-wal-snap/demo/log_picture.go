@@ -265,6 +265,7 @@ func (f logFrame) sentence() lang.Text {
 }
 
 var (
+	isSaved    = lang.Text{EN: "The log is saved up to entry %d.", ZH: "日誌已經存到條目%d。"}
 	isAppended = lang.Text{
 		EN: "Each entry that is read is added to the end of the log.",
 		ZH: "每讀到一個條目，就把它接在日誌的末尾。",
@@ -331,7 +332,8 @@ var (
 		"index":     {EN: "index {}", ZH: "索引{}"},
 		"replaced":  {EN: "replaced", ZH: "取代舊條目"},
 		"dropped":   {EN: "dropped", ZH: "被丟棄"},
-		"scale":     {EN: "to scale", ZH: "按實際比例"},
+		"file":      {EN: "the file", ZH: "日誌檔案"},
+		"sector":    {EN: "byte 512", ZH: "位置512"},
 		"cut":       {EN: "Power cut at {}", ZH: "寫到{}時斷電"},
 		"flip":      {EN: "Flip a bit in byte {}", ZH: "翻轉位元組{}的一個位元"},
 		"was":       {EN: "should be {}", ZH: "應為 {}"},

@@ -51,6 +51,7 @@ func playRead(story lang.Story) error {
 
 	story.Drawing("log", logWords)
 	showReplaced(story)
+	story.Draw("intact", replayOf(undamagedMember().segment().Seen), isSaved.With(3))
 	showRepair(story, readTorn, "cut", damage{at: sectorBytes, bytes: zeros})
 	showRepair(story, readChanged, "changed", damage{at: entry2Data, bytes: []byte("X")})
 	showLost(story, damage{at: entry2, bytes: zeros})
@@ -63,6 +64,8 @@ func showReplaced(story lang.Story) {
 	story.Scene(readReplaced)
 	m := newMember(0, largeSegment)
 	must(m.startWith(1))
+	story.Draw("saved", replayOf(m.segment().Seen), isSaved.With(1))
+
 	must(m.log.Save(committed(1), []raftpb.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}))
 	story.Draw("appended", replayOf(m.segment().Seen), isAppended)
 

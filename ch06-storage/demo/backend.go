@@ -53,7 +53,7 @@ func playBackend(story lang.Story) error {
 	step("put c=3", batchMerges, func() { s.apply("c", "3", lease.NoLease) })
 	seen, err := old.Range(interval.All(), mvcc.RangeOptions{})
 	must(err)
-	story.Show("a reader that began before this put: %s", pairsOf(seen))
+	story.Detail().Show("a reader that began before this put: %s", pairsOf(seen))
 	picture.draw("older reader", seen, batchOlder)
 	old.End()
 	step("commit", batchCaughtUp, s.Commit)

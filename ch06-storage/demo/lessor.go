@@ -55,6 +55,8 @@ func showChangeOfLeader(story lang.Story) error {
 	c.at(6.5).elect(c.s2)
 	c.show("promote", "S2 is promoted")
 	c.at(6.9).renewAtS1()
+
+	c.story = story.Detail() // until the lease expires
 	c.at(8).renewAtS1()
 	c.at(9).s1.lessor.Demote()
 	c.show("demote", "S1 is back, and demoted")
@@ -62,6 +64,8 @@ func showChangeOfLeader(story lang.Story) error {
 	if err := c.at(17).expireAtS2(); err != nil {
 		return err
 	}
+
+	c.story = story
 	return c.at(17.5).expireAtS2()
 }
 

@@ -157,8 +157,8 @@ func (f leaseFrame) sentence() lang.Text {
 
 var (
 	leaseGranted = lang.Text{
-		EN: "Both members save a lease of %d s. Only the primary sets an expiry.",
-		ZH: "兩個成員都儲存了%d秒的租約，只有primary設定到期時間。",
+		EN: "Both members save a lease of %d s.",
+		ZH: "兩個成員都儲存了%d秒的租約。",
 	}
 	leaseRenewed = lang.Text{
 		EN: "A renewal moves the expiry on S1 to %g. S2 is not told.",

@@ -123,8 +123,8 @@ func compacted(s *storage, before history) (history, lang.Text) {
 
 var (
 	isTransaction = lang.Text{
-		EN: "One transaction puts two keys: one revision, two records.",
-		ZH: "一筆交易寫入兩個鍵：一個revision，兩筆記錄。",
+		EN: "One transaction puts two keys, and gets revision 2.",
+		ZH: "一個交易寫入兩個鍵，得到revision 2。",
 	}
 	isChange = lang.Text{
 		EN: "A put overwrites nothing. It adds a record.",
@@ -173,8 +173,8 @@ var historyWords = map[string]lang.Text{
 	"revision":   {EN: "Revisions", ZH: "各個revision"},
 	"index":      {EN: "Key index", ZH: "鍵索引"},
 	"memory":     {EN: "in memory", ZH: "在記憶體中"},
-	"records":    {EN: "Records", ZH: "記錄"},
-	"bucket":     {EN: "in bbolt", ZH: "在bbolt中"},
+	"records":    {EN: "Changes", ZH: "變更"},
+	"bucket":     {EN: "records in a file", ZH: "檔案中的記錄"},
 	"write":      {EN: "Now: {}", ZH: "現在：{}"},
 	"read":       {EN: "Read at {}", ZH: "在{}讀取"},
 	"compact":    {EN: "Compact at {}", ZH: "在{}壓縮"},

@@ -121,7 +121,7 @@ var (
 		},
 	}
 
-	sizeNote = lang.Text{EN: "%.0f MiB, %.0f in use", ZH: "%.0f MiB，使用%.0f MiB"}
+	sizeNote = lang.Text{EN: "%.0f MiB, %.0f MiB in use", ZH: "%.0f MiB，使用%.0f MiB"}
 )
 
 var sizeWords = map[string]lang.Text{

@@ -122,7 +122,7 @@ type watching struct {
 
 func (w *watching) show(step string) {
 	n := w.store.Watchers()
-	w.story.Show("%-32s  synced %d  unsynced %d  victims %d", step, n.Synced, n.Unsynced, n.Victims)
+	w.story.Show("%-26s  synced %d  unsynced %d  victims %d", step, n.Synced, n.Unsynced, n.Victims)
 }
 
 func (w *watching) put(key string, bytes int) {

@@ -43,7 +43,7 @@ func full(story lang.Story, m *member) error {
 		for _, a := range m.Alarms() {
 			alarms = append(alarms, a.Alarm)
 		}
-		story.Show("%-14s %-27s size=%.0f MiB  alarms=%v", what, response, float64(m.Backend().Size())/mib, alarms)
+		story.Show("%-14s %-20s %.0f MiB  alarms=%v", what, response, float64(m.Backend().Size())/mib, alarms)
 		film.next(response)
 	}
 

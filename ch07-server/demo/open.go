@@ -80,6 +80,6 @@ func showOpening(story lang.Story, m *member, film *film) error {
 }
 
 func showKeys(story lang.Story, m *member) {
-	story.Show("v2: %s", describeV2(m.GetV2("/1/color", false)))
+	story.Detail().Show("v2: %s", describeV2(m.GetV2("/1/color", false)))
 	story.Show("v3: get k=%s", m.get(linearizable))
 }

@@ -80,7 +80,7 @@ func trace(story lang.Story, m *member, kind string) error {
 
 	story.Scene(traceScene, kind)
 	hops = trail.Follow(hops, call)
-	trail.Print(story.Out, story.In, hops)
+	trail.Print(story, hops)
 	if kind == "put" || kind == "get" { // the other kinds do not form a single chain of steps
 		trail.WayOf(kind+" hello", hops).DrawHops(story, "")
 	}

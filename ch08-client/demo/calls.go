@@ -8,6 +8,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch08-client/clientv3"
 )
 
@@ -17,6 +18,9 @@ var (
 	slowScene    = lang.Text{EN: "1. m3 takes 10 s to apply an entry:", ZH: "1. m3套用一個條目需要10秒："}
 	aloneScene   = lang.Text{EN: "2. m3 is cut off from the other members:", ZH: "2. m3與其他成員之間的網路中斷："}
 	turnsScene   = lang.Text{EN: "One client with three endpoints reads nine times:", ZH: "一個客戶端有三個endpoint，連續讀取九次："}
+
+	putTimesOut = lang.Text{EN: "The client sends a put to member m3, and it times out.", ZH: "客戶端把put發給成員m3，結果逾時了。"}
+	readsLeader = lang.Text{EN: "The client reads the key from the leader, m1.", ZH: "客戶端從Leader m1讀取這個鍵。"}
 )
 
 // playAuth enables authentication, and shows which calls succeed with a restricted token and with none.
@@ -53,24 +57,33 @@ func playAuth(c *cluster) {
 // playTimeout shows two puts that fail with the same timeout, although only one of them is lost.
 func playTimeout(c *cluster) {
 	m1, m3 := c.client("client", "m1"), c.client("client", "m3")
+	d := sequence.New(c.Story, watchHint, c.history(m1), lane("m3"), aClient, lane("m1"))
+	draw := func(member, request string, reply any, sentence lang.Text) {
+		d.Draw(request, sequence.Call{From: aClient, To: lane(member), Ask: request, Reply: reply}, sentence)
+	}
 	put := func(key string) {
 		start := time.Now()
 		result := errorOf(m3.Put(c.ctx, key, "1"))
 		c.expect(fmt.Sprintf("m3  put %s=1, after %d s:", key, time.Since(start)/time.Second), result, "timed out")
+		draw("m3", "put "+key+"=1", timeoutReply, putTimesOut)
 	}
 
 	c.Scene(slowScene)
 	c.slowM3.Store(true)
 	put("a")
 	c.expect("m1  get a:", c.get(m1, "a"), "a=1")
+	draw("m1", "get a", "a=1", readsLeader)
 
 	c.Scene(aloneScene)
 	c.Cut("m3")
+	note := lang.Text{EN: "cut off from m1 and m2", ZH: "與m1、m2斷開"}
+	d.Draw("cut", sequence.Call{From: lane("m3"), Note: note, Lost: "party"}, m3IsCut)
 	time.Sleep(10 * time.Second)
 	put("b")
 	c.Heal("m3")
 	time.Sleep(10 * time.Second)
 	c.expect("m1  get b, after m3 is back:", c.get(m1, "b"), "not found")
+	draw("m1", "get b", "not found", readsLeader)
 }
 
 // playEndpoints shows how a client spreads its calls over the members, and avoids a member that stops

@@ -46,7 +46,7 @@ func playFailover(story lang.Story) error {
 		}
 
 		story.Scene(refusedScene)
-		f.picture.begin(aClient, endpoint("e1"), endpoint("e2"), endpoint("e3"))
+		f.picture.begin(aClient, lane("e1"), lane("e2"), lane("e3"))
 		add("x", refused)
 
 		story.Scene(cutScene)
@@ -57,7 +57,7 @@ func playFailover(story lang.Story) error {
 		}
 
 		story.Scene(redirectScene)
-		f.picture.begin(aClient, endpoint("e1"), endpoint("e2"), endpoint("e3"), endpoint(otherHost))
+		f.picture.begin(aClient, lane("e1"), lane("e2"), lane("e3"), lane(otherHost))
 		f.call, f.next = "redirect", redirected
 		return showQueue(ctx, story, keys)
 	})

@@ -178,11 +178,9 @@ var keysSentences = map[string]lang.Text{
 
 // The following declarations draw the "failover" scene.
 
-func endpoint(host string) sequence.Party { return sequence.Named(host, lang.Text{}) }
-
 // attempt draws one request to one endpoint, including the failure f that was injected into it, if any.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {
-	c := sequence.Call{From: aClient, To: endpoint(host), Ask: method}
+	c := sequence.Call{From: aClient, To: lane(host), Ask: method}
 	sentence := faultSentences[f].With(host)
 	if method == http.MethodPost {
 		c.Ask += " " + call // the name of the job

@@ -62,6 +62,7 @@ func drawResult(picture *board.Board, sentence lang.Text, result string, call bo
 var (
 	apiServers = []lang.Text{{EN: "API server 1", ZH: "1號API server"}, {EN: "API server 2", ZH: "2號API server"}}
 
+	serves        = lang.Text{EN: "serves controller %d", ZH: "為%d號控制器服務"}
 	reportsStatus = lang.Text{EN: "reports %s", ZH: "回覆%s"}
 	threePods     = lang.Text{EN: "Each pod is one key in etcd.", ZH: "每個pod是etcd中的一個鍵。"}
 	updatesPod    = lang.Text{

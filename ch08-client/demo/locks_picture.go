@@ -13,13 +13,13 @@ import (
 )
 
 var (
-	theCluster = sequence.Named("etcd", lang.Text{})
-	theSTM     = sequence.Named("STM", lang.Text{})
+	theCluster = lane("etcd")
+	theSTM     = lane("STM")
 )
 
 func contender(name string) sequence.Party {
-	p := sequence.Named(name, lang.Text{})
-	p.Thick = lang.Text{EN: "thinks it has the lock", ZH: "自認持有鎖"}
+	p := lane(name)
+	p.Thick = lang.Text{EN: "got the lock", ZH: "拿到了鎖"}
 	return p
 }
 

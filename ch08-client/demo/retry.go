@@ -49,8 +49,8 @@ func retryWrite(c *cluster, conditional bool) {
 		return a.Txn(c.ctx).If(conditions...).Then(clientv3.OpPut("a", "1")).Commit()
 	}
 
-	laneA, laneB := sequence.Named("A", lang.Text{}), sequence.Named("B", lang.Text{})
-	d := sequence.New(c.Story, watchHint, func() []sequence.Row { return c.history(b) }, laneA, theCluster, laneB)
+	laneA, laneB := lane("A"), lane("B")
+	d := sequence.New(c.Story, watchHint, c.history(b), laneA, theCluster, laneB)
 
 	c.Scene(title)
 	c.slowM3.Store(true)

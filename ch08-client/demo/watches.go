@@ -104,12 +104,12 @@ func playKubernetes(c *cluster) {
 	const pods = "pods/"
 	read := c.put(client, pods+"a", "1")
 	c.put(client, pods+"b", "1")
-	c.put(client, pods+"c", "1")
+	created := c.put(client, pods+"c", "1")
 
 	c.Scene(updateScene, read)
 	picture := board.New(c.Story, "pods", apiServers, c.changes(client))
+	picture.Draw(threePods, board.Call{Note: serves.With(1)}, board.Call{Client: 1, Note: serves.With(2)})
 	picture.PointOut(pods+"a", "resourceVersion")
-	picture.Draw(threePods)
 	update := func(server int, value string) string {
 		r := scene.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"a"), "=", read)).
 			Then(clientv3.OpPut(pods+"a", value)).Commit())
@@ -125,8 +125,9 @@ func playKubernetes(c *cluster) {
 	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
 	picture.PointOut("")
 	picture.Draw(firstPage, board.Call{Request: "get pods/ --limit=2", Response: pairs(first.Kvs...), ReadAt: listed})
-	c.put(client, pods+"c", "2")
-	picture.Draw(podChanges, board.Call{Client: 1, Request: "put pods/c 2"})
+	scene.Get(client.Txn(c.ctx).If(clientv3.Compare(clientv3.ModRevision(pods+"c"), "=", created)).
+		Then(clientv3.OpPut(pods+"c", "2")).Commit())
+	picture.Draw(podChanges, board.Call{Client: 1, Request: fmt.Sprintf("if mod_revision = %d\nput pods/c 2", created)})
 
 	// resume reads the second page and starts the watch, and checks that both give the expected results.
 	resume := func(page, event string) {
@@ -145,6 +146,6 @@ func playKubernetes(c *cluster) {
 	last := c.put(client, "nodes/n", "1")
 	c.Scene(tooOldScene, last)
 	scene.Get(client.Compact(c.ctx, last))
-	picture.Draw(losesPast.With(last), board.Call{Client: 1, Request: fmt.Sprint("put nodes/n 1;\ncompact ", last)})
+	picture.Draw(losesPast.With(last), board.Call{Client: 1, Request: fmt.Sprint("compact ", last)})
 	resume("compacted", "compacted")
 }

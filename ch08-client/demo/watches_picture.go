@@ -19,6 +19,9 @@ var (
 	callerRow  = lang.Text{EN: "Caller got", ZH: "呼叫端收到"}
 )
 
+// lane returns a party of a sequence diagram whose name needs no translation.
+func lane(name string) sequence.Party { return sequence.Named(name, lang.Text{}) }
+
 func change(kv *mvccpb.KeyValue) sequence.Box {
 	return sequence.Box{Text: pairs(kv), Rev: kv.ModRevision}
 }
@@ -101,13 +104,15 @@ var watchSteps = []struct {
 	{"resumed", lang.Text{EN: "The member resends the event from its history. The caller gets each change once.", ZH: "成員從歷史中重送事件，每個修改呼叫端都恰好收到一次。"}},
 }
 
-// history returns a row with one box per revision, showing the change that created that revision.
-func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
-	row := sequence.Row{Name: historyRow}
-	for _, put := range c.changes(observer)().Changes {
-		row.Boxes = append(row.Boxes, sequence.Box{Text: put.Key + "=" + put.Value, Rev: put.Revision})
+// history lets a diagram show a row with one box per revision, which holds the change that created it.
+func (c *cluster) history(observer *clientv3.Client) func() []sequence.Row {
+	return func() []sequence.Row {
+		row := sequence.Row{Name: historyRow}
+		for _, put := range c.changes(observer)().Changes {
+			row.Boxes = append(row.Boxes, sequence.Box{Text: put.Key + "=" + put.Value, Rev: put.Revision})
+		}
+		return []sequence.Row{row}
 	}
-	return []sequence.Row{row}
 }
 
 var (
@@ -116,7 +121,7 @@ var (
 	makesRevision = lang.Text{EN: "A put creates revision %d.", ZH: "一個put產生了revision %d。"}
 	comesTwice    = lang.Text{EN: "The caller gets revision 2 a second time.", ZH: "呼叫端第二次收到revision 2。"}
 
-	beginAtOne = lang.Text{EN: "Two watches on q begin. Each would resume at revision 2.", ZH: "兩個watch開始等待q，重連時都會從revision 2繼續。"}
+	beginAtOne = lang.Text{EN: "The client starts to watch q when the store is at revision 1.", ZH: "客戶端在revision 1時開始watch q。"}
 	movesOn    = lang.Text{EN: "The store moves on to revision %d. Neither watch hears of it.", ZH: "revision增加到%d，兩個watch都不知道。"}
 	isNotified = lang.Text{EN: "Only watch 2 learns that it has missed nothing up to revision 6.", ZH: "只有watch 2得知：到revision 6為止沒有漏掉任何事件。"}
 	losesPast  = lang.Text{EN: "The history now begins at revision %d.", ZH: "歷史現在從revision %d開始。"}

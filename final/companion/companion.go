@@ -140,14 +140,15 @@ func New(o Options) http.Handler {
 	mux.HandleFunc("POST /compile", c.serveCompile)
 
 	routes := map[string]func(*page){
-		"{$}":        c.home,
-		"playground": c.playground,
-		"game":       c.game,
-		"live":       c.live,
-		"contents":   c.contents,
-		"index.json": c.index,
-		"run.json":   c.serveRun,
-		"{path...}":  c.file,
+		"{$}":              c.home,
+		"playground":       c.playground,
+		"game":             c.game,
+		"live":             c.live,
+		"contents":         c.contents,
+		"index.json":       c.index,
+		"conversions.json": serveConversions,
+		"run.json":         c.serveRun,
+		"{path...}":        c.file,
 	}
 	if o.ShowEtcd {
 		mux.HandleFunc("POST /download", c.serveDownload)

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -57,28 +55,20 @@ func (r *pane) JSON() (string, error) {
 type cue struct {
 	moment
 	Sentence, Mark string
+	Parts          string // see walk.Cue
 	Notes          string // one note per line
 	Stop           string // the HTML ID of the walk's section whose code the cue refers to, or ""
 	First, Last    int    // the lines to highlight in that code
 	Exact          bool   // whether the cue names an event, so that the values recorded at its step apply to that code
 }
 
-// playsScript matches a command that plays one of chapter 2's scripts, and optionally a paragraph within it.
-var playsScript = regexp.MustCompile(`^go run \./ch02-raft (\w+)(?: (\d+))?`)
-
 // addPane adds the animation to a walk's page, if the walk has any cues (links to steps of the animation).
-// The animation starts at the script that the walk asks the reader to run, or at the first cue if there is
-// no such script. The english argument is the English version of the walk.
+// The english argument is the English version of the walk.
 func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
-	if len(english.Cues) == 0 || len(english.Runs) == 0 {
+	if len(english.Cues) == 0 {
 		return
 	}
-	beginning := english.Cues[0]
-	if m := playsScript.FindStringSubmatch(english.Runs[0].Command); m != nil {
-		paragraph, _ := strconv.Atoi(m[2]) // 0 if the command has no number
-		beginning = walk.Cue{Script: m[1], Paragraph: max(paragraph, 1)}
-	}
-	first, err := c.findMoment(beginning)
+	first, err := c.findMoment(english.Cues[0])
 	if err != nil {
 		return
 	}
@@ -86,11 +76,13 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	r.Pane = newPane(p)
 	r.Pane.First = &first
 	r.Pane.Bugs = c.bugRuns(p, english)
-	if !isFrames(first.Scene) {
-		scripts := []string{beginning.Script}
-		for _, written := range english.Cues {
+	var scripts []string
+	for _, written := range english.Cues {
+		if written.Paragraph > 0 {
 			scripts = append(scripts, written.Script)
 		}
+	}
+	if scripts != nil {
 		c.offerScripts(p, r.Pane, scripts)
 	}
 
@@ -117,7 +109,7 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 // findCue looks up the step of the animation and the lines of code to which a cue in a walk refers.
 func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 	at, err := c.findMoment(written)
-	found := cue{moment: at, Mark: written.Mark, Exact: written.Event != ""}
+	found := cue{moment: at, Mark: written.Mark, Parts: written.Parts, Exact: written.Event != ""}
 	if err != nil || written.Code.First == "" {
 		return found, err
 	}

@@ -131,8 +131,9 @@ func (c *companion) file(p *page) {
 	}
 }
 
-// firstParagraph captures the paragraph that follows the title of a Markdown page.
-var firstParagraph = regexp.MustCompile(`(?m)^# .*\n\n((?:.+\n)+)`)
+// firstParagraph captures the paragraph that follows the title of a Markdown page. In a lesson, it skips the
+// duration and the first heading.
+var firstParagraph = regexp.MustCompile(`(?m)^# .*\n\n(?:\*.*\n\n## .*\n\n)?((?:.+\n)+)`)
 
 // describe returns the beginning of a Markdown page as plain text, or "" if text is not such a page.
 func describe(text string) string {

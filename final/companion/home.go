@@ -112,6 +112,7 @@ var mapWords = map[string]lang.Text{
 	// These are the buttons and the labels.
 	"command":   {EN: "Command", ZH: "命令"},
 	"send":      {EN: "Send", ZH: "發送"},
+	"skip":      {EN: "Skip ›", ZH: "跳過 ›"},
 	"back":      {EN: "‹ Step back", ZH: "‹ 上一步"},
 	"forward":   {EN: "Next ›", ZH: "下一步 ›"},
 	"notFound":  {EN: "no such key", ZH: "沒有這個鍵"},

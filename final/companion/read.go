@@ -53,8 +53,9 @@ func readBook(project fs.FS, l lang.Language) *book {
 // A reading is a lesson or a walk that has been prepared for the template pages/read.html.
 type reading struct {
 	walk.Walk
-	Number, Subject        string // the two parts of the title, such as "2.2" and the words after it
-	Lesson, Previous, Next link   // the chapter's lesson, and the neighboring pages
+	Number, Subject        string        // the two parts of the title, such as "2.2" and the words after it
+	Lesson, Previous, Next link          // the chapter's lesson, and the neighboring pages
+	Duration               template.HTML // a lesson's introduction, which says how long it takes
 	Parts                  []part
 	Pane                   *pane // nil if the page has no picture
 }
@@ -153,6 +154,7 @@ func (c *companion) read(p *page, at int, text string) {
 		r.Parts = append(r.Parts, c.part(p, w, english, i, chunk))
 	}
 	if w.IsLesson() {
+		r.Duration, r.Parts = r.Parts[0].HTML, r.Parts[1:]
 		c.insertExcerpts(p, &r, english)
 	} else if files := p.needEtcd(); files != nil {
 		c.addVersions(p, &r, files)
@@ -204,9 +206,20 @@ func (c *companion) part(p *page, w, english walk.Walk, i int, chunk walk.Text) 
 		body = excerpt.ReplaceAllString(body, "")
 	}
 	result.Level = levelFor(body)
+	body = strings.ReplaceAll(body, "<!-- no picture -->", `<hr class="no-picture" hidden>`)
+	body = pictured.ReplaceAllString(body, foldedListing.In(p.In))
 	result.HTML = markdown(figure.ReplaceAllString(body, ""))
 	return result
 }
+
+// pictured matches a code block that only repeats what the picture shows, and foldedListing replaces it.
+var (
+	pictured      = regexp.MustCompile("(?s)<!-- pictured -->\n(```.*?\n```)")
+	foldedListing = lang.Text{
+		EN: "<details><summary>The output, which the picture also shows</summary>\n\n$1\n\n</details>",
+		ZH: "<details><summary>展開輸出（內容與圖中相同）</summary>\n\n$1\n\n</details>",
+	}
+)
 
 // insertExcerpts replaces each excerpt comment in a lesson with the current code.
 func (c *companion) insertExcerpts(p *page, r *reading, english walk.Walk) {

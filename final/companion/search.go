@@ -44,6 +44,12 @@ func (c *companion) index(p *page) {
 	_ = json.NewEncoder(p.w).Encode(p.book.index) // fails only if the browser has disconnected
 }
 
+// serveConversions serves the table with which the search converts a query to Simplified Chinese.
+func serveConversions(p *page) {
+	p.w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(p.w).Encode(lang.Conversions()) // fails only if the browser has disconnected
+}
+
 // entries builds the search index.
 func (c *companion) entries(p *page) []entry {
 	if c.Project == nil {

@@ -11,6 +11,7 @@ var paneWords = map[string]lang.Text{
 	"disk":      {EN: "on disk", ZH: "已寫入磁碟"},
 	"memory":    {EN: "in memory", ZH: "只在記憶體"},
 	"holds":     {EN: "invariants hold", ZH: "不變量全部成立"},
+	"timeLeft":  {EN: "time left until an election", ZH: "距離發起選舉的時間"},
 	"timer":     {EN: "election timer", ZH: "選舉計時器"},
 	"earlier":   {EN: "Earlier, at step {}:", ZH: "先前的第{}步："},
 	"later":     {EN: "Next, at step {}:", ZH: "接下來的第{}步："},
@@ -52,6 +53,13 @@ var paneWords = map[string]lang.Text{
 	"networkCut":   {EN: "the network is cut", ZH: "網路中斷"},
 	"noLeader":     {EN: "no leader", ZH: "沒有Leader"},
 	"steps":        {EN: "not to scale →", ZH: "未按比例 →"},
+
+	"hasData":    {EN: "disk with data", ZH: "磁碟完好"},
+	"emptyDisk":  {EN: "empty disk", ZH: "空磁碟"},
+	"hasOrder":   {EN: "has the order", ZH: "有這張訂單"},
+	"lacksOrder": {EN: "never got it", ZH: "沒收到訂單"},
+	"price":      {EN: "tea: 98.00", ZH: "茶葉：98.00"},
+	"wrongPrice": {EN: "tea: 18.00", ZH: "茶葉：18.00"},
 
 	"thisRun":       {EN: "this run", ZH: "本次執行"},
 	"sketch":        {EN: "a sketch", ZH: "示意圖"},

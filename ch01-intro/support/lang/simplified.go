@@ -29,6 +29,19 @@ func Simplify(traditional string) string {
 	return simplified
 }
 
+// Conversions returns the tables of [Simplify], which replaces the longest key that matches with its value.
+func Conversions() map[string]string {
+	table := map[string]string{}
+	for _, group := range entries() {
+		for _, e := range slices.Backward(group) { // of two equal keys, the earlier one wins
+			if e.to != twoMeanings {
+				table[e.from] = e.to
+			}
+		}
+	}
+	return table
+}
+
 // Unsettled returns the parts of a text that [Simplify] cannot convert reliably. These are unknown
 // characters, and ambiguous words that are not part of a longer phrase in the tables.
 func Unsettled(traditional string) []string {

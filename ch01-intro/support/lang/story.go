@@ -12,6 +12,16 @@ type Story struct {
 	Out     io.Writer
 	In      Language
 	Picture *Picture // collects the frames of the animation; nil if no animation is needed
+	Brief   bool     // whether to omit what is printed through [Story.Detail]
+}
+
+// Detail returns a Story for output that a lesson does not show. It prints nothing if s is brief.
+// Do not begin a section with it, because the paragraphs of the output would change their numbers.
+func (s Story) Detail() Story {
+	if s.Brief {
+		s.Out = io.Discard
+	}
+	return s
 }
 
 const indent = "   "

@@ -59,7 +59,7 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 	}
 
 	var whole strings.Builder
-	Must(s.Play(lang.Story{Out: &whole, In: story.In}))
+	Must(s.Play(lang.Story{Out: &whole, In: story.In, Brief: story.Brief}))
 	all := strings.Split(strings.Trim(whole.String(), "\n"), "\n\n")
 	for _, n := range paragraphs {
 		if n < 1 || n > len(all) {

@@ -5,7 +5,8 @@
 //	go run ./ch05-wal-snap                    # play a few scenes with narration (see Tour)
 //	go run ./ch05-wal-snap list               # list the scenes
 //	go run ./ch05-wal-snap create -lang en    # play one scene
-//	go run ./ch02-raft replication 1 2        # print only these paragraphs of a scene
+//	go run ./ch02-raft replication 1 2        # print only the main lines of these paragraphs
+//	go run ./ch02-raft replication 1 2 -v     # print all their lines
 //	go run ./ch06-storage mvcc -frames        # print a scene's animation (see lang.Picture)
 //	go run ./ch05-wal-snap sim -seeds 100     # run a tool, which has its own flags
 //
@@ -56,6 +57,7 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	flags.SetOutput(io.Discard)
 	language := lang.Flag(flags)
 	frames := flags.Bool("frames", false, "")
+	verbose := flags.Bool("v", false, "")
 	err := flags.Parse(args)
 
 	name := flags.Arg(0)
@@ -75,7 +77,7 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 		err = flags.Parse(rest)
 	}
 
-	out := lang.Story{Out: stdout, In: *language}
+	out := lang.Story{Out: stdout, In: *language, Brief: paragraphs != nil && !*verbose}
 	problems := lang.Story{Out: stderr, In: *language}
 	switch {
 	case name == "list" || name == "help" || errors.Is(err, flag.ErrHelp):
@@ -115,8 +117,8 @@ func cutNumbers(args []string) (numbers []int, rest []string) {
 
 var (
 	usage = lang.Text{
-		EN: "With no arguments, this plays the chapter's tour. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one scene, give its name, optionally followed by the numbers of the paragraphs to print:",
-		ZH: "不加名稱時，執行本章的導覽。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示輸出中的那幾段。可以加上的名稱：",
+		EN: "With no arguments, this plays the chapter's tour. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one scene, give its name. Add numbers to print only the main lines of those paragraphs,\nand -v to print all their lines:",
+		ZH: "不加名稱時，執行本章的導覽。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示那幾段的主要內容；再加-v，則顯示那幾段的全部內容。可以加上的名稱：",
 	}
 	wrongFlag = lang.Text{EN: "Invalid flag: %v", ZH: "參數有誤：%v"}
 	noScene   = lang.Text{EN: "%q is not recognized. Choose one of the names above.", ZH: "無法理解%q：請指定上面的一個名稱。"}

@@ -11,9 +11,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Cue links a paragraph of a walk to a moment in an animation. The web pages in final/companion show
-// that moment while the user is reading the paragraph. A cue is written after its paragraph, as an
-// HTML comment in one of two forms:
+// A Cue links a paragraph of a walk to a moment in an animation. The web pages in final/companion play to
+// that moment when the user reaches the paragraph, and stay there until the next cue. Before a section's first
+// cue, they show the state from which it will play. A cue is written after its paragraph, as an HTML
+// comment in one of two forms:
 //
 //	<!-- cue: Two of three have entry 2. | replication 2 | S1 commits up to 2 | 2/t1 | first text … last text -->
 //	<!-- cue: The oldest record stays. | mvcc | compact 5 | 2.0 | first text … last text -->
@@ -47,6 +48,11 @@ type Cue struct {
 	// raftstage.js lists the views. For any other scene, the meaning depends on the animation.
 	Mark string
 
+	// Parts names the parts of the picture that the page hides, by their CSS classes. They are written after
+	// the mark, as in "S1 +term -match". A part with a plus is hidden until the reader reaches this cue, and
+	// a part with a minus is hidden on the whole page.
+	Parts string
+
 	Code Span // lines of code to highlight; see Walk.LinesOf
 	Line int  // line number of the comment
 
@@ -61,6 +67,7 @@ var (
 
 	cueMoment = regexp.MustCompile(`^([\w-]+)(?: ([1-9]\d?))?( without)?$`)
 	cueNote   = regexp.MustCompile(`^S\d: \S`)
+	cueParts  = regexp.MustCompile(`((^| )[+-][a-z][a-z-]*)+$`)
 	cueMark   = regexp.MustCompile(`^(S\d|\d+/t\d+|)((^| )[a-z]+)?$`)
 )
 
@@ -70,7 +77,9 @@ func (r *reader) cue(isFigure bool, text string, line int) {
 	for n, part := range strings.SplitN(text, "|", len(parts)) {
 		parts[n] = strings.TrimSpace(part)
 	}
-	c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Code: parseSpan(parts[4]), Line: line}
+	c := Cue{Sentence: parts[0], Event: parts[2], Code: parseSpan(parts[4]), Line: line}
+	c.Mark = cueParts.ReplaceAllString(parts[3], "")
+	c.Parts = strings.TrimSpace(cueParts.FindString(parts[3]))
 	if isFigure {
 		c.Figure = r.nextFigure()
 	}

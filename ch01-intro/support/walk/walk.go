@@ -19,9 +19,9 @@
 //	## How this project differs from etcd          is shown folded
 //	## Think                                       numbered questions, each followed by its answer in <details>
 //
-// A lesson is a chapter's README. It tells one story from start to finish, so its sections may have
-// any headings. Instead of stops, it shows code with a comment of this form, which the Chinese
-// version shortens to <!-- excerpt -->:
+// A lesson is a chapter's README. Its introduction says only how long it takes. It tells one story from
+// start to finish, so its sections may have any headings. Instead of stops, it shows code with a comment
+// of this form, which the Chinese version shortens to <!-- excerpt -->:
 //
 //	<!-- excerpt: paper/log.go Server.commit | first text … last text | first text … last text -->
 //
@@ -33,6 +33,10 @@
 //   - Any other unmarked block is a piece of the output of the nearest command above it. In it, "…"
 //     stands for omitted lines or text.
 //   - A block marked "text" holds a diagram or a sketch, and is not checked.
+//
+// If a block only repeats what the picture shows, put <!-- pictured --> on the line above it. The web
+// pages then fold it. If a lesson moves on to something that no picture shows, put <!-- no picture -->
+// after that paragraph. The picture is then hidden until the next cue.
 //
 // At a stop, the web pages show etcd's code by default. If the stop links to a line of it, the link's text
 // appears as a note next to that line, so it should say what the line does.

@@ -13,7 +13,8 @@
 //	…
 //
 // Comments are written in two languages (see [In]). A script that does not begin with a cluster
-// command gets three servers with the default settings.
+// command gets three servers with the default settings. A line of output that is written after "~ "
+// is a detail, which [Print] omits from a brief story.
 //
 // In the following list of commands, N is a server and brackets mark optional arguments. A FILTER is
 // any combination of n=COUNT, from=N, to=N, kind=NAME and seq=NUMBER.
@@ -63,6 +64,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -140,6 +142,27 @@ func Replay(script string, play func(commands string) (string, error)) (output s
 	return out.String(), errors.Join(problems...)
 }
 
+// Print prints the output that [Replay] returned for script. For a brief story, it omits the comments, the
+// commands and the details, so that only the main events remain.
+func Print(story lang.Story, script, output string) {
+	written := strings.Split(script, "\n\n")
+	for i, paragraph := range strings.Split(output, "\n\n") {
+		lines := strings.Split(strings.TrimSpace(paragraph), "\n")
+		if dashes := slices.Index(lines, "----"); story.Brief && dashes >= 0 {
+			lines = slices.DeleteFunc(lines[dashes+1:], func(line string) bool {
+				return i < len(written) && strings.Contains(written[i]+"\n", "\n"+detail+line+"\n")
+			})
+		}
+		for _, line := range lines {
+			fmt.Fprintln(story.Out, strings.Join(lang.Fold(line, 100), "\n   "))
+		}
+		fmt.Fprintln(story.Out)
+	}
+}
+
+// detail is the prefix of a line of output that is a detail.
+const detail = "~ "
+
 // A block is a group of commands, with the comment before it and the output after it.
 type block struct {
 	comment  string // includes any empty lines
@@ -157,7 +180,7 @@ func blocks(script string) []block {
 		text := strings.TrimRight(line, "\r\n")
 		switch {
 		case inOutput && text != "":
-			b.output += text + "\n"
+			b.output += strings.TrimPrefix(text, detail) + "\n"
 		case inOutput:
 			list = append(list, b)
 			b = block{comment: "\n"}

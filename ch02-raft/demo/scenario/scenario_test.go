@@ -22,6 +22,9 @@ func TestScripts(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s: %v", d.Pos, err)
 			}
+			if output == strings.ReplaceAll("\n"+d.Expected, "\n"+detail, "\n")[1:] {
+				return d.Expected // keep the marks of the details
+			}
 			return output
 		})
 	})
@@ -35,10 +38,23 @@ func TestRunReproducesTheRecordedScript(t *testing.T) {
 		require.NoError(t, err)
 		output, err := Run(paperengine.Engine{}, text)
 		require.NoError(t, err, name)
+		text = strings.ReplaceAll(text, "\n"+detail, "\n")
 		require.Equal(t, strings.TrimRight(text, "\n"), strings.TrimRight(output, "\n"), name)
 	}
 	_, err := Text("nothing")
 	require.ErrorContains(t, err, `there is no script "nothing"; there are `)
+}
+
+func TestABriefStoryPrintsOnlyTheMainEvents(t *testing.T) {
+	const script = "# Two nodes fail.\ncrash 2\ncrash 3\n----\n~ S2 crashes\nS3 crashes\n"
+	output, err := Run(paperengine.Engine{}, script)
+	require.NoError(t, err)
+
+	var brief, whole strings.Builder
+	Print(lang.Story{Out: &brief, Brief: true}, script, output)
+	Print(lang.Story{Out: &whole}, script, output)
+	require.Equal(t, "S3 crashes\n\n", brief.String())
+	require.Equal(t, "# Two nodes fail.\ncrash 2\ncrash 3\n----\nS2 crashes\nS3 crashes\n\n", whole.String())
 }
 
 // The comments of a script are complete in both languages.

@@ -82,6 +82,11 @@ func (c *cluster) run(verb string, args scenario.Words) error {
 		for _, id := range c.ids {
 			c.members[id].showLine()
 		}
+	case "logs":
+		for _, id := range c.ids {
+			fmt.Fprint(c.out, name(id))
+			c.members[id].showEntries(true)
+		}
 	default:
 		return c.runAt(args.Number(0), verb, args[1:])
 	}

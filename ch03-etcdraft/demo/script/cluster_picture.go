@@ -410,6 +410,7 @@ var overviewWords = map[string]lang.Text{
 	},
 	"index":      {EN: "Index", ZH: "索引"},
 	"snapshot":   {EN: "snapshot", ZH: "快照"},
+	"inFlight":   {EN: "in flight", ZH: "在途"},
 	"paused":     {EN: "paused", ZH: "已暫停"},
 	"vote":       {EN: "vote", ZH: "選票"},
 	"no":         {EN: "no", ZH: "拒絕"},

@@ -25,6 +25,7 @@ var views = map[string]view{
 	"unstable":              {member: 3},
 	"raftlog":               {member: 1},
 	"log_conflict":          {topic: "progress"},
+	"slow_follower":         {topic: "progress"},
 	"lost_messages":         {topic: "progress"},
 	"snapshot_catch_up":     {topic: "progress"},
 	"roles":                 {topic: "inputs"},
@@ -32,6 +33,7 @@ var views = map[string]view{
 	"election_prevote":      {topic: "leases"},
 	"read_index_rounds":     {topic: "reads"},
 	"late_response":         {topic: "reads"},
+	"dead_machine":          {topic: "voters"},
 	"two_changes":           {topic: "voters"},
 	"learner_promotion":     {topic: "voters"},
 	"joint_change_explicit": {topic: "voters"},
@@ -118,18 +120,18 @@ type Box [3]any
 func Boxes(entries []pb.Entry) []Box {
 	all := []Box{}
 	for _, e := range entries {
-		text := string(e.Data)
-		if e.Type != pb.EntryNormal {
-			text = changeLabel(e)
-		}
-		all = append(all, Box{e.Index, e.Term, text})
+		all = append(all, Box{e.Index, e.Term, label(e)})
 	}
 	return all
 }
 
-// changeLabel returns a label such as "+S4" or "−S2" for an entry that adds, promotes or removes a single member.
-// Any other configuration change is labeled "conf".
-func changeLabel(e pb.Entry) string {
+// label returns the data of an ordinary entry, and a label such as "+S4" or "−S2" for an entry that adds, promotes
+// or removes a single member. Any other configuration change is labeled "conf".
+func label(e pb.Entry) string {
+	if e.Type == pb.EntryNormal {
+		return string(e.Data)
+	}
+
 	changes := strings.Fields(raft.DescribeEntry(e))[2:] // skip the position and the type
 	if len(changes) != 1 {
 		return "conf"

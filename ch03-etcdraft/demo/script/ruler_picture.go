@@ -305,7 +305,7 @@ var RulerWords = map[string]lang.Text{
 	"index":     {EN: "Index", ZH: "索引"},
 	"of":        {EN: "at {}", ZH: "節點{}"},
 	"memory":    {EN: "in memory", ZH: "在記憶體中"},
-	"saved":     {EN: "copy of the disk", ZH: "磁碟內容的副本"},
+	"saved":     {EN: "saved", ZH: "已保存"},
 	"counted":   {EN: "Counted", ZH: "已經計入"},
 	"delivered": {EN: "Delivered", ZH: "本次交付"},
 	"counter":   {EN: "counter = {}", ZH: "計數器 = {}"},

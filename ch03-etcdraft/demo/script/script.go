@@ -48,6 +48,7 @@
 //	restart N                 restart N from what is on its disk
 //	progress N                print the leader N's view of each member
 //	members                   print each member's role, term, vote, leader and log
+//	logs                      print only the logs, with the contents of the entries
 //
 // The options are prevote, checkquorum, stepdown, applied=INDEX, window=MESSAGES, msgsize=BYTES,
 // page=BYTES and uncommitted=BYTES. A command whose last word is "quietly" prints nothing.
@@ -67,18 +68,21 @@ import (
 //go:embed testdata
 var files embed.FS
 
-// Play runs the named script. It returns the text of the script, with the comments in the story's language and
-// the output that this run produced. If the script has a drawing, Play adds the frames to the story. Play returns
-// an error if a command is invalid or if the output differs from what the script expects.
-func Play(story lang.Story, name string) (output string, err error) {
+// Play runs the named script, and prints it with the output that this run produced (see [scenario.Print]). If the
+// script has a drawing, Play adds the frames to the story. Play returns an error if a command is invalid or if the
+// output differs from what the script expects.
+func Play(story lang.Story, name string) error {
 	text, err := files.ReadFile("testdata/" + name + ".txt")
 	if err != nil {
-		return "", err
+		return err
 	}
 
 	p := newPlayer()
 	p.painter = newPainter(story, name)
-	return scenario.Replay(scenario.In(string(text), story.In), p.play)
+	script := scenario.In(string(text), story.In)
+	output, err := scenario.Replay(script, p.play)
+	scenario.Print(story, script, output)
+	return err
 }
 
 // A player executes a script's commands, either on a single member or on a cluster.

@@ -33,10 +33,13 @@ func TestPlayGivesTheRecordedScriptInBothLanguages(t *testing.T) {
 		name := strings.TrimSuffix(file.Name(), ".txt")
 		var steps []string
 		for _, l := range []lang.Language{lang.English, lang.Traditional} {
-			output, err := Play(lang.Story{In: l}, name)
-			require.NoError(t, err, name)
-			require.Equal(t, scriptText(t, name, l), output, name)
-			steps = append(steps, comment.ReplaceAllString(output, "#\n"))
+			var output strings.Builder
+			require.NoError(t, Play(lang.Story{Out: &output, In: l}, name), name)
+
+			// Long lines are wrapped, and details lose their marks.
+			withoutMarks := strings.ReplaceAll(scriptText(t, name, l), "\n~ ", "\n")
+			require.Equal(t, strings.Join(strings.Fields(withoutMarks), ""), strings.Join(strings.Fields(output.String()), ""), name)
+			steps = append(steps, comment.ReplaceAllString(withoutMarks, "#\n"))
 		}
 		require.Equal(t, steps[0], steps[1], name)
 	}

@@ -46,18 +46,25 @@ func (m *member) showProgress() {
 	fmt.Fprint(m.out, all)
 }
 
-// showLine prints the member's state on one line. A "|" among the log entries marks the commit index.
+// showLine prints the member's state on one line.
 func (m *member) showLine() {
-	s, log := m.node.BasicStatus(), m.node.LogStatus()
+	s := m.node.BasicStatus()
 	fmt.Fprintf(m.out, "S%d %-17s term %d vote %-2s lead %-2s log",
 		s.ID, s.RaftState, s.Term, name(s.Vote), name(s.Lead))
+	m.showEntries(false)
+}
+
+// showEntries prints the member's log and ends the line. A "|" among the entries marks the commit index.
+func (m *member) showEntries(withContents bool) {
+	log := m.node.LogStatus()
 	for i := log.First - 1; i <= log.Last; i++ {
 		if e, kept := m.node.EntryAt(i); kept {
 			fmt.Fprintf(m.out, " %d/t%d", i, e.Term)
+			fmt.Fprint(m.out, mark(withContents && len(e.Data) > 0, ":"+label(e)))
 		} else if i > 0 {
 			fmt.Fprintf(m.out, " [..%d]", i)
 		}
-		fmt.Fprint(m.out, mark(i == s.Commit, " |"))
+		fmt.Fprint(m.out, mark(i == m.node.BasicStatus().Commit, " |"))
 	}
 	fmt.Fprintln(m.out)
 }

@@ -41,6 +41,8 @@ func runExperiments(t *testing.T, flags ...string) {
 
 	for chapter, check := range map[string]func(*experiment){
 		"ch02-raft":     killTwoLeaders,
+		"ch03-etcdraft": addAnUnreachableLearner,
+		"ch04-rafthttp": cutOffAMember,
 		"ch05-wal-snap": killAllMembers,
 		"ch06-storage":  shrinkTheDatabase,
 		"ch07-server":   readFromACutOffMember,
@@ -67,6 +69,37 @@ func killTwoLeaders(e *experiment) {
 
 	e.typeNext(`is starting`)
 	require.Equal(e.t, "6", e.readNext())
+}
+
+func addAnUnreachableLearner(e *experiment) {
+	// A cluster refuses new members until it has been connected for five seconds.
+	add := e.next()
+	var added []string
+	for begin := time.Now(); added == nil; time.Sleep(time.Second) {
+		require.Less(e.t, time.Since(begin), patience, "the learner was never added")
+		p := e.launch(add)
+		<-p.Done()
+		added = regexp.MustCompile(`Member +([0-9a-f]+) added`).FindStringSubmatch(p.Log())
+	}
+
+	promote := e.launch(strings.Replace(e.next(), "ID", added[1], 1))
+	e.awaitOutput(promote, `can only promote a learner member which is in sync with leader`)
+	e.typeNext(`was killed`)
+	e.typeNext(`]\nOK`)
+}
+
+func cutOffAMember(e *experiment) {
+	e.cluster.await(`is the leader`)
+	e.typeNext(`m3 is disconnected`)
+	time.Sleep(10 * time.Second) // as the lesson says
+	log := e.typeNext(`(?s).*became (pre-)?candidate.*`)
+	e.typeNext(`m3 is connected again`)
+
+	// Today's etcd uses PreVote, and words its log differently.
+	if usesPreVote := log[1] != ""; !usesPreVote {
+		require.Regexp(e.t, `lost a stream from a peer.*i/o timeout`, log[0])
+		e.cluster.await(`(?s)m3 is connected again.*leader.*\(term \d+\)`)
+	}
 }
 
 func killAllMembers(e *experiment) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/localcluster"
@@ -31,7 +32,7 @@ func showTrace(s *screen, t requestTrace) {
 	}
 
 	var out strings.Builder
-	trail.Print(&out, s.in, t.hops)
+	trail.Print(lang.Story{Out: &out, In: s.in}, t.hops)
 	s.say(traceHeading, t.typed)
 	s.show(out.String())
 }

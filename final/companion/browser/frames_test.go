@@ -102,7 +102,7 @@ func TestALectureNeedsOnlyThePicture(t *testing.T) {
 	b.waitSentence("")
 	b.press("p" + kb.PageDown + kb.PageDown)
 	b.waitSentence("Both puts of the transaction")
-	b.waitStep(0)
+	b.waitFor(`location.search.endsWith("step=0&present")`)
 	b.open(b.address())
 	b.waitFor(`$(".stage text") && !$(".walk").checkVisibility() && $(".stage").getBoundingClientRect().width > 1300`)
 	b.press(kb.Escape)

@@ -68,6 +68,18 @@ func TestTheFrontDoorOfARunningCluster(t *testing.T) {
 		b.waitFor(`$$(".stage .follower").length === 2`) // the killed member is back
 	})
 
+	t.Run("the animation can be skipped", func(t *testing.T) {
+		b := openFrontDoor(t, cluster)
+		b.allowMotion()
+		b.typeIntoTheMap("put a 1")
+		b.pressUntil("#tour form button", ".stage .motion")
+
+		// Timers would have to fire for the animation to end by itself.
+		eval[any](b, `window.setTimeout = () => {}`)
+		b.click("#skip")
+		b.waitSentence("etcd says OK")
+	})
+
 	t.Run("the put fails", func(t *testing.T) {
 		b := openFrontDoor(t, cluster)
 		for line, message := range map[string]string{

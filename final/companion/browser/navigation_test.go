@@ -78,6 +78,7 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"lease", "6.2.3 The lessor"},
 			{"elction", "2.1 Leader election"},
 			{"how does log replication work?", "2.2 Log replication"},
+			{"lesae", "6.2.3 The lessor"},
 			{"read idnex", "3.1.5d"},
 			{"torn write", "5.1.3 Reading the log"},
 			{"context deadline exceeded", "context deadline exceeded"},
@@ -98,6 +99,8 @@ func TestTheFirstSearchResultIsTheRightOne(t *testing.T) {
 			{"数据库文件太大", "数据库文件为什么不会变小"},
 			{"备份恢复", "从备份恢复，为什么"},
 			{"日志复值", "2.2 日志复制"},
+			{"腦裂", "etcd会出现脑裂吗"},
+			{"資料庫檔案太大", "数据库文件为什么不会变小"},
 		},
 	} {
 		b := newTab(t, pages)

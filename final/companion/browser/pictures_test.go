@@ -65,7 +65,10 @@ func (b *tab) drawFigures(walks []walk.Walk) map[string]string {
 		}
 		b.open(fmt.Sprintf("/%s/%s", w.In, w.File()))
 		b.waitSentence("")
-		eval[any](b, `$(".stage").style.cssText = "flex: none; width: 840px; height: 400px"`)
+		eval[any](b, `(sheet => {
+			sheet.replaceSync("#pane .stage { flex: none; width: 840px; height: 400px }");
+			document.adoptedStyleSheets.push(sheet);
+		})(new CSSStyleSheet())`)
 
 		for i, cue := range w.Cues {
 			if cue.Figure == "" {

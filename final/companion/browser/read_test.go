@@ -106,7 +106,7 @@ func TestAWalkCanBeReadWithoutJavaScript(t *testing.T) {
 	command(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 	for _, address := range []string{aWalk, "/en/ch02-raft/book/en/2.2.md"} {
 		b.open(address)
-		require.False(t, eval[bool](b, `!!$(".moving")`), "a script has run")
+		require.False(t, eval[bool](b, `!!$("section.here")`), "a script has run")
 		for _, part := range []string{"#try .command", "#stop1 p", "#stop1 .source", "#think summary"} {
 			assert.True(t, eval[bool](b, fmt.Sprintf(`$(%q).checkVisibility()`, part)), "%s of %s", part, address)
 		}

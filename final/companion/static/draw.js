@@ -201,7 +201,9 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
       onpointermove=${drag}
     >
       <rect class="handle" ...${pill} />
-      <text x=${center} y=${y + 5} class="mid">‹ ${label} ›</text>
+      <text x=${center} y=${y + 5} class="mid">
+        <tspan class="control">${"‹ "}</tspan>${label}<tspan class="control">${" ›"}</tspan>
+      </text>
     </g>
   `;
 }
@@ -218,7 +220,7 @@ export function Steps({ frames, step, left, width, say, go }) {
 
   return html`
     <${Part} y=${y + 5} name=${say("step")} />
-    <path class="thin" d="M${stops[0].x} ${y}H${stops.at(-1).x}${ticks}" />
+    <path class="thin control" d="M${stops[0].x} ${y}H${stops.at(-1).x}${ticks}" />
     <${Handle} ...${handle} ...${{ stops, width, step, go }} />
   `;
 }

@@ -65,7 +65,7 @@ function lineOf(link) {
 }
 
 const lines = new Map();
-for (const link of $$(".walk :is(p, li, td) > a, .walk p > * > a")) {
+for (const link of $$("section :is(p, li, td) > a, section p > * > a")) {
   const line = lineOf(link);
   if (line && !link.closest("blockquote")) lines.set(link, line);
 }

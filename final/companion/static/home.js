@@ -9,7 +9,7 @@ import { recordedCluster, runningCluster } from "./home-cluster.js";
 import { layout } from "./home-layout.js";
 import { TheMap, stations } from "./home-map.js";
 import { Refusal } from "./live-ask.js";
-import { move, prefersStill } from "./motion.js";
+import { move, prefersStill, stopMotion } from "./motion.js";
 import { linkTo } from "./server.js";
 
 // See frontDoor in home.go.
@@ -53,13 +53,29 @@ function set(change) {
   render(html`<${Tour} />`, $("#tour"));
 }
 
-// show animates a change, and then leaves the reader some time for its sentence.
+// show animates a change, and then leaves the reader some time for its sentence. If the reader is
+// skipping the animation, it does neither.
 async function show(change, pauseMillis = 550) {
+  if (state.skipping) return set(change);
+
   await move($(".stage"), () => {
     set(change);
     if (state.busy) $(".stage .marked")?.scrollIntoView({ block: "nearest" });
   });
-  if (!prefersStill()) await new Promise(resolve => setTimeout(resolve, pauseMillis));
+  if (prefersStill() || state.skipping) return;
+  await new Promise(resolve => {
+    endPause = resolve;
+    setTimeout(resolve, pauseMillis);
+  });
+}
+
+let endPause;
+
+// skip jumps to the end of the action that is being shown.
+function skip() {
+  set({ skipping: true });
+  stopMotion($(".stage"));
+  endPause?.();
 }
 
 // catchUp brings the map up to date with the cluster, unless an action is under way.
@@ -90,7 +106,7 @@ async function perform(action) {
   } catch (error) {
     set({ problem: error instanceof Refusal ? error.message : say("gone") });
   }
-  set({ busy: false });
+  set({ busy: false, skipping: false });
   catchUp();
 }
 
@@ -190,7 +206,7 @@ function Note() {
 }
 
 function Prompt() {
-  if (state.busy) return null;
+  if (state.busy) return html`<button id="skip" onclick=${skip}>${say("skip")}</button>`;
 
   const next = nextAction();
   if (next) {

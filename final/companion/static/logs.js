@@ -272,15 +272,15 @@ function Entry({ entry, grid, onEntry }) {
   const term = entry.term ? "t" + entry.term : "";
   const text = entry.text ?? "";
   const besideTerm = fit(text, width - 14 - 8 * term.length);
-  const isStacked = besideTerm !== text && height >= 32;
+  const isStacked = besideTerm !== text && height >= 26;
   const isAlone = besideTerm !== text && !isStacked && fit(text, width - 2) === text;
   const onPress = entry.term && onEntry && (event => onEntry(entry, event));
   return html`
     <g class=${look} ...${pressable(entry.label, onPress)}>
       ${box}
-      ${!isAlone && html`<text x=${x + 6} y=${isStacked ? -3 : 5} class="strong">${term}</text>`}
+      ${!isAlone && html`<text x=${x + 6} y=${isStacked ? -2 : 5} class="strong">${term}</text>`}
       ${isStacked || isAlone
-        ? html`<text x=${x + 5} y=${isAlone ? 5 : 12}>${fit(text, width - 2)}</text>`
+        ? html`<text x=${x + 5} y=${isAlone ? 5 : 10}>${fit(text, width - 2)}</text>`
         : html`<text x=${x + width - 6} y="5" class="end mono">${besideTerm}</text>`}
       ${text && html`<title>${text}</title>`}
     </g>

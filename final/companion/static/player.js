@@ -35,6 +35,8 @@ let state = {
   pending: null,
   // chosen is the cue that was read last.
   chosen: null,
+  // exploring is set if the reader has moved the picture since then.
+  exploring: false,
   // heading is the cue toward which the picture is moving, if any.
   heading: null,
   // section is the section that the reader has reached since the picture last moved, if any.
@@ -80,13 +82,28 @@ function isShowing(cue) {
   return cue.dataset.scene === state.place.scene && Number(cue.dataset.step) === state.step;
 }
 
+const hiddenParts = new CSSStyleSheet();
+document.adoptedStyleSheets = [hiddenParts];
+
+// hideParts hides the parts of the picture that the text has not introduced, unless the reader is
+// exploring the picture. See Parts in walk.Cue.
+function hideParts() {
+  const reached = cues.indexOf(state.chosen);
+  const hiddenBy = (cue, i) =>
+    cue.dataset.parts?.split(" ").filter(part => i > reached || part[0] === "-") ?? [];
+  const rules = cues.flatMap(hiddenBy).map(part => `#pane .${part.slice(1)} { display: none }`);
+  hiddenParts.replaceSync(state.exploring ? "" : rules.join("\n"));
+}
+
 // set changes the state and redraws everything.
 function set(change) {
   state = { ...state, ...change };
   if (!state.playing && clock) stopClock();
 
-  const cue = (state.heading ? [state.heading] : [state.chosen, ...cues]).find(isShowing);
+  const candidates = [state.chosen, ...(state.exploring ? cues : [])];
+  const cue = (state.heading ? [state.heading] : candidates).find(isShowing);
   for (const other of cues) other.ariaCurrent = other === (state.heading ?? cue) ? "step" : null;
+  if (cues.length > 0) hideParts();
   main.classList.toggle("folded", state.folded);
   document.body.classList.toggle("presenting", state.presenting);
 
@@ -142,14 +159,14 @@ const playsUnasked = () => !firstCue && !prefersStill();
 function readAddress() {
   const { step, present, ...place } = Object.fromEntries(new URLSearchParams(location.search));
   pinned = Boolean(place.scene);
-  if (firstCue && !place.scene) {
-    open({ scene: firstCue.scene }, firstCue.step, { fromAddress: true });
-  } else {
-    open(place, step && (Math.trunc(step) || 0), {
-      fromAddress: true,
-      playing: !step && playsUnasked(),
-    });
-  }
+  state.exploring = pinned;
+
+  // Without a scene in the address, read.js announces the cue to show.
+  if (firstCue && !pinned) return;
+  open(place, step && (Math.trunc(step) || 0), {
+    fromAddress: true,
+    playing: !step && playsUnasked(),
+  });
 }
 
 // ---------- Loading a run ----------
@@ -158,7 +175,8 @@ const retryMillis = 2000;
 
 // open shows a step of the run at a place, and loads the run if necessary. The default step is that
 // of the run's last act or of its failure. The option "moves" chooses the step by its number of
-// moves instead, and "playing" plays on from there. It reports whether it succeeded.
+// moves instead, "playing" plays on from there, and "keepsCode" leaves the code of the current
+// section on display. It reports whether it succeeded.
 async function open(place, step, options = {}) {
   const { fromAddress, moves } = options;
   const isLatest = beginMove();
@@ -197,7 +215,7 @@ async function open(place, step, options = {}) {
     playing,
     heading: null,
     menu: moves && state.menu?.node ? state.menu : null,
-    section: fromAddress ? state.section : null,
+    section: fromAddress || options.keepsCode ? state.section : null,
     problem: "",
   };
 
@@ -313,6 +331,7 @@ async function go(to, playing = false, dragged = false) {
   const { run } = state;
   if (!run) return;
 
+  state.exploring = true;
   const step = clampStep(run, to);
   if (playing && runsOnItsOwn(step)) {
     playTick(step);
@@ -432,6 +451,7 @@ const on = {
 
   // without switches between the scene with the walk's rule and the scene without it.
   without() {
+    state.exploring = true;
     const planted = plantedBug();
     if (planted) {
       open({ scene: planted.with }, planted.step);
@@ -518,24 +538,43 @@ function waypoints(run, from, to) {
   return [...eventful.filter((_, i) => (i + 1) % stride === 0), to];
 }
 
+// previousStep returns the step of the cue before the given one, if the scene leads from there to it.
+function previousStep(cue) {
+  const previous = cues[cues.indexOf(cue) - 1]?.dataset;
+  const step = Number(previous?.step);
+  return previous?.scene === cue.dataset.scene && step <= cue.dataset.step ? step : undefined;
+}
+
 // startOf returns the step from which a cue plays. That is where the picture is, if it shows another
 // step of the cue's scene. Otherwise it is the step of the previous cue, or else the start of the
 // scene if that is near, or else the previous step.
 function startOf(cue) {
-  const { scene } = cue.dataset;
   const step = Number(cue.dataset.step);
   if (prefersStill()) return step;
-  if (state.place.scene === scene && !state.place.do && !isShowing(cue)) return state.step;
-
-  const previous = cues[cues.indexOf(cue) - 1]?.dataset;
-  const leadsHere = previous?.scene === scene && Number(previous.step) < step;
-  if (leadsHere) return Number(previous.step);
+  if (state.place.scene === cue.dataset.scene && !state.place.do && !isShowing(cue)) {
+    return state.step;
+  }
+  if (previousStep(cue) < step) return previousStep(cue);
   return step <= unhurriedWaypoints ? 0 : step - 1;
+}
+
+// showStill shows a step of a scene without playing to it, for a passage that has no cue.
+function showStill(scene, step) {
+  open({ scene }, Number(step), { keepsCode: true });
+}
+
+// showStart shows the scene of a cue that the reader has not reached yet, as it is before that cue.
+// A planted bug would give away what is coming, so the scene is shown without it.
+function showStart(cue) {
+  const { scene } = cue.dataset;
+  const step = previousStep(cue);
+  if (step !== undefined) showStill(scene, step);
+  else showStill(bugs.find(bug => bug.scene === scene)?.with ?? scene, 0);
 }
 
 // follow plays the picture to the scene and step of a cue.
 async function follow(cue) {
-  state.chosen = cue;
+  state = { ...state, chosen: cue, exploring: false };
   const isOpen = await open({ scene: cue.dataset.scene }, startOf(cue));
   if (!isOpen || isShowing(cue)) return;
 
@@ -558,15 +597,20 @@ async function follow(cue) {
 
 // read.js sends these two events as the reader scrolls.
 main.addEventListener("section", event => set({ section: pinned ? null : event.detail }));
-main.addEventListener("cue", event => {
-  if (pinned) set({ chosen: event.detail });
-  else follow(event.detail);
+main.addEventListener("cue", ({ detail: { reached, ahead } }) => {
+  state = { ...state, chosen: reached, exploring: pinned };
+  if (pinned) set({});
+  else if (ahead) showStart(ahead);
+  else if (!reached.closest(".here")) showStill(reached.dataset.scene, reached.dataset.step);
+  else if (isShowing(reached)) open(state.place, state.step);
+  else follow(reached);
 });
 
 for (const cue of cues) {
   cue.onclick = event => {
     event.preventDefault();
     state.folded = false;
+    main.classList.remove("unpictured");
     follow(cue);
   };
 }
@@ -585,7 +629,4 @@ addEventListener("popstate", () => {
 
 pane.replaceChildren();
 
-// A page that is opened at its top plays its first cue, so that the reader sees that pictures move.
-const isAtTop = !location.search && !location.hash;
-if (isAtTop && cues.length > 0 && !prefersStill()) requestAnimationFrame(() => follow(cues[0]));
-else readAddress();
+readAddress();

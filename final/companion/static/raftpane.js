@@ -112,10 +112,10 @@ export function Choices({ run, place, scenes, planted, isPlayground, say, on }) 
   `;
 }
 
-// Sample draws one item of the legend.
-function Sample({ text, children }) {
+// Sample draws one item of the legend. A cue can hide the item by naming its part.
+function Sample({ text, part, children }) {
   const shape = html`<svg width="18" height="14" aria-hidden="true">${children}</svg>`;
-  return html`<span>${shape}${text}</span>`;
+  return html`<span class=${part}>${shape}${text}</span>`;
 }
 
 // Key draws the legend. It is left empty while a panel replaces the logs, but keeps its height so
@@ -139,15 +139,17 @@ export function Key(props) {
     <div class=${classes("key", !isPlayground && "broad")}>
       ${isPlayground && html`<span>${say("termKey")}</span>`}
       ${hasTimers &&
-      html`<${Sample} text=${say("timer")}><path class="timer" d="M9 1a6 6 0 1 1-6 6" /><//>`}
-      <${Sample} text=${say("heartbeat")}>
+      html`<${Sample} part="timer" text=${say("timer")}
+        ><path class="timer" d="M9 1a6 6 0 1 1-6 6"
+      /><//>`}
+      <${Sample} part="heart" text=${say("heartbeat")}>
         <g class="t0" transform="translate(11 7)"><${Heart} /></g>
       <//>
       ${entryStates.map(drawEntrySample)}
-      <${Sample} text=${isPlayground ? say("commitKey") : "commitIndex"}
+      <${Sample} part="commit-index" text=${isPlayground ? say("commitKey") : "commitIndex"}
         ><path class="commit" d="M14 2v10"
       /><//>
-      <${Sample} text=${isPlayground ? say("matchKey") : "matchIndex"}
+      <${Sample} part="match" text=${isPlayground ? say("matchKey") : "matchIndex"}
         ><path class="match t0" d="M2 7h14"
       /><//>
       ${!run.fixed && !isPlayground && html`<span class="hint">${say("click")}</span>`}

@@ -267,7 +267,7 @@ function messagesAt(run, step, say) {
       reply: message.reply,
       lost: message.lost,
       ended,
-      at: 0.62 - 0.22 * position,
+      at: 0.76 - 0.3 * position,
       label: `${link} ${message.kind}`,
       glides: startsTick && !ended,
       ...(waits ? { waits, load: say("delayed"), look: "plain" } : loadOf(message, run, say)),

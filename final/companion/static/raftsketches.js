@@ -1,4 +1,4 @@
-// This module draws the panels that compare a run of Raft with something that is not run: another
+// This module draws the panels that show something that is not run: machines without Raft, another
 // cluster, or Multi-Paxos. Each labels those parts as a sketch. See views in raftstage.js.
 
 import { html } from "./vendor/preact-htm.js";
@@ -6,17 +6,69 @@ import { Arrow, Cross, classes, range } from "./draw.js";
 import { Logs, entryName, layoutLogs } from "./logs.js";
 import { logsAt, majorityOf, nameOf } from "./raftrun.js";
 
+// ---------- Machines without Raft ----------
+
+// Each design lists the value of x on each machine, and the writes that the machine has received.
+// If there is a cut, it is in the cable that leads to the last machine. A design with disks
+// shows etcd members instead. It lists the words for what their disks hold, and who is down.
+const designs = {
+  single: { values: [0], writes: ["put x=0: OK"] },
+  pair: { values: [0, 0], writes: ["put x=0: OK"] },
+  split: { values: [1, 2], writes: ["put x=1: OK", "put x=2: OK"], hasCut: true },
+  majority: { values: [1, 1, 0], writes: ["put x=1: OK", "", "put x=2: ✕"], hasCut: true },
+  order: { values: [6, 5], writes: ["x=5 → x=6", "x=6 → x=5"] },
+  disk: { disks: ["hasData", "emptyDisk", "hasData"], down: [1] },
+  forgotten: { disks: ["hasOrder", "emptyDisk", "lacksOrder"], down: [0] },
+  survivor: { disks: ["emptyDisk", "emptyDisk", "hasData"], down: [0, 1] },
+  disagree: { disks: ["wrongPrice", "price", "price"] },
+};
+
+// Machines draws the design that the cue names, as a row of machines that are joined by cables.
+export function Machines({ name, width, height, say }) {
+  const { disks, values = disks, writes = [], down = [], hasCut } = designs[name];
+  const pitch = Math.min(280, width / values.length);
+  const r = Math.min(44, pitch / 4);
+  const left = (width - pitch * (values.length - 1)) / 2;
+  const top = Math.min(200, height * (disks ? 0.5 : 0.7));
+  const arrow = [-r - 44, -r - 6].map(y => ({ x: 0, y }));
+
+  const drawMachine = (value, i) => html`
+    <g transform="translate(${left + i * pitch} ${top})">
+      <g class=${down.includes(i) ? "down" : "follower t0"}>
+        <circle r=${r} />
+        <text y="6" class="mid headline">${disks ? `m${i + 1}` : `x=${value}`}</text>
+      </g>
+      ${down.includes(i) && html`<${Cross} x=${0.74 * r} y=${-0.74 * r} r=${8} />`}
+      ${disks && html`<text y=${r + 28} class="mid strong large">${say(value)}</text>`}
+      ${i > 0 && html`<path class="drawn" d="M${-r} 0H${r - pitch}" />`}
+      ${hasCut && i === values.length - 1 && html`<${Cross} x=${-pitch / 2} y=${0} r=${10} />`}
+      ${writes[i] &&
+      html`
+        <text y=${-r - 54} class="mid strong large">${writes[i]}</text>
+        <${Arrow} points=${arrow} />
+      `}
+    </g>
+  `;
+  const outerCable = `M${left} ${top - r}v-24h${2 * pitch}v24`;
+  return html`
+    <text y="17" class="soft sketch">${say("sketch")}</text>
+    ${disks && html`<path class="drawn" d=${outerCable} />`} ${values.map(drawMachine)}
+  `;
+}
+
 // ---------- Other clusters ----------
 
 const downAt = ({ run, step }) => run.steps[step].nodes.filter(node => node.role === "down").length;
 
 // Sizes draws clusters of three, four and five nodes, each with as many crashes as the run has.
+// The view "seats" draws only the cluster of the run.
 export function Sizes(props) {
   const { nodes } = props.run.steps[props.step];
   const isDown = id => nodes[id - 1].role === "down";
   const realIds = range(1, nodes.length).sort((a, b) => isDown(a) - isDown(b));
 
-  const clusters = [3, 4, 5].map(size => ({
+  const sizes = props.name === "seats" ? [nodes.length] : [3, 4, 5];
+  const clusters = sizes.map(size => ({
     name: props.say("count", size),
     sites: [size === nodes.length ? realIds : range(1, size)],
     down: downAt(props),

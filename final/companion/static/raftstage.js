@@ -16,7 +16,7 @@ import {
   ringAt,
   roundAt,
 } from "./raftrun.js";
-import { Paxos, Sites, Sizes } from "./raftsketches.js";
+import { Machines, Paxos, Sites, Sizes } from "./raftsketches.js";
 import { Ring } from "./ring.js";
 
 const clientSize = { width: 236, height: 62 };
@@ -35,6 +35,17 @@ const views = {
   failover: { Panel: Failover },
   sizes: { Panel: Sizes },
   sites: { Panel: Sites },
+  seats: { Panel: Sizes, isAlone: true },
+  compare: { Panel: Sizes, isAlone: true },
+  single: { Panel: Machines, isAlone: true },
+  pair: { Panel: Machines, isAlone: true },
+  split: { Panel: Machines, isAlone: true },
+  majority: { Panel: Machines, isAlone: true },
+  order: { Panel: Machines, isAlone: true },
+  disk: { Panel: Machines, isAlone: true },
+  forgotten: { Panel: Machines, isAlone: true },
+  survivor: { Panel: Machines, isAlone: true },
+  disagree: { Panel: Machines, isAlone: true },
   catchup: { Panel: Paxos, isAlone: true },
   holes: { Panel: Paxos, isAlone: true },
   renumber: { Panel: Paxos, isAlone: true },
@@ -339,7 +350,7 @@ function Timers({ nodes, width, height, say }) {
       <rect class="faint" ...${full} width=${timer * full.width} ...${thing(`timer ${name}`)} />
     </g>
   `;
-  return html`<text x=${left} y="20" class="soft">${say("timer")}</text>${nodes.map(drawRow)}`;
+  return html`<text x=${left} y="20" class="soft">${say("timeLeft")}</text>${nodes.map(drawRow)}`;
 }
 
 // ---------- The logs and the states ----------
@@ -404,10 +415,12 @@ function LogsAndStates(props) {
   }
 
   return html`
-    <${Logs} ...${logs} ...${{ rows, marked, height }} corner=${say("index")} />
-    ${stateWidth > 0 &&
-    html`<text x=${width - stateWidth / 2} y="16" class="mid faint">${say("state")}</text>`}
-    ${rows.map(drawRow)} ${readIndex && drawReadIndex()}
+    <g class="all-logs">
+      <${Logs} ...${logs} ...${{ rows, marked, height }} corner=${say("index")} />
+      ${stateWidth > 0 &&
+      html`<text x=${width - stateWidth / 2} y="16" class="mid faint">${say("state")}</text>`}
+      ${rows.map(drawRow)} ${readIndex && drawReadIndex()}
+    </g>
   `;
 }
 

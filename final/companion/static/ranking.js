@@ -23,10 +23,13 @@ const chineseFiller = /如何|怎[么麼样樣][办辦]?|[为為是]?什[么麼]
 const token = /\p{sc=Han}+|\d+(\.\d+)+[a-z]?|[a-zA-Z\d]+/gu;
 const isChinese = text => /\p{sc=Han}/u.test(text);
 
-// tokenize splits text into the terms that are indexed and searched for.
-function tokenize(text) {
+// tokenize splits text into the terms that are indexed and searched for. The function termOf turns
+// an English word into a term.
+function tokenize(text, termOf) {
   const tokens = text.replace(englishFiller, " ").replace(chineseFiller, " ").match(token) ?? [];
-  return tokens.flatMap(found => (isChinese(found) ? chineseTerms(found) : englishTerms(found)));
+  return tokens.flatMap(found =>
+    isChinese(found) ? chineseTerms(found) : partsOf(found).map(termOf),
+  );
 }
 
 // chineseTerms returns each character and each pair of adjacent characters. Chinese has no spaces
@@ -37,10 +40,10 @@ function chineseTerms(run) {
   return [...characters, ...pairs];
 }
 
-// englishTerms returns the stem of a word. For a name such as ReadIndex, it also returns the parts.
-function englishTerms(word) {
+// partsOf returns a word. For a name such as ReadIndex, it also returns the parts.
+function partsOf(word) {
   const parts = word.split(/(?<=[a-z])(?=[A-Z])/);
-  return (parts.length > 1 ? [word, ...parts] : parts).map(stem);
+  return parts.length > 1 ? [word, ...parts] : parts;
 }
 
 // stem removes common endings, so that "elected" and "elections" both become "elect".
@@ -54,7 +57,7 @@ export async function buildIndex(entries) {
   const index = new MiniSearch({
     fields: Object.keys(fieldWeights),
     storeFields: ["entry"],
-    tokenize,
+    tokenize: text => tokenize(text, stem),
     // MiniSearch scans the branches of its tree of terms one by one, which is slow with thousands
     // of different characters. Encoding them as ASCII leaves few branches at each level.
     processTerm: encodeURI,
@@ -65,21 +68,24 @@ export async function buildIndex(entries) {
   return index;
 }
 
-// transpositions returns all the ways of swapping two adjacent letters of a word.
-function transpositions(word) {
-  const swap = i => word.slice(0, i) + word[i + 1] + word[i] + word.slice(i + 2);
-  return Array.from({ length: word.length - 1 }, (_, i) => swap(i));
+// nearWords returns all the words that one typing mistake can turn into the given one.
+function nearWords(word) {
+  return [...word, ""].flatMap((letter, i) => {
+    const [before, after] = [word.slice(0, i), word.slice(i + 1)];
+    const withLetter = other => [before + other + after, before + other + letter + after];
+    const swapped = before + after.slice(0, 1) + letter + after.slice(1);
+    return [before + after, swapped, ...[..."abcdefghijklmnopqrstuvwxyz"].flatMap(withLetter)];
+  });
 }
 
-// correct replaces a word that is unfinished or misspelled with the most common word that the
-// reader may have meant. It returns any other term unchanged.
-function correct(index, term) {
-  if (isChinese(term)) return term;
-
+// correct replaces a word that is unfinished or misspelled with the stem of the most common word
+// that the reader may have meant. For any other word, it returns the stem.
+function correct(index, word) {
+  const term = stem(word);
+  const nearTerms = new Set(nearWords(word.toLowerCase()).map(stem));
   const attempts = [
     { queries: [term] },
-    { queries: [term], prefix: true },
-    { queries: transpositions(term).map(stem) },
+    { queries: [{ queries: [term], prefix: true }, ...nearTerms] },
     { queries: [term], fuzzy: 0.24 }, // This fraction of the letters may be wrong.
   ];
   for (const attempt of attempts) {
@@ -108,7 +114,7 @@ function representative(matches) {
 // search returns the terms that it looked for, and the matching entries with the best one first.
 // A lesson or a walk appears only once.
 export function search(index, query) {
-  const terms = tokenize(query).map(term => correct(index, term));
+  const terms = tokenize(query, word => correct(index, word));
   const matches = index.search(
     { queries: terms },
     { bm25, boost: fieldWeights, boostDocument: (id, term, { entry }) => kindWeights[entry.kind] },

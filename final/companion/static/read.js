@@ -7,13 +7,15 @@ import { followReader } from "./etcd.js";
 
 const main = $("main");
 const article = $("article");
+const pane = $("#pane");
 const sections = $$("section", article);
+const cues = $$(".cue");
 
 // From this width on, look.css makes the article scroll instead of the window.
 const wide = matchMedia("(min-width: 1100px)");
 
 let currentSection;
-let currentCue;
+let announced = {};
 let ignoreNextScroll = false;
 
 const topOf = element => element.getBoundingClientRect().top;
@@ -76,8 +78,11 @@ function showCode(section) {
   if (unfold.checked) box.scrollTop = bottom - box.offsetTop - box.clientHeight;
 }
 
+// firstParagraphOf returns the position of the text that is read first in a section.
+const firstParagraphOf = section => topOf($(":scope > :not(h2)", section));
+
 // handleScroll enters the section at the reading line, which is a third of the way down the visible
-// text. At the very top and the very bottom, it enters the first and the last section.
+// text. At the top of the page, the line begins at the first paragraph and moves down gradually.
 function handleScroll() {
   if (ignoreNextScroll) {
     ignoreNextScroll = false;
@@ -86,26 +91,35 @@ function handleScroll() {
 
   const scroller = wide.matches ? article : document.documentElement;
   const { scrollTop, clientHeight, scrollHeight } = scroller;
-  const textTop = wide.matches ? topOf(article) : $("#pane").getBoundingClientRect().bottom;
+  const textTop = wide.matches ? topOf(article) : pane.getBoundingClientRect().bottom;
   const visibleTop = Math.max(0, textTop);
-  const readingLine = visibleTop + (scrollTop ? (innerHeight - visibleTop) / 3 : 0);
+  const readingLine = Math.min(
+    visibleTop + (innerHeight - visibleTop) / 3,
+    firstParagraphOf(sections[0]) + 2 * scrollTop,
+  );
 
   const isAtBottom = scrollTop > 0 && scrollTop + clientHeight >= scrollHeight - 2;
   if (isAtBottom) enter(sections.at(-1));
   else enter(sections.findLast(section => topOf(section) <= readingLine) ?? sections[0]);
-  announceCue(readingLine);
+  announceCue(Math.max(readingLine, firstParagraphOf(currentSection)));
   followReader(currentSection, readingLine);
 }
 
-// announceCue tells the picture which cue is being read. That is the last one in the section whose
-// paragraph has passed the reading line, or else the section's first.
+// announceCue tells the picture how far the reader is. The event names the last cue whose paragraph
+// has reached the reading line. If the current section's first cue is still ahead, it names that too.
 function announceCue(readingLine) {
-  const cues = $$(".cue", currentSection);
-  const previous = currentCue;
-  currentCue = cues.findLast(cue => topOf(cue.previousElementSibling) <= readingLine) ?? cues[0];
-  if (currentCue && currentCue !== previous) {
-    main.dispatchEvent(new CustomEvent("cue", { detail: currentCue }));
-  }
+  const isReached = mark => topOf(mark.previousElementSibling) <= readingLine;
+  const marks = $$(".cue, .no-picture", currentSection);
+  const lastMark = marks.findLast(isReached) ?? marks[0];
+  main.classList.toggle("unpictured", main.matches(".lesson") && !lastMark?.matches(".cue"));
+
+  const reached = cues.findLast(isReached);
+  const first = reached ? $(".cue", currentSection) : cues[0];
+  const ahead = cues.indexOf(first) > cues.indexOf(reached) ? first : undefined;
+  if (reached === announced.reached && ahead === announced.ahead) return;
+
+  announced = { reached, ahead };
+  main.dispatchEvent(new CustomEvent("cue", { detail: announced }));
 }
 
 function jumpTo(section) {
@@ -118,7 +132,7 @@ function jumpTo(section) {
   ignoreNextScroll = article.scrollTop + scrollY !== before;
 
   enter(section);
-  announceCue(-Infinity);
+  announceCue(firstParagraphOf(section));
   followReader(section, -Infinity);
 }
 
@@ -132,16 +146,16 @@ main.addEventListener("visit", event => enter(event.target)); // See etcd.js.
 addEventListener("hashchange", () => jumpTo(sectionAt(location.hash)));
 addEventListener("scroll", handleScroll);
 article.addEventListener("scroll", handleScroll);
+pane.addEventListener("wheel", event => article.scrollBy(0, event.deltaY), { passive: true });
 onKey("j", () => jumpTo(sections[sections.indexOf(currentSection) + 1]));
 onKey("k", () => jumpTo(sections[sections.indexOf(currentSection) - 1]));
 onKey("]", () => $("a[rel=next]")?.click());
 onKey("[", () => $("a[rel=prev]")?.click());
 
-main.classList.add("moving");
 // Focus the article so that PageDown scrolls it.
 if (wide.matches) article.focus({ preventScroll: true, focusVisible: false });
 if (!recall("done " + main.dataset.walk)) remember("open " + main.dataset.walk, "yes");
 
 const linkedSection = sectionAt(location.hash);
 if (linkedSection) jumpTo(linkedSection);
-else enter(sections[0]);
+else handleScroll();

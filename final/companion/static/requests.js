@@ -74,12 +74,14 @@ export function Glow({ glow, x, y, width, height, rx = 5 }) {
   `;
 }
 
-// Box draws a text in a box that is centered on x, y. The optional motion is a result of thing.
+// Box draws a text in a box that is centered on x, y. The optional motion is a result of thing,
+// and textPart is a class by which a lesson can hide the text.
 export function Box(props) {
-  const { x, y, text, look = "value", rx = 5, glow, motion } = props;
+  const { x, y, text, look = "value", rx = 5, glow, motion, textPart } = props;
   const lines = text.split("\n");
   const lineY = i => y + 4.5 + (i - (lines.length - 1) / 2) * (lineHeight + 1);
-  const textLook = classes("mid", glow === "harmed" && !look.includes("committed") && "bad strong");
+  const isBad = glow === "harmed" && !look.includes("committed");
+  const textLook = classes("mid", textPart, isBad && "bad strong");
 
   return html`
     <g ...${motion}>
@@ -275,7 +277,7 @@ export function Log({ boxes, current, view }) {
 // Progress draws a bar along the log up to an index. Its label is below it, or above if side is -1.
 export function Progress({ name, text, index, boxes, y, side = 1, view }) {
   const last = boxes.findLast(box => box.index <= index);
-  const end = last ? last.x + last.width / 2 : view.left + 4;
+  const end = last ? last.x + last.width / 2 : view.left;
   const halfWidth = boxAt(0, 0, text).width / 2;
   const label = { x: Math.max(end - halfWidth, view.left + halfWidth), y: y + 17 * side, text };
   const motion = thing(`${name} bar`, { grows: "right", turn: turns.effect });

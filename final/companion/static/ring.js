@@ -183,14 +183,14 @@ function layoutArrow(message, from, to, wall, swerves) {
   return { ...arrow, load: { x, y, halfWidth, behind, outward } };
 }
 
-// isCovered reports whether a load overlaps a node or one of the labels.
+// isCovered reports whether a load overlaps a node, or comes too close to one of the labels.
 function isCovered(load, circles, labels) {
   const overlaps = (center, halfWidth, halfHeight) =>
     Math.abs(load.x - center.x) < load.halfWidth + halfWidth &&
     Math.abs(load.y - center.y) < loadHalfHeight + halfHeight;
 
   if (circles.some(circle => overlaps(circle, circle.r - 8, circle.r - 6))) return true;
-  return labels.some(label => overlaps(label, label.halfWidth, loadHalfHeight));
+  return labels.some(label => overlaps(label, label.halfWidth + 6, loadHalfHeight + 4));
 }
 
 // These roles have no shape of their own.
@@ -215,7 +215,7 @@ function Node({ node, x, y, r, onPress }) {
         ${shape === "leader" && html`<circle r=${r + 4.5} class="halo" />`}
         <text y="-1" class="mid strong large">${node.name}</text>
         ${" "}
-        <text y="15" class="mid">t${node.term}</text>
+        <text y="15" class="mid node-term">t${node.term}</text>
       </g>
       ${node.timer > 0 && html`<${Timer} r=${r + 5.5} remaining=${node.timer} />`}
       ${shape === "down" && html`<${Cross} x=${corner} y=${-corner} />`}

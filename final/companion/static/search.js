@@ -3,7 +3,7 @@
 
 import { $, $$, element } from "./page.js";
 import { buildIndex, search } from "./ranking.js";
-import { linkTo, request, top } from "./server.js";
+import { language, linkTo, request, top } from "./server.js";
 
 const dialog = $("#finder");
 const field = $("input", dialog);
@@ -15,18 +15,33 @@ const context = { before: 30, after: 60 }; // The number of characters to show a
 
 let index;
 
+// conversions maps Traditional characters and words to Simplified ones. It is empty in other languages.
+let conversions = {};
+
+// simplify converts a query that contains Traditional characters. It leaves any other query alone,
+// because some words mean different things in the two scripts.
+function simplify(query) {
+  if ([...query].every(character => (conversions[character] ?? character) === character)) {
+    return query;
+  }
+  const known = Object.keys(conversions).filter(word => query.includes(word));
+  const longestFirst = known.sort((a, b) => b.length - a.length);
+  return query.replace(new RegExp(longestFirst.join("|"), "g"), word => conversions[word]);
+}
+
 // fill is called each time the dialog opens.
 export async function fill() {
   if (!index) {
-    const response = await request(top + "index.json");
-    index = await buildIndex(await response.json());
+    const load = async file => (await request(top + file)).json();
+    if (language === "zh-CN") conversions = await load("conversions.json");
+    index = await buildIndex(await load("index.json"));
   }
   field.oninput = showResults;
   showResults();
 }
 
 function showResults() {
-  const { terms, entries } = search(index, field.value);
+  const { terms, entries } = search(index, simplify(field.value));
   const longestFirst = terms.toSorted((a, b) => b.length - a.length);
 
   message.textContent = terms.length > 0 && entries.length === 0 ? dialog.dataset.nothing : "";

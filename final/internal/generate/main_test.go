@@ -89,7 +89,7 @@ func TestALessonGetsItsCodeItsFiguresAndAListOfWalks(t *testing.T) {
 	files := generateTwice(t, walks, repository())
 	for _, want := range []string{
 		"```go\ntype Log struct {\n\t// ...\n\tlast uint64\n}\n```",
-		"![Raft](book/zh-CN/figures/2_1.svg)\n\n*It grows.*",
+		"![It grows.](book/zh-CN/figures/2_1.svg)\n\n*It grows.*",
 		"| [2.2 Log](book/zh-CN/2.2.md) | 为什么？ |",
 		"- [实验](../labs/22/README.zh-CN.md)",
 	} {

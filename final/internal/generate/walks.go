@@ -159,7 +159,10 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 	return c, nil
 }
 
-var emptyLines = regexp.MustCompile(`\n{3,}`)
+var (
+	emptyLines = regexp.MustCompile(`\n{3,}`)
+	brackets   = strings.NewReplacer("[", `\[`, "]", `\]`)
+)
 
 // page returns the complete Markdown text of w, given the parts that follow its title. The text is rebuilt
 // from the parsed page, so even the hand-written parts come out in a standard layout, much as source code
@@ -174,7 +177,8 @@ func page(w walk.Walk, navigation string, parts []string) []byte {
 		if cue.Figure == "" {
 			return comment
 		}
-		image := "!" + linkTo(w.File(), w.Title, cue.Figure)
+		description := strings.Join(append([]string{cue.Sentence}, cue.Notes...), " ")
+		image := "!" + linkTo(w.File(), brackets.Replace(description), cue.Figure)
 		return comment + "\n" + generated("figure", image+"\n\n*"+cue.Sentence+"*")
 	})
 	return []byte(emptyLines.ReplaceAllString(text, "\n\n") + "\n")

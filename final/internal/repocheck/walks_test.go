@@ -306,6 +306,32 @@ func compareOutput(t *testing.T, w walk.Walk, run walk.Run, output string) {
 			t.Errorf("%s:%d: %s\n%s", w.File(), piece.Line, wrong, output)
 		}
 	}
+	if !w.IsLesson() || run.ByHand || w.In != lang.English {
+		return
+	}
+
+	printed, shown := countLines(output), 0
+	for _, piece := range run.Outputs {
+		shown += countLines(piece.Markdown)
+	}
+	t.Logf("prints %2d, shows %2d: %s", printed, shown, run.Command)
+
+	// The command that plants a bug also says which code it has changed.
+	allowed := 6
+	if run.Planted() != "" {
+		allowed = 18
+	}
+	assert.LessOrEqual(t, printed-shown, allowed, "%s:%d: lines that the lesson does not show\n%s", w.File(), run.Line, output)
+}
+
+// countLines counts the lines of an output, except those that are empty or stand for omitted lines.
+func countLines(output string) (n int) {
+	for line := range strings.Lines(output) {
+		if strings.Trim(line, " \n…") != "" {
+			n++
+		}
+	}
+	return n
 }
 
 // playServerAndClients plays the commands that are marked "try". The first is a server, which gets free ports and a

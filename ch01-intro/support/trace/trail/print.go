@@ -2,7 +2,6 @@ package trail
 
 import (
 	"fmt"
-	"io"
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
@@ -15,16 +14,20 @@ const (
 
 // Print writes hops in a human-readable form, starting a new paragraph whenever the goroutine
 // changes. A paragraph break thus means that the request passed through a channel, a queue or the
-// network.
-func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
+// network. The times, the places in the code and the IDs are details, which a brief story omits.
+func Print(story lang.Story, hops []hop.Hop) {
+	out, details := story.Out, story.Detail().Out
 	var before hop.Hop
 	for _, h := range hops {
 		if h.Member != before.Member || h.Goroutine != before.Goroutine {
 			fmt.Fprintf(out, "\n%s  goroutine %s\n", h.Member, h.Goroutine)
 		}
-		fmt.Fprintf(out, "%*s%s:%d  %s\n", -margin, since(before, h), h.File, h.Line, h.Function)
-		for _, line := range append(lang.Fold(Meaning(h.Step).In(in), page-margin), newIDs(h.IDs, before.IDs)...) {
+		fmt.Fprintf(details, "%*s%s:%d  %s\n", -margin, since(before, h), h.File, h.Line, h.Function)
+		for _, line := range lang.Fold(Meaning(h.Step).In(story.In), page-margin) {
 			fmt.Fprintf(out, "%*s%s\n", margin, "", line)
+		}
+		for _, line := range newIDs(h.IDs, before.IDs) {
+			fmt.Fprintf(details, "%*s%s\n", margin, "", line)
 		}
 		before = h
 	}

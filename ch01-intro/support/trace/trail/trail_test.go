@@ -64,7 +64,7 @@ func TestEachGoroutineIsAParagraph(t *testing.T) {
 	}
 	for _, in := range []lang.Language{lang.English, lang.Traditional} {
 		var out strings.Builder
-		Print(&out, in, hops)
+		Print(lang.Story{Out: &out, In: in}, hops)
 		require.Regexp(t, `(?s)^
 m1  goroutine a.run
              a/a.go:1  f

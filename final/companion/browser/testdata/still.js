@@ -23,6 +23,7 @@ function still(picture) {
     /^(id|x|y|dx|dy|cx|cy|r|rx|ry|d|width|height|transform|pathLength|points|writing-mode)$/;
   const omittedElements = "title, foreignObject, .pointer, .reach, .anchor";
   const margin = 20;
+  picture.classList.add("still"); // look.css hides the controls.
 
   const canvas = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true });
   const classNames = new Map(); // Maps CSS declarations to the class generated for them.
@@ -94,7 +95,9 @@ function still(picture) {
       const baseline = new DOMPoint(0, element.y.baseVal[0]?.value ?? 0);
       return baseline.matrixTransform(element.getCTM()).y + 4;
     }
-    const shapes = [...picture.querySelectorAll("text, rect, circle, path")];
+    const shapes = [...picture.querySelectorAll("text, rect, circle, path")].filter(
+      shape => shape.getClientRects().length > 0,
+    );
     return { width: frame.width, height: Math.max(...shapes.map(bottomOf)) };
   }
 

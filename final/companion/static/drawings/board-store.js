@@ -353,8 +353,10 @@ function Lease({ change, grid, view }) {
   const marked = view.marks.includes(`${change.key} lease`);
 
   return html`
-    <${Tag} y=${track.y - (view.wide ? 14 : 11)} look="reach" ...${{ text, x, marked }} />
-    <rect class="member" ...${track} width=${fullWidth} />
-    <rect ...${track} width=${width} ...${view.moving(`lease ${change.key}`, { turn: 1 })} />
+    <g class="countdown">
+      <${Tag} y=${track.y - (view.wide ? 14 : 11)} look="reach" ...${{ text, x, marked }} />
+      <rect class="member" ...${track} width=${fullWidth} />
+      <rect ...${track} width=${width} ...${view.moving(`lease ${change.key}`, { turn: 1 })} />
+    </g>
   `;
 }

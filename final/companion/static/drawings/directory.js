@@ -4,6 +4,8 @@
 // axis of log indexes, which shows the part of the history that each file holds.
 //
 // A mark is the path of a file or directory, or the text of a record.
+//
+// The lesson hides some parts until it has explained them, by CSS classes such as "file-lock".
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, classes, hue, range, sum, widthOf } from "../draw.js";
@@ -89,7 +91,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     <${Directories} ...${shared} />
     ${view.rows.map((file, row) => html`<${File} ...${{ file, row }} ...${shared} />`)}
     ${state.call
-      ? html`<${PowerCut} step=${step} go=${go} ...${shared} />`
+      ? html`<g class="power-cut"><${PowerCut} step=${step} go=${go} ...${shared} /></g>`
       : state.found && html`<${Result} ...${shared} />`}
   `;
 }
@@ -221,9 +223,9 @@ function Axis({ view, say }) {
 
   return html`
     <${Lock} x=${lockX} y=${6} />
-    <text x=${lockX + 15} y="11" class="axis">${say("locked")}</text>
+    <text x=${lockX + 15} y="11" class="axis file-lock">${say("locked")}</text>
     <${Diamond} x=${diamondX} y=${7} look="committed" />
-    <text x=${diamondX + 11} y="11" class="axis">${say("snapshot record")}</text>
+    <text x=${diamondX + 11} y="11" class="axis snap-record">${say("snapshot record")}</text>
     <text x=${view.left - 8} y=${y} class="end axis">${say("index")}</text>
     ${range(1, view.columns - 1).map(drawColumn)}
   `;
@@ -231,7 +233,7 @@ function Axis({ view, say }) {
 
 function Lock({ x, y, ...rest }) {
   return html`<path
-    class="drawn"
+    class="drawn file-lock"
     d="M${x} ${y - 1}h10v8h-10zm2 0v-3a3 3 0 0 1 6 0v3"
     ...${rest}
   />`;
@@ -240,7 +242,7 @@ function Lock({ x, y, ...rest }) {
 function Diamond({ x, y, look, isMarked, ...rest }) {
   return html`
     ${isMarked && html`<circle class="marked" cx=${x} cy=${y} r="12" />`}
-    <g class="${look} t0" ...${rest}><path d="M${x} ${y - 7}l6 7l-6 7l-6 -7z" /></g>
+    <g class="${look} t0 snap-record" ...${rest}><path d="M${x} ${y - 7}l6 7l-6 7l-6 -7z" /></g>
   `;
 }
 
@@ -262,7 +264,8 @@ function Directories({ state, view, mark, say }) {
   const backupRow = rows.findIndex(file => file.path.startsWith("/"));
   const backupY = view.rowY(backupRow) + view.boxHeight / 2 + 4.5;
   return html`
-    ${drawDirectory(log, 0)} ${snapRow >= 0 && drawDirectory(snap, snapRow)}
+    ${drawDirectory(log, 0)}
+    <g class="snap-files">${snapRow >= 0 && drawDirectory(snap, snapRow)}</g>
     ${backupRow >= 0 && html`<text y=${backupY} class="soft">${say("outside")}</text>`}
     ${!view.hasAxis &&
     html`<text x=${view.width} y=${view.top - 14} class="end axis">${say("dashed")}</text>`}
@@ -289,7 +292,11 @@ function File(props) {
   const isSegment = file.path.startsWith("wal");
 
   return html`
-    <g transform="translate(0 ${view.rowY(row)})" data-file=${file.path}>
+    <g
+      class=${classes(!isSegment && "snap-files")}
+      transform="translate(0 ${view.rowY(row)})"
+      data-file=${file.path}
+    >
       <${Name} ...${{ file, mark, x, width, height }} ...${thing("name " + file.path)} />
       ${file.locked &&
       html`<${Lock} ...${lock} ...${thing("lock " + row, { from: "name " + file.path })} />`}
@@ -349,7 +356,7 @@ function Segment({ file, row, state, view, mark, say }) {
     const look = classes(lookOf(file, isUnsynced, isEntry(text) ? "disk" : "neutral"), hueOf(text));
     const words = isEntry(text)
       ? { labels: [view.entryLabel(text)] }
-      : { labels: [text], font: "soft" };
+      : { labels: [text], font: "axis" };
     return html`<${Box} ...${{ x, width, height, look }} ...${words} ...${shared} />`;
   }
 

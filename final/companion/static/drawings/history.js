@@ -18,10 +18,16 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
   const previous = frames[step - 1]?.state;
   const shared = { state, previous, view, mark, say };
 
+  const drawBand = (band, i) => html`
+    <g class=${classes(i > 0 && "second-" + band.kind)}>
+      <${Band} ...${{ band, i }} ...${shared} />
+    </g>
+  `;
+
   return html`
     <${History} ...${shared} />
     ${state.bands
-      ? state.bands.map((band, i) => html`<${Band} ...${{ band, i }} ...${shared} />`)
+      ? state.bands.map(drawBand)
       : html`<${Exchanges} ...${{ frames, step }} ...${shared} />`}
   `;
 }
@@ -110,8 +116,8 @@ function Band(props) {
 
   return html`
     <${Part} y=${y + 2} name=${say(band.kind, i + 1)} />
-    <text y=${y + (view.wide ? 22 : 25)} class="soft clear">${band.option}</text>
-    ${header && html`<${Tag} look="reach" ...${header} />`}
+    <text y=${y + (view.wide ? 22 : 25)} class="soft clear option">${band.option}</text>
+    ${header && html`<g class="header"><${Tag} look="reach" ...${header} /></g>`}
     <rect class="record" ...${covered} rx="4" ...${thing(`band ${i}`, { turn: 1 })} />
     ${isQuiet && html`<text x=${start + view.r} y=${y + 5}>${say("quiet")}</text>`}
     ${isCurrent && !hasEnded && html`<${Arrow} points=${ahead} reply />`}
@@ -129,9 +135,10 @@ function Cursor({ x, y, half, band, i, previous, view, mark, say }) {
   const { width } = tagSize(text);
   const flag = { x: clamp(x + width / 2, 0, view.width - width / 2 - 1), y: y - half - 13 };
   const marked = !mark && !band.fates[band.next - 1] && previous?.bands?.[i]?.next !== band.next;
+  const motion = thing(band.kind === "watch" ? `cursor ${i}` : "cursor", { turn: 1 });
 
   return html`
-    <g ...${thing(band.kind === "watch" ? `cursor ${i}` : "cursor", { turn: 1 })}>
+    <g class="${band.kind}-cursor" ...${motion}>
       <path class="drawn" d="M${x} ${flag.y}V${y + half}" />
       <${Tag} ...${{ text, marked }} ...${flag} />
     </g>

@@ -63,12 +63,14 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   return html`
     ${view.wide && html`<${RowNames} ...${shared} />`}
     <${Axis} ...${shared} />
-    <${state.keys ? KeyIndex : LostIndex} ...${shared} />
+    <g class="key-index"><${state.keys ? KeyIndex : LostIndex} ...${shared} /></g>
     ${columns.map(
       record => html`<${Record} record=${record} onChoose=${setClicked} ...${shared} />`,
     )}
     ${view.showsLog && html`<${Log} frames=${frames} ...${shared} />`}
-    ${view.showsBytes && chosen && html`<${KeyBytes} record=${chosen} ...${shared} />`}
+    <g class="key-bytes">
+      ${view.showsBytes && chosen && html`<${KeyBytes} record=${chosen} ...${shared} />`}
+    </g>
     ${state.keys && html`<${RevisionHandle} ...${{ state, frames, step, view, say, go }} />`}
   `;
 }
@@ -120,11 +122,11 @@ function layout(state, frames, step, width, height) {
 function RowNames({ view, say }) {
   const { width, axisY, keysY, keysRuleY, recordsY } = view;
   const index = { y: keysY - 4, name: say("index"), note: say("memory"), rule: keysRuleY };
-  const file = { y: recordsY + 14, name: say("records"), note: say("bucket"), rule: recordsY - 14 };
   return html`
     <${Part} y=${axisY + 5} name=${say("revision")} />
-    <${Part} ...${index} width=${width} />
-    <${Part} ...${file} width=${width} />
+    <g class="key-index"><${Part} ...${index} width=${width} /></g>
+    <${Part} y=${recordsY + 14} name=${say("records")} rule=${recordsY - 14} width=${width} />
+    <text y=${recordsY + 32} class="faint record-detail">${say("bucket")}</text>
   `;
 }
 
@@ -248,7 +250,8 @@ function Generations({ name, state, view, isMarked, say }) {
     const last = revs.at(-1);
     const from = view.centerX(revs[0]) - overhang;
     const to = isTombstone(last) ? view.centerX(last) + overhang : view.mainEnd(state.rev) - 6;
-    const nameX = view.wide && state.compacted ? view.columnX(revs[0]) : from; // Avoid the handle.
+    const isAtHandle = view.wide && revs[0].startsWith(state.compacted + ".0");
+    const nameX = isAtHandle ? view.columnX(revs[0]) : from;
     const hasCaption = view.columnWidth > 125 && revs.length > 1;
     const captionX = (view.centerX(revs[0]) + view.centerX(revs[1])) / 2;
     return html`
@@ -288,6 +291,7 @@ function Bead({ rev, x, y, recordY, marked }) {
 function Record({ record, state, view, isMarked, say, onChoose }) {
   const width = view.columnWidth - 10;
   const height = view.recordHeight;
+  const box = { width, height, rx: 6 };
   const halo = { x: -4, y: -4, width: width + 8, height: height + 8, rx: 9 };
   const isUnsaved = record.main > state.saved.rev;
   const isBroken = record.gone && record.needed;
@@ -298,7 +302,7 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   else if (isUnsaved) look = "memory";
   else boxLook = isMarked(record) ? "marked" : "record";
 
-  let content = record.key;
+  let content = view.wide ? "del " + record.key : record.key;
   let details = say("tombstone");
   if (record.created) {
     content = view.wide ? `${record.key}=${record.value}` : record.value;
@@ -311,18 +315,27 @@ function Record({ record, state, view, isMarked, say, onChoose }) {
   });
   const transform = `translate(${view.columnX(record.rev) + 5} ${view.recordsY})`;
   const button = pressable(undefined, () => onChoose(record.rev));
+
+  // A look styles the first child of its group as a box, so the texts need an empty one before them.
   return html`
     <g transform=${transform} data-record=${record.rev} ...${button}>
-      ${isUnsaved && isMarked(record) && html`<rect class="marked" ...${halo} />`}
-      <g ...${motion}
-        ><rect class="blank" width=${width} height=${height} rx="6" /><g class="${look} t0">
-          <rect class=${boxLook} width=${width} height=${height} rx="6" />
-          <text x="8" y="19" class="mono strong">${record.rev}</text>
+      ${isUnsaved && isMarked(record) && html`<rect class="marked unsaved" ...${halo} />`}
+      <g ...${motion}>
+        <rect class=${isMarked(record) ? "marked" : "record"} ...${box} />
+        <g class=${classes(isUnsaved && "unsaved")}>
+          <rect class="blank" x="-1" y="-1" width=${width + 2} height=${height + 2} rx="6" />
+          <g class="${look} t0"><rect class=${boxLook} ...${box} /></g>
+        </g>
+        <g class="${look} t0">
+          <rect />
+          <text x="8" y="19" class="mono strong record-detail">${record.rev}</text>
           <text x="8" y="39" class="mono">${content}</text>
-          ${view.wide && html`<text x="8" y="58" class="axis">${details}</text>`}
-          ${view.wide && version && html`<text x="8" y="75" class="axis">${version}</text>`}
-        </g></g
-      >
+          ${view.wide && html`<text x="8" y="58" class="axis record-detail">${details}</text>`}
+          ${view.wide &&
+          version &&
+          html`<text x="8" y="75" class="axis record-detail">${version}</text>`}
+        </g>
+      </g>
       ${isBroken && html`<${Cross} x=${width - 14} y=${14} r=${6} />`}
       <${RecordNote} ...${{ record, isUnsaved, isBroken, view, say }} />
     </g>
@@ -337,14 +350,16 @@ function RecordNote({ record, isUnsaved, isBroken, view, say }) {
     return (
       view.wide &&
       isUnsaved &&
-      html`<text y=${y} class=${reasonLook}>${say(record.gone ? "crash" : "unsaved")}</text>`
+      html`<text y=${y} class="${reasonLook} unsaved"
+        >${say(record.gone ? "crash" : "unsaved")}</text
+      >`
     );
   }
 
   const look = classes("strong", isBroken && "bad", record.gone && !isBroken && "faint");
   return html`
     <text y=${y} class=${look}>${say(record.gone ? "removed" : "stays")}</text>
-    ${view.wide && html`<text y=${y + 18} class=${reasonLook}>${record.why}</text>`}
+    ${view.wide && html`<text y=${y + 18} class="${reasonLook} keep-reason">${record.why}</text>`}
   `;
 }
 

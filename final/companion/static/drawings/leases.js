@@ -196,16 +196,17 @@ function Renewals({ renewals, state, view, say }) {
     ${renewals.map(renewal => html`<${RenewalArrow} renewal=${renewal} view=${view} />`)}
     ${view.wide && html`<text x=${captionX} y=${y} class="end faint">${say("renewals")}</text>`}
     ${hasJustRenewed &&
-    html`<text x=${view.x(state.now) + 12} y=${y} class="soft">${say(outcome)}</text>`}
+    html`<text x=${view.x(state.now) + 12} y=${y} class="soft renewal-note">${say(outcome)}</text>`}
   `;
 }
 
 function RenewalArrow({ renewal, view }) {
   const tipY = view.laneY("S1") - 6;
   const tailY = view.y.client + view.barHeight / 2;
+  const look = renewal.refused ? "t0 refusal" : "t0";
   const motion = view.motion(`renewal ${renewal.now}`, { grows: "down" });
   return html`
-    <g class="t0" transform="translate(${view.x(renewal.now)} ${tipY})" ...${motion}>
+    <g class=${look} transform="translate(${view.x(renewal.now)} ${tipY})" ...${motion}>
       <path class="message" d="M0 ${tailY - tipY}V-4" />
       ${renewal.refused
         ? html`<${Cross} x=${0} y=${-5} r=${6} />`
@@ -217,7 +218,7 @@ function RenewalArrow({ renewal, view }) {
 function Refusal({ time, view, say }) {
   const text = say(view.wide ? "deposed" : "refused");
   const x = view.x(time) + 12;
-  return html`<text x=${x} y=${view.renewalsY + 3} class="bad clear">${text}</text>`;
+  return html`<text x=${x} y=${view.renewalsY + 3} class="bad clear refusal">${text}</text>`;
 }
 
 // MemberRow draws the lane of member i, and below it the lease's expiry on that member.
@@ -229,7 +230,7 @@ function MemberRow({ i, state, past, markedRow, view, say }) {
   const Expiry = member.expiry ? ExpiryBar : NoExpiry;
 
   return html`
-    <g data-member=${member.name}>
+    <g class="member-row" data-member=${member.name}>
       <text y=${y + 5} class="strong large">${member.name}</text>
       ${view.wide && html`<text x="28" y=${y + 5} class=${roleLook}>${role}</text>`}
       ${member.cutOff && html`<text y=${view.y[member.name] + 6} class="bad">${say("cut")}</text>`}
@@ -262,8 +263,10 @@ function ExpiryBar({ member, state: { fault }, markedRow, view, say }) {
   const note = view.roomy && member.extended && say("extended", member.extended);
   const noteY = view.y[row] + view.barHeight / 2 + 16;
   return html`
-    <${Bar} inMemory ...${{ row, from, to, text, inset, markedRow, view }} />
-    ${note && html`<text x=${view.x(to) - inset} y=${noteY} class="end axis">${note}</text>`}
+    <g class=${member.extended && "new-deadline"}>
+      <${Bar} inMemory ...${{ row, from, to, text, inset, markedRow, view }} />
+      ${note && html`<text x=${view.x(to) - inset} y=${noteY} class="end axis">${note}</text>`}
+    </g>
   `;
 }
 

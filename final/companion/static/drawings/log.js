@@ -6,6 +6,8 @@
 //
 // A mark is the offset of a record, optionally followed by one of its fields, as in "64 checksum".
 // The mark "torn" highlights the conditions for a torn write.
+//
+// The lesson hides some parts until it has explained them, by CSS classes such as "framing".
 
 import { html, useState } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, classes, hue, pressable, range, sum, widthOf } from "../draw.js";
@@ -50,6 +52,7 @@ import { thing } from "../motion.js";
 const maxDrawnBytes = 64; // A longer record is shortened, and drawn with a break.
 const maxListedBytes = 32; // Of a longer record, the bytes in the middle are not listed.
 const zerosDrawn = 28; // The number of bytes to draw after the last record, except on a phone.
+const sectorBytes = 512;
 const headerRecords = 3; // Every log begins with these. A phone omits them unless there is damage.
 
 // The lanes of a Save, from top to bottom.
@@ -118,7 +121,11 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 
 // drawnBytes returns how many bytes are drawn before an offset in the file.
 function drawnBytes(records, offset) {
-  const counts = records.map(record => Math.min(offset - record.at, record.size, maxDrawnBytes));
+  const counts = records.map(({ at, size }) => {
+    const count = Math.min(offset - at, size);
+    const omitted = Math.max(0, size - maxDrawnBytes); // These are in the middle of the record.
+    return Math.max(Math.min(count, maxDrawnBytes / 2), count - omitted);
+  });
   return sum(counts.filter(count => count > 0));
 }
 
@@ -179,7 +186,7 @@ function ZoomLines({ record, view }) {
   const line = (from, to) => `M${from} ${y}V${view.bottom + 22}L${to} ${view.bytesY - 4}`;
   const leftLine = line(view.x(record.at), 0);
   const rightLine = line(view.x(record.at + count) - 2, view.width - 2);
-  return html`<path class="thin" d=${leftLine + rightLine} />`;
+  return html`<path class="thin framing" d=${leftLine + rightLine} />`;
 }
 
 // Chain draws how the checksum passes from each record to the next, up to the given one.
@@ -209,12 +216,18 @@ function SaveLanes({ view, say }) {
     const nextY = y + (recordHeight + view.laneHeight) / 2 + 4;
     const middle = y + recordHeight / 2;
     return html`
-      <rect class="thin" ...${band} rx="7" />
-      <${Part} y=${middle + (wide ? -4 : 5)} name=${say(name)} note=${wide && say(note)} />
-      ${next && html`<text x=${0.55 * view.width} y=${nextY} class="mono soft">↓ ${next}</text>`}
-      ${next &&
-      wide &&
-      html`<text x=${left + 4} y=${middle + 4} class="axis">${say("risk " + name)}</text>`}
+      <g class="lane-${name}">
+        <rect class="thin" ...${band} rx="7" />
+        <${Part} y=${middle + (wide ? -4 : 5)} name=${say(name)} />
+        ${wide && html`<text y=${middle + 14} class="faint lane-note">${say(note)}</text>`}
+        ${next &&
+        html`<text x=${0.55 * view.width} y=${nextY} class="mono soft ${next}">↓ ${next}</text>`}
+        ${next &&
+        wide &&
+        html`<text x=${left + 4} y=${middle + 4} class="axis lane-note"
+          >${say("risk " + name)}</text
+        >`}
+      </g>
     `;
   });
 }
@@ -234,9 +247,9 @@ function Entry({ text, look, x, y, width, height = 26, ...rest }) {
 // Replay draws, under each entry of the file, the log as it is when that entry has been read.
 function Replay({ view, say }) {
   const records = view.records.filter(holdsEntries);
-  const rowCount = Math.max(3, ...records.map(record => record.log.length));
+  const rowCount = Math.max(...records.map(record => record.log.length));
   const top = view.bytesY + 22;
-  const pitch = (view.restartY - 34 - top) / rowCount;
+  const pitch = (view.restartY - 34 - top) / Math.max(3, rowCount);
   const rowY = row => top + (row + 0.5) * pitch;
   const size = {
     width: records[0].size * view.byteWidth - 6,
@@ -277,14 +290,20 @@ function Replay({ view, say }) {
   `;
 }
 
-// FileRow draws the name of the file, and the zeros after its last record.
+// FileRow draws the name of the file, the zeros after its records, and where its first sector ends.
 function FileRow({ view, say }) {
   const { wide, top } = view;
   const x = view.x(Infinity);
   const width = view.width - x;
+  const sectorX = view.x(sectorBytes);
   return html`
-    ${wide && html`<${Part} y=${top + 16} name="0-0.wal" note=${say("scale")} />`}
-    <g class="gone">
+    ${sectorX < x &&
+    html`
+      <path class="drawn" d="M${sectorX} ${top - 20}V${view.bottom + 4}" />
+      <text x=${sectorX - 12} y=${top - 9} class="end strong">${say("sector")}</text>
+    `}
+    ${wide && html`<${Part} y=${top + 16} name="0-0.wal" note=${say("file")} />`}
+    <g class="gone framing">
       <rect x=${x} y=${top} width=${width} height=${view.recordHeight} rx="4" />
       ${wide &&
       html`<text x=${x + width / 2} y=${top + view.recordHeight / 2 + 5} class="mid"
@@ -328,6 +347,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
   return html`
     <g
       transform="translate(${x} ${view.recordY(record)})"
+      class=${classes(!holdsEntries(record) && text !== "state" && "framing")}
       data-record=${at}
       ...${pressable(text, onPress)}
     >
@@ -339,7 +359,7 @@ function Record({ record, isChosen, isMarked, state, view, onPress }) {
       </g>
       ${isUnreadable && html`<rect class="broken" ...${box} />`}
     </g>
-    ${showsOffset && html`<text ...${offsetPlace} class=${offsetLook}>${at}</text>`}
+    ${showsOffset && html`<text ...${offsetPlace} class="${offsetLook} framing">${at}</text>`}
   `;
 }
 
@@ -403,7 +423,8 @@ function Bytes({ record, mark, markedField, state, view, say }) {
     return html`
       <rect class=${name === markedField ? "marked" : "record"} ...${box} />
       <text x=${x} y=${box.y + height + 15} class="mid soft">${fits && label}</text>
-      ${isChained && html`<text x=${x} y=${height + 31} class="mid axis">${say("chain")}</text>`}
+      ${isChained &&
+      html`<text x=${x} y=${height + 31} class="mid axis chain">${say("chain")}</text>`}
     `;
   }
 
@@ -417,7 +438,7 @@ function Bytes({ record, mark, markedField, state, view, say }) {
   const damageStart = (state.at ?? 0) - record.at - omitted;
   const damaged = changed.length > 0 && boxOf(damageStart, changed.at(-1) + 1);
   return html`
-    <g transform="translate(0 ${view.bytesY})">
+    <g class="framing" transform="translate(0 ${view.bytesY})">
       ${Object.entries(fields).map(drawField)}
       ${damaged && !mark && html`<rect class="marked" ...${damaged} />`}
       ${damaged &&
@@ -460,10 +481,14 @@ function Diagnosis({ isMarked, state, view, say }) {
     html`<${Condition} ...${{ i, holds, isMarked, view, say }} />`;
 
   return html`
-    ${wide && html`<${Part} y=${y + 4} name=${say("error")} rule=${y - 22} width=${width} />`}
-    ${lines.map(drawLine)}
-    ${wide && conditions && html`<${Part} y=${y + 36} name=${say("torn")} note=${say("all")} />`}
-    ${(wide || isMarked) && conditions?.map(drawCondition)}
+    <g class="diagnosis">
+      ${wide && html`<${Part} y=${y + 4} name=${say("error")} rule=${y - 22} width=${width} />`}
+      ${lines.map(drawLine)}
+    </g>
+    <g class="conditions">
+      ${wide && conditions && html`<${Part} y=${y + 36} name=${say("torn")} note=${say("all")} />`}
+      ${(wide || isMarked) && conditions?.map(drawCondition)}
+    </g>
   `;
 }
 
@@ -517,8 +542,10 @@ function Restarts({ state, view, say }) {
   const { restart, allocated } = state;
   const label = allocated ? say("allocated", allocated) : say(restart.verdict, state.read);
   return html`
-    ${heading}
-    <${RestartLine} indent=${widthOf(label) + 14} ...${{ y, label, restart }} ...${shared} />
+    <g class="restart-result">
+      ${heading}
+      <${RestartLine} indent=${widthOf(label) + 14} ...${{ y, label, restart }} ...${shared} />
+    </g>
   `;
 }
 

@@ -121,7 +121,7 @@ function Edges({ tree, state: { pages }, view }) {
     edge(view.treeX(tree), "meta", tree.root),
     ...pagesOf(tree, pages).flatMap(edgesBelow),
   ];
-  return html`<path class=${tree.current ? "drawn" : "thin"} d=${edges.join("")} />`;
+  return html`<path class=${tree.current ? "drawn" : "thin older-tree"} d=${edges.join("")} />`;
 }
 
 // Box draws page id, centered on x, y. The reader's copy of a meta page has a negative id.
@@ -166,8 +166,12 @@ function Meta({ tree, ...shared }) {
   else if (tree.current && view.wide) note = { text: say("current", tree.tx), look: "strong" };
 
   return html`
-    <${Box} id=${tree.meta} label=${label} motion=${motion} ...${place} ...${shared} />
-    <text x=${place.x + place.width / 2 + 6} y=${place.y + 5} class=${note.look}>${note.text}</text>
+    <g class=${classes(!tree.current && "older-tree")}>
+      <${Box} id=${tree.meta} label=${label} motion=${motion} ...${place} ...${shared} />
+    </g>
+    <text x=${place.x + place.width / 2 + 6} y=${place.y + 5} class="${note.look} meta-note"
+      >${note.text}</text
+    >
     ${tree.torn && html`<${Cross} x=${place.x} y=${place.y + place.height} r=${6} />`}
   `;
 }
@@ -176,7 +180,7 @@ function Meta({ tree, ...shared }) {
 function TreePage({ id, ...shared }) {
   const { state, view, say } = shared;
   const { trees, pages } = state;
-  const { kind, records, written } = pages[id];
+  const { kind, records, written, free } = pages[id];
   const place = { x: view.x(id), y: view.y(kind), ...view.size(kind) };
 
   const original = pagesOf(trees.at(-2), pages).findLast(old => pages[old].kind === kind);
@@ -186,7 +190,11 @@ function TreePage({ id, ...shared }) {
   const label = place.width > 52 ? say("page", id) : id;
   let note = view.roomy && records && `${records[0]}–${records.at(-1)}`;
   if (note && place.width > 90) note = say("records", note);
-  return html`<${Box} ...${{ id, label, note, motion }} ...${place} ...${shared} />`;
+  return html`
+    <g class=${classes(free && "older-tree")}>
+      <${Box} ...${{ id, label, note, motion }} ...${place} ...${shared} />
+    </g>
+  `;
 }
 
 // File draws all pages in a row. Those that were just written drop into it from the tree.
@@ -213,7 +221,7 @@ function File(shared) {
     ${pages.map(drawPage)}
     ${view.roomy &&
     html`
-      <text x=${view.left} y=${y + 52} class=${pending ? "strong" : "soft"}>
+      <text x=${view.left} y=${y + 52} class=${pending ? "strong" : "soft free-list"}>
         ${pending ? say("pending", pending) : say("free", free.join(", "))}
       </text>
     `}

@@ -20,11 +20,15 @@ export function Drawing({ state, frames, step, width, height, say }) {
   function drawCall(call, i) {
     const latest = soFar.findLast(other => other.call === call);
     const place = view.call(i, calls.length);
-    return html`<${Call}
-      result=${latest?.result}
-      marked=${latest === state}
-      ...${{ call, place, view, say }}
-    />`;
+    return html`
+      <g class=${call.toLowerCase().replace(" ", "-")}>
+        <${Call}
+          result=${latest?.result}
+          marked=${latest === state}
+          ...${{ call, place, view, say }}
+        />
+      </g>
+    `;
   }
 
   return html`
@@ -139,7 +143,7 @@ function Call({ call, result, marked, place, view, say }) {
   return html`
     ${hasArrived && marked
       ? html`<${Arrow} reply points=${[from, to]} />`
-      : html`<path class=${marked ? "thin" : "grid"} d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
+      : html`<path class="drawn" d="M${from.x} ${from.y}L${to.x} ${to.y}" />`}
     <text x=${place.x} y=${place.y - 18} class=${classes("mid", !marked && "soft")}
       >${say(call) ?? call}</text
     >

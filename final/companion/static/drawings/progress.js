@@ -6,6 +6,7 @@
 // A mark is a list of words, each of which is a node ("S3"), an index ("4"), a detail ("next"), or
 // the messages that have "arrived" or are "waiting". Together with an index or a detail, the nodes
 // select the rows to highlight. The word "timeline" asks for that view, whatever the topic.
+// A page can hide the fields of a Progress, which have the class "internals".
 
 import { html } from "../vendor/preact-htm.js";
 import { classes, hue, range, widthOf } from "../draw.js";
@@ -311,22 +312,24 @@ function Progress({ row, state, grid, isMarked, say }) {
   return html`
     ${isFollower &&
     html`
-      <g transform="translate(${-9 - labelWidth(stateText)} -19)">
+      <g class="internals" transform="translate(${-9 - labelWidth(stateText)} -19)">
         <${Label} text=${stateText} outline=${isMarked("state") && "marked"} />
       </g>
     `}
     ${paused && html`<${Caption} text=${say("paused")} />`}
-    ${inflights && html`<${Inflights} marked=${isMarked("inflights")} ...${{ row, grid }} />`}
-    <${Label} x=${matchX} text=${matchText} outline=${isMarked("match") && "marked"} />
-    ${isFollower &&
-    html`
-      <path class="head t0" d=${pointer} ...${thing(`${row.name} Next`)} />
-      <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
-    `}
+    ${inflights && html`<${Inflights} marked=${isMarked("inflights")} ...${{ row, grid, say }} />`}
+    <g class="internals">
+      <${Label} x=${matchX} text=${matchText} outline=${isMarked("match") && "marked"} />
+      ${isFollower &&
+      html`
+        <path class="head t0" d=${pointer} ...${thing(`${row.name} Next`)} />
+        <${Label} x=${nextX} text=${nextText} outline=${isMarked("next") && "marked"} />
+      `}
+    </g>
   `;
 }
 
-function Inflights({ row, grid, marked }) {
+function Inflights({ row, grid, marked, say }) {
   const { match, inflights } = row.progress;
   const x = grid.x(match + 1) - 3;
   const y = -detailY - grid.boxHeight / 2 - 3;
@@ -352,7 +355,7 @@ function Inflights({ row, grid, marked }) {
   return html`
     <g ...${thing(`${row.name} Inflights`, { grows: "right" })}>
       <rect class="drawn" ...${box} rx="7" />
-      ${hasRoomAbove && html`<text x=${x} y=${y - 6} class="soft">Inflights</text>`}
+      ${hasRoomAbove && html`<text x=${x} y=${y - 6} class="soft">${say("inFlight")}</text>`}
     </g>
     ${inflights.map(drawEntry)}
   `;
@@ -393,15 +396,17 @@ const isMajority = (names, backers) => 2 * countIn(names, backers) > names.lengt
 // Voters draws the voters that a node counts. At a candidate, and at each of two rival leaders, it
 // shows who has voted for it. At any other leader it shows who has acknowledged its last entry.
 function Voters(props) {
-  const { row, isMarked, say } = props;
+  const { row, state, isMarked, say } = props;
   const marked = isMarked("voters");
   if (row.role === "candidate" || row.broken)
     return html`<${Ballots} marked=${marked} ...${props} />`;
 
-  // If the entry was committed by an earlier set of voters, counting it again would mislead.
+  // If the entry was committed by an earlier set of voters, or with the help of a node that has
+  // since been cut off, counting it again would mislead.
   const acked = row.acked?.map(id => `S${id}`);
+  const isStale = state.rows.some(other => other.cut && acked?.includes(other.name));
   const isRelevant =
-    row.commit < lastIndexOf(row) || setsOf(row).every(set => isMajority(set, acked));
+    row.commit < lastIndexOf(row) || (!isStale && setsOf(row).every(set => isMajority(set, acked)));
   const backers = isRelevant ? acked : undefined;
   const caption = backers ? say("acked", lastIndexOf(row)) : say("voters");
   return html`<${Seats} ...${{ caption, backers, marked }} ...${props} />`;

@@ -1,7 +1,8 @@
 // This drawing shows the database file filling up to its quota. Requests approach the file in three
 // lanes, and an alarm lowers a barrier across some of them. A chart below shows the story so far.
 //
-// The marks are "file", "history", the name of an alarm, and those of requests.js.
+// The marks are "file", "history", the name of an alarm, and those of requests.js. A lesson can
+// hide the "commands" of the lanes, the "size-chart", and the barriers "nospace" and "corrupt".
 
 import { html } from "../vendor/preact-htm.js";
 import { classes, range } from "../draw.js";
@@ -43,11 +44,13 @@ export function Drawing(props) {
     )}
     ${state.barriers.map(
       (barrier, i) =>
-        html`<${Barrier} x=${view.barrierXs[i]} ...${{ barrier, lane, state, view }} />`,
+        html`<g class=${barrier.alarm.toLowerCase()}>
+          <${Barrier} x=${view.barrierXs[i]} ...${{ barrier, lane, state, view }} />
+        </g>`,
     )}
     <${File} ...${{ state, view }} />
     ${lane >= 0 && html`<${Command} ...${{ state, stop, view }} />`}
-    ${view.wide && html`<${History} ...${{ frames, view }} />`}
+    ${view.wide && html`<g class="size-chart"><${History} ...${{ frames, view }} /></g>`}
   `;
 }
 
@@ -69,8 +72,8 @@ function layout(props) {
 
 function Lane({ y, commands, view }) {
   return html`
-    <path class="ahead" d="M${view.left} ${y}H${view.file.x}" />
-    <text x=${view.left} y=${y - 14} class="faint">${commands}</text>
+    <path class="ahead commands" d="M${view.left} ${y}H${view.file.x}" />
+    <text x=${view.left} y=${y - 14} class="faint commands">${commands}</text>
   `;
 }
 
@@ -164,7 +167,8 @@ function Values({ x, y, width, height }) {
 // History draws a bar for the file's size after each request, and a line above them for each alarm.
 function History({ frames, view }) {
   const past = frames.slice(0, view.step + 1).map(frame => frame.state);
-  const pitch = (view.right - view.left) / frames.length;
+  const columns = Math.max(past.length, frames.filter(frame => !frame.state.CORRUPT).length);
+  const pitch = (view.right - view.left) / columns;
   const columnX = i => view.left + i * pitch;
   const alarmY = view.y(0.63) + 23;
   const base = view.height - 40;
@@ -216,6 +220,6 @@ function History({ frames, view }) {
   return html`
     <text x=${view.left} y=${view.y(0.63)} class="strong">${view.say("history")}</text>
     <path class="thin" d="M${view.left} ${base}H${view.right}" />
-    ${past.map(drawColumn)} ${past[0].barriers.map(drawAlarm)}
+    ${past.map(drawColumn)} ${past.at(-1).barriers.map(drawAlarm)}
   `;
 }

@@ -2,7 +2,7 @@
 // along the log, and the band below shows the key's value at each position of the cursor. A read
 // either takes the current value, or waits at a gate until the cursor has passed it.
 //
-// The marks are "v3", "ready", "waits" and "result".
+// The marks are "v3", "ready", "waits" and "result". A lesson can hide the "instant-read".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, hue } from "../draw.js";
@@ -21,7 +21,10 @@ export function Reads(props) {
     `}
     ${state.entries.map(entry => html`<${Entry} ...${{ entry, state, view }} />`)}
     ${view.values.map(value => html`<${Value} ...${{ value, state, view }} />`)}
-    ${view.reads.map((read, row) => html`<${Read} ...${{ read, row, state, view }} />`)}
+    ${view.reads.map(
+      (read, row) =>
+        html`<g class=${!row && "instant-read"}><${Read} ...${{ read, row, state, view }} /></g>`,
+    )}
     <${Cursor} ...${{ state, view }} />
   `;
 }

@@ -3,6 +3,7 @@
 // already had at the restart. A curve leads from each applied entry to what it has changed.
 //
 // The marks are the names of the properties below, "skipped", and those of requests.js.
+// A lesson can hide the "consistent-index", and the "other-state" that does not concern the v3 key.
 
 import { html } from "../vendor/preact-htm.js";
 import { hue } from "../draw.js";
@@ -26,6 +27,8 @@ import { Reads } from "./restart-reads.js";
  * @property {string} [v3] The v3 key and its value.
  */
 
+const partOf = target => ({ v3: "", consistent: "consistent-index" })[target] ?? "other-state";
+
 /** @param {import("../pane.js").DrawingProps<Restart>} props */
 export function Drawing(props) {
   const comparesReads = props.frames.some(frame => frame.state.request.includes("linearizable"));
@@ -46,7 +49,7 @@ export function Drawing(props) {
       y=${view.memoryY}
       height=${view.memoryHeight}
       name=${say("memory")}
-      look="memory"
+      look="memory other-state"
       view=${view}
     />
     <${Panel}
@@ -71,10 +74,12 @@ export function Drawing(props) {
     ${state.held > 0 && html`<${Held} index=${state.held} view=${view} />`}
     ${Object.keys(view.targets).map(
       name =>
-        html`<${Target}
-          source=${applied.findLast(box => box.target === name)}
-          ...${{ name, state, view }}
-        />`,
+        html`<g class=${partOf(name)}>
+          <${Target}
+            source=${applied.findLast(box => box.target === name)}
+            ...${{ name, state, view }}
+          />
+        </g>`,
     )}
   `;
 }
@@ -98,7 +103,7 @@ function layout(props) {
   const shorten = entry => ({ ...entry, label: entry.target.startsWith("v") ? entry.target : "" });
   const entries = last.entries
     .map((entry, i) => state.entries[i] ?? entry)
-    .map(entry => ({ ...entry, isMuted: isMuted(entry) }));
+    .map(entry => ({ ...entry, isMuted: isMuted(entry), textPart: partOf(entry.target) }));
   const boxes = stage.wide
     ? layoutLog(entries, state.entries.length, logY, stage)
     : layoutLog(entries.map(shorten), state.entries.length, logY, stage).map(box => ({
@@ -130,8 +135,8 @@ function Held({ index, view }) {
   const text = (view.wide ? "consistent index " : "") + view.say("held", index);
 
   return html`
-    <path class="drawn" d="M${view.left} ${y}v5H${box.x + box.width / 2}v-5" />
-    <text x=${view.left} y=${y + 22} class="strong">${text}</text>
+    <path class="drawn consistent-index" d="M${view.left} ${y}v5H${box.x + box.width / 2}v-5" />
+    <text x=${view.left} y=${y + 22} class="strong consistent-index">${text}</text>
   `;
 }
 
@@ -147,7 +152,7 @@ function Panel({ y, height, name, look, view: { left, right } }) {
 // Effect links an entry to its target. The link of an entry that was skipped ends at a bar.
 function Effect({ box, state, view }) {
   const target = view.targets[box.target];
-  const link = { name: box.index, look: `message ${hue(box.term)}` };
+  const link = { name: box.index, look: `message ${hue(box.term)} ${box.textPart}` };
   if (target.y < box.y)
     return html`<${Link} ...${link} from=${topOf(box)} to=${bottomOf(target)} />`;
 

@@ -41,7 +41,7 @@ export function Drawing(props) {
     />`;
   }
 
-  const seen = { row: "watcher", look: "disk t0" };
+  const seen = { row: "watcher", look: "disk t0 watcher-row" };
   const fresh = isRestored ? state.history.filter(put => !isSaved(put)) : [];
   const received = fresh.slice(fresh.length - (state.watch?.events ?? 0));
   const missed = state.watch?.canceled ? [] : fresh.filter(put => !received.includes(put));
@@ -91,7 +91,7 @@ function layout(props) {
     saved: frames[0].state.history.at(-1).revision,
     revisionX: revision => start + (revisions.indexOf(revision) + 0.5) * pitch,
     rows: { original: 0.27 * height, restored: 0.54 * height, watcher: 0.81 * height },
-    r: stage.wide ? height / 20 : 11,
+    r: stage.wide ? Math.min(height / 20, pitch / 2 - 3) : 11,
   };
 }
 
@@ -130,13 +130,13 @@ function Row({ row, name, id, view }) {
   const idPlace = view.wide ? { x: 46, y: y + 13 } : { x: view.width - 52, y: y - 27 };
 
   return html`
-    <path class="ahead" d="M${view.start} ${y}H${view.width}" />
-    <text y=${nameY} class="strong">${name}</text>
+    <path class="ahead ${row}-row" d="M${view.start} ${y}H${view.width}" />
+    <text y=${nameY} class="strong ${row}-row">${name}</text>
     ${id &&
     html`<${Label}
       ...${idPlace}
       text="ID ${id.slice(0, 8)}…"
-      look="soft"
+      look="soft cluster-id"
       glow=${view.glow("cluster")}
     />`}
   `;
@@ -166,7 +166,7 @@ function Backup({ view }) {
 }
 
 function Compacted({ revision, view }) {
-  const band = bandOf("restored", view.revisionX(revision), view);
+  const band = bandOf("restored", view.revisionX(revision) - view.pitch / 2, view);
   return html`
     <g class="gone">
       <rect ...${band} />

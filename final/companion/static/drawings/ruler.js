@@ -6,6 +6,9 @@
 // A mark is a comma-separated list of any of these: "applied", "committed", "offset", "hardstate",
 // "snapshot", "mustsync", an entry such as "unstable 3" or "storage 3", or a part of the Ready such
 // as "save". Without a mark, the part of the Ready that was done last is highlighted.
+//
+// A page can hide the names that only the walks explain ("internals"), the name "storage", and
+// each field of the Ready by its name in lower case. "hardstate" also covers the two HardStates.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, classes, fit, hue, range, widthOf } from "../draw.js";
@@ -44,15 +47,16 @@ const partHeight = 124;
 const turns = { log: 0, ready: 1 };
 
 /** @param {import("../pane.js").DrawingProps<Ruler>} props */
-export function Drawing({ state, frames, width, height, mark, say }) {
+export function Drawing({ state, frames, step, width, height, mark, say }) {
   const marks = mark?.split(", ") ?? [state.ready?.[state.done - 1]?.name];
   const isMarked = name => marks.includes(name);
   const view = layout(state, frames, width, height, isMarked);
   const shared = { state, view, isMarked, say };
+  const node = state.node ?? frames[step - 1]?.state.node; // A node that is down has no name.
   const ReadyRow = view.wide ? Ready : PhoneReady;
 
   return html`
-    <${RowNames} ...${shared} />
+    <${RowNames} ...${shared} node=${node} />
     ${view.showsLog && html`<${Log} ...${shared} />`}
     ${view.showsHardStates && html`<${HardStates} ...${shared} />`}
     ${state.votes && html`<${Candidates} ...${shared} />`}
@@ -116,19 +120,18 @@ function layout(state, frames, width, height, isMarked) {
   };
 }
 
-function RowNames({ state, view, say }) {
+function RowNames({ node, view, say }) {
   const { wide, hasNode, showsLog } = view;
   const offset = view.boxHeight / 2 + (wide ? -4 : 5);
-  let upperName = showsLog ? "unstable" : "raft";
+  let upperName = showsLog ? html`<tspan class="internals">unstable</tspan>` : "raft";
   if (!hasNode) upperName = say("snapshot");
+  const lowerName = html`<tspan class="storage">Storage</tspan>`;
 
   return html`
     ${wide && showsLog && html`<${Part} y=${view.axisY - 10} name=${say("index")} />`}
-    ${wide &&
-    state.node &&
-    html`<text y=${view.axisY - 30} class="faint">${say("of", state.node)}</text>`}
+    ${wide && node && html`<text y=${view.axisY - 30} class="faint">${say("of", node)}</text>`}
     <${Part} y=${view.upperY + offset} name=${upperName} note=${wide && hasNode && say("memory")} />
-    <${Part} y=${view.storageY + offset} name="Storage" note=${wide && say("saved")} />
+    <${Part} y=${view.storageY + offset} name=${lowerName} note=${wide && say("saved")} />
   `;
 }
 
@@ -251,6 +254,7 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
   const isDummy = entry.look === "gone";
   const termPlace = wide ? { x: 8, class: "strong" } : { x: width / 2, class: "strong mid" };
   const textY = height / 2 + 5;
+  const textLook = classes("end mono", isDummy && "internals");
 
   // In a small box, the word "dummy" moves to the caption.
   const isSmallDummy = isDummy && !isLarge;
@@ -276,11 +280,11 @@ function EntryBox({ row, y, entry, state, view, isMarked }) {
         <text ...${termPlace} y=${textY}>t${entry.term}</text>
         ${wide &&
         !isSmallDummy &&
-        html`<text x=${width - 8} y=${textY} class="end mono">${entry.text}</text>`}
+        html`<text x=${width - 8} y=${textY} class=${textLook}>${entry.text}</text>`}
       </g>
       ${state.broken === name && html`<${BrokenOutline} width=${width} height=${height} />`}
       ${(wide || isDummy) &&
-      html`<text x=${width / 2} y=${height + 18} class="mid axis">${caption}</text>`}
+      html`<text x=${width / 2} y=${height + 18} class="mid axis internals">${caption}</text>`}
     </g>
   `;
 }
@@ -382,7 +386,7 @@ function HardStates({ state, view, isMarked, say }) {
   `;
 
   return html`
-    <g transform="translate(${view.hardStateX})">
+    <g class="hardstate" transform="translate(${view.hardStateX})">
       <text x=${width / 2} y=${view.wide ? storageY + height + 20 : upperY - 29} class="mid axis"
         >HardState</text
       >
@@ -478,7 +482,7 @@ function Ready({ state, view, isMarked, say }) {
     ${heading}
     ${isMarked("mustsync") &&
     html`<rect class="marked" x="-5" y="25" width="112" height="21" rx="5" />`}
-    <text y="40" class="faint">MustSync ${state.mustSync ? "true" : "false"}</text>
+    <text y="40" class="faint internals">MustSync ${state.mustSync ? "true" : "false"}</text>
     ${state.ready.map(drawPart)}
   `;
 }
@@ -493,9 +497,10 @@ function PartBox({ part, i, x, width, isLast, state, isMarked, say }) {
 
   function drawField([name, value], n) {
     const Value = componentFor(value);
+    const [verb, when] = name.split(/(?=Now|AfterSave)/);
     return html`
-      <g transform="translate(10 ${40 + 45 * n})">
-        <text class="soft">${name}</text>
+      <g class=${name.toLowerCase()} transform="translate(10 ${40 + 45 * n})">
+        <text class="soft">${verb}<tspan class="internals">${when}</tspan></text>
         <${Value} width=${width - 20} isDone=${i < state.done} ...${{ name, value, state }} />
       </g>
     `;
@@ -520,7 +525,8 @@ function componentFor(value) {
 }
 
 // PlainValue moves the last word to a second line if the value is too wide.
-function PlainValue({ value, width }) {
+function PlainValue({ value: text, width }) {
+  const value = text.replace("Vote:", "Vote:S");
   const end = widthOf(value, 6.5) > width ? value.lastIndexOf(" ") : value.length;
   return html`
     <text y="17">${value.slice(0, end)}</text>
@@ -565,15 +571,16 @@ function Message({ name, value, width, isDone }) {
   const cardWidth = widthOf(type, 7.8) + 8;
   const tip = width - widthOf(receivers) - 6;
   const x = isDone ? Math.max(0, tip - cardWidth - 14) : 0;
+  const y = type === "MsgVoteResp" && !verdict ? 40 : 17; // That card would cover its arrow.
   return html`
     <g class="t0">
-      <path class=${isDone ? "message" : "ahead"} d="M0 17H${tip}" />
+      <path class=${isDone ? "message" : "ahead"} d="M0 ${y}H${tip}" />
       ${isDone &&
       html`<path
         class=${classes("head", type.endsWith("Resp") && "reply")}
-        d="M${tip} 17l-9 -4v8z"
+        d="M${tip} ${y}l-9 -4v8z"
       />`}
-      <text x=${width} y="21.5" class="end strong">${receivers}</text>
+      <text x=${width} y=${y + 4.5} class="end strong">${receivers}</text>
       <g ...${thing(`${name} ${value}`)}>
         <rect class="parcel" x=${x} y="6" width=${cardWidth} height="22" rx="3" />
         <text x=${x + cardWidth / 2} y="21.5" class="mid">${type}</text>

@@ -59,7 +59,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   function drawCall(i) {
     const button = pressable(undefined, i !== now && (() => go(first + i)));
     return html`
-      <g data-call=${diagram[i].name} ...${button}>
+      <g data-call=${diagram[i].name} class=${classes(i > now && "coming")} ...${button}>
         <${Call} call=${calls[i]} name=${diagram[i].name} ...${{ i, now, mark, view }} />
       </g>
     `;
@@ -69,7 +69,11 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   function drawRow(row, i) {
     const wasShown = calls[now - 1]?.rows[i]?.name === row.name;
     const source = wasShown && `${diagram[now].name} ${view.cardsOf(now).at(-1).kind}`;
-    return html`<${Row} y=${view.rowY(i)} ...${{ row, source, view, mark, say }} />`;
+    return html`
+      <g class=${classes(i > 0 && "lower-row")}>
+        <${Row} y=${view.rowY(i)} ...${{ row, source, view, mark, say }} />
+      </g>
+    `;
   }
 
   // The invisible rectangle marks the start of the diagram, so that all calls scroll together.
@@ -82,8 +86,10 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
       ${view.shown.filter(i => i <= now).map(i => html`<${ThickLanes} ...${{ calls, i, view }} />`)}
       ${view.shown.map(drawCall)}
     </g>
-    <path class="grid" d="M0 ${view.rowsTop}H${width}" />
-    ${state.rows.map(drawRow)}
+    <g class="rows">
+      <path class="grid" d="M0 ${view.rowsTop}H${width}" />
+      ${state.rows.map(drawRow)}
+    </g>
   `;
 }
 

@@ -1,7 +1,7 @@
 // This drawing shows, over time, what waits for the leader's disk. The leader's heartbeats fall
 // onto a follower's election timer, and each of them resets it. Without them, it keeps rising.
 //
-// The marks are "waits" and "timer".
+// The marks are "waits" and "timer". A lesson can hide the "logged" warning.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Part, range } from "../draw.js";
@@ -92,7 +92,8 @@ function Heartbeats({ state, view }) {
 // Wait draws the disk's work, and below it the loop that waits for that work.
 function Wait({ state, view }) {
   const { rows, tickX, waitY, say } = view;
-  const [left, right] = [tickX(view.begin), tickX(view.end)];
+  const left = tickX(view.begin);
+  const right = tickX(state.leads ? view.end : view.total); // The last stall outlasts the election.
   const bar = { x: (left + right) / 2, width: right - left, height: view.wide ? 28 : 18 };
   const work = say(state.stalled, state.millis ?? `> ${state.electionTicks * state.heartbeat}`);
 
@@ -151,5 +152,5 @@ function Warning({ text, view }) {
     from: [{ x: view.tickX(view.end), y: view.waitY }],
     turn: turns.effect,
   });
-  return html`<${Box} ...${box} motion=${motion} />`;
+  return html`<${Box} ...${box} look="value logged" motion=${motion} />`;
 }

@@ -63,7 +63,7 @@ function Legend({ x, look, text }) {
 function Row({ strip, i, step, view, go }) {
   const isReached = i <= step;
   const background = i === step ? "marked" : "reach";
-  const labelLook = isReached ? "strong" : "faint";
+  const labelLook = isReached ? "strong" : "faint unreached";
   const button = pressable(undefined, () => go(i));
 
   return html`

@@ -180,8 +180,10 @@ function HistoryRow({ state, before, isMarked, view, say }) {
 function GroupRow({ group, view, say }) {
   const y = view.y[group];
   return html`
-    <${RowName} y=${y} name=${group} note=${say(group)} ruled=${group === groups[0]} view=${view} />
-    <path class="ahead" d="M${view.left + 8} ${y}H${view.width}" />
+    <g class="watcher-group">
+      <${RowName} name=${group} note=${say(group)} ruled=${group === groups[0]} ...${{ y, view }} />
+      <path class="ahead" d="M${view.left + 8} ${y}H${view.width}" />
+    </g>
   `;
 }
 
@@ -211,6 +213,7 @@ function Watchers({ state, watchers, earlier, mark, view, say }) {
     const home = homeOf(watcher);
     const place = { x: home.x + neighbors.indexOf(watcher) * spacing, y: home.y };
     const note = view.wide && neighbors.length === 1 && say("needs", next);
+    const noteX = view.columnWidth * (next === state.rev - 1 ? 1.6 : 0.6); // Avoid the handle.
 
     const old = earlier(watcher);
     const changedGroup = old?.state !== watcher.state;
@@ -226,7 +229,11 @@ function Watchers({ state, watchers, earlier, mark, view, say }) {
             <circle r=${r - 1} />
             <text y="4.5" class="mid mono strong">${name}</text>
           </g>
-          ${note && html`<text x=${view.columnWidth / 2 + 4} y="-5" class="soft">${note}</text>`}
+          ${note &&
+          html`
+            <text x=${noteX} y="-5" class="soft">watcher</text>
+            <text x=${noteX} y="15" class="soft watcher-group">${note}</text>
+          `}
         </g>
       </g>
     `;
@@ -310,7 +317,7 @@ function ClientRow({ watcher, i, state, earlier, isMarked, view, say }) {
     const fault = copies.length > 1 && "twice";
     const motion = thing(`received ${name} ${event.rev}`);
     return html`<${EventBox}
-      look="committed"
+      look=${event.key ? "committed" : "missing"}
       ...${{ event, marked, fault, motion }}
       ...${shared}
     />`;

@@ -4,6 +4,9 @@
 //
 // A mark is a list of steps, such as "proposed applied". It can also name the "list", the "queue"
 // and the "database". Without a mark, the current hop is highlighted.
+//
+// A lesson can hide a row with its hops ("row-apply" and so on), the hops that are still
+// "upcoming", the "apply-queue" and the "last-hop". The labels about IDs belong to "row-list".
 
 import { html } from "../vendor/preact-htm.js";
 import { Arrow, Cross, Handle, Part, classes, fit, hue, range, sum, widthOf } from "../draw.js";
@@ -73,14 +76,17 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   };
 
   const shared = { state, view, say };
+  const drawLink = i =>
+    html`<g class="row-${hops[i - 1].row} row-${hops[i].row}"><${Link} i=${i} ...${shared} /></g>`;
+
   return html`
     ${hasHandle && html`<${Handle} ...${handle} ...${{ stops, width, step, go }} />`}
     <g class=${hue(state.term)} data-backdrop=${state.request}>
       ${(view.wide || !hasHandle) && html`<text y="19" class="mono strong">${state.request}</text>`}
-      ${view.rows.map(row => html`<${Row} row=${row} ...${shared} />`)}
-      <${Caption} ...${shared} />
+      ${view.rows.map(row => html`<g class="row-${row}"><${Row} row=${row} ...${shared} /></g>`)}
+      <g class="last-hop"><${Caption} ...${shared} /></g>
       ${happened.map(i => html`<${Wait} i=${i} ...${shared} />`)}
-      ${range(1, hops.length - 1).map(i => html`<${Link} i=${i} ...${shared} />`)}
+      ${range(1, hops.length - 1).map(drawLink)}
       ${view.showsData && html`<${Data} marks=${mark?.split(" ") ?? []} ...${shared} />`}
       ${hops.map((_, i) => html`<${HopBox} i=${i} marked=${isMarked(i)} ...${shared} />`)}
     </g>
@@ -206,6 +212,7 @@ function Data({ marks, state: { hops, at }, view, say }) {
   const mapping = [key.x, channel.x - channel.width / 2].map(x => ({ x, y: key.y }));
 
   const entry = boxAt(view.place(queued).x, view.rowY("apply"), id);
+  entry.x -= entry.width / 2 + 6; // The arrow into the apply loop passes to the right.
   const slots = range(0, 3).map(i => ({ ...entry, x: entry.x - i * (entry.width + 2), height }));
   const write = boxAt(
     0,
@@ -217,19 +224,21 @@ function Data({ marks, state: { hops, at }, view, say }) {
   return html`
     ${at >= proposed &&
     html`
-      <${Arrow} points=${mapping} />
-      ${item("list", proposed, key, at > applied ? "gone" : "value")}
-      <${Box} ...${channel} height=${height} />
+      <g class="row-list">
+        <${Arrow} points=${mapping} />
+        ${item("list", proposed, key, at > applied ? "gone" : "value")}
+        <${Box} ...${channel} height=${height} />
+      </g>
     `}
     ${view.wide &&
-    html`
+    html`<g class="apply-queue">
       <text x=${slots[2].x - entry.width / 2 - 8} y=${entry.y + 4.5} class="end faint"
         >applyQueue</text
       >
       ${slots.map(slot => html`<${Box} ...${slot} text="" />`)}
-    `}
+    </g>`}
     ${at === queued && item("queue", queued, entry, "committed")}
-    ${item("database", stored, write, "memory")}
+    <g class="row-database">${item("database", stored, write, "memory")}</g>
   `;
 }
 
@@ -251,7 +260,7 @@ function Wait({ i, state: { request, hops, at }, view, say }) {
   return html`
     <g ...${thing(`${request} wait ${i}`, { grows: "right", turn: view.turnOf(i + 1) })}>
       <rect class="blocked" x=${from} y=${y - 10} width=${to - from} height="20" />
-      ${text && html`<text x=${from + 8} y=${y + 4.5} class="soft">${text}</text>`}
+      ${text && html`<text x=${from + 8} y=${y + 4.5} class="soft row-list">${text}</text>`}
     </g>
   `;
 }
@@ -264,12 +273,15 @@ function Link({ i, state: { request, at }, view }) {
   const direction = Math.sign(to.y - from.y);
   const tip = to.x - to.width / 2 - 1;
   if (direction === 0) {
-    return html`<path class="thin" d="M${from.x + from.width / 2} ${to.y}H${tip}" />`;
+    return html`<path
+      class=${i > at ? "thin upcoming" : "thin"}
+      d="M${from.x + from.width / 2} ${to.y}H${tip}"
+    />`;
   }
 
   const startY = from.y + (direction * view.boxHeight) / 2;
   const line = `M${from.x} ${startY}V${to.y - 4 * direction}Q${from.x} ${to.y} ${from.x + 4} ${to.y}H${tip}`;
-  if (i > at) return html`<path class="ahead" d=${line} />`;
+  if (i > at) return html`<path class="ahead upcoming" d=${line} />`;
 
   const grows = direction > 0 ? "down" : "up";
   const head = `M${tip} ${to.y}l-8 -3.6v7.2z`;
@@ -302,7 +314,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   // The value goes above the box, unless the arrow to the next hop leaves in that direction.
   const nextIsAbove = hops[i + 1] && view.place(i + 1).y < y;
   const valueY = 4.5 + (nextIsAbove ? 1 : -1) * (height / 2 + 11);
-  const valueLook = classes("mid strong clear", isBroken && "bad");
+  const valueLook = classes("mid strong clear row-list", isBroken && "bad");
   const value =
     happened && label && (view.roomy || (marked && !view.showsData) || isBroken) && hop.value;
 
@@ -312,7 +324,12 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
   const note = happened && hop.step === "appended" && view.wide && say("carries");
 
   return html`
-    <g transform="translate(${x} ${y})" data-step=${hop.step} ...${motion}>
+    <g
+      class=${classes(`row-${hop.row}`, !happened && "upcoming")}
+      transform="translate(${x} ${y})"
+      data-step=${hop.step}
+      ...${motion}
+    >
       ${entryLook && html`<rect class=${marked ? "marked" : "reach"} ...${halo} />`}
       <g class=${classes(entryLook)}>
         <rect class=${boxLook} ...${box} />
@@ -320,7 +337,7 @@ function HopBox({ i, marked, state: { request, hops, at }, view, say }) {
       </g>
       ${isBroken && html`<${Cross} x=${width / 2 - 2} y=${-height / 2} />`}
       ${value && html`<text y=${valueY} class=${valueLook}>${value}</text>`}
-      ${note && html`<text x=${width / 2 + 10} y="4.5" class="soft clear">${note}</text>`}
+      ${note && html`<text x=${width / 2 + 10} y="4.5" class="soft clear row-list">${note}</text>`}
     </g>
   `;
 }

@@ -1,6 +1,7 @@
 // These two views show a burst of many messages. Burst compares the HTTP requests that the pipeline
 // and a stream need, and its details are the number of requests. Race shows a heartbeat passing a
-// long queue. The marks are the names of channels.
+// long queue. The marks are the names of channels. With the mark "shared", Race shows instead where
+// the heartbeat would be if there were only one stream.
 
 import { html } from "../../vendor/preact-htm.js";
 import { Arrow, hue, range } from "../../draw.js";
@@ -68,7 +69,7 @@ function BurstRow({ burst, view, state, width, wide, isMarked, say }) {
 
   const drawLane = ({ id }, y) => html`
     <path class="drawn" d="M${left - 14} ${y}H${width}" />
-    <${Label} y=${y} text=${say("member", id)} />
+    <${Label} y=${y} text="S${id}" />
   `;
 
   return html`
@@ -110,6 +111,7 @@ export function Race(props) {
   const firstWaiting = state.messages.find(message => message.fate === "waiting")?.id ?? Infinity;
   const arrived = Math.min(firstWaiting - large.id, large.count);
   const smallX = small.id < firstWaiting ? view.receiverX : view.senderX;
+  const isShared = isMarked("shared");
   const heartbeatRoute = [point(view.senderX, heartbeatY), point(view.receiverX, heartbeatY)];
 
   // A block gets a new name when it arrives, so that it travels through the pipe.
@@ -134,12 +136,12 @@ export function Race(props) {
   const drawStream = ({ channel, term }, y) => html`
     <${Pipe} ...${wire} y=${y} height=${24} marked=${isMarked(channel)} />
     <${Arrow} points=${[point(wire.left, y), point(wire.right, y)]} look=${hue(term)} />
-    <${Label} x=${width / 2} y=${y - 24} look="mid" text=${channel} />
+    <${Label} x=${width / 2} y=${y - 24} look="mid" text=${isShared ? "stream" : channel} />
   `;
 
   return html`
-    <${Member} id=${state.from.id} width=${sideWidth} ...${{ height, say }} />
-    <${Member} id=${state.to.id} x=${wire.right} width=${sideWidth} ...${{ height, say }} />
+    <${Member} id=${state.from.id} width=${sideWidth} height=${height} />
+    <${Member} id=${state.to.id} x=${wire.right} width=${sideWidth} height=${height} />
     <${Label}
       x=${view.senderX}
       y=${38}
@@ -158,18 +160,22 @@ export function Race(props) {
       look="mid headline"
       text="${state.seconds.toFixed(1)} s"
     />
-    ${drawStream(large, appendY)} ${drawStream(heartbeat, heartbeatY)}
+    ${drawStream(large, appendY)}
     ${range(0, large.count).map(
       i => html`<rect class="slot" rx="3" ...${view.block(wire.right, i)} />`,
     )}
     ${range(0, large.count).map(drawBlock)}
     <${Message}
-      message=${small}
+      message=${isShared ? heartbeat : small}
       route=${[point(smallX, view.smallY)]}
       turn=${arrived && large.count}
       wide=${wide}
     />
-    <${Message} message=${heartbeat} route=${heartbeatRoute} wide=${wide} />
+    ${!isShared &&
+    html`
+      ${drawStream(heartbeat, heartbeatY)}
+      <${Message} message=${heartbeat} route=${heartbeatRoute} wide=${wide} />
+    `}
   `;
 }
 

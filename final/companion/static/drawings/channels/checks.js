@@ -154,7 +154,7 @@ function Exchange({ state, history, view, step, width, wide, say }) {
       <path class="drawn" d="M${sender.x + radius} ${sender.y}H${x}" />
     </g>
     <g class="follower t0"><circle cx=${sender.x} cy=${sender.y} r=${radius} /></g>
-    <${Label} ...${sender} look="mid strong" text=${values.sender} />
+    <${Label} ...${sender} look="mid strong" text="S${values.sender}" />
     <g class="disk ${look}" ...${thing(`request ${step}`, { from: [start] })}>
       <rect x=${x - 13} y=${sender.y - 9} width="26" height="18" rx="2" />
       <path class="message" d="M${x - 12} ${sender.y - 8}l12 9l12 -9" />

@@ -36,7 +36,7 @@ export function Dialing(props) {
 
   const drawLane = ({ id }, y) => html`
     <path class="drawn" d="M${x(0)} ${y}H${x(view.end)}" />
-    <${Label} y=${y} look="strong" text=${say("member", id)} />
+    <${Label} y=${y} look="strong" text="S${id}" />
   `;
 
   return html`
@@ -105,6 +105,7 @@ function Request({ request, i, requests, opened, view, isMarked }) {
 
   return html`
     <g
+      class=${status !== 200 && "refusals"}
       ...${thing(`request ${i}`, {
         grows: "up",
         turn,
@@ -127,7 +128,7 @@ function Request({ request, i, requests, opened, view, isMarked }) {
     html`<${Label}
       x=${view.x(seconds - pause / 2)}
       y=${view.middle}
-      look="mid soft"
+      look="mid soft refusals"
       text="${pause.toFixed(1)} s"
     />`}
   `;

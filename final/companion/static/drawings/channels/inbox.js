@@ -27,7 +27,7 @@ export function Inbox(props) {
   }
 
   return html`
-    <${Member} id=${state.to.id} x=${memberX} width=${width - memberX} ...${{ height, say }} />
+    <${Member} id=${state.to.id} x=${memberX} width=${width - memberX} height=${height} />
     <${Pipe} left=${0} right=${reader.x} y=${reader.y} />
     <${Label} y=${reader.y - 20} text=${wide && messages[0].channel} />
     <rect class="behind" rx="8" ...${raft} />

@@ -58,7 +58,7 @@ function Side(props) {
     id=${own.id}
     x=${side.x}
     width=${view.sideWidth}
-    ...${{ height, down, say }}
+    ...${{ height, down }}
   />`;
   if (down)
     return [
@@ -76,7 +76,7 @@ function Side(props) {
   const usesRemote = !isKnown && side === view.sender && messages[0]?.channel === "pipeline";
   const peerLooks = { active: "committed t0", inactive: "disk failing", unknown: "memory t0" };
   const remoteY = (view.peerY + view.channelY.pipeline) / 2;
-  const remote = wide ? `remote: ${other.url.replace("http://", "")}` : `remote ${other.id}`;
+  const remote = wide ? `remote: ${other.url.replace("http://", "")}` : `remote S${other.id}`;
 
   return html`
     ${outline}

@@ -12,10 +12,10 @@ export function Label({ x = 0, y, look, text }) {
 }
 
 // Member draws the outline of a member, with its name at the top.
-export function Member({ id, x = 0, y = 0, width, height, down, say }) {
+export function Member({ id, x = 0, y = 0, width, height, down }) {
   return html`
     <g class=${down && "gone"}><rect class="member" rx="10" ...${{ x, y, width, height }} /></g>
-    <${Label} x=${x + width / 2} y=${y + 16} look="mid strong large" text=${say("member", id)} />
+    <${Label} x=${x + width / 2} y=${y + 16} look="mid strong large" text="S${id}" />
   `;
 }
 

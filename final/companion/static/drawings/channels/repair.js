@@ -22,7 +22,7 @@ function layout({ frames, width, height, wide }) {
   return {
     size,
     x: index => left + (index - 0.5) * pitch,
-    rowY: [height * 0.44, height * 0.1, height * 0.8],
+    rowY: [height * 0.44, height * 0.8, height * 0.1],
   };
 }
 
@@ -31,6 +31,7 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
   const y = view.rowY[row];
   const leaderY = view.rowY[0];
   const isLeader = row === 0;
+  const isBehind = row === 1;
   const oldLength = (history.at(-2) ?? state).details[row].entries.length;
   const edge = Math.sign(y - leaderY) * (size.height / 2 + 3);
 
@@ -38,7 +39,7 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
     const box = { x: x(index) - size.width / 2, y: y - size.height / 2, ...size };
     const start = point(x(index), leaderY + edge);
     const halfway = point(x(index), (leaderY + y) / 2);
-    const isHighlighted = isMarked(String(index)) && log === state.details.at(-1);
+    const isHighlighted = isMarked(String(index)) && isBehind;
     const highlight =
       isHighlighted &&
       html`<rect
@@ -77,16 +78,16 @@ function Log({ state, history, log, row, view, width, wide, isMarked, say }) {
       >
         <rect rx="5" ...${box} />
         <${Label} x=${x(index)} y=${wide ? y - 8 : y} look="mid strong" text="${index}/t${term}" />
-        <${Label} x=${x(index)} y=${y + 10} look="mid" text=${wide && text} />
+        <${Label} x=${x(index)} y=${y + 10} look="mid entry-text" text=${wide && text} />
       </g>
     `;
   }
 
   return html`
-    <${Label} y=${y} look="strong" text=${say("member", log.name)} />
+    <${Label} y=${y} look="strong" text="S${log.name}" />
     <${Label} y=${y + 17} look="soft" text=${isLeader && say("leader")} />
     ${state.details[0].entries.map(drawEntry)}
-    ${log === state.details.at(-1) &&
+    ${isBehind &&
     html`<${Label}
       x=${width - 6}
       y=${y + size.height / 2 + 20}

@@ -28,12 +28,12 @@ export function Routes(props) {
 
   return html`
     <g data-backdrop=${state.details?.join()} />
-    <${Member} id=${state.from.id} width=${view.wire.left} ...${{ height, say }} />
+    <${Member} id=${state.from.id} width=${view.wire.left} height=${height} />
     <${Member}
       id=${state.to.id}
       x=${view.wire.right}
       width=${width - view.wire.right}
-      ...${{ height, say }}
+      height=${height}
     />
     ${rows.map(Channel)} ${rows.map(Traffic)} ${state.details && rows.map(Switch)}
     ${dropped && html`<${Dropped} ...${props} view=${view} message=${dropped} />`}
@@ -81,8 +81,10 @@ function Channel({ state, channel, y, view, width, wide, isMarked, say }) {
     />
     ${wide &&
     html`
-      <${Label} x=${view.queue.right} y=${y - 22} look="end mono soft" text=${channel.sender} />
-      <${Label} x=${view.receiverX} y=${y - 22} look="mid mono soft" text=${channel.receiver} />
+      <g class="code-names">
+        <${Label} x=${view.queue.right} y=${y - 22} look="end mono soft" text=${channel.sender} />
+        <${Label} x=${view.receiverX} y=${y - 22} look="mid mono soft" text=${channel.receiver} />
+      </g>
       <${Label} x=${wireX} y=${y + 21} look="mid axis" text=${note} />
     `}
   `;
@@ -121,7 +123,9 @@ function Traffic(props) {
     <g data-channel=${channel.name}>
       ${trail &&
       html`<${Arrow} points=${trail} look=${isHarmful(own[0]) ? "failing" : hue(own[0].term)} />`}
-      <${Queue} ...${props} length=${waiting ? waiting.count - 1 : 0} term=${waiting?.term} />
+      <g class="queues">
+        <${Queue} ...${props} length=${waiting ? waiting.count - 1 : 0} term=${waiting?.term} />
+      </g>
       ${own.map(drawMessage)}
     </g>
   `;
@@ -196,7 +200,7 @@ function Switch({ state, frames, channel, y, view, wide, say, go }) {
 
   return html`
     ${isCut && html`<${Cross} x=${view.wire.right - 12} y=${y} r=${6} />`}
-    <g ...${pressable(`${action} ${channel.name}`, () => go(target))}>
+    <g class="control" ...${pressable(`${action} ${channel.name}`, () => go(target))}>
       <rect class="reach" x=${x - 40} y=${y - 22} width="80" height="44" />
       <${Chip} route=${[point(x, y)]} text=${action} look="committed t0" />
     </g>

@@ -7,7 +7,7 @@ import { thing } from "../../motion.js";
 import { Label, TimeAxis, point } from "./parts.js";
 
 const ticksPerSecond = 10;
-const laneLooks = { leader: "leads", candidate: "asks" };
+const laneLooks = { leader: "leads", candidate: "asks", "pre-candidate": "asks" };
 
 export function Stall(props) {
   const { state, say } = props;
@@ -17,7 +17,10 @@ export function Stall(props) {
   const now = leader.length - 1;
   const nowX = view.x(now);
   const receivedBy = samples => samples.at(-1).heartbeats - samples[0].heartbeats;
-  const held = receivedBy(healthy) - receivedBy(stalled);
+  const sent = leader.slice(0, -1).filter(sample => sample.role === "leader").length;
+  const held = sent - receivedBy(stalled);
+  const hasArrived = receivedBy(stalled) > 0;
+  const isUp = healthy[0].role !== "down";
   const look = hue(leader[0].term);
   const isDeposed = leader.at(-1).role !== "leader";
   const reply = [point(nowX, stalledY - view.radius), point(nowX, leaderY + view.radius + 3)];
@@ -30,7 +33,7 @@ export function Stall(props) {
     const end = isHeld ? stop : point(nowX - view.radius - 3, stalledY - 8);
     return html`
       <g class=${look} ...${thing(`sent ${tick}`, { grows: "up" })}>
-        <${Arrow} points=${[start, point(start.x, healthyY + 3)]} look=${look} />
+        ${isUp && html`<${Arrow} points=${[start, point(start.x, healthyY + 3)]} look=${look} />`}
       </g>
       <path class="flight ${look}" d=${pathThrough([start, stop, end])} />
       <g class="committed ${look}" ...${thing(`held ${tick}`, { from: [start, stop] })}>
@@ -40,37 +43,38 @@ export function Stall(props) {
   }
 
   return html`
-    <rect
+    ${sent > 0 &&
+    html`<rect
       class=${held > 0 ? "marked" : "behind"}
       x=${view.x(0)}
       y=${view.heldY - 10}
       width=${view.x(view.ticks) - view.x(0)}
       height="20"
       rx="4"
-    />
-    ${range(0, receivedBy(healthy)).map(drawHeartbeat)}
+    />`}
+    ${range(0, sent).map(drawHeartbeat)}
     <${Label}
       x=${view.x(0)}
-      y=${view.heldY + 24}
+      y=${hasArrived ? stalledY - 16 : view.heldY + 24}
       look="strong clear"
-      text=${isDeposed ? say("late", receivedBy(stalled)) : say("held", held)}
+      text=${hasArrived ? say("late", receivedBy(stalled)) : held > 0 && say("held", held)}
     />
     <${Label}
       x=${view.x(0)}
       y=${healthyY - 16}
       look="soft"
-      text=${now > 0 && say("heard", receivedBy(healthy))}
+      text=${isUp && now > 0 && say("heard", receivedBy(healthy))}
     />
     ${state.details.map((samples, i) => html`<${Lane} ...${{ samples, i, view, say }} />`)}
-    ${isDeposed &&
+    ${hasArrived &&
     html`
       <g ...${thing("reply", { grows: "up", turn: 1 })}>
-        <${Arrow} points=${reply} look="failing" reply />
+        <${Arrow} points=${reply} look=${isDeposed ? "failing" : look} reply />
       </g>
       <${Label}
         x=${nowX + 8}
         y=${(leaderY + stalledY) / 2}
-        look="strong bad"
+        look=${isDeposed ? "strong bad" : "strong"}
         text=${say("reply", stalled.at(-1).term)}
       />
     `}
@@ -84,8 +88,8 @@ export function Stall(props) {
 }
 
 // layout puts the leader between its followers, with the stalled one at the bottom.
-function layout({ frames, width, height, wide }) {
-  const ticks = frames.at(-1).state.details[0].length - 1;
+function layout({ width, height, wide }) {
+  const ticks = 3 * ticksPerSecond;
   const radius = wide ? 22 : 14;
   const left = radius + 4;
   return {
@@ -106,7 +110,7 @@ function Lane({ samples, i, view, say }) {
   const { role, term } = samples.at(-1);
   const labelX = x + view.radius + 8;
 
-  const timeoutTick = samples.findIndex(sample => sample.role === "candidate");
+  const timeoutTick = samples.findIndex(sample => laneLooks[sample.role] === "asks");
 
   function drawTick(sample, tick) {
     const look = classes("lane", hue(sample.term), laneLooks[sample.role]);
@@ -114,18 +118,18 @@ function Lane({ samples, i, view, say }) {
   }
 
   return html`
-    ${samples.slice(0, -1).map(drawTick)}
+    ${role !== "down" && samples.slice(0, -1).map(drawTick)}
     ${timeoutTick > 0 &&
     html`
       <path class="drawn" d="M${view.x(timeoutTick)} ${y}v-22" />
-      <${Label} x=${view.x(timeoutTick) - 6} y=${y - 14} look="end" text=${say("election")} />
+      <${Label} x=${view.x(timeoutTick)} y=${y - 34} look="mid" text=${say("election")} />
     `}
-    <g class="${role} ${hue(term)}" ...${thing(`member ${i}`)}>
+    <g class="${role.replace("pre-", "")} ${hue(term)}" ...${thing(`member ${i}`)}>
       <circle cx=${x} cy=${y} r=${view.radius} />
-      <${Label} x=${x} y=${y} look="mid strong large" text=${i + 1} />
+      <${Label} x=${x} y=${y} look="mid strong large" text="S${i + 1}" />
       <g>
         <${Label} x=${labelX} y=${y - 8} look="strong" text=${say(role)} />
-        <${Label} x=${labelX} y=${y + 9} look="soft" text=${say("term", term)} />
+        <${Label} x=${labelX} y=${y + 9} look="soft" text=${term > 0 && say("term", term)} />
       </g>
     </g>
   `;

@@ -20,27 +20,34 @@ export function Transfer(props) {
 
   return html`
     <g data-backdrop=${snapshot.id} />
-    <${Member} id=${state.from.id} width=${sideWidth} ...${{ height, say }} />
-    <${Member} id=${state.to.id} x=${wire.right} width=${sideWidth} ...${{ height, say }} />
-    <${Pipe}
-      ...${wire}
-      y=${streamY}
-      closed=${!state.open.includes("stream message")}
-      marked=${isMarked("stream message")}
-    />
-    <${Label} x=${x} y=${streamY - 18} look="mid soft" text=${wide ? "stream message" : "stream"} />
-    ${heartbeat &&
-    html`
-      <${Arrow}
-        points=${[point(senderX, streamY), point(receiverX - 54, streamY)]}
-        look=${hue(heartbeat.term)}
+    <${Member} id=${state.from.id} width=${sideWidth} height=${height} />
+    <${Member} id=${state.to.id} x=${wire.right} width=${sideWidth} height=${height} />
+    <g class="heartbeats">
+      <${Pipe}
+        ...${wire}
+        y=${streamY}
+        closed=${!state.open.includes("stream message")}
+        marked=${isMarked("stream message")}
       />
-      <${Message}
-        message=${heartbeat}
-        route=${[point(senderX, streamY), point(receiverX, streamY)]}
-        wide=${wide}
+      <${Label}
+        x=${x}
+        y=${streamY - 18}
+        look="mid soft"
+        text=${wide ? "stream message" : "stream"}
       />
-    `}
+      ${heartbeat &&
+      html`
+        <${Arrow}
+          points=${[point(senderX, streamY), point(receiverX - 54, streamY)]}
+          look=${hue(heartbeat.term)}
+        />
+        <${Message}
+          message=${heartbeat}
+          route=${[point(senderX, streamY), point(receiverX, streamY)]}
+          wide=${wide}
+        />
+      `}
+    </g>
     <${Pipe} ...${wire} y=${postY} height=${36} marked=${isMarked("snapshot")} />
     <${Arrow}
       points=${[point(wire.left - 14, postY), point(wire.right + 14, postY)]}
@@ -105,7 +112,7 @@ function Files({ state, snapshot, view, say }) {
   const moved = Math.round((received / size) * sliceCount);
   const isShort = snapshot.fate !== "waiting" && received > 0 && received < size;
   const color = hue(snapshot.term);
-  const looks = { waiting: `memory ${color}`, arrived: `disk ${color}`, lost: "gone" };
+  const look = snapshot.fate === "lost" ? "gone" : `disk ${color}`;
   const titles = { waiting: "partial", arrived: "saved", lost: "unsaved" };
   const gapY = (view.slice(0, moved).y + bottom) / 2;
 
@@ -116,10 +123,7 @@ function Files({ state, snapshot, view, say }) {
     const from = [point(senderX, source.y), point(wire.left, postY), point(wire.right, postY)];
     return html`
       <rect class="behind" ...${source} />
-      <g
-        class=${looks[snapshot.fate]}
-        ...${thing(`slice ${i} of ${snapshot.id}`, { from, turn: i })}
-      >
+      <g class=${look} ...${thing(`slice ${i} of ${snapshot.id}`, { from, turn: i })}>
         <rect ...${view.slice(receiverX, i)} />
       </g>
     `;

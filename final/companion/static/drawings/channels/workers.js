@@ -19,7 +19,7 @@ export function Workers(props) {
   const shared = { ...props, view, waiting };
 
   return html`
-    <${Member} id=${state.from.id} width=${view.senderWidth} ...${{ height, say }} />
+    <${Member} id=${state.from.id} width=${view.senderWidth} height=${height} />
     <${Queue} ...${shared} />
     ${hosts.map(
       (host, i) =>
@@ -167,7 +167,7 @@ function Host({ state, history, host, box, isPicked, waiting, view, wide, isMark
   }
 
   return html`
-    <${Member} id=${host.match(/\d/)[0]} say=${say} ...${box} />
+    <${Member} id=${host.match(/\d/)[0]} ...${box} />
     <${Label} x=${x} y=${box.y + 38} look="mid mono soft" text=${wide && host} />
     ${isPicked
       ? html`<${Arrow} points=${line} look=${isRefused ? "failing" : "t0"} />`
