@@ -21,7 +21,8 @@ func (b *tab) openGame(query string) {
 func (b *tab) win(level game.Level) {
 	moves := strings.Split(level.Solution, "-")
 	for _, move := range moves {
-		b.click("[data-move=" + move + "]")
+		b.waitFor(`!$(".advice")?.textContent.includes("start over.")`) // a solution has no dead end
+		b.click(".moves [aria-disabled=false][data-move=" + move + "]")
 	}
 	b.click("#readBack")
 	assert.Contains(b.t, b.text("[data-phase=won] h2"), fmt.Sprintf("in %d moves", len(moves)))
@@ -44,6 +45,40 @@ func TestWinningTheFirstAndTheLastLevel(t *testing.T) {
 		assert.Equal(t, 720, eval[int](b, `document.documentElement.scrollHeight`))
 		b.win(level)
 	}
+
+	b.click("#end")
+	assert.Contains(t, b.text(".sentence"), "in 2 of 9 ways")
+	assert.Equal(t, "drills", eval[string](b, `document.activeElement.id`))
+	assert.Empty(t, b.findings())
+	b.click("#labs")
+	assert.Contains(t, b.text(".sheet h1"), "2A")
+}
+
+func TestTheButtonsKeepTheirPlacesAndTheFocus(t *testing.T) {
+	testenv.Long(t)
+	const places = `$$(".moves button").map(button => JSON.stringify(button.getBoundingClientRect()))`
+	b := newGameTab(t)
+	b.resize(1280, 720)
+	for _, level := range game.Levels[7:] {
+		b.openGame("level=" + level.ID)
+		before := eval[[]string](b, places)
+		moves := strings.Split(level.Solution, "-")
+		for _, move := range moves[:len(moves)-1] {
+			b.click("[data-move=" + move + "]")
+			assert.Equal(t, move, eval[string](b, `document.activeElement.dataset.move`))
+			assert.Equal(t, before, eval[[]string](b, places), "after %s", move)
+			assert.Empty(t, b.overlaps(".stage text"), "level %s, after %s", level.ID, move)
+		}
+	}
+}
+
+func TestACaptionWaitsForItsEvent(t *testing.T) {
+	testenv.Long(t)
+	b := newGameTab(t)
+	b.openGame("level=election&moves=write1")
+	b.allowMotion()
+	assert.Equal(t, "Let S1 and S2 talk…", eval[string](b, `($("[data-move=talk12]").click(), $(".sentence").textContent)`))
+	b.waitSentence("The client gets its answer")
 }
 
 func TestWinningOnAPhone(t *testing.T) {
@@ -77,6 +112,11 @@ func TestDeadEndsArePointedOut(t *testing.T) {
 
 	b.openGame("level=election&moves=write1-timer2-talk12")
 	assert.Contains(t, b.text(".advice"), "never got an OK")
+
+	for _, level := range []string{"disk", "twice", "figure8"} {
+		b.openGame("level=" + level + "&moves=write1-talk12")
+		assert.Contains(t, b.text(".advice"), "safely on a majority", level)
+	}
 }
 
 func TestLinksToSolutions(t *testing.T) {

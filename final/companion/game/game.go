@@ -40,6 +40,9 @@ type game struct {
 	Read *sim.Op `json:"read"`
 	Lost *sim.Op `json:"lost"`
 
+	// IsSafe reports whether the player's write has become impossible to lose; see Level.SafeTerms.
+	IsSafe bool `json:"isSafe"`
+
 	level  Level
 	writes int   // how many writes the player has attempted
 	err    error // why the cluster has halted, for example because the planted bug led to a panic
@@ -124,7 +127,22 @@ func (g *game) run(commands ...string) {
 	if g.err == nil && g.Lost == nil {
 		g.err = cmp.Or(g.Play(commands...), g.Bench().Err())
 		g.Lost, g.Read = findHarm(g.Bench().History())
+		g.IsSafe = g.IsSafe || g.isOnMajority()
 	}
+}
+
+// isOnMajority reports whether a majority has saved the player's first write during the term in which it was
+// written, and whether that is enough to protect it in this level.
+func (g *game) isOnMajority() bool {
+	copies := 0
+	for _, node := range g.now().Nodes {
+		for _, e := range g.Logs[node.Log] {
+			if e.Text == "x=2" && e.Synced && e.Term == node.Term && e.Term <= g.level.SafeTerms {
+				copies++
+			}
+		}
+	}
+	return 2*copies > len(g.now().Nodes) && g.now().Broken == 0
 }
 
 func (g *game) now() record.Step { return g.Steps[len(g.Steps)-1] }

@@ -28,6 +28,7 @@ var planted = flag.Bool("planted", false, "the bug of the selected level has bee
 type result struct {
 	Steps      []record.Step
 	Read, Lost *sim.Op
+	IsSafe     bool
 }
 
 func play(t *testing.T, level Level, moves string) (r result) {
@@ -111,11 +112,19 @@ func TestWithoutTheRule(t *testing.T) {
 		allButLast := level.Solution[:strings.LastIndex(level.Solution, "-")]
 		assert.Nil(t, play(t, level, allButLast).Lost, "the solution must need its last move")
 
-		// No game crashes or hangs, and the simulator's own check of the history confirms every win.
+		assert.False(t, play(t, level, level.Solution).IsSafe, "no move of the solution may be called a dead end")
+		if level.SafeTerms > 0 {
+			assert.False(t, play(t, level, "write1").IsSafe, "only the leader has the write")
+			assert.True(t, play(t, level, "write1-talk12").IsSafe, "a majority has the write")
+		}
+
+		// No game crashes or hangs, the simulator's own check of the history confirms every win, and no game is
+		// won after it was called a dead end.
 		for seed := range testenv.Size[uint64](20, 200) {
 			g, moves := randomGame(level, seed)
 			if end := g.withEpilogue(moves); end.Lost != nil {
 				require.Error(t, sim.Linearizable(end.Bench().History()), moves)
+				require.False(t, g.IsSafe, moves)
 			}
 		}
 	})

@@ -18,12 +18,19 @@ type Level struct {
 	Writes   int      // how many writes the player may send
 	Solution string   // its length is the par, and it is shown as the last hint
 
+	// SafeTerms marks a dead end. In terms up to this one, the bug can do no harm to a write that a majority has
+	// saved in that same term. It is 0 if the level can still be won from there.
+	SafeTerms uint64
+
 	Title, Goal, Rule lang.Text
 	Opening           lang.Text // describes the starting position
 	Hints             [2]lang.Text
 	Stopped           lang.Text // is shown where the replay first differs from the game; {} stands for a node
 	Why               lang.Text
 }
+
+// allTerms is a term that no game reaches.
+const allTerms = 1000
 
 // agreed returns a setup in which all nodes agree on x=1. Its last command only adds a step without messages.
 func agreed(nodes int) []string {
@@ -160,6 +167,8 @@ var Levels = []Level{
 		Writes:   1,
 		Solution: "stall2-write1-talk12-crash2-timer3-talk23",
 
+		SafeTerms: allTerms,
+
 		Title: lang.Text{EN: "An empty promise", ZH: "空頭支票"},
 		Goal: lang.Text{
 			EN: "Get an OK for a write that is on only one disk, and elect a leader that lacks it.",
@@ -198,6 +207,8 @@ var Levels = []Level{
 		Verbs:    "write talk timer vote",
 		Writes:   1,
 		Solution: "timer2-timer3-vote12-vote13-write2-talk12",
+
+		SafeTerms: allTerms,
 
 		Title: lang.Text{EN: "Yes to everyone", ZH: "一票兩投"},
 		Goal: lang.Text{
@@ -238,6 +249,8 @@ var Levels = []Level{
 		Writes:   1,
 		Solution: "timer2-timer3-vote12-crash1-vote13-write2-talk12",
 
+		SafeTerms: allTerms,
+
 		Title: lang.Text{EN: "Have I voted?", ZH: "我投過票嗎"},
 		Goal: lang.Text{
 			EN: "Once more, elect two leaders in the same term, and get an OK from one of them.",
@@ -276,6 +289,8 @@ var Levels = []Level{
 		Verbs:    "write talk timer drop beat",
 		Writes:   1,
 		Solution: "timer2-talk23-write2-talk23-beat21",
+
+		SafeTerms: 1,
 
 		Title: lang.Text{EN: "Long enough", ZH: "夠長就行"},
 		Goal: lang.Text{
@@ -316,6 +331,8 @@ var Levels = []Level{
 		Writes:   1,
 		Solution: "timer2-deliver21-timer1-talk13-write1-talk13-timer2-deliver12",
 
+		SafeTerms: 1,
+
 		Title: lang.Text{EN: "A vote from the past", ZH: "遲到的選票"},
 		Goal: lang.Text{
 			EN: "Use an old vote to give a term a second leader, and get an OK from one of the two.",
@@ -354,6 +371,8 @@ var Levels = []Level{
 		Verbs:    "write talk timer vote beat tear",
 		Writes:   1,
 		Solution: "write1-timer3-vote23-vote13-timer1-vote12-tear12-beat12-vote13-timer3-talk23",
+
+		SafeTerms: allTerms,
 
 		Title: lang.Text{EN: "The paper's Figure 8", ZH: "論文的圖8"},
 		Goal: lang.Text{

@@ -39,6 +39,10 @@ var Words = map[string]lang.Text{
 		EN: "Your last write is on every disk, so it can no longer be lost. Undo, or start over.",
 		ZH: "你的最後一次寫入已經存進每個磁碟，丟不掉了。請退回或重新開始。",
 	},
+	"onMajority": {
+		EN: "Your write is safely on a majority of the disks, where this bug cannot reach it. Undo, or start over.",
+		ZH: "你的寫入已經穩穩地存進多數節點的磁碟，這個缺陷傷不到它了。請退回或重新開始。",
+	},
 	"tooEarly": {
 		EN: "Your last write has disappeared, but it never got an OK, so no promise was broken. Undo, or start over.",
 		ZH: "你的最後一次寫入不見了，但它從未得到「ok」，所以不算數。請退回或重新開始。",
@@ -87,7 +91,6 @@ var Words = map[string]lang.Text{
 
 	"ready":    {EN: "The damage is done. Will the client notice?", ZH: "破壞已經造成了。客戶端會發現嗎？"},
 	"readBack": {EN: "Read x", ZH: "讀取x"},
-	"allWon":   {EN: "You have beaten every level. A star shows where you matched the par.", ZH: "全部過關！不超過目標步數的關卡會標上星號。"},
 	"won":      {EN: "You broke Raft in {} moves.", ZH: "你用{}步攻破了Raft。"},
 	"watched":  {EN: "This solution breaks Raft in {} moves.", ZH: "這個走法用{}步攻破了Raft。"},
 	"harm": {
@@ -109,11 +112,21 @@ var Words = map[string]lang.Text{
 		EN: "This time your write never got an OK. The client reads x and gets {}, which breaks no promise.",
 		ZH: "這一次你的寫入沒有得到「ok」。客戶端讀到的x是{}，這不違背任何承諾。",
 	},
-	"drills":    {EN: "Next: repair a real cluster", ZH: "下一步：修復真實的叢集"},
 	"lesson":    {EN: "Read the lesson", ZH: "閱讀講解"},
 	"nextLevel": {EN: "Next level", ZH: "下一關"},
 	"tryIt":     {EN: "Try it yourself", ZH: "自己試試"},
 	"share":     {EN: "Share your solution", ZH: "分享你的走法"},
 	"boast":     {EN: "I broke Raft in {} moves: {}", ZH: "我用{}步攻破了Raft：{}"},
 	"copied":    {EN: "Copied", ZH: "已複製"},
+
+	"end":     {EN: "Finish the game", ZH: "結束遊戲"},
+	"tally":   {EN: "You have broken Raft in {} of {} ways.", ZH: "你已經用{}種方法攻破了Raft，一共有{}種。"},
+	"untried": {EN: "not beaten yet", ZH: "尚未過關"},
+	"moral": {
+		EN: "Raft needs every one of these rules, and etcd has them all. " +
+			"A real cluster can still lose writes, though, when someone repairs it the wrong way.",
+		ZH: "這些規則缺一不可，而etcd一條也不少。不過，真實的叢集如果修錯了，照樣會丟資料。",
+	},
+	"drills": {EN: "Go on call: repair a real cluster", ZH: "去值班：修復真實的叢集"},
+	"labs":   {EN: "Do the labs: write these rules yourself", ZH: "做實驗：親手寫出這些規則"},
 }

@@ -7,9 +7,10 @@
 //   won        The harm is on display.
 //   stopped    The replay has paused where the rule takes effect.
 //   finished   The replay is over, and the rule is explained.
+//   ending     The last level is over, and the board sums up the whole game.
 
 import { html, render } from "./vendor/preact-htm.js";
-import { levels, nodesOf, say, summaryOf, verbOf } from "./gametext.js";
+import { labelOf, levels, nodesOf, say, summaryOf, verbOf } from "./gametext.js";
 import { Game } from "./gameview.js";
 import { move, prefersStill, stopMotion } from "./motion.js";
 import { $, recall, remember } from "./page.js";
@@ -78,15 +79,31 @@ function sentenceAfter(run, count) {
 
 // ---------- Showing a run ----------
 
-// advance animates the steps up to the given one. The more there are, the faster they go.
-async function advance(end, isWanted) {
+// advance animates the steps up to the given one. The more there are, the faster they go. It calls
+// onArrival whenever the board has come to rest at a step.
+async function advance(end, isWanted, onArrival) {
   const speed = Math.max(1.5, (end - state.step) / 2);
   while (isWanted() && state.step < end) {
     let step = state.step + 1;
     const isIdle = () => /^(campaign|heal|fast|slow)/.test(state.run.steps[step].lines[0]);
     while (step < end && isIdle()) step++;
     await move($(".stage"), () => update({ step }), speed);
+    if (isWanted()) onArrival?.(step);
   }
+}
+
+// showMove animates the current move, but not beyond the step limit. The sentence reports each
+// event only once it has happened on the board.
+async function showMove(limit, isWanted) {
+  const { run, count } = state;
+  const end = Math.min(limit, endOf(run, count));
+  const narrate = step => update({ sentence: summaryOf(run, endOf(run, count - 1), step) });
+
+  if (state.step < end) {
+    update({ sentence: labelOf(run.turns[count - 1].move) + "…", isMoving: true });
+    await advance(end, isWanted, narrate);
+  }
+  if (isWanted()) update({ sentence: sentenceAfter(run, count), isMoving: false });
 }
 
 // pause gives the player time to read a sentence.
@@ -96,8 +113,8 @@ const pause = () => new Promise(resolve => setTimeout(resolve, prefersStill() ? 
 async function showMoves(limit, isWanted) {
   const { run } = state;
   for (let count = Math.max(1, state.count); isWanted() && count <= run.turns.length; count++) {
-    update({ phase: "showing", count, sentence: sentenceAfter(run, count) });
-    await advance(Math.min(limit, endOf(run, count)), isWanted);
+    update({ phase: "showing", count });
+    await showMove(limit, isWanted);
     if (state.step >= limit) return;
     await pause();
   }
@@ -171,7 +188,6 @@ async function play(moves) {
     count,
     step: endOf(run, count > state.moves.length ? count - 1 : count),
     phase: run.lost ? "showing" : "playing",
-    sentence: sentenceAfter(run, count),
     isRestored: false,
     isWatching: false,
     loading: null,
@@ -180,7 +196,7 @@ async function play(moves) {
     boast: "",
   });
   if (count > 0) $(".board").scrollIntoView(); // On a phone, the board begins below the goal.
-  await advance(endOf(run, count), isWanted);
+  await showMove(Infinity, isWanted);
   if (!run.lost || !isWanted()) return;
 
   if (state.step < run.steps.length - 1) update({ phase: "ready" });
@@ -265,6 +281,13 @@ const on = {
   move: chosen => play([...state.moves, chosen]),
   undo: () => play(state.moves.slice(0, -1)),
   restart: () => play([]),
+  end() {
+    interrupt();
+    update({
+      phase: "ending",
+      sentence: say("tally", levels.filter(bestOf).length, levels.length),
+    });
+  },
   hint: () => update({ hints: state.hints + 1 }),
   menu: menu => update({ menu }),
 };

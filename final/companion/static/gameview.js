@@ -1,7 +1,7 @@
 // This module draws the page of the game. Each component takes the state in game.js as its props.
 
 import { html, useLayoutEffect, useRef } from "./vendor/preact-htm.js";
-import { classes } from "./draw.js";
+import { classes, range } from "./draw.js";
 import { labelOf, levels, nodesOf, say, verbOf } from "./gametext.js";
 import { $ } from "./page.js";
 import { Key } from "./raftpane.js";
@@ -18,11 +18,19 @@ function harmCue({ logs, lost, read }) {
   return { dataset: { mark: `${entry.index}/t${entry.term}`, notes } };
 }
 
+// restoreFocus moves the focus to the obvious next button, if the one that had it has gone.
+function restoreFocus() {
+  const isLost = document.activeElement === document.body || document.activeElement.disabled;
+  if (!isLost || !navigator.userActivation?.hasBeenActive) return;
+  $(".board .primary, .moves [aria-disabled=false]")?.focus({ preventScroll: true });
+}
+
 export function Game(props) {
   const { run, step, phase, sentence, problem, loading, menu, on } = props;
   const isPlaying = phase === "playing";
   const picture = { run, step, say, on, place: {}, isPlayground: true };
   if (phase === "won") picture.cue = harmCue(run);
+  useLayoutEffect(restoreFocus);
 
   return html`
     <${Brief} ...${props} />
@@ -30,7 +38,9 @@ export function Game(props) {
       <p class="sentence" aria-live="polite">${sentence}</p>
       ${problem && html`<p class="fault" role="alert">${problem}</p>`}
       ${loading && html`<${Loading} ...${loading} />`}
+      ${phase === "ending" && html`<${Ending} ...${props} />`}
       ${run &&
+      phase !== "ending" &&
       html`
         <${Stage} ...${picture} />
         <${Key} ...${picture} />
@@ -73,16 +83,12 @@ function Brief({ level, isRestored, bestOf, on }) {
   `;
 }
 
-function moveButton(move, on) {
-  const choose = () => on.move(move);
-  return html`<button key=${move} data-move=${move} onclick=${choose}>${labelOf(move)}</button>`;
-}
-
 const writesLeft = (level, moves) =>
   level.Writes - moves.filter(move => verbOf(move) === "write").length;
 
 // adviceOn returns the key of the sentence above the moves. It points out the obvious dead ends.
-function adviceOn({ run, level, moves }) {
+function adviceOn({ run, level, moves, isMoving }) {
+  if (isMoving) return "help";
   if (!run.legal) return "noMoves";
 
   if (writesLeft(level, moves) === 0) {
@@ -92,6 +98,7 @@ function adviceOn({ run, level, moves }) {
     if (copies.every(entry => entry?.synced)) return "tooSafe";
     if (!copies.some(Boolean) && run.breaks < 0) return "tooEarly";
   }
+  if (run.isSafe) return "onMajority";
   if (moves.length > solutionOf(level).length + 2 && run.breaks < 0) return "overPar";
   return run.breaks >= 0 ? "cracked" : "help";
 }
@@ -102,24 +109,60 @@ function stalledAfter(moves) {
   return [...new Set(moves.flatMap(nodesOf))].filter(isStillStalled);
 }
 
-// Moves offers the legal moves. Each verb has its own column, so that buttons stay in their places.
-function Moves({ run, level, moves, on }) {
-  const legal = run.legal ?? [];
-  const advice = adviceOn({ run, level, moves });
+// signs holds what stands between the nodes on a button, for each verb that has two of them.
+const signs = { talk: "↔", vote: "↔", split: "+", deliver: "→", drop: "→", beat: "→", tear: "→" };
+
+// movesWith returns all the moves that a verb can make in a cluster, whether they are legal or not.
+function movesWith(verb, size) {
+  if (verb === "all" || verb === "heal") return [verb];
+
+  const ids = range(1, size);
+  const isOffered = {
+    "↔": (a, b) => a < b,
+    "+": (a, b) => a === 1 && b > 1,
+    "→": (a, b) => a !== b,
+  };
+  const pairsWith = a => ids.filter(b => isOffered[signs[verb]](a, b)).map(b => verb + a + b);
+  return signs[verb] ? ids.flatMap(pairsWith) : ids.map(id => verb + id);
+}
+
+// Moves has a button for every move. Those that are not legal now are dimmed instead of removed, so
+// that no button changes its place or loses the focus.
+function Moves(props) {
+  const { run, level, moves, on } = props;
+  const advice = adviceOn(props);
   const stalls = stalledAfter(moves).map(id => say("stalled", nameOf(id)));
 
-  function drawColumn(verb) {
-    const offered = legal.filter(move => verbOf(move) === verb);
-    const placeholder = html`<button disabled>${say("move " + verb, "…", "…")}</button>`;
-    const buttons = offered.map(move => moveButton(move, on));
-    return html`<div>${offered.length > 0 ? buttons : placeholder}</div>`;
+  function drawMove(move) {
+    const isLegal = Boolean(run.legal?.includes(move));
+    const names = nodesOf(move).map(nameOf);
+    return html`
+      <button
+        data-move=${move}
+        title=${labelOf(move)}
+        aria-disabled=${!isLegal}
+        onclick=${() => isLegal && on.move(move)}
+      >
+        ${names.join(signs[verbOf(move)]) || labelOf(move)}
+      </button>
+    `;
+  }
+
+  function drawVerb(verb) {
+    const all = movesWith(verb, run.lanes.length);
+    return html`
+      <div>
+        <span>${all.length > 1 && say("move " + verb, "…", "…")}</span>
+        ${all.map(drawMove)}
+      </div>
+    `;
   }
 
   return html`
     <p class=${advice === "help" ? "quiet" : "advice"}>
       ${say(advice, run.steps[run.breaks]?.sentence)} <b>${stalls.join(" ")}</b>
     </p>
-    <div class="moves">${level.Verbs.split(" ").map(drawColumn)}</div>
+    <div class="moves">${level.Verbs.split(" ").map(drawVerb)}</div>
   `;
 }
 
@@ -129,6 +172,8 @@ function Menu({ run, phase, menu: { node, message, box }, on }) {
   const legal = (phase === "playing" && run.legal) || [];
   const offered = legal.filter(move => ids.every(id => nodesOf(move).includes(id)));
   const close = () => on.menu(null);
+  const drawMove = move =>
+    html`<button data-move=${move} onclick=${() => on.move(move)}>${labelOf(move)}</button>`;
   const ref = useRef();
 
   useLayoutEffect(() => {
@@ -141,7 +186,7 @@ function Menu({ run, phase, menu: { node, message, box }, on }) {
 
   return html`
     <dialog class="acts" ref=${ref} aria-label=${ids.map(nameOf)} onclose=${close} onclick=${close}>
-      ${offered.map(move => moveButton(move, on))}
+      ${offered.map(drawMove)}
     </dialog>
   `;
 }
@@ -170,7 +215,6 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
   const isWon = phase === "won";
   const next = levels[levels.indexOf(level) + 1];
   const lesson = linkTo(`${top}ch02-raft/book/${language}/${level.Lesson}.md`);
-  const drills = linkTo(`${top}final/drill/README${language === "en" ? "" : "." + language}.md`);
   return html`
     <div class="verdict">
       ${isWon && html`<${Receipt} lost=${run.lost} read=${run.read} />`}
@@ -180,13 +224,40 @@ function Outcome({ run, level, phase, moves, count, isWatching, boast, isCopied,
         <div class="row">
           ${isWon && button("putBack", on.restore, "primary")}
           ${next && button("nextLevel", () => on.open(next), isWon ? "" : "primary")}
-          ${!next && !isWon && html`<a class="button primary" href=${drills}>${say("drills")}</a>`}
+          ${(!next || levels.every(bestOf)) && !isWon && button("end", on.end, !next && "primary")}
           ${!isWon && html`<a class="button" href=${lesson}>${say("lesson")}</a>`}
           ${isWatching ? button("tryIt", on.restart) : button("share", on.share)}
           <span role="status">${boast && isCopied && say("copied")}</span>
         </div>
-        ${!isWon && levels.every(bestOf) && html`<b>${say("allWon")}</b>`}
         ${boast && html`<p class="boast">${boast}</p>`}
+      </div>
+    </div>
+  `;
+}
+
+// Ending lists the rules with the player's results, and says what to do next.
+function Ending({ bestOf, on }) {
+  const guide = folder =>
+    linkTo(`${top}${folder}/README${language === "en" ? "" : "." + language}.md`);
+  const drawLevel = level => html`
+    <li>
+      <button class="bare" onclick=${() => on.open(level)}>${level.Title}</button>
+      <span class="quiet">
+        ${bestOf(level) ? say("score", bestOf(level), solutionOf(level).length) : say("untried")}
+      </span>
+      <p>${level.Rule}</p>
+    </li>
+  `;
+
+  return html`
+    <ol class="ending">
+      ${levels.map(drawLevel)}
+    </ol>
+    <div class="desk">
+      <p class="goal">${say("moral")}</p>
+      <div class="row">
+        <a id="drills" class="button primary" href=${guide("final/drill")}>${say("drills")}</a>
+        <a id="labs" class="button" href=${guide("labs/2a-election")}>${say("labs")}</a>
       </div>
     </div>
   `;
