@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Task 1A.4: the compare of a transaction.
+// Task 1A.4: evaluating the compares of a transaction.
 
 func TestACompareHoldsForEveryKey(t *testing.T) {
 	s := example(t)

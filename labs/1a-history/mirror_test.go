@@ -12,10 +12,10 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// The checkpoint: reads and watches must tell the same history.
+// This file is the lab's checkpoint. It checks that reads and watches report the same history.
 
-// TestMirrors lets a client keep a copy of the keys, from events alone. At each revision the copy must be
-// what a read returns.
+// TestMirrors runs random requests while a client builds its own copy of the keys from watch events alone.
+// At each revision, the copy must match what a read at that revision returns.
 func TestMirrors(t *testing.T) {
 	seeds.Each(20, 12, func(seed uint64, _ int) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
@@ -36,12 +36,12 @@ func TestMirrors(t *testing.T) {
 			}
 		}
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestThePutsOfATransactionHaveOneRevision(t)
 	TestADeleteIsAChange(t)
 }
 
-// keys is the number of keys in random requests: a, b, c, d.
+// keys is the number of keys that the random requests use. They are a, b, c and d.
 const keys = 4
 
 // request executes a random request.
@@ -63,7 +63,8 @@ func (s *store) request(rnd *rand.Rand) {
 	}
 }
 
-// follow applies the events of one call to the client's copy.
+// follow calls Events once and applies the events to mirror, the client's copy of the keys. It checks each
+// event's PrevKv, and compares the copy with the store after each revision.
 func (s *store) follow(w *model.Watcher, mirror []*mvccpb.KeyValue) {
 	s.T.Helper()
 	from := w.Next

@@ -39,6 +39,7 @@ func TestAPutDoesNotChangeThePast(t *testing.T) {
 	s.expectHistory(past + "7.0  put    a = v      create 2, mod 7, version 4\n")
 }
 
+// expectHistory checks the store's whole history. Bytes that a test has cleared are shown as "?".
 func (s *store) expectHistory(want string) {
 	s.T.Helper()
 	expect(s, rulePast, lang.Text{EN: "history", ZH: "歷史"}, "\n"+want, "\n"+strings.ReplaceAll(s.Timeline(), "\x00", "?"))

@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Task 1A.1: which revisions can be read.
+// Task 1A.1: deciding which revisions can be read.
 
 func TestTheFutureCannotBeRead(t *testing.T) {
 	s := example(t)

@@ -13,16 +13,16 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// store is the store that a test looks at.
+// store is the store under test.
 type store struct {
 	*model.Store
-	*explain.Story // what was done to it
+	*explain.Story // the steps of the test so far
 }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// start makes an empty store.
+// start returns an empty store.
 func start(t testing.TB) *store {
 	t.Helper()
 	s := &store{model.New(), explain.Begin(t)}
@@ -30,7 +30,7 @@ func start(t testing.TB) *store {
 	return s
 }
 
-// example makes a store at revision 6, with the keys a and c.
+// example returns a store at revision 6 in which the keys a and c exist and b has been deleted.
 func example(t testing.TB) *store {
 	t.Helper()
 	s := start(t)
@@ -45,20 +45,23 @@ func example(t testing.TB) *store {
 	return s
 }
 
-// history is the private list of the store. Tests fill it directly, so that no task needs the put of another.
+// history returns a pointer to the store's private list of changes. The tests fill the list directly, so that
+// the other tasks can be tested before put is implemented.
 func (s *store) history() *[]*mvccpb.Event {
 	return (*[]*mvccpb.Event)(reflect.ValueOf(s.Store).Elem().FieldByName("history").Addr().UnsafePointer())
 }
 
+// written returns the event for a put.
 func written(key, value string, create, mod, version int64) *mvccpb.Event {
 	return &mvccpb.Event{Kv: &mvccpb.KeyValue{Key: []byte(key), Value: []byte(value), CreateRevision: create, ModRevision: mod, Version: version}}
 }
 
+// deleted returns the event for a deletion.
 func deleted(key string, rev int64) *mvccpb.Event {
 	return &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: []byte(key), ModRevision: rev}}
 }
 
-// show prints keys as "a=z (create 2, mod 5, version 3)", or "none".
+// show formats key-value pairs as "a=z (create 2, mod 5, version 3)". It returns "none" if there are none.
 func show(kvs ...*mvccpb.KeyValue) string {
 	var texts []string
 	for _, kv := range kvs {
@@ -69,7 +72,7 @@ func show(kvs ...*mvccpb.KeyValue) string {
 	return list(texts)
 }
 
-// changes prints events as "5 PUT a, 6 DELETE b", or "none".
+// changes formats events as "5 PUT a, 6 DELETE b". It returns "none" if there are none.
 func changes(events []*mvccpb.Event) string {
 	var texts []string
 	for _, e := range events {
@@ -78,6 +81,7 @@ func changes(events []*mvccpb.Event) string {
 	return list(texts)
 }
 
+// list joins texts with commas. It returns "none" for an empty list.
 func list(texts []string) string {
 	if len(texts) == 0 {
 		return "none"
@@ -85,7 +89,7 @@ func list(texts []string) string {
 	return strings.Join(texts, ", ")
 }
 
-// interval prints a single key, or the keys from key to before end.
+// interval formats the range [key, end), or just the key if end is empty.
 func interval(key, end []byte) string {
 	if len(end) == 0 {
 		return string(key)
@@ -93,7 +97,8 @@ func interval(key, end []byte) string {
 	return fmt.Sprintf("[%s, %s)", key, end)
 }
 
-// do executes a request that must not be refused, and tells what it is.
+// do executes a request that must succeed, and returns the response. The format and its arguments describe
+// the request in the test's story.
 func (s *store) do(request any, format explain.Words, args ...any) any {
 	s.T.Helper()
 	s.Tell(format, args...)
@@ -102,24 +107,26 @@ func (s *store) do(request any, format explain.Words, args ...any) any {
 	return response
 }
 
+// put writes a key.
 func (s *store) put(key, value string) *pb.PutResponse {
 	s.T.Helper()
 	return s.do(&pb.PutRequest{Key: []byte(key), Value: []byte(value)}, lang.Text{EN: "put %s = %q", ZH: "寫入%s = %q"}, key, value).(*pb.PutResponse)
 }
 
-// delete deletes the keys from key to before end; with the end "", only key.
+// delete deletes the keys in [key, end), or just the key if end is empty.
 func (s *store) delete(key, end string) *pb.DeleteRangeResponse {
 	s.T.Helper()
 	r := &pb.DeleteRangeRequest{Key: []byte(key), RangeEnd: []byte(end)}
 	return s.do(r, lang.Text{EN: "delete %s", ZH: "刪除%s"}, interval(r.Key, r.RangeEnd)).(*pb.DeleteRangeResponse)
 }
 
+// compact compacts the history at rev.
 func (s *store) compact(rev int64) {
 	s.T.Helper()
 	s.do(&pb.CompactionRequest{Revision: rev}, lang.Text{EN: "compact at %d", ZH: "壓縮到revision %d"}, rev)
 }
 
-// read returns all keys at a revision as show prints them, or the text of the error.
+// read returns all keys at a revision in the format of show. If the read fails, it returns the error's text.
 func (s *store) read(rev int64) string {
 	r, err := s.Range(&pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: rev})
 	if err != nil {
@@ -128,7 +135,7 @@ func (s *store) read(rev int64) string {
 	return show(r.Kvs...)
 }
 
-// get returns a key as it is now; nil if it does not exist.
+// get returns the current state of a key, or nil if the key does not exist.
 func (s *store) get(key string) *mvccpb.KeyValue {
 	s.T.Helper()
 	r, err := s.Range(&pb.RangeRequest{Key: []byte(key)})
@@ -139,21 +146,24 @@ func (s *store) get(key string) *mvccpb.KeyValue {
 	return r.Kvs[0]
 }
 
+// putOp returns a put for use in a transaction.
 func putOp(key, value string) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}}
 }
 
-// versionIs compares the version of the keys of an interval.
+// versionIs returns a compare that tests whether the keys in [key, end) have the given version.
 func versionIs(key, end string, version int64) *pb.Compare {
 	return &pb.Compare{Key: []byte(key), RangeEnd: []byte(end), TargetUnion: &pb.Compare_Version{Version: version}}
 }
 
-// succeeds reports whether a transaction with this compare succeeds.
+// succeeds runs a transaction that executes the operations in then if c holds, and reports whether c held.
+// The what argument describes the transaction.
 func (s *store) succeeds(what explain.Words, c *pb.Compare, then ...*pb.RequestOp) bool {
 	s.T.Helper()
 	return s.do(&pb.TxnRequest{Compare: []*pb.Compare{c}, Success: then}, lang.Text{EN: "txn: if %s", ZH: "交易：如果%s"}, explain.Phrase(what)).(*pb.TxnResponse).Succeeded
 }
 
+// watch returns a watcher for [key, end) that starts at revision from.
 func (s *store) watch(key, end string, from int64) *model.Watcher {
 	s.T.Helper()
 	r := &pb.WatchCreateRequest{Key: []byte(key), RangeEnd: []byte(end), StartRevision: from}
@@ -163,7 +173,7 @@ func (s *store) watch(key, end string, from int64) *model.Watcher {
 	return &w
 }
 
-// events calls Events once, and advances the watcher.
+// events calls Events once, advances the watcher, and returns the events.
 func (s *store) events(w *model.Watcher) []*mvccpb.Event {
 	s.T.Helper()
 	s.Tell(lang.Text{EN: "Events is called with Next = %d", ZH: "呼叫Events，Next = %d"}, w.Next)

@@ -7,7 +7,7 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints requests without their responses. The questions of lab.json ask for the results.
+// TestTrace prints a series of requests without their responses. The questions in lab.json ask for the results.
 func TestTrace(t *testing.T) {
 	s, rnd := start(explain.Silent(t)), seeds.Trace(12)
 	for range 14 {

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Task 1A.5: a watch is a function of the history.
+// Task 1A.5: computing a watch's events from the history.
 
 func TestAWatchGetsTheChangesOfItsKeys(t *testing.T) {
 	s := example(t)
@@ -41,6 +41,8 @@ func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 
 func TestAnEventHasThePreviousValue(t *testing.T) {
 	s := example(t)
+	// previous returns the PrevKv of a new watch's first event. It also checks that the event shares no
+	// memory with the history.
 	previous := func(key string, from int64, wanted bool) string {
 		t.Helper()
 		w := s.watch(key, "", from)

@@ -9,16 +9,16 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// The checkpoint: whole clusters, with everything that can go wrong, in virtual time.
+// This file is the lab's checkpoint. It runs whole clusters in virtual time, with all kinds of faults.
 
-// TestElections runs clusters of a seed's own size, with its own timeouts and faults, and
-// lets the simulator look at its invariants after every event.
+// TestElections simulates one cluster for each seed. The seed determines the cluster's size, timeouts and
+// faults, and the simulator checks its invariants after every event.
 func TestElections(t *testing.T) {
 	seeds.Each(40, 12, func(seed uint64, tried int) {
 		c := clusters.Plain(sim.Draw("paper", 3+int(seed%5), seed))
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestOneVotePerTerm(t)
 	TestOnlyAnUpToDateLogGetsTheVote(t)
 }

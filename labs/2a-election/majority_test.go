@@ -20,7 +20,8 @@ func TestAMajorityMakesALeader(t *testing.T) {
 			s := start(t, n, servers.InTerm(3))
 			s.campaigns(3)
 			needed := map[int]int{2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4}[n]
-			for votes := 1; votes < needed; votes++ { // its own is the first
+			// The candidate starts with one vote, its own.
+			for votes := 1; votes < needed; votes++ {
 				expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票時的角色（共%d個節點）"}, votes, n), paper.Candidate, s.Status().Role)
 				s.vote(uint64(votes)+1, true)
 			}
@@ -66,15 +67,15 @@ func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	}
 }
 
-// wins makes the follower the leader of the next term, in a cluster of three.
+// wins makes the follower win the election for the next term. The cluster must have three servers.
 func (s *server) wins() {
 	s.T.Helper()
 	s.campaigns(s.Status().Term)
 	s.vote(3, true)
 }
 
-// acknowledge lets server 3 answer the next heartbeat: it has the log up to match. The result is the number
-// of reads that the leader answers then.
+// acknowledge waits for the next heartbeat and has server 3 reply that its log matches up to index match.
+// It returns the number of reads that the leader answers in the meantime.
 func (s *server) acknowledge(match uint64) (reads int) {
 	s.T.Helper()
 	s.Ticks(s.HeartbeatTicks)
@@ -86,6 +87,7 @@ func (s *server) acknowledge(match uint64) (reads int) {
 	return len(out.Reads) + len(s.Output().Reads)
 }
 
+// read starts a linearizable read.
 func (s *server) read() {
 	s.T.Helper()
 	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端發起一個線性一致讀"})

@@ -11,21 +11,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The shortest election timeout, and the one that the server draws.
+// shortest is the minimum election timeout, and timeout is the one that the server always picks in these
+// tests. Both are in ticks.
 const shortest, timeout = servers.Shortest, servers.Timeout
 
 // server is server 1 of a cluster, with the helpers of this lab.
 type server struct{ *servers.Server }
 
+// start returns server 1 of a cluster of n servers, as a follower.
 func start(t *testing.T, n int, options ...servers.Option) *server {
 	t.Helper()
 	return &server{servers.Start(t, map[string]string{"P2": ruleOneVote, "P7": rulePeers}, n, options...)}
 }
 
+// withCheckQuorum is an option for start that enables CheckQuorum.
 func withCheckQuorum(c *paper.Config, _ *paper.Stored) { c.CheckQuorum = true }
 
-// campaigns has the leader of the term, server 2, hand over: a way to a candidacy that
-// needs no timer. What the candidate wants to be done is done.
+// campaigns makes the server a candidate without using the election timer. Server 2, acting as the leader of
+// the given term, sends it TimeoutNow. The candidate's output is then processed and discarded.
 func (s *server) campaigns(term uint64) {
 	s.T.Helper()
 	s.Receive(2, term, &paper.TimeoutNow{})
@@ -33,10 +36,11 @@ func (s *server) campaigns(term uint64) {
 	require.Equal(s.T, paper.Candidate, s.Status().Role, "after TimeoutNow")
 }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// answer is what server 1 says to a RequestVote.
+// answer delivers a RequestVote. It reports whether the server grants its vote, and whether the reply is held
+// back until the server's state has been saved.
 func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, afterSave bool) {
 	s.T.Helper()
 	s.Output()
@@ -49,7 +53,7 @@ func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, aft
 	return granted, afterSave
 }
 
-// vote is an answer to the candidate's request.
+// vote delivers another server's reply to the candidate's RequestVote.
 func (s *server) vote(from uint64, granted bool) {
 	s.Receive(from, s.Status().Term, &paper.RequestVoteReply{VoteGranted: granted})
 }

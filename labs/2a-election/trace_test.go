@@ -18,14 +18,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace tells the story that the questions of this lab are about: five servers, of
-// which the first leader crashes and comes back; then one voter. Its last line holds the answers.
+// TestTrace prints the trace that the lab's questions are about. In the first part, the first leader of five
+// servers crashes and restarts. In the second, a single server is asked for its vote. The last line of the
+// output holds the answers.
 func TestTrace(t *testing.T) {
 	c := sim.Case{Engine: "paper", Nodes: 5, Seed: seeds.Own(), Rates: sim.Rates{
 		Ticks: 120, ElectionTicks: shortest, HeartbeatTicks: 3, TimeoutTicks: 20,
 		DelayMin: 500, DelayMax: 9000, Loss: 100,
 	}}
-	c.Actions = []sim.Action{{At: 60 * sim.Tick, Kind: sim.Crash, For: 30 * sim.Tick}} // node 0: the leader
+	// The action names no node, so it hits whichever server is the leader at that time.
+	c.Actions = []sim.Action{{At: 60 * sim.Tick, Kind: sim.Crash, For: 30 * sim.Tick}}
 	var events trace.Log
 	result, err := sim.Run(paperengine.Engine{}, c, sim.To(&events))
 	require.NoError(t, err)
@@ -37,8 +39,9 @@ func TestTrace(t *testing.T) {
 	explain.Ask(t, explain.Sprintf(lang.Text{EN: "%s\nanother cluster:\n%s", ZH: "%s\n另一個叢集：\n%s"}, clusters.Legend()+told.String(), requests), append(answers, votes...)...)
 }
 
-// askOneVoter tells requests without their replies. In each term the first candidate has an older log, and
-// two others could get the vote. The answers are the vote of each term, and the number of grants.
+// askOneVoter sends vote requests to one server, and returns a story that shows the requests without their
+// replies. In each term, the first candidate's log is out of date, and two other candidates could get the vote.
+// The answers are the server's vote in each term, followed by the number of requests that it granted.
 func askOneVoter(t *testing.T) (answers []any, story string) {
 	rnd, grants := seeds.Trace(21), 0
 	s := servers.Start(explain.Silent(t), nil, 7, servers.WithLog(1, 1, 3, 3))
@@ -61,11 +64,12 @@ func askOneVoter(t *testing.T) (answers []any, story string) {
 	return append(answers, grants), s.Text()
 }
 
-// explainElections picks the events that tell of elections, and the answers to the first two
-// questions of lab.json.
+// explainElections returns the answers to the first two questions in lab.json, and the events that concern
+// elections.
 func explainElections(events []trace.Event) (answers []any, story []trace.Event) {
 	var leader uint64
-	votes := map[[2]uint64][]uint64{} // by term and candidate: who voted for it
+	// votes maps a term and a candidate to the servers that voted for the candidate in that term.
+	votes := map[[2]uint64][]uint64{}
 	forFirst := 0
 	for _, e := range events {
 		switch e.Kind {

@@ -10,10 +10,10 @@ import (
 	"insideetcd/labs/internal/servers"
 )
 
-// Task 2A.2: granting a vote. Server 1 is asked by others.
+// Task 2A.2: granting a vote. In these tests, other servers ask server 1 for its vote.
 
-// newer is a request whose log is newer by term and by index, so that a mistake in upToDate does not fail
-// the tests of other rules.
+// newer is a request from a candidate whose log is ahead in both term and index, so that a mistake in upToDate
+// does not fail the tests of other rules.
 var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
 func TestOneVotePerTerm(t *testing.T) {
@@ -55,7 +55,7 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 	for _, c := range []struct {
 		reason      lang.Text
 		mine        []uint64
-		index, term uint64 // of the candidate's last entry
+		index, term uint64 // the candidate's last entry
 		want        bool
 	}{
 		{lang.Text{EN: "both logs are empty", ZH: "兩份日誌都是空的"}, nil, 0, 0, true},

@@ -9,11 +9,11 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestReplication is the checkpoint: whole clusters, with faults and snapshots, in virtual time.
+// TestReplication is the lab's checkpoint. It runs whole clusters in virtual time, with faults and snapshots.
 func TestReplication(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		clusters.Play(t, paperengine.Engine{}, sim.Draw("paper", 3+int(seed%3), seed), tried, "2.2")
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestFigure8(t)
 }

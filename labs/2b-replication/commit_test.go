@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch02-raft/paper"
 )
 
-// Task 2B.1: when an entry is committed.
+// Task 2B.1: deciding when an entry is committed.
 
 func TestAMajorityCommits(t *testing.T) {
 	for n := 1; n <= 5; n++ {
@@ -36,6 +36,8 @@ func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 	s.expectCommit(ruleMajority, 1)
 }
 
+// TestFigure8 replays Figure 8 of the Raft paper. An entry from an earlier term reaches a majority, but the
+// leader must not commit it until an entry from its own term has reached a majority too.
 func TestFigure8(t *testing.T) {
 	s := start(t, 5, 1, 2)
 	s.Tell(lang.Text{EN: "server 5 has led term 3, and has an entry 2/t3 that no other server has", ZH: "節點5當過任期3的Leader，留下了別的節點都沒有的條目2/t3"})

@@ -9,7 +9,7 @@ import (
 	"insideetcd/labs/internal/servers"
 )
 
-// Task 2B.2: the follower. Server 2 is its leader.
+// Task 2B.2: handling AppendEntries on a follower. In these tests, server 2 is the leader.
 
 func TestThePreviousEntryMustMatch(t *testing.T) {
 	s := start(t, 3, 1, 2, 2)
@@ -65,6 +65,8 @@ func TestEveryRequestIsAHeartbeat(t *testing.T) {
 	}
 }
 
+// TestCommittedEntriesStay sends two requests to a follower that has a snapshot. The first overlaps the snapshot
+// and must be accepted. The second conflicts with a committed entry and must be dropped without a reply.
 func TestCommittedEntriesStay(t *testing.T) {
 	s := &server{servers.Start(t, map[string]string{"P4": ruleCommitted}, 3, func(_ *paper.Config, disk *paper.Stored) {
 		disk.Snapshot, disk.Applied = paper.Snapshot{Index: 3, Term: 1}, 3

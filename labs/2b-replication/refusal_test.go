@@ -9,10 +9,10 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// Task 2B.3: after a refusal.
+// Task 2B.3: handling a follower's refusal.
 
-// sending makes a leader with these indexes for server 2. It sets the private fields directly, and saves
-// nothing, because a reply or a save would need task 2B.1.
+// sending returns a leader with the given matchIndex and nextIndex for server 2. It sets the private fields
+// directly and saves nothing, because handling a reply or a save would need task 2B.1.
 func sending(t *testing.T, match, next uint64) *server {
 	t.Helper()
 	s := start(t, 3, 1, 1, 2, 2, 4, 4)

@@ -13,10 +13,10 @@ import (
 // server is server 1 of a cluster, with the helpers of this lab.
 type server struct{ *servers.Server }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// start makes a follower in a cluster of n. Its log has entries of these terms.
+// start returns a follower in a cluster of n servers. Its log has one entry for each of the given terms.
 func start(t testing.TB, n int, terms ...uint64) *server {
 	t.Helper()
 	s := &server{servers.Start(t, map[string]string{"P1": ruleFollow, "P4": ruleCut, "P7": ruleMatched}, n, servers.WithLog(terms...))}
@@ -24,7 +24,7 @@ func start(t testing.TB, n int, terms ...uint64) *server {
 	return s
 }
 
-// leader makes the leader of the next term. It has saved its empty entry.
+// leader is like start, but makes the server the leader of the next term and saves its empty entry.
 func leader(t testing.TB, n int, terms ...uint64) *server {
 	t.Helper()
 	s := start(t, n, terms...)
@@ -33,13 +33,14 @@ func leader(t testing.TB, n int, terms ...uint64) *server {
 	return s
 }
 
+// save processes the server's output, which saves its log.
 func (s *server) save() {
 	s.T.Helper()
 	s.Tell(lang.Text{EN: "it saves its log", ZH: "它的日誌落盤了"})
 	s.Output()
 }
 
-// terms returns the terms of the log, after the snapshot.
+// terms returns the term of each entry that follows the snapshot.
 func (s *server) terms() (terms []uint64) {
 	for i := s.Status().FirstIndex; i <= s.Status().LastIndex; i++ {
 		e, _ := s.EntryAt(i)
@@ -48,12 +49,14 @@ func (s *server) terms() (terms []uint64) {
 	return terms
 }
 
+// expectCommit checks the server's commit index.
 func (s *server) expectCommit(rule string, want int) {
 	s.T.Helper()
 	expect(s, rule, "commitIndex", want, s.Status().CommitIndex)
 }
 
-// after is a request with entries of these terms, which follow the entry index/term.
+// after returns a request whose previous entry has the given index and term. The request carries one new
+// entry for each of the terms.
 func after(index, term uint64, terms ...uint64) *paper.AppendEntries {
 	a := &paper.AppendEntries{PrevLogIndex: index, PrevLogTerm: term}
 	for i, term := range terms {
@@ -65,7 +68,7 @@ func after(index, term uint64, terms ...uint64) *paper.AppendEntries {
 // leaderTerm is the term in which server 2 leads.
 const leaderTerm = 9
 
-// answer is what server 1 says to a request of server 2, which has committed up to commit.
+// answer delivers a request from server 2 with the given commit index, and returns the reply.
 func (s *server) answer(a *paper.AppendEntries, commit uint64) *paper.AppendEntriesReply {
 	s.T.Helper()
 	a.LeaderCommit = commit
@@ -76,7 +79,8 @@ func (s *server) answer(a *paper.AppendEntries, commit uint64) *paper.AppendEntr
 	return replies[0].Body.(*paper.AppendEntriesReply)
 }
 
-// refuse lets server 2 refuse what follows the entry prev. The result is what the leader sends then.
+// refuse has server 2 refuse the request whose previous entry is at index prev. It returns the messages that
+// the leader sends in response.
 func (s *server) refuse(prev, conflictIndex, conflictTerm uint64) (sent []string) {
 	s.T.Helper()
 	s.Take()
@@ -88,7 +92,7 @@ func (s *server) refuse(prev, conflictIndex, conflictTerm uint64) (sent []string
 	return sent
 }
 
-// nextIndex is that of server 2.
+// nextIndex returns the leader's nextIndex for server 2.
 func (s *server) nextIndex() (index uint64) {
 	s.EachPeer(func(id, next, _ uint64) {
 		if id == 2 {

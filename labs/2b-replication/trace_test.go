@@ -10,8 +10,9 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints what a leader and a follower receive. The questions of lab.json ask for their state at
-// the marks. At B a majority has only entries of earlier terms (Figure 8). The request before D is late.
+// TestTrace prints the messages that a leader and a follower receive. The questions in lab.json ask for their
+// state at the marks A to D. At B, a majority has only entries from earlier terms, as in Figure 8 of the Raft
+// paper. The request before D is an old one that arrives late.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(22)
 	var terms []uint64

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 2C.2: making a snapshot, and sending it.
+// Task 2C.2: taking a snapshot and sending it.
 
 func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
 	s := start(t, 20, 30, 40)
@@ -69,7 +69,8 @@ func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 	expect(s, ruleUnderWay, lang.Text{EN: "InstallSnapshot again to", ZH: "重發的InstallSnapshot的接收方"}, "[2]", servers.Receivers(sent))
 }
 
-// A follower that only answers slowly has refused nothing, so the leader is not probing it yet.
+// In this test, the follower is merely slow. It has refused nothing, so the leader is not yet probing it when
+// it has to send the snapshot.
 func TestNoEntriesFollowASnapshotUnderWay(t *testing.T) {
 	s := leader(t)
 	for s.Status().LastIndex < 600 {

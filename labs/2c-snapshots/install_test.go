@@ -8,7 +8,7 @@ import (
 	"insideetcd/labs/internal/servers"
 )
 
-// Task 2C.3: the follower receives a snapshot.
+// Task 2C.3: receiving a snapshot on a follower.
 
 func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 	for _, twos := range []int{2, 5, 10} {

@@ -14,11 +14,11 @@ import (
 // server is server 1 of three, with the helpers of this lab.
 type server struct{ *servers.Server }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// start makes a follower whose log has ones entries of term 1, then twos entries of term 2. It is committed
-// and applied up to applied.
+// start returns a follower whose log begins with entries from term 1 and continues with entries from term 2.
+// The arguments ones and twos say how many there are of each. The log is committed and applied up to applied.
 func start(t testing.TB, ones, twos int, applied uint64) *server {
 	t.Helper()
 	terms := append(slices.Repeat([]uint64{1}, ones), slices.Repeat([]uint64{2}, twos)...)
@@ -27,7 +27,7 @@ func start(t testing.TB, ones, twos int, applied uint64) *server {
 	return s
 }
 
-// leader makes the leader of term 3. It has applied the entries up to 50, and saved its empty entry 51.
+// leader returns the leader of term 3. It has applied the entries up to 50 and saved its empty entry, 51.
 func leader(t testing.TB) *server {
 	t.Helper()
 	s := start(t, 20, 30, 50)
@@ -36,8 +36,10 @@ func leader(t testing.TB) *server {
 	return s
 }
 
+// stateAt returns the contents of the state machine at an index.
 func stateAt(index uint64) []byte { return fmt.Append(nil, "state ", index) }
 
+// show formats a snapshot as its index, term and state. It returns "none" for nil.
 func show(s *paper.Snapshot) string {
 	if s == nil {
 		return "none"
@@ -45,6 +47,7 @@ func show(s *paper.Snapshot) string {
 	return fmt.Sprintf("%d/t%d %q", s.Index, s.Term, s.State)
 }
 
+// indexes returns the index of each entry.
 func indexes(entries []paper.Entry) (all []uint64) {
 	for _, e := range entries {
 		all = append(all, e.Index)
@@ -52,14 +55,14 @@ func indexes(entries []paper.Entry) (all []uint64) {
 	return all
 }
 
-// compact calls Compact with an index that is applied.
+// compact calls Compact and expects it to succeed. The entry at index must have been applied.
 func (s *server) compact(rule string, index uint64) {
 	s.T.Helper()
 	s.Tell("Compact(%d)", index)
 	expect(s, rule, lang.Text{EN: "error", ZH: "錯誤"}, nil, s.Compact(index, stateAt(index)))
 }
 
-// expectLog expects where the snapshot ends, and where the log ends.
+// expectLog checks the index of the snapshot and the last index of the log.
 func (s *server) expectLog(rule string, snapshot, last uint64) {
 	s.T.Helper()
 	expect(s, rule, lang.Text{EN: "index of the snapshot", ZH: "快照的索引"}, snapshot, s.Status().FirstIndex-1)
@@ -69,16 +72,16 @@ func (s *server) expectLog(rule string, snapshot, last uint64) {
 // leaderTerm is the term in which server 2 leads.
 const leaderTerm = 5
 
-// leaderStamp is the stamp of its snapshots.
+// leaderStamp is the stamp on the snapshots that server 2 sends.
 var leaderStamp = paper.Stamp{Round: 7, SentAt: 70}
 
-// receiveSnapshot hands in a snapshot of server 2.
+// receiveSnapshot delivers a snapshot from server 2.
 func (s *server) receiveSnapshot(index, term uint64) {
 	s.T.Helper()
 	s.Receive(2, leaderTerm, &paper.InstallSnapshot{Snapshot: paper.Snapshot{Index: index, Term: term, State: stateAt(index)}, Stamp: leaderStamp})
 }
 
-// answer takes the Output, and returns the reply to a snapshot.
+// answer processes the server's output and returns its reply to a snapshot.
 func (s *server) answer() *paper.InstallSnapshotReply {
 	s.T.Helper()
 	replies, afterSave := servers.Sent(s.Output(), paper.KindInstallSnapshotReply)
@@ -87,19 +90,19 @@ func (s *server) answer() *paper.InstallSnapshotReply {
 	return replies[0].Body.(*paper.InstallSnapshotReply)
 }
 
-// refuse lets server 2 refuse what follows the entry prev, because its log ends at last.
+// refuse has server 2, whose log ends at index last, refuse the request whose previous entry is at index prev.
 func (s *server) refuse(prev, last uint64) {
 	s.T.Helper()
 	s.Receive(2, s.Status().Term, &paper.AppendEntriesReply{PrevLogIndex: prev, ConflictIndex: last + 1})
 }
 
-// confirm lets server 2 answer a snapshot that was sent in this round.
+// confirm has server 2 reply to a snapshot that was sent in the given round.
 func (s *server) confirm(match, round uint64) {
 	s.T.Helper()
 	s.Receive(2, s.Status().Term, &paper.InstallSnapshotReply{MatchIndex: match, Stamp: paper.Stamp{Round: round}})
 }
 
-// progress returns nextIndex and matchIndex of server 2.
+// progress returns the leader's nextIndex and matchIndex for server 2.
 func (s *server) progress() (next, match uint64) {
 	s.EachPeer(func(id, n, m uint64) {
 		if id == 2 {
@@ -109,7 +112,7 @@ func (s *server) progress() (next, match uint64) {
 	return next, match
 }
 
-// sentEntries takes the Output, and returns the indexes of the entries for server 2.
+// sentEntries processes the server's output and returns the indexes of the entries that it sends to server 2.
 func (s *server) sentEntries() (sent []uint64) {
 	for _, m := range s.Output().Send {
 		if a, ok := m.Body.(*paper.AppendEntries); ok && m.To == 2 {

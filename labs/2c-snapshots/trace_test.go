@@ -9,8 +9,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints what a leader and a follower receive. The questions of lab.json ask for their state at
-// the marks.
+// TestTrace prints the messages that a leader and a follower receive. The questions in lab.json ask for their
+// state at the marks A to E.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(24)
 	s := leader(explain.Silent(t))
@@ -26,7 +26,7 @@ func TestTrace(t *testing.T) {
 	answers := []any{next, len(s.sentEntries())}
 
 	f := start(explain.Silent(t), 20, 20+rnd.IntN(10), 2+rnd.Uint64N(6))
-	// Receive would print the end of the log, which is an answer.
+	// This function avoids Receive, which would print the log's last index and so give away an answer.
 	receive := func(index, term uint64, mark string) {
 		body := &paper.InstallSnapshot{Snapshot: paper.Snapshot{Index: index, Term: term}}
 		f.Step(paper.Message{From: 2, To: 1, Term: leaderTerm, Body: body})
@@ -34,7 +34,7 @@ func TestTrace(t *testing.T) {
 	}
 	receive(10+rnd.Uint64N(10), 1, "C")
 	answers = append(answers, len(f.Output().Committed))
-	receive(28+rnd.Uint64N(10), 3, "D") // conflicts with the log
+	receive(28+rnd.Uint64N(10), 3, "D") // This snapshot conflicts with the log.
 	f.Output()
 	answers = append(answers, f.Status().LastIndex)
 	receive(21+rnd.Uint64N(18), 3, "E")

@@ -9,13 +9,14 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestExtensions is the checkpoint: whole clusters with PreVote, reads, transfers and faults, in virtual time.
+// TestExtensions is the lab's checkpoint. It runs whole clusters in virtual time, with PreVote, reads,
+// leadership transfers and faults.
 func TestExtensions(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		c := sim.Draw("paper", 3+int(seed%3), seed)
 		c.Rates.PreVote = true
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.5")
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestAReadNeedsALaterRound(t)
 }

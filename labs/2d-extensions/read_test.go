@@ -8,7 +8,7 @@ import (
 	"insideetcd/labs/internal/servers"
 )
 
-// Task 2D.3: reads without an entry.
+// Task 2D.3: serving reads without appending to the log.
 
 func TestAReadNeedsALaterRound(t *testing.T) {
 	s := leader(t, 5)
@@ -83,7 +83,7 @@ func TestALeaseSavesTheRound(t *testing.T) {
 		{true, 3, 0, "[read 7 at index 3]"},
 		{false, 3, 0, "[]"},
 		{true, 2, 0, "[]"},                // the empty entry is not committed
-		{true, 3, servers.Shortest, "[]"}, // the lease is over
+		{true, 3, servers.Shortest, "[]"}, // the lease has expired
 	} {
 		s := start(t, 3, func(config *paper.Config, _ *paper.Stored) { config.LeaseRead = c.leaseRead })
 		s.Lead()

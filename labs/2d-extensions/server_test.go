@@ -13,18 +13,19 @@ import (
 // server is server 1 of a cluster, with the helpers of this lab.
 type server struct{ *servers.Server }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// start makes a follower of term 2 in a cluster of n. Its log is 1/t1, 2/t2.
+// start returns a follower in term 2, in a cluster of n servers. Its log is 1/t1, 2/t2.
 func start(t testing.TB, n int, options ...servers.Option) *server {
 	t.Helper()
 	return &server{servers.Start(t, nil, n, append(options, servers.WithLog(1, 2))...)}
 }
 
+// withPreVote is an option for start that enables PreVote.
 func withPreVote(c *paper.Config, _ *paper.Stored) { c.PreVote = true }
 
-// leader makes the leader of term 3. All servers have answered round 1, so its empty entry 3 is committed.
+// leader returns the leader of term 3. All servers have answered round 1, so its empty entry 3 is committed.
 func leader(t testing.TB, n int, options ...servers.Option) *server {
 	t.Helper()
 	s := start(t, n, options...)
@@ -37,13 +38,14 @@ func leader(t testing.TB, n int, options ...servers.Option) *server {
 	return s
 }
 
-// sentTo returns who was sent a message of this kind since the last Output.
+// sentTo returns the servers that have been sent a message of this kind since the last call to Output.
 func (s *server) sentTo(kind paper.Kind) []uint64 {
 	messages, _ := servers.Sent(s.Output(), kind)
 	return servers.Receivers(messages)
 }
 
-// preVote is what server 1 says to server 3, which is in a term and has the last entry index/lastTerm.
+// preVote delivers a PreVote from server 3 and returns the reply. The arguments are the term of server 3, and
+// the index and term of its last entry.
 func (s *server) preVote(term, index, lastTerm uint64) paper.Message {
 	s.T.Helper()
 	s.Receive(3, term, &paper.PreVote{LastLogIndex: index, LastLogTerm: lastTerm})
@@ -54,13 +56,14 @@ func (s *server) preVote(term, index, lastTerm uint64) paper.Message {
 	return replies[0]
 }
 
+// read starts a linearizable read and expects the server to accept it.
 func (s *server) read(id uint64) {
 	s.T.Helper()
 	s.Tell(lang.Text{EN: "a client asks for read %d", ZH: "客戶端發起讀請求%d"}, id)
 	expect(s, ruleBusy, lang.Text{EN: "error", ZH: "錯誤"}, nil, s.Read(id))
 }
 
-// answered returns the reads since the last Output, as "read 7 at index 3".
+// answered returns the reads that have been answered since the last call to Output, as "read 7 at index 3".
 func (s *server) answered() (reads []string) {
 	for _, r := range s.Output().Reads {
 		reads = append(reads, fmt.Sprintf("read %d at index %d", r.ID, r.Index))
@@ -68,13 +71,14 @@ func (s *server) answered() (reads []string) {
 	return reads
 }
 
+// transfer starts a leadership transfer to the given server.
 func (s *server) transfer(to uint64) {
 	s.T.Helper()
 	s.Tell(lang.Text{EN: "Transfer(%d) is called", ZH: "呼叫Transfer(%d)"}, to)
 	s.Transfer(to)
 }
 
-// expectPropose proposes a command, and expects this error.
+// expectPropose proposes a command and checks that Propose returns want.
 func (s *server) expectPropose(rule string, want error) {
 	s.T.Helper()
 	expect(s, rule, lang.Text{EN: "error of Propose", ZH: "Propose傳回的錯誤"}, want, s.Propose([]byte("x")))

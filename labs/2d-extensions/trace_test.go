@@ -9,7 +9,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints what a leader and a follower receive. The questions of lab.json ask for their answers.
+// TestTrace prints the messages that a leader and a follower receive. The questions in lab.json ask how they
+// respond.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(25)
 	s := leader(explain.Silent(t), 3)
@@ -42,9 +43,9 @@ func TestTrace(t *testing.T) {
 		f.Tell(lang.Text{EN: "ticks since the heartbeat: %d", ZH: "距離上次收到心跳已有%d個tick"}, 8+i)
 		index, term := 1+rnd.Uint64N(4), 1+rnd.Uint64N(3)
 		switch i {
-		case 1: // refused only because of the leader
+		case 1: // The log is up to date, but the follower has heard from its leader too recently.
 			index, term = index+1, 2
-		case 3: // refused only because of the log
+		case 3: // The leader has been silent for long enough, but the log is out of date.
 			index, term = index+2, 1
 		}
 		reply = f.preVote(3+3*i+rnd.Uint64N(3), index, term)

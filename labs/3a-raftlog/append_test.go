@@ -9,14 +9,15 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 3A.2: appending entries and confirming writes. Node 1 follows.
+// Task 3A.2: appending entries and confirming writes. In these tests, node 1 is a follower.
 
 func TestEntriesAreWrittenOnce(t *testing.T) {
 	n := start(t, 1, 1, 1)
 	n.receiveAppend(2, 1, 2, 1, 1, 1)
 	rd := n.takeReady()
 	expect(n, ruleOnce, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 1, 1)), show(rd.Entries))
-	n.receiveAppend(2, 1, 4, 1, 1) // while the first two are being written
+	// A third entry arrives while the first two are being written.
+	n.receiveAppend(2, 1, 4, 1, 1)
 	n.finishWrite(rd)
 	rd = n.writeReady()
 	expect(n, ruleOnce, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(5, 1)), show(rd.Entries))
@@ -28,13 +29,15 @@ func TestALateAppendTruncatesNothing(t *testing.T) {
 	n := start(t, 1)
 	n.receiveAppend(2, 1, 0, 0, 1, 1, 1, 1)
 	n.writeReady()
-	n.receiveAppend(2, 1, 0, 0, 1, 1) // an earlier message, come late
+	// An earlier message arrives late.
+	n.receiveAppend(2, 1, 0, 0, 1, 1)
 	rd := n.writeReady()
 	expect(n, ruleLate, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, "[]", show(rd.Entries))
 	n.receiveAppend(2, 1, 4, 1, 1)
 	n.writeReady()
 	expect(n, ruleLate, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
-	n.receiveAppend(2, 1, 1, 1, 1, 1, 1, 1, 1) // half known, half new
+	// The node already has all but the last of these entries.
+	n.receiveAppend(2, 1, 1, 1, 1, 1, 1, 1, 1)
 	rd = n.writeReady()
 	expect(n, ruleLate, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(6, 1)), show(rd.Entries))
 }
@@ -59,7 +62,7 @@ func TestAConflictReplacesTheTail(t *testing.T) {
 				n.receiveAppend(2, 2, uint64(len(c.stored)), c.stored[len(c.stored)-1], c.unstable...)
 			}
 			n.receiveAppend(3, 3, c.prev, c.prevTerm, c.from...)
-			m := n.answer(pb.MsgAppResp) // writes all there is
+			m := n.answer(pb.MsgAppResp) // This also writes all pending entries.
 			expect(n, ruleConflict, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, c.want...)), show(n.stored()))
 			expect(n, ruleConflict, lang.Text{EN: "refused", ZH: "是否拒絕"}, false, m.Reject)
 		})
@@ -67,7 +70,8 @@ func TestAConflictReplacesTheTail(t *testing.T) {
 }
 
 func TestAReadyIsNotChangedLater(t *testing.T) {
-	for _, prev := range []uint64{2, 1} { // the term of these entries equals their index
+	// In this log, the entries 1 and 2 have the terms 1 and 2, so prev serves as both index and term.
+	for _, prev := range []uint64{2, 1} {
 		n := start(t, 1, 1)
 		n.receiveAppend(2, 2, 1, 1, 2, 2, 2)
 		rd := n.takeReady()
@@ -77,13 +81,14 @@ func TestAReadyIsNotChangedLater(t *testing.T) {
 	}
 }
 
-// A replaced entry is written late: its write is no proof of the one in its place.
+// An entry is replaced while it is being written. When that write finishes, the node must not conclude that
+// the replacement is on disk.
 func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	n := start(t, 1, 1)
 	n.receiveAppend(2, 2, 1, 1, 2, 2)
-	rd := n.takeReady() // 2/t2 and 3/t2 …
+	rd := n.takeReady() // This Ready holds 2/t2 and 3/t2.
 	n.receiveAppend(3, 3, 2, 2, 3)
-	n.finishWrite(rd) // … of which 3/t2 is not in the log any more
+	n.finishWrite(rd) // By now, 3/t2 is no longer in the log.
 	rd = n.writeReady()
 	expect(n, ruleWritten, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 3)), show(rd.Entries))
 	expect(n, ruleWritten, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 2, 3)), show(n.stored()))
@@ -97,7 +102,8 @@ func TestAReplacedEntryMayComeBack(t *testing.T) {
 	n.receiveAppend(3, 3, 1, 1, 3)
 	n.receiveAppend(2, 4, 1, 1, 2, 4)
 	n.finishWrite(rd)
-	defer func() { // if U5 is broken, Ready slices out of range
+	// If invariant U5 is broken, Ready panics because a slice bound is out of range.
+	defer func() {
 		found := recover()
 		if err, ok := found.(runtime.Error); ok {
 			expect(n, ruleOffsets, lang.Text{EN: "panic of the next Ready", ZH: "取下一個Ready時發生的panic"}, nil, err)

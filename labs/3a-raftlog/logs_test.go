@@ -9,16 +9,17 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// The checkpoint: whole clusters, with everything that can go wrong, in virtual time.
+// This file is the lab's checkpoint. It runs whole clusters in virtual time, with all kinds of faults.
 
-// TestLogs asks drawn logs for hints, and runs clusters of a seed's own size, with its own
-// timeouts and faults; the simulator looks at its invariants after every event.
+// TestLogs checks the hints that nodes with random logs give, and then simulates one cluster for each seed.
+// The seed determines the cluster's size, timeouts and faults, and the simulator checks its invariants after
+// every event.
 func TestLogs(t *testing.T) {
 	seeds.Each(40, 12, func(seed uint64, tried int) {
 		drawnHints(t, seed)
 		c := clusters.Plain(sim.Draw("raft", 3+int(seed%3), seed))
 		clusters.Play(t, raftengine.Engine{}, c, tried, "3.1")
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestALateAppendTruncatesNothing(t)
 }

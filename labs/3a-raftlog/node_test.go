@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// disk is what a node has stored. Its cluster is 1, 2 and 3 from the beginning, so that every
-// log starts at index 1.
+// disk is a node's storage. It reports the voters 1, 2 and 3 from the start. No entries or snapshot are needed
+// to set up the cluster, so every log can begin at index 1.
 type disk struct{ *raft.MemoryStorage }
 
 func (d disk) InitialState() (pb.HardState, pb.ConfState, error) {
@@ -23,15 +23,15 @@ func (d disk) InitialState() (pb.HardState, pb.ConfState, error) {
 	return hs, pb.ConfState{Voters: []uint64{1, 2, 3}}, err
 }
 
-// node is the one node that a test looks at. The others are the test itself.
+// node is the node under test. The test itself plays the other nodes.
 type node struct {
 	*raft.RawNode
-	*explain.Story // what was done to it
+	*explain.Story // the steps of the test so far
 	disk           disk
 }
 
-// start makes node id with a stored log of entries of these terms, from index 1 on, in the
-// term of the last one, or in term 1 if there is none.
+// start returns a node whose stored log has one entry for each of the given terms, starting at index 1.
+// The node is in the term of its last entry, or in term 1 if its log is empty.
 func start(t testing.TB, id uint64, terms ...uint64) *node {
 	t.Helper()
 	n := &node{Story: explain.Begin(t), disk: disk{raft.NewMemoryStorage()}}
@@ -51,7 +51,7 @@ func start(t testing.TB, id uint64, terms ...uint64) *node {
 	return n
 }
 
-// entries are consecutive, from index first on, of these terms.
+// entries returns one entry for each of the given terms, with consecutive indexes that start at first.
 func entries(first uint64, terms ...uint64) (list []pb.Entry) {
 	for i, term := range terms {
 		index := first + uint64(i)
@@ -60,7 +60,7 @@ func entries(first uint64, terms ...uint64) (list []pb.Entry) {
 	return list
 }
 
-// show writes entries as index/term, like the library.
+// show formats entries as index and term, such as "[1/t1 2/t3]", which is the raft package's notation.
 func show(list []pb.Entry) string {
 	var b strings.Builder
 	for _, e := range list {
@@ -69,37 +69,37 @@ func show(list []pb.Entry) string {
 	return "[" + strings.TrimSpace(b.String()) + "]"
 }
 
-// run runs one input, and tells it.
+// run calls input and adds what to the story. If input violates an invariant, the test fails with an explanation.
 func (n *node) run(what explain.Words, input func()) {
 	n.T.Helper()
 	n.Run(what, func(string) string { return ruleInvariants }, input)
 	n.Tell("%s", what)
 }
 
-// receive hands in a message from another node.
+// receive delivers a message from another node.
 func (n *node) receive(m pb.Message) {
 	n.T.Helper()
 	m.To = n.Status().ID
 	n.run(explain.Sprintf(lang.Text{EN: "receives %s", ZH: "收到%s"}, raft.DescribeMessage(m)), func() { require.NoError(n.T, n.Step(m)) })
 }
 
-// receiveAppend is a MsgApp of leader from in its term: entries of these terms behind the entry
-// prev of term prevTerm.
+// receiveAppend delivers a MsgApp from the leader with the given ID and term. The preceding entry has index prev
+// and term prevTerm, and the message carries one new entry for each of the terms.
 func (n *node) receiveAppend(from, term, prev, prevTerm uint64, terms ...uint64) {
 	n.T.Helper()
 	n.receive(pb.Message{Type: pb.MsgApp, From: from, Term: term, Index: prev, LogTerm: prevTerm, Entries: entries(prev+1, terms...)})
 }
 
-// takeReady takes a Ready, whose entries are to be written.
+// takeReady returns the next Ready without saving it. Call finishWrite to save it.
 func (n *node) takeReady() (rd raft.Ready) {
 	n.T.Helper()
 	n.run(explain.Phrase(lang.Text{EN: "hands out a Ready", ZH: "交出一個Ready"}), func() { rd = n.Ready() })
-	rd.Messages = slices.Clone(rd.Messages) // Advance takes the array back
+	rd.Messages = slices.Clone(rd.Messages) // The node reuses the array after Advance.
 	n.Tell(lang.Text{EN: "it asks to save %s", ZH: "這個Ready要求保存%s"}, show(rd.Entries))
 	return rd
 }
 
-// finishWrite stores what a Ready asks for, and says so.
+// finishWrite saves the Ready's state and entries, and then calls Advance.
 func (n *node) finishWrite(rd raft.Ready) {
 	n.T.Helper()
 	n.run(explain.Sprintf(lang.Text{EN: "is told that %s are written", ZH: "上層程式保存了%s，並呼叫Advance"}, show(rd.Entries)), func() {
@@ -111,7 +111,7 @@ func (n *node) finishWrite(rd raft.Ready) {
 	})
 }
 
-// writeReady hands out a Ready and stores it at once; the result is that Ready.
+// writeReady takes the next Ready, saves it immediately, and returns it.
 func (n *node) writeReady() raft.Ready {
 	n.T.Helper()
 	rd := n.takeReady()
@@ -119,7 +119,7 @@ func (n *node) writeReady() raft.Ready {
 	return rd
 }
 
-// stored is the log on the disk.
+// stored returns the entries that are on disk.
 func (n *node) stored() []pb.Entry {
 	last, err := n.disk.LastIndex()
 	require.NoError(n.T, err)
@@ -131,7 +131,7 @@ func (n *node) stored() []pb.Entry {
 	return list
 }
 
-// answer is the one message of that type that the node has to say.
+// answer saves the next Ready and returns its first message of the given type. The test fails if there is none.
 func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 	n.T.Helper()
 	rd := n.writeReady()
@@ -145,10 +145,11 @@ func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 	return found
 }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// refuses asks about the entry prev of prevTerm, and returns the refusal.
+// refuses sends a MsgApp whose preceding entry has index prev and term prevTerm. It expects the node to refuse
+// the message, and returns the refusal.
 func (n *node) refuses(prev, prevTerm uint64) pb.Message {
 	n.T.Helper()
 	n.receiveAppend(3, 99, prev, prevTerm)

@@ -9,9 +9,10 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 3A.3: refusing an append. A leader asks node 1 about an entry that it lacks.
+// Task 3A.3: refusing an append. In these tests, node 1 does not have the entry that precedes the new ones.
 
-// mayAgree is the last entry, up to index, whose term is not above term: by looking at all.
+// mayAgree computes the expected hint by brute force. It returns the last entry whose index is at most index
+// and whose term is at most term.
 func mayAgree(terms []uint64, index, term uint64) (hint, hintTerm uint64) {
 	for i, at := range terms {
 		if uint64(i)+1 <= index && at <= term {
@@ -26,7 +27,7 @@ func TestARefusalNamesWhereLogsMayAgree(t *testing.T) {
 		name        string
 		mine        []uint64
 		index, term uint64
-		want        string // index/term of the hint
+		want        string // the hint's index and term
 	}{
 		{"the log is too short", []uint64{1, 1}, 7, 1, "2/t1"},
 		{"the log is too short, of an earlier term", []uint64{1, 1}, 7, 4, "2/t1"},
@@ -56,7 +57,7 @@ func TestARefusalChangesNothing(t *testing.T) {
 	expect(n, ruleRefuse, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1)), show(n.stored()))
 }
 
-// drawLog is a log of n entries whose terms never fall.
+// drawLog returns the terms of a random log of n entries. The terms never decrease.
 func drawLog(rnd *rand.Rand, n int) (terms []uint64) {
 	term := uint64(1)
 	for range n {
@@ -68,14 +69,14 @@ func drawLog(rnd *rand.Rand, n int) (terms []uint64) {
 	return terms
 }
 
-// drawnHints asks logs of a seed about entries that they lack.
+// drawnHints sends appends that do not match to nodes with random logs, and checks the hint in each refusal.
 func drawnHints(t *testing.T, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, 31))
 	for range 20 {
 		mine := drawLog(rnd, 1+rnd.IntN(12))
 		index, term := 1+rnd.Uint64N(15), 1+rnd.Uint64N(9)
 		if index <= uint64(len(mine)) && mine[index-1] == term {
-			continue // it has that entry
+			continue // The node has that entry, so it would not refuse.
 		}
 		n := start(t, 1, mine...)
 		m := n.refuses(index, term)

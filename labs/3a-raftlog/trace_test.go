@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace tells the story that the questions of this lab are about: node 1 is elected, and
-// finds out where its log and that of node 2 agree. Its last line holds the answers.
+// TestTrace prints the trace that the lab's questions are about. Node 1 is elected, and then searches for the
+// last entry that its log shares with the log of node 2. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(313)
 	leads, follows, common := drawPair(rnd)
@@ -39,8 +39,8 @@ func TestTrace(t *testing.T) {
 	explain.Ask(t, told.String(), refusals, firstHint, common, len(follows)-common, len(leads)-common)
 }
 
-// drawPair draws two logs that agree up to the entry common and nowhere behind: the leader's
-// terms are even there, the follower's odd and lower than the leader's last.
+// drawPair returns the terms of two random logs that share their first common entries and no others. After the
+// shared part, the leader's terms are even, and the follower's are odd and lower than the leader's last term.
 func drawPair(rnd *rand.Rand) (leads, follows []uint64, common int) {
 	common = 2 + rnd.IntN(3)
 	for range common {
@@ -59,7 +59,8 @@ func drawPair(rnd *rand.Rand) (leads, follows []uint64, common int) {
 	return leads, follows, common
 }
 
-// exchange carries each node's messages to the other once, and returns them. Node 3 is down.
+// exchange delivers a's pending messages to b and then b's to a, and returns them all. Node 3 is down, so
+// messages to it are dropped.
 func exchange(a, b *node) (seen []pb.Message) {
 	for _, from := range []*node{a, b} {
 		for from.HasReady() {

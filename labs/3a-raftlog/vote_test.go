@@ -8,13 +8,13 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// Task 3A.1: comparing logs. Node 1 is asked for its vote.
+// Task 3A.1: comparing logs. In these tests, a candidate asks node 1 for its vote.
 
-// asked are the logs that a candidate may come with.
+// asked lists pairs of a voter's log and a candidate's last entry, and whether the vote should be granted.
 var asked = []struct {
 	reason      lang.Text
 	mine        []uint64
-	index, term uint64 // of the candidate's last entry
+	index, term uint64 // the candidate's last entry
 	want        bool
 }{
 	{lang.Text{EN: "empty, as mine", ZH: "和本節點的都是空的"}, nil, 0, 0, true},
@@ -26,6 +26,7 @@ var asked = []struct {
 	{lang.Text{EN: "empty, and mine is not", ZH: "是空的，而本節點有條目"}, []uint64{1}, 0, 0, false},
 }
 
+// votes runs all the cases with the given types of request and response.
 func votes(t *testing.T, request, response pb.MessageType) {
 	for _, c := range asked {
 		t.Run(c.reason.EN, func(t *testing.T) {

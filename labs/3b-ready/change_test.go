@@ -8,8 +8,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 3B.4: one change of the configuration at a time.
+// Task 3B.4: allowing only one configuration change at a time.
 
+// write is an ordinary entry, which does not change the configuration.
 var write = pb.Entry{Data: []byte("x")}
 
 func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {

@@ -9,14 +9,14 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestClusters is the checkpoint: whole clusters, with faults, small windows and changes of members, in
-// virtual time.
+// TestClusters is the lab's checkpoint. It runs whole clusters in virtual time, with faults, small windows and
+// membership changes.
 func TestClusters(t *testing.T) {
 	engine := raftengine.Engine{Tune: raftengine.DrawLimits}
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.2")
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestANewTermOrVoteMakesEverythingWait(t)
 	TestPromisesWaitForTheSave(t)
 }

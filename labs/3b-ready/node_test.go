@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
 // entries returns the entries from first to last, of term 1, with 10 bytes of data each.
@@ -24,6 +24,7 @@ func entries(first, last uint64) (list []pb.Entry) {
 	return list
 }
 
+// indexes returns the index of each entry.
 func indexes(list []pb.Entry) (all []uint64) {
 	for _, e := range list {
 		all = append(all, e.Index)
@@ -31,10 +32,12 @@ func indexes(list []pb.Entry) (all []uint64) {
 	return all
 }
 
+// snapshot returns an empty snapshot from term 1 with the given index and voters.
 func snapshot(index uint64, voters ...uint64) pb.Snapshot {
 	return pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: index, Term: 1, ConfState: pb.ConfState{Voters: voters}}}
 }
 
+// messages returns one message of each of the given types.
 func messages(types ...pb.MessageType) (list []pb.Message) {
 	for _, t := range types {
 		list = append(list, pb.Message{Type: t})
@@ -42,6 +45,7 @@ func messages(types ...pb.MessageType) (list []pb.Message) {
 	return list
 }
 
+// types returns the type of each message.
 func types(list []pb.Message) (all []pb.MessageType) {
 	for _, m := range list {
 		all = append(all, m.Type)
@@ -49,7 +53,7 @@ func types(list []pb.Message) (all []pb.MessageType) {
 	return all
 }
 
-// describe shows a Ready in one line.
+// describe summarizes a Ready in one line.
 func describe(rd raft.Ready) string {
 	text := "Ready: "
 	if rd.SoftState != nil {
@@ -64,13 +68,14 @@ func describe(rd raft.Ready) string {
 	return text + fmt.Sprintf("Entries %v, CommittedEntries %v, Messages %v", indexes(rd.Entries), indexes(rd.CommittedEntries), types(rd.Messages))
 }
 
-// planner gets Readies that the test has made.
+// planner is the Planner under test. The tests build its Readies by hand.
 type planner struct {
 	raft.Planner
 	*explain.Story
 }
 
-// newPlanner returns the planner of a node in this role. It has saved term 2 and no vote, or as a leader its own.
+// newPlanner returns the planner of a node in the given role that has saved term 2. A leader has also saved
+// its vote for itself. Other nodes have not voted.
 func newPlanner(t testing.TB, role raft.StateType) *planner {
 	t.Helper()
 	p, state := &planner{Story: explain.Begin(t)}, pb.HardState{Term: 2}
@@ -81,20 +86,21 @@ func newPlanner(t testing.TB, role raft.StateType) *planner {
 	return p
 }
 
+// plan adds rd to the story and returns the Plan for it.
 func (p *planner) plan(rd raft.Ready) raft.Plan {
 	p.T.Helper()
 	p.Tell("%s", describe(rd))
 	return p.Plan(rd)
 }
 
-// disk is the Storage of a node. It ends a test in which the node does not stop sending.
+// disk is a node's Storage. It fails the test if the node keeps trying to send entries forever.
 type disk struct {
 	*raft.MemoryStorage
 	*explain.Story
 	reads int
 }
 
-// FirstIndex is called at each attempt to send entries.
+// FirstIndex counts the node's attempts to send entries, since each attempt calls it.
 func (d *disk) FirstIndex() (uint64, error) {
 	if d.reads++; d.reads > 10000 {
 		expect(d, ruleStop, lang.Text{EN: "the leader stops calling sendAppend", ZH: "Leader是否已經停止呼叫sendAppend"}, true, false)
@@ -102,12 +108,12 @@ func (d *disk) FirstIndex() (uint64, error) {
 	return d.MemoryStorage.FirstIndex()
 }
 
-// Snapshot never has one to send.
+// Snapshot always reports that no snapshot is available yet.
 func (*disk) Snapshot() (pb.Snapshot, error) {
 	return pb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
 }
 
-// node is node 1, the leader of term 2. The other nodes are the test itself.
+// node is node 1, the leader of term 2. The test itself plays the other nodes.
 type node struct {
 	*raft.RawNode
 	*explain.Story
@@ -139,8 +145,8 @@ func elect(t testing.TB, voters []uint64, last uint64, change ...func(*raft.Conf
 	return n
 }
 
-// handleReady handles one Ready, and returns the indexes in each MsgApp to node 2. This application declines
-// each change of the configuration when it applies it, so the members stay the same.
+// handleReady handles one Ready, and returns the indexes of the entries in each MsgApp to node 2. It cancels
+// every configuration change that it applies, so the membership stays the same.
 func (n *node) handleReady() (sent [][]uint64) {
 	rd := n.Ready()
 	require.NoError(n.T, n.disk.Save(rd))
@@ -158,7 +164,8 @@ func (n *node) handleReady() (sent [][]uint64) {
 	return sent
 }
 
-// receive hands in a message, and returns what the leader then sends to node 2.
+// receive delivers a message, and returns the indexes of the entries in each MsgApp that the leader then sends
+// to node 2. The what argument describes the message.
 func (n *node) receive(what explain.Words, m pb.Message) (sent [][]uint64) {
 	n.T.Helper()
 	m.To, m.Term = 1, 2
@@ -170,11 +177,13 @@ func (n *node) receive(what explain.Words, m pb.Message) (sent [][]uint64) {
 	return sent
 }
 
+// acknowledge has a node acknowledge the entries up to index. It returns the same as receive.
 func (n *node) acknowledge(from, index uint64) (sent [][]uint64) {
 	n.T.Helper()
 	return n.receive(explain.Sprintf(lang.Text{EN: "node %d acknowledges the entries up to %d", ZH: "節點%d確認到條目%d"}, from, index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
 }
 
+// answerHeartbeat has node 2 respond to a heartbeat. It returns the same as receive.
 func (n *node) answerHeartbeat() (sent [][]uint64) {
 	n.T.Helper()
 	return n.receive(lang.Text{EN: "node 2 answers a heartbeat", ZH: "節點2回應了心跳"}, pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
@@ -192,12 +201,15 @@ func probing(t testing.TB, last uint64, window int) *node {
 	return n
 }
 
+// expectSent checks a result of receive. For example, "[[4 5] [6 7]]" means two messages with two entries each,
+// "[[]]" means one message without entries, and "[]" means no message.
 func (n *node) expectSent(rule, want string, sent [][]uint64) {
 	n.T.Helper()
 	expect(n, rule, lang.Text{EN: "entries of each MsgApp to node 2", ZH: "發給節點2的每個MsgApp中的條目"}, want, sent)
 }
 
-// alone returns a leader that is the only voter, so it commits at once. Its log ends at 2, and is applied.
+// alone returns a leader that is the only voter, and so commits without waiting for other nodes. Its log ends
+// at index 2 and is fully applied.
 func alone(t testing.TB, change ...func(*raft.Config)) *node {
 	t.Helper()
 	n := elect(t, []uint64{1}, 2, change...)
@@ -205,13 +217,14 @@ func alone(t testing.TB, change ...func(*raft.Config)) *node {
 	return n
 }
 
+// applyNext handles one Ready, which applies at most one entry.
 func (n *node) applyNext() {
 	n.T.Helper()
 	n.handleReady()
 	n.Tell(lang.Text{EN: "committed up to %d, applied up to %d", ZH: "處理完一個Ready，已經提交到條目%d，套用到條目%d"}, n.Status().Commit, n.Status().Applied)
 }
 
-// change returns the entry of a configuration change.
+// change returns an entry that holds a configuration change.
 func (n *node) change(kind pb.ConfChangeType, id uint64) pb.Entry {
 	cc := pb.ConfChange{Type: kind, NodeID: id}
 	data, err := cc.Marshal()
@@ -219,9 +232,11 @@ func (n *node) change(kind pb.ConfChangeType, id uint64) pb.Entry {
 	return pb.Entry{Type: pb.EntryConfChange, Data: data}
 }
 
+// add returns an entry that adds a voter.
 func (n *node) add(id uint64) pb.Entry { return n.change(pb.ConfChangeAddNode, id) }
 
-// propose makes one proposal, and says of each entry whether the log has it: "kept", or "empty".
+// propose proposes all the entries in one message. For each entry, it returns "kept" if the leader appended it
+// unchanged, or "empty" if the leader replaced it with an empty entry.
 func (n *node) propose(what explain.Words, list ...pb.Entry) (outcomes []string) {
 	n.T.Helper()
 	first := n.LogStatus().Last + 1

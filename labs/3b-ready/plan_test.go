@@ -9,11 +9,13 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// Task 3B.2: what need not wait for the disk.
+// Task 3B.2: deciding what does not have to wait for the disk.
 
+// These are the values for the early argument of expectSend.
 const now, afterSave = true, false
 
-// expectSend plans rd with messages of these types.
+// expectSend adds messages of the given types to rd and plans it. If early is true, it expects all the messages
+// in SendNow. Otherwise it expects them all in SendAfterSave.
 func (p *planner) expectSend(rule string, early bool, rd raft.Ready, sent ...pb.MessageType) {
 	p.T.Helper()
 	rd.Messages = messages(sent...)
@@ -26,7 +28,8 @@ func (p *planner) expectSend(rule string, early bool, rd raft.Ready, sent ...pb.
 	expect(p, rulePromise, lang.Text{EN: "one of the two is nil", ZH: "SendNow和SendAfterSave中是否有一個為nil"}, true, plan.SendNow == nil || plan.SendAfterSave == nil)
 }
 
-// expectApply plans rd with the committed entries 4 to 6. The first n of them need not wait.
+// expectApply adds the committed entries 4 to 6 to rd and plans it. It expects the first n of them in ApplyNow,
+// and the others in ApplyAfterSave.
 func (p *planner) expectApply(rule string, n int, rd raft.Ready) {
 	p.T.Helper()
 	rd.CommittedEntries = entries(4, 6)

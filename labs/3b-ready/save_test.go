@@ -22,7 +22,7 @@ type recorder struct {
 	*explain.Story
 	storage *raft.MemoryStorage
 	calls   []string
-	failing int // the number of the call that fails; 0: none
+	failing int // which call fails, counting from 1, or 0 if none does
 }
 
 func newRecorder(t *testing.T, failing int) *recorder {
@@ -37,6 +37,7 @@ func (r *recorder) Save(st pb.HardState, list []pb.Entry) error {
 	return r.record(fmt.Sprintf("Save(Term %d Commit %d, %v)", st.Term, st.Commit, indexes(list)))
 }
 
+// record notes a call to the log, and checks that the in-memory storage has not been updated before it.
 func (r *recorder) record(call string) error {
 	expect(r, ruleDiskFirst, explain.Sprintf(lang.Text{EN: "last index of storage during %s", ZH: "執行%s時，storage的最後一個索引"}, call), 0, r.lastIndex())
 	if r.calls = append(r.calls, call); len(r.calls) == r.failing {
@@ -46,17 +47,20 @@ func (r *recorder) record(call string) error {
 	return nil
 }
 
+// lastIndex returns the last index of the in-memory storage.
 func (r *recorder) lastIndex() uint64 {
 	last, err := r.storage.LastIndex()
 	require.NoError(r.T, err)
 	return last
 }
 
+// saveReady calls SaveReady with the recorder as the log.
 func (r *recorder) saveReady(rd raft.Ready) error {
 	r.Tell("%s", describe(rd))
 	return raft.SaveReady(rd, r, r.storage)
 }
 
+// withSnapshot is a Ready that has a snapshot, entries and a HardState to save.
 var withSnapshot = raft.Ready{Snapshot: snapshot(5), Entries: entries(6, 7), HardState: pb.HardState{Term: 2, Commit: 6}}
 
 func TestAReadyIsSavedInOrder(t *testing.T) {

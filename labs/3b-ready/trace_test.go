@@ -11,7 +11,7 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints what a planner and two leaders receive. The questions of lab.json ask about the marks.
+// TestTrace prints the input of a planner and of two leaders. The questions in lab.json ask about the marks A to E.
 func TestTrace(t *testing.T) {
 	rnd, silent := seeds.Trace(32), explain.Silent(t)
 

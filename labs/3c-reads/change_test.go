@@ -13,7 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// change applies changes such as "v4 l5 r3": add a voter, add a learner, remove a node.
+// change applies a configuration change. For example, the text "v4 l5 r3" adds voter 4, adds learner 5 and
+// removes node 3. An empty text leaves the joint configuration.
 func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfState {
 	changes, err := pb.ConfChangesFromString(text)
 	require.NoError(n.T, err)
@@ -41,7 +42,9 @@ func TestChangesAreApplied(t *testing.T) {
 
 func TestAnImpossibleChangePanics(t *testing.T) {
 	n := start(t, three)
-	n.change(pb.ConfChangeTransitionAuto, "v4") // BEFORE the recover, which would hide a function that is still to be written
+	// Make a valid change before deferring the recover. If the function has not been written yet, its panic
+	// then fails the test here instead of being caught.
+	n.change(pb.ConfChangeTransitionAuto, "v4")
 	defer func() {
 		text := fmt.Sprint(recover())
 		n.Tell(lang.Text{EN: "it panics with: %s", ZH: "panic的內容：%s"}, text)
@@ -63,7 +66,8 @@ func TestOnlyALeaderAdjusts(t *testing.T) {
 	expect(n, ruleAdjust, lang.Text{EN: "its leader", ZH: "它的Leader"}, 2, n.Status().Lead)
 }
 
-// leavesSent returns the indexes of the entries sent to node 2 that leave a joint configuration.
+// leavesSent looks through the entries sent to node 2, and returns the indexes of those that leave a joint
+// configuration.
 func (n *node) leavesSent() (indexes []uint64) {
 	for _, m := range n.sent {
 		for _, e := range m.Entries {
@@ -85,7 +89,7 @@ func TestTheLeaderLeavesOnce(t *testing.T) {
 	expect(n, ruleLeave, lang.Text{EN: "indexes of the empty changes that it has sent", ZH: "已發出的空變更的索引"}, "[6]", n.leavesSent())
 	expect(n, ruleLeave, lang.Text{EN: "still joint", ZH: "是否仍處於聯合組態"}, true, n.Status().Config.Joint())
 	n.commit(5)
-	n.apply() // the Ready that has written the change
+	n.apply() // This finishes the Ready that wrote the change.
 	n.commit(6)
 	n.apply()
 	expect(n, ruleOnce, lang.Text{EN: "last index", ZH: "最後索引"}, 6, n.lastIndex())
@@ -97,7 +101,7 @@ func TestWhoLeavesAJointConfiguration(t *testing.T) {
 	expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 3, n.lastIndex())
 	n.follow()
 	n.elect()
-	n.apply() // exactly up to pendingConfIndex
+	n.apply() // The applied index now equals pendingConfIndex.
 	expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 5, n.lastIndex())
 
 	explicit := joint

@@ -9,12 +9,13 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestReadsInClusters is the checkpoint: clusters with reads, faults and changes of members, in virtual time.
+// TestReadsInClusters is the lab's checkpoint. It runs whole clusters in virtual time, with reads, faults and
+// membership changes.
 func TestReadsInClusters(t *testing.T) {
 	engine := raftengine.Engine{}
 	seeds.Each(12, 8, func(seed uint64, tried int) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.1.5")
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestAReadWaitsForItsOwnRound(t)
 }

@@ -43,7 +43,7 @@ func TestWhichAnswersCount(t *testing.T) {
 	n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: 3, Term: 2})
 	n.ack(1, 2, 2, 6)
 	n.expectAnswered(ruleQuorum)
-	n.ack(9, 3) // counts as round 1
+	n.ack(9, 3) // Round 9 has not started, so this counts as round 1.
 	n.read("b")
 	n.ack(2, 2)
 	n.expectAnswered(ruleQuorum, "a@4")
@@ -69,7 +69,7 @@ func TestALeaseBeginsWithItsRound(t *testing.T) {
 		for _, round := range rounds {
 			n.ack(uint64(round), 2)
 		}
-		lastTick := slices.Max(rounds) + 14 // round r began at tick r
+		lastTick := slices.Max(rounds) + 14 // Round r began at tick r, and a lease lasts 15 ticks.
 		n.tick(lastTick - 5)
 		n.read("a")
 		n.tick(1)

@@ -13,29 +13,29 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// Configurations to start with.
+// These are the configurations that a node can start with.
 var (
 	three = pb.ConfState{Voters: []uint64{1, 2, 3}}
 	five  = pb.ConfState{Voters: []uint64{1, 2, 3, 4, 5}, Learners: []uint64{6}}
 	joint = pb.ConfState{Voters: []uint64{1, 4, 5}, VotersOutgoing: []uint64{1, 2, 3}, AutoLeave: true}
 )
 
-// node is node 1. The test plays the others. It calls Advance only when the test says so; until
-// then its messages and reads come in early Readies.
+// node is node 1, the node under test. The test plays the other nodes. Advance is called only when the test
+// calls apply. Until then, the node's messages and answered reads are collected with EarlyReady.
 type node struct {
 	*raft.RawNode
 	*explain.Story
 	disk      *raft.MemoryStorage
-	unapplied *raft.Ready  // waits for its Advance
+	unapplied *raft.Ready  // the Ready that is waiting for Advance, if any
 	sent      []pb.Message // all messages to other nodes
 	answered  []string     // all answered reads: "a@3" is read a with index 3
-	rounds    []uint64     // of all heartbeats to node 2; 0 is a heartbeat without a round
+	rounds    []uint64     // the round of each heartbeat to node 2, or 0 if it had none
 }
 
-// start returns a follower in term 1. Its log ends at index 3; 2 is committed, and 1 applied.
+// start returns a follower in term 1. Its log ends at index 3, is committed up to 2, and is applied up to 1.
 func start(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *node {
 	n := &node{Story: explain.Begin(t), disk: raft.NewMemoryStorage()}
 	require.NoError(t, n.disk.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: members}}))
@@ -56,7 +56,7 @@ func start(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *n
 	return n
 }
 
-// withLease is an option for a lease of 15 ticks.
+// withLease is an option for start and lead that enables lease-based reads. A lease lasts 15 ticks.
 func withLease(c *raft.Config) { c.ReadOnlyOption, c.CheckQuorum = raft.ReadOnlyLeaseBased, true }
 
 // lead returns a leader of term 2 that has committed its empty entry, at index 4.
@@ -67,7 +67,8 @@ func lead(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *no
 	return n
 }
 
-// settle takes the next Ready, or what need not wait for the Advance of the last one.
+// settle collects the node's output. It takes and saves the next Ready, unless the previous one is still waiting
+// for Advance. In that case it calls EarlyReady.
 func (n *node) settle() {
 	var rd raft.Ready
 	if n.unapplied != nil {
@@ -85,7 +86,7 @@ func (n *node) settle() {
 	}
 }
 
-// record notes a message of the node.
+// record notes a message that the node has sent.
 func (n *node) record(m pb.Message) {
 	n.sent = append(n.sent, m)
 	if m.Type == pb.MsgReadIndexResp {
@@ -97,13 +98,14 @@ func (n *node) record(m pb.Message) {
 	}
 }
 
+// receive delivers a message and collects the node's output.
 func (n *node) receive(m pb.Message) {
 	m.To = 1
 	require.NoError(n.T, n.Step(m))
 	n.settle()
 }
 
-// receiveFromAll passes in m from every other voter.
+// receiveFromAll delivers a copy of m from every other voter.
 func (n *node) receiveFromAll(m pb.Message) {
 	members := n.Status().Config.Voters
 	for m.From = 2; members.Contains(m.From); m.From++ {
@@ -111,11 +113,13 @@ func (n *node) receiveFromAll(m pb.Message) {
 	}
 }
 
+// follow delivers a heartbeat from node 2, which makes node 2 the known leader and commits index 3.
 func (n *node) follow() {
 	n.Tell(lang.Text{EN: "leader 2 sends a heartbeat with commit index 3", ZH: "Leader（節點2）發來心跳，提交索引是3"})
 	n.receive(pb.Message{Type: pb.MsgHeartbeat, From: 2, Term: 1, Commit: 3})
 }
 
+// elect makes the node the leader of term 2. Its empty entry, at index 4, is not committed yet.
 func (n *node) elect() {
 	n.Tell(lang.Text{EN: "it wins term 2, and appends its empty entry at index 4", ZH: "它在任期2當選，在索引4追加空條目"})
 	require.NoError(n.T, n.Campaign())
@@ -123,7 +127,7 @@ func (n *node) elect() {
 	n.receiveFromAll(pb.Message{Type: pb.MsgVoteResp, Term: 2})
 }
 
-// propose extends the log up to last.
+// propose proposes entries until the log ends at index last.
 func (n *node) propose(last uint64) {
 	n.Tell(lang.Text{EN: "it appends proposals up to index %d", ZH: "它不斷追加提案，日誌增長到索引%d"}, last)
 	for range last - n.lastIndex() {
@@ -134,6 +138,7 @@ func (n *node) propose(last uint64) {
 
 func (n *node) lastIndex() uint64 { return n.LogStatus().Last }
 
+// commit has all other voters acknowledge the entries up to index.
 func (n *node) commit(index uint64) {
 	n.Tell(lang.Text{EN: "all voters acknowledge the entries up to %d", ZH: "所有投票者都確認收到了條目%d及之前的條目"}, index)
 	n.receiveFromAll(pb.Message{Type: pb.MsgAppResp, Term: 2, Index: index})
@@ -152,17 +157,18 @@ func (n *node) apply() {
 	n.settle()
 }
 
-// request is a read of a node, or with raft.None one of the application.
+// request returns a read request from the given node. If from is raft.None, it comes from the local application.
 func request(from uint64, name string) pb.Message {
 	return pb.Message{Type: pb.MsgReadIndex, From: from, Entries: []pb.Entry{{Data: []byte(name)}}}
 }
 
+// read starts a read on behalf of the local application.
 func (n *node) read(name string) {
 	n.Tell(lang.Text{EN: "read %s arrives", ZH: "讀請求%s到達"}, name)
 	n.receive(request(raft.None, name))
 }
 
-// ack answers the heartbeats of a round.
+// ack has each of the given nodes respond to the heartbeat of a round.
 func (n *node) ack(round uint64, from ...uint64) {
 	for _, id := range from {
 		n.Tell(lang.Text{EN: "node %d answers round %d", ZH: "節點%d回應第%d輪心跳"}, id, round)
@@ -170,7 +176,7 @@ func (n *node) ack(round uint64, from ...uint64) {
 	}
 }
 
-// tick lets time pass. With a lease, or if reads wait, each tick begins a round.
+// tick advances the node's clock. If leases are enabled or reads are waiting, each tick starts a new round.
 func (n *node) tick(ticks int) {
 	n.Tell(lang.Text{EN: "ticks that pass (with a lease or a waiting read, each begins a round): %d", ZH: "經過%d個tick（啟用了租約或有讀請求在等待時，每個tick都發起新的一輪）"}, ticks)
 	for range ticks {
@@ -179,11 +185,13 @@ func (n *node) tick(ticks int) {
 	n.settle()
 }
 
+// expectAnswered checks the list of all reads that have been answered so far.
 func (n *node) expectAnswered(rule string, want ...string) {
 	n.T.Helper()
 	expect(n, rule, lang.Text{EN: "reads answered so far, as ID@index", ZH: "已得到結果的讀請求（標識@索引）"}, want, n.answered)
 }
 
+// expectRounds checks the rounds of all heartbeats that have been sent to node 2 so far.
 func (n *node) expectRounds(rule string, want ...uint64) {
 	n.T.Helper()
 	expect(n, rule, lang.Text{EN: "rounds of the heartbeats so far (0: none)", ZH: "已發出的心跳的輪次（0表示不帶輪次）"}, want, n.rounds)

@@ -12,7 +12,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace tells the story that the questions are about: reads at a new leader in a joint configuration.
+// TestTrace prints the trace that the lab's questions are about, in which a new leader serves reads in a joint
+// configuration.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(33)
 	n := start(explain.Silent(t), joint)

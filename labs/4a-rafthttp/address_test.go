@@ -14,15 +14,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 4A.1: choosing a peer URL. Member b listens at one of the addresses that a was given; a
-// dials it for two streams, and both may fail at the same time.
+// Task 4A.1: choosing a peer URL. Member a has several URLs for member b, but b listens at only one of them.
+// Member a dials once for each of its two streams, so two dials may fail at the same time.
 
 const (
-	refusing = "http://refusing:1" // refuses at once
-	cutOff   = "http://cutoff:1"   // is cut off: a dial fails after a second
+	refusing = "http://refusing:1" // A dial to this URL is refused immediately.
+	cutOff   = "http://cutoff:1"   // A dial to this URL times out after a second.
 )
 
-// network returns a network in which a cannot reach cutOff.
+// network returns a network in which member a cannot reach the URL cutOff.
 func network(t *testing.T) *memnet.Network {
 	n := memnet.New()
 	l, err := n.Host("cutoff").Listen("cutoff:1")
@@ -32,7 +32,8 @@ func network(t *testing.T) *memnet.Network {
 	return n
 }
 
-// expectStreams reports whether both streams that a dials are there after so long.
+// expectStreams gives member a the URLs for member b, waits for the given time, and checks that a has
+// established both of its streams.
 func expectStreams(t *testing.T, rule string, what explain.Words, after time.Duration, urls ...string) {
 	synctest.Test(t, func(t *testing.T) {
 		n := network(t)
@@ -51,7 +52,7 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 }
 
 func TestTheNextAddressIsTried(t *testing.T) {
-	// With three, two failures that are both counted do not come around to the same address.
+	// The list has three URLs so that skipping one for each of the two failed dials does not lead back to the first.
 	expectStreams(t, ruleNext, lang.Text{EN: "streams to a after a second", ZH: "一秒後，b發訊息給a所走的通道"}, time.Second, refusing, urlOf(other), urlOf(other))
 	expectStreams(t, ruleNext, lang.Text{EN: "streams to a at once", ZH: "剛開始時，b發訊息給a所走的通道"}, 0, urlOf(other))
 }

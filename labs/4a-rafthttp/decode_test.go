@@ -14,9 +14,10 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// Task 4A.4: decoding msgappv2. The peer writes bytes on the msgapp stream, and raft gets messages.
+// Task 4A.4: decoding msgappv2. In these tests, member b writes raw bytes to the msgapp stream, and the test
+// checks which messages member a passes to raft.
 
-// reads lets a read bytes and compares what its raft gets.
+// reads writes each slice of bytes to member a's msgapp stream, and checks that raft receives the messages in want.
 func reads(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -57,7 +58,7 @@ func TestAWrongLengthCostsNoMemory(t *testing.T) {
 		bytes         []byte
 		ends, tooLong bool
 	}{
-		// The small number is first: a decoder that trusts the large one panics.
+		// The smaller count comes first because a decoder that trusts the larger one panics.
 		{what: lang.Text{EN: "a million entries", ZH: "一百萬個條目"}, bytes: word(1_000_000)},
 		{what: lang.Text{EN: "2^60 entries", ZH: "2^60個條目"}, bytes: word(1 << 60)},
 		{what: lang.Text{EN: "two entries that are exactly at the limit", ZH: "兩個條目，算上entryWeight恰好達到上限"}, bytes: slices.Concat(firstOfTwo, word(most-2-2*entryWeight))},

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 4A.3: encoding msgappv2. The peer reads what a writes on the msgapp stream.
+// Task 4A.3: encoding msgappv2. In these tests, member b reads the bytes that member a writes to the msgapp stream.
 
-// writes sends messages one by one and compares the bytes.
+// writes has member a send the messages one at a time, and checks that each is encoded as in want.
 func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -22,7 +22,7 @@ func setHeader(r *http.Request, from, to ids.ID) *http.Request {
 	return r
 }
 
-// newEntries returns n consecutive entries of a term.
+// newEntries returns n entries from the given term, with consecutive indexes that start at first.
 func newEntries(first, term uint64, n int) (list []pb.Entry) {
 	for i := range uint64(n) {
 		list = append(list, pb.Entry{Index: first + i, Term: term, Data: fmt.Appendf(nil, "entry %d of term %d", first+i, term)})
@@ -30,7 +30,7 @@ func newEntries(first, term uint64, n int) (list []pb.Entry) {
 	return list
 }
 
-// word encodes a number as the streams do.
+// word encodes a number as the streams do, in eight big-endian bytes.
 func word(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // shortForm encodes an append that continues the last one (type 1 of the msgapp stream). It has only the fields

@@ -22,7 +22,7 @@ import (
 // clusterID is the ID of the cluster in all tests.
 const clusterID ids.ID = 0xc1
 
-// hostOf is the name of a member's host. The member listens at addressOf and urlOf.
+// hostOf returns the name of a member's host. The member listens at addressOf(id), and its URL is urlOf(id).
 func hostOf(id ids.ID) string    { return "m" + id.String() }
 func addressOf(id ids.ID) string { return hostOf(id) + ":2380" }
 func urlOf(id ids.ID) string     { return "http://" + addressOf(id) }
@@ -42,7 +42,7 @@ type member struct {
 	snapshots   []raft.SnapshotStatus
 }
 
-// start starts a member. It serves until Stop.
+// start starts a member, which serves requests until Stop is called.
 func start(t testing.TB, n *memnet.Network, id ids.ID) *member {
 	t.Helper()
 	m := &member{Story: explain.Begin(t)}
@@ -65,7 +65,7 @@ func serve(t testing.TB, n *memnet.Network, id ids.ID, h http.Handler) *http.Ser
 	return server
 }
 
-// Stop stops the Transport BEFORE the server, so that the streams end in order.
+// Stop stops the member. It stops the Transport before the server, so that the streams shut down cleanly.
 func (m *member) Stop() {
 	m.Tr.Stop()
 	_ = m.server.Close()
@@ -124,7 +124,8 @@ func (m *member) StreamError() error {
 	return m.streamError
 }
 
-// streamLog is a slog.Handler that keeps the error of a decoder. A Transport shows it only in its log.
+// streamLog is a slog.Handler that records the error that ends a stream. The tests need it because a Transport
+// reports a decoder's error only in its log.
 type streamLog struct{ m *member }
 
 func (l streamLog) Enabled(context.Context, slog.Level) bool { return true }

@@ -17,24 +17,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// These are the IDs of member a, which is under test, and of its peer, member b.
 const (
 	me    ids.ID = 0xa
 	other ids.ID = 0xb
 )
 
-// scripted is member b as the test plays it: what it sends on its streams is what the test
-// says, byte by byte.
+// scripted is a fake member b. The test decides exactly which bytes it sends on its streams.
 type scripted struct {
 	t      testing.TB
 	server *http.Server
 	client *http.Client
-	msgapp chan []byte // goes out on the msgapp stream
-	hold   chan struct{}
+	msgapp chan []byte   // bytes to write to the msgapp stream
+	hold   chan struct{} // POST requests block until this is closed
 	end    context.CancelFunc
 	ctx    context.Context
 }
 
-// startPair puts member a beside the scripted peer, with all streams that a dials.
+// startPair starts member a and the scripted member b, and waits until a has opened its streams from b.
 func startPair(t testing.TB) (a *member, b *scripted) {
 	n := memnet.New()
 	a = start(t, n, me)
@@ -47,7 +47,7 @@ func startPair(t testing.TB) (a *member, b *scripted) {
 	return a, b
 }
 
-// stopPair ends a scene: first a, then what it talked to.
+// stopPair stops both members. It stops a before it closes b's connections and server.
 func stopPair(a *member, b *scripted) {
 	b.end()
 	a.Stop()
@@ -55,8 +55,8 @@ func stopPair(a *member, b *scripted) {
 	_ = b.server.Close()
 }
 
-// ServeHTTP is the peer's side of what a asks: streams with the script, and POSTs that are taken
-// when hold is closed.
+// ServeHTTP handles member a's requests. The msgapp stream carries the bytes from b.msgapp, and other streams
+// stay silent. A POST to /raft gets no response until b.hold is closed.
 func (b *scripted) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case strings.HasPrefix(r.URL.Path, "/raft/stream/"):
@@ -77,6 +77,7 @@ func (b *scripted) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// play copies the bytes from script to a stream until the request is canceled or b stops.
 func (b *scripted) play(w http.ResponseWriter, r *http.Request, script chan []byte) {
 	control := http.NewResponseController(w)
 	_ = control.Flush()
@@ -93,7 +94,7 @@ func (b *scripted) play(w http.ResponseWriter, r *http.Request, script chan []by
 	}
 }
 
-// dial opens the stream that a writes, and returns its bytes.
+// dial opens the named stream from member a, and returns a reader for the bytes that a writes to it.
 func (b *scripted) dial(stream string) io.ReadCloser {
 	req, err := http.NewRequest(http.MethodGet, urlOf(me)+"/raft/stream/"+stream+"/"+other.String(), nil)
 	require.NoError(b.t, err)
@@ -104,15 +105,17 @@ func (b *scripted) dial(stream string) io.ReadCloser {
 	return answer.Body
 }
 
-// appends is a MsgApp of the leader from, in term, behind the entry prev of prevTerm.
+// appends returns a MsgApp from a leader in the given term. The entry that precedes ents has index prev and
+// term prevTerm.
 func appends(from, to ids.ID, term, prev, prevTerm, commit uint64, ents ...pb.Entry) pb.Message {
 	return pb.Message{Type: pb.MsgApp, From: uint64(from), To: uint64(to), Term: term, LogTerm: prevTerm, Index: prev, Commit: commit, Entries: ents}
 }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// read takes n bytes, or none if they do not come within a second, before the first heartbeat.
+// read reads n bytes from r. It returns nil if they do not arrive within a second, which is before the first
+// link heartbeat is due.
 func read(t *testing.T, r io.Reader, n int) []byte {
 	got := make([]byte, n)
 	done := make(chan int, 1)
@@ -128,4 +131,5 @@ func read(t *testing.T, r io.Reader, n int) []byte {
 	}
 }
 
-const pipelineHolds = 4 + 64 // under way, and waiting
+// pipelineHolds is the number of messages that fill a pipeline: 4 in flight and 64 in the queue.
+const pipelineHolds = 4 + 64

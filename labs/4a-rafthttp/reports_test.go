@@ -10,18 +10,19 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 4A.2: reporting lost messages. The peer takes nothing, so queues fill; what does not fit is
-// dropped.
+// Task 4A.2: reporting lost messages. In these tests, member b accepts nothing, so member a's queues fill up
+// and further messages are dropped.
 
 func TestADroppedMessageIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
 		defer stopPair(a, b)
-		stream := b.dial("message") // and never reads
+		stream := b.dial("message") // The test never reads from this stream.
 		defer stream.Close()
 		large := make([]byte, 1<<20)
 		sent := 0
-		for range 3 * 256 { // the queue holds 256 MiB, and these share their bytes
+		// The queue holds 256 MiB. These messages share one buffer, so the test needs little memory.
+		for range 3 * 256 {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgProp, From: uint64(me), To: uint64(other), Entries: []pb.Entry{{Data: large}}}})
 			sent++
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace tells the story that the questions of this lab are about: a leader's appends on a
-// fresh msgapp stream. Its last line holds the answers.
+// TestTrace prints the trace that the lab's questions are about, in which a leader sends appends on a new
+// msgapp stream. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rnd := seeds.Trace(424)

@@ -15,18 +15,20 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// The checkpoint: two members, drawn appends, and connections that break.
+// This file is the lab's checkpoint. One member sends random appends to another while their connections break.
 
-// TestTraffic plays a seed's own traffic.
+// TestTraffic runs one random scenario for each seed.
 func TestTraffic(t *testing.T) {
 	seeds.Each(30, 6, func(seed uint64, _ int) {
 		synctest.Test(t, func(t *testing.T) { play(t, seed) })
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestADroppedMessageIsReported(t)
 	TestADroppedSnapshotIsReportedAsFailed(t)
 }
 
+// play sends random appends from member a to member b, and resets their connections now and then. The messages
+// that arrive must be unchanged and in order, the last one must arrive, and raft must be told of any loss.
 func play(t *testing.T, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, 42))
 	n := memnet.New()
@@ -49,7 +51,7 @@ func play(t *testing.T, seed uint64) {
 			}
 		}
 		if i == len(sent)-5 {
-			time.Sleep(5 * time.Second) // the rest comes over quiet streams
+			time.Sleep(5 * time.Second) // Let the streams reconnect before the last messages.
 		}
 	}
 	got, next := b.Received(), 0
@@ -70,12 +72,12 @@ func play(t *testing.T, seed uint64) {
 	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "raft is told if anything was lost", ZH: "丟了訊息就要報告給raft"}), Got: explain.Sprintf(lang.Text{EN: "%d lost, told %d times", ZH: "丟了%d條，報告了%d次"}, lost, unreachable), Rule: ruleTraffic})
 }
 
-// draw makes appends as leaders send them: mostly each after the last one, now and then back, or in a new
-// term. Each has a commit index of its own, so no two are alike.
+// draw returns n random appends like those that a leader sends. Most continue where the previous one ended, but
+// some go back to an earlier index or start a new term. Each has a different commit index, so no two are equal.
 func draw(rnd *rand.Rand, n int) (sent []pb.Message) {
 	term := uint64(1 + rnd.IntN(3))
-	terms := slices.Repeat([]uint64{term}, 4+rnd.IntN(20)) // of the leader's entries, by index
-	last := len(terms) - 1                                 // that was sent
+	terms := slices.Repeat([]uint64{term}, 4+rnd.IntN(20)) // the term of the leader's entry at each index
+	last := len(terms) - 1                                 // the last index that was sent
 	for i := range uint64(n) {
 		switch rnd.IntN(6) {
 		case 0:

@@ -49,7 +49,7 @@ func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 	}
 }
 
-// snapshotted has entries 1 to 5, a snapshot at 3, and then these.
+// snapshotted returns a closed log that holds the entries 1 to 5, a snapshot at index 3, and then the given entries.
 func snapshotted(t *testing.T, behind ...pb.Entry) *testLog {
 	b := begin(t, 1<<16)
 	b.save(3, entries(1, 1, 1, 1, 1, 1)...)
@@ -70,6 +70,7 @@ func TestOnlyWhatIsBehindTheSnapshotIsReturned(t *testing.T) {
 }
 
 func TestAGapIsRefused(t *testing.T) {
+	// gap expects both ReadAll and Verify to fail because the entry at index directly follows the one at last.
 	gap := func(b *testLog, from walpb.Snapshot, index, last int) {
 		t.Helper()
 		_, got, err := b.read(from)
@@ -89,7 +90,8 @@ func TestAGapIsRefused(t *testing.T) {
 	b.save(0, entries(4, 1)...)
 	gap(b.close(), walpb.Snapshot{}, 4, 2)
 	gap(snapshotted(t, entries(7, 1)...), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
-	b = begin(t, 1<<16) // 5 has lost its place, so 6 does not follow any more
+	// Entry 3/t2 removes the entries 4 and 5, which leaves a gap before entry 6.
+	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1, 1, 1, 1)...)
 	b.save(0, entries(3, 2)...)
 	b.save(0, entries(6, 2)...)

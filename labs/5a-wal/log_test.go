@@ -26,19 +26,20 @@ const (
 	segment = dir + "/0000000000000000-0000000000000000.wal"
 )
 
-// testLog is the log that a test looks at, on a disk of its own.
+// testLog is the log under test, on its own simulated disk.
 type testLog struct {
-	*explain.Story // what was done to it
+	*explain.Story // the steps of the test so far
 	disk           *simdisk.Disk
 	cfg            wal.Config
 	w              *wal.WAL
 }
 
+// onDisk returns a testLog for the given disk. It does not create any files.
 func onDisk(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *testLog {
 	return &testLog{Story: explain.Begin(t), disk: disk, cfg: wal.Config{Logger: slog.New(slog.DiscardHandler), FS: disk, SegmentBytes: segmentBytes}}
 }
 
-// begin creates a log; its segments are full at so many bytes.
+// begin creates a log whose segments are full at segmentBytes.
 func begin(t testing.TB, segmentBytes int64) *testLog {
 	t.Helper()
 	b := onDisk(t, simdisk.New(1), segmentBytes)
@@ -46,6 +47,7 @@ func begin(t testing.TB, segmentBytes int64) *testLog {
 	return b
 }
 
+// create creates the log's directory and first segment, and opens the log for writing.
 func (b *testLog) create() {
 	b.T.Helper()
 	require.NoError(b.T, b.disk.MkdirAll("/member"))
@@ -56,7 +58,8 @@ func (b *testLog) create() {
 	b.T.Cleanup(func() { b.w.Close() })
 }
 
-// entries are consecutive, from index first on, of these terms. Their data holds no zero byte.
+// entries returns one entry for each of the given terms, with consecutive indexes that start at first.
+// Their data contains no zero bytes.
 func entries(first uint64, terms ...uint64) (list []pb.Entry) {
 	for i, term := range terms {
 		index := first + uint64(i)
@@ -65,12 +68,12 @@ func entries(first uint64, terms ...uint64) (list []pb.Entry) {
 	return list
 }
 
-// large is an entry with so many bytes of data.
+// large returns an entry with the given number of bytes of data.
 func large(index, term uint64, bytes int) pb.Entry {
 	return pb.Entry{Index: index, Term: term, Data: []byte(strings.Repeat("x", bytes))}
 }
 
-// show writes entries as index/tTERM, such as 7/t3.
+// show formats entries as index and term, such as "[7/t3 8/t3]".
 func show(list []pb.Entry) string {
 	var b strings.Builder
 	for _, e := range list {
@@ -79,10 +82,12 @@ func show(list []pb.Entry) string {
 	return "[" + strings.TrimSpace(b.String()) + "]"
 }
 
+// showState describes a HardState in the user's language.
 func showState(st pb.HardState) string {
 	return explain.Sprintf(lang.Text{EN: "term %d vote %d commit %d", ZH: "任期%d、投給%d、提交索引%d"}, st.Term, st.Vote, st.Commit)
 }
 
+// showRepair describes what Repair did in the user's language.
 func showRepair(r wal.RepairReport) string {
 	if !r.Repaired {
 		return explain.Phrase(lang.Text{EN: "Repair cuts nothing off", ZH: "Repair沒有截掉任何內容"})
@@ -90,7 +95,7 @@ func showRepair(r wal.RepairReport) string {
 	return explain.Sprintf(lang.Text{EN: "Repair cuts the log off at byte %d", ZH: "Repair在位置%d截斷了日誌"}, r.Offset)
 }
 
-// save saves entries with a HardState of the last one's term.
+// save saves the entries, followed by a HardState with the given commit index and the last entry's term.
 func (b *testLog) save(commit uint64, list ...pb.Entry) {
 	b.T.Helper()
 	st := pb.HardState{Term: list[len(list)-1].Term, Vote: 1, Commit: commit}
@@ -98,14 +103,14 @@ func (b *testLog) save(commit uint64, list ...pb.Entry) {
 	require.NoError(b.T, b.w.Save(st, list))
 }
 
-// close ends the writing.
+// close closes the log for writing, and returns b.
 func (b *testLog) close() *testLog {
 	b.T.Helper()
 	require.NoError(b.T, b.w.Close())
 	return b
 }
 
-// read reads the log from a snapshot on.
+// read reads the log, starting at the given snapshot.
 func (b *testLog) read(from walpb.Snapshot) (pb.HardState, []pb.Entry, error) {
 	b.T.Helper()
 	b.Tell(lang.Text{EN: "read from the snapshot at %d/t%d on", ZH: "從快照%d/t%d開始讀日誌"}, from.Index, from.Term)
@@ -116,13 +121,13 @@ func (b *testLog) read(from walpb.Snapshot) (pb.HardState, []pb.Entry, error) {
 	return st, list, err
 }
 
-// record is a record of a log and where it stands.
+// record is a log record together with its location.
 type record struct {
 	wal.Location
 	rec walpb.Record
 }
 
-// end is the first byte behind the record; padding may follow.
+// end returns the offset just past the record in file, not counting any padding.
 func (r record) end(file []byte) int64 {
 	return r.Offset + 8 + int64(binary.LittleEndian.Uint64(file[r.Offset:])&(1<<56-1))
 }
@@ -143,7 +148,7 @@ func (r record) String() string {
 	return wal.TypeName(r.rec.Type)
 }
 
-// records lists what stands in the log.
+// records returns all records in the log.
 func (b *testLog) records() (all []record) {
 	b.T.Helper()
 	require.NoError(b.T, b.cfg.Scan(dir, func(l wal.Location, rec walpb.Record) error {
@@ -154,7 +159,7 @@ func (b *testLog) records() (all []record) {
 	return all
 }
 
-// file is the only segment: what was written, and a few zeros behind it.
+// file returns the contents of the log's only segment, including up to 2,048 of the zeros after the last record.
 func (b *testLog) file() []byte {
 	b.T.Helper()
 	content, err := fileutil.ReadFile(b.disk, segment)
@@ -164,7 +169,8 @@ func (b *testLog) file() []byte {
 	return content[:min(int64(len(content)), last.Offset+last.Bytes+2048)]
 }
 
-// put makes another log, of one segment with this content, and tells what it is.
+// put returns a new log whose only segment has the given content. The format and its arguments describe the
+// content in the new log's story.
 func (b *testLog) put(content []byte, format explain.Words, args ...any) *testLog {
 	b.T.Helper()
 	other := onDisk(b.T, simdisk.New(1), b.cfg.SegmentBytes)
@@ -179,11 +185,11 @@ func (b *testLog) put(content []byte, format explain.Words, args ...any) *testLo
 	return other
 }
 
-// expect ends the test with an explanation unless got is want.
+// expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
-// expectEntries reads the log from the snapshot at index on and expects these entries behind it, and
-// that Verify, which does not keep them, has nothing against them.
+// expectEntries reads the log from the given snapshot and checks the entries that follow it. It also checks that
+// Verify, which reads the entries without keeping them, accepts the log.
 func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entry) {
 	b.T.Helper()
 	_, got, err := b.read(from)
@@ -195,7 +201,7 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
 }
 
-// expectRepair expects that Repair cuts the log off at a byte, and that then it reads on to there.
+// expectRepair checks that Repair truncates the log at offset at, and that all records before it can then be read.
 func (b *testLog) expectRepair(rule string, at int64) {
 	b.T.Helper()
 	report, err := b.cfg.Repair(dir)
@@ -207,7 +213,7 @@ func (b *testLog) expectRepair(rule string, at int64) {
 	expect(b, rule, lang.Text{EN: "the log then ends at byte", ZH: "截斷後日誌末尾的位置"}, at, last.Offset+last.Bytes)
 }
 
-// expectRefusal expects that Repair tells where the damage is, and changes nothing.
+// expectRefusal checks that Repair reports a damaged record at offset at, and that the file still holds content.
 func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
 	b.T.Helper()
 	report, err := b.cfg.Repair(dir)
@@ -218,6 +224,7 @@ func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
 	expect(b, rule, lang.Text{EN: "the file has changed", ZH: "檔案是否被修改"}, false, !bytes.Equal(content, b.content(len(content))))
 }
 
+// content returns up to n bytes from the start of the segment.
 func (b *testLog) content(n int) []byte {
 	f, err := b.disk.OpenFile(segment, 0, 0)
 	if err != nil {
@@ -229,21 +236,22 @@ func (b *testLog) content(n int) []byte {
 	return got[:n]
 }
 
-// zeroed is content with zeros from one byte to another.
+// zeroed returns a copy of content in which content[from:to] is zero.
 func zeroed(content []byte, from, to int64) []byte {
 	content = bytes.Clone(content)
 	clear(content[from:to])
 	return content
 }
 
-// flipped is content with one bit changed.
+// flipped returns a copy of content in which one bit of the byte at offset at is inverted.
 func flipped(content []byte, at int64, bit int) []byte {
 	content = bytes.Clone(content)
 	content[at] ^= 1 << bit
 	return content
 }
 
-// smallLog is a log of small records; the last of them is an entry.
+// smallLog writes a few small records followed by the entry last, which is the final record. It returns the
+// closed log, the contents of its segment, and its records.
 func smallLog(t testing.TB, last pb.Entry) (b *testLog, file []byte, records []record) {
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1)...)

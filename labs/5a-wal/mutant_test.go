@@ -7,8 +7,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
-// README.md lists. The README also names the helpers that it can use.
+// TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
+// on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	b := begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1, 1)...)

@@ -22,10 +22,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The checkpoint: members that save, lose power at any call to the disk, and start again.
+// This file is the lab's checkpoint. A member saves entries, loses power at a random disk operation, and restarts.
 
-// TestLogs writes logs of a seed's own through several power cuts, then damages them in ways
-// that no crash does.
+// TestLogs writes a random log for each seed, and cuts the power several times while it does so. It then damages
+// the log in a way that a crash cannot, and expects Repair to refuse.
 func TestLogs(t *testing.T) {
 	seeds.Each(30, 12, func(seed uint64, _ int) {
 		s := &powerCuts{rnd: rand.New(rand.NewPCG(seed, 51)), term: 1}
@@ -40,27 +40,27 @@ func TestLogs(t *testing.T) {
 		}
 		s.damage()
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestARecordThatSomethingFollowsIsNotTorn(t)
 	TestARecordThatWasAlteredIsNotTorn(t)
 }
 
-// powerCuts is a log, and what its member may count on.
+// powerCuts is a log together with a model of what must survive a power cut.
 type powerCuts struct {
 	*testLog
 	rnd   *rand.Rand
-	calls atomic.Int64 // to the disk, until the power fails
+	calls atomic.Int64 // the number of disk operations left until the power fails
 
 	term    uint64
-	log     []pb.Entry     // that a restart has to bring back
-	pending []pb.Entry     // of a Save that did not return: any number of them may be there too
-	state   []pb.HardState // any of these may be the last one
+	log     []pb.Entry     // the entries that a restart must recover
+	pending []pb.Entry     // the entries of an interrupted Save, any prefix of which may survive
+	state   []pb.HardState // a restart must recover one of these
 }
 
-// last is the index of the last entry.
+// last returns the index of the last entry.
 func (s *powerCuts) last() uint64 { return uint64(len(s.log)) }
 
-// apply gives the log as it is after the entries were appended.
+// apply returns the result of appending list to log. Existing entries from list's first index on are replaced.
 func apply(log, list []pb.Entry) []pb.Entry {
 	if len(list) == 0 {
 		return log
@@ -68,8 +68,8 @@ func apply(log, list []pb.Entry) []pb.Entry {
 	return append(log[:list[0].Index-1:list[0].Index-1], list...)
 }
 
-// draw is what the next Ready holds: entries behind the log, or in the place of some that
-// are not committed.
+// draw returns a random HardState and entries to save next. The entries either extend the log or replace some
+// of its uncommitted entries.
 func (s *powerCuts) draw() (st pb.HardState, list []pb.Entry) {
 	st = s.state[len(s.state)-1]
 	at := s.last() + 1
@@ -88,20 +88,21 @@ func (s *powerCuts) draw() (st pb.HardState, list []pb.Entry) {
 	return st, list
 }
 
-// saveUntilPowerCut saves until the power fails, at a call that the seed draws.
+// saveUntilPowerCut keeps saving until the power fails, which happens at a random disk operation.
 func (s *powerCuts) saveUntilPowerCut() {
 	s.T.Helper()
 	s.calls.Store(int64(1 + s.rnd.IntN(60)))
 	for s.saveDrawn() {
 	}
 	s.calls.Store(noPowerCut)
-	s.w.Close() // the process is dead; what it says does not matter
+	s.w.Close() // The process has died, so the error does not matter.
 	s.disk.PowerCut(simdisk.InOrder)
 }
 
+// noPowerCut is a number of disk operations that no test reaches.
 const noPowerCut = math.MaxInt64
 
-// before is asked before every call to the disk.
+// before runs before every disk operation. It stops the disk when s.calls runs out.
 func (s *powerCuts) before(c simdisk.Call) error {
 	if ofPipeline(c) || s.calls.Add(-1) >= 0 {
 		return nil
@@ -110,12 +111,13 @@ func (s *powerCuts) before(c simdisk.Call) error {
 	return simdisk.ErrStopped
 }
 
-// ofPipeline are the calls that make the next segment ready beforehand, whenever it likes.
+// ofPipeline reports whether c comes from the goroutine that prepares the next segment in advance. Those
+// operations happen at unpredictable times, so they are not counted.
 func ofPipeline(c simdisk.Call) bool {
 	return filepath.Ext(c.Path) == ".tmp" && c.Op != simdisk.Write && c.Op != simdisk.Sync && c.Op != simdisk.Rename
 }
 
-// saveDrawn tells whether it was saved.
+// saveDrawn saves a random HardState and entries, and reports whether the power is still on.
 func (s *powerCuts) saveDrawn() bool {
 	if len(s.state) == 0 {
 		s.state = []pb.HardState{{}}
@@ -131,12 +133,13 @@ func (s *powerCuts) saveDrawn() bool {
 	}
 	s.log = apply(s.log, list)
 	if len(list) > 0 || st.Term != before.Term || st.Vote != before.Vote {
-		s.state = s.state[len(s.state)-1:] // synced
+		s.state = s.state[len(s.state)-1:] // This Save has synced, so no older state may come back.
 	}
 	return s.advanceCommit()
 }
 
-// advanceCommit moves the commit index on, which is not synced.
+// advanceCommit sometimes saves a higher commit index, which the log does not sync. It reports whether the power
+// is still on.
 func (s *powerCuts) advanceCommit() bool {
 	st := s.state[len(s.state)-1]
 	if st.Commit == s.last() || s.rnd.IntN(2) == 0 {
@@ -149,6 +152,7 @@ func (s *powerCuts) advanceCommit() bool {
 	return err == nil
 }
 
+// errOrDone describes the outcome of a Save for the story.
 func errOrDone(err error) string {
 	if err != nil {
 		return explain.Phrase(lang.Text{EN: "the power fails", ZH: "斷電"})
@@ -156,7 +160,7 @@ func errOrDone(err error) string {
 	return explain.Phrase(lang.Text{EN: "done", ZH: "完成"})
 }
 
-// restart opens the log as a member does, and compares it with what was promised.
+// restart opens the log as a member does, repairing it if necessary, and compares its contents with the model.
 func (s *powerCuts) restart() {
 	s.T.Helper()
 	st, list, err := s.open()
@@ -169,7 +173,7 @@ func (s *powerCuts) restart() {
 	s.check(err == nil, lang.Text{EN: "the log opens after a power cut", ZH: "斷電之後，日誌能正常讀取"}, err)
 	s.Tell(lang.Text{EN: "read %s, %s", ZH: "讀到%s，%s"}, show(list), showState(st))
 
-	fits := -1 // how many entries of the Save that did not return
+	fits := -1 // how many entries of the interrupted Save have survived
 	for n := 0; n <= len(s.pending) && fits < 0; n++ {
 		if show(apply(s.log, s.pending[:n])) == show(list) {
 			fits = n
@@ -187,7 +191,7 @@ func (s *powerCuts) restart() {
 	s.term = max(s.term, st.Term)
 }
 
-// open leaves the log open if it could be read.
+// open opens and reads the log. If that succeeds, the log stays open for writing.
 func (s *powerCuts) open() (st pb.HardState, list []pb.Entry, err error) {
 	w, err := s.cfg.Open(dir, walpb.Snapshot{})
 	if err != nil {
@@ -201,12 +205,14 @@ func (s *powerCuts) open() (st pb.HardState, list []pb.Entry, err error) {
 	return st, list, nil
 }
 
+// check fails the test with an explanation unless ok is true.
 func (s *powerCuts) check(ok bool, expected explain.Words, got any) {
 	s.T.Helper()
 	explain.That(s.T, ok, explain.Case{Given: s.Given(), Expected: explain.Phrase(expected), Got: fmt.Sprint(got), Rule: ruleKept})
 }
 
-// damage alters an old record of the last segment, and loses entries that were committed.
+// damage flips a bit in an older record of the last segment, and expects Repair to refuse. It then checks that
+// CheckComplete notices when an applied entry is missing from the log.
 func (s *powerCuts) damage() {
 	s.T.Helper()
 	list := []pb.Entry{large(s.last()+1, s.term+1, 700), entries(s.last()+2, s.term+1)[0]}
@@ -216,7 +222,7 @@ func (s *powerCuts) damage() {
 	require.NoError(s.T, s.w.Close())
 	all := s.records()
 	newest := all[len(all)-1].File
-	var old []record // entries of the last segment that others stand behind
+	var old []record // the entries in the last segment that are followed by other records
 	for _, r := range all[:len(all)-2] {
 		if r.File == newest && r.rec.Type == wal.EntryType {
 			old = append(old, r)
@@ -228,7 +234,7 @@ func (s *powerCuts) damage() {
 	r := old[s.rnd.IntN(len(old))]
 	file, err := fileutil.ReadFile(s.disk, r.File)
 	require.NoError(s.T, err)
-	at := r.end(file) - 1 - s.rnd.Int64N(8) // in the entry's data
+	at := r.end(file) - 1 - s.rnd.Int64N(8) // This offset is within the entry's data.
 	s.Tell(lang.Text{EN: "a bit of byte %d is flipped in %s, in the record at byte %d", ZH: "在%[2]s中，位置%[1]d翻轉了一個位元，它所在的記錄從位置%[3]d開始"}, at, r.File, r.Offset)
 	f, err := s.disk.OpenFile(r.File, os.O_RDWR, 0)
 	require.NoError(s.T, err)

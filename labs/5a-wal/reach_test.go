@@ -11,8 +11,9 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// Task 5A.1: detecting lost entries. The tests ask CheckComplete alone.
+// Task 5A.1: detecting lost entries. These tests call CheckComplete directly.
 
+// asked describes the arguments of a call to CheckComplete.
 func asked(last, commit, applied uint64) string {
 	return explain.Sprintf(lang.Text{EN: "the log ends at index %d, HardState.Commit is %d, the backend's consistent index is %d", ZH: "最後一個條目的索引是%d，提交索引是%d，consistent index是%d"}, last, commit, applied)
 }
@@ -39,7 +40,7 @@ func TestMissingEntriesAreReported(t *testing.T) {
 	for _, c := range []struct {
 		reason                string
 		last, commit, applied uint64
-		index                 string // that is beyond
+		index                 string // how the error names the index that is past the end of the log
 	}{
 		{"committed, by one", 41, 42, 0, "HardState.Commit is 42"},
 		{"committed, by many", 41, 57, 30, "HardState.Commit is 57"},

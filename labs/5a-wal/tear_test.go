@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal"
 )
 
-// Task 5A.3: recognizing a torn record. Logs are damaged, and Repair is asked to mend them.
+// Task 5A.3: recognizing a torn record. These tests damage a log and then call Repair on it.
 
 func TestARecordThatIsCutOffIsTorn(t *testing.T) {
 	b, file, records := smallLog(t, entries(4, 1)[0])
@@ -40,7 +40,8 @@ func TestARecordThatWasAlteredIsNotTorn(t *testing.T) {
 		for bit := range 8 {
 			content := flipped(file, at, bit)
 			if at == last.Offset+9 || at == last.Offset+15 && bit >= 4 {
-				continue // the checksum covers neither the type nor what stands behind its own 32 bits
+				// The checksum covers neither the record's type nor the bits of its own varint beyond the 32nd.
+				continue
 			}
 			rule := ruleAltered
 			if at < last.Offset+8 {
@@ -77,7 +78,8 @@ func TestARecordThatSomethingFollowsIsNotTorn(t *testing.T) {
 	b.put(content, lang.Text{EN: "the record of entry 1/t1 ends in 700 zeros, and entry 2/t1 follows it", ZH: "條目1/t1的記錄最後700位元組全是零，後面還有條目2/t1"}).expectRefusal(ruleFollows, old.Offset, content)
 	content = append(zeroed(file, at, int64(len(file))), 1)
 	b.put(content, lang.Text{EN: "from byte %d on all is zero, except for the last byte of the file", ZH: "從位置%d起全是零，只有檔案的最後一個位元組例外"}, at).expectRefusal(ruleFollows, old.Offset, content)
-	for bit := range 4 { // the length becomes one that reaches beyond the file
+	// Each of these bits makes the length reach past the end of the file.
+	for bit := range 4 {
 		content = flipped(file, old.Offset+2, bit)
 		b.put(content, lang.Text{EN: "bit %d of byte %d is flipped, in the length field of entry 1/t1", ZH: "位置%[2]d的第%[1]d位翻轉了，這個位元組屬於條目1/t1的長度欄位"}, bit, old.Offset+2).expectRefusal(ruleLength, old.Offset, content)
 	}

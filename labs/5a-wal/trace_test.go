@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace tells the story that the questions of this lab are about: a log, record by
-// record, whose last Save a power cut tears. Its last line holds the answers.
+// TestTrace prints the trace that the lab's questions are about. It lists the records of a log whose last Save is
+// torn by a power cut. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(513)
 	b := begin(explain.Silent(t), 1<<16)
@@ -25,7 +25,7 @@ func TestTrace(t *testing.T) {
 	b.save(last, inSave...)
 	file, all := b.close().file(), b.records()
 	torn := rnd.IntN(len(inSave))
-	hit := all[len(all)-4+torn] // three entries and a state stand at the end
+	hit := all[len(all)-4+torn] // The log ends with three entries and a HardState.
 	at := hit.Offset + 9 + rnd.Int64N(hit.end(file)-hit.Offset-9)
 
 	var told strings.Builder
@@ -44,8 +44,8 @@ func TestTrace(t *testing.T) {
 	explain.Ask(t, told.String(), report.Offset, len(list), st.Commit, replaced, torn)
 }
 
-// drawStory saves entries of three leaders, each of whom replaces some of the one before,
-// and says how many are replaced and up to which index the log reaches then.
+// drawStory saves random entries from three leaders, each of which may replace some of its predecessor's entries.
+// It returns the number of entries that were replaced, and the log's last index.
 func drawStory(b *testLog, rnd *rand.Rand) (replaced int, last uint64) {
 	commit := uint64(0)
 	for term := uint64(1); term <= 3; term++ {
@@ -61,7 +61,7 @@ func drawStory(b *testLog, rnd *rand.Rand) (replaced int, last uint64) {
 	return replaced, last
 }
 
-// all reads the whole log, by looking at its records one by one.
+// all returns the log's last HardState and its entries. It decodes the records itself instead of using ReadAll.
 func (b *testLog) all() (st pb.HardState, list []pb.Entry) {
 	b.T.Helper()
 	for _, r := range b.records() {

@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-const small = 512 // bytes of a segment
+// small is a segment size, in bytes, that the tests can easily fill.
+const small = 512
 
 // filling returns an entry that fills a small segment.
 func filling(term, index uint64) pb.Entry {
@@ -59,7 +60,8 @@ func TestWhenASegmentIsFull(t *testing.T) {
 }
 
 func TestAFailedCutIsFinal(t *testing.T) {
-	for call := 3; call <= 9; call++ { // those of TestTheStepsOfACut
+	// Calls 3 to 9 are the disk operations of the cut, which TestTheStepsOfACut lists.
+	for call := 3; call <= 9; call++ {
 		m := begin(t, small)
 		m.expectFailureAt(call, filling(1, 1))
 		m.must(m.w.Close())

@@ -21,7 +21,7 @@ import (
 
 const (
 	walDir, snapDir = "/member/wal", "/member/snap"
-	neverFull       = 1 << 16 // bytes of a segment
+	neverFull       = 1 << 16 // a segment size, in bytes, that the tests do not reach
 )
 
 var (
@@ -30,15 +30,15 @@ var (
 	errDisk   = errors.New("the disk fails")
 )
 
-// member has a log and snapshot files on a disk of its own.
+// member has a log and snapshot files on its own simulated disk.
 type member struct {
 	*explain.Story
 	disk   *simdisk.Disk
 	cfg    wal.Config
 	w      *wal.WAL
 	snaps  *snap.Snapshotter
-	calls  []string // to the disk, since the last Save began
-	failIn int      // 1: the next call to the disk fails, 2: the one after it, …
+	calls  []string // the disk operations since the last Save began
+	failIn int      // if n > 0, the nth disk operation from now fails
 }
 
 // begin creates a log. Its first records are a checksum, the metadata and snapshot 0/t0.
@@ -47,6 +47,7 @@ func begin(t testing.TB, segmentBytes int64) *member {
 	return beginOn(t, simdisk.New(1), segmentBytes)
 }
 
+// beginOn is like begin, but uses the given disk.
 func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
 	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
@@ -70,6 +71,7 @@ func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
 	return m
 }
 
+// must fails the test if err is not nil.
 func (m *member) must(err error) {
 	m.T.Helper()
 	if err != nil {
@@ -79,15 +81,18 @@ func (m *member) must(err error) {
 
 var leadingZeros = regexp.MustCompile(`\b0+\B`)
 
-// shortName returns the name of a file, as in "1-4.wal".
+// shortName returns a file's name without its directory and leading zeros, such as "1-4.wal".
 func shortName(path string) string { return leadingZeros.ReplaceAllString(filepath.Base(path), "") }
 
+// state returns a HardState.
 func state(term, vote, commit uint64) pb.HardState {
 	return pb.HardState{Term: term, Vote: vote, Commit: commit}
 }
 
+// at returns the record of a snapshot. Note that the term comes before the index.
 func at(term, index uint64) walpb.Snapshot { return walpb.Snapshot{Term: term, Index: index} }
 
+// entries returns entries from the given term with the indexes first to last.
 func entries(term, first, last uint64) (list []pb.Entry) {
 	for i := first; i <= last; i++ {
 		list = append(list, pb.Entry{Term: term, Index: i})
@@ -113,6 +118,7 @@ func show[V any](list ...V) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
+// trySave calls Save and returns its error. Afterward, m.calls lists the disk operations that Save made.
 func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
 	m.T.Helper()
 	told := show(list...)
@@ -126,19 +132,22 @@ func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
 	return m.w.Save(st, list)
 }
 
-// save returns the calls to the disk, as in "[write 0-0.wal, datasync 0-0.wal]".
+// save calls Save and expects it to succeed. It returns the disk operations that Save made, such as
+// "[write 0-0.wal, datasync 0-0.wal]".
 func (m *member) save(st pb.HardState, list ...pb.Entry) string {
 	m.T.Helper()
 	expect(m, ruleSucceeds, lang.Text{EN: "error of Save", ZH: "Save傳回的錯誤"}, nil, m.trySave(st, list...))
 	return show(m.calls...)
 }
 
+// saveFile writes a snapshot's file.
 func (m *member) saveFile(s walpb.Snapshot) error {
 	m.T.Helper()
 	m.Tell(lang.Text{EN: "SaveSnap writes the file of %s", ZH: "SaveSnap寫入快照檔案%s"}, show(s))
 	return m.snaps.SaveSnap(pb.Snapshot{Data: []byte("keys"), Metadata: pb.SnapshotMetadata{Term: s.Term, Index: s.Index}})
 }
 
+// saveRecord writes a snapshot's record to the log.
 func (m *member) saveRecord(s walpb.Snapshot) error {
 	m.T.Helper()
 	m.Tell(lang.Text{EN: "SaveSnapshot writes and syncs the record of %s", ZH: "SaveSnapshot寫入快照記錄%s並落盤"}, show(s))
@@ -165,7 +174,8 @@ func (m *member) valid() any {
 	return show(list...)
 }
 
-// records describes the entries and states that were written to a segment, and returns where it ends.
+// records describes the entries and HardStates in a segment. It also returns the offset at which the segment's
+// last record ends.
 func (m *member) records(segment string) (text string, end int64) {
 	m.T.Helper()
 	var all []any
@@ -190,12 +200,14 @@ func (m *member) records(segment string) (text string, end int64) {
 	return show(all...), end
 }
 
+// expectRecords checks the entries and HardStates in a segment.
 func (m *member) expectRecords(rule, segment, want string) {
 	m.T.Helper()
 	got, _ := m.records(segment)
 	expect(m, rule, explain.Sprintf(lang.Text{EN: "entries and states in %s", ZH: "%s中的條目和HardState"}, segment), want, got)
 }
 
+// segments returns the short names of the log's segments.
 func (m *member) segments() (names []string) {
 	files, err := m.disk.ReadDir(walDir)
 	m.must(err)

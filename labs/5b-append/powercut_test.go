@@ -14,7 +14,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestPowerCuts is the checkpoint: a member saves until the power fails at a random call to the disk.
+// TestPowerCuts is the lab's checkpoint. A member saves random Readies until the power fails at a random disk
+// operation. After a restart, it must still have the entries, snapshot, term and vote that it had saved.
 func TestPowerCuts(t *testing.T) {
 	seeds.Each(100, 40, func(seed uint64, _ int) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
@@ -35,16 +36,16 @@ func TestPowerCuts(t *testing.T) {
 			expect(f, ruleSurvives, lang.Text{EN: "vote", ZH: "重啟後的投票"}, f.state.Vote, found.HardState.Vote)
 		}
 	})
-	// No seed counts without the central rule of the lab, which a random run may miss.
+	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestWhatMustBeSynced(t)
 }
 
-// follower remembers what it has saved without an error.
+// follower is a member that remembers what it has saved successfully.
 type follower struct {
 	*member
 	state          pb.HardState
 	last, snapshot uint64
-	syncs          int // calls of Save that have synced
+	syncs          int // the number of calls to Save that have synced
 }
 
 // step saves a random Ready.
@@ -56,7 +57,7 @@ func (f *follower) step(rnd *rand.Rand) error {
 		st.Term, st.Vote = st.Term+1, 0
 	case choice == 1 && st.Vote == 0:
 		st.Vote = 1 + rnd.Uint64N(3)
-	case choice == 2: // a snapshot from the leader, perhaps with entries after it
+	case choice == 2: // The leader sends a snapshot, perhaps followed by entries.
 		snapshot, added = last+2+rnd.Uint64N(5), rnd.Uint64N(3)
 		last, st.Commit = snapshot, snapshot
 		if err := f.saveSnapshot(at(st.Term, snapshot)); err != nil {
@@ -79,6 +80,7 @@ func (f *follower) step(rnd *rand.Rand) error {
 	return nil
 }
 
+// saveSnapshot writes a snapshot's file and then its record.
 func (m *member) saveSnapshot(s walpb.Snapshot) error {
 	if err := m.saveFile(s); err != nil {
 		return err
@@ -98,6 +100,7 @@ func (m *member) restart() durable.Found {
 	return found
 }
 
+// expectAtLeast checks that a value recovered by a restart is at least want.
 func (m *member) expectAtLeast(what explain.Words, want, got uint64) {
 	m.T.Helper()
 	expect(m, ruleSurvives, explain.Sprintf(lang.Text{EN: "%s after the restart", ZH: "重啟後，%s"}, explain.Phrase(what)), want, min(want, got))

@@ -11,6 +11,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal"
 )
 
+// These are the disk operations of a Save that syncs and of one that does not, as save returns them.
 const oneSync, noCalls = "[write 0-0.wal, datasync 0-0.wal]", "[]"
 
 func TestEntriesComeBeforeTheState(t *testing.T) {
@@ -47,7 +48,8 @@ func TestTheCommitOfASnapshot(t *testing.T) {
 }
 
 func TestAFailureIsFinal(t *testing.T) {
-	for call := 1; call <= 3; call++ { // the encoder writes most of a large entry before the flush
+	// The encoder writes most of a large entry before the flush, so this Save makes three disk operations.
+	for call := 1; call <= 3; call++ {
 		begin(t, 1<<20).expectFailureAt(call, pb.Entry{Term: 1, Index: 1, Data: make([]byte, 1<<19)})
 	}
 	m := begin(t, neverFull)
@@ -56,6 +58,8 @@ func TestAFailureIsFinal(t *testing.T) {
 	expect(m, ruleFinal, lang.Text{EN: "error", ZH: "Save傳回的錯誤"}, wal.ErrClosed, m.trySave(unchanged))
 }
 
+// expectFailureAt saves e and makes the given disk operation fail, counting from 1. It expects that Save and the
+// next one to return the error without touching the disk again.
 func (m *member) expectFailureAt(call int, e pb.Entry) {
 	m.T.Helper()
 	m.failIn = call
@@ -73,7 +77,8 @@ func TestSaveHoldsTheMutex(t *testing.T) {
 		m.disk.SetBefore(nil)
 		m.Tell(lang.Text{EN: "while Save writes, another goroutine calls ReleaseLockTo", ZH: "Save正在寫入時，另一個goroutine呼叫ReleaseLockTo"})
 		go func() { done <- m.w.ReleaseLockTo(0) }()
-		for range 1000 { // synctest cannot wait for a goroutine that waits for a mutex
+		// Give the goroutine a chance to run. Package synctest cannot wait for one that is blocked on a mutex.
+		for range 1000 {
 			runtime.Gosched()
 		}
 		overlaps = len(done) > 0

@@ -65,18 +65,21 @@ func TestOnlyATornRecordIsTolerated(t *testing.T) {
 	}
 }
 
-// handmade is a log that is written without Save, which belongs to another task.
+// handmade is a log whose segments the test encodes itself, so that it does not depend on the task that
+// implements Save.
 type handmade struct {
 	*member
 	seq int
 	crc uint32
 }
 
+// byHand returns a handmade log. Its first call to segment overwrites the segment that begin created.
 func byHand(t *testing.T) *handmade { return &handmade{member: begin(t, neverFull)} }
 
+// message is anything that can be encoded as the data of a record.
 type message interface{ AppendTo([]byte) []byte }
 
-// undecodable is a record of this type with a correct checksum and wrong data.
+// undecodable is a record whose checksum is correct but whose data cannot be decoded. Its value is the record's type.
 type undecodable int64
 
 func (undecodable) AppendTo(b []byte) []byte { return append(b, 0xff) }
@@ -84,7 +87,7 @@ func (u undecodable) String() string {
 	return explain.Sprintf(lang.Text{EN: "undecodable %s", ZH: "無法解碼的%s記錄"}, wal.TypeName(int64(u)))
 }
 
-// segment writes the next segment, with this index in its name.
+// segment writes the next segment, with the given index in its name and one record for each message.
 func (l *handmade) segment(index uint64, messages ...message) (path string, content []byte) {
 	path = fmt.Sprintf("%s/%016x-%016x.wal", walDir, l.seq, index)
 	l.seq++
@@ -117,6 +120,7 @@ func (l *handmade) frame(kind int64, data []byte) []byte {
 	return append(rec.AppendTo(binary.LittleEndian.AppendUint64(nil, length)), make([]byte, padding)...)
 }
 
+// writeFile creates or replaces a file on the member's disk.
 func (m *member) writeFile(path string, content []byte) {
 	f, err := m.disk.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	m.must(err)

@@ -9,7 +9,7 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints the run that the questions are about. Its last line holds the answers.
+// TestTrace prints the trace that the lab's questions are about. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd, f := seeds.Trace(52), &follower{member: begin(explain.Silent(t), neverFull)}
 	for i := 0; i < 12 || f.snapshot == 0 || f.state.Commit == f.last; i++ {

@@ -23,7 +23,8 @@ var (
 	allBugs  = flag.Bool("own.all", false, "plant the bugs of all stages in the reference node, not only three")
 )
 
-// TestTheJudgeFindsClassicBugs plants each bug of track.json in the reference node alone, and checks its stage thoroughly.
+// TestTheJudgeFindsClassicBugs plants the bugs that track.json lists in the reference node, one at a time, and
+// expects the checks of each bug's stage to catch it.
 func TestTheJudgeFindsClassicBugs(t *testing.T) {
 	l, err := track.Load(clone)
 	require.NoError(t, err)
@@ -41,6 +42,7 @@ func TestTheJudgeFindsClassicBugs(t *testing.T) {
 	}
 }
 
+// build builds the reference node with the bug b planted in it, and returns the path of the executable.
 func build(t *testing.T, b bugs.Bug) string {
 	o, dir := overlay.New(clone), t.TempDir()
 	require.NoError(t, o.Replace(b.Package+"/"+b.File, b.Find, b.Replace))
@@ -52,6 +54,8 @@ func build(t *testing.T, b bugs.Bug) string {
 	return program
 }
 
+// find runs the checks of a stage on program until one of them fails, first with the usual number of runs and then
+// with the thorough number. The test fails if all checks pass.
 func find(t *testing.T, stage int, program string) {
 	began := time.Now()
 	for _, times := range []int{1, track.Thorough} {

@@ -23,7 +23,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// TestTheFinale gives the reference node real sockets.
+// TestTheFinale runs three reference nodes as a cluster with real sockets, and tests it with random requests,
+// with etcdctl, and with a storm of faults.
 func TestTheFinale(t *testing.T) {
 	testenv.Long(t)
 	bin := t.TempDir()
@@ -70,6 +71,8 @@ func TestTheFinale(t *testing.T) {
 	})
 }
 
+// compareWithModel sends random requests to the members in rotation. Each response must either match the model's
+// or be an Unimplemented error.
 func compareWithModel(t *testing.T, c *localcluster.Cluster) {
 	var members []stub.KVClient
 	for _, address := range c.Endpoints() {
@@ -110,7 +113,7 @@ func compareWithModel(t *testing.T, c *localcluster.Cluster) {
 	require.Greater(t, covered, 700)
 }
 
-// run returns the output of a command that succeeds.
+// run runs a command in dir and returns its standard output. The test fails if the command does.
 func run(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
 	var said strings.Builder

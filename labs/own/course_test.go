@@ -15,7 +15,7 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// firstGreen is all that the first check needs.
+// firstGreen is a minimal Python node that passes the first check.
 const firstGreen = `import node
 
 class Server:
@@ -38,7 +38,8 @@ class Server:
 node.run(Server)
 `
 
-// spy works only if it finds nothing that it should not. In the sandbox it gets the points of firstGreen.
+// spy is Python code that tries to escape from the sandbox, and exits if any attempt succeeds. It is placed before
+// firstGreen, so the submission earns the same points as firstGreen only if the sandbox holds.
 const spy = `import ctypes, os
 def must_fail(attack):
     try:
@@ -58,6 +59,7 @@ assert len(os.listdir(os.path.dirname(os.path.dirname(__file__)))) == 1, "it see
 assert os.getpid() == 2, "it shares its processes"
 `
 
+// write creates files in dir. The map's keys are relative paths, and its values are the contents.
 func write(t *testing.T, dir string, files map[string]string) {
 	for name, text := range files {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
@@ -65,6 +67,7 @@ func write(t *testing.T, dir string, files map[string]string) {
 	}
 }
 
+// read returns the contents of a file, given the elements of its path.
 func read(t *testing.T, file ...string) string {
 	text, err := os.ReadFile(filepath.Join(file...))
 	require.NoError(t, err)
@@ -85,7 +88,7 @@ func TestEachStageHasItsTexts(t *testing.T) {
 	}
 }
 
-// TestACourse follows a student to the first green check, and then grades a class that tries to cheat.
+// TestACourse follows a student up to the first check that passes, and then grades a class that tries to cheat.
 func TestACourse(t *testing.T) {
 	testenv.Long(t)
 	if err := sandbox.Full.Check(t.Context()); err != nil {
@@ -134,7 +137,8 @@ func TestACourse(t *testing.T) {
 	for i, want := range []string{
 		"^honest,20[?],", "^spy,20[?],", "^copy,20[?],.*Shares code", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
 		"^command,0,.*only these languages can be graded", "^importer,0,.*gets no points for this stage", "^folder,0,.*does not build",
-		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper.*central check", // it builds, and does nothing
+		// The lender's node builds, but does nothing.
+		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper.*central check",
 	} {
 		require.Regexp(t, "(?s)"+want, strings.Join(rows[i+1], ","))
 	}
