@@ -13,28 +13,33 @@ func TestADeleteIsAChange(t *testing.T) {
 	s := example(t)
 	s.delete("b", "")
 	expect(s, ruleDelete, "revision", 6, s.Rev())
+
 	s.delete("a", "c")
 	expect(s, ruleDelete, lang.Text{EN: "new changes", ZH: "新追加的變更"}, "7 DELETE a", changes((*s.history())[6:]))
 
 	s = example(t)
 	s.delete("a", "z")
 	expect(s, ruleDelete, lang.Text{EN: "keys", ZH: "所有的鍵"}, "none", s.read(0))
-	expect(s, ruleOneRevision, lang.Text{EN: "new changes", ZH: "新追加的變更"}, "7 DELETE a, 7 DELETE c", changes((*s.history())[6:]))
+	expect(s, ruleOneRevision, lang.Text{EN: "new changes", ZH: "新追加的變更"},
+		"7 DELETE a, 7 DELETE c", changes((*s.history())[6:]))
 }
 
 func TestTheResponseToADelete(t *testing.T) {
 	s := example(t)
 	r := s.delete("a", "z")
-	expect(s, ruleResponse, lang.Text{EN: "revision in the header", ZH: "Header中的revision"}, 7, r.GetHeader().GetRevision())
+	expect(s, ruleResponse, labelHeaderRevision, 7, r.GetHeader().GetRevision())
 	expect(s, ruleResponse, "Deleted", 2, r.Deleted)
 	expect(s, ruleResponse, "PrevKvs", "none", show(r.PrevKvs...))
-	expect(s, ruleResponse, lang.Text{EN: "revision in the header", ZH: "Header中的revision"}, 7, s.delete("a", "z").GetHeader().GetRevision())
+
+	expect(s, ruleResponse, labelHeaderRevision, 7, s.delete("a", "z").GetHeader().GetRevision())
 
 	s = example(t)
 	keys := s.read(0)
 	request := &pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte("z"), PrevKv: true}
-	r = s.do(request, lang.Text{EN: "delete [a, z), with PrevKv", ZH: "刪除[a, z)，PrevKv為true"}).(*pb.DeleteRangeResponse)
+	what := lang.Text{EN: "delete [a, z), with PrevKv", ZH: "刪除[a, z)，PrevKv為true"}
+	r = s.do(request, what).(*pb.DeleteRangeResponse)
 	expect(s, ruleResponse, "PrevKvs", keys, show(r.PrevKvs...))
+
 	past := s.Timeline()
 	s.Tell(lang.Text{EN: "the client overwrites the bytes of the response", ZH: "客戶端改寫了回應中的位元組"})
 	clear(r.PrevKvs[0].Value)

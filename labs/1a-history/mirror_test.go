@@ -21,12 +21,15 @@ func TestMirrors(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
 		s := &store{model.New(), explain.Begin(explain.Silent(t))}
 		s.Tell(lang.Text{EN: "a new store, %s", ZH: "創建一個空的儲存，%s"}, seeds.Replay(seed))
-		w, mirror := s.watch("a", "z", 1), make([]*mvccpb.KeyValue, keys)
+		w := s.watch("a", "z", 1)
 		w.Request.PrevKv = true
+		mirror := make([]*mvccpb.KeyValue, keys)
+
 		for range 4 {
 			for range 1 + rnd.IntN(12) {
 				s.request(rnd)
 			}
+
 			for w.Next <= s.Rev() {
 				s.follow(w, mirror)
 			}
@@ -36,6 +39,7 @@ func TestMirrors(t *testing.T) {
 			}
 		}
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestThePutsOfATransactionHaveOneRevision(t)
 	TestADeleteIsAChange(t)
@@ -47,15 +51,21 @@ const keys = 4
 // request executes a random request.
 func (s *store) request(rnd *rand.Rand) {
 	s.T.Helper()
-	key, value := string('a'+rnd.Int32N(keys-1)), fmt.Sprint(10+rnd.IntN(90))
+	key := string('a' + rnd.Int32N(keys-1))
+	value := fmt.Sprint(10 + rnd.IntN(90))
+
 	switch rnd.IntN(6) {
 	case 0:
 		s.delete(key, string(rune(key[0])+2))
 	case 1, 2:
 		version := rnd.Int64N(2)
 		want := s.get(key).GetVersion() == version
-		what := explain.Sprintf(lang.Text{EN: "version of %s = %d, put %[1]s and d", ZH: "%s的version = %d，就寫入%[1]s和d"}, key, version)
-		expect(s, ruleEvery, lang.Text{EN: "succeeded", ZH: "條件是否成立"}, want, s.succeeds(what, versionIs(key, "", version), putOp(key, value), putOp("d", value)))
+		what := explain.Sprintf(lang.Text{
+			EN: "version of %s = %d, put %[1]s and d",
+			ZH: "%s的version = %d，就寫入%[1]s和d",
+		}, key, version)
+		got := s.succeeds(what, versionIs(key, "", version), putOp(key, value), putOp("d", value))
+		expect(s, ruleEvery, labelSucceeded, want, got)
 	default:
 		version := s.get(key).GetVersion()
 		s.put(key, value)
@@ -70,14 +80,21 @@ func (s *store) follow(w *model.Watcher, mirror []*mvccpb.KeyValue) {
 	from := w.Next
 	events := s.events(w)
 	expect(s, ruleNext, lang.Text{EN: "Next has grown", ZH: "Next是否變大"}, true, w.Next > from)
+
 	for i, e := range events {
 		at, rev := e.Kv.Key[0]-'a', e.Kv.ModRevision
-		expect(s, rulePrevious, explain.Sprintf(lang.Text{EN: "PrevKv of %s", ZH: "%s的PrevKv"}, changes(events[i:i+1])), show(mirror[at]), show(e.PrevKv))
-		if mirror[at] = e.Kv; e.Type == mvccpb.Event_DELETE {
+		what := explain.Sprintf(lang.Text{EN: "PrevKv of %s", ZH: "%s的PrevKv"}, changes(events[i:i+1]))
+		expect(s, rulePrevious, what, show(mirror[at]), show(e.PrevKv))
+
+		mirror[at] = e.Kv
+		if e.Type == mvccpb.Event_DELETE {
 			mirror[at] = nil
 		}
-		if i == len(events)-1 || events[i+1].Kv.ModRevision != rev {
-			expect(s, ruleMirror, explain.Sprintf(lang.Text{EN: "keys of the client at revision %d", ZH: "重放到revision %d時客戶端的副本"}, rev), s.read(rev), show(mirror...))
+
+		endsRevision := i == len(events)-1 || events[i+1].Kv.ModRevision != rev
+		if endsRevision {
+			what := lang.Text{EN: "keys of the client at revision %d", ZH: "重放到revision %d時客戶端的副本"}
+			expect(s, ruleMirror, explain.Sprintf(what, rev), s.read(rev), show(mirror...))
 		}
 	}
 }

@@ -14,24 +14,34 @@ import (
 func TestAPutBeginsOrContinuesAGeneration(t *testing.T) {
 	s := example(t)
 	s.put("d", "x")
-	expect(s, ruleGeneration, lang.Text{EN: "a new key", ZH: "新的鍵"}, "d=x (create 7, mod 7, version 1)", show(s.get("d")))
+	expect(s, ruleGeneration, lang.Text{EN: "a new key", ZH: "新的鍵"},
+		"d=x (create 7, mod 7, version 1)", show(s.get("d")))
+
 	s.put("a", "z")
-	expect(s, ruleGeneration, lang.Text{EN: "an existing key", ZH: "已存在的鍵"}, "a=z (create 2, mod 8, version 4)", show(s.get("a")))
+	expect(s, ruleGeneration, lang.Text{EN: "an existing key", ZH: "已存在的鍵"},
+		"a=z (create 2, mod 8, version 4)", show(s.get("a")))
+
 	s.put("b", "y")
-	expect(s, ruleGeneration, lang.Text{EN: "a key that was deleted", ZH: "刪除後重建的鍵"}, "b=y (create 9, mod 9, version 1)", show(s.get("b")))
+	expect(s, ruleGeneration, lang.Text{EN: "a key that was deleted", ZH: "刪除後重建的鍵"},
+		"b=y (create 9, mod 9, version 1)", show(s.get("b")))
 }
 
 func TestThePutsOfATransactionHaveOneRevision(t *testing.T) {
 	s := start(t)
-	s.do(&pb.TxnRequest{Success: []*pb.RequestOp{putOp("a", "x"), putOp("b", "y")}}, lang.Text{EN: "txn: put a = x, put b = y", ZH: "交易：寫入a = x，寫入b = y"})
-	expect(s, ruleOneRevision, lang.Text{EN: "keys", ZH: "所有的鍵"}, "a=x (create 2, mod 2, version 1), b=y (create 2, mod 2, version 1)", s.read(0))
+	txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp("a", "x"), putOp("b", "y")}}
+	s.do(txn, lang.Text{EN: "txn: put a = x, put b = y", ZH: "交易：寫入a = x，寫入b = y"})
+
+	want := "a=x (create 2, mod 2, version 1), b=y (create 2, mod 2, version 1)"
+	expect(s, ruleOneRevision, lang.Text{EN: "keys", ZH: "所有的鍵"}, want, s.read(0))
 }
 
 func TestAPutDoesNotChangeThePast(t *testing.T) {
 	s := example(t)
 	past := s.Timeline()
 	r := &pb.PutRequest{Key: []byte("a"), Value: []byte("v"), PrevKv: true}
-	previous := s.do(r, lang.Text{EN: "put a = v, with PrevKv", ZH: "寫入a = v，PrevKv為true"}).(*pb.PutResponse).PrevKv
+	what := lang.Text{EN: "put a = v, with PrevKv", ZH: "寫入a = v，PrevKv為true"}
+	previous := s.do(r, what).(*pb.PutResponse).PrevKv
+
 	s.Tell(lang.Text{EN: "the client overwrites the bytes of its request and of the response", ZH: "客戶端改寫了請求和回應中的位元組"})
 	clear(r.Key)
 	clear(r.Value)
@@ -42,28 +52,40 @@ func TestAPutDoesNotChangeThePast(t *testing.T) {
 // expectHistory checks the store's whole history. Bytes that a test has cleared are shown as "?".
 func (s *store) expectHistory(want string) {
 	s.T.Helper()
-	expect(s, rulePast, lang.Text{EN: "history", ZH: "歷史"}, "\n"+want, "\n"+strings.ReplaceAll(s.Timeline(), "\x00", "?"))
+	got := strings.ReplaceAll(s.Timeline(), "\x00", "?")
+	expect(s, rulePast, lang.Text{EN: "history", ZH: "歷史"}, "\n"+want, "\n"+got)
 }
 
 func TestTheResponseToAPut(t *testing.T) {
 	s := example(t)
 	r := s.put("a", "v")
-	expect(s, ruleResponse, lang.Text{EN: "revision in the header", ZH: "Header中的revision"}, 7, r.GetHeader().GetRevision())
+	expect(s, ruleResponse, labelHeaderRevision, 7, r.GetHeader().GetRevision())
 	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
-	r = s.do(&pb.PutRequest{Key: []byte("a"), PrevKv: true}, lang.Text{EN: "put a, with PrevKv", ZH: "寫入a，PrevKv為true"}).(*pb.PutResponse)
+
+	request := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
+	r = s.do(request, lang.Text{EN: "put a, with PrevKv", ZH: "寫入a，PrevKv為true"}).(*pb.PutResponse)
 	expect(s, ruleResponse, "PrevKv", "a=v (create 2, mod 7, version 4)", show(r.PrevKv))
-	r = s.do(&pb.PutRequest{Key: []byte("b"), PrevKv: true}, lang.Text{EN: "put b, with PrevKv", ZH: "寫入b，PrevKv為true"}).(*pb.PutResponse)
+
+	request = &pb.PutRequest{Key: []byte("b"), PrevKv: true}
+	r = s.do(request, lang.Text{EN: "put b, with PrevKv", ZH: "寫入b，PrevKv為true"}).(*pb.PutResponse)
 	expect(s, ruleResponse, "PrevKv", "none", show(r.PrevKv))
 }
 
 func TestAPutCanKeepValueOrLease(t *testing.T) {
 	s := example(t)
-	state := func() string { return fmt.Sprintf("value %s, lease %d", s.get("a").GetValue(), s.get("a").GetLease()) }
+	state := func() string {
+		return fmt.Sprintf("value %s, lease %d", s.get("a").GetValue(), s.get("a").GetLease())
+	}
 	s.do(&pb.LeaseGrantRequest{ID: 9}, lang.Text{EN: "grant lease 9", ZH: "申請租約9"})
-	s.do(&pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，帶上租約9，IgnoreValue為true"})
+
+	keepValue := &pb.PutRequest{Key: []byte("a"), Lease: 9, IgnoreValue: true}
+	s.do(keepValue, lang.Text{EN: "put a, with lease 9 and IgnoreValue", ZH: "寫入a，帶上租約9，IgnoreValue為true"})
 	expect(s, ruleKeep, "a", "value z, lease 9", state())
-	s.do(&pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，IgnoreLease為true"})
+
+	keepLease := &pb.PutRequest{Key: []byte("a"), Value: []byte("v"), IgnoreLease: true}
+	s.do(keepLease, lang.Text{EN: "put a = v, with IgnoreLease", ZH: "寫入a = v，IgnoreLease為true"})
 	expect(s, ruleKeep, "a", "value v, lease 9", state())
+
 	s.put("a", "w")
 	expect(s, ruleKeep, "a", "value w, lease 0", state())
 }

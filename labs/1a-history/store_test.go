@@ -22,6 +22,14 @@ type store struct {
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// These labels say which value a failed call to expect was checking.
+var (
+	labelError          = lang.Text{EN: "error", ZH: "錯誤"}
+	labelEvents         = lang.Text{EN: "events", ZH: "事件"}
+	labelHeaderRevision = lang.Text{EN: "revision in the header", ZH: "Header中的revision"}
+	labelSucceeded      = lang.Text{EN: "succeeded", ZH: "條件是否成立"}
+)
+
 // start returns an empty store.
 func start(t testing.TB) *store {
 	t.Helper()
@@ -53,7 +61,10 @@ func (s *store) history() *[]*mvccpb.Event {
 
 // written returns the event for a put.
 func written(key, value string, create, mod, version int64) *mvccpb.Event {
-	return &mvccpb.Event{Kv: &mvccpb.KeyValue{Key: []byte(key), Value: []byte(value), CreateRevision: create, ModRevision: mod, Version: version}}
+	return &mvccpb.Event{Kv: &mvccpb.KeyValue{
+		Key: []byte(key), Value: []byte(value),
+		CreateRevision: create, ModRevision: mod, Version: version,
+	}}
 }
 
 // deleted returns the event for a deletion.
@@ -66,7 +77,8 @@ func show(kvs ...*mvccpb.KeyValue) string {
 	var texts []string
 	for _, kv := range kvs {
 		if kv != nil {
-			texts = append(texts, fmt.Sprintf("%s=%s (create %d, mod %d, version %d)", kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version))
+			texts = append(texts, fmt.Sprintf("%s=%s (create %d, mod %d, version %d)",
+				kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version))
 		}
 	}
 	return list(texts)
@@ -103,14 +115,15 @@ func (s *store) do(request any, format explain.Words, args ...any) any {
 	s.T.Helper()
 	s.Tell(format, args...)
 	response, err := s.Do(request)
-	expect(s, ruleValid, lang.Text{EN: "error", ZH: "錯誤"}, nil, err)
+	expect(s, ruleValid, labelError, nil, err)
 	return response
 }
 
 // put writes a key.
 func (s *store) put(key, value string) *pb.PutResponse {
 	s.T.Helper()
-	return s.do(&pb.PutRequest{Key: []byte(key), Value: []byte(value)}, lang.Text{EN: "put %s = %q", ZH: "寫入%s = %q"}, key, value).(*pb.PutResponse)
+	r := &pb.PutRequest{Key: []byte(key), Value: []byte(value)}
+	return s.do(r, lang.Text{EN: "put %s = %q", ZH: "寫入%s = %q"}, key, value).(*pb.PutResponse)
 }
 
 // delete deletes the keys in [key, end), or just the key if end is empty.
@@ -139,7 +152,7 @@ func (s *store) read(rev int64) string {
 func (s *store) get(key string) *mvccpb.KeyValue {
 	s.T.Helper()
 	r, err := s.Range(&pb.RangeRequest{Key: []byte(key)})
-	expect(s, ruleValid, lang.Text{EN: "error", ZH: "錯誤"}, nil, err)
+	expect(s, ruleValid, labelError, nil, err)
 	if len(r.Kvs) == 0 {
 		return nil
 	}
@@ -148,7 +161,8 @@ func (s *store) get(key string) *mvccpb.KeyValue {
 
 // putOp returns a put for use in a transaction.
 func putOp(key, value string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}}
+	put := &pb.PutRequest{Key: []byte(key), Value: []byte(value)}
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}}
 }
 
 // versionIs returns a compare that tests whether the keys in [key, end) have the given version.
@@ -160,16 +174,22 @@ func versionIs(key, end string, version int64) *pb.Compare {
 // The what argument describes the transaction.
 func (s *store) succeeds(what explain.Words, c *pb.Compare, then ...*pb.RequestOp) bool {
 	s.T.Helper()
-	return s.do(&pb.TxnRequest{Compare: []*pb.Compare{c}, Success: then}, lang.Text{EN: "txn: if %s", ZH: "交易：如果%s"}, explain.Phrase(what)).(*pb.TxnResponse).Succeeded
+	txn := &pb.TxnRequest{Compare: []*pb.Compare{c}, Success: then}
+	response := s.do(txn, lang.Text{EN: "txn: if %s", ZH: "交易：如果%s"}, explain.Phrase(what))
+	return response.(*pb.TxnResponse).Succeeded
 }
 
 // watch returns a watcher for [key, end) that starts at revision from.
 func (s *store) watch(key, end string, from int64) *model.Watcher {
 	s.T.Helper()
 	r := &pb.WatchCreateRequest{Key: []byte(key), RangeEnd: []byte(end), StartRevision: from}
-	s.Tell(lang.Text{EN: "watch %s from revision %d", ZH: "從revision %[2]d開始watch %[1]s"}, interval(r.Key, r.RangeEnd), from)
+	s.Tell(lang.Text{
+		EN: "watch %s from revision %d",
+		ZH: "從revision %[2]d開始watch %[1]s",
+	}, interval(r.Key, r.RangeEnd), from)
+
 	w, err := s.Watch(r)
-	expect(s, ruleValid, lang.Text{EN: "error", ZH: "錯誤"}, nil, err)
+	expect(s, ruleValid, labelError, nil, err)
 	return &w
 }
 
@@ -178,8 +198,10 @@ func (s *store) events(w *model.Watcher) []*mvccpb.Event {
 	s.T.Helper()
 	s.Tell(lang.Text{EN: "Events is called with Next = %d", ZH: "呼叫Events，Next = %d"}, w.Next)
 	events, next, err := s.Events(*w)
-	expect(s, ruleEnded, lang.Text{EN: "error", ZH: "錯誤"}, nil, err)
-	expect(s, ruleNext, lang.Text{EN: "the returned watcher has its Request", ZH: "傳回的watcher是否保留了Request"}, true, next.Request != nil)
+	expect(s, ruleEnded, labelError, nil, err)
+	expect(s, ruleNext, lang.Text{EN: "the returned watcher has its Request", ZH: "傳回的watcher是否保留了Request"},
+		true, next.Request != nil)
+
 	*w = next
 	return events
 }

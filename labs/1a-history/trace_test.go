@@ -14,6 +14,9 @@ func TestTrace(t *testing.T) {
 		s.request(rnd)
 	}
 	s.put("a", "last")
-	requests, a := s.Text(), s.get("a")
-	explain.Ask(t, requests, s.Rev(), a.CreateRevision, a.Version, s.get("b").GetModRevision(), len(s.events(s.watch("a", "z", 5))))
+
+	requests := s.Text()
+	a := s.get("a")
+	explain.Ask(t, requests,
+		s.Rev(), a.CreateRevision, a.Version, s.get("b").GetModRevision(), len(s.events(s.watch("a", "z", 5))))
 }

@@ -12,12 +12,13 @@ import (
 
 func TestAWatchGetsTheChangesOfItsKeys(t *testing.T) {
 	s := example(t)
-	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "3 PUT a, 5 PUT a", changes(s.events(s.watch("a", "", 3))))
-	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "4 PUT c, 4 PUT b, 6 DELETE b", changes(s.events(s.watch("b", "z", 1))))
+	expect(s, ruleEvents, labelEvents, "3 PUT a, 5 PUT a", changes(s.events(s.watch("a", "", 3))))
+	expect(s, ruleEvents, labelEvents, "4 PUT c, 4 PUT b, 6 DELETE b", changes(s.events(s.watch("b", "z", 1))))
+
 	w := s.watch("b", "", 1)
 	s.Tell(lang.Text{EN: "the watch has the filter NOPUT", ZH: "這個watch帶有過濾條件NOPUT，即不接收put事件"})
 	w.Request.Filters = []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT}
-	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "6 DELETE b", changes(s.events(w)))
+	expect(s, ruleEvents, labelEvents, "6 DELETE b", changes(s.events(w)))
 }
 
 func TestAWatcherAdvances(t *testing.T) {
@@ -32,10 +33,11 @@ func TestAWatcherAdvances(t *testing.T) {
 func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 	s := example(t)
 	s.compact(6)
-	expect(s, ruleEnded, lang.Text{EN: "events", ZH: "事件"}, "6 DELETE b", changes(s.events(s.watch("a", "z", 6))))
+	expect(s, ruleEnded, labelEvents, "6 DELETE b", changes(s.events(s.watch("a", "z", 6))))
+
 	events, w, err := s.Events(*s.watch("a", "z", 5))
-	expect(s, ruleEnded, lang.Text{EN: "error", ZH: "錯誤"}, model.ErrCompacted, err)
-	expect(s, ruleEnded, lang.Text{EN: "events", ZH: "事件"}, "none", changes(events))
+	expect(s, ruleEnded, labelError, model.ErrCompacted, err)
+	expect(s, ruleEnded, labelEvents, "none", changes(events))
 	expect(s, ruleEnded, "Next", 5, w.Next)
 }
 
@@ -50,6 +52,7 @@ func TestAnEventHasThePreviousValue(t *testing.T) {
 		w.Request.PrevKv = wanted
 		events := s.events(w)
 		expect(s, ruleEvents, lang.Text{EN: "there are events", ZH: "是否有事件"}, true, len(events) > 0)
+
 		text, past := show(events[0].PrevKv), s.Timeline()
 		s.Tell(lang.Text{EN: "the client overwrites the bytes of the first event", ZH: "客戶端改寫了第一個事件中的位元組"})
 		clear(events[0].Kv.Value)
@@ -57,10 +60,12 @@ func TestAnEventHasThePreviousValue(t *testing.T) {
 		s.expectHistory(past)
 		return text
 	}
+
 	what := lang.Text{EN: "PrevKv of the first event", ZH: "第一個事件的PrevKv"}
 	expect(s, rulePrevious, what, "none", previous("a", 3, false))
 	expect(s, rulePrevious, what, "none", previous("a", 2, true))
 	expect(s, rulePrevious, what, "a=x (create 2, mod 2, version 1)", previous("a", 3, true))
+
 	s.compact(5)
 	expect(s, rulePrevious, what, "none", previous("a", 5, true))
 	expect(s, rulePrevious, what, "b=x (create 4, mod 4, version 1)", previous("b", 6, true))

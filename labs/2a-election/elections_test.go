@@ -18,6 +18,7 @@ func TestElections(t *testing.T) {
 		c := clusters.Plain(sim.Draw("paper", 3+int(seed%5), seed))
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestOneVotePerTerm(t)
 	TestOnlyAnUpToDateLogGetsTheVote(t)

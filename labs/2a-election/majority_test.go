@@ -19,14 +19,16 @@ func TestAMajorityMakesALeader(t *testing.T) {
 		t.Run(fmt.Sprintf("%d servers", n), func(t *testing.T) {
 			s := start(t, n, servers.InTerm(3))
 			s.campaigns(3)
+			role := lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票時的角色（共%d個節點）"}
 			needed := map[int]int{2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4}[n]
 			// The candidate starts with one vote, its own.
 			for votes := 1; votes < needed; votes++ {
-				expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票時的角色（共%d個節點）"}, votes, n), paper.Candidate, s.Status().Role)
+				expect(s, ruleWin, explain.Sprintf(role, votes, n), paper.Candidate, s.Status().Role)
 				s.vote(uint64(votes)+1, true)
 			}
-			expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票時的角色（共%d個節點）"}, needed, n), paper.Leader, s.Status().Role)
-			expect(s, ruleWin, lang.Text{EN: "term", ZH: "任期"}, 4, s.Status().Term)
+
+			expect(s, ruleWin, explain.Sprintf(role, needed, n), paper.Leader, s.Status().Role)
+			expect(s, ruleWin, labelTerm, 4, s.Status().Term)
 			expect(s, ruleWin, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 1, s.Status().Leader)
 		})
 	}
@@ -38,13 +40,16 @@ func TestEachServerCountsOnce(t *testing.T) {
 	s.campaigns(1)
 	for range 3 {
 		s.vote(4, true)
-		expect(s, ruleOnce, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+		expect(s, ruleOnce, labelRole, paper.Candidate, s.Status().Role)
 	}
+
 	s.vote(3, false)
 	s.vote(5, false)
-	expect(s, ruleOnce, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleOnce, labelRole, paper.Candidate, s.Status().Role)
+
 	s.vote(2, true)
-	expect(s, ruleOnce, lang.Text{EN: "role with the votes of 1, 4 and 2", ZH: "得到節點1、4、2的票之後的角色"}, paper.Leader, s.Status().Role)
+	expect(s, ruleOnce, lang.Text{EN: "role with the votes of 1, 4 and 2", ZH: "得到節點1、4、2的票之後的角色"},
+		paper.Leader, s.Status().Role)
 }
 
 func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
@@ -52,18 +57,32 @@ func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	s.campaigns(1)
 	s.vote(3, true)
 	out := s.Output()
+
 	st := s.Status()
-	expect(s, ruleLeader, lang.Text{EN: "last entry index/term", ZH: "最後一個條目"}, "3/t2", fmt.Sprintf("%d/t%d", st.LastIndex, st.LastTerm))
+	last := fmt.Sprintf("%d/t%d", st.LastIndex, st.LastTerm)
+	expect(s, ruleLeader, lang.Text{EN: "last entry index/term", ZH: "最後一個條目"}, "3/t2", last)
+
 	e, _ := s.EntryAt(3)
-	expect(s, ruleLeader, lang.Text{EN: "its command", ZH: "這個條目的內容（none表示空）"}, "none", map[bool]string{true: "none", false: fmt.Sprintf("%q", e.Command)}[e.Command == nil])
+	command := "none"
+	if e.Command != nil {
+		command = fmt.Sprintf("%q", e.Command)
+	}
+	expect(s, ruleLeader, lang.Text{EN: "its command", ZH: "這個條目的內容（none表示空）"}, "none", command)
+
 	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
-	expect(s, ruleLeader, lang.Text{EN: "AppendEntries to", ZH: "AppendEntries的接收方"}, []uint64{2, 3}, servers.Receivers(heartbeats))
+	expect(s, ruleLeader, lang.Text{EN: "AppendEntries to", ZH: "AppendEntries的接收方"},
+		[]uint64{2, 3}, servers.Receivers(heartbeats))
+
 	s.EachPeer(func(id, next, match uint64) {
 		expect(s, rulePeers, explain.Sprintf(lang.Text{EN: "matchIndex of %d", ZH: "節點%d的matchIndex"}, id), 0, match)
 	})
+
 	for _, m := range heartbeats {
 		a := m.Body.(*paper.AppendEntries)
-		expect(s, rulePeers, lang.Text{EN: "previous entry in the first AppendEntries", ZH: "第一個AppendEntries中的PrevLogIndex和PrevLogTerm"}, "2/t1", fmt.Sprintf("%d/t%d", a.PrevLogIndex, a.PrevLogTerm))
+		expect(s, rulePeers, lang.Text{
+			EN: "previous entry in the first AppendEntries",
+			ZH: "第一個AppendEntries中的PrevLogIndex和PrevLogTerm",
+		}, "2/t1", fmt.Sprintf("%d/t%d", a.PrevLogIndex, a.PrevLogTerm))
 	}
 }
 
@@ -99,7 +118,7 @@ func TestANewLeaderDoesNotStepDownAtOnce(t *testing.T) {
 	s.Ticks(shortest)
 	s.wins()
 	s.Ticks(shortest - 1)
-	expect(s, ruleHeard, lang.Text{EN: "role", ZH: "角色"}, paper.Leader, s.Status().Role)
+	expect(s, ruleHeard, labelRole, paper.Leader, s.Status().Role)
 }
 
 func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
@@ -107,21 +126,28 @@ func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
 	s.Receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
 	s.wins()
 	s.read()
-	expect(s, ruleTermStart, lang.Text{EN: "reads answered before entry 3 is committed", ZH: "條目3提交之前，得到結果的讀請求數"}, 0, s.acknowledge(2))
-	expect(s, ruleTermStart, lang.Text{EN: "reads answered after entry 3 is committed", ZH: "條目3提交之後，得到結果的讀請求數"}, 1, s.acknowledge(3))
+	expect(s, ruleTermStart, lang.Text{EN: "reads answered before entry 3 is committed", ZH: "條目3提交之前，得到結果的讀請求數"},
+		0, s.acknowledge(2))
+	expect(s, ruleTermStart, lang.Text{EN: "reads answered after entry 3 is committed", ZH: "條目3提交之後，得到結果的讀請求數"},
+		1, s.acknowledge(3))
 }
 
 func TestASecondLeadershipResetsThePeers(t *testing.T) {
 	s := start(t, 3, servers.InTerm(1))
 	s.wins()
 	s.acknowledge(1)
+
 	s.Receive(2, 3, &paper.AppendEntries{})
 	s.wins()
 	s.Output()
 	s.EachPeer(func(id, _, match uint64) {
 		expect(s, rulePeers, explain.Sprintf(lang.Text{EN: "matchIndex of %d", ZH: "節點%d的matchIndex"}, id), 0, match)
 	})
+
 	s.read()
 	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
-	expect(s, rulePeers, lang.Text{EN: "reads answered without a reply to a later heartbeat", ZH: "新一輪心跳還沒有回應時，得到結果的讀請求數"}, 0, len(s.Output().Reads))
+	expect(s, rulePeers, lang.Text{
+		EN: "reads answered without a reply to a later heartbeat",
+		ZH: "新一輪心跳還沒有回應時，得到結果的讀請求數",
+	}, 0, len(s.Output().Reads))
 }

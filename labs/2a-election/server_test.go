@@ -39,6 +39,15 @@ func (s *server) campaigns(term uint64) {
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// These labels say which value a failed call to expect was checking.
+var (
+	labelGranted        = lang.Text{EN: "granted", ZH: "是否同意投票"}
+	labelRole           = lang.Text{EN: "role", ZH: "角色"}
+	labelTerm           = lang.Text{EN: "term", ZH: "任期"}
+	labelVote           = lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}
+	labelVoteRequestsTo = lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}
+)
+
 // answer delivers a RequestVote. It reports whether the server grants its vote, and whether the reply is held
 // back until the server's state has been saved.
 func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, afterSave bool) {
@@ -47,7 +56,8 @@ func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, aft
 	s.Receive(from, term, ask)
 	out := s.Output()
 	replies, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
-	expect(s, ruleAnswer, lang.Text{EN: "RequestVoteReply to", ZH: "RequestVoteReply的接收方"}, []uint64{from}, servers.Receivers(replies))
+	expect(s, ruleAnswer, lang.Text{EN: "RequestVoteReply to", ZH: "RequestVoteReply的接收方"},
+		[]uint64{from}, servers.Receivers(replies))
 	granted = replies[0].Body.(*paper.RequestVoteReply).VoteGranted
 	s.Tell(lang.Text{EN: "server 1 answers: %v", ZH: "節點1回應：%v"}, replies[0].Body)
 	return granted, afterSave

@@ -13,14 +13,16 @@ import (
 func TestAFollowerWithoutALeaderCampaigns(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1, 1, 2))
 	s.Ticks(timeout - 1)
-	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+	expect(s, ruleTimeout, labelRole, paper.Follower, s.Status().Role)
+
 	s.Ticks(1)
-	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
-	expect(s, ruleBegin, lang.Text{EN: "term", ZH: "任期"}, 3, s.Status().Term)
-	expect(s, ruleBegin, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 1, s.Status().VotedFor)
+	expect(s, ruleTimeout, labelRole, paper.Candidate, s.Status().Role)
+	expect(s, ruleBegin, labelTerm, 3, s.Status().Term)
+	expect(s, ruleBegin, labelVote, 1, s.Status().VotedFor)
+
 	out := s.Output()
 	asked, afterSave := servers.Sent(out, paper.KindRequestVote)
-	expect(s, ruleBegin, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, []uint64{2, 3}, servers.Receivers(asked))
+	expect(s, ruleBegin, labelVoteRequestsTo, []uint64{2, 3}, servers.Receivers(asked))
 	expect(s, ruleSaved, lang.Text{EN: "the requests wait for the save", ZH: "拉票請求是否等到落盤才發出"}, true, afterSave)
 	expect(s, ruleNoTransfer, "Transfer", false, asked[0].Body.(*paper.RequestVote).Transfer)
 }
@@ -30,9 +32,9 @@ func TestAHeartbeatResetsTheTimer(t *testing.T) {
 	s.Ticks(timeout - 1)
 	s.Receive(2, 5, &paper.AppendEntries{})
 	s.Ticks(timeout - 1)
-	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+	expect(s, ruleTimeout, labelRole, paper.Follower, s.Status().Role)
 	s.Ticks(1)
-	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleTimeout, labelRole, paper.Candidate, s.Status().Role)
 }
 
 func TestACandidateTriesAgain(t *testing.T) {
@@ -40,24 +42,27 @@ func TestACandidateTriesAgain(t *testing.T) {
 	s.Ticks(timeout)
 	s.Output()
 	s.Ticks(timeout - 1)
-	expect(s, ruleAgain, lang.Text{EN: "term", ZH: "任期"}, 1, s.Status().Term)
+	expect(s, ruleAgain, labelTerm, 1, s.Status().Term)
+
 	s.Ticks(1)
-	expect(s, ruleAgain, lang.Text{EN: "term", ZH: "任期"}, 2, s.Status().Term)
-	expect(s, ruleAgain, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleAgain, labelTerm, 2, s.Status().Term)
+	expect(s, ruleAgain, labelRole, paper.Candidate, s.Status().Role)
+
 	out := s.Output()
 	asked, _ := servers.Sent(out, paper.KindRequestVote)
-	expect(s, ruleAgain, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, []uint64{2, 3, 4, 5}, servers.Receivers(asked))
+	expect(s, ruleAgain, labelVoteRequestsTo, []uint64{2, 3, 4, 5}, servers.Receivers(asked))
 }
 
 func TestPreVoteComesFirst(t *testing.T) {
 	s := start(t, 3, servers.WithLog(1), func(c *paper.Config, _ *paper.Stored) { c.PreVote = true })
 	s.Ticks(timeout)
-	expect(s, rulePreVote, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
-	expect(s, rulePreVote, lang.Text{EN: "term", ZH: "任期"}, 1, s.Status().Term)
-	expect(s, rulePreVote, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 0, s.Status().VotedFor)
+	expect(s, rulePreVote, labelRole, paper.PreCandidate, s.Status().Role)
+	expect(s, rulePreVote, labelTerm, 1, s.Status().Term)
+	expect(s, rulePreVote, labelVote, 0, s.Status().VotedFor)
+
 	out := s.Output()
 	asked, _ := servers.Sent(out, paper.KindPreVote)
 	expect(s, rulePreVote, lang.Text{EN: "PreVote to", ZH: "PreVote的接收方"}, []uint64{2, 3}, servers.Receivers(asked))
 	campaign, _ := servers.Sent(out, paper.KindRequestVote)
-	expect(s, rulePreVote, lang.Text{EN: "RequestVote to", ZH: "RequestVote的接收方"}, []uint64(nil), servers.Receivers(campaign))
+	expect(s, rulePreVote, labelVoteRequestsTo, []uint64(nil), servers.Receivers(campaign))
 }

@@ -28,15 +28,20 @@ func TestTrace(t *testing.T) {
 	}}
 	// The action names no node, so it hits whichever server is the leader at that time.
 	c.Actions = []sim.Action{{At: 60 * sim.Tick, Kind: sim.Crash, For: 30 * sim.Tick}}
+
 	var events trace.Log
 	result, err := sim.Run(paperengine.Engine{}, c, sim.To(&events))
 	require.NoError(t, err)
 	require.Nil(t, result.Failure)
+
 	answers, story := explainElections(events)
-	var told strings.Builder
-	require.NoError(t, trace.Narrate(&told, story))
+	var out strings.Builder
+	require.NoError(t, trace.Narrate(&out, story))
+
 	votes, requests := askOneVoter(t)
-	explain.Ask(t, explain.Sprintf(lang.Text{EN: "%s\nanother cluster:\n%s", ZH: "%s\n另一個叢集：\n%s"}, clusters.Legend()+told.String(), requests), append(answers, votes...)...)
+	format := lang.Text{EN: "%s\nanother cluster:\n%s", ZH: "%s\n另一個叢集：\n%s"}
+	text := explain.Sprintf(format, clusters.Legend()+out.String(), requests)
+	explain.Ask(t, text, append(answers, votes...)...)
 }
 
 // askOneVoter sends vote requests to one server, and returns a story that shows the requests without their
@@ -50,10 +55,14 @@ func askOneVoter(t *testing.T) (answers []any, story string) {
 			{LastLogIndex: 5 + rnd.Uint64N(4), LastLogTerm: 2}, {LastLogIndex: 3, LastLogTerm: 3},
 			{LastLogIndex: 4 + rnd.Uint64N(2), LastLogTerm: 3}, {LastLogIndex: 3, LastLogTerm: 4},
 		}
+
 		ids := rnd.Perm(6)
 		for _, i := range slices.Concat([]int{rnd.IntN(2)}, rnd.Perm(4), rnd.Perm(4)[:2]) {
 			m := paper.Message{From: 2 + uint64(ids[i]), To: 1, Term: term, Body: &logs[i]}
-			s.Tell(lang.Text{EN: "server %d sends %v (term %d) %v", ZH: "節點%d發來%v（任期%d）%v"}, m.From, m.Body.Kind(), term, m.Body)
+			s.Tell(lang.Text{
+				EN: "server %d sends %v (term %d) %v",
+				ZH: "節點%d發來%v（任期%d）%v",
+			}, m.From, m.Body.Kind(), term, m.Body)
 			s.Step(m)
 			if s.Output().SendAfterSave[0].Body.(*paper.RequestVoteReply).VoteGranted {
 				grants++

@@ -20,12 +20,18 @@ func TestOneVotePerTerm(t *testing.T) {
 	s := start(t, 5, servers.InTerm(7))
 	granted, _ := s.answer(3, 7, newer)
 	expect(s, ruleOneVote, lang.Text{EN: "the vote for 3 is granted", ZH: "是否投票給節點3"}, true, granted)
-	expect(s, ruleOneVote, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 3, s.Status().VotedFor)
+	expect(s, ruleOneVote, labelVote, 3, s.Status().VotedFor)
+
 	granted, _ = s.answer(2, 7, newer)
 	expect(s, ruleOneVote, lang.Text{EN: "the vote for 2 is granted", ZH: "是否投票給節點2"}, false, granted)
-	expect(s, ruleOneVote, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 3, s.Status().VotedFor)
+	expect(s, ruleOneVote, labelVote, 3, s.Status().VotedFor)
+
 	granted, _ = s.answer(3, 7, newer)
-	expect(s, ruleOneVote, lang.Text{EN: "the vote for 3, who asks again because the answer was lost, is granted", ZH: "節點3沒收到回應，又問了一次，是否仍然同意"}, true, granted)
+	what := lang.Text{
+		EN: "the vote is granted again when 3 repeats its request because the reply was lost",
+		ZH: "節點3沒收到回應，又問了一次，是否仍然同意",
+	}
+	expect(s, ruleOneVote, what, true, granted)
 }
 
 func TestEachTermHasItsOwnVote(t *testing.T) {
@@ -33,8 +39,8 @@ func TestEachTermHasItsOwnVote(t *testing.T) {
 	s.answer(3, 7, newer)
 	granted, _ := s.answer(2, 8, newer)
 	expect(s, ruleNewTerm, lang.Text{EN: "the vote for 2 is granted", ZH: "是否投票給節點2"}, true, granted)
-	expect(s, ruleNewTerm, lang.Text{EN: "term", ZH: "任期"}, 8, s.Status().Term)
-	expect(s, ruleNewTerm, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 2, s.Status().VotedFor)
+	expect(s, ruleNewTerm, labelTerm, 8, s.Status().Term)
+	expect(s, ruleNewTerm, labelVote, 2, s.Status().VotedFor)
 }
 
 func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
@@ -60,18 +66,31 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 	}{
 		{lang.Text{EN: "both logs are empty", ZH: "兩份日誌都是空的"}, nil, 0, 0, true},
 		{lang.Text{EN: "the same last entry", ZH: "最後一個條目相同"}, []uint64{1, 2}, 2, 2, true},
-		{lang.Text{EN: "the same last term and longer", ZH: "最後一個條目的任期相同，Candidate的日誌更長"}, []uint64{1, 2}, 3, 2, true},
-		{lang.Text{EN: "the same last term and shorter", ZH: "最後一個條目的任期相同，Candidate的日誌更短"}, []uint64{1, 2, 2}, 2, 2, false},
-		{lang.Text{EN: "a later last term and shorter", ZH: "Candidate的日誌更短，但最後一個條目的任期更大"}, []uint64{1, 1, 1, 1}, 2, 2, true},
-		{lang.Text{EN: "an earlier last term and longer", ZH: "Candidate的日誌更長，但最後一個條目的任期更小"}, []uint64{1, 3}, 9, 2, false},
+		{
+			lang.Text{EN: "a longer log with the same last term", ZH: "最後一個條目的任期相同，Candidate的日誌更長"},
+			[]uint64{1, 2}, 3, 2, true,
+		},
+		{
+			lang.Text{EN: "a shorter log with the same last term", ZH: "最後一個條目的任期相同，Candidate的日誌更短"},
+			[]uint64{1, 2, 2}, 2, 2, false,
+		},
+		{
+			lang.Text{EN: "a shorter log with a later last term", ZH: "Candidate的日誌更短，但最後一個條目的任期更大"},
+			[]uint64{1, 1, 1, 1}, 2, 2, true,
+		},
+		{
+			lang.Text{EN: "a longer log with an earlier last term", ZH: "Candidate的日誌更長，但最後一個條目的任期更小"},
+			[]uint64{1, 3}, 9, 2, false,
+		},
 		{lang.Text{EN: "an empty log", ZH: "Candidate的日誌是空的"}, []uint64{1}, 0, 0, false},
 	} {
 		t.Run(c.reason.EN, func(t *testing.T) {
 			s := start(t, 3, servers.WithLog(c.mine...))
 			granted, _ := s.answer(2, 9, &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term})
-			expect(s, ruleUpTo, explain.Sprintf(lang.Text{EN: "granted (%s)", ZH: "是否同意投票（%s）"}, explain.Phrase(c.reason)), c.want, granted)
+			what := explain.Sprintf(lang.Text{EN: "granted (%s)", ZH: "是否同意投票（%s）"}, explain.Phrase(c.reason))
+			expect(s, ruleUpTo, what, c.want, granted)
 			if !c.want {
-				expect(s, ruleUpTo, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 0, s.Status().VotedFor)
+				expect(s, ruleUpTo, labelVote, 0, s.Status().VotedFor)
 			}
 		})
 	}
@@ -81,9 +100,9 @@ func TestGrantingAVoteResetsTheTimer(t *testing.T) {
 	s := start(t, 3)
 	s.Ticks(timeout - 1)
 	granted, _ := s.answer(3, 2, newer)
-	expect(s, ruleOneVote, lang.Text{EN: "granted", ZH: "是否同意投票"}, true, granted)
+	expect(s, ruleOneVote, labelGranted, true, granted)
 	s.Ticks(timeout - 1)
-	expect(s, ruleTimer, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+	expect(s, ruleTimer, labelRole, paper.Follower, s.Status().Role)
 }
 
 // This test reads the timer's private field, because letting the timer expire would need task 2A.1.
@@ -92,10 +111,11 @@ func TestRefusingAVoteDoesNotResetTheTimer(t *testing.T) {
 	refuses := func(rule string, request *paper.RequestVote) {
 		s.Ticks(3)
 		granted, _ := s.answer(3, 2, request)
-		expect(s, rule, lang.Text{EN: "granted", ZH: "是否同意投票"}, false, granted)
+		expect(s, rule, labelGranted, false, granted)
 
 		elapsed := reflect.ValueOf(s.Server.Server).Elem().FieldByName("election").FieldByName("elapsed")
-		expect(s, ruleRefused, lang.Text{EN: "ticks on the election timer", ZH: "選舉計時器已經走過的tick數"}, 3, int(elapsed.Int()))
+		expect(s, ruleRefused, lang.Text{EN: "ticks on the election timer", ZH: "選舉計時器已經走過的tick數"},
+			3, int(elapsed.Int()))
 	}
 	upToDate := &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
@@ -108,10 +128,12 @@ func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
 	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
 	s.Receive(2, 2, &paper.AppendEntries{})
 	granted, _ := s.answer(3, 2, newer)
-	expect(s, ruleDisrupt, lang.Text{EN: "granted", ZH: "是否同意投票"}, false, granted)
+	expect(s, ruleDisrupt, labelGranted, false, granted)
+
 	s.Ticks(shortest)
 	granted, _ = s.answer(3, 2, newer)
-	expect(s, ruleDisrupt, lang.Text{EN: "granted", ZH: "是否同意投票"}, true, granted)
+	expect(s, ruleDisrupt, labelGranted, true, granted)
+
 	s.Receive(2, 2, &paper.AppendEntries{})
 	granted, _ = s.answer(3, 2, newer)
 	expect(s, ruleDisrupt, lang.Text{EN: "granted again", ZH: "同一個Candidate再來問，是否仍然同意"}, true, granted)

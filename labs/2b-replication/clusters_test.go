@@ -14,6 +14,7 @@ func TestReplication(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		clusters.Play(t, paperengine.Engine{}, sim.Draw("paper", 3+int(seed%3), seed), tried, "2.2")
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestFigure8(t)
 }

@@ -18,6 +18,7 @@ func TestAMajorityCommits(t *testing.T) {
 		}
 		s.expectCommit(ruleMajority, 1)
 	}
+
 	s := leader(t, 5)
 	s.Write()
 	s.Write()
@@ -32,6 +33,7 @@ func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 	s.Tell(lang.Text{EN: "its own disk is slow", ZH: "它自己的磁碟很慢，空條目還沒有落盤"})
 	s.Acknowledge(2, 1, 1)
 	s.expectCommit(ruleMajority, 0)
+
 	s.save()
 	s.expectCommit(ruleMajority, 1)
 }
@@ -40,14 +42,22 @@ func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
 // leader must not commit it until an entry from its own term has reached a majority too.
 func TestFigure8(t *testing.T) {
 	s := start(t, 5, 1, 2)
-	s.Tell(lang.Text{EN: "server 5 has led term 3, and has an entry 2/t3 that no other server has", ZH: "節點5當過任期3的Leader，留下了別的節點都沒有的條目2/t3"})
+	s.Tell(lang.Text{
+		EN: "server 5 has led term 3, and has an entry 2/t3 that no other server has",
+		ZH: "節點5當過任期3的Leader，留下了別的節點都沒有的條目2/t3",
+	})
 	s.Receive(5, 3, &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1})
 	s.Lead()
 	s.save()
+
 	s.Acknowledge(2, 2, 1)
 	s.Acknowledge(3, 2, 1)
-	s.Tell(lang.Text{EN: "2/t2 is on a majority, but server 5 can still win the votes of 2, 3 and 4, and replace it", ZH: "2/t2已經複製到多數派，但節點5仍然可能靠節點2、3、4的票當選，然後覆蓋它"})
+	s.Tell(lang.Text{
+		EN: "2/t2 is on a majority, but server 5 can still win the votes of 2, 3 and 4, and replace it",
+		ZH: "2/t2已經複製到多數派，但節點5仍然可能靠節點2、3、4的票當選，然後覆蓋它",
+	})
 	s.expectCommit(ruleOwnTerm, 0)
+
 	s.Acknowledge(2, 3, 1)
 	s.Acknowledge(3, 3, 1)
 	s.expectCommit(ruleOwnTerm, 3)

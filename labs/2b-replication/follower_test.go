@@ -13,10 +13,11 @@ import (
 
 func TestThePreviousEntryMustMatch(t *testing.T) {
 	s := start(t, 3, 1, 2, 2)
-	expect(s, rulePrevious, lang.Text{EN: "reply", ZH: "回應"}, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
-	expect(s, rulePrevious, lang.Text{EN: "reply", ZH: "回應"}, "conflict after 3: try 2, mine is of t2", s.answer(after(3, 3), 1))
+	expect(s, rulePrevious, labelReply, "conflict after 5: try 4", s.answer(after(5, 2, 3), 1))
+	expect(s, rulePrevious, labelReply, "conflict after 3: try 2, mine is of t2", s.answer(after(3, 3), 1))
 	expect(s, rulePrevious, lang.Text{EN: "terms of the log", ZH: "日誌中各條目的任期"}, "[1 2 2]", s.terms())
 	s.expectCommit(rulePrevious, 0)
+
 	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(3, 2, 3), 0).Success)
 	expect(s, rulePrevious, lang.Text{EN: "success", ZH: "請求是否被接受"}, true, s.answer(after(0, 0), 0).Success)
 }
@@ -36,8 +37,10 @@ func TestOnlyAConflictCutsTheLog(t *testing.T) {
 	} {
 		s := start(t, 3, 1, 1, 2, 2)
 		s.answer(c.request, 0)
-		expect(s, ruleCut, explain.Sprintf(lang.Text{EN: "terms of the log after %s", ZH: "%s之後，日誌中各條目的任期"}, explain.Phrase(c.reason)), c.want, s.terms())
+		what := lang.Text{EN: "terms of the log after %s", ZH: "%s之後，日誌中各條目的任期"}
+		expect(s, ruleCut, explain.Sprintf(what, explain.Phrase(c.reason)), c.want, s.terms())
 	}
+
 	s := start(t, 3, 1, 2, 2)
 	s.Receive(2, leaderTerm, after(1, 1, 3))
 	expect(s, ruleSaved, lang.Text{EN: "entries to be saved", ZH: "要落盤的條目數"}, 1, len(s.Output().Save.Entries))
@@ -45,10 +48,12 @@ func TestOnlyAConflictCutsTheLog(t *testing.T) {
 
 func TestARequestProvesOnlyItsOwnEntries(t *testing.T) {
 	s := start(t, 3, 1, 1, 1, 2, 2)
-	expect(s, ruleProved, lang.Text{EN: "reply", ZH: "回應"}, "success match 2", s.answer(after(1, 1, 1), 1))
+	expect(s, ruleProved, labelReply, "success match 2", s.answer(after(1, 1, 1), 1))
 	s.expectCommit(ruleFollow, 1)
-	expect(s, ruleProved, lang.Text{EN: "reply", ZH: "回應"}, "success match 3", s.answer(after(3, 1), 5))
+
+	expect(s, ruleProved, labelReply, "success match 3", s.answer(after(3, 1), 5))
 	s.expectCommit(ruleFollow, 3)
+
 	s.answer(after(1, 1), 5)
 	s.expectCommit(ruleFollow, 3)
 }
@@ -68,14 +73,19 @@ func TestEveryRequestIsAHeartbeat(t *testing.T) {
 // TestCommittedEntriesStay sends two requests to a follower that has a snapshot. The first overlaps the snapshot
 // and must be accepted. The second conflicts with a committed entry and must be dropped without a reply.
 func TestCommittedEntriesStay(t *testing.T) {
-	s := &server{servers.Start(t, map[string]string{"P4": ruleCommitted}, 3, func(_ *paper.Config, disk *paper.Stored) {
+	withSnapshot := func(_ *paper.Config, disk *paper.Stored) {
 		disk.Snapshot, disk.Applied = paper.Snapshot{Index: 3, Term: 1}, 3
-	})}
+	}
+	s := &server{servers.Start(t, map[string]string{"P4": ruleCommitted}, 3, withSnapshot)}
 	s.Tell(lang.Text{EN: "a snapshot has replaced the entries up to 3", ZH: "條目1到3已經被快照代替"})
+
 	for _, c := range []struct {
 		request *paper.AppendEntries
 		replies int
-	}{{after(1, 1, 1, 1, 2), 1}, {after(3, 1, 3), 0}} {
+	}{
+		{after(1, 1, 1, 1, 2), 1},
+		{after(3, 1, 3), 0},
+	} {
 		c.request.LeaderCommit = 4
 		s.Receive(2, leaderTerm, c.request)
 		expect(s, ruleCommitted, lang.Text{EN: "terms of the log from 4 on", ZH: "從索引4起，各條目的任期"}, "[2]", s.terms())

@@ -21,7 +21,10 @@ func sending(t *testing.T, match, next uint64) *server {
 	for field, index := range map[string]uint64{"matchIndex": match, "nextIndex": next} {
 		*(*uint64)(peer.FieldByName(field).Addr().UnsafePointer()) = index
 	}
-	s.Tell(lang.Text{EN: "server 2 has matchIndex %d and nextIndex %d", ZH: "節點2的matchIndex是%d，nextIndex是%d"}, match, next)
+	s.Tell(lang.Text{
+		EN: "server 2 has matchIndex %d and nextIndex %d",
+		ZH: "節點2的matchIndex是%d，nextIndex是%d",
+	}, match, next)
 	return s
 }
 
@@ -29,7 +32,8 @@ func TestARefusalStartsAProbe(t *testing.T) {
 	s := sending(t, 0, 8)
 	sent := s.refuse(6, 4, 3)
 	expect(s, ruleProbe, lang.Text{EN: "messages sent", ZH: "發出的訊息數"}, 1, len(sent))
-	expect(s, ruleProbe, lang.Text{EN: "the message has entries", ZH: "訊息是否帶有條目"}, false, strings.Contains(sent[0], "entr"))
+	expect(s, ruleProbe, lang.Text{EN: "the message has entries", ZH: "訊息是否帶有條目"},
+		false, strings.Contains(sent[0], "entr"))
 	expect(s, ruleSkip, lang.Text{EN: "message", ZH: "發出的訊息"}, "to 2: prev 3/t2 commit 0", sent[0])
 }
 
@@ -44,8 +48,10 @@ func TestARefusalSkipsATerm(t *testing.T) {
 	} {
 		s := sending(t, 0, 8)
 		s.refuse(6, c.index, c.term)
-		expect(s, ruleSkip, explain.Sprintf(lang.Text{EN: "nextIndex (%s)", ZH: "nextIndex（%s）"}, explain.Phrase(c.reason)), c.want, s.nextIndex())
+		what := explain.Sprintf(lang.Text{EN: "nextIndex (%s)", ZH: "nextIndex（%s）"}, explain.Phrase(c.reason))
+		expect(s, ruleSkip, what, c.want, s.nextIndex())
 	}
+
 	s := sending(t, 4, 8)
 	s.refuse(6, 2, 0)
 	expect(s, ruleMatched, "nextIndex", 5, s.nextIndex())
@@ -58,12 +64,16 @@ func TestAnOldRefusalIsIgnored(t *testing.T) {
 		expect(s, ruleOld, lang.Text{EN: "messages sent", ZH: "發出的訊息"}, "[]", s.refuse(prev, 1, 0))
 		expect(s, ruleOld, "nextIndex", next, s.nextIndex())
 	}
+
 	ignored(sending(t, 4, 8), 4)
 	ignored(sending(t, 0, 6), 6)
+
 	s := sending(t, 0, 8)
 	s.refuse(6, 6, 0)
 	ignored(s, 6)
 	ignored(s, 3)
+
 	s.refuse(5, 4, 3)
-	expect(s, ruleOld, lang.Text{EN: "nextIndex after the probe itself is refused", ZH: "探測也被拒絕之後的nextIndex"}, 4, s.nextIndex())
+	expect(s, ruleOld, lang.Text{EN: "nextIndex after the probe itself is refused", ZH: "探測也被拒絕之後的nextIndex"},
+		4, s.nextIndex())
 }

@@ -16,10 +16,14 @@ type server struct{ *servers.Server }
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// labelReply says which value a failed call to expect was checking.
+var labelReply = lang.Text{EN: "reply", ZH: "回應"}
+
 // start returns a follower in a cluster of n servers. Its log has one entry for each of the given terms.
 func start(t testing.TB, n int, terms ...uint64) *server {
 	t.Helper()
-	s := &server{servers.Start(t, map[string]string{"P1": ruleFollow, "P4": ruleCut, "P7": ruleMatched}, n, servers.WithLog(terms...))}
+	rules := map[string]string{"P1": ruleFollow, "P4": ruleCut, "P7": ruleMatched}
+	s := &server{servers.Start(t, rules, n, servers.WithLog(terms...))}
 	s.Tell(lang.Text{EN: "the terms of its log are %v", ZH: "它的日誌中，各條目的任期是%v"}, terms)
 	return s
 }
@@ -73,8 +77,10 @@ func (s *server) answer(a *paper.AppendEntries, commit uint64) *paper.AppendEntr
 	s.T.Helper()
 	a.LeaderCommit = commit
 	s.Receive(2, leaderTerm, a)
+
 	replies, afterSave := servers.Sent(s.Output(), paper.KindAppendEntriesReply)
-	expect(s, ruleReply, lang.Text{EN: "AppendEntriesReply to", ZH: "AppendEntriesReply的接收方"}, []uint64{2}, servers.Receivers(replies))
+	expect(s, ruleReply, lang.Text{EN: "AppendEntriesReply to", ZH: "AppendEntriesReply的接收方"},
+		[]uint64{2}, servers.Receivers(replies))
 	expect(s, ruleSaved, lang.Text{EN: "the reply waits for the save", ZH: "回應是否等到落盤才發出"}, true, afterSave)
 	return replies[0].Body.(*paper.AppendEntriesReply)
 }
@@ -84,7 +90,9 @@ func (s *server) answer(a *paper.AppendEntries, commit uint64) *paper.AppendEntr
 func (s *server) refuse(prev, conflictIndex, conflictTerm uint64) (sent []string) {
 	s.T.Helper()
 	s.Take()
-	s.Receive(2, s.Status().Term, &paper.AppendEntriesReply{PrevLogIndex: prev, ConflictIndex: conflictIndex, ConflictTerm: conflictTerm})
+	refusal := &paper.AppendEntriesReply{PrevLogIndex: prev, ConflictIndex: conflictIndex, ConflictTerm: conflictTerm}
+	s.Receive(2, s.Status().Term, refusal)
+
 	out, _ := s.Take()
 	for _, m := range out.Send {
 		sent = append(sent, fmt.Sprintf("to %d: %v", m.To, m.Body))

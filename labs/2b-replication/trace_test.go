@@ -28,6 +28,7 @@ func TestTrace(t *testing.T) {
 	s.refuse(last, second, 2)
 	s.Tell("-- A --")
 	answers := []any{s.nextIndex()}
+
 	for range 5 {
 		s.Write()
 	}
@@ -45,5 +46,8 @@ func TestTrace(t *testing.T) {
 	prev = 1 + rnd.Uint64N(prev)
 	r := f.answer(after(prev, terms[prev-1], terms[prev]), prev)
 	f.Tell("-- D --")
-	explain.Ask(t, explain.Sprintf(lang.Text{EN: "%s\n\nanother cluster:\n%s", ZH: "%s\n\n另一個叢集：\n%s"}, s.Text(), f.Text()), append(answers, r.MatchIndex, f.Status().CommitIndex)...)
+
+	format := lang.Text{EN: "%s\n\nanother cluster:\n%s", ZH: "%s\n\n另一個叢集：\n%s"}
+	text := explain.Sprintf(format, s.Text(), f.Text())
+	explain.Ask(t, text, append(answers, r.MatchIndex, f.Status().CommitIndex)...)
 }

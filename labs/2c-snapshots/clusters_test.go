@@ -17,6 +17,7 @@ func TestSnapshots(t *testing.T) {
 		c.Rates.CompactEvery = 2 + seed%7
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.4")
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestASnapshotReplacesAShortOrConflictingLog(t)
 	TestALogThatHoldsTheSnapshotIsKept(t)

@@ -17,23 +17,29 @@ func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	s.compact(ruleCompact, 20)
 	s.expectLog(ruleCompact, 20, 50)
-	expect(s, ruleCompact, lang.Text{EN: "snapshot to be saved", ZH: "要落盤的快照"}, `20/t1 "state 20"`, show(s.Output().Save.Snapshot))
+	expect(s, ruleCompact, labelSnapshotToSave, `20/t1 "state 20"`, show(s.Output().Save.Snapshot))
+
 	s.compact(ruleCompact, 40)
 	s.expectLog(ruleCompact, 40, 50)
 	out := s.Output()
-	expect(s, ruleCompact, lang.Text{EN: "snapshot to be saved", ZH: "要落盤的快照"}, `40/t2 "state 40"`, show(out.Save.Snapshot))
-	expect(s, ruleCompact, lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}, "none", show(out.Snapshot))
+	expect(s, ruleCompact, labelSnapshotToSave, `40/t2 "state 40"`, show(out.Save.Snapshot))
+	expect(s, ruleCompact, labelSnapshotToApply, "none", show(out.Snapshot))
 }
 
 func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	s := start(t, 20, 30, 40)
 	s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 50, PrevLogTerm: 2, LeaderCommit: 50})
 	s.Output()
-	s.Tell(lang.Text{EN: "the entries up to 50 are committed, but the state machine is still at 40", ZH: "提交索引是50，但狀態機只套用到條目40"})
+	s.Tell(lang.Text{
+		EN: "the entries up to 50 are committed, but the state machine is still at 40",
+		ZH: "提交索引是50，但狀態機只套用到條目40",
+	})
+
 	err := s.Compact(41, stateAt(41))
 	expect(s, ruleApplied, lang.Text{EN: "Compact(41) fails", ZH: "Compact(41)是否傳回錯誤"}, true, err != nil)
 	s.expectLog(ruleApplied, 0, 50)
-	if want := "compact up to 41: entries are applied only up to 40"; !strings.Contains(err.Error(), want) {
+	want := "compact up to 41: entries are applied only up to 40"
+	if !strings.Contains(err.Error(), want) {
 		expect(s, ruleErrorText, lang.Text{EN: "error", ZH: "錯誤"}, want, err)
 	}
 }
@@ -50,14 +56,17 @@ func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 	s := leader(t)
 	s.compact(ruleCompact, 40)
 	s.Ticks(s.HeartbeatTicks)
+
 	stamp := s.Output().Send[0].Body.(*paper.AppendEntries).Stamp
 	s.refuse(50, 5)
 	sent, waits := servers.Sent(s.Output(), paper.KindInstallSnapshot)
 	expect(s, ruleSend, lang.Text{EN: "InstallSnapshot to", ZH: "InstallSnapshot的接收方"}, "[2]", servers.Receivers(sent))
-	expect(s, ruleSend, lang.Text{EN: "it waits for a save", ZH: "快照是否等到落盤才發出"}, false, waits)
+	expect(s, ruleSend, lang.Text{EN: "the snapshot waits for a save", ZH: "快照是否等到落盤才發出"}, false, waits)
+
 	request := sent[0].Body.(*paper.InstallSnapshot)
 	expect(s, ruleSend, "Snapshot", `40/t2 "state 40"`, show(&request.Snapshot))
 	expect(s, ruleSend, "Stamp", stamp, request.Stamp)
+
 	next, match := s.progress()
 	expect(s, ruleUnderWay, "nextIndex", 41, next)
 	expect(s, ruleUnderWay, "matchIndex", 0, match)
@@ -66,7 +75,8 @@ func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 	s.Ticks(s.HeartbeatTicks)
 	s.refuse(40, 5)
 	sent, _ = servers.Sent(s.Output(), paper.KindInstallSnapshot)
-	expect(s, ruleUnderWay, lang.Text{EN: "InstallSnapshot again to", ZH: "重發的InstallSnapshot的接收方"}, "[2]", servers.Receivers(sent))
+	expect(s, ruleUnderWay, lang.Text{EN: "recipients of the second InstallSnapshot", ZH: "重發的InstallSnapshot的接收方"},
+		"[2]", servers.Receivers(sent))
 }
 
 // In this test, the follower is merely slow. It has refused nothing, so the leader is not yet probing it when
@@ -77,11 +87,16 @@ func TestNoEntriesFollowASnapshotUnderWay(t *testing.T) {
 		require.NoError(t, s.Propose([]byte("x")))
 	}
 	s.Output()
-	s.Tell(lang.Text{EN: "clients write up to entry 600; server 2 is slow, and is sent only as many as fit into maxWindow", ZH: "客戶端不斷寫入，日誌增長到索引600；節點2遲遲不回應，未確認的條目達到maxWindow個之後，Leader暫停給它發條目"})
+	s.Tell(lang.Text{
+		EN: "clients write up to entry 600; server 2 is slow, and is sent only as many as fit into maxWindow",
+		ZH: "客戶端不斷寫入，日誌增長到索引600；節點2遲遲不回應，未確認的條目達到maxWindow個之後，Leader暫停給它發條目",
+	})
+
 	s.Acknowledge(3, 600, 1)
 	s.Output()
 	s.Applied(600)
 	s.compact(ruleCompact, 598)
+
 	s.Ticks(s.HeartbeatTicks)
 	s.Acknowledge(2, 500, 1)
 	expect(s, ruleUnderWay, lang.Text{EN: "entries sent to server 2", ZH: "發給節點2的條目"}, "[]", s.sentEntries())

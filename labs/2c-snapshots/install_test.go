@@ -17,9 +17,10 @@ func TestASnapshotReplacesAShortOrConflictingLog(t *testing.T) {
 		s.expectLog(ruleInstall, 10, 10)
 		expect(s, ruleInstall, "commitIndex", 10, s.Status().CommitIndex)
 		expect(s, ruleState, "lastApplied", 3, s.Status().LastApplied)
+
 		out := s.Output()
-		expect(s, ruleInstall, lang.Text{EN: "snapshot to be saved", ZH: "要落盤的快照"}, `10/t3 "state 10"`, show(out.Save.Snapshot))
-		expect(s, ruleState, lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}, `10/t3 "state 10"`, show(out.Snapshot))
+		expect(s, ruleInstall, labelSnapshotToSave, `10/t3 "state 10"`, show(out.Save.Snapshot))
+		expect(s, ruleState, labelSnapshotToApply, `10/t3 "state 10"`, show(out.Snapshot))
 	}
 }
 
@@ -28,7 +29,10 @@ func TestTheLogContinuesAfterTheSnapshot(t *testing.T) {
 		s := start(t, 5, twos, 3)
 		s.receiveSnapshot(10, 3)
 		entries := []paper.Entry{{Index: 11, Term: 3}, {Index: 12, Term: 3}}
-		s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 10, PrevLogTerm: 3, Entries: entries, LeaderCommit: 11})
+		s.Receive(2, leaderTerm, &paper.AppendEntries{
+			PrevLogIndex: 10, PrevLogTerm: 3, Entries: entries, LeaderCommit: 11,
+		})
+
 		out := s.Output()
 		expect(s, ruleTaken, lang.Text{EN: "entries to be saved", ZH: "要落盤的條目"}, "[11 12]", indexes(out.Save.Entries))
 		expect(s, ruleTaken, lang.Text{EN: "entries to be applied", ZH: "等待套用的條目"}, "[11]", indexes(out.Committed))
@@ -40,7 +44,7 @@ func TestALogThatHoldsTheSnapshotIsKept(t *testing.T) {
 	s.receiveSnapshot(6, 2)
 	s.expectLog(ruleHeld, 0, 15)
 	out := s.Output()
-	expect(s, ruleHeld, lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}, "none", show(out.Snapshot))
+	expect(s, ruleHeld, labelSnapshotToApply, "none", show(out.Snapshot))
 	expect(s, ruleHeld, lang.Text{EN: "entries to be applied", ZH: "等待套用的條目"}, "[4 5 6]", indexes(out.Committed))
 }
 
@@ -51,7 +55,7 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 	for _, index := range []uint64{10, 9} {
 		s.receiveSnapshot(index, 3)
 		s.expectLog(ruleLate, 10, 10)
-		expect(s, ruleLate, lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}, "none", show(s.Output().Snapshot))
+		expect(s, ruleLate, labelSnapshotToApply, "none", show(s.Output().Snapshot))
 	}
 }
 
@@ -63,6 +67,7 @@ func TestEverySnapshotIsAnswered(t *testing.T) {
 		expect(s, ruleMatch, "MatchIndex", max(index, 8), reply.MatchIndex)
 		expect(s, ruleReply, "Stamp", leaderStamp, reply.Stamp)
 		expect(s, ruleAlive, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 2, s.Status().Leader)
+
 		s.Ticks(servers.Timeout - 1)
 		s.receiveSnapshot(index, 2)
 		s.Ticks(servers.Timeout - 1)

@@ -16,6 +16,7 @@ func TestReplicationResumesAfterTheReply(t *testing.T) {
 	s.refuse(50, 45)
 	s.confirm(48, 1)
 	expect(s, ruleResume, lang.Text{EN: "entries sent to server 2", ZH: "發給節點2的條目"}, "[49 50 51]", s.sentEntries())
+
 	s.confirm(40, 1)
 	_, match := s.progress()
 	expect(s, ruleResume, "matchIndex", 48, match)
@@ -24,11 +25,16 @@ func TestReplicationResumesAfterTheReply(t *testing.T) {
 func TestTheReplyConfirmsTheLeader(t *testing.T) {
 	s := leader(t)
 	s.Acknowledge(3, 51, 1)
-	s.Tell(lang.Text{EN: "a client asks for a linearizable read, which waits for round 2", ZH: "客戶端發起一個線性一致讀，它要等第2輪心跳得到確認"})
+	s.Tell(lang.Text{
+		EN: "a client asks for a linearizable read, which waits for round 2",
+		ZH: "客戶端發起一個線性一致讀，它要等第2輪心跳得到確認",
+	})
 	require.NoError(t, s.Read(1))
 	s.Ticks(s.HeartbeatTicks)
+
 	for round := uint64(1); round <= 2; round++ {
 		s.confirm(40, round)
-		expect(s, ruleStamp, explain.Sprintf(lang.Text{EN: "reads answered after a reply of round %d", ZH: "收到第%d輪的回應後，得到結果的讀請求數"}, round), round-1, len(s.Output().Reads))
+		what := lang.Text{EN: "reads answered after a reply in round %d", ZH: "收到第%d輪的回應後，得到結果的讀請求數"}
+		expect(s, ruleStamp, explain.Sprintf(what, round), round-1, len(s.Output().Reads))
 	}
 }

@@ -17,13 +17,23 @@ type server struct{ *servers.Server }
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// These labels say which value a failed call to expect was checking.
+var (
+	labelSnapshotToApply = lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}
+	labelSnapshotToSave  = lang.Text{EN: "snapshot to be saved", ZH: "要落盤的快照"}
+)
+
 // start returns a follower whose log begins with entries from term 1 and continues with entries from term 2.
 // The arguments ones and twos say how many there are of each. The log is committed and applied up to applied.
 func start(t testing.TB, ones, twos int, applied uint64) *server {
 	t.Helper()
 	terms := append(slices.Repeat([]uint64{1}, ones), slices.Repeat([]uint64{2}, twos)...)
-	s := &server{servers.Start(t, nil, 3, servers.WithLog(terms...), func(_ *paper.Config, disk *paper.Stored) { disk.Applied = applied })}
-	s.Tell(lang.Text{EN: "the entries up to %d are of term 1, later ones of term 2; committed and applied up to %d", ZH: "前%d個條目屬於任期1，其餘屬於任期2；已經提交並套用到索引%d"}, ones, applied)
+	withApplied := func(_ *paper.Config, disk *paper.Stored) { disk.Applied = applied }
+	s := &server{servers.Start(t, nil, 3, servers.WithLog(terms...), withApplied)}
+	s.Tell(lang.Text{
+		EN: "the entries up to %d are of term 1, later ones of term 2; committed and applied up to %d",
+		ZH: "前%d個條目屬於任期1，其餘屬於任期2；已經提交並套用到索引%d",
+	}, ones, applied)
 	return s
 }
 
@@ -78,14 +88,16 @@ var leaderStamp = paper.Stamp{Round: 7, SentAt: 70}
 // receiveSnapshot delivers a snapshot from server 2.
 func (s *server) receiveSnapshot(index, term uint64) {
 	s.T.Helper()
-	s.Receive(2, leaderTerm, &paper.InstallSnapshot{Snapshot: paper.Snapshot{Index: index, Term: term, State: stateAt(index)}, Stamp: leaderStamp})
+	snapshot := paper.Snapshot{Index: index, Term: term, State: stateAt(index)}
+	s.Receive(2, leaderTerm, &paper.InstallSnapshot{Snapshot: snapshot, Stamp: leaderStamp})
 }
 
 // answer processes the server's output and returns its reply to a snapshot.
 func (s *server) answer() *paper.InstallSnapshotReply {
 	s.T.Helper()
 	replies, afterSave := servers.Sent(s.Output(), paper.KindInstallSnapshotReply)
-	expect(s, ruleReply, lang.Text{EN: "InstallSnapshotReply to", ZH: "InstallSnapshotReply的接收方"}, "[2]", servers.Receivers(replies))
+	expect(s, ruleReply, lang.Text{EN: "InstallSnapshotReply to", ZH: "InstallSnapshotReply的接收方"},
+		"[2]", servers.Receivers(replies))
 	expect(s, ruleReply, lang.Text{EN: "the reply waits for the save", ZH: "回應是否等到落盤才發出"}, true, afterSave)
 	return replies[0].Body.(*paper.InstallSnapshotReply)
 }

@@ -19,9 +19,11 @@ func TestTrace(t *testing.T) {
 	}
 	s.refuse(50, 5+rnd.Uint64N(30))
 	s.Tell("-- A --")
+
 	next, _ := s.progress()
 	s.Tell(lang.Text{EN: "server 2 accepts the message that the leader has just sent", ZH: "節點2接受了Leader剛發出的訊息"})
-	s.Step(paper.Message{From: 2, To: 1, Term: s.Status().Term, Body: &paper.AppendEntriesReply{Success: true, MatchIndex: next - 1}})
+	reply := &paper.AppendEntriesReply{Success: true, MatchIndex: next - 1}
+	s.Step(paper.Message{From: 2, To: 1, Term: s.Status().Term, Body: reply})
 	s.Tell("-- B --")
 	answers := []any{next, len(s.sentEntries())}
 
@@ -30,13 +32,19 @@ func TestTrace(t *testing.T) {
 	receive := func(index, term uint64, mark string) {
 		body := &paper.InstallSnapshot{Snapshot: paper.Snapshot{Index: index, Term: term}}
 		f.Step(paper.Message{From: 2, To: 1, Term: leaderTerm, Body: body})
-		f.Tell(lang.Text{EN: "server 2 sends InstallSnapshot (term %d) %v\n-- %s --", ZH: "節點2發來InstallSnapshot（任期%d）%v\n-- %s --"}, leaderTerm, body, mark)
+		f.Tell(lang.Text{
+			EN: "server 2 sends InstallSnapshot (term %d) %v\n-- %s --",
+			ZH: "節點2發來InstallSnapshot（任期%d）%v\n-- %s --",
+		}, leaderTerm, body, mark)
 	}
+
 	receive(10+rnd.Uint64N(10), 1, "C")
 	answers = append(answers, len(f.Output().Committed))
 	receive(28+rnd.Uint64N(10), 3, "D") // This snapshot conflicts with the log.
 	f.Output()
 	answers = append(answers, f.Status().LastIndex)
 	receive(21+rnd.Uint64N(18), 3, "E")
-	explain.Ask(t, s.Text()+explain.Phrase(lang.Text{EN: "\n\nanother cluster:\n", ZH: "\n\n另一個叢集：\n"})+f.Text(), append(answers, f.answer().MatchIndex)...)
+
+	separator := explain.Phrase(lang.Text{EN: "\n\nanother cluster:\n", ZH: "\n\n另一個叢集：\n"})
+	explain.Ask(t, s.Text()+separator+f.Text(), append(answers, f.answer().MatchIndex)...)
 }

@@ -15,13 +15,14 @@ func TestAPreVoteNeedsSilenceAndAGoodLog(t *testing.T) {
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
 	s.Receive(2, 3, &paper.AppendEntries{})
 	s.Ticks(servers.Shortest - 1)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "refused", s.preVote(3, 2, 2).Body)
+	expect(s, ruleGrant, labelReply, "refused", s.preVote(3, 2, 2).Body)
+
 	s.Ticks(1)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "granted", s.preVote(3, 2, 2).Body)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "refused", s.preVote(3, 5, 1).Body)
+	expect(s, ruleGrant, labelReply, "granted", s.preVote(3, 2, 2).Body)
+	expect(s, ruleGrant, labelReply, "refused", s.preVote(3, 5, 1).Body)
 
 	s = leader(t, 3)
-	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回應"}, "refused", s.preVote(3, 3, 3).Body)
+	expect(s, ruleGrant, labelReply, "refused", s.preVote(3, 3, 3).Body)
 }
 
 func TestAPreVoteChangesNothing(t *testing.T) {
@@ -31,7 +32,8 @@ func TestAPreVoteChangesNothing(t *testing.T) {
 	expect(s, ruleNoChange, lang.Text{EN: "term", ZH: "任期"}, 2, s.Status().Term)
 	expect(s, ruleNoChange, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 0, s.Status().VotedFor)
 	s.Ticks(1)
-	expect(s, ruleNoChange, lang.Text{EN: "role at its own timeout", ZH: "原定的選舉逾時到期後的角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleNoChange, lang.Text{EN: "role at its own timeout", ZH: "原定的選舉逾時到期後的角色"},
+		paper.Candidate, s.Status().Role)
 }
 
 func TestTheTermOfTheReply(t *testing.T) {

@@ -15,23 +15,27 @@ var granted = &paper.PreVoteReply{VoteGranted: true}
 func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 	s := start(t, 3, withPreVote)
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
-	s.Receive(2, 3, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 2, Entries: []paper.Entry{{Index: 3, Term: 2}}})
+	entries := []paper.Entry{{Index: 3, Term: 2}}
+	s.Receive(2, 3, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 2, Entries: entries})
 	s.read(7)
+
 	for range 2 {
 		s.Ticks(servers.Timeout - 1)
-		expect(s, ruleAsk, lang.Text{EN: "PreVote before the timeout to", ZH: "還沒逾時就發出的PreVote的接收方"}, "[]", s.sentTo(paper.KindPreVote))
+		expect(s, ruleAsk, lang.Text{EN: "recipients of a PreVote before the timeout", ZH: "還沒逾時就發出的PreVote的接收方"},
+			"[]", s.sentTo(paper.KindPreVote))
 		s.Ticks(1)
 		expect(s, ruleAsk, lang.Text{EN: "term", ZH: "任期"}, 3, s.Status().Term)
 		expect(s, ruleAsk, lang.Text{EN: "vote", ZH: "投給了誰（0表示沒有投）"}, 2, s.Status().VotedFor)
-		expect(s, ruleAsk, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
+		expect(s, ruleAsk, labelRole, paper.PreCandidate, s.Status().Role)
 		expect(s, ruleAsk, lang.Text{EN: "leader", ZH: "它認定的Leader"}, 0, s.Status().Leader)
 		asked, _ := servers.Sent(s.Output(), paper.KindPreVote)
 		expect(s, ruleAsk, lang.Text{EN: "PreVote to", ZH: "PreVote的接收方"}, "[2 3]", servers.Receivers(asked))
 		expect(s, ruleAsk, lang.Text{EN: "request", ZH: "請求"}, "last 3/t2", asked[0].Body)
 		expect(s, ruleAsk, lang.Text{EN: "term of the request", ZH: "請求的任期"}, 3, asked[0].Term)
 	}
+
 	s.Receive(2, 3, &paper.ReadIndexReply{ID: 7, Index: 3})
-	expect(s, ruleForwarded, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[]", s.answered())
+	expect(s, ruleForwarded, labelAnswered, "[]", s.answered())
 }
 
 func TestAMajorityStartsTheElection(t *testing.T) {
@@ -40,13 +44,14 @@ func TestAMajorityStartsTheElection(t *testing.T) {
 	s.Receive(2, 2, granted)
 	s.Receive(2, 2, granted)
 	s.Receive(3, 2, &paper.PreVoteReply{})
-	expect(s, ruleCount, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
+	expect(s, ruleCount, labelRole, paper.PreCandidate, s.Status().Role)
+
 	s.Receive(4, 2, granted)
-	expect(s, ruleCount, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleCount, labelRole, paper.Candidate, s.Status().Role)
 
 	s = start(t, 1, withPreVote)
 	s.Ticks(servers.Timeout)
-	expect(s, ruleCount, lang.Text{EN: "role", ZH: "角色"}, paper.Leader, s.Status().Role)
+	expect(s, ruleCount, labelRole, paper.Leader, s.Status().Role)
 }
 
 func TestEachAttemptCountsFromOne(t *testing.T) {
@@ -54,6 +59,6 @@ func TestEachAttemptCountsFromOne(t *testing.T) {
 	for from := uint64(2); from <= 3; from++ {
 		s.Ticks(servers.Timeout)
 		s.Receive(from, 2, granted)
-		expect(s, ruleCount, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
+		expect(s, ruleCount, labelRole, paper.PreCandidate, s.Status().Role)
 	}
 }

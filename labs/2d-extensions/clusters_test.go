@@ -17,6 +17,7 @@ func TestExtensions(t *testing.T) {
 		c.Rates.PreVote = true
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.5")
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestAReadNeedsALaterRound(t)
 }

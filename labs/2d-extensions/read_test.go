@@ -13,11 +13,13 @@ import (
 func TestAReadNeedsALaterRound(t *testing.T) {
 	s := leader(t, 5)
 	s.read(7)
-	expect(s, ruleRound, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[]", s.answered())
+	expect(s, ruleRound, labelAnswered, "[]", s.answered())
+
 	s.Acknowledge(2, 3, 1)
 	s.Acknowledge(3, 3, 1)
 	s.Acknowledge(4, 3, 2)
-	expect(s, ruleRound, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[]", s.answered())
+	expect(s, ruleRound, labelAnswered, "[]", s.answered())
+
 	s.Acknowledge(5, 3, 2)
 	expect(s, ruleRound, lang.Text{EN: "reads answered", ZH: "得到結果的讀請求數"}, 1, len(s.answered()))
 
@@ -33,7 +35,7 @@ func TestTheIndexOfARead(t *testing.T) {
 	s.Acknowledge(2, 4, 1)
 	s.read(7)
 	s.Acknowledge(2, 5, 2)
-	expect(s, ruleIndex, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[read 7 at index 4]", s.answered())
+	expect(s, ruleIndex, labelAnswered, "[read 7 at index 4]", s.answered())
 
 	s = start(t, 3)
 	s.Lead()
@@ -41,20 +43,25 @@ func TestTheIndexOfARead(t *testing.T) {
 	s.read(7)
 	s.Acknowledge(2, 3, 1)
 	s.Acknowledge(2, 3, 2)
-	expect(s, ruleIndex, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[read 7 at index 3]", s.answered())
+	expect(s, ruleIndex, labelAnswered, "[read 7 at index 3]", s.answered())
 }
 
 func TestReadsShareARound(t *testing.T) {
 	s := leader(t, 3)
 	s.read(7)
 	expect(s, ruleShared, lang.Text{EN: "heartbeats to", ZH: "心跳的接收方"}, "[2 3]", s.sentTo(paper.KindAppendEntries))
+
 	s.read(8)
 	s.read(9)
-	expect(s, ruleShared, lang.Text{EN: "more heartbeats to", ZH: "上一輪還沒確認時，又給哪些節點發了心跳"}, "[]", s.sentTo(paper.KindAppendEntries))
+	expect(s, ruleShared, lang.Text{
+		EN: "recipients of more heartbeats while the round is unconfirmed",
+		ZH: "上一輪還沒確認時，又給哪些節點發了心跳",
+	}, "[]", s.sentTo(paper.KindAppendEntries))
+
 	s.Acknowledge(2, 3, 2)
-	expect(s, ruleRound, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[read 7 at index 3]", s.answered())
+	expect(s, ruleRound, labelAnswered, "[read 7 at index 3]", s.answered())
 	s.Acknowledge(2, 3, 3)
-	expect(s, ruleShared, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, "[read 8 at index 3 read 9 at index 3]", s.answered())
+	expect(s, ruleShared, labelAnswered, "[read 8 at index 3 read 9 at index 3]", s.answered())
 }
 
 func TestReadsWaitInALimitedQueue(t *testing.T) {
@@ -62,7 +69,9 @@ func TestReadsWaitInALimitedQueue(t *testing.T) {
 	s.Receive(3, 3, &paper.ReadIndex{ID: 7})
 	s.Output()
 	s.Acknowledge(2, 3, 2)
-	expect(s, ruleBusy, lang.Text{EN: "ReadIndexReply to", ZH: "ReadIndexReply的接收方"}, "[3]", s.sentTo(paper.KindReadIndexReply))
+	expect(s, ruleBusy, lang.Text{EN: "ReadIndexReply to", ZH: "ReadIndexReply的接收方"},
+		"[3]", s.sentTo(paper.KindReadIndexReply))
+
 	s.Tell(lang.Text{EN: "clients ask for 2000 reads, and no follower answers", ZH: "客戶端發起2000個讀請求，但沒有Follower回應心跳"})
 	accepted := 0
 	for id := range uint64(2000) {
@@ -88,10 +97,15 @@ func TestALeaseSavesTheRound(t *testing.T) {
 		s := start(t, 3, func(config *paper.Config, _ *paper.Stored) { config.LeaseRead = c.leaseRead })
 		s.Lead()
 		s.Output()
-		s.Tell(lang.Text{EN: "LeaseRead is %t; a lease lasts 9 ticks, and the stamp of the next reply is %d ticks old", ZH: "LeaseRead是%t，租約長9個tick；接下來收到的回應，對應的是%d個tick之前發出的心跳"}, c.leaseRead, c.age)
-		s.Receive(2, 3, &paper.AppendEntriesReply{Success: true, MatchIndex: c.match, Stamp: paper.Stamp{Round: 1, SentAt: servers.Timeout - c.age}})
+		s.Tell(lang.Text{
+			EN: "LeaseRead is %t; a lease lasts 9 ticks, and the stamp of the next reply is %d ticks old",
+			ZH: "LeaseRead是%t，租約長9個tick；接下來收到的回應，對應的是%d個tick之前發出的心跳",
+		}, c.leaseRead, c.age)
+		stamp := paper.Stamp{Round: 1, SentAt: servers.Timeout - c.age}
+		s.Receive(2, 3, &paper.AppendEntriesReply{Success: true, MatchIndex: c.match, Stamp: stamp})
+
 		s.read(7)
-		expect(s, ruleLease, lang.Text{EN: "answered", ZH: "得到結果的讀請求"}, c.want, s.answered())
+		expect(s, ruleLease, labelAnswered, c.want, s.answered())
 		if c.want != "[]" {
 			s.Acknowledge(2, 3, 2)
 			expect(s, ruleLease, lang.Text{EN: "answered again", ZH: "重複得到結果的讀請求"}, "[]", s.answered())

@@ -16,6 +16,14 @@ type server struct{ *servers.Server }
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// These labels say which value a failed call to expect was checking.
+var (
+	labelAnswered     = lang.Text{EN: "answered", ZH: "得到結果的讀請求"}
+	labelReply        = lang.Text{EN: "reply", ZH: "回應"}
+	labelRole         = lang.Text{EN: "role", ZH: "角色"}
+	labelTimeoutNowTo = lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}
+)
+
 // start returns a follower in term 2, in a cluster of n servers. Its log is 1/t1, 2/t2.
 func start(t testing.TB, n int, options ...servers.Option) *server {
 	t.Helper()
@@ -31,9 +39,11 @@ func leader(t testing.TB, n int, options ...servers.Option) *server {
 	s := start(t, n, options...)
 	s.Lead()
 	s.Output()
+
 	for _, id := range s.Servers[1:] {
 		s.Acknowledge(id, 3, 1)
 	}
+
 	s.Output()
 	return s
 }

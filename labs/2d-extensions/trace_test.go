@@ -17,6 +17,7 @@ func TestTrace(t *testing.T) {
 	for range 8 {
 		s.Write()
 	}
+
 	first, second := 3+rnd.Uint64N(4), 7+rnd.Uint64N(4)
 	s.Acknowledge(2, first, 1)
 	s.read(1)
@@ -37,6 +38,7 @@ func TestTrace(t *testing.T) {
 	for range 7 {
 		f.Tick()
 	}
+
 	var reply paper.Message
 	for i := range uint64(6) {
 		f.Tick()
@@ -53,5 +55,8 @@ func TestTrace(t *testing.T) {
 			grants++
 		}
 	}
-	explain.Ask(t, explain.Sprintf(lang.Text{EN: "%s\n\nanother cluster:\n%s", ZH: "%s\n\n另一個叢集：\n%s"}, s.Text(), f.Text()), reads[0].Index, reads[1].Index, len(reads), grants, reply.Term)
+
+	format := lang.Text{EN: "%s\n\nanother cluster:\n%s", ZH: "%s\n\n另一個叢集：\n%s"}
+	text := explain.Sprintf(format, s.Text(), f.Text())
+	explain.Ask(t, text, reads[0].Index, reads[1].Index, len(reads), grants, reply.Term)
 }

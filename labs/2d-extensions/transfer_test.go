@@ -14,7 +14,7 @@ import (
 func TestTheChosenServerGetsTheLogFirst(t *testing.T) {
 	s := leader(t, 3)
 	s.transfer(2)
-	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}, "[2]", s.sentTo(paper.KindTimeoutNow))
+	expect(s, ruleHandOver, labelTimeoutNowTo, "[2]", s.sentTo(paper.KindTimeoutNow))
 	s.expectPropose(ruleHandOver, paper.ErrTransferring)
 
 	s = leader(t, 3)
@@ -25,8 +25,9 @@ func TestTheChosenServerGetsTheLogFirst(t *testing.T) {
 		sent = append(sent, fmt.Sprintf("%v to %d", m.Body.Kind(), m.To))
 	}
 	expect(s, ruleHandOver, lang.Text{EN: "sent", ZH: "發出的訊息"}, "[AppendEntries to 2]", sent)
+
 	s.Acknowledge(2, 4, 1)
-	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}, "[2]", s.sentTo(paper.KindTimeoutNow))
+	expect(s, ruleHandOver, labelTimeoutNowTo, "[2]", s.sentTo(paper.KindTimeoutNow))
 }
 
 func TestSomeTransfersAreIgnored(t *testing.T) {
@@ -34,8 +35,10 @@ func TestSomeTransfersAreIgnored(t *testing.T) {
 		t.Helper()
 		s.Output()
 		s.transfer(to)
-		expect(s, ruleIgnored, lang.Text{EN: "messages sent by the last call", ZH: "最後一次呼叫發出的訊息數"}, 0, len(s.Output().Send))
+		expect(s, ruleIgnored, lang.Text{EN: "messages sent by the last call", ZH: "最後一次呼叫發出的訊息數"},
+			0, len(s.Output().Send))
 	}
+
 	ignored(start(t, 3), 2)
 	s := leader(t, 3)
 	ignored(s, 1)
@@ -50,10 +53,11 @@ func TestATransferEnds(t *testing.T) {
 	for to := uint64(2); to <= 3; to++ {
 		s.Output()
 		s.transfer(to)
-		expect(s, ruleGiveUp, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的接收方"}, []uint64{to}, s.sentTo(paper.KindTimeoutNow))
+		expect(s, ruleGiveUp, labelTimeoutNowTo, []uint64{to}, s.sentTo(paper.KindTimeoutNow))
 		s.Ticks(servers.Shortest - 1)
 		s.expectPropose(ruleGiveUp, paper.ErrTransferring)
 	}
+
 	s.Ticks(1)
 	s.expectPropose(ruleGiveUp, nil)
 

@@ -15,13 +15,14 @@ func TestEntriesAreWrittenOnce(t *testing.T) {
 	n := start(t, 1, 1, 1)
 	n.receiveAppend(2, 1, 2, 1, 1, 1)
 	rd := n.takeReady()
-	expect(n, ruleOnce, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 1, 1)), show(rd.Entries))
+	expect(n, ruleOnce, labelEntriesToSave, show(entries(3, 1, 1)), show(rd.Entries))
+
 	// A third entry arrives while the first two are being written.
 	n.receiveAppend(2, 1, 4, 1, 1)
 	n.finishWrite(rd)
 	rd = n.writeReady()
-	expect(n, ruleOnce, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(5, 1)), show(rd.Entries))
-	expect(n, ruleOnce, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
+	expect(n, ruleOnce, labelEntriesToSave, show(entries(5, 1)), show(rd.Entries))
+	expect(n, ruleOnce, labelOnDisk, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
 	expect(n, ruleOnce, lang.Text{EN: "another Ready is pending", ZH: "是否還有待處理的Ready"}, false, n.HasReady())
 }
 
@@ -29,17 +30,19 @@ func TestALateAppendTruncatesNothing(t *testing.T) {
 	n := start(t, 1)
 	n.receiveAppend(2, 1, 0, 0, 1, 1, 1, 1)
 	n.writeReady()
+
 	// An earlier message arrives late.
 	n.receiveAppend(2, 1, 0, 0, 1, 1)
 	rd := n.writeReady()
-	expect(n, ruleLate, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, "[]", show(rd.Entries))
+	expect(n, ruleLate, labelEntriesToSave, "[]", show(rd.Entries))
 	n.receiveAppend(2, 1, 4, 1, 1)
 	n.writeReady()
-	expect(n, ruleLate, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
+	expect(n, ruleLate, labelOnDisk, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
+
 	// The node already has all but the last of these entries.
 	n.receiveAppend(2, 1, 1, 1, 1, 1, 1, 1, 1)
 	rd = n.writeReady()
-	expect(n, ruleLate, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(6, 1)), show(rd.Entries))
+	expect(n, ruleLate, labelEntriesToSave, show(entries(6, 1)), show(rd.Entries))
 }
 
 func TestAConflictReplacesTheTail(t *testing.T) {
@@ -50,21 +53,47 @@ func TestAConflictReplacesTheTail(t *testing.T) {
 		from             []uint64
 		want             []uint64
 	}{
-		{"in Storage", []uint64{1, 1, 1, 1}, nil, 1, 1, []uint64{3}, []uint64{1, 3}},
-		{"in Storage, below what is not stored", []uint64{1, 1, 1}, []uint64{2, 2}, 2, 1, []uint64{3, 3}, []uint64{1, 1, 3, 3}},
-		{"at the first that is not stored", []uint64{1, 1}, []uint64{2, 2, 2}, 2, 1, []uint64{3}, []uint64{1, 1, 3}},
-		{"among those that are not stored", []uint64{1, 1}, []uint64{2, 2, 2}, 3, 2, []uint64{3, 3}, []uint64{1, 1, 2, 3, 3}},
-		{"behind entries that agree", []uint64{1, 1}, []uint64{2, 2}, 1, 1, []uint64{1, 2, 3}, []uint64{1, 1, 2, 3}},
+		{
+			name:   "in Storage",
+			stored: []uint64{1, 1, 1, 1},
+			prev:   1, prevTerm: 1, from: []uint64{3},
+			want: []uint64{1, 3},
+		},
+		{
+			name:   "in Storage, before the unstable entries",
+			stored: []uint64{1, 1, 1}, unstable: []uint64{2, 2},
+			prev: 2, prevTerm: 1, from: []uint64{3, 3},
+			want: []uint64{1, 1, 3, 3},
+		},
+		{
+			name:   "at the first unstable entry",
+			stored: []uint64{1, 1}, unstable: []uint64{2, 2, 2},
+			prev: 2, prevTerm: 1, from: []uint64{3},
+			want: []uint64{1, 1, 3},
+		},
+		{
+			name:   "among the unstable entries",
+			stored: []uint64{1, 1}, unstable: []uint64{2, 2, 2},
+			prev: 3, prevTerm: 2, from: []uint64{3, 3},
+			want: []uint64{1, 1, 2, 3, 3},
+		},
+		{
+			name:   "after entries that match",
+			stored: []uint64{1, 1}, unstable: []uint64{2, 2},
+			prev: 1, prevTerm: 1, from: []uint64{1, 2, 3},
+			want: []uint64{1, 1, 2, 3},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := start(t, 1, c.stored...)
 			if len(c.unstable) > 0 {
 				n.receiveAppend(2, 2, uint64(len(c.stored)), c.stored[len(c.stored)-1], c.unstable...)
 			}
+
 			n.receiveAppend(3, 3, c.prev, c.prevTerm, c.from...)
 			m := n.answer(pb.MsgAppResp) // This also writes all pending entries.
-			expect(n, ruleConflict, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, c.want...)), show(n.stored()))
-			expect(n, ruleConflict, lang.Text{EN: "refused", ZH: "是否拒絕"}, false, m.Reject)
+			expect(n, ruleConflict, labelOnDisk, show(entries(1, c.want...)), show(n.stored()))
+			expect(n, ruleConflict, labelRefused, false, m.Reject)
 		})
 	}
 }
@@ -77,7 +106,8 @@ func TestAReadyIsNotChangedLater(t *testing.T) {
 		rd := n.takeReady()
 		before := slices.Clone(rd.Entries)
 		n.receiveAppend(3, 3, prev, prev, 3, 3)
-		expect(n, ruleUnchanged, lang.Text{EN: "the Ready that is being written", ZH: "已經交出、正在落盤的Ready中的條目"}, show(before), show(rd.Entries))
+		expect(n, ruleUnchanged, lang.Text{EN: "the Ready that is being written", ZH: "已經交出、正在落盤的Ready中的條目"},
+			show(before), show(rd.Entries))
 	}
 }
 
@@ -90,8 +120,8 @@ func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	n.receiveAppend(3, 3, 2, 2, 3)
 	n.finishWrite(rd) // By now, 3/t2 is no longer in the log.
 	rd = n.writeReady()
-	expect(n, ruleWritten, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 3)), show(rd.Entries))
-	expect(n, ruleWritten, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 2, 3)), show(n.stored()))
+	expect(n, ruleWritten, labelEntriesToSave, show(entries(3, 3)), show(rd.Entries))
+	expect(n, ruleWritten, labelOnDisk, show(entries(1, 1, 2, 3)), show(n.stored()))
 }
 
 // An entry is replaced while it is being written, and a third leader brings it back.
@@ -102,6 +132,7 @@ func TestAReplacedEntryMayComeBack(t *testing.T) {
 	n.receiveAppend(3, 3, 1, 1, 3)
 	n.receiveAppend(2, 4, 1, 1, 2, 4)
 	n.finishWrite(rd)
+
 	// If invariant U5 is broken, Ready panics because a slice bound is out of range.
 	defer func() {
 		found := recover()
@@ -111,5 +142,5 @@ func TestAReplacedEntryMayComeBack(t *testing.T) {
 			panic(found)
 		}
 	}()
-	expect(n, ruleOffsets, lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}, show(entries(3, 4)), show(n.takeReady().Entries))
+	expect(n, ruleOffsets, labelEntriesToSave, show(entries(3, 4)), show(n.takeReady().Entries))
 }

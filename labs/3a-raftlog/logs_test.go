@@ -16,10 +16,11 @@ import (
 // every event.
 func TestLogs(t *testing.T) {
 	seeds.Each(40, 12, func(seed uint64, tried int) {
-		drawnHints(t, seed)
+		checkRandomHints(t, seed)
 		c := clusters.Plain(sim.Draw("raft", 3+int(seed%3), seed))
 		clusters.Play(t, raftengine.Engine{}, c, tried, "3.1")
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestALateAppendTruncatesNothing(t)
 }

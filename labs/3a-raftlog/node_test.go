@@ -39,15 +39,20 @@ func start(t testing.TB, id uint64, terms ...uint64) *node {
 	if len(terms) > 0 {
 		term = slices.Max(terms)
 	}
+
 	require.NoError(t, n.disk.SetHardState(pb.HardState{Term: term}))
 	require.NoError(t, n.disk.Append(entries(1, terms...)))
+
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: n.disk, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 16,
 		Logger: raft.DiscardLogger(), RandIntn: func(int) int { return 0 },
 	})
 	require.NoError(t, err)
 	n.RawNode = rn
-	n.Tell(lang.Text{EN: "node %d starts in term %d with the log %s", ZH: "節點%d啟動，任期是%d，日誌是%s"}, id, term, show(entries(1, terms...)))
+	n.Tell(lang.Text{
+		EN: "node %d starts in term %d with the log %s",
+		ZH: "節點%d啟動，任期是%d，日誌是%s",
+	}, id, term, show(entries(1, terms...)))
 	return n
 }
 
@@ -80,14 +85,18 @@ func (n *node) run(what explain.Words, input func()) {
 func (n *node) receive(m pb.Message) {
 	n.T.Helper()
 	m.To = n.Status().ID
-	n.run(explain.Sprintf(lang.Text{EN: "receives %s", ZH: "收到%s"}, raft.DescribeMessage(m)), func() { require.NoError(n.T, n.Step(m)) })
+	what := explain.Sprintf(lang.Text{EN: "receives %s", ZH: "收到%s"}, raft.DescribeMessage(m))
+	n.run(what, func() { require.NoError(n.T, n.Step(m)) })
 }
 
 // receiveAppend delivers a MsgApp from the leader with the given ID and term. The preceding entry has index prev
 // and term prevTerm, and the message carries one new entry for each of the terms.
 func (n *node) receiveAppend(from, term, prev, prevTerm uint64, terms ...uint64) {
 	n.T.Helper()
-	n.receive(pb.Message{Type: pb.MsgApp, From: from, Term: term, Index: prev, LogTerm: prevTerm, Entries: entries(prev+1, terms...)})
+	n.receive(pb.Message{
+		Type: pb.MsgApp, From: from, Term: term,
+		Index: prev, LogTerm: prevTerm, Entries: entries(prev+1, terms...),
+	})
 }
 
 // takeReady returns the next Ready without saving it. Call finishWrite to save it.
@@ -102,7 +111,8 @@ func (n *node) takeReady() (rd raft.Ready) {
 // finishWrite saves the Ready's state and entries, and then calls Advance.
 func (n *node) finishWrite(rd raft.Ready) {
 	n.T.Helper()
-	n.run(explain.Sprintf(lang.Text{EN: "is told that %s are written", ZH: "上層程式保存了%s，並呼叫Advance"}, show(rd.Entries)), func() {
+	what := lang.Text{EN: "is told that %s are written", ZH: "上層程式保存了%s，並呼叫Advance"}
+	n.run(explain.Sprintf(what, show(rd.Entries)), func() {
 		if !raft.IsEmptyHardState(rd.HardState) {
 			require.NoError(n.T, n.disk.SetHardState(rd.HardState))
 		}
@@ -148,12 +158,20 @@ func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// These labels say which value a failed call to expect was checking.
+var (
+	labelEntriesToSave = lang.Text{EN: "entries that the Ready asks to save", ZH: "Ready要求保存的條目"}
+	labelHint          = lang.Text{EN: "hint, index/term", ZH: "提示（RejectHint和LogTerm）"}
+	labelOnDisk        = lang.Text{EN: "on disk", ZH: "磁碟上的條目"}
+	labelRefused       = lang.Text{EN: "refused", ZH: "是否拒絕"}
+)
+
 // refuses sends a MsgApp whose preceding entry has index prev and term prevTerm. It expects the node to refuse
 // the message, and returns the refusal.
 func (n *node) refuses(prev, prevTerm uint64) pb.Message {
 	n.T.Helper()
 	n.receiveAppend(3, 99, prev, prevTerm)
 	m := n.answer(pb.MsgAppResp)
-	expect(n, ruleRefuse, lang.Text{EN: "refused", ZH: "是否拒絕"}, true, m.Reject)
+	expect(n, ruleRefuse, labelRefused, true, m.Reject)
 	return m
 }

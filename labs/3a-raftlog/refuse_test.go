@@ -11,9 +11,9 @@ import (
 
 // Task 3A.3: refusing an append. In these tests, node 1 does not have the entry that precedes the new ones.
 
-// mayAgree computes the expected hint by brute force. It returns the last entry whose index is at most index
+// expectedHint computes the expected hint by brute force. It returns the last entry whose index is at most index
 // and whose term is at most term.
-func mayAgree(terms []uint64, index, term uint64) (hint, hintTerm uint64) {
+func expectedHint(terms []uint64, index, term uint64) (hint, hintTerm uint64) {
 	for i, at := range terms {
 		if uint64(i)+1 <= index && at <= term {
 			hint, hintTerm = uint64(i)+1, at
@@ -30,18 +30,18 @@ func TestARefusalNamesWhereLogsMayAgree(t *testing.T) {
 		want        string // the hint's index and term
 	}{
 		{"the log is too short", []uint64{1, 1}, 7, 1, "2/t1"},
-		{"the log is too short, of an earlier term", []uint64{1, 1}, 7, 4, "2/t1"},
+		{"the log is too short and ends in an earlier term", []uint64{1, 1}, 7, 4, "2/t1"},
 		{"the log is empty", nil, 7, 4, "0/t0"},
 		{"one whole term is skipped", []uint64{1, 3, 3, 3, 5, 5, 5, 5, 5}, 8, 4, "4/t3"},
 		{"two whole terms are skipped", []uint64{1, 3, 3, 3, 5, 5, 5, 5, 5}, 8, 2, "1/t1"},
-		{"an entry of the asked term is near", []uint64{2, 2, 5, 5}, 4, 2, "2/t2"},
-		{"nothing can agree", []uint64{5, 5, 5}, 3, 2, "0/t0"},
-		{"too short, and of a later term", []uint64{1, 6, 6}, 9, 5, "1/t1"},
+		{"an earlier entry has the requested term", []uint64{2, 2, 5, 5}, 4, 2, "2/t2"},
+		{"no entry can match", []uint64{5, 5, 5}, 3, 2, "0/t0"},
+		{"the log is too short and ends in a later term", []uint64{1, 6, 6}, 9, 5, "1/t1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := start(t, 1, c.mine...)
 			m := n.refuses(c.index, c.term)
-			expect(n, ruleHint, lang.Text{EN: "hint, index/term", ZH: "提示（RejectHint和LogTerm）"}, c.want, fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
+			expect(n, ruleHint, labelHint, c.want, fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
 		})
 	}
 }
@@ -49,16 +49,17 @@ func TestARefusalNamesWhereLogsMayAgree(t *testing.T) {
 func TestARefusalChangesNothing(t *testing.T) {
 	n := start(t, 1, 1, 1, 1)
 	n.receive(pb.Message{Type: pb.MsgApp, From: 2, Term: 4, Index: 3, LogTerm: 2, Commit: 3, Entries: entries(4, 4)})
+
 	m := n.answer(pb.MsgAppResp)
-	expect(n, ruleRefuse, lang.Text{EN: "refused", ZH: "是否拒絕"}, true, m.Reject)
+	expect(n, ruleRefuse, labelRefused, true, m.Reject)
 	expect(n, ruleRefuse, lang.Text{EN: "recipient", ZH: "回應的接收方"}, 2, m.To)
 	expect(n, ruleRefuse, lang.Text{EN: "Index of the response", ZH: "回應中的Index"}, 3, m.Index)
 	expect(n, ruleRefuse, lang.Text{EN: "commit", ZH: "提交索引"}, 0, n.Status().Commit)
-	expect(n, ruleRefuse, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1)), show(n.stored()))
+	expect(n, ruleRefuse, labelOnDisk, show(entries(1, 1, 1, 1)), show(n.stored()))
 }
 
-// drawLog returns the terms of a random log of n entries. The terms never decrease.
-func drawLog(rnd *rand.Rand, n int) (terms []uint64) {
+// randomLog returns the terms of a random log of n entries. The terms never decrease.
+func randomLog(rnd *rand.Rand, n int) (terms []uint64) {
 	term := uint64(1)
 	for range n {
 		if rnd.IntN(3) == 0 {
@@ -69,18 +70,20 @@ func drawLog(rnd *rand.Rand, n int) (terms []uint64) {
 	return terms
 }
 
-// drawnHints sends appends that do not match to nodes with random logs, and checks the hint in each refusal.
-func drawnHints(t *testing.T, seed uint64) {
+// checkRandomHints sends appends that do not match to nodes with random logs, and checks the hint in each refusal.
+func checkRandomHints(t *testing.T, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, 31))
 	for range 20 {
-		mine := drawLog(rnd, 1+rnd.IntN(12))
+		mine := randomLog(rnd, 1+rnd.IntN(12))
 		index, term := 1+rnd.Uint64N(15), 1+rnd.Uint64N(9)
 		if index <= uint64(len(mine)) && mine[index-1] == term {
 			continue // The node has that entry, so it would not refuse.
 		}
+
 		n := start(t, 1, mine...)
 		m := n.refuses(index, term)
-		hint, hintTerm := mayAgree(mine, index, term)
-		expect(n, ruleHint, lang.Text{EN: "hint, index/term", ZH: "提示（RejectHint和LogTerm）"}, fmt.Sprintf("%d/t%d", hint, hintTerm), fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
+		hint, hintTerm := expectedHint(mine, index, term)
+		want := fmt.Sprintf("%d/t%d", hint, hintTerm)
+		expect(n, ruleHint, labelHint, want, fmt.Sprintf("%d/t%d", m.RejectHint, m.LogTerm))
 	}
 }

@@ -13,35 +13,64 @@ import (
 // write is an ordinary entry, which does not change the configuration.
 var write = pb.Entry{Data: []byte("x")}
 
+// labelOutcomes names the result of propose in a failure message.
+var labelOutcomes = lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}
+
 func TestAChangeWaitsUntilTheLastOneIsApplied(t *testing.T) {
 	n := alone(t)
-	expect(n, ruleOneChange, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[kept]", n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2)))
-	n.Tell(lang.Text{EN: "it is committed, but not applied", ZH: "這個變更已經提交，但還沒有套用"})
-	expect(n, ruleOneChange, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[empty]", n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3)))
-	expect(n, rulePending, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[kept]", n.propose(lang.Text{EN: "a write", ZH: "普通寫入"}, write))
-	n.applyNext()
-	expect(n, rulePending, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[kept]", n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3)))
+	outcomes := n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2))
+	expect(n, ruleOneChange, labelOutcomes, "[kept]", outcomes)
 
+	n.Tell(lang.Text{EN: "it is committed, but not applied", ZH: "這個變更已經提交，但還沒有套用"})
+	outcomes = n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3))
+	expect(n, ruleOneChange, labelOutcomes, "[empty]", outcomes)
+	outcomes = n.propose(lang.Text{EN: "a write", ZH: "普通寫入"}, write)
+	expect(n, rulePending, labelOutcomes, "[kept]", outcomes)
+
+	n.applyNext()
+	outcomes = n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3))
+	expect(n, rulePending, labelOutcomes, "[kept]", outcomes)
+
+	// A new leader has to assume that any entry that it has not applied yet may be a change.
 	n = elect(t, []uint64{1}, 3)
-	expect(n, ruleOneChange, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[empty]", n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2)))
+	outcomes = n.propose(lang.Text{EN: "add node 2", ZH: "加入節點2"}, n.add(2))
+	expect(n, ruleOneChange, labelOutcomes, "[empty]", outcomes)
 }
 
 func TestTwoChangesInOneProposal(t *testing.T) {
 	n := alone(t)
-	expect(n, rulePending, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[kept kept empty]", n.propose(lang.Text{EN: "a write, add node 2, add node 3", ZH: "普通寫入、加入節點2、加入節點3"}, write, n.add(2), n.add(3)))
+	what := lang.Text{EN: "a write, add node 2, add node 3", ZH: "普通寫入、加入節點2、加入節點3"}
+	outcomes := n.propose(what, write, n.add(2), n.add(3))
+	expect(n, rulePending, labelOutcomes, "[kept kept empty]", outcomes)
+
 	n.applyNext()
-	expect(n, rulePending, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[empty]", n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3)))
+	outcomes = n.propose(lang.Text{EN: "add node 3", ZH: "加入節點3"}, n.add(3))
+	expect(n, rulePending, labelOutcomes, "[empty]", outcomes)
 }
 
 func TestAnImpossibleChangeIsRefused(t *testing.T) {
 	n := alone(t)
-	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[empty]", n.propose(lang.Text{EN: "remove the only voter", ZH: "移除唯一的投票者"}, n.change(pb.ConfChangeRemoveNode, 1)))
-	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[empty]", n.propose(lang.Text{EN: "a damaged change", ZH: "內容損壞的變更"}, pb.Entry{Type: pb.EntryConfChange, Data: []byte{0xff}}))
-	expect(n, rulePossible, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[empty]", n.propose(lang.Text{EN: "an EntryConfChangeV2 leaves a joint configuration, but there is none", ZH: "空的EntryConfChangeV2（它表示退出聯合組態，但叢集並不處於聯合組態，所以nextConfig會出錯）"}, pb.Entry{Type: pb.EntryConfChangeV2}))
+	what := lang.Text{EN: "remove the only voter", ZH: "移除唯一的投票者"}
+	outcomes := n.propose(what, n.change(pb.ConfChangeRemoveNode, 1))
+	expect(n, rulePossible, labelOutcomes, "[empty]", outcomes)
+
+	what = lang.Text{EN: "a damaged change", ZH: "內容損壞的變更"}
+	outcomes = n.propose(what, pb.Entry{Type: pb.EntryConfChange, Data: []byte{0xff}})
+	expect(n, rulePossible, labelOutcomes, "[empty]", outcomes)
+
+	what = lang.Text{
+		EN: "an EntryConfChangeV2 leaves a joint configuration, but there is none",
+		ZH: "空的EntryConfChangeV2（它表示退出聯合組態，但叢集並不處於聯合組態，所以nextConfig會出錯）",
+	}
+	outcomes = n.propose(what, pb.Entry{Type: pb.EntryConfChangeV2})
+	expect(n, rulePossible, labelOutcomes, "[empty]", outcomes)
 }
 
 func TestTheValidationCanBeTurnedOff(t *testing.T) {
 	n := alone(t, func(c *raft.Config) { c.DisableConfChangeValidation = true })
 	n.Tell(lang.Text{EN: "DisableConfChangeValidation is set", ZH: "DisableConfChangeValidation為true"})
-	expect(n, ruleDisabled, lang.Text{EN: "entries", ZH: "各條目的結果（kept是原樣保留，empty是變成了空條目）"}, "[kept kept]", n.propose(lang.Text{EN: "add node 2, remove node 1", ZH: "加入節點2、移除節點1"}, n.add(2), n.change(pb.ConfChangeRemoveNode, 1)))
+
+	what := lang.Text{EN: "add node 2, remove node 1", ZH: "加入節點2、移除節點1"}
+	outcomes := n.propose(what, n.add(2), n.change(pb.ConfChangeRemoveNode, 1))
+	expect(n, ruleDisabled, labelOutcomes, "[kept kept]", outcomes)
 }

@@ -27,8 +27,12 @@ func TestWhenAMemberIsPaused(t *testing.T) {
 		{state: tracker.StateSnapshot, paused: true},
 	} {
 		s := explain.Begin(t)
-		s.Tell(lang.Text{EN: "%v, ProbeSent %t; a window of 2 messages or 100 bytes holds messages of %v bytes", ZH: "狀態是%v，ProbeSent為%t；視窗的上限是2個訊息或100位元組，各個在途訊息的位元組數是%v"}, row.state, row.probeSent, row.bytes)
-		pr := tracker.Progress{State: row.state, ProbeSent: row.probeSent, Next: 1, Inflights: tracker.NewInflights(2, 100)}
+		s.Tell(lang.Text{
+			EN: "%v, ProbeSent %t; a window of 2 messages or 100 bytes holds messages of %v bytes",
+			ZH: "狀態是%v，ProbeSent為%t；視窗的上限是2個訊息或100位元組，各個在途訊息的位元組數是%v",
+		}, row.state, row.probeSent, row.bytes)
+		window := tracker.NewInflights(2, 100)
+		pr := tracker.Progress{State: row.state, ProbeSent: row.probeSent, Next: 1, Inflights: window}
 		for _, size := range row.bytes {
 			pr.Inflights.Add(pr.Next, size)
 			pr.Next++
@@ -51,6 +55,7 @@ func TestOneProbeAtATime(t *testing.T) {
 		expect(n, ruleProbe, lang.Text{EN: "messages in the window", ZH: "在途訊息的數量"}, 0, pr.Inflights.Count())
 	}
 	expectProbe(2)
+
 	n.acknowledge(2, 3)
 	n.Tell(lang.Text{EN: "node 2 is reported as unreachable", ZH: "上層程式報告節點2連不上"})
 	n.ReportUnreachable(2)
@@ -61,7 +66,8 @@ func TestOneProbeAtATime(t *testing.T) {
 func TestTheWindowSlides(t *testing.T) {
 	n := probing(t, 15, 3)
 	n.expectSent(ruleWindow, "[[4 5] [6 7] [8 9]]", n.acknowledge(2, 3))
-	expect(n, ruleWindow, lang.Text{EN: "bytes in the window", ZH: "在途訊息的總位元組數"}, 60, n.Status().Progress[2].Inflights.Bytes())
+	expect(n, ruleWindow, lang.Text{EN: "bytes in the window", ZH: "在途訊息的總位元組數"},
+		60, n.Status().Progress[2].Inflights.Bytes())
 	n.expectSent(ruleWindow, "[]", n.acknowledge(2, 4))
 	n.expectSent(ruleWindow, "[[]]", n.answerHeartbeat())
 	n.expectSent(ruleWindow, "[[10 11] [12 13]]", n.acknowledge(2, 7))
@@ -71,10 +77,12 @@ func TestTheWindowSlides(t *testing.T) {
 func TestAPausedMemberGetsTheCommitIndexLater(t *testing.T) {
 	n := probing(t, 9, 3)
 	n.acknowledge(2, 3)
+
 	n.expectSent(ruleWindow, "[]", n.acknowledge(3, 9))
 	n.Tell(lang.Text{EN: "9 is committed while the window of node 2 is full", ZH: "條目9提交時，節點2的視窗是滿的"})
 	n.expectSent(ruleCommit, "[[]]", n.acknowledge(2, 9))
-	expect(n, ruleWindow, lang.Text{EN: "messages in the window", ZH: "在途訊息的數量"}, 0, n.Status().Progress[2].Inflights.Count())
+	expect(n, ruleWindow, lang.Text{EN: "messages in the window", ZH: "在途訊息的數量"},
+		0, n.Status().Progress[2].Inflights.Count())
 }
 
 func TestSendingStopsIfNothingCanBeSent(t *testing.T) {
@@ -83,7 +91,11 @@ func TestSendingStopsIfNothingCanBeSent(t *testing.T) {
 	for n.HasReady() {
 		n.handleReady()
 	}
+
 	require.NoError(t, n.disk.Compact(8))
-	n.Tell(lang.Text{EN: "the log is compacted up to 8, and the snapshot is not available yet", ZH: "日誌已經壓縮到條目8，快照還沒有準備好"})
+	n.Tell(lang.Text{
+		EN: "the log is compacted up to 8, and the snapshot is not available yet",
+		ZH: "日誌已經壓縮到條目8，快照還沒有準備好",
+	})
 	n.expectSent(ruleStop, "[]", n.acknowledge(2, 3))
 }

@@ -11,7 +11,9 @@ import (
 // on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	p := newPlanner(t, raft.StateFollower)
-	plan := p.plan(raft.Ready{Entries: entries(2, 3), CommittedEntries: entries(1, 2), Messages: messages(pb.MsgAppResp)})
+	plan := p.plan(raft.Ready{
+		Entries: entries(2, 3), CommittedEntries: entries(1, 2), Messages: messages(pb.MsgAppResp),
+	})
 	expect(p, rulePromise, "SendNow", "[]", types(plan.SendNow))
 	expect(p, ruleApply, "ApplyNow", "[1]", indexes(plan.ApplyNow))
 

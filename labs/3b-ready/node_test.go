@@ -65,7 +65,8 @@ func describe(rd raft.Ready) string {
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		text += fmt.Sprintf("Snapshot %d, ", rd.Snapshot.Metadata.Index)
 	}
-	return text + fmt.Sprintf("Entries %v, CommittedEntries %v, Messages %v", indexes(rd.Entries), indexes(rd.CommittedEntries), types(rd.Messages))
+	return text + fmt.Sprintf("Entries %v, CommittedEntries %v, Messages %v",
+		indexes(rd.Entries), indexes(rd.CommittedEntries), types(rd.Messages))
 }
 
 // planner is the Planner under test. The tests build its Readies by hand.
@@ -102,8 +103,10 @@ type disk struct {
 
 // FirstIndex counts the node's attempts to send entries, since each attempt calls it.
 func (d *disk) FirstIndex() (uint64, error) {
-	if d.reads++; d.reads > 10000 {
-		expect(d, ruleStop, lang.Text{EN: "the leader stops calling sendAppend", ZH: "Leader是否已經停止呼叫sendAppend"}, true, false)
+	d.reads++
+	if d.reads > 10000 {
+		expect(d, ruleStop, lang.Text{EN: "the leader stops calling sendAppend", ZH: "Leader是否已經停止呼叫sendAppend"},
+			true, false)
 	}
 	return d.MemoryStorage.FirstIndex()
 }
@@ -125,7 +128,12 @@ type node struct {
 func elect(t testing.TB, voters []uint64, last uint64, change ...func(*raft.Config)) *node {
 	t.Helper()
 	d := &disk{MemoryStorage: raft.NewMemoryStorage(), Story: explain.Begin(t)}
-	require.NoError(t, d.Save(raft.Ready{Snapshot: snapshot(1, voters...), Entries: entries(2, last-1), HardState: pb.HardState{Term: 1, Commit: 1}}))
+	require.NoError(t, d.Save(raft.Ready{
+		Snapshot:  snapshot(1, voters...),
+		Entries:   entries(2, last-1),
+		HardState: pb.HardState{Term: 1, Commit: 1},
+	}))
+
 	config := &raft.Config{
 		ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: d, MaxSizePerMsg: 40, MaxInflightMsgs: 3,
 		MaxCommittedSizePerReady: 1, Logger: raft.DiscardLogger(), RandIntn: func(int) int { return 0 },
@@ -135,8 +143,12 @@ func elect(t testing.TB, voters []uint64, last uint64, change ...func(*raft.Conf
 	}
 	rn, err := raft.NewRawNode(config)
 	require.NoError(t, err)
+
 	n := &node{RawNode: rn, Story: d.Story, disk: d}
-	n.Tell(lang.Text{EN: "node 1 of %v campaigns; entry 1 is applied, and its empty entry will be %d", ZH: "投票者是%v，節點1發起選舉；它已經套用到條目1，當選後追加的空條目將是條目%d"}, voters, last)
+	n.Tell(lang.Text{
+		EN: "node 1 of %v campaigns; entry 1 is applied, and its empty entry will be %d",
+		ZH: "投票者是%v，節點1發起選舉；它已經套用到條目1，當選後追加的空條目將是條目%d",
+	}, voters, last)
 	require.NoError(t, n.Campaign())
 	if len(voters) > 1 {
 		n.handleReady()
@@ -170,7 +182,9 @@ func (n *node) receive(what explain.Words, m pb.Message) (sent [][]uint64) {
 	n.T.Helper()
 	m.To, m.Term = 1, 2
 	n.Tell("%s", explain.Phrase(what))
-	n.Run(lang.Text{EN: "the leader handles it", ZH: "Leader處理這個訊息"}, func(string) string { return ruleWindow }, func() {
+
+	brokenRule := func(string) string { return ruleWindow }
+	n.Run(lang.Text{EN: "the leader handles it", ZH: "Leader處理這個訊息"}, brokenRule, func() {
 		require.NoError(n.T, n.Step(m))
 		sent = n.handleReady()
 	})
@@ -180,13 +194,15 @@ func (n *node) receive(what explain.Words, m pb.Message) (sent [][]uint64) {
 // acknowledge has a node acknowledge the entries up to index. It returns the same as receive.
 func (n *node) acknowledge(from, index uint64) (sent [][]uint64) {
 	n.T.Helper()
-	return n.receive(explain.Sprintf(lang.Text{EN: "node %d acknowledges the entries up to %d", ZH: "節點%d確認到條目%d"}, from, index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
+	what := lang.Text{EN: "node %d acknowledges the entries up to %d", ZH: "節點%d確認到條目%d"}
+	return n.receive(explain.Sprintf(what, from, index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
 }
 
 // answerHeartbeat has node 2 respond to a heartbeat. It returns the same as receive.
 func (n *node) answerHeartbeat() (sent [][]uint64) {
 	n.T.Helper()
-	return n.receive(lang.Text{EN: "node 2 answers a heartbeat", ZH: "節點2回應了心跳"}, pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
+	what := lang.Text{EN: "node 2 answers a heartbeat", ZH: "節點2回應了心跳"}
+	return n.receive(what, pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
 }
 
 // probing returns the leader of three nodes, with a log up to last. It has sent node 2 a probe with the
@@ -194,8 +210,13 @@ func (n *node) answerHeartbeat() (sent [][]uint64) {
 func probing(t testing.TB, last uint64, window int) *node {
 	t.Helper()
 	n := elect(t, []uint64{1, 2, 3}, last, func(c *raft.Config) { c.MaxInflightMsgs = window })
-	n.Tell(lang.Text{EN: "a message holds 2 entries of 10 bytes, and the window %d messages", ZH: "每個條目有10位元組資料，每個訊息最多帶2個條目，視窗是%d個訊息"}, window)
-	sent := n.receive(lang.Text{EN: "node 2 refuses the first probe: its log ends at 1", ZH: "節點2拒絕了第一則探測訊息，因為它的日誌只到條目1"}, pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
+	n.Tell(lang.Text{
+		EN: "a message holds 2 entries of 10 bytes, and the window %d messages",
+		ZH: "每個條目有10位元組資料，每個訊息最多帶2個條目，視窗是%d個訊息",
+	}, window)
+
+	what := lang.Text{EN: "node 2 refuses the first probe: its log ends at 1", ZH: "節點2拒絕了第一則探測訊息，因為它的日誌只到條目1"}
+	sent := n.receive(what, pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
 	n.expectSent(ruleProbe, "[[2 3]]", sent)
 	n.Tell(lang.Text{EN: "the next probe has the entries 2 and 3", ZH: "Leader再發一則探測訊息，其中是條目2和3"})
 	return n
@@ -221,7 +242,10 @@ func alone(t testing.TB, change ...func(*raft.Config)) *node {
 func (n *node) applyNext() {
 	n.T.Helper()
 	n.handleReady()
-	n.Tell(lang.Text{EN: "committed up to %d, applied up to %d", ZH: "處理完一個Ready，已經提交到條目%d，套用到條目%d"}, n.Status().Commit, n.Status().Applied)
+	n.Tell(lang.Text{
+		EN: "committed up to %d, applied up to %d",
+		ZH: "處理完一個Ready，已經提交到條目%d，套用到條目%d",
+	}, n.Status().Commit, n.Status().Applied)
 }
 
 // change returns an entry that holds a configuration change.
@@ -242,11 +266,14 @@ func (n *node) propose(what explain.Words, list ...pb.Entry) (outcomes []string)
 	first := n.LogStatus().Last + 1
 	n.Tell(lang.Text{EN: "a proposal from index %d on: %s", ZH: "收到提案，索引從%d開始：%s"}, first, explain.Phrase(what))
 	require.NoError(n.T, n.Step(pb.Message{Type: pb.MsgProp, From: 1, Entries: slices.Clone(list)}))
+
 	for i, proposed := range list {
-		if e, _ := n.EntryAt(first + uint64(i)); e.Type == proposed.Type && slices.Equal(e.Data, proposed.Data) {
+		e, _ := n.EntryAt(first + uint64(i))
+		if e.Type == proposed.Type && slices.Equal(e.Data, proposed.Data) {
 			outcomes = append(outcomes, "kept")
 		} else {
-			expect(n, ruleEmpty, lang.Text{EN: "refused entry", ZH: "被拒絕的條目"}, "EntryNormal of 0 bytes", fmt.Sprintf("%v of %d bytes", e.Type, len(e.Data)))
+			expect(n, ruleEmpty, lang.Text{EN: "refused entry", ZH: "被拒絕的條目"},
+				"EntryNormal of 0 bytes", fmt.Sprintf("%v of %d bytes", e.Type, len(e.Data)))
 			outcomes = append(outcomes, "empty")
 		}
 	}

@@ -23,9 +23,11 @@ func (p *planner) expectSend(rule string, early bool, rd raft.Ready, sent ...pb.
 	if early {
 		want = raft.Plan{SendNow: rd.Messages}
 	}
+
 	expect(p, rule, "SendNow", types(want.SendNow), types(plan.SendNow))
 	expect(p, rule, "SendAfterSave", types(want.SendAfterSave), types(plan.SendAfterSave))
-	expect(p, rulePromise, lang.Text{EN: "one of the two is nil", ZH: "SendNow和SendAfterSave中是否有一個為nil"}, true, plan.SendNow == nil || plan.SendAfterSave == nil)
+	expect(p, rulePromise, lang.Text{EN: "SendNow or SendAfterSave is nil", ZH: "SendNow和SendAfterSave中是否有一個為nil"},
+		true, plan.SendNow == nil || plan.SendAfterSave == nil)
 }
 
 // expectApply adds the committed entries 4 to 6 to rd and plans it. It expects the first n of them in ApplyNow,
@@ -40,11 +42,16 @@ func (p *planner) expectApply(rule string, n int, rd raft.Ready) {
 
 func TestANewTermOrVoteMakesEverythingWait(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
-		for _, state := range []pb.HardState{{Term: 3, Commit: 6}, {Term: 3, Vote: 1, Commit: 6}, {Term: 2, Vote: 3, Commit: 6}} {
+		for _, state := range []pb.HardState{
+			{Term: 3, Commit: 6},
+			{Term: 3, Vote: 1, Commit: 6},
+			{Term: 2, Vote: 3, Commit: 6},
+		} {
 			newPlanner(t, role).expectSend(ruleTerm, afterSave, raft.Ready{HardState: state}, pb.MsgHeartbeatResp)
 			newPlanner(t, role).expectApply(ruleTerm, 0, raft.Ready{HardState: state})
 		}
 	}
+
 	p := newPlanner(t, raft.StateFollower)
 	p.expectSend(ruleTerm, now, raft.Ready{}, pb.MsgHeartbeatResp)
 	p.expectSend(ruleTerm, now, raft.Ready{HardState: pb.HardState{Term: 2, Commit: 3}}, pb.MsgHeartbeatResp)
@@ -54,7 +61,8 @@ func TestPromisesWaitForTheSave(t *testing.T) {
 	for _, role := range []raft.StateType{raft.StateFollower, raft.StateCandidate} {
 		for _, promise := range []pb.MessageType{pb.MsgAppResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVoteResp} {
 			p := newPlanner(t, role)
-			p.expectSend(rulePromise, afterSave, raft.Ready{Entries: entries(1, 2)}, pb.MsgHeartbeatResp, promise, pb.MsgProp)
+			rd := raft.Ready{Entries: entries(1, 2)}
+			p.expectSend(rulePromise, afterSave, rd, pb.MsgHeartbeatResp, promise, pb.MsgProp)
 			p.expectSend(rulePromise, now, raft.Ready{Entries: entries(3, 4)}, pb.MsgHeartbeatResp, pb.MsgProp)
 		}
 	}
@@ -63,7 +71,9 @@ func TestPromisesWaitForTheSave(t *testing.T) {
 func TestALeaderSendsWhileItWrites(t *testing.T) {
 	p := newPlanner(t, raft.StateLeader)
 	p.expectSend(ruleLeader, now, raft.Ready{Entries: entries(1, 2)}, pb.MsgApp, pb.MsgVoteResp)
-	p.expectSend(ruleLeader, afterSave, raft.Ready{SoftState: &raft.SoftState{RaftState: raft.StateFollower}}, pb.MsgAppResp)
+
+	stepDown := raft.Ready{SoftState: &raft.SoftState{RaftState: raft.StateFollower}}
+	p.expectSend(ruleLeader, afterSave, stepDown, pb.MsgAppResp)
 	p.expectSend(ruleLeader, afterSave, raft.Ready{}, pb.MsgAppResp)
 }
 
@@ -82,8 +92,13 @@ func TestAPlanNamesTheLastChange(t *testing.T) {
 	p.Tell(lang.Text{EN: "the entries 2, 4 and 6 change the configuration", ZH: "條目2、4、6是成員變更"})
 	log := entries(1, 6)
 	log[1].Type, log[3].Type, log[5].Type = pb.EntryConfChange, pb.EntryConfChangeV2, pb.EntryConfChange
+
 	for committed, want := range []int{0, 0, 2, 2, 4, 4} {
 		plan := p.Plan(raft.Ready{Entries: log[3:], CommittedEntries: log[:committed]})
-		expect(p, ruleLastChange, explain.Sprintf(lang.Text{EN: "ConfChange for Entries [4 5 6], CommittedEntries %v", ZH: "ConfChange（Entries是[4 5 6]，CommittedEntries是%v）"}, indexes(log[:committed])), want, plan.ConfChange)
+		what := lang.Text{
+			EN: "ConfChange for Entries [4 5 6], CommittedEntries %v",
+			ZH: "ConfChange（Entries是[4 5 6]，CommittedEntries是%v）",
+		}
+		expect(p, ruleLastChange, explain.Sprintf(what, indexes(log[:committed])), want, plan.ConfChange)
 	}
 }

@@ -22,7 +22,7 @@ type recorder struct {
 	*explain.Story
 	storage *raft.MemoryStorage
 	calls   []string
-	failing int // which call fails, counting from 1, or 0 if none does
+	failing int // the number of the call that fails, counting from 1, or 0 if none does
 }
 
 func newRecorder(t *testing.T, failing int) *recorder {
@@ -39,8 +39,11 @@ func (r *recorder) Save(st pb.HardState, list []pb.Entry) error {
 
 // record notes a call to the log, and checks that the in-memory storage has not been updated before it.
 func (r *recorder) record(call string) error {
-	expect(r, ruleDiskFirst, explain.Sprintf(lang.Text{EN: "last index of storage during %s", ZH: "執行%s時，storage的最後一個索引"}, call), 0, r.lastIndex())
-	if r.calls = append(r.calls, call); len(r.calls) == r.failing {
+	what := lang.Text{EN: "last index of storage during %s", ZH: "執行%s時，storage的最後一個索引"}
+	expect(r, ruleDiskFirst, explain.Sprintf(what, call), 0, r.lastIndex())
+
+	r.calls = append(r.calls, call)
+	if len(r.calls) == r.failing {
 		r.Tell(lang.Text{EN: "%s fails", ZH: "%s失敗"}, call)
 		return errDisk
 	}
@@ -61,7 +64,11 @@ func (r *recorder) saveReady(rd raft.Ready) error {
 }
 
 // withSnapshot is a Ready that has a snapshot, entries and a HardState to save.
-var withSnapshot = raft.Ready{Snapshot: snapshot(5), Entries: entries(6, 7), HardState: pb.HardState{Term: 2, Commit: 6}}
+var withSnapshot = raft.Ready{
+	Snapshot:  snapshot(5),
+	Entries:   entries(6, 7),
+	HardState: pb.HardState{Term: 2, Commit: 6},
+}
 
 func TestAReadyIsSavedInOrder(t *testing.T) {
 	for _, row := range []struct {
@@ -75,7 +82,7 @@ func TestAReadyIsSavedInOrder(t *testing.T) {
 	} {
 		r := newRecorder(t, 0)
 		expect(r, ruleError, lang.Text{EN: "error", ZH: "傳回的錯誤"}, nil, r.saveReady(row.rd))
-		expect(r, ruleOrder, lang.Text{EN: "calls of log", ZH: "對log的呼叫"}, row.calls, r.calls)
+		expect(r, ruleOrder, lang.Text{EN: "calls to log", ZH: "對log的呼叫"}, row.calls, r.calls)
 		expect(r, ruleDiskFirst, lang.Text{EN: "last index of storage", ZH: "storage的最後一個索引"}, row.last, r.lastIndex())
 	}
 }
@@ -83,12 +90,19 @@ func TestAReadyIsSavedInOrder(t *testing.T) {
 func TestAnErrorEndsTheSave(t *testing.T) {
 	for failing := 1; failing <= 2; failing++ {
 		r := newRecorder(t, failing)
-		expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"}, true, errors.Is(r.saveReady(withSnapshot), errDisk))
-		expect(r, ruleError, lang.Text{EN: "number of calls of log", ZH: "呼叫log的次數"}, failing, len(r.calls))
+		expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"},
+			true, errors.Is(r.saveReady(withSnapshot), errDisk))
+		expect(r, ruleError, lang.Text{EN: "number of calls to log", ZH: "呼叫log的次數"}, failing, len(r.calls))
 		expect(r, ruleError, lang.Text{EN: "last index of storage", ZH: "storage的最後一個索引"}, 0, r.lastIndex())
 	}
+
 	r, newer := newRecorder(t, 0), raft.NewMemoryStorage()
 	require.NoError(t, newer.ApplySnapshot(snapshot(9)))
-	r.Tell(lang.Text{EN: "storage has a snapshot up to 9, and refuses one up to 5", ZH: "storage中的快照已經涵蓋到條目9，再存入只涵蓋到條目5的快照就會出錯"})
-	expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"}, true, errors.Is(raft.SaveReady(withSnapshot, r, newer), raft.ErrSnapOutOfDate))
+	r.Tell(lang.Text{
+		EN: "storage has a snapshot up to 9, and refuses one up to 5",
+		ZH: "storage中的快照已經涵蓋到條目9，再存入只涵蓋到條目5的快照就會出錯",
+	})
+	err := raft.SaveReady(withSnapshot, r, newer)
+	expect(r, ruleError, lang.Text{EN: "the error is returned", ZH: "是否傳回了這個錯誤"},
+		true, errors.Is(err, raft.ErrSnapOutOfDate))
 }

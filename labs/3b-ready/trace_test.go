@@ -29,9 +29,11 @@ func TestTrace(t *testing.T) {
 	n.acknowledge(2, 3)
 	n.Tell("-- B --")
 	answers = append(answers, n.Status().Progress[2].Next)
+
 	match := uint64(5 + 2*rnd.IntN(window))
 	answers = append(answers, len(n.acknowledge(2, match)))
 	n.Tell("-- C --")
+
 	n.acknowledge(2, match+uint64(2+2*rnd.IntN(window)))
 	n.Tell(lang.Text{EN: "node 2 is reported as unreachable", ZH: "上層程式報告節點2連不上"})
 	n.ReportUnreachable(2)
@@ -40,9 +42,14 @@ func TestTrace(t *testing.T) {
 	answers = append(answers, n.Status().Progress[2].Next)
 
 	single, kept := alone(silent), uint64(0)
-	single.Tell(lang.Text{EN: "its application declines each change when it applies it, so node 1 stays the only voter", ZH: "上層程式套用到成員變更的條目時，不會真的修改成員，所以節點1始終是唯一的投票者"})
+	single.Tell(lang.Text{
+		EN: "its application declines each change when it applies it, so node 1 stays the only voter",
+		ZH: "上層程式套用到成員變更的條目時，不會真的修改成員，所以節點1始終是唯一的投票者",
+	})
+
 	for id := uint64(2); id <= 8; id++ {
-		if single.propose(explain.Sprintf(lang.Text{EN: "add node %d", ZH: "加入節點%d"}, id), single.add(id))[0] == "kept" {
+		what := explain.Sprintf(lang.Text{EN: "add node %d", ZH: "加入節點%d"}, id)
+		if single.propose(what, single.add(id))[0] == "kept" {
 			kept = single.LogStatus().Last
 		}
 		if rnd.IntN(3) > 0 {
@@ -50,5 +57,8 @@ func TestTrace(t *testing.T) {
 		}
 	}
 	single.Tell("-- E --")
-	explain.Ask(t, strings.Join([]string{p.Text(), n.Text(), single.Text()}, explain.Phrase(lang.Text{EN: "\n\nanother cluster:\n", ZH: "\n\n另一個叢集：\n"})), append(answers, kept)...)
+
+	separator := explain.Phrase(lang.Text{EN: "\n\nanother cluster:\n", ZH: "\n\n另一個叢集：\n"})
+	text := strings.Join([]string{p.Text(), n.Text(), single.Text()}, separator)
+	explain.Ask(t, text, append(answers, kept)...)
 }

@@ -36,7 +36,8 @@ func TestChangesAreApplied(t *testing.T) {
 	} {
 		returned := n.change(c.transition, c.changes)
 		expect(n, ruleChange, lang.Text{EN: "configuration", ZH: "組態"}, c.want, n.Status().Config)
-		expect(n, ruleChange, lang.Text{EN: "returned ConfState", ZH: "傳回的ConfState"}, n.Status().Config.ConfState(), *returned)
+		expect(n, ruleChange, lang.Text{EN: "returned ConfState", ZH: "傳回的ConfState"},
+			n.Status().Config.ConfState(), *returned)
 	}
 }
 
@@ -45,11 +46,13 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 	// Make a valid change before deferring the recover. If the function has not been written yet, its panic
 	// then fails the test here instead of being caught.
 	n.change(pb.ConfChangeTransitionAuto, "v4")
+
 	defer func() {
 		text := fmt.Sprint(recover())
 		n.Tell(lang.Text{EN: "it panics with: %s", ZH: "panic的內容：%s"}, text)
 		for _, part := range []string{"cannot apply", "there is no joint configuration to leave"} {
-			expect(n, ruleImpossible, explain.Sprintf(lang.Text{EN: "the message contains %q", ZH: "內容是否包含%q"}, part), true, strings.Contains(text, part))
+			what := explain.Sprintf(lang.Text{EN: "the message contains %q", ZH: "內容是否包含%q"}, part)
+			expect(n, ruleImpossible, what, true, strings.Contains(text, part))
 		}
 	}()
 	n.change(pb.ConfChangeTransitionAuto, "")
@@ -58,7 +61,8 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 func TestOnlyALeaderAdjusts(t *testing.T) {
 	n := lead(t, three)
 	n.change(pb.ConfChangeTransitionAuto, "r1")
-	expect(n, ruleAdjust, lang.Text{EN: "role, with StepDownOnRemoval", ZH: "角色（已啟用StepDownOnRemoval）"}, raft.StateFollower, n.Status().RaftState)
+	expect(n, ruleAdjust, lang.Text{EN: "role, with StepDownOnRemoval", ZH: "角色（已啟用StepDownOnRemoval）"},
+		raft.StateFollower, n.Status().RaftState)
 
 	n = start(t, three)
 	n.follow()
@@ -84,25 +88,29 @@ func TestTheLeaderLeavesOnce(t *testing.T) {
 	n := lead(t, joint)
 	n.propose(5)
 	n.apply()
-	expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 5, n.lastIndex())
+	expect(n, ruleLeave, labelLastIndex, 5, n.lastIndex())
+
 	n.apply()
-	expect(n, ruleLeave, lang.Text{EN: "indexes of the empty changes that it has sent", ZH: "已發出的空變更的索引"}, "[6]", n.leavesSent())
+	expect(n, ruleLeave, lang.Text{EN: "indexes of the empty changes that it has sent", ZH: "已發出的空變更的索引"},
+		"[6]", n.leavesSent())
 	expect(n, ruleLeave, lang.Text{EN: "still joint", ZH: "是否仍處於聯合組態"}, true, n.Status().Config.Joint())
+
 	n.commit(5)
 	n.apply() // This finishes the Ready that wrote the change.
 	n.commit(6)
 	n.apply()
-	expect(n, ruleOnce, lang.Text{EN: "last index", ZH: "最後索引"}, 6, n.lastIndex())
+	expect(n, ruleOnce, labelLastIndex, 6, n.lastIndex())
 }
 
 func TestWhoLeavesAJointConfiguration(t *testing.T) {
 	n := start(t, joint)
 	n.apply()
-	expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 3, n.lastIndex())
+	expect(n, ruleLeave, labelLastIndex, 3, n.lastIndex())
+
 	n.follow()
 	n.elect()
 	n.apply() // The applied index now equals pendingConfIndex.
-	expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 5, n.lastIndex())
+	expect(n, ruleLeave, labelLastIndex, 5, n.lastIndex())
 
 	explicit := joint
 	explicit.AutoLeave = false
@@ -110,6 +118,6 @@ func TestWhoLeavesAJointConfiguration(t *testing.T) {
 		n = lead(t, members)
 		n.apply()
 		n.apply()
-		expect(n, ruleLeave, lang.Text{EN: "last index", ZH: "最後索引"}, 4, n.lastIndex())
+		expect(n, ruleLeave, labelLastIndex, 4, n.lastIndex())
 	}
 }

@@ -16,6 +16,7 @@ func TestReadsInClusters(t *testing.T) {
 	seeds.Each(12, 8, func(seed uint64, tried int) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.1.5")
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestAReadWaitsForItsOwnRound(t)
 }

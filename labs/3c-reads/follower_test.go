@@ -18,6 +18,7 @@ func TestAFollowerAsksItsLeader(t *testing.T) {
 	n.Tell(lang.Text{EN: "read c arrives with From 1, and read d with From 3", ZH: "讀請求c（From是1）和d（From是3）到達"})
 	n.receive(request(1, "c"))
 	n.receive(request(3, "d"))
+
 	var forwarded []string
 	for _, m := range n.sent {
 		if m.Type == pb.MsgReadIndex && len(m.Entries) == 1 {
@@ -31,7 +32,11 @@ func TestAFollowerAsksItsLeader(t *testing.T) {
 func TestAFollowerReportsTheAnswers(t *testing.T) {
 	n := start(t, three)
 	n.follow()
-	n.Tell(lang.Text{EN: "before the next Ready, the leader answers a with index 2 and b with index 9", ZH: "下一個Ready之前，收到Leader的兩個回應：a的索引是2，b的索引是9"})
+	n.Tell(lang.Text{
+		EN: "before the next Ready, the leader answers a with index 2 and b with index 9",
+		ZH: "下一個Ready之前，收到Leader的兩個回應：a的索引是2，b的索引是9",
+	})
+
 	m := pb.Message{Type: pb.MsgReadIndexResp, From: 2, To: 1, Term: 1, Index: 2, Entries: request(1, "a").Entries}
 	require.NoError(t, n.Step(m))
 	m.Index, m.Entries = 9, request(1, "b").Entries

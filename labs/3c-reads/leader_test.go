@@ -16,6 +16,7 @@ func TestANewLeaderWaitsForItsCommit(t *testing.T) {
 	n.expectRounds(ruleCommit)
 	n.commit(4)
 	n.expectAnswered(ruleCommit)
+
 	n.tick(1)
 	n.ack(3, 2)
 	n.expectAnswered(ruleCommit, "a@4", "b@4")
@@ -25,9 +26,11 @@ func TestAReadWaitsForItsOwnRound(t *testing.T) {
 	n := lead(t, five)
 	n.read("a")
 	n.read("b")
+
 	n.propose(5)
 	n.commit(5)
 	n.read("c")
+
 	n.ack(1, 2)
 	n.expectAnswered(ruleRound)
 	n.ack(1, 3, 4, 5)
@@ -43,10 +46,12 @@ func TestWhichAnswersCount(t *testing.T) {
 	n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: 3, Term: 2})
 	n.ack(1, 2, 2, 6)
 	n.expectAnswered(ruleQuorum)
+
 	n.ack(9, 3) // Round 9 has not started, so this counts as round 1.
 	n.read("b")
 	n.ack(2, 2)
 	n.expectAnswered(ruleQuorum, "a@4")
+
 	n.ack(1, 2)
 	n.ack(2, 4)
 	n.expectAnswered(ruleQuorum, "a@4", "b@4")
@@ -64,11 +69,15 @@ func TestWhichAnswersCount(t *testing.T) {
 func TestALeaseBeginsWithItsRound(t *testing.T) {
 	for _, rounds := range [][]int{{2}, {2, 4}, {3, 3, 1}} {
 		n := lead(t, three, withLease)
-		n.Tell(lang.Text{EN: "leaseTicks is 15; round n begins at tick n; with a lease, reads do not wait", ZH: "leaseTicks是15；第n輪在第n個tick發起；租約有效時，讀請求立即得到結果"})
+		n.Tell(lang.Text{
+			EN: "leaseTicks is 15; round n begins at tick n; with a lease, reads do not wait",
+			ZH: "leaseTicks是15；第n輪在第n個tick發起；租約有效時，讀請求立即得到結果",
+		})
 		n.tick(5)
 		for _, round := range rounds {
 			n.ack(uint64(round), 2)
 		}
+
 		lastTick := slices.Max(rounds) + 14 // Round r began at tick r, and a lease lasts 15 ticks.
 		n.tick(lastTick - 5)
 		n.read("a")

@@ -16,6 +16,9 @@ import (
 // expect fails the test with an explanation unless want and got print the same.
 var expect = explain.Expect
 
+// labelLastIndex says which value a failed call to expect was checking.
+var labelLastIndex = lang.Text{EN: "last index", ZH: "最後索引"}
+
 // These are the configurations that a node can start with.
 var (
 	three = pb.ConfState{Voters: []uint64{1, 2, 3}}
@@ -38,9 +41,11 @@ type node struct {
 // start returns a follower in term 1. Its log ends at index 3, is committed up to 2, and is applied up to 1.
 func start(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *node {
 	n := &node{Story: explain.Begin(t), disk: raft.NewMemoryStorage()}
-	require.NoError(t, n.disk.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: members}}))
+	snapshot := pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: members}}
+	require.NoError(t, n.disk.ApplySnapshot(snapshot))
 	require.NoError(t, n.disk.Append([]pb.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}))
 	require.NoError(t, n.disk.SetHardState(pb.HardState{Term: 1, Commit: 2}))
+
 	c := &raft.Config{
 		ID: 1, ElectionTick: 21, HeartbeatTick: 1, Storage: n.disk, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 64,
 		StepDownOnRemoval: true, Logger: raft.DiscardLogger(), RandIntn: func(int) int { return 0 },
@@ -48,10 +53,14 @@ func start(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *n
 	for _, option := range options {
 		option(c)
 	}
+
 	var err error
 	n.RawNode, err = raft.NewRawNode(c)
 	require.NoError(t, err)
-	n.Tell(lang.Text{EN: "node 1 starts in term 1, with last index 3, commit index 2 and %s", ZH: "節點1啟動：任期1，最後索引3，提交索引2，%s"}, n.Status().Config)
+	n.Tell(lang.Text{
+		EN: "node 1 starts in term 1, with last index 3, commit index 2 and %s",
+		ZH: "節點1啟動：任期1，最後索引3，提交索引2，%s",
+	}, n.Status().Config)
 	n.settle()
 	return n
 }
@@ -78,6 +87,7 @@ func (n *node) settle() {
 		require.NoError(n.T, n.disk.Save(rd))
 		n.unapplied = &rd
 	}
+
 	for _, s := range rd.ReadStates {
 		n.answered = append(n.answered, fmt.Sprintf("%s@%d", s.RequestCtx, s.Index))
 	}
@@ -172,13 +182,17 @@ func (n *node) read(name string) {
 func (n *node) ack(round uint64, from ...uint64) {
 	for _, id := range from {
 		n.Tell(lang.Text{EN: "node %d answers round %d", ZH: "節點%d回應第%d輪心跳"}, id, round)
-		n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: id, Term: 2, Context: binary.BigEndian.AppendUint64(nil, round)})
+		context := binary.BigEndian.AppendUint64(nil, round)
+		n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: id, Term: 2, Context: context})
 	}
 }
 
 // tick advances the node's clock. If leases are enabled or reads are waiting, each tick starts a new round.
 func (n *node) tick(ticks int) {
-	n.Tell(lang.Text{EN: "ticks that pass (with a lease or a waiting read, each begins a round): %d", ZH: "經過%d個tick（啟用了租約或有讀請求在等待時，每個tick都發起新的一輪）"}, ticks)
+	n.Tell(lang.Text{
+		EN: "ticks that pass (with a lease or a waiting read, each begins a round): %d",
+		ZH: "經過%d個tick（啟用了租約或有讀請求在等待時，每個tick都發起新的一輪）",
+	}, ticks)
 	for range ticks {
 		n.Tick()
 	}
@@ -194,5 +208,6 @@ func (n *node) expectAnswered(rule string, want ...string) {
 // expectRounds checks the rounds of all heartbeats that have been sent to node 2 so far.
 func (n *node) expectRounds(rule string, want ...uint64) {
 	n.T.Helper()
-	expect(n, rule, lang.Text{EN: "rounds of the heartbeats so far (0: none)", ZH: "已發出的心跳的輪次（0表示不帶輪次）"}, want, n.rounds)
+	expect(n, rule, lang.Text{EN: "rounds of the heartbeats so far (0: none)", ZH: "已發出的心跳的輪次（0表示不帶輪次）"},
+		want, n.rounds)
 }

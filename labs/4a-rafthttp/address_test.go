@@ -40,10 +40,15 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 		a, b := start(t, n, me), start(t, n, other)
 		defer b.Stop()
 		defer a.Stop()
+
 		b.Tr.AddPeer(me, []string{urlOf(me)})
 		synctest.Wait()
 		a.Tr.AddPeer(other, urls)
-		a.Tell(lang.Text{EN: "b's URLs are %v, and only %s works. Both streams of a dial the first URL at the same time", ZH: "b的URL是%v，其中只有%s能用。a的兩個stream同時連第一個URL"}, urls, urlOf(other))
+		a.Tell(lang.Text{
+			EN: "b's URLs are %v, and only %s works. Both streams of a dial the first URL at the same time",
+			ZH: "b的URL是%v，其中只有%s能用。a的兩個stream同時連第一個URL",
+		}, urls, urlOf(other))
+
 		time.Sleep(after)
 		synctest.Wait()
 		streams := b.Tr.Channel(me, pb.MsgApp) + ", " + b.Tr.Channel(me, pb.MsgHeartbeat)
@@ -53,18 +58,27 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 
 func TestTheNextAddressIsTried(t *testing.T) {
 	// The list has three URLs so that skipping one for each of the two failed dials does not lead back to the first.
-	expectStreams(t, ruleNext, lang.Text{EN: "streams to a after a second", ZH: "一秒後，b發訊息給a所走的通道"}, time.Second, refusing, urlOf(other), urlOf(other))
-	expectStreams(t, ruleNext, lang.Text{EN: "streams to a at once", ZH: "剛開始時，b發訊息給a所走的通道"}, 0, urlOf(other))
+	what := lang.Text{EN: "streams to a after a second", ZH: "一秒後，b發訊息給a所走的通道"}
+	expectStreams(t, ruleNext, what, time.Second, refusing, urlOf(other), urlOf(other))
+
+	what = lang.Text{EN: "streams to a right from the start", ZH: "剛開始時，b發訊息給a所走的通道"}
+	expectStreams(t, ruleNext, what, 0, urlOf(other))
 }
 
 func TestAStaleFailureChangesNothing(t *testing.T) {
-	expectStreams(t, ruleStale, lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗之後再過半秒，b發訊息給a所走的通道"}, 1500*time.Millisecond, cutOff, urlOf(other))
+	what := lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗之後再過半秒，b發訊息給a所走的通道"}
+	expectStreams(t, ruleStale, what, 1500*time.Millisecond, cutOff, urlOf(other))
+
 	synctest.Test(t, func(t *testing.T) {
 		a := start(t, network(t), me)
 		defer a.Stop()
+
 		a.Tr.AddPeer(other, []string{cutOff})
 		synctest.Wait()
-		a.Tell(lang.Text{EN: "while a dials b, the list of b's URLs becomes empty; then the dial fails", ZH: "a正在連b時，b的URL列表被清空了，隨後這次連線失敗"})
+		a.Tell(lang.Text{
+			EN: "while a dials b, the list of b's URLs becomes empty; then the dial fails",
+			ZH: "a正在連b時，b的URL列表被清空了，隨後這次連線失敗",
+		})
 		a.Tr.UpdatePeer(other, nil)
 		time.Sleep(2 * time.Second)
 		expect(a, ruleStale, lang.Text{EN: "b is reachable", ZH: "是否連上了b"}, false, !a.Tr.ActiveSince(other).IsZero())

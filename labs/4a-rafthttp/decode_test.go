@@ -17,8 +17,9 @@ import (
 // Task 4A.4: decoding msgappv2. In these tests, member b writes raw bytes to the msgapp stream, and the test
 // checks which messages member a passes to raft.
 
-// reads writes each slice of bytes to member a's msgapp stream, and checks that raft receives the messages in want.
-func reads(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {
+// expectDecoded writes each slice of bytes to member a's msgapp stream, and checks that raft receives
+// the messages in want.
+func expectDecoded(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
@@ -36,8 +37,15 @@ func TestTheShortFormIsReadBack(t *testing.T) {
 	second := appends(other, me, 3, 12, 3, 12, newEntries(13, 3, 3)...)
 	empty := appends(other, me, 3, 15, 3, 15)
 	third := appends(other, me, 3, 15, 3, 15, newEntries(16, 3, 1)...)
-	reads(t, ruleRebuilt, [][]byte{wholeForm(first), shortForm(second.Commit, second.Entries...), shortForm(empty.Commit, empty.Entries...), {0}, shortForm(third.Commit, third.Entries...)},
-		[]pb.Message{first, second, empty, third})
+
+	stream := [][]byte{
+		wholeForm(first),
+		shortForm(second.Commit, second.Entries...),
+		shortForm(empty.Commit, empty.Entries...),
+		{0}, // a link heartbeat
+		shortForm(third.Commit, third.Entries...),
+	}
+	expectDecoded(t, ruleRebuilt, stream, []pb.Message{first, second, empty, third})
 }
 
 func TestAMessageMayComeInPieces(t *testing.T) {
@@ -47,11 +55,12 @@ func TestAMessageMayComeInPieces(t *testing.T) {
 	for _, b := range append(wholeForm(first), shortForm(second.Commit, second.Entries...)...) {
 		pieces = append(pieces, []byte{b})
 	}
-	reads(t, ruleRebuilt, pieces, []pb.Message{first, second})
+	expectDecoded(t, ruleRebuilt, pieces, []pb.Message{first, second})
 }
 
 func TestAWrongLengthCostsNoMemory(t *testing.T) {
-	const most, entryWeight = rafthttp.MaxMessageBytes, 64
+	const limit, entryWeight = rafthttp.MaxMessageBytes, 64
+	// firstOfTwo announces two entries, and contains the first one, which is two bytes long.
 	firstOfTwo := slices.Concat(word(2), word(2), []byte{8, 0})
 	for _, c := range []struct {
 		what          lang.Text
@@ -61,15 +70,38 @@ func TestAWrongLengthCostsNoMemory(t *testing.T) {
 		// The smaller count comes first because a decoder that trusts the larger one panics.
 		{what: lang.Text{EN: "a million entries", ZH: "一百萬個條目"}, bytes: word(1_000_000)},
 		{what: lang.Text{EN: "2^60 entries", ZH: "2^60個條目"}, bytes: word(1 << 60)},
-		{what: lang.Text{EN: "two entries that are exactly at the limit", ZH: "兩個條目，算上entryWeight恰好達到上限"}, bytes: slices.Concat(firstOfTwo, word(most-2-2*entryWeight))},
-		{lang.Text{EN: "two entries that are one byte above the limit, with entryWeight", ZH: "兩個條目，算上entryWeight比上限多一個位元組"}, slices.Concat(firstOfTwo, word(most-1-2*entryWeight)), true, true},
-		{lang.Text{EN: "an entry of 2^62 bytes", ZH: "一個長度為2^62位元組的條目"}, slices.Concat(word(1), word(1<<62)), true, true},
-		{lang.Text{EN: "lengths whose sum wraps around", ZH: "兩個條目，長度相加會溢位"}, slices.Concat(firstOfTwo, word(1<<64-40)), true, true},
-		{lang.Text{EN: "an entry that is not valid protobuf", ZH: "一個條目，但內容不是合法的protobuf編碼"}, slices.Concat(word(1), word(2), []byte{0xff, 0xff}), true, false},
+		{
+			what:  lang.Text{EN: "two entries that are exactly at the limit", ZH: "兩個條目，算上entryWeight恰好達到上限"},
+			bytes: slices.Concat(firstOfTwo, word(limit-2-2*entryWeight)),
+		},
+		{
+			what: lang.Text{
+				EN: "two entries that are one byte above the limit, with entryWeight",
+				ZH: "兩個條目，算上entryWeight比上限多一個位元組",
+			},
+			bytes: slices.Concat(firstOfTwo, word(limit-1-2*entryWeight)),
+			ends:  true, tooLong: true,
+		},
+		{
+			what:  lang.Text{EN: "an entry of 2^62 bytes", ZH: "一個長度為2^62位元組的條目"},
+			bytes: slices.Concat(word(1), word(1<<62)),
+			ends:  true, tooLong: true,
+		},
+		{
+			what:  lang.Text{EN: "lengths whose sum wraps around", ZH: "兩個條目，長度相加會溢位"},
+			bytes: slices.Concat(firstOfTwo, word(1<<64-40)),
+			ends:  true, tooLong: true,
+		},
+		{
+			what:  lang.Text{EN: "an entry that is not valid protobuf", ZH: "一個條目，但內容不是合法的protobuf編碼"},
+			bytes: slices.Concat(word(1), word(2), []byte{0xff, 0xff}),
+			ends:  true,
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := startPair(t)
 			defer stopPair(a, b)
+
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			bytes := append([]byte{1}, c.bytes...)
@@ -77,15 +109,23 @@ func TestAWrongLengthCostsNoMemory(t *testing.T) {
 			a.Tell(lang.Text{EN: "b announces %s: %x", ZH: "b聲稱有%s：%x"}, explain.Phrase(c.what), bytes)
 			got := a.Received()
 			runtime.ReadMemStats(&after)
-			expect(a, ruleLength, lang.Text{EN: "raft gets", ZH: "raft收到的訊息"}, fmt.Sprint([]pb.Message(nil)), fmt.Sprint(got))
-			expect(a, ruleLength, lang.Text{EN: "less than 4 MiB were allocated", ZH: "分配的記憶體是否少於4 MiB"}, true, after.TotalAlloc-before.TotalAlloc < 4<<20)
+
+			expect(a, ruleLength, lang.Text{EN: "raft gets", ZH: "raft收到的訊息"},
+				fmt.Sprint([]pb.Message(nil)), fmt.Sprint(got))
+			expect(a, ruleLength, lang.Text{EN: "less than 4 MiB were allocated", ZH: "分配的記憶體是否少於4 MiB"},
+				true, after.TotalAlloc-before.TotalAlloc < 4<<20)
+
 			err := a.StreamError()
 			if c.ends {
-				expect(a, ruleLength, lang.Text{EN: "the decoder returns an error at once", ZH: "解碼器是否立即傳回了錯誤"}, true, err != nil)
+				expect(a, ruleLength, lang.Text{EN: "the decoder returns an error immediately", ZH: "解碼器是否立即傳回了錯誤"},
+					true, err != nil)
 			}
 			if c.tooLong {
 				a.Tell(lang.Text{EN: "the error is %q", ZH: "錯誤是%q"}, err)
-				expect(a, ruleLength, lang.Text{EN: `it contains "append of more than"`, ZH: "錯誤是否包含「append of more than」"}, true, strings.Contains(err.Error(), "append of more than"))
+				expect(a, ruleLength, lang.Text{
+					EN: `it contains "append of more than"`,
+					ZH: "錯誤是否包含「append of more than」",
+				}, true, strings.Contains(err.Error(), "append of more than"))
 			}
 		})
 	}

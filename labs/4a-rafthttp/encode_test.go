@@ -14,19 +14,25 @@ import (
 
 // Task 4A.3: encoding msgappv2. In these tests, member b reads the bytes that member a writes to the msgapp stream.
 
-// writes has member a send the messages one at a time, and checks that each is encoded as in want.
-func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
+// expectEncoded has member a send the messages one at a time, and checks that each is encoded as in want.
+func expectEncoded(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
+
 		for i, m := range messages {
 			a.Tr.Send([]pb.Message{m})
-			a.Tell(lang.Text{EN: "a sends %d entries of term %d, after entry %d of term %d", ZH: "a發出MsgApp：任期是%[2]d，前一個條目是%[3]d/t%[4]d，帶著%[1]d個條目"}, len(m.Entries), m.Term, m.Index, m.LogTerm)
-			expect(a, rule, lang.Text{EN: "first byte (01: short form, 02: long form)", ZH: "第一個位元組（01是短格式，02是長格式）"}, hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
-			expect(a, rule, lang.Text{EN: "the other bytes", ZH: "其餘的位元組"}, hex.EncodeToString(want[i][1:]), hex.EncodeToString(read(t, stream, len(want[i])-1)))
+			a.Tell(lang.Text{
+				EN: "a sends %d entries of term %d, after entry %d of term %d",
+				ZH: "a發出MsgApp：任期是%[2]d，前一個條目是%[3]d/t%[4]d，帶著%[1]d個條目",
+			}, len(m.Entries), m.Term, m.Index, m.LogTerm)
+			expect(a, rule, lang.Text{EN: "first byte (01: short form, 02: long form)", ZH: "第一個位元組（01是短格式，02是長格式）"},
+				hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
+			expect(a, rule, lang.Text{EN: "the other bytes", ZH: "其餘的位元組"},
+				hex.EncodeToString(want[i][1:]), hex.EncodeToString(read(t, stream, len(want[i])-1)))
 		}
 	})
 }
@@ -35,7 +41,13 @@ func TestConsecutiveAppendsAreShort(t *testing.T) {
 	first := appends(me, other, 3, 10, 2, 9, newEntries(11, 3, 2)...)
 	second := appends(me, other, 3, 12, 3, 12, newEntries(13, 3, 3)...)
 	empty := appends(me, other, 3, 15, 3, 15)
-	writes(t, ruleShort, []pb.Message{first, second, empty}, [][]byte{wholeForm(first), shortForm(second.Commit, second.Entries...), shortForm(empty.Commit, empty.Entries...)})
+
+	want := [][]byte{
+		wholeForm(first),
+		shortForm(second.Commit, second.Entries...),
+		shortForm(empty.Commit, empty.Entries...),
+	}
+	expectEncoded(t, ruleShort, []pb.Message{first, second, empty}, want)
 }
 
 func TestOtherAppendsAreWhole(t *testing.T) {
@@ -46,8 +58,14 @@ func TestOtherAppendsAreWhole(t *testing.T) {
 	newTerm := appends(me, other, 4, 21, 3, 9, newEntries(22, 4, 1)...)
 	next := appends(me, other, 4, 22, 4, 22, newEntries(23, 4, 1)...)
 	bothTerms := appends(me, other, 5, 23, 5, 22)
+
 	messages := []pb.Message{first, back, gap, older, newTerm, next, bothTerms}
-	writes(t, ruleBytes, messages, [][]byte{wholeForm(first), wholeForm(back), wholeForm(gap), wholeForm(older), wholeForm(newTerm), shortForm(next.Commit, next.Entries...), wholeForm(bothTerms)})
+	want := [][]byte{
+		wholeForm(first), wholeForm(back), wholeForm(gap), wholeForm(older), wholeForm(newTerm),
+		shortForm(next.Commit, next.Entries...),
+		wholeForm(bothTerms),
+	}
+	expectEncoded(t, ruleBytes, messages, want)
 }
 
 func TestALinkHeartbeatIsOneByte(t *testing.T) {
@@ -56,14 +74,17 @@ func TestALinkHeartbeatIsOneByte(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
+
 		a.Tell(lang.Text{EN: "nothing is sent for five seconds", ZH: "a有五秒沒有訊息要發"})
 		got := make([]byte, 2)
 		_, err := io.ReadFull(stream, got)
 		require.NoError(t, err)
 		expect(a, ruleBytes, lang.Text{EN: "two link heartbeats", ZH: "兩個鏈路心跳的編碼"}, "0000", hex.EncodeToString(got))
+
 		m := appends(me, other, 3, 0, 0, 0, newEntries(1, 3, 1)...)
 		a.Tr.Send([]pb.Message{m})
 		a.Tell(lang.Text{EN: "then an append", ZH: "接著a發出一條MsgApp"})
-		expect(a, ruleBytes, lang.Text{EN: "bytes on the stream", ZH: "stream上的位元組"}, hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
+		expect(a, ruleBytes, lang.Text{EN: "bytes on the stream", ZH: "stream上的位元組"},
+			hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
 	})
 }

@@ -25,7 +25,8 @@ func setHeader(r *http.Request, from, to ids.ID) *http.Request {
 // newEntries returns n entries from the given term, with consecutive indexes that start at first.
 func newEntries(first, term uint64, n int) (list []pb.Entry) {
 	for i := range uint64(n) {
-		list = append(list, pb.Entry{Index: first + i, Term: term, Data: fmt.Appendf(nil, "entry %d of term %d", first+i, term)})
+		data := fmt.Appendf(nil, "entry %d of term %d", first+i, term)
+		list = append(list, pb.Entry{Index: first + i, Term: term, Data: data})
 	}
 	return list
 }

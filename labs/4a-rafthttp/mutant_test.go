@@ -16,23 +16,31 @@ func TestMutant(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
-		for _, m := range []pb.Message{appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 1)...), appends(me, other, 3, 11, 2, 9)} {
+
+		for _, m := range []pb.Message{
+			appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 1)...),
+			appends(me, other, 3, 11, 2, 9),
+		} {
 			a.Tr.Send([]pb.Message{m})
-			expect(a, ruleBytes, "bytes", hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
+			want := wholeForm(m)
+			expect(a, ruleBytes, "bytes", hex.EncodeToString(want), hex.EncodeToString(read(t, stream, len(want))))
 		}
+
 		for last := uint64(11); last <= 12; last++ {
 			m := appends(me, other, 3, last, 3, 9, newEntries(last+1, 3, 1)...)
 			a.Tr.Send([]pb.Message{m})
 			want := shortForm(m.Commit, m.Entries...)
 			expect(a, ruleShort, "bytes", want, read(t, stream, len(want)))
 		}
+
 		for range pipelineHolds + 1 {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
 			synctest.Wait()
 		}
 		unreachable, snapshots := a.Reports()
 		expect(a, ruleReported, "unreachable", 1, unreachable)
-		expect(a, ruleSnap, "snapshots told", 1, len(snapshots))
+		expect(a, ruleSnap, "snapshots reported", 1, len(snapshots))
+
 		close(b.hold)
 		synctest.Wait()
 	})

@@ -38,10 +38,12 @@ type scripted struct {
 func startPair(t testing.TB) (a *member, b *scripted) {
 	n := memnet.New()
 	a = start(t, n, me)
+
 	b = &scripted{t: t, msgapp: make(chan []byte), hold: make(chan struct{})}
 	b.ctx, b.end = context.WithCancel(context.Background())
 	b.client = &http.Client{Transport: &http.Transport{DialContext: n.Host(hostOf(other)).DialContext}}
 	b.server = serve(t, n, other, b)
+
 	a.Tr.AddPeer(other, []string{urlOf(other)})
 	synctest.Wait()
 	return a, b
@@ -98,17 +100,20 @@ func (b *scripted) play(w http.ResponseWriter, r *http.Request, script chan []by
 func (b *scripted) dial(stream string) io.ReadCloser {
 	req, err := http.NewRequest(http.MethodGet, urlOf(me)+"/raft/stream/"+stream+"/"+other.String(), nil)
 	require.NoError(b.t, err)
-	answer, err := b.client.Do(setHeader(req, other, me))
+	response, err := b.client.Do(setHeader(req, other, me))
 	require.NoError(b.t, err)
-	require.Equal(b.t, http.StatusOK, answer.StatusCode)
+	require.Equal(b.t, http.StatusOK, response.StatusCode)
 	synctest.Wait()
-	return answer.Body
+	return response.Body
 }
 
 // appends returns a MsgApp from a leader in the given term. The entry that precedes ents has index prev and
 // term prevTerm.
 func appends(from, to ids.ID, term, prev, prevTerm, commit uint64, ents ...pb.Entry) pb.Message {
-	return pb.Message{Type: pb.MsgApp, From: uint64(from), To: uint64(to), Term: term, LogTerm: prevTerm, Index: prev, Commit: commit, Entries: ents}
+	return pb.Message{
+		Type: pb.MsgApp, From: uint64(from), To: uint64(to), Term: term,
+		LogTerm: prevTerm, Index: prev, Commit: commit, Entries: ents,
+	}
 }
 
 // expect fails the test with an explanation unless want and got print the same.

@@ -19,16 +19,25 @@ func TestADroppedMessageIsReported(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("message") // The test never reads from this stream.
 		defer stream.Close()
+
 		large := make([]byte, 1<<20)
 		sent := 0
 		// The queue holds 256 MiB. These messages share one buffer, so the test needs little memory.
 		for range 3 * 256 {
-			a.Tr.Send([]pb.Message{{Type: pb.MsgProp, From: uint64(me), To: uint64(other), Entries: []pb.Entry{{Data: large}}}})
+			proposal := []pb.Entry{{Data: large}}
+			a.Tr.Send([]pb.Message{{Type: pb.MsgProp, From: uint64(me), To: uint64(other), Entries: proposal}})
 			sent++
 		}
-		a.Tell(lang.Text{EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB", ZH: "b建立了message stream，卻一直不讀；a給它發了%d個1 MiB的提案，佇列放不下"}, sent)
+		a.Tell(lang.Text{
+			EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB",
+			ZH: "b建立了message stream，卻一直不讀；a給它發了%d個1 MiB的提案，佇列放不下",
+		}, sent)
+
 		unreachable, _ := a.Reports()
-		expect(a, ruleReported, lang.Text{EN: "b was reported unreachable more than 256 times, but not for every message", ZH: "報告不可達的次數是否多於256，又少於發出的條數"}, true, unreachable > 256 && unreachable < sent)
+		expect(a, ruleReported, lang.Text{
+			EN: "b was reported unreachable more than 256 times, but not for every message",
+			ZH: "報告不可達的次數是否多於256，又少於發出的條數",
+		}, true, unreachable > 256 && unreachable < sent)
 	})
 }
 
@@ -36,18 +45,26 @@ func TestADroppedSnapshotIsReportedAsFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
 		defer stopPair(a, b)
+
 		for range pipelineHolds {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
 			synctest.Wait()
 		}
-		a.Tell(lang.Text{EN: "b answers no request; a sends %d snapshots without a database, which is what the pipeline holds", ZH: "b不回應任何POST；a發出%d條不帶資料庫的MsgSnap，恰好塞滿pipeline"}, pipelineHolds)
+		a.Tell(lang.Text{
+			EN: "b answers no request; a sends %d snapshots without a database, which is what the pipeline holds",
+			ZH: "b不回應任何POST；a發出%d條不帶資料庫的MsgSnap，恰好塞滿pipeline",
+		}, pipelineHolds)
 		unreachable, snapshots := a.Reports()
-		expect(a, ruleReported, lang.Text{EN: "raft was told", ZH: "raft收到的報告（不可達的次數、快照的結果）"}, "0 unreachable, []", fmt.Sprintf("%d unreachable, %v", unreachable, snapshots))
+		expect(a, ruleReported, lang.Text{EN: "raft was told", ZH: "raft收到的報告（不可達的次數、快照的結果）"},
+			"0 unreachable, []", fmt.Sprintf("%d unreachable, %v", unreachable, snapshots))
+
 		a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
 		a.Tell(lang.Text{EN: "and one more", ZH: "a又發出一條MsgSnap"})
 		unreachable, snapshots = a.Reports()
-		expect(a, ruleReported, lang.Text{EN: "raft was told that b is unreachable", ZH: "報告b不可達的次數"}, 1, unreachable)
-		expect(a, ruleSnap, lang.Text{EN: "raft was told of snapshots", ZH: "報告的快照結果"}, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
+		expect(a, ruleReported, lang.Text{EN: "reports that b is unreachable", ZH: "報告b不可達的次數"}, 1, unreachable)
+		expect(a, ruleSnap, lang.Text{EN: "snapshot outcomes reported to raft", ZH: "報告的快照結果"},
+			[]raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
+
 		close(b.hold)
 		synctest.Wait()
 	})

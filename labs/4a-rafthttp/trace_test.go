@@ -23,28 +23,42 @@ func TestTrace(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
+
 		shorts, bytes, ents, firstShort, lastWhole := 0, 0, 0, 0, 0
-		sent := draw(rnd, 9)
-		var told strings.Builder
-		fmt.Fprintln(&told, explain.Phrase(lang.Text{EN: "The stream is new: both ends remember term 0 and index 0.", ZH: "stream剛剛建立，兩端記住的任期和索引都是0。"}))
+		sent := randomAppends(rnd, 9)
+		var out strings.Builder
+		fmt.Fprintln(&out, explain.Phrase(lang.Text{
+			EN: "The stream is new: both ends remember term 0 and index 0.",
+			ZH: "stream剛剛建立，兩端記住的任期和索引都是0。",
+		}))
+
 		for i, m := range sent {
 			a.Tr.Send([]pb.Message{m})
 			kind := read(t, stream, 1)
 			want := wholeForm(m)
 			if kind[0] == 1 {
 				want = shortForm(m.Commit, m.Entries...)
-				if shorts++; firstShort == 0 {
+				shorts++
+				if firstShort == 0 {
 					firstShort = i + 1
 				}
 			} else {
 				lastWhole = i + 1
 			}
 			require.Equal(t, want[1:], read(t, stream, len(want)-1))
-			bytes, ents = bytes+len(want), ents+len(m.Entries)
-			told.WriteString(explain.Sprintf(lang.Text{EN: "append %d: term %d, after entry %d of term %d, %d entries\n", ZH: "第%d條MsgApp：任期是%d，前一個條目是%d/t%d，帶著%d個條目\n"}, i+1, m.Term, m.Index, m.LogTerm, len(m.Entries)))
+			bytes += len(want)
+			ents += len(m.Entries)
+			out.WriteString(explain.Sprintf(lang.Text{
+				EN: "append %d: term %d, after entry %d of term %d, %d entries\n",
+				ZH: "第%d條MsgApp：任期是%d，前一個條目是%d/t%d，帶著%d個條目\n",
+			}, i+1, m.Term, m.Index, m.LogTerm, len(m.Entries)))
 		}
+
 		last := sent[len(sent)-1]
-		told.WriteString(explain.Sprintf(lang.Text{EN: "all in all %d entries in %d bytes", ZH: "總共%d個條目，%d個位元組"}, ents, bytes))
-		explain.Ask(t, told.String(), shorts, firstShort, lastWhole, last.Index+uint64(len(last.Entries)), last.Term)
+		out.WriteString(explain.Sprintf(lang.Text{
+			EN: "all in all %d entries in %d bytes",
+			ZH: "總共%d個條目，%d個位元組",
+		}, ents, bytes))
+		explain.Ask(t, out.String(), shorts, firstShort, lastWhole, last.Index+uint64(len(last.Entries)), last.Term)
 	})
 }

@@ -22,6 +22,7 @@ func TestTraffic(t *testing.T) {
 	seeds.Each(30, 6, func(seed uint64, _ int) {
 		synctest.Test(t, func(t *testing.T) { play(t, seed) })
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestADroppedMessageIsReported(t)
 	TestADroppedSnapshotIsReportedAsFailed(t)
@@ -38,7 +39,8 @@ func play(t *testing.T, seed uint64) {
 	b.Tr.AddPeer(me, []string{urlOf(me)})
 	a.Tr.AddPeer(other, []string{refusing, urlOf(other)})
 	time.Sleep(time.Second)
-	sent := draw(rnd, 20+rnd.IntN(40))
+
+	sent := randomAppends(rnd, 20+rnd.IntN(40))
 	broken := 0
 	for i, m := range sent {
 		a.Tr.Send([]pb.Message{m})
@@ -54,30 +56,65 @@ func play(t *testing.T, seed uint64) {
 			time.Sleep(5 * time.Second) // Let the streams reconnect before the last messages.
 		}
 	}
+
 	got, next := b.Received(), 0
 	wrong := ""
 	for _, m := range got {
 		at := slices.IndexFunc(sent[next:], func(s pb.Message) bool { return fmt.Sprint(s) == fmt.Sprint(m) })
 		if at < 0 {
-			wrong = explain.Sprintf(lang.Text{EN: "%v, which matches nothing that was sent after message %d", ZH: "收到了%v，但a在第%d條之後沒有發過這樣的訊息"}, m, next)
+			wrong = explain.Sprintf(lang.Text{
+				EN: "%v, which matches nothing that was sent after message %d",
+				ZH: "收到了%v，但a在第%d條之後沒有發過這樣的訊息",
+			}, m, next)
 			break
 		}
 		next += at + 1
 	}
-	given := explain.Sprintf(lang.Text{EN: "%d appends, connections broken %d times, %s", ZH: "a發出%d條MsgApp，其間連線斷開%d次，%s"}, len(sent), broken, seeds.Replay(seed))
-	explain.That(t, wrong == "", explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "what arrives was sent, in that order", ZH: "b收到的每條訊息都是a發過的，順序也相同"}), Got: wrong, Rule: ruleTraffic})
-	explain.That(t, next == len(sent), explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "the last message arrives: streams have come back", ZH: "stream已經恢復，最後一條訊息應該送達"}), Got: explain.Sprintf(lang.Text{EN: "the last that arrived is %d of %d", ZH: "最後送達的是第%d條，一共發了%d條"}, next, len(sent)), Rule: ruleTraffic})
+
+	given := explain.Sprintf(lang.Text{
+		EN: "%d appends, connections broken %d times, %s",
+		ZH: "a發出%d條MsgApp，其間連線斷開%d次，%s",
+	}, len(sent), broken, seeds.Replay(seed))
+	explain.That(t, wrong == "", explain.Case{
+		Given: given,
+		Expected: explain.Phrase(lang.Text{
+			EN: "every message that arrives was sent, and in the same order",
+			ZH: "b收到的每條訊息都是a發過的，順序也相同",
+		}),
+		Got:  wrong,
+		Rule: ruleTraffic,
+	})
+	explain.That(t, next == len(sent), explain.Case{
+		Given: given,
+		Expected: explain.Phrase(lang.Text{
+			EN: "the last message arrives, because the streams have reconnected",
+			ZH: "stream已經恢復，最後一條訊息應該送達",
+		}),
+		Got: explain.Sprintf(lang.Text{
+			EN: "the last message that arrived is number %d of %d",
+			ZH: "最後送達的是第%d條，一共發了%d條",
+		}, next, len(sent)),
+		Rule: ruleTraffic,
+	})
+
 	lost := len(sent) - len(got)
 	unreachable, _ := a.Reports()
-	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "raft is told if anything was lost", ZH: "丟了訊息就要報告給raft"}), Got: explain.Sprintf(lang.Text{EN: "%d lost, told %d times", ZH: "丟了%d條，報告了%d次"}, lost, unreachable), Rule: ruleTraffic})
+	explain.That(t, lost == 0 || unreachable > 0, explain.Case{
+		Given:    given,
+		Expected: explain.Phrase(lang.Text{EN: "raft is told if anything was lost", ZH: "丟了訊息就要報告給raft"}),
+		Got:      explain.Sprintf(lang.Text{EN: "%d messages lost, %d reports", ZH: "丟了%d條，報告了%d次"}, lost, unreachable),
+		Rule:     ruleTraffic,
+	})
 }
 
-// draw returns n random appends like those that a leader sends. Most continue where the previous one ended, but
-// some go back to an earlier index or start a new term. Each has a different commit index, so no two are equal.
-func draw(rnd *rand.Rand, n int) (sent []pb.Message) {
+// randomAppends returns n random appends like those that a leader sends. Most continue where the previous
+// one ended, but some go back to an earlier index or start a new term. Each has a different commit index, so no
+// two are equal.
+func randomAppends(rnd *rand.Rand, n int) (sent []pb.Message) {
 	term := uint64(1 + rnd.IntN(3))
 	terms := slices.Repeat([]uint64{term}, 4+rnd.IntN(20)) // the term of the leader's entry at each index
 	last := len(terms) - 1                                 // the last index that was sent
+
 	for i := range uint64(n) {
 		switch rnd.IntN(6) {
 		case 0:

@@ -31,12 +31,12 @@ func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 		again  [][]pb.Entry
 		want   []pb.Entry
 	}{
-		{"of the last one", [][]pb.Entry{entries(5, 2)}, entries(1, 1, 1, 1, 1, 2)},
-		{"of the last three", [][]pb.Entry{entries(3, 2, 2, 2)}, entries(1, 1, 1, 2, 2, 2)},
-		{"of one, and of all behind it", [][]pb.Entry{entries(3, 2)}, entries(1, 1, 1, 2)},
-		{"of all", [][]pb.Entry{entries(1, 3)}, entries(1, 3)},
-		{"twice", [][]pb.Entry{entries(4, 2, 2), entries(4, 3), entries(2, 4, 4)}, entries(1, 1, 4, 4)},
-		{"and goes on", [][]pb.Entry{entries(2, 2), entries(3, 2, 2)}, entries(1, 1, 2, 2, 2)},
+		{"the last entry", [][]pb.Entry{entries(5, 2)}, entries(1, 1, 1, 1, 1, 2)},
+		{"the last three entries", [][]pb.Entry{entries(3, 2, 2, 2)}, entries(1, 1, 1, 2, 2, 2)},
+		{"one entry and all that follow it", [][]pb.Entry{entries(3, 2)}, entries(1, 1, 1, 2)},
+		{"all entries", [][]pb.Entry{entries(1, 3)}, entries(1, 3)},
+		{"repeatedly", [][]pb.Entry{entries(4, 2, 2), entries(4, 3), entries(2, 4, 4)}, entries(1, 1, 4, 4)},
+		{"and the log then continues", [][]pb.Entry{entries(2, 2), entries(3, 2, 2)}, entries(1, 1, 2, 2, 2)},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			b := begin(t, 1<<16)
@@ -50,13 +50,13 @@ func TestALaterEntryReplacesTheOldOne(t *testing.T) {
 }
 
 // snapshotted returns a closed log that holds the entries 1 to 5, a snapshot at index 3, and then the given entries.
-func snapshotted(t *testing.T, behind ...pb.Entry) *testLog {
+func snapshotted(t *testing.T, later ...pb.Entry) *testLog {
 	b := begin(t, 1<<16)
 	b.save(3, entries(1, 1, 1, 1, 1, 1)...)
 	b.Tell("SaveSnapshot 3/t1")
 	require.NoError(t, b.w.SaveSnapshot(walpb.Snapshot{Index: 3, Term: 1}))
-	if len(behind) > 0 {
-		b.save(3, behind...)
+	if len(later) > 0 {
+		b.save(3, later...)
 	}
 	return b.close()
 }
@@ -74,22 +74,35 @@ func TestAGapIsRefused(t *testing.T) {
 	gap := func(b *testLog, from walpb.Snapshot, index, last int) {
 		t.Helper()
 		_, got, err := b.read(from)
-		expect(b, ruleGap, lang.Text{EN: "is the error ErrSliceOutOfRange", ZH: "錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
+		expect(b, ruleGap, lang.Text{EN: "the error is ErrSliceOutOfRange", ZH: "錯誤是否為ErrSliceOutOfRange"},
+			true, errors.Is(err, wal.ErrSliceOutOfRange))
 		text := fmt.Sprintf("entry %d follows entry %d", index, last)
-		explain.That(t, strings.Contains(err.Error(), text), explain.Case{Given: b.Given(),
-			Expected: explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text), Got: err.Error(), Rule: ruleGap})
+		explain.That(t, strings.Contains(err.Error(), text), explain.Case{
+			Given:    b.Given(),
+			Expected: explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text),
+			Got:      err.Error(),
+			Rule:     ruleGap,
+		})
 		expect(b, ruleGap, lang.Text{EN: "entries", ZH: "讀到的條目"}, "[]", show(got))
+
 		err = b.cfg.Verify(dir, from)
-		expect(b, ruleGap, lang.Text{EN: "is Verify's error ErrSliceOutOfRange", ZH: "Verify傳回的錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
+		expect(b, ruleGap, lang.Text{
+			EN: "Verify's error is ErrSliceOutOfRange",
+			ZH: "Verify傳回的錯誤是否為ErrSliceOutOfRange",
+		}, true, errors.Is(err, wal.ErrSliceOutOfRange))
 	}
+
 	b := begin(t, 1<<16)
 	b.save(0, entries(2, 1)...)
 	gap(b.close(), walpb.Snapshot{}, 2, 0)
+
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1)...)
 	b.save(0, entries(4, 1)...)
 	gap(b.close(), walpb.Snapshot{}, 4, 2)
+
 	gap(snapshotted(t, entries(7, 1)...), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
+
 	// Entry 3/t2 removes the entries 4 and 5, which leaves a gap before entry 6.
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1, 1, 1, 1)...)

@@ -36,7 +36,8 @@ type testLog struct {
 
 // onDisk returns a testLog for the given disk. It does not create any files.
 func onDisk(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *testLog {
-	return &testLog{Story: explain.Begin(t), disk: disk, cfg: wal.Config{Logger: slog.New(slog.DiscardHandler), FS: disk, SegmentBytes: segmentBytes}}
+	cfg := wal.Config{Logger: slog.New(slog.DiscardHandler), FS: disk, SegmentBytes: segmentBytes}
+	return &testLog{Story: explain.Begin(t), disk: disk, cfg: cfg}
 }
 
 // begin creates a log whose segments are full at segmentBytes.
@@ -63,7 +64,8 @@ func (b *testLog) create() {
 func entries(first uint64, terms ...uint64) (list []pb.Entry) {
 	for i, term := range terms {
 		index := first + uint64(i)
-		list = append(list, pb.Entry{Index: index, Term: term, Data: fmt.Appendf(nil, "entry %d of term %d", index, term)})
+		data := fmt.Appendf(nil, "entry %d of term %d", index, term)
+		list = append(list, pb.Entry{Index: index, Term: term, Data: data})
 	}
 	return list
 }
@@ -84,7 +86,10 @@ func show(list []pb.Entry) string {
 
 // showState describes a HardState in the user's language.
 func showState(st pb.HardState) string {
-	return explain.Sprintf(lang.Text{EN: "term %d vote %d commit %d", ZH: "任期%d、投給%d、提交索引%d"}, st.Term, st.Vote, st.Commit)
+	return explain.Sprintf(lang.Text{
+		EN: "term %d vote %d commit %d",
+		ZH: "任期%d、投給%d、提交索引%d",
+	}, st.Term, st.Vote, st.Commit)
 }
 
 // showRepair describes what Repair did in the user's language.
@@ -129,7 +134,9 @@ type record struct {
 
 // end returns the offset just past the record in file, not counting any padding.
 func (r record) end(file []byte) int64 {
-	return r.Offset + 8 + int64(binary.LittleEndian.Uint64(file[r.Offset:])&(1<<56-1))
+	// The record begins with an eight-byte field whose low 56 bits are its length.
+	length := binary.LittleEndian.Uint64(file[r.Offset:]) & (1<<56 - 1)
+	return r.Offset + 8 + int64(length)
 }
 
 func (r record) String() string {
@@ -177,6 +184,7 @@ func (b *testLog) put(content []byte, format explain.Words, args ...any) *testLo
 	other.Story = b.Branch()
 	other.Tell(format, args...)
 	require.NoError(b.T, other.disk.MkdirAll(dir))
+
 	f, err := other.disk.OpenFile(segment, os.O_RDWR|os.O_CREATE, 0o600)
 	require.NoError(b.T, err)
 	_, err = f.WriteAt(content, 0)
@@ -196,7 +204,8 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 	expect(b, rule, lang.Text{EN: "error", ZH: "讀日誌時的錯誤"}, nil, err)
 	expect(b, rule, lang.Text{EN: "entries", ZH: "讀到的條目"}, show(want), show(got))
 	for i := range got {
-		expect(b, rule, explain.Sprintf(lang.Text{EN: "data of entry %s", ZH: "條目%s的資料"}, show(got[i:i+1])), fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
+		what := explain.Sprintf(lang.Text{EN: "data of entry %s", ZH: "條目%s的資料"}, show(got[i:i+1]))
+		expect(b, rule, what, fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
 	}
 	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
 }
@@ -208,6 +217,7 @@ func (b *testLog) expectRepair(rule string, at int64) {
 	expect(b, rule, lang.Text{EN: "error of Repair", ZH: "Repair傳回的錯誤"}, nil, err)
 	expect(b, rule, lang.Text{EN: "cut off", ZH: "是否截斷了日誌"}, true, report.Repaired)
 	expect(b, rule, lang.Text{EN: "cut off at byte", ZH: "截斷的位置"}, at, report.Offset)
+
 	all := b.records()
 	last := all[len(all)-1]
 	expect(b, rule, lang.Text{EN: "the log then ends at byte", ZH: "截斷後日誌末尾的位置"}, at, last.Offset+last.Bytes)
@@ -218,10 +228,16 @@ func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
 	b.T.Helper()
 	report, err := b.cfg.Repair(dir)
 	var damage *wal.DamageError
-	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError", ZH: "Repair拒絕修復，傳回*DamageError"}), Got: showRepair(report), Rule: rule})
+	explain.That(b.T, errors.As(err, &damage), explain.Case{
+		Given:    b.Given(),
+		Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError", ZH: "Repair拒絕修復，傳回*DamageError"}),
+		Got:      showRepair(report),
+		Rule:     rule,
+	})
 	expect(b, rule, lang.Text{EN: "torn", ZH: "是否被當作不完整的記錄"}, false, damage.Torn)
 	expect(b, rule, lang.Text{EN: "damaged at byte", ZH: "壞記錄的位置"}, at, damage.Offset)
-	expect(b, rule, lang.Text{EN: "the file has changed", ZH: "檔案是否被修改"}, false, !bytes.Equal(content, b.content(len(content))))
+	expect(b, rule, lang.Text{EN: "the file has changed", ZH: "檔案是否被修改"},
+		false, !bytes.Equal(content, b.content(len(content))))
 }
 
 // content returns up to n bytes from the start of the segment.

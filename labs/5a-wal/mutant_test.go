@@ -22,7 +22,8 @@ func TestMutant(t *testing.T) {
 	at := (old.Offset + 8 + 511) / 512 * 512
 	content := zeroed(file, at, at+512)
 	b.put(content, "a sector of entry 1/t1 is zero").expectRefusal(ruleFollows, old.Offset, content)
-	b.put(content[:old.end(file)], "a sector of entry 1/t1 is zero, and nothing follows it").expectRepair(ruleSector, old.Offset)
+	what := "a sector of entry 1/t1 is zero, and nothing follows it"
+	b.put(content[:old.end(file)], what).expectRepair(ruleSector, old.Offset)
 
-	expect(b, rulePromise, "entry 8 is missed", true, wal.CheckComplete(7, 7, 8) != nil)
+	expect(b, rulePromise, "entry 8 is reported as missing", true, wal.CheckComplete(7, 7, 8) != nil)
 }

@@ -34,12 +34,14 @@ func TestLogs(t *testing.T) {
 		s.disk.SetBefore(s.before)
 		s.Tell("%s", seeds.Replay(seed))
 		s.create()
+
 		for range 2 + s.rnd.IntN(5) {
 			s.saveUntilPowerCut()
 			s.restart()
 		}
 		s.damage()
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestARecordThatSomethingFollowsIsNotTorn(t)
 	TestARecordThatWasAlteredIsNotTorn(t)
@@ -68,15 +70,16 @@ func apply(log, list []pb.Entry) []pb.Entry {
 	return append(log[:list[0].Index-1:list[0].Index-1], list...)
 }
 
-// draw returns a random HardState and entries to save next. The entries either extend the log or replace some
+// randomSave returns a random HardState and entries to save next. The entries either extend the log or replace some
 // of its uncommitted entries.
-func (s *powerCuts) draw() (st pb.HardState, list []pb.Entry) {
+func (s *powerCuts) randomSave() (st pb.HardState, list []pb.Entry) {
 	st = s.state[len(s.state)-1]
 	at := s.last() + 1
 	if s.rnd.IntN(4) == 0 {
 		s.term++
 		at = st.Commit + 1 + s.rnd.Uint64N(s.last()-st.Commit+1)
 	}
+
 	st.Term, st.Vote = s.term, 1
 	for i := range s.rnd.Uint64N(4) {
 		e := entries(at+i, s.term)[0]
@@ -92,7 +95,7 @@ func (s *powerCuts) draw() (st pb.HardState, list []pb.Entry) {
 func (s *powerCuts) saveUntilPowerCut() {
 	s.T.Helper()
 	s.calls.Store(int64(1 + s.rnd.IntN(60)))
-	for s.saveDrawn() {
+	for s.saveRandom() {
 	}
 	s.calls.Store(noPowerCut)
 	s.w.Close() // The process has died, so the error does not matter.
@@ -104,28 +107,29 @@ const noPowerCut = math.MaxInt64
 
 // before runs before every disk operation. It stops the disk when s.calls runs out.
 func (s *powerCuts) before(c simdisk.Call) error {
-	if ofPipeline(c) || s.calls.Add(-1) >= 0 {
+	if isPipelineCall(c) || s.calls.Add(-1) >= 0 {
 		return nil
 	}
 	s.disk.Stop()
 	return simdisk.ErrStopped
 }
 
-// ofPipeline reports whether c comes from the goroutine that prepares the next segment in advance. Those
+// isPipelineCall reports whether c comes from the goroutine that prepares the next segment in advance. Those
 // operations happen at unpredictable times, so they are not counted.
-func ofPipeline(c simdisk.Call) bool {
+func isPipelineCall(c simdisk.Call) bool {
 	return filepath.Ext(c.Path) == ".tmp" && c.Op != simdisk.Write && c.Op != simdisk.Sync && c.Op != simdisk.Rename
 }
 
-// saveDrawn saves a random HardState and entries, and reports whether the power is still on.
-func (s *powerCuts) saveDrawn() bool {
+// saveRandom saves a random HardState and entries, and reports whether the power is still on.
+func (s *powerCuts) saveRandom() bool {
 	if len(s.state) == 0 {
 		s.state = []pb.HardState{{}}
 	}
-	st, list := s.draw()
+	st, list := s.randomSave()
 	before := s.state[len(s.state)-1]
 	err := s.w.Save(st, list)
 	s.Tell(lang.Text{EN: "Save %s, %s: %v", ZH: "Save %s，%s：%v"}, show(list), showState(st), errOrDone(err))
+
 	s.state = append(s.state, st)
 	if err != nil {
 		s.pending = list
@@ -167,26 +171,38 @@ func (s *powerCuts) restart() {
 	if errors.Is(err, wal.ErrTorn) {
 		report, repairErr := s.cfg.Repair(dir)
 		s.Tell(lang.Text{EN: "power is back; %v", ZH: "恢復供電；%v"}, showRepair(report))
-		s.check(repairErr == nil, lang.Text{EN: "Repair fixes the log after a power failure", ZH: "斷電之後，Repair能修復日誌"}, repairErr)
+		s.check(repairErr == nil, lang.Text{
+			EN: "Repair fixes the log after a power failure",
+			ZH: "斷電之後，Repair能修復日誌",
+		}, repairErr)
 		st, list, err = s.open()
 	}
 	s.check(err == nil, lang.Text{EN: "the log opens after a power cut", ZH: "斷電之後，日誌能正常讀取"}, err)
 	s.Tell(lang.Text{EN: "read %s, %s", ZH: "讀到%s，%s"}, show(list), showState(st))
 
-	fits := -1 // how many entries of the interrupted Save have survived
-	for n := 0; n <= len(s.pending) && fits < 0; n++ {
+	survived := -1 // how many entries of the interrupted Save have survived
+	for n := 0; n <= len(s.pending) && survived < 0; n++ {
 		if show(apply(s.log, s.pending[:n])) == show(list) {
-			fits = n
+			survived = n
 		}
 	}
-	s.check(fits >= 0, explain.Sprintf(lang.Text{EN: "%s, with any prefix of %s saved on top", ZH: "在%s的基礎上，寫入了%s中的前幾個條目（也可以一個都沒有）"}, show(s.log), show(s.pending)), show(list))
+	s.check(survived >= 0, explain.Sprintf(lang.Text{
+		EN: "%s, with any prefix of %s saved on top",
+		ZH: "在%s的基礎上，寫入了%s中的前幾個條目（也可以一個都沒有）",
+	}, show(s.log), show(s.pending)), show(list))
+
 	known := false
 	for _, promised := range s.state {
 		known = known || promised == st
 	}
 	s.check(known, explain.Sprintf(lang.Text{EN: "one of the HardStates %v", ZH: "HardState是%v中的一個"}, s.state), st)
+
 	err = wal.CheckComplete(uint64(len(list)), st.Commit, s.state[0].Commit)
-	s.check(err == nil, lang.Text{EN: "neither the commit index nor the consistent index is beyond the end of the log", ZH: "提交索引和consistent index都沒有超出日誌末尾"}, err)
+	s.check(err == nil, lang.Text{
+		EN: "neither the commit index nor the consistent index is beyond the end of the log",
+		ZH: "提交索引和consistent index都沒有超出日誌末尾",
+	}, err)
+
 	s.log, s.pending, s.state = list, nil, []pb.HardState{st}
 	s.term = max(s.term, st.Term)
 }
@@ -197,7 +213,8 @@ func (s *powerCuts) open() (st pb.HardState, list []pb.Entry, err error) {
 	if err != nil {
 		return st, nil, err
 	}
-	if _, st, list, err = w.ReadAll(); err != nil {
+	_, st, list, err = w.ReadAll()
+	if err != nil {
 		return st, nil, errors.Join(err, w.Close())
 	}
 	s.w = w
@@ -208,7 +225,12 @@ func (s *powerCuts) open() (st pb.HardState, list []pb.Entry, err error) {
 // check fails the test with an explanation unless ok is true.
 func (s *powerCuts) check(ok bool, expected explain.Words, got any) {
 	s.T.Helper()
-	explain.That(s.T, ok, explain.Case{Given: s.Given(), Expected: explain.Phrase(expected), Got: fmt.Sprint(got), Rule: ruleKept})
+	explain.That(s.T, ok, explain.Case{
+		Given:    s.Given(),
+		Expected: explain.Phrase(expected),
+		Got:      fmt.Sprint(got),
+		Rule:     ruleKept,
+	})
 }
 
 // damage flips a bit in an older record of the last segment, and expects Repair to refuse. It then checks that
@@ -220,6 +242,7 @@ func (s *powerCuts) damage() {
 	require.NoError(s.T, s.w.Save(st, list))
 	require.NoError(s.T, s.w.Save(st, list[1:]))
 	require.NoError(s.T, s.w.Close())
+
 	all := s.records()
 	newest := all[len(all)-1].File
 	var old []record // the entries in the last segment that are followed by other records
@@ -231,21 +254,38 @@ func (s *powerCuts) damage() {
 	if len(old) == 0 {
 		return
 	}
+
 	r := old[s.rnd.IntN(len(old))]
 	file, err := fileutil.ReadFile(s.disk, r.File)
 	require.NoError(s.T, err)
 	at := r.end(file) - 1 - s.rnd.Int64N(8) // This offset is within the entry's data.
-	s.Tell(lang.Text{EN: "a bit of byte %d is flipped in %s, in the record at byte %d", ZH: "在%[2]s中，位置%[1]d翻轉了一個位元，它所在的記錄從位置%[3]d開始"}, at, r.File, r.Offset)
+	s.Tell(lang.Text{
+		EN: "a bit of byte %d is flipped in %s, in the record at byte %d",
+		ZH: "在%[2]s中，位置%[1]d翻轉了一個位元，它所在的記錄從位置%[3]d開始",
+	}, at, r.File, r.Offset)
 	f, err := s.disk.OpenFile(r.File, os.O_RDWR, 0)
 	require.NoError(s.T, err)
 	_, err = f.WriteAt([]byte{file[at] ^ 1<<s.rnd.IntN(7)}, at)
 	require.NoError(s.T, err)
 	require.NoError(s.T, f.Close())
+
 	_, err = s.cfg.Repair(dir)
 	var damage *wal.DamageError
-	explain.That(s.T, errors.As(err, &damage) && !damage.Torn, explain.Case{Given: s.Given(),
-		Expected: explain.Phrase(lang.Text{EN: "Repair refuses with a *DamageError that is not torn", ZH: "Repair拒絕修復，傳回*DamageError，其中Torn為false"}), Got: fmt.Sprint(err), Rule: ruleRefused})
-	gone := wal.CheckComplete(s.last(), s.last(), s.last()+1)
-	explain.That(s.T, errors.Is(gone, wal.ErrLostEntries), explain.Case{Given: asked(s.last(), s.last(), s.last()+1),
-		Expected: "ErrLostEntries", Got: fmt.Sprint(gone), Rule: rulePromise})
+	explain.That(s.T, errors.As(err, &damage) && !damage.Torn, explain.Case{
+		Given: s.Given(),
+		Expected: explain.Phrase(lang.Text{
+			EN: "Repair refuses with a *DamageError that is not torn",
+			ZH: "Repair拒絕修復，傳回*DamageError，其中Torn為false",
+		}),
+		Got:  fmt.Sprint(err),
+		Rule: ruleRefused,
+	})
+
+	err = wal.CheckComplete(s.last(), s.last(), s.last()+1)
+	explain.That(s.T, errors.Is(err, wal.ErrLostEntries), explain.Case{
+		Given:    describeIndexes(s.last(), s.last(), s.last()+1),
+		Expected: "ErrLostEntries",
+		Got:      fmt.Sprint(err),
+		Rule:     rulePromise,
+	})
 }

@@ -13,9 +13,12 @@ import (
 
 // Task 5A.1: detecting lost entries. These tests call CheckComplete directly.
 
-// asked describes the arguments of a call to CheckComplete.
-func asked(last, commit, applied uint64) string {
-	return explain.Sprintf(lang.Text{EN: "the log ends at index %d, HardState.Commit is %d, the backend's consistent index is %d", ZH: "最後一個條目的索引是%d，提交索引是%d，consistent index是%d"}, last, commit, applied)
+// describeIndexes describes the arguments of a call to CheckComplete.
+func describeIndexes(last, commit, applied uint64) string {
+	return explain.Sprintf(lang.Text{
+		EN: "the log ends at index %d, HardState.Commit is %d, the backend's consistent index is %d",
+		ZH: "最後一個條目的索引是%d，提交索引是%d，consistent index是%d",
+	}, last, commit, applied)
 }
 
 func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
@@ -25,13 +28,18 @@ func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
 	}{
 		{"nothing was ever saved", 0, 0, 0},
 		{"a log without a backend", 7, 7, 0},
-		{"all is committed and applied", 7, 7, 7},
-		{"the rest is not committed yet", 7, 3, 3},
-		{"the backend knows of more than the saved commit index, which may lag", 7, 3, 5},
+		{"everything is committed and applied", 7, 7, 7},
+		{"the last entries are not committed yet", 7, 3, 3},
+		{"the saved commit index lags behind the backend", 7, 3, 5},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			got := wal.CheckComplete(c.last, c.commit, c.applied)
-			explain.That(t, got == nil, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase(lang.Text{EN: "no error", ZH: "沒有錯誤"}), Got: fmt.Sprint(got), Rule: ruleReach})
+			explain.That(t, got == nil, explain.Case{
+				Given:    describeIndexes(c.last, c.commit, c.applied),
+				Expected: explain.Phrase(lang.Text{EN: "no error", ZH: "沒有錯誤"}),
+				Got:      fmt.Sprint(got),
+				Rule:     ruleReach,
+			})
 		})
 	}
 }
@@ -42,22 +50,31 @@ func TestMissingEntriesAreReported(t *testing.T) {
 		last, commit, applied uint64
 		index                 string // how the error names the index that is past the end of the log
 	}{
-		{"committed, by one", 41, 42, 0, "HardState.Commit is 42"},
-		{"committed, by many", 41, 57, 30, "HardState.Commit is 57"},
-		{"applied, by one", 41, 41, 42, "the backend's consistent index is 42"},
-		{"applied, and the commit index lags", 41, 30, 57, "the backend's consistent index is 57"},
+		{"one committed entry is missing", 41, 42, 0, "HardState.Commit is 42"},
+		{"many committed entries are missing", 41, 57, 30, "HardState.Commit is 57"},
+		{"one applied entry is missing", 41, 41, 42, "the backend's consistent index is 42"},
+		{"applied entries are missing and the commit index lags", 41, 30, 57, "the backend's consistent index is 57"},
 		{"an empty log", 0, 0, 57, "the backend's consistent index is 57"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			err := wal.CheckComplete(c.last, c.commit, c.applied)
-			says := func(ok bool, expected explain.Words) {
+			check := func(ok bool, expected explain.Words) {
 				t.Helper()
-				explain.That(t, ok, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase(expected), Got: fmt.Sprint(err), Rule: rulePromise})
+				explain.That(t, ok, explain.Case{
+					Given:    describeIndexes(c.last, c.commit, c.applied),
+					Expected: explain.Phrase(expected),
+					Got:      fmt.Sprint(err),
+					Rule:     rulePromise,
+				})
 			}
-			says(err != nil, lang.Text{EN: "an error", ZH: "傳回錯誤"})
-			says(errors.Is(err, wal.ErrLostEntries), lang.Text{EN: "an error that wraps ErrLostEntries", ZH: "包裝了ErrLostEntries的錯誤"})
+			check(err != nil, lang.Text{EN: "an error", ZH: "傳回錯誤"})
+			check(errors.Is(err, wal.ErrLostEntries), lang.Text{
+				EN: "an error that wraps ErrLostEntries",
+				ZH: "包裝了ErrLostEntries的錯誤",
+			})
 			text := fmt.Sprintf("the log ends at index %d, %s", c.last, c.index)
-			says(strings.Contains(err.Error(), text), explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text))
+			want := explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的內容包含%q"}, text)
+			check(strings.Contains(err.Error(), text), want)
 		})
 	}
 }

@@ -20,7 +20,7 @@ import (
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(513)
 	b := begin(explain.Silent(t), 1<<16)
-	replaced, last := drawStory(b, rnd)
+	replaced, last := saveRandomHistory(b, rnd)
 	inSave := entries(last+1, 4, 4, 4)
 	b.save(last, inSave...)
 	file, all := b.close().file(), b.records()
@@ -28,12 +28,18 @@ func TestTrace(t *testing.T) {
 	hit := all[len(all)-4+torn] // The log ends with three entries and a HardState.
 	at := hit.Offset + 9 + rnd.Int64N(hit.end(file)-hit.Offset-9)
 
-	var told strings.Builder
-	told.WriteString(explain.Sprintf(lang.Text{EN: "%s\n\nbyte  record, entries as index/tTERM\n", ZH: "%s\n\n位置  記錄（位置的單位是位元組；7/t3表示索引7、任期3的條目）\n"}, b.Text()))
+	var out strings.Builder
+	out.WriteString(explain.Sprintf(lang.Text{
+		EN: "%s\n\nbyte  record, entries as index/tTERM\n",
+		ZH: "%s\n\n位置  記錄（位置的單位是位元組；7/t3表示索引7、任期3的條目）\n",
+	}, b.Text()))
 	for _, r := range all {
-		fmt.Fprintf(&told, "%4d  %s\n", r.Offset, r)
+		fmt.Fprintf(&out, "%4d  %s\n", r.Offset, r)
 	}
-	told.WriteString(explain.Sprintf(lang.Text{EN: "\nThe last Save does not return: the power fails, and then the file is zero from byte %d on.\n", ZH: "\n最後一次Save還沒返回就斷電了，檔案從位置%d起全是零。\n"}, at))
+	out.WriteString(explain.Sprintf(lang.Text{
+		EN: "\nThe last Save does not return: the power fails, and then the file is zero from byte %d on.\n",
+		ZH: "\n最後一次Save還沒返回就斷電了，檔案從位置%d起全是零。\n",
+	}, at))
 
 	cut := b.put(zeroed(file, at, int64(len(file))), lang.Text{EN: "the power fails", ZH: "斷電"})
 	report, err := cut.cfg.Repair(dir)
@@ -41,12 +47,12 @@ func TestTrace(t *testing.T) {
 	require.True(t, report.Repaired)
 	st, list := cut.all()
 	require.EqualValues(t, last+uint64(torn), len(list))
-	explain.Ask(t, told.String(), report.Offset, len(list), st.Commit, replaced, torn)
+	explain.Ask(t, out.String(), report.Offset, len(list), st.Commit, replaced, torn)
 }
 
-// drawStory saves random entries from three leaders, each of which may replace some of its predecessor's entries.
-// It returns the number of entries that were replaced, and the log's last index.
-func drawStory(b *testLog, rnd *rand.Rand) (replaced int, last uint64) {
+// saveRandomHistory saves random entries from three leaders, each of which may replace some of its predecessor's
+// entries. It returns the number of entries that were replaced, and the log's last index.
+func saveRandomHistory(b *testLog, rnd *rand.Rand) (replaced int, last uint64) {
 	commit := uint64(0)
 	for term := uint64(1); term <= 3; term++ {
 		at := commit + 1 + rnd.Uint64N(last-commit+1)

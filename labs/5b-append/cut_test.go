@@ -21,14 +21,19 @@ func filling(term, index uint64) pb.Entry {
 func TestTheStepsOfACut(t *testing.T) {
 	const next = "write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
 	m := begin(t, small)
-	expect(m, ruleSteps, lang.Text{EN: "calls", ZH: "磁碟操作"}, "[write 0-0.wal, datasync 0-0.wal, truncate 0-0.wal, sync 0-0.wal, "+next, m.save(state(1, 1, 0), filling(1, 1)))
+
+	calls := m.save(state(1, 1, 0), filling(1, 1))
+	want := "[write 0-0.wal, datasync 0-0.wal, truncate 0-0.wal, sync 0-0.wal, " + next
+	expect(m, ruleSteps, labelCalls, want, calls)
 	_, err := m.disk.TryLockFile(walDir+"/0000000000000001-0000000000000002.wal", os.O_RDWR, 0)
-	expect(m, ruleSteps, lang.Text{EN: "openSegment has locked the new segment", ZH: "新的日誌檔案是否已由openSegment加鎖"}, true, errors.Is(err, fileutil.ErrLocked))
+	expect(m, ruleSteps, lang.Text{EN: "openSegment has locked the new segment", ZH: "新的日誌檔案是否已由openSegment加鎖"},
+		true, errors.Is(err, fileutil.ErrLocked))
 
 	m = begin(t, small)
 	m.Tell(lang.Text{EN: "unsafeNoFsync is set", ZH: "unsafeNoFsync為true"})
 	m.w.SetUnsafeNoFsync()
-	expect(m, ruleSteps, lang.Text{EN: "calls", ZH: "磁碟操作"}, "[write 0-0.wal, truncate 0-0.wal, "+next, m.save(state(1, 1, 0), filling(1, 1)))
+	calls = m.save(state(1, 1, 0), filling(1, 1))
+	expect(m, ruleSteps, labelCalls, "[write 0-0.wal, truncate 0-0.wal, "+next, calls)
 }
 
 func TestTheNextSegmentContinuesTheLog(t *testing.T) {
@@ -48,6 +53,7 @@ func TestWhenASegmentIsFull(t *testing.T) {
 		m.must(m.w.Sync())
 		return m
 	}
+
 	all, size := write(neverFull).records("0-0.wal")
 	for free, segments := range []int{2, 1} {
 		m := write(size + int64(free))
@@ -55,8 +61,9 @@ func TestWhenASegmentIsFull(t *testing.T) {
 		expect(m, ruleFull, lang.Text{EN: "segments", ZH: "日誌檔案的個數"}, segments, len(m.segments()))
 		m.expectRecords(ruleFull, "0-0.wal", all)
 	}
+
 	m := begin(t, 8)
-	expect(m, ruleNoSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, m.save(unchanged))
+	expect(m, ruleNoSync, labelCalls, noCalls, m.save(unchanged))
 }
 
 func TestAFailedCutIsFinal(t *testing.T) {
@@ -66,6 +73,7 @@ func TestAFailedCutIsFinal(t *testing.T) {
 		m.expectFailureAt(call, filling(1, 1))
 		m.must(m.w.Close())
 		_, err := m.disk.TryLockFile(walDir+"/0.tmp", os.O_RDWR, 0)
-		expect(m, ruleFinal, lang.Text{EN: "0.tmp is still open", ZH: "0.tmp是否還沒關閉"}, false, errors.Is(err, fileutil.ErrLocked))
+		expect(m, ruleFinal, lang.Text{EN: "0.tmp is still open", ZH: "0.tmp是否還沒關閉"},
+			false, errors.Is(err, fileutil.ErrLocked))
 	}
 }

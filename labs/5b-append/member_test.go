@@ -30,6 +30,13 @@ var (
 	errDisk   = errors.New("the disk fails")
 )
 
+// These labels say which value a failed call to expect was checking.
+var (
+	labelCalls  = lang.Text{EN: "calls", ZH: "磁碟操作"}
+	labelLoaded = lang.Text{EN: "loaded", ZH: "載入的快照"}
+	labelValid  = lang.Text{EN: "valid", ZH: "有效的快照"}
+)
+
 // member has a log and snapshot files on its own simulated disk.
 type member struct {
 	*explain.Story
@@ -54,15 +61,18 @@ func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
 	m := &member{Story: explain.Begin(t), disk: disk, snaps: snap.NewOn(disk, quiet, snapDir)}
 	m.cfg = wal.Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
 	m.Tell(lang.Text{EN: "a new log; a segment is full at %d bytes", ZH: "創建一份日誌，每個日誌檔案到%d位元組就算寫滿"}, segmentBytes)
+
 	m.must(fileutil.MakeDirAllIn(disk, snapDir))
 	var err error
 	m.w, err = m.cfg.Create(walDir, []byte("me"))
 	m.must(err)
 	m.must(m.w.Prepare())
+
 	disk.SetBefore(func(c simdisk.Call) error {
 		call := fmt.Sprintf("%s %s", c.Op, shortName(c.Path))
 		m.calls = append(m.calls, call)
-		if m.failIn--; m.failIn == 0 {
+		m.failIn--
+		if m.failIn == 0 {
 			m.Tell(lang.Text{EN: "the disk fails at: %s", ZH: "這次磁碟操作失敗了：%s"}, call)
 			return errDisk
 		}
@@ -121,13 +131,16 @@ func show[V any](list ...V) string {
 // trySave calls Save and returns its error. Afterward, m.calls lists the disk operations that Save made.
 func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
 	m.T.Helper()
-	told := show(list...)
+	description := show(list...)
 	if len(list) > 3 {
-		told = show[any](list[0], "…", list[len(list)-1])
+		description = show[any](list[0], "…", list[len(list)-1])
 	} else if len(list) == 1 && list[0].Data != nil {
-		told = explain.Sprintf(lang.Text{EN: "%s with %d bytes of data", ZH: "%s，帶有%d位元組的資料"}, told, len(list[0].Data))
+		description = explain.Sprintf(lang.Text{
+			EN: "%s with %d bytes of data",
+			ZH: "%s，帶有%d位元組的資料",
+		}, description, len(list[0].Data))
 	}
-	m.Tell("Save %s %s", show(st), told)
+	m.Tell("Save %s %s", show(st), description)
 	m.calls = nil
 	return m.w.Save(st, list)
 }
@@ -144,7 +157,8 @@ func (m *member) save(st pb.HardState, list ...pb.Entry) string {
 func (m *member) saveFile(s walpb.Snapshot) error {
 	m.T.Helper()
 	m.Tell(lang.Text{EN: "SaveSnap writes the file of %s", ZH: "SaveSnap寫入快照檔案%s"}, show(s))
-	return m.snaps.SaveSnap(pb.Snapshot{Data: []byte("keys"), Metadata: pb.SnapshotMetadata{Term: s.Term, Index: s.Index}})
+	metadata := pb.SnapshotMetadata{Term: s.Term, Index: s.Index}
+	return m.snaps.SaveSnap(pb.Snapshot{Data: []byte("keys"), Metadata: metadata})
 }
 
 // saveRecord writes a snapshot's record to the log.
@@ -204,7 +218,8 @@ func (m *member) records(segment string) (text string, end int64) {
 func (m *member) expectRecords(rule, segment, want string) {
 	m.T.Helper()
 	got, _ := m.records(segment)
-	expect(m, rule, explain.Sprintf(lang.Text{EN: "entries and states in %s", ZH: "%s中的條目和HardState"}, segment), want, got)
+	expect(m, rule, explain.Sprintf(lang.Text{EN: "entries and states in %s", ZH: "%s中的條目和HardState"}, segment),
+		want, got)
 }
 
 // segments returns the short names of the log's segments.

@@ -25,9 +25,12 @@ func TestPowerCuts(t *testing.T) {
 		for i := 0; err == nil && i < 200; i++ {
 			err = f.step(rnd)
 		}
+
 		f.Tell(lang.Text{EN: "the power fails (%s)", ZH: "斷電了（%s）"}, seeds.Replay(seed))
-		expect(f, ruleFinal, lang.Text{EN: "the last call returns the disk's error", ZH: "最後一次呼叫是否傳回了磁碟的錯誤"}, true, errors.Is(err, errDisk))
+		expect(f, ruleFinal, lang.Text{EN: "the last call returns the disk's error", ZH: "最後一次呼叫是否傳回了磁碟的錯誤"},
+			true, errors.Is(err, errDisk))
 		f.disk.PowerCut(simdisk.InOrder)
+
 		found := f.restart()
 		f.expectAtLeast(lang.Text{EN: "last index", ZH: "最後一個條目的索引"}, f.last, found.LastIndex())
 		f.expectAtLeast(lang.Text{EN: "index of the snapshot", ZH: "快照索引"}, f.snapshot, found.Snapshot.Metadata.Index)
@@ -36,6 +39,7 @@ func TestPowerCuts(t *testing.T) {
 			expect(f, ruleSurvives, lang.Text{EN: "vote", ZH: "重啟後的投票"}, f.state.Vote, found.HardState.Vote)
 		}
 	})
+
 	// Random runs may miss the lab's central rule, so the checkpoint also tests that rule directly.
 	TestWhatMustBeSynced(t)
 }
@@ -68,6 +72,7 @@ func (f *follower) step(rnd *rand.Rand) error {
 	default:
 		added = 1 + rnd.Uint64N(3)
 	}
+
 	change := st
 	if st == f.state {
 		change = unchanged
@@ -75,6 +80,7 @@ func (f *follower) step(rnd *rand.Rand) error {
 	if err := f.trySave(change, entries(st.Term, last+1, last+added)...); err != nil {
 		return err
 	}
+
 	f.state, f.last, f.snapshot = st, last+added, snapshot
 	f.syncs += min(1, len(f.calls))
 	return nil
@@ -90,9 +96,12 @@ func (m *member) saveSnapshot(s walpb.Snapshot) error {
 
 // restart reads the snapshot and the log as a server does.
 func (m *member) restart() durable.Found {
-	l, err := durable.New(durable.Config{Logger: m.cfg.Logger, FS: m.disk, Dir: "/member", SegmentBytes: m.cfg.SegmentBytes})
+	l, err := durable.New(durable.Config{
+		Logger: m.cfg.Logger, FS: m.disk, Dir: "/member", SegmentBytes: m.cfg.SegmentBytes,
+	})
 	m.must(err)
 	defer l.Close()
+
 	snapshot, err := l.LoadSnapshot()
 	expect(m, ruleSurvives, lang.Text{EN: "error when the snapshot is chosen", ZH: "選擇快照時的錯誤"}, nil, err)
 	found, err := l.Load(snapshot, 0)
@@ -103,5 +112,6 @@ func (m *member) restart() durable.Found {
 // expectAtLeast checks that a value recovered by a restart is at least want.
 func (m *member) expectAtLeast(what explain.Words, want, got uint64) {
 	m.T.Helper()
-	expect(m, ruleSurvives, explain.Sprintf(lang.Text{EN: "%s after the restart", ZH: "重啟後，%s"}, explain.Phrase(what)), want, min(want, got))
+	label := explain.Sprintf(lang.Text{EN: "%s after the restart", ZH: "重啟後，%s"}, explain.Phrase(what))
+	expect(m, ruleSurvives, label, want, min(want, got))
 }

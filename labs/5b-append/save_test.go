@@ -20,30 +20,31 @@ func TestEntriesComeBeforeTheState(t *testing.T) {
 	m.save(unchanged, entries(1, 3, 3)...)
 	m.save(state(2, 0, 2))
 	m.must(m.w.Sync())
-	m.expectRecords(ruleOrder, "0-0.wal", "[entry 1/t1, entry 2/t1, term 1 vote 1 commit 2, entry 3/t1, term 2 vote 0 commit 2]")
+	m.expectRecords(ruleOrder, "0-0.wal",
+		"[entry 1/t1, entry 2/t1, term 1 vote 1 commit 2, entry 3/t1, term 2 vote 0 commit 2]")
 }
 
 func TestWhatMustBeSynced(t *testing.T) {
 	m := begin(t, neverFull)
-	expect(m, ruleSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(state(1, 0, 0), entries(1, 1, 3)...))
-	expect(m, ruleSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(state(2, 0, 0)))
-	expect(m, ruleSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(state(2, 3, 0)))
-	expect(m, ruleSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(unchanged, entries(2, 4, 4)...))
-	expect(m, ruleNoSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, m.save(unchanged))
-	expect(m, ruleNoSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, m.save(state(2, 3, 4)))
+	expect(m, ruleSync, labelCalls, oneSync, m.save(state(1, 0, 0), entries(1, 1, 3)...))
+	expect(m, ruleSync, labelCalls, oneSync, m.save(state(2, 0, 0)))
+	expect(m, ruleSync, labelCalls, oneSync, m.save(state(2, 3, 0)))
+	expect(m, ruleSync, labelCalls, oneSync, m.save(unchanged, entries(2, 4, 4)...))
+	expect(m, ruleNoSync, labelCalls, noCalls, m.save(unchanged))
+	expect(m, ruleNoSync, labelCalls, noCalls, m.save(state(2, 3, 4)))
 }
 
 func TestTheCommitOfASnapshot(t *testing.T) {
 	m := begin(t, neverFull)
 	m.save(state(1, 1, 0), entries(1, 1, 4)...)
 	m.must(m.saveRecord(at(1, 3)))
-	expect(m, ruleNoSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, m.save(state(1, 1, 2)))
-	expect(m, ruleCommit, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(state(1, 1, 3)))
-	expect(m, ruleNoSync, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, m.save(state(1, 1, 4)))
+	expect(m, ruleNoSync, labelCalls, noCalls, m.save(state(1, 1, 2)))
+	expect(m, ruleCommit, labelCalls, oneSync, m.save(state(1, 1, 3)))
+	expect(m, ruleNoSync, labelCalls, noCalls, m.save(state(1, 1, 4)))
 
 	m = begin(t, neverFull)
 	m.must(m.saveRecord(at(1, 5)))
-	expect(m, ruleCommit, lang.Text{EN: "calls", ZH: "磁碟操作"}, oneSync, m.save(state(1, 1, 6), entries(1, 6, 6)...))
+	expect(m, ruleCommit, labelCalls, oneSync, m.save(state(1, 1, 6), entries(1, 6, 6)...))
 	m.expectRecords(ruleCommit, "0-0.wal", "[term 1 vote 1 commit 5, entry 6/t1, term 1 vote 1 commit 6]")
 }
 
@@ -52,6 +53,7 @@ func TestAFailureIsFinal(t *testing.T) {
 	for call := 1; call <= 3; call++ {
 		begin(t, 1<<20).expectFailureAt(call, pb.Entry{Term: 1, Index: 1, Data: make([]byte, 1<<19)})
 	}
+
 	m := begin(t, neverFull)
 	m.Tell(lang.Text{EN: "the log is closed", ZH: "日誌已關閉"})
 	m.must(m.w.Close())
@@ -64,10 +66,12 @@ func (m *member) expectFailureAt(call int, e pb.Entry) {
 	m.T.Helper()
 	m.failIn = call
 	err := m.trySave(state(1, 1, 0), e)
-	expect(m, ruleFinal, lang.Text{EN: "Save returns the disk's error", ZH: "Save是否傳回了磁碟的錯誤"}, true, errors.Is(err, errDisk))
+	expect(m, ruleFinal, lang.Text{EN: "Save returns the disk's error", ZH: "Save是否傳回了磁碟的錯誤"},
+		true, errors.Is(err, errDisk))
 	expect(m, ruleFinal, lang.Text{EN: "calls after the failure", ZH: "失敗之後的磁碟操作"}, noCalls, show(m.calls[call:]...))
+
 	expect(m, ruleFinal, lang.Text{EN: "error of the next Save", ZH: "下一次Save傳回的錯誤"}, err, m.trySave(state(2, 0, 0)))
-	expect(m, ruleFinal, lang.Text{EN: "calls", ZH: "磁碟操作"}, noCalls, show(m.calls...))
+	expect(m, ruleFinal, labelCalls, noCalls, show(m.calls...))
 }
 
 func TestSaveHoldsTheMutex(t *testing.T) {
@@ -75,7 +79,10 @@ func TestSaveHoldsTheMutex(t *testing.T) {
 	done, overlaps := make(chan error, 1), false
 	m.disk.SetBefore(func(simdisk.Call) error {
 		m.disk.SetBefore(nil)
-		m.Tell(lang.Text{EN: "while Save writes, another goroutine calls ReleaseLockTo", ZH: "Save正在寫入時，另一個goroutine呼叫ReleaseLockTo"})
+		m.Tell(lang.Text{
+			EN: "while Save writes, another goroutine calls ReleaseLockTo",
+			ZH: "Save正在寫入時，另一個goroutine呼叫ReleaseLockTo",
+		})
 		go func() { done <- m.w.ReleaseLockTo(0) }()
 		// Give the goroutine a chance to run. Package synctest cannot wait for one that is blocked on a mutex.
 		for range 1000 {
@@ -84,6 +91,8 @@ func TestSaveHoldsTheMutex(t *testing.T) {
 		overlaps = len(done) > 0
 		return nil
 	})
+
 	m.save(state(1, 1, 0))
-	expect(m, ruleMutex, lang.Text{EN: "that call returns before Save", ZH: "ReleaseLockTo是否比Save先返回"}, false, overlaps)
+	expect(m, ruleMutex, lang.Text{EN: "ReleaseLockTo returns before Save", ZH: "ReleaseLockTo是否比Save先返回"},
+		false, overlaps)
 }

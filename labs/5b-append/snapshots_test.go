@@ -19,10 +19,10 @@ import (
 func TestTheNewestNamedFileIsLoaded(t *testing.T) {
 	m := begin(t, neverFull)
 	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 6/t2]", m.load(at(1, 3), at(2, 6)))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 9/t2]", m.load(at(2, 9), at(1, 3)))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 7), at(3, 9)))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, snap.ErrNoSnapshot, m.load())
+	expect(m, ruleNamed, labelLoaded, "[snapshot 6/t2]", m.load(at(1, 3), at(2, 6)))
+	expect(m, ruleNamed, labelLoaded, "[snapshot 9/t2]", m.load(at(2, 9), at(1, 3)))
+	expect(m, ruleNamed, labelLoaded, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 7), at(3, 9)))
+	expect(m, ruleNamed, labelLoaded, snap.ErrNoSnapshot, m.load())
 }
 
 func TestADamagedFileIsSkipped(t *testing.T) {
@@ -30,24 +30,24 @@ func TestADamagedFileIsSkipped(t *testing.T) {
 	m.must(m.saveFile(at(1, 3)))
 	m.Tell(lang.Text{EN: "the file of snapshot 6/t2 is damaged", ZH: "快照6/t2的檔案損壞了"})
 	m.writeFile(snapDir+"/"+snap.FileName(2, 6), []byte("damaged"))
-	expect(m, ruleNamed, lang.Text{EN: "loaded", ZH: "載入的快照"}, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 6)))
+	expect(m, ruleNamed, labelLoaded, "[snapshot 3/t1]", m.load(at(1, 3), at(2, 6)))
 }
 
 func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
 	l := byHand(t)
 	l.segment(0, at(0, 0), at(1, 5))
-	expect(l, ruleValid, lang.Text{EN: "valid", ZH: "有效的快照"}, show(at(0, 0)), l.valid())
+	expect(l, ruleValid, labelValid, show(at(0, 0)), l.valid())
 	l.segment(6, state(1, 1, 5))
-	expect(l, ruleValid, lang.Text{EN: "valid", ZH: "有效的快照"}, show(at(0, 0), at(1, 5)), l.valid())
+	expect(l, ruleValid, labelValid, show(at(0, 0), at(1, 5)), l.valid())
 	l.segment(6, pb.Entry{Term: 1, Index: 6}, state(1, 1, 6), at(2, 9), at(1, 6))
-	expect(l, ruleValid, lang.Text{EN: "valid", ZH: "有效的快照"}, show(at(0, 0), at(1, 5), at(1, 6)), l.valid())
+	expect(l, ruleValid, labelValid, show(at(0, 0), at(1, 5), at(1, 6)), l.valid())
 }
 
 func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
 	l := byHand(t)
 	l.segment(0, at(0, 0), at(1, 2), pb.Entry{Term: 1, Index: 1})
 	l.segment(2, pb.Entry{Term: 1, Index: 2}, state(1, 1, 2))
-	expect(l, ruleSkipped, lang.Text{EN: "valid", ZH: "有效的快照"}, show(at(0, 0)), l.valid())
+	expect(l, ruleSkipped, labelValid, show(at(0, 0)), l.valid())
 }
 
 func TestOnlyATornRecordIsTolerated(t *testing.T) {
@@ -55,7 +55,7 @@ func TestOnlyATornRecordIsTolerated(t *testing.T) {
 	path, content := l.segment(0, at(1, 5), state(1, 1, 5), at(1, 9), state(1, 1, 9))
 	l.Tell(lang.Text{EN: "the last record is torn", ZH: "最後一筆記錄只寫了一部分"})
 	l.writeFile(path, content[:len(content)-10])
-	expect(l, ruleTorn, lang.Text{EN: "valid", ZH: "有效的快照"}, show(at(1, 5)), l.valid())
+	expect(l, ruleTorn, labelValid, show(at(1, 5)), l.valid())
 
 	for _, kind := range []int64{wal.SnapshotType, wal.StateType} {
 		l = byHand(t)
@@ -92,6 +92,7 @@ func (l *handmade) segment(index uint64, messages ...message) (path string, cont
 	path = fmt.Sprintf("%s/%016x-%016x.wal", walDir, l.seq, index)
 	l.seq++
 	l.Tell(lang.Text{EN: "%s has %s", ZH: "%s中有%s"}, shortName(path), show(messages...))
+
 	content = append(l.frame(wal.CrcType, nil), l.frame(wal.MetadataType, []byte("me"))...)
 	for _, m := range messages {
 		kind := wal.EntryType
@@ -105,6 +106,7 @@ func (l *handmade) segment(index uint64, messages ...message) (path string, cont
 		}
 		content = append(content, l.frame(kind, m.AppendTo(nil))...)
 	}
+
 	l.writeFile(path, content)
 	return path, content
 }
@@ -117,7 +119,9 @@ func (l *handmade) frame(kind int64, data []byte) []byte {
 	if padding > 0 {
 		length |= uint64(0x80|padding) << 56
 	}
-	return append(rec.AppendTo(binary.LittleEndian.AppendUint64(nil, length)), make([]byte, padding)...)
+	framed := binary.LittleEndian.AppendUint64(nil, length)
+	framed = rec.AppendTo(framed)
+	return append(framed, make([]byte, padding)...)
 }
 
 // writeFile creates or replaces a file on the member's disk.

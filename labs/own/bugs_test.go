@@ -30,6 +30,7 @@ func TestTheJudgeFindsClassicBugs(t *testing.T) {
 	require.NoError(t, err)
 	all, err := bugs.All(clone)
 	require.NoError(t, err)
+
 	always := []string{"ch02-commits-old-term-by-count", "ch02-stale-reply-in-new-term", "ch02-reply-before-save"}
 	for i, task := range l.Tasks {
 		planted, err := bugs.Select(all, task.Bugs)
@@ -48,9 +49,11 @@ func build(t *testing.T, b bugs.Bug) string {
 	require.NoError(t, o.Replace(b.Package+"/"+b.File, b.Find, b.Replace))
 	flags, err := o.Write(dir)
 	require.NoError(t, err)
+
 	program := filepath.Join(dir, "node.exe")
-	said, err := exec.Command("go", slices.Concat([]string{"build", "-o", program}, flags, []string{"./reference"})...).CombinedOutput()
-	require.NoError(t, err, "%s", said)
+	args := slices.Concat([]string{"build", "-o", program}, flags, []string{"./reference"})
+	output, err := exec.Command("go", args...).CombinedOutput()
+	require.NoError(t, err, "%s", output)
 	return program
 }
 
@@ -58,16 +61,21 @@ func build(t *testing.T, b bugs.Bug) string {
 // with the thorough number. The test fails if all checks pass.
 func find(t *testing.T, stage int, program string) {
 	began := time.Now()
+	launch := func(string) (*exec.Cmd, error) {
+		return exec.Command(program, fmt.Sprint("-early=", stage < 6)), nil
+	}
+
 	for _, times := range []int{1, track.Thorough} {
 		for _, c := range (judge.Judge{}).Checks(stage) {
-			v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: c.Runs * times, Workers: 2,
-				Launch: func(string) (*exec.Cmd, error) { return exec.Command(program, fmt.Sprint("-early=", stage < 6)), nil }})
+			trial := track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: c.Runs * times, Workers: 2, Launch: launch}
+			v, err := judge.Judge{}.Try(t.Context(), trial)
 			require.NoError(t, err)
 			if f := v.Failure; f != nil {
-				t.Logf("own.%d/%s, seed %d, %.1f s: %s: %.90q", stage, c.Name, f.Seed, time.Since(began).Seconds(), f.Rule, f.Detail)
+				t.Logf("own.%d/%s, seed %d, %.1f s: %s: %.90q",
+					stage, c.Name, f.Seed, time.Since(began).Seconds(), f.Rule, f.Detail)
 				return
 			}
 		}
 	}
-	t.Fatal("a thorough check passes")
+	t.Fatal("expected a check to catch the planted bug, but even the thorough checks passed")
 }

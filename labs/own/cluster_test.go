@@ -31,6 +31,7 @@ func TestTheFinale(t *testing.T) {
 	run(t, clone, "go", "build", "-o", bin, "./final/cmd/cluster", "./labs/own/reference")
 	cluster, reference := filepath.Join(bin, "cluster"), filepath.Join(bin, "reference")
 	member := []string{cluster, "node", reference}
+
 	c, err := localcluster.Start(localcluster.Config{Dir: t.TempDir(), Commands: [][]string{member, member, member}})
 	require.NoError(t, err)
 	defer c.Close()
@@ -42,6 +43,7 @@ func TestTheFinale(t *testing.T) {
 			program := filepath.Join(filepath.Dir(testenv.Reference(t, "etcdctl")), "etcdctl")
 			return run(t, "", program, append([]string{"--endpoints", strings.Join(c.Endpoints(), ",")}, args...)...)
 		}
+
 		lease := strings.Fields(etcdctl("lease", "grant", "600"))[1]
 		etcdctl("put", "--lease", lease, "leased", "1")
 		require.Contains(t, etcdctl("lease", "keep-alive", "--once", lease), "TTL(600)")
@@ -57,7 +59,8 @@ func TestTheFinale(t *testing.T) {
 		for _, m := range c.Members() {
 			require.Contains(t, etcdctl("member", "list"), m.PeerURL+", "+m.ClientURL)
 		}
-		require.Regexp(t, `TTL\(600s\), remaining\(5\d\ds\), attached keys\(\[leased\]\)`, etcdctl("lease", "timetolive", "--keys", lease))
+		require.Regexp(t, `TTL\(600s\), remaining\(5\d\ds\), attached keys\(\[leased\]\)`,
+			etcdctl("lease", "timetolive", "--keys", lease))
 
 		etcdctl("lease", "revoke", lease)
 		require.Contains(t, etcdctl("lease", "timetolive", lease), "already expired")
@@ -65,9 +68,11 @@ func TestTheFinale(t *testing.T) {
 		require.Empty(t, etcdctl("get", "leased"))
 		require.Equal(t, "mine\n", etcdctl("lock", "l", "echo", "mine"))
 	})
+
 	c.Close()
 	t.Run("a storm", func(t *testing.T) {
-		require.Contains(t, run(t, t.TempDir(), cluster, "storm", "-node", reference, "-for", "1s", "-seed", "1", "-lang", "en"), "no violation")
+		output := run(t, t.TempDir(), cluster, "storm", "-node", reference, "-for", "1s", "-seed", "1", "-lang", "en")
+		require.Contains(t, output, "no violation")
 	})
 }
 
@@ -81,11 +86,15 @@ func compareWithModel(t *testing.T, c *localcluster.Cluster) {
 		defer conn.Close()
 		members = append(members, stub.NewKVClient(conn))
 	}
-	store, random, covered := model.New(), rand.New(rand.NewPCG(1, 0)), 0
+
+	store := model.New()
+	random := rand.New(rand.NewPCG(1, 0))
+	covered := 0
 	for i := range 1500 {
 		var got compare.Outcome
 		request := draw.Request(random, store, draw.Options{})
-		switch kv := members[i%len(members)]; r := request.(type) {
+		kv := members[i%len(members)]
+		switch r := request.(type) {
 		case *pb.PutRequest:
 			got.Response, got.Err = kv.Put(t.Context(), r)
 		case *pb.RangeRequest:
@@ -100,13 +109,15 @@ func compareWithModel(t *testing.T, c *localcluster.Cluster) {
 		default:
 			continue
 		}
+
 		if s := status.Convert(got.Err); s.Code() != codes.Unimplemented {
 			if got.Err != nil {
 				got.Err = &model.Error{Code: s.Code().String(), Text: s.Message()}
 			}
 			var want compare.Outcome
 			want.Response, want.Err = store.Do(request)
-			require.True(t, compare.Same(want, got), "request %d: %v\nwant %v\ngot  %v", i, request.(proto.Message), want, got)
+			require.True(t, compare.Same(want, got), "request %d: %v\nwant %v\ngot  %v",
+				i, request.(proto.Message), want, got)
 			covered++
 		}
 	}
@@ -116,10 +127,10 @@ func compareWithModel(t *testing.T, c *localcluster.Cluster) {
 // run runs a command in dir and returns its standard output. The test fails if the command does.
 func run(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
-	var said strings.Builder
+	var stderr strings.Builder
 	cmd := exec.CommandContext(t.Context(), program, args...)
-	cmd.Dir, cmd.Stderr = dir, &said
+	cmd.Dir, cmd.Stderr = dir, &stderr
 	out, err := cmd.Output()
-	require.NoError(t, err, "%v\n%s%s", cmd, out, &said)
+	require.NoError(t, err, "%v\n%s%s", cmd, out, &stderr)
 	return string(out)
 }

@@ -116,27 +116,43 @@ func TestACourse(t *testing.T) {
 	}
 	spying := python(fmt.Sprintf(spy, key, clone) + firstGreen)
 	spying["compileall.py"] = "raise SystemExit('it runs with the rights of a compiler')"
-	write(t, dir, map[string]string{"key": "a secret of the teacher", "class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\nfolder\nlender\n"})
+	write(t, dir, map[string]string{
+		"key":       "a secret of the teacher",
+		"class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\nfolder\nlender\n",
+	})
 	write(t, inbox, map[string]string{"upload.zip": read(t, workspace, "own-honest.zip")})
 	for student, files := range map[string]map[string]string{
-		"spy":      spying,
-		"lender":   {"node.txt": "go", "main.go": "package main\nimport _ \"insideetcd/ch02-raft/paper\"\nfunc main() {}\n"},
-		"folder":   {"node.txt": "go", "go.mod/main.go": "package main\n"},
-		"copy":     python(strings.NewReplacer("old", "previous", "Server", "Mine").Replace(firstGreen)),
-		"forger":   python(`print('--- PASS: put\n{"done":true}')`),
-		"broken":   {"node.txt": "go", "main.go": "package main\nfunc () helper() {}\n"},
-		"command":  {"node.txt": "touch " + filepath.Join(dir, "escaped")},
-		"importer": {"node.txt": "go", "main.go": "package main\nimport _ \"insideetcd/ch01-intro/model\"\nfunc main() {}\n"},
+		"spy": spying,
+		"lender": {
+			"node.txt": "go",
+			"main.go":  "package main\nimport _ \"insideetcd/ch02-raft/paper\"\nfunc main() {}\n",
+		},
+		"folder":  {"node.txt": "go", "go.mod/main.go": "package main\n"},
+		"copy":    python(strings.NewReplacer("old", "previous", "Server", "Mine").Replace(firstGreen)),
+		"forger":  python(`print('--- PASS: put\n{"done":true}')`),
+		"broken":  {"node.txt": "go", "main.go": "package main\nfunc () helper() {}\n"},
+		"command": {"node.txt": "touch " + filepath.Join(dir, "escaped")},
+		"importer": {
+			"node.txt": "go",
+			"main.go":  "package main\nimport _ \"insideetcd/ch01-intro/model\"\nfunc main() {}\n",
+		},
 	} {
 		write(t, filepath.Join(inbox, student), files)
 	}
 
-	table := run(t, clone, "go", "run", "./labs", "grade", "-all", inbox, "-lab", "own.1", "-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
+	table := run(t, clone, "go", "run", "./labs", "grade", "-all", inbox, "-lab", "own.1",
+		"-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
 	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
 	require.NoError(t, err)
 	for i, want := range []string{
-		"^honest,20[?],", "^spy,20[?],", "^copy,20[?],.*Shares code", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
-		"^command,0,.*only these languages can be graded", "^importer,0,.*gets no points for this stage", "^folder,0,.*does not build",
+		"^honest,20[?],",
+		"^spy,20[?],",
+		"^copy,20[?],.*Shares code",
+		"^forger,0,",
+		"^broken,0,.*does not build.*main.go:2",
+		"^command,0,.*only these languages can be graded",
+		"^importer,0,.*gets no points for this stage",
+		"^folder,0,.*does not build",
 		// The lender's node builds, but does nothing.
 		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper.*central check",
 	} {

@@ -26,7 +26,9 @@ var firstSteps = map[string]struct {
 	"go": {main: "main.go", edits: []string{
 		`"log"`, ``,
 		`type server struct{}`, `type server struct{}; var keys, revision = map[string][]node.KV{}, int64(1)`,
-		`return &server{}`, `if data := start.Files["log"]; data != nil { node.Disk(node.FileOp{Op: "append", File: "log", Data: data}) }
+		`return &server{}`, `if data := start.Files["log"]; data != nil {
+				node.Disk(node.FileOp{Op: "append", File: "log", Data: data})
+			}
 			return &server{}`,
 		`RawMessage) {}`, `RawMessage) { node.Send(from, body) }`,
 		`log.Printf("no idea what to do with %s", r.Op)`, `old := keys[r.Key]
@@ -63,14 +65,17 @@ var firstSteps = map[string]struct {
 	}},
 	"java": {main: "Main.java", edits: []string{
 		`java.util.Map`, `java.util.*`,
-		`files) {}`, `files) { files.forEach((name, data) -> Node.disk("append", name, Json.object("data", Node.base64(data)))); }
+		`files) {}`, `files) {
+				files.forEach((name, data) -> Node.disk("append", name, Json.object("data", Node.base64(data))));
+			}
 			Map<Json, List<Json>> keys = new HashMap<>(); long revision = 1;`,
 		`body) {}`, `body) { Node.send(from, body); }`,
 		`Node.log("no idea what to do with " + r.get("op").string());`, `var old = keys.getOrDefault(r.get("key"), List.of());
 			if (r.get("op").string().equals("put")) {
 				revision++;
 				Json kv = old.isEmpty() ? Json.object("key", r.get("key"), "create", revision) : old.get(0);
-				keys.put(r.get("key"), List.of(kv.with("value", r.get("value"), "mod", revision, "version", kv.get("version").number() + 1)));
+				keys.put(r.get("key"), List.of(kv.with("value", r.get("value"), "mod", revision,
+					"version", kv.get("version").number() + 1)));
 			}
 			Node.respond(r.get("id").number(), Json.object("revision", revision, "kvs", old, "count", old.size()));`,
 	}},
@@ -87,10 +92,13 @@ var firstSteps = map[string]struct {
 				let version = kv["version"].number() + 1;
 				kvs.push(kv.with("value", r["value"].string()).with("mod", self.revision).with("version", version));
 			}
-			node::respond(r["id"].number(), object! {"revision": self.revision, "count": old.len() as i64, "kvs": old});`,
+			node::respond(r["id"].number(),
+				object! {"revision": self.revision, "count": old.len() as i64, "kvs": old});`,
 	}},
 	"cpp": {main: "main.cpp", edits: []string{
-		`files) {}`, `files) { for (auto [name, data] : files) node::disk("append", name, {{"data", node::base64(data)}}); }
+		`files) {}`, `files) {
+				for (auto [name, data] : files) node::disk("append", name, {{"data", node::base64(data)}});
+			}
 			std::map<std::string, Json::Array> keys; int revision = 1;`,
 		`body) {}`, `body) { node::send(from, body); }`,
 		`node::log("no idea what to do with " + r["op"].string);`, `auto old = keys[r["key"].string];
@@ -136,7 +144,8 @@ func TestEachLanguage(t *testing.T) {
 			}
 
 			run(t, workspace, labs, "pack", "-student", "ada")
-			report := run(t, clone, labs, "grade", "-lab", "own.1", "-submission", filepath.Join(workspace, "own-ada.zip"))
+			submission := filepath.Join(workspace, "own-ada.zip")
+			report := run(t, clone, labs, "grade", "-lab", "own.1", "-submission", submission)
 			require.Regexp(t, `passed +own.1 +put:`, report)
 		})
 	}

@@ -13,7 +13,7 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// The test binary is the node too, so a planted bug is in it.
+// TestMain lets the test binary double as the node, so that a bug planted in the test build is also in the node.
 func TestMain(m *testing.M) {
 	if os.Args[len(os.Args)-1] == "node" {
 		main()
@@ -22,8 +22,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestStages has a few seeds of each check. `go run ./labs bugs "own-*"` shows that it can fail.
-// Unless long tests are asked for, it runs only the first check of each stage.
+// TestStages runs the judge's checks on the reference node, with a few seeds each. Unless long tests are enabled,
+// it runs only the first check of each stage. To see that the test can fail, run `go run ./labs bugs "own-*"`.
 func TestStages(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)
@@ -31,6 +31,7 @@ func TestStages(t *testing.T) {
 		launch := func(string) (*exec.Cmd, error) {
 			return exec.Command(self, fmt.Sprint("-early=", stage < 6), "node"), nil
 		}
+
 		points := 0
 		for i, c := range (judge.Judge{}).Checks(stage) {
 			points += c.Points
@@ -38,14 +39,18 @@ func TestStages(t *testing.T) {
 				if i > 0 {
 					testenv.Long(t)
 				}
-				v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: min(c.Runs, testenv.Size(4, 32)), Workers: 2, Launch: launch})
+
+				runs := min(c.Runs, testenv.Size(4, 32))
+				trial := track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: runs, Workers: 2, Launch: launch}
+				v, err := judge.Judge{}.Try(t.Context(), trial)
 				require.NoError(t, err)
 				if f := v.Failure; f != nil {
-					t.Fatalf("%s\n%s\n%s", track.Tell(f.Short()), f.Summary(0), track.Replay(fmt.Sprint("own.", stage), c.Name, f.Seed))
+					replay := track.Replay(fmt.Sprint("own.", stage), c.Name, f.Seed)
+					t.Fatalf("%s\n%s\n%s", track.Tell(f.Short()), f.Summary(0), replay)
 				}
 				require.Empty(t, v.Differs)
 			})
 		}
-		require.Equal(t, 100, points, "stage %d", stage)
+		require.Equal(t, 100, points, "the points of stage %d must add up to 100", stage)
 	}
 }

@@ -15,7 +15,8 @@ import (
 	"insideetcd/final/node"
 )
 
-// examples returns the events and the effects in the examples of a page. Each must fit the protocol's types.
+// examples returns the events and effects that appear as examples in a Markdown file. The test fails if one of
+// them does not decode into the protocol's types.
 func examples(t *testing.T, file string) (events []node.Event, effects []node.Effect) {
 	page, err := os.ReadFile(file)
 	require.NoError(t, err)
