@@ -7,10 +7,11 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// Task 6A.3: reads and compaction.
+// The tests in this file belong to task 6A.3, which is about reads and compaction.
 
-// example is the history in the comment of keyIndex: k is put by 2 and 4, deleted by 5, put by
-// 8, deleted and put again within 9, deleted by 11. Revisions between belong to another key.
+// example returns a store with the history from the doc comment of keyIndex. The key k is put at revisions 2
+// and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at 11. The other revisions are puts of
+// x.
 func example(t *testing.T) *store {
 	return stored(t,
 		txn{"+k"}, txn{"+x"}, txn{"+k"}, txn{"-k"}, txn{"+x"}, txn{"+x"}, txn{"+k"},
@@ -31,7 +32,7 @@ func TestAReadFindsTheNewestNotAbove(t *testing.T) {
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在revision 2讀取x"}, "nothing", s.finds("x", 2))
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在revision 13讀取x"}, "13.0", s.finds("x", 13))
 
-	s = stored(t, txn{"+x"}, txn{"+k"}) // k has no past
+	s = stored(t, txn{"+x"}, txn{"+k"}) // k was put only once, so its keyIndex has no past
 	expect(s, ruleRead, lang.Text{EN: "a read of k at 2", ZH: "在revision 2讀取k"}, "nothing", s.finds("k", 2))
 	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在revision 3讀取k"}, "3.0", s.finds("k", 3))
 }

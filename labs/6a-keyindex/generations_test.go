@@ -7,8 +7,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Task 6A.1: generations of a key.
+// The tests in this file belong to task 6A.1, which is about the generations of a key.
 
+// expectGenerations checks the generations of k in a store with the given history.
 func expectGenerations(t *testing.T, want string, history ...txn) {
 	t.Helper()
 	s := stored(t, history...)

@@ -10,17 +10,19 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
+// drawnKeys are the keys that the random histories use.
 var drawnKeys = []string{"a", "b", "c", "d"}
 
-// TestHistories lives drawn histories on a store and on a model: transactions, compactions,
-// restarts. After each step it looks at every key at every revision that can be read.
+// TestHistories applies random transactions, compactions and restarts to a store, and compares it with a model.
+// After each step, it reads every key at every revision that has not been compacted.
 func TestHistories(t *testing.T) {
-	// No seed counts without the central rule of the lab.
+	// The seeds earn no points unless the lab's central rule holds, so check that first.
 	TestTheDeletionAtTheCompactRevisionStays(t)
 
 	seeds.Each(20, 1, func(seed uint64, _ int) { history(t, seed) })
 }
 
+// history runs the 60 random steps for one seed.
 func history(t *testing.T, seed uint64) {
 	rnd := rand.New(rand.NewPCG(seed, 62))
 	s, m := stored(t), newModel()
@@ -44,7 +46,7 @@ func history(t *testing.T, seed uint64) {
 	}
 }
 
-// drawTxn draws one to three changes. What is not there is not deleted.
+// drawTxn returns a random transaction with one to three changes. It only deletes keys that exist.
 func drawTxn(rnd *rand.Rand, m *model) (changes txn) {
 	live := map[string]bool{}
 	for _, key := range drawnKeys {
@@ -62,6 +64,8 @@ func drawTxn(rnd *rand.Rand, m *model) (changes txn) {
 	return changes
 }
 
+// compare checks that the store agrees with the model on every key. The argument compacted is the revision of
+// the last compaction.
 func compare(s *store, m *model, compacted int64) {
 	s.T.Helper()
 	for _, key := range drawnKeys {

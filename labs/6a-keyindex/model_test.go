@@ -14,18 +14,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// txn is one transaction: "+k" puts k, "-k" deletes it.
+// A txn lists the changes of one transaction. The change "+k" puts k, and "-k" deletes it.
 type txn []string
 
-// change is a put or a deletion as the record on disk tells of it.
+// A change is a put or a deletion, with the fields that its record on disk has.
 type change struct {
 	key              string
 	rev              mvcc.Revision
-	created, version int64 // of a put
+	created, version int64 // both are 0 for a deletion
 }
 
-// model keeps every change in one list and looks through all of it for each question: slow,
-// and too simple to be wrong.
+// A model predicts what the store should do. It keeps all changes in one list, and scans the whole list for
+// every query. That is slow, but simple enough to be obviously correct.
 type model struct {
 	changes []change
 	rev     int64
@@ -33,7 +33,7 @@ type model struct {
 
 func newModel() *model { return &model{rev: 1} }
 
-// newest is the newest change of key up to revision at.
+// newest returns the newest change of key at or before revision at.
 func (m *model) newest(key string, at int64) (found change, ok bool) {
 	for _, c := range m.changes {
 		if c.key == key && c.rev.Main <= at {
@@ -43,7 +43,7 @@ func (m *model) newest(key string, at int64) (found change, ok bool) {
 	return found, ok
 }
 
-// apply is one transaction. To delete what is not there changes nothing.
+// apply applies one transaction. Deleting a key that does not exist has no effect.
 func (m *model) apply(changes txn) {
 	sub := int32(0)
 	for _, op := range changes {
@@ -67,7 +67,7 @@ func (m *model) apply(changes txn) {
 	}
 }
 
-// finds is what a read of key at revision at gets.
+// finds returns the revision that a read of key at revision at should find, or "nothing".
 func (m *model) finds(key string, at int64) string {
 	c, ok := m.newest(key, at)
 	if !ok || c.rev.Tombstone {
@@ -76,7 +76,7 @@ func (m *model) finds(key string, at int64) string {
 	return c.rev.String()
 }
 
-// compact drops what is before rev and not found by a read at rev.
+// compact removes the changes before rev, except those that a read at rev finds.
 func (m *model) compact(rev int64) (removed int) {
 	kept := slices.DeleteFunc(slices.Clone(m.changes), func(c change) bool {
 		return c.rev.Main < rev && m.finds(c.key, rev) != c.rev.String()
@@ -86,7 +86,7 @@ func (m *model) compact(rev int64) (removed int) {
 	return removed
 }
 
-// disk lists the revisions of key.
+// disk lists the revisions of key that should be on disk.
 func (m *model) disk(key string) string {
 	var revs []string
 	for _, c := range m.changes {
@@ -97,7 +97,7 @@ func (m *model) disk(key string) string {
 	return strings.Join(revs, " ")
 }
 
-// newestRecord is what the newest record of key says of its generation.
+// newestRecord describes the newest record of key, in the same format as store.newestRecord.
 func (m *model) newestRecord(key string) string {
 	c, ok := m.newest(key, m.rev)
 	if !ok {
@@ -106,7 +106,7 @@ func (m *model) newestRecord(key string) string {
 	return fmt.Sprintf("%v: create revision %d, version %d", c.rev, c.created, c.version)
 }
 
-// generations splits what is known of key where tombstones end it.
+// generations splits the revisions of key into generations. Each tombstone ends a generation.
 func (m *model) generations(key string) [][]mvcc.Revision {
 	var all [][]mvcc.Revision
 	open := false
@@ -140,8 +140,8 @@ func (m *model) story() string {
 	return strings.Join(words, ", ")
 }
 
-// stored opens a store on a disk that holds these transactions, the first at revision 2. The
-// value of a put names its revision.
+// stored opens a store whose disk already holds the given transactions, starting at revision 2. The value of
+// each put is its own revision, so that a test can tell which record a read has found.
 func stored(t testing.TB, history ...txn) *store {
 	t.Helper()
 	m := newModel()
@@ -151,6 +151,7 @@ func stored(t testing.TB, history ...txn) *store {
 	return storedModel(t, m)
 }
 
+// storedModel opens a store whose disk already holds the changes of m.
 func storedModel(t testing.TB, m *model) *store {
 	t.Helper()
 	s := openStore(t, func(s *store) { s.write(m) })
@@ -158,7 +159,7 @@ func storedModel(t testing.TB, m *model) *store {
 	return s
 }
 
-// write puts all changes of a model on disk, without the store.
+// write writes the changes of m directly to the backend, so that the setup does not depend on keyIndex.put.
 func (s *store) write(m *model) {
 	tx := s.b.BatchTx()
 	tx.Lock()

@@ -6,7 +6,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Task 6A.2: version and create revision.
+// The tests in this file belong to task 6A.2, which is about the version and the create revision.
 
 func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"})
@@ -28,7 +28,8 @@ func TestAPutBeginsAGeneration(t *testing.T) {
 	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "7.0: create revision 7, version 1", s.newestRecord("new"))
 }
 
-// The put at 2 was compacted; the record of 3 still knows that it is the second one.
+// The put at revision 2 has been compacted, but the record at revision 3 still says that it is version 2. The
+// next put must therefore be version 3.
 func TestAGenerationContinuesAfterACompaction(t *testing.T) {
 	m := newModel()
 	m.apply(txn{"+k"})

@@ -18,10 +18,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// store is the store of a test.
+// A store is an mvcc.Store under test, together with its backend.
 type store struct {
 	*mvcc.Store
-	*explain.Story // what happened
+	*explain.Story // records the steps of the test for failure messages
 	b              backend.Backend
 	path           string
 }
@@ -31,7 +31,7 @@ var quiet = slog.New(slog.DiscardHandler)
 // newStore opens an empty store. Its first transaction has revision 2.
 func newStore(t testing.TB) *store { return openStore(t, func(*store) {}) }
 
-// openStore opens a store after fill has written its disk.
+// openStore creates a backend, calls fill to write its initial contents, and then opens a store on it.
 func openStore(t testing.TB, fill func(*store)) *store {
 	t.Helper()
 	s := &store{Story: explain.Begin(t), path: filepath.Join(t.TempDir(), "db")}
@@ -60,6 +60,7 @@ func (s *store) close() {
 	require.NoError(s.T, s.b.Close())
 }
 
+// restart closes and reopens the store, which then rebuilds its index from the disk.
 func (s *store) restart() {
 	s.close()
 	s.b = openBackend(s.T, s.path)
@@ -67,7 +68,7 @@ func (s *store) restart() {
 	s.Tell(lang.Text{EN: "restarted", ZH: "重啟"})
 }
 
-// do is one transaction: "+k" puts k, "-k" deletes it. It returns the revision.
+// do runs one transaction and returns its revision. The change "+k" puts k, and "-k" deletes it.
 func (s *store) do(changes ...string) int64 {
 	w := s.Write()
 	defer w.Abort()
@@ -84,7 +85,7 @@ func (s *store) do(changes ...string) int64 {
 	return s.Rev()
 }
 
-// abort begins a transaction and takes it back.
+// abort puts key in a transaction, and then aborts the transaction.
 func (s *store) abort(key string) {
 	w := s.Write()
 	defer w.Abort()
@@ -92,7 +93,7 @@ func (s *store) abort(key string) {
 	s.Tell(lang.Text{EN: "+%s, aborted", ZH: "+%s，隨後交易中止"}, key)
 }
 
-// finds is the revision that a read of key gets at revision at, "nothing" if there is none.
+// finds reads key at revision at. It returns the revision of the record that it found, or "nothing".
 func (s *store) finds(key string, at int64) string {
 	res, err := s.Range(interval.Point([]byte(key)), mvcc.RangeOptions{Rev: at})
 	require.NoError(s.T, err)
@@ -102,7 +103,7 @@ func (s *store) finds(key string, at int64) string {
 	return string(res.KVs[0].Value())
 }
 
-// compact compacts at revision rev and waits until everything that may go is gone.
+// compact compacts the store at revision rev, and waits for the compaction to finish.
 func (s *store) compact(rev int64) {
 	done, err := s.Compact(rev)
 	require.NoError(s.T, err)
@@ -114,7 +115,7 @@ func (s *store) compact(rev int64) {
 	s.Tell(lang.Text{EN: "compacted at %d", ZH: "壓縮到revision %d"}, rev)
 }
 
-// records visits what stands on disk, in the order of revisions.
+// records calls visit for each record on disk, in revision order.
 func (s *store) records(visit func(rev mvcc.Revision, kv mvccpb.RawKeyValue)) {
 	tx := s.b.ConcurrentReadTx()
 	defer tx.Unlock()
@@ -136,7 +137,7 @@ func (s *store) disk(key string) string {
 	return strings.Join(revs, " ")
 }
 
-// newestRecord says what the newest record of key on disk says of its generation.
+// newestRecord describes the newest record of key on disk, as in "2.0: create revision 2, version 1".
 func (s *store) newestRecord(key string) (text string) {
 	s.records(func(rev mvcc.Revision, kv mvccpb.RawKeyValue) {
 		if string(kv.Key()) == key {
@@ -146,5 +147,5 @@ func (s *store) newestRecord(key string) (text string) {
 	return text
 }
 
-// expect ends the test unless got is what the rule asks for.
+// expect compares a value with the expected one. If they differ, it ends the test and cites a rule.
 var expect = explain.Expect

@@ -11,14 +11,14 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace tells the story that the questions of this lab are about: the history of one key,
-// and a compaction. Its last line holds the answers.
+// TestTrace prints the trace that this lab's questions are about, which is the history of one key followed by a
+// compaction. The last line of its output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(623)
 	history, m := drawGenerations(rnd)
 	s := stored(explain.Silent(t), history...)
 	first := m.generations("k")[0]
-	deleted := first[len(first)-1].Main // from here on, a compaction removes something
+	deleted := first[len(first)-1].Main // a compaction at this revision or later removes something
 	at := deleted + rnd.Int64N(m.rev-deleted-1)
 	before := strings.Fields(s.disk("k"))
 	lives, found := len(s.Generations([]byte("k"))), s.finds("k", at)
@@ -33,13 +33,14 @@ func TestTrace(t *testing.T) {
 	explain.Ask(t, told.String(), lives, found, len(before)-len(strings.Fields(after)), strings.Count(after, "†"), version(s))
 }
 
-// version is that of the newest record of k.
+// version returns the version in the newest record of k.
 func version(s *store) string {
 	_, v, _ := strings.Cut(s.newestRecord("k"), "version ")
 	return v
 }
 
-// drawGenerations draws three or four lives of k, the last one open or not, between changes of x.
+// drawGenerations returns a random history in which k is deleted three or four times, mixed with puts of x. The
+// last generation of k may still be open.
 func drawGenerations(rnd *rand.Rand) (history []txn, m *model) {
 	m = newModel()
 	add := func(changes ...string) {

@@ -22,6 +22,7 @@ func TestCatchingUp(t *testing.T) {
 	s.expectWatchers(ruleCatchUp, 3, 0, 0)
 }
 
+// The large value at revision 2 ends a chunk of history, so the watcher needs two steps to catch up.
 func TestCatchingUpInSlices(t *testing.T) {
 	s := stored(t, "+a +z!", "-a")
 	s.watch("a", 2)
@@ -32,6 +33,7 @@ func TestCatchingUpInSlices(t *testing.T) {
 	s.expectWatchers(ruleCatchUp, 1, 0, 0)
 }
 
+// The first chunk ends at revision 2, before W2 starts. W2 must not be moved back to revision 3.
 func TestASliceEndsBeforeAWatcher(t *testing.T) {
 	s := stored(t, "+a!", "+b", "+b")
 	s.watch("a", 2)
@@ -41,6 +43,8 @@ func TestASliceEndsBeforeAWatcher(t *testing.T) {
 	s.expectTaken(rulePlace, "W1 [+a@2] rev 4", "W2 [+b@4] rev 4")
 }
 
+// W1 needs a revision that has been compacted, so it ends. W2 starts exactly at the compact revision, so it
+// continues.
 func TestCompactionEndsAWatcher(t *testing.T) {
 	s := stored(t, "+a", "-a", "+a")
 	s.watch("a", 2)
@@ -53,6 +57,7 @@ func TestCompactionEndsAWatcher(t *testing.T) {
 	s.expectTaken(ruleCompacted, "W1 compacted at 3 rev 4", "W2 [-a@3 +a@4] rev 4")
 }
 
+// W1's large event fills the stream, which therefore refuses the responses for W2 and W3. Both must be sent later.
 func TestRefusedResponsesComeLater(t *testing.T) {
 	s := stored(t, "+b", "+b", "+a!! +b")
 	s.compact(3)
@@ -67,7 +72,8 @@ func TestRefusedResponsesComeLater(t *testing.T) {
 	s.expectTaken(ruleRefused, "W2 compacted at 3 rev 4", "W3 [+b@3 +b@4] rev 4")
 }
 
-// Only a long history is read without the lock.
+// Two watchers are canceled while the sync loop reads the history. The history has to be long, because the
+// store releases its lock only for a long read.
 func TestCanceledDuringARead(t *testing.T) {
 	s := stored(t, append(slices.Repeat([]string{"+z"}, 70), "+a")...)
 	s.compact(3)
@@ -89,6 +95,8 @@ func TestCanceledDuringARead(t *testing.T) {
 	s.expectWatchers(ruleCanceled, 1, 0, 0)
 }
 
+// W2 is added while the sync loop is partway through the history, so it has to wait for the next pass. The
+// progress notification for the whole stream must not be sent until both watchers have caught up.
 func TestAfterASlice(t *testing.T) {
 	s := stored(t, "+a!", "+b")
 	s.watch("b", 2)

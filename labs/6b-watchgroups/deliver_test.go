@@ -47,8 +47,8 @@ func TestAVictimDoesNotStopOthers(t *testing.T) {
 	s.expectTaken(ruleVictim, "W1 [+a@2] rev 2", "W2 [+b@3] rev 3")
 }
 
-// The sync loop belongs to another task. So this test writes the history a second time, and sees where
-// the victim continues.
+// This test cannot use the sync loop, which belongs to another task. Instead, it empties the store and writes
+// the history again, to see at which revision the victim continues.
 func TestAVictimRemembersItsRevision(t *testing.T) {
 	s := stored(t)
 	s.watch("a", 2)

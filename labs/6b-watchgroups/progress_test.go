@@ -11,6 +11,8 @@ func TestProgress(t *testing.T) {
 	s.expectWatchers(ruleProgress, 1, 1, 0)
 }
 
+// The first two watchers are unsynced, and the other two start later than the next revision. None of them may
+// get a progress notification.
 func TestNoFalseProgress(t *testing.T) {
 	s := stored(t, "+a", "+a")
 	for _, from := range []int64{2, 3, 5, 9} {

@@ -12,10 +12,10 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestSlowReceivers is the checkpoint: watchers pass through all states, and each response is compared
-// with the history.
+// TestSlowReceivers is the lab's checkpoint. It takes watchers through all of their states at random, and
+// compares each response with the history.
 func TestSlowReceivers(t *testing.T) {
-	// No seed counts without the central rule of the lab.
+	// The seeds earn no points unless the lab's central rule holds, so check that first.
 	TestAVictimRemembersItsRevision(t)
 
 	progressInEachState(t)
@@ -35,7 +35,7 @@ func TestSlowReceivers(t *testing.T) {
 	})
 }
 
-// progressInEachState has the cases of task 1 that need the functions of the other tasks.
+// progressInEachState checks the cases of task 6B.1 that depend on the functions of the other tasks.
 func progressInEachState(t *testing.T) {
 	s := stored(t)
 	s.watch("a", 2)
@@ -54,20 +54,22 @@ func progressInEachState(t *testing.T) {
 	s.expectWatchers(ruleProgress, 1, 0, 0)
 }
 
-// receiver knows the history, and how far each watcher has come.
+// A receiver acts as the client. It records the history, and how much of it each watcher has received.
 type receiver struct {
 	*store
-	history   map[int64]string
+	history   map[int64]string // maps each revision to its transaction
 	compacted int64
-	positions []*position // by ID, from 1
+	positions []*position // positions[i] belongs to the watcher with ID i+1
 }
 
+// A position records which keys a watcher watches, and which revision it needs next.
 type position struct {
 	keys  string
 	next  int64
 	ended bool
 }
 
+// step performs one random action.
 func (c *receiver) step(rnd *rand.Rand) {
 	pick := func(list ...string) string { return list[rnd.IntN(len(list))] }
 	switch draw := rnd.IntN(20); {
@@ -87,17 +89,19 @@ func (c *receiver) step(rnd *rand.Rand) {
 	}
 }
 
+// add creates a watcher and starts tracking its position.
 func (c *receiver) add(keys string, from int64) {
 	c.watch(keys, from)
 	c.positions = append(c.positions, &position{keys: keys, next: from})
 }
 
+// commit writes a transaction and adds it to the history.
 func (c *receiver) commit(txn string) {
 	c.write(txn)
 	c.history[c.Rev()] = txn
 }
 
-// moveTo moves p past revision last, and returns its events on the way.
+// moveTo moves p past revision last, and returns the events that the watcher should have received up to there.
 func (c *receiver) moveTo(p *position, last int64) (list []string) {
 	for ; p.next <= last; p.next++ {
 		for change := range strings.FieldsSeq(c.history[p.next]) {
@@ -109,6 +113,7 @@ func (c *receiver) moveTo(p *position, last int64) (list []string) {
 	return list
 }
 
+// receive takes the responses from the stream, and checks each one against its watcher's position.
 func (c *receiver) receive() {
 	for _, r := range c.responses() {
 		c.Tell("  %s", describe(r))
@@ -128,7 +133,7 @@ func (c *receiver) receive() {
 	}
 }
 
-// finish lets all watchers catch up.
+// finish lets all watchers catch up, and checks that none of them has missed an event.
 func (c *receiver) finish() {
 	c.receive()
 	for round := 0; c.Watchers().Unsynced > 0; round++ {

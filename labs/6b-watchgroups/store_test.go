@@ -22,16 +22,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// expect ends the test unless got is what the rule asks for.
+// expect compares a value with the expected one. If they differ, it ends the test and cites a rule.
 var expect = explain.Expect
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// disk is a backend that can call the test when the history is read.
+// A disk is a backend that calls onRead whenever the store begins to read its history.
 type disk struct {
 	backend.Backend
 	onRead func()
-	remove func() // at the end of the test, or earlier
+	remove func() // deletes the file; it is called at the end of the test, but may be called earlier
 }
 
 func newDisk(t testing.TB) *disk {
@@ -46,6 +46,7 @@ func newDisk(t testing.TB) *disk {
 
 func (d *disk) ReadTx() backend.ReadTx { return readTx{d.Backend.ReadTx(), d} }
 
+// A readTx is a read transaction that calls its disk's onRead function before it takes the lock.
 type readTx struct {
 	backend.ReadTx
 	disk *disk
@@ -56,7 +57,8 @@ func (tx readTx) Lock() {
 	tx.ReadTx.Lock()
 }
 
-// store is a store without goroutines, and one stream.
+// A store is a watchable store with one stream. It has no background goroutines, so the test decides when the
+// sync loop runs.
 type store struct {
 	*mvcc.WatchableStore
 	*explain.Story
@@ -65,7 +67,7 @@ type store struct {
 	lastID mvcc.WatchID
 }
 
-// stored opens a store that already has these transactions, the first at revision 2.
+// stored opens a store that already holds the given transactions, starting at revision 2.
 func stored(t testing.TB, history ...string) *store {
 	s := &store{Story: explain.Begin(t), disk: newDisk(t)}
 	earlier, err := mvcc.NewStore(quiet, s.disk, mvcc.Config{Manual: true})
@@ -75,7 +77,7 @@ func stored(t testing.TB, history ...string) *store {
 		apply(earlier, txn)
 		switch {
 		case i+1 < len(history) && history[i+1] == txn:
-			continue // equal transactions share a line
+			continue // a run of identical transactions is reported in one line
 		case from < earlier.Rev():
 			s.Tell(lang.Text{EN: "revisions %d to %d: %s each", ZH: "revision %d到%d：每一個都是%s"}, from, earlier.Rev(), txn)
 		default:
@@ -90,10 +92,12 @@ func stored(t testing.TB, history ...string) *store {
 	return s
 }
 
-// A value with "!" ends a slice of history. One with "!!" fits only into an empty stream, and fills it.
+// values maps the suffix of a put to its value. The value for "!" is large enough to end a chunk of history.
+// The value for "!!" fits only in an empty stream, and fills it.
 var values = map[string][]byte{"!": make([]byte, 65<<10), "!!": make([]byte, 4<<20)}
 
-// apply writes a transaction such as "+a -b +c!": two puts and a deletion. A key is one letter.
+// apply writes a transaction such as "+a -b +c!", which puts a, deletes b, and puts a large value at c. Each
+// key is a single letter.
 func apply(kv mvcc.KV, txn string) {
 	w := kv.Write()
 	for change := range strings.FieldsSeq(txn) {
@@ -106,7 +110,7 @@ func apply(kv mvcc.KV, txn string) {
 	w.End()
 }
 
-// write commits transactions, which reach the synced watchers.
+// write commits the given transactions, whose events the store delivers to the synced watchers.
 func (s *store) write(txns ...string) {
 	for _, txn := range txns {
 		s.Tell(lang.Text{EN: "revision %d: %s", ZH: "revision %d：%s"}, s.Rev()+1, txn)
@@ -114,11 +118,12 @@ func (s *store) write(txns ...string) {
 	}
 }
 
-// watch adds a watcher of adjacent keys, such as "a" or "abc". The IDs are 1, 2 and so on.
+// watch creates a watcher of consecutive keys, such as "a" or "abc". Watchers get the IDs 1, 2 and so on.
 func (s *store) watch(keys string, from int64) {
 	s.watchWith(keys, mvcc.WatchOptions{StartRev: from})
 }
 
+// watchWith is like watch, but takes the watcher's options.
 func (s *store) watchWith(keys string, o mvcc.WatchOptions) {
 	s.lastID++
 	o.ID = s.lastID
@@ -132,7 +137,7 @@ func (s *store) requestProgress(id mvcc.WatchID) {
 	s.stream.RequestProgress(id)
 }
 
-// sync reads one slice for the unsynced watchers, if there are any.
+// sync makes the sync loop handle one chunk of history, if there are any unsynced watchers.
 func (s *store) sync() {
 	s.Tell(lang.Text{EN: "one step of the sync loop", ZH: "後台迴圈處理一段歷史"})
 	s.Run(lang.Text{EN: "advance panics", ZH: "advance發生panic"}, func(string) string { return rulePlace }, func() { s.SyncWatchers() })
@@ -144,24 +149,27 @@ func (s *store) compact(rev int64) {
 	s.Tell(lang.Text{EN: "compaction at %d", ZH: "壓縮到revision %d"}, rev)
 }
 
-// responses takes the responses from the stream, if it was signaled.
+// responses takes the responses from the stream. It returns nil if the stream has not signaled the receiver.
 func (s *store) responses() (list []mvcc.WatchResponse) {
 	s.Tell(lang.Text{EN: "the receiver takes the responses", ZH: "客戶端取走回應"})
 	if len(s.stream.Chan()) == 0 {
 		return nil
 	}
 	<-s.stream.Chan()
+	// Take blocks if the code under test has left the stream locked. The timeout uses real time, because
+	// synctest cannot detect a goroutine that is blocked on a mutex.
 	taken := make(chan []mvcc.WatchResponse, 1)
 	go func() { taken <- slices.Clone(s.stream.Take()) }()
 	select {
 	case list = <-taken:
-	case <-time.After(5 * time.Second): // only after a mistake; synctest cannot see a blocked mutex
+	case <-time.After(5 * time.Second):
 		expect(s, ruleFlush, lang.Text{EN: "the stream", ZH: "stream的鎖（released表示已解鎖，locked表示沒有解鎖）"}, "released", "locked")
 	}
 	return list
 }
 
-// expectTaken takes the responses and compares them. The order between watchers is free.
+// expectTaken takes the responses and compares them with want, which must be in order of watcher ID. The store
+// may send the responses for different watchers in any order.
 func (s *store) expectTaken(rule string, want ...string) {
 	s.T.Helper()
 	list := s.responses()
@@ -173,18 +181,20 @@ func (s *store) expectTaken(rule string, want ...string) {
 	expect(s, rule, lang.Text{EN: "responses", ZH: "取走的回應（none表示沒有）"}, cmp.Or(strings.Join(want, "; "), "none"), cmp.Or(strings.Join(got, "; "), "none"))
 }
 
+// expectSignal checks that the stream has signaled the receiver.
 func (s *store) expectSignal() {
 	s.T.Helper()
 	expect(s, ruleFlush, lang.Text{EN: "a response was offered and flushed", ZH: "已經放入回應，並呼叫了flush"}, true, len(s.stream.Chan()) > 0)
 }
 
+// expectWatchers checks the number of watchers in each group.
 func (s *store) expectWatchers(rule string, synced, unsynced, victims int) {
 	s.T.Helper()
 	want := mvcc.WatcherCounts{Synced: synced, Unsynced: unsynced, Victims: victims}
 	expect(s, rule, lang.Text{EN: "watchers", ZH: "各組的watcher數量"}, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
 }
 
-// describe returns "W1 [+a@2 -a@3] rev 3", "W1 progress rev 3" or "W1 compacted at 2 rev 3".
+// describe formats a response, as in "W1 [+a@2 -a@3] rev 3", "W1 progress rev 3" or "W1 compacted at 2 rev 3".
 func describe(r mvcc.WatchResponse) string {
 	content := fmt.Sprint(events(r))
 	if r.IsProgress() {
@@ -195,6 +205,7 @@ func describe(r mvcc.WatchResponse) string {
 	return fmt.Sprintf("W%d %s rev %d", r.WatchID, content, r.Revision)
 }
 
+// events formats each event of a response, as in "+a@3(prev @2)".
 func events(r mvcc.WatchResponse) (list []string) {
 	for _, e := range r.Events {
 		sign, previous := "+", ""

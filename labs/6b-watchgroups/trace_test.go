@@ -8,8 +8,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace tells the story that the questions of this lab are about: one value does not fit, and a
-// compaction comes before the victims have caught up. Its last line holds the answers.
+// TestTrace prints the trace that this lab's questions are about. One value does not fit in the stream, and a
+// compaction happens before the victims have caught up. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(63)
 	s := stored(explain.Silent(t))

@@ -10,20 +10,21 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// disk stands for a member's backend and store. It has only the methods that a lessor needs, and notes
-// what is deleted. Where the real lock would block forever, the test fails.
+// A disk stands in for a member's backend and store. It implements only the methods that a lessor needs, and
+// records what is deleted. Where the real lock would block forever, it fails the test instead.
 type disk struct {
 	backend.BatchTx
 	*explain.Story
 	locked  bool
-	begun   int               // transactions
-	keys    [][]string        // deleted by each transaction that has ended
-	records []lease.ID        // deleted
-	before  map[string]func() // called once, before "begin", "delete" or "end"
+	begun   int               // the number of transactions that have begun
+	keys    [][]string        // the keys that each finished transaction has deleted
+	records []lease.ID        // the leases whose records have been deleted
+	before  map[string]func() // hooks that run once, before "begin", "delete" or "end"
 }
 
 func newDisk(story *explain.Story) *disk { return &disk{Story: story, before: map[string]func(){}} }
 
+// A diskBackend is a backend whose batch transaction is a disk.
 type diskBackend struct {
 	backend.Backend
 	disk *disk
@@ -47,6 +48,7 @@ func (d *disk) UnsafeDelete(bucket backend.Bucket, key []byte) {
 	d.records = append(d.records, lease.ID(binary.BigEndian.Uint64(key)))
 }
 
+// reach runs and removes the hook for a step, if there is one.
 func (d *disk) reach(step string) {
 	if call := d.before[step]; call != nil {
 		delete(d.before, step)
@@ -54,6 +56,7 @@ func (d *disk) reach(step string) {
 	}
 }
 
+// begin starts a transaction. The lessor calls it to delete the keys of a lease.
 func (d *disk) begin() lease.TxnDelete {
 	d.reach("begin")
 	d.Lock()
@@ -61,6 +64,7 @@ func (d *disk) begin() lease.TxnDelete {
 	return &txn{disk: d}
 }
 
+// A txn collects the keys that the lessor deletes. They are added to disk.keys only if End is called.
 type txn struct {
 	disk *disk
 	keys []string

@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestChangingLeaders is the lab's last test: no lease ends before the time that its client was promised,
-// and all end when the renewals stop.
+// TestChangingLeaders is the lab's checkpoint. While the leader keeps changing, no lease may expire before the
+// time that its client was promised, and every lease must expire once the renewals stop.
 func TestChangingLeaders(t *testing.T) {
-	// No seed counts without the central rules of the lab.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestARenewalClearsTheCheckpoint(t)
 	TestALeaderWithoutAQuorumStopsRenewing(t)
 
@@ -46,7 +46,7 @@ func TestChangingLeaders(t *testing.T) {
 	})
 }
 
-// clients know until when each lease must live.
+// clients grants and renews leases at random, and remembers how long each lease was promised to last.
 type clients struct {
 	*cluster
 	rnd      *rand.Rand
@@ -57,10 +57,13 @@ type clients struct {
 func ttlOf(id lease.ID) int64     { return int64(id) * 7 }
 func keysOf(id lease.ID) []string { return []string{fmt.Sprint("a", id), fmt.Sprint("b", id)} }
 
+// wait advances the clock by a random time of less than three seconds.
 func (c *clients) wait() { c.now += time.Duration(c.rnd.IntN(12)) * time.Second / 4 }
 
+// promise records that a lease must last for a whole TTL from now.
 func (c *clients) promise(id lease.ID) { c.promised[id] = c.now + time.Duration(ttlOf(id))*time.Second }
 
+// renewAt asks m to renew a lease, and records the promise if m does so.
 func (c *clients) renewAt(m *member, id lease.ID) {
 	result := m.renew(id)
 	c.tell(lang.Text{EN: "result: %s", ZH: "結果：%s"}, result)
@@ -69,6 +72,9 @@ func (c *clients) renewAt(m *member, id lease.ID) {
 	}
 }
 
+// step lets some time pass and picks a lease. If the lease does not exist, step grants it. Otherwise it
+// sometimes renews the lease, and sometimes also changes the leader. The old leader gets one more renewal
+// before it notices the change.
 func (c *clients) step() {
 	c.wait()
 	id, old, next := lease.ID(1+c.rnd.IntN(4)), c.leader, c.members[c.rnd.IntN(3)]
@@ -88,7 +94,7 @@ func (c *clients) step() {
 	}
 }
 
-// tick lets the leader propose checkpoints and revocations. The revocations may be lost.
+// tick lets the leader propose checkpoints and revocations. If lost is true, the revocations are lost.
 func (c *clients) tick(lost bool) {
 	require.NoError(c.T, c.leader.propose(c.leader.DueCheckpoints()))
 	for _, id := range c.leader.offers() {

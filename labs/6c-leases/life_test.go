@@ -19,6 +19,7 @@ func TestANewLeaderGivesTheWholeTTL(t *testing.T) {
 	})
 }
 
+// A new leader starts from the checkpoint only if it has checkpoints enabled.
 func TestANewLeaderUsesACheckpoint(t *testing.T) {
 	play(t, func(m *member) {
 		m.Tell(lang.Text{EN: "checkpoints are off at S1, but were on at an earlier leader", ZH: "S1沒有啟用checkpoint功能，但以前的Leader啟用過"})

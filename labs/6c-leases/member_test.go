@@ -16,28 +16,28 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// expect ends the test unless got is what the rule asks for.
+// expect compares a value with the expected one. If they differ, it ends the test and cites a rule.
 var expect = explain.Expect
 
 const (
-	extend             = time.Second // of every promotion
+	extend             = time.Second // the extra time that each promotion gives the leases
 	checkpointInterval = 10 * time.Second
 )
 
 var errNoQuorum = errors.New("no quorum")
 
-// cluster stands for the clock and for raft: all members apply an entry at once.
+// A cluster stands in for the clock and for Raft. All members apply each entry immediately.
 type cluster struct {
 	*explain.Story
 	members    []*member
-	leader     *member // the one that a quorum would confirm
+	leader     *member // the member whose leadership a quorum would confirm
 	now        time.Duration
-	clockReads int // since the last line of the story
+	clockReads int // the number of calls to clock since the last call to tell
 
 	confirmations, proposals int // of leadership; of checkpoints
 }
 
-// member is a lessor without a goroutine.
+// A member is a lessor that has no background goroutine, so the test decides when it does its work.
 type member struct {
 	lease.Lessor
 	*cluster
@@ -45,7 +45,8 @@ type member struct {
 	disk *disk
 }
 
-// play runs a test with S1, which is not primary yet. Checkpoints are off, and no leadership is confirmed.
+// play calls test with a single member, S1, in virtual time. S1 is not the primary yet, has checkpoints
+// disabled, and does not confirm its leadership before a renewal.
 func play(t *testing.T, test func(m *member)) {
 	synctest.Test(t, func(t *testing.T) { test((&cluster{Story: explain.Begin(t)}).addMember()) })
 }
@@ -60,7 +61,7 @@ func (c *cluster) addMember() *member {
 	return m
 }
 
-// clock also ends a Renew that tries again forever.
+// clock returns the cluster's time. It also counts its calls, so that it can fail the test if Renew retries forever.
 func (c *cluster) clock() time.Time {
 	if c.clockReads++; c.clockReads == 10_000 {
 		expect(c, ruleConfirm, lang.Text{EN: "Renew", ZH: "Renew的表現（應該結束，卻一直在重試）"}, "returns", "tries again without end")
@@ -68,16 +69,18 @@ func (c *cluster) clock() time.Time {
 	return time.Unix(0, 0).Add(c.now)
 }
 
+// tell adds a line to the story, preceded by the current time.
 func (c *cluster) tell(format explain.Words, args ...any) {
 	c.clockReads = 0
 	c.Tell(lang.Text{EN: "%gs: %s", ZH: "%g秒：%s"}, c.now.Seconds(), explain.Sprintf(format, args...))
 }
 
-// at sets the clock.
+// at sets the clock to the given second.
 func (c *cluster) at(seconds float64) {
 	c.now = time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
 }
 
+// grant grants a lease on all members, and attaches the given keys to it.
 func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
 	c.tell(lang.Text{EN: "lease %d is granted with TTL %d and keys %v", ZH: "創建租約%d，TTL是%d，綁定的鍵是%v"}, id, ttlSeconds, keys)
 	for _, m := range c.members {
@@ -89,7 +92,7 @@ func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
 	}
 }
 
-// checkpoint applies a checkpoint; 0 clears it.
+// checkpoint applies a checkpoint on all members. A remaining time of 0 clears the checkpoint.
 func (c *cluster) checkpoint(id lease.ID, remainingSeconds int64) {
 	c.tell(lang.Text{EN: "the checkpoint of lease %d becomes %d", ZH: "套用租約%d的checkpoint，剩餘秒數是%d（0表示清除）"}, id, remainingSeconds)
 	for _, m := range c.members {
@@ -104,11 +107,13 @@ func (m *member) promote() {
 	m.Promote(extend)
 }
 
+// useCheckpoints enables checkpoints on m.
 func (m *member) useCheckpoints() {
 	m.tell(lang.Text{EN: "%s turns checkpoints on, with an interval of %v", ZH: "%s啟用checkpoint功能，間隔是%v"}, m.name, checkpointInterval)
 	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error { return m.propose(r) })
 }
 
+// propose applies the checkpoints in r on all members. It fails if m is not the leader.
 func (m *member) propose(r *pb.LeaseCheckpointRequest) error {
 	if m.leader != m {
 		return errNoQuorum
@@ -120,6 +125,7 @@ func (m *member) propose(r *pb.LeaseCheckpointRequest) error {
 	return nil
 }
 
+// useConfirmations makes m confirm its leadership when it renews leases.
 func (m *member) useConfirmations() {
 	m.tell(lang.Text{EN: "%s gets a Leadership", ZH: "%s啟用Leader身分確認（s.leadership不再是nil）"}, m.name)
 	m.SetLeadership(m)
@@ -137,7 +143,7 @@ func (m *member) ConfirmLeadership(context.Context) error {
 // waits is the result of a renewal that waits until the lease is revoked.
 const waits = "waits (errExpired)"
 
-// renew returns "TTL 10", waits, or the text of an error.
+// renew asks m to renew a lease. It returns a string such as "TTL 10", the constant waits, or an error message.
 func (m *member) renew(id lease.ID) string {
 	m.tell(lang.Text{EN: "%s is asked to renew lease %d", ZH: "%s收到租約%d的續約請求"}, m.name, id)
 	ctx, cancel := context.WithTimeoutCause(context.Background(), time.Second, errors.New(waits))
@@ -154,7 +160,7 @@ func (m *member) revoke(id lease.ID) error {
 	return m.Revoke(id)
 }
 
-// offers returns the leases that m offers now.
+// offers returns the expired leases that m offers for revocation now.
 func (m *member) offers() (ids []lease.ID) {
 	m.tell(lang.Text{EN: "%s looks for expired leases", ZH: "%s查找該上報的租約"}, m.name)
 	m.Run(lang.Text{EN: "expired panics", ZH: "expired發生panic"}, func(string) string { return ruleExpired }, func() {
@@ -165,7 +171,7 @@ func (m *member) offers() (ids []lease.ID) {
 	return ids
 }
 
-// expectOffers sets the clock, and compares the offers.
+// expectOffers sets the clock, and checks which leases m offers for revocation.
 func (m *member) expectOffers(rule string, seconds float64, want ...lease.ID) {
 	m.T.Helper()
 	m.at(seconds)

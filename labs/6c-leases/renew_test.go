@@ -18,13 +18,14 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}, 0, m.proposals)
 		m.at(10)
 		expect(m, ruleRenew, lang.Text{EN: "a checkpoint is still due at 10s", ZH: "續約之後，仍然在第10秒發出checkpoint"}, false, m.DueCheckpoints() != nil)
-		m.at(5) // a real promotion would need task 6C.1
+		m.at(5) // a real promotion would depend on task 6C.1
 		m.tell(lang.Text{EN: "the clock is set back, so that more than one TTL is left, as after a promotion", ZH: "把時鐘往回撥，讓剩餘時間超過一個TTL，模擬剛成為primary時的情況"})
 		m.renew(1)
 		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
 	})
 }
 
+// A renewal is refused on a follower, for an unknown lease, and for a lease that has expired.
 func TestRefusedRenewals(t *testing.T) {
 	play(t, func(m *member) {
 		follower := m.addMember()
@@ -48,6 +49,7 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		m.useCheckpoints()
 		m.promote()
 		m.grant(1, 60)
+		// renew renews the lease, and checks how many proposals that took.
 		renew := func(proposals int) {
 			m.proposals = 0
 			expect(m, ruleClear, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
@@ -70,6 +72,7 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 	})
 }
 
+// A leader that is cut off may rely on its last confirmation for a short time, but must then refuse renewals.
 func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
 	play(t, func(m *member) {
 		m.useConfirmations()

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace tells the story that the questions of this lab are about: two leases, and a leader that does
-// not know of its successor. Its last line holds the answers.
+// TestTrace prints the trace that this lab's questions are about, which has two leases and a leader that does
+// not know that it has been replaced. The last line of the output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(64)
 	c := &cluster{Story: explain.Begin(explain.Silent(t))}

@@ -30,6 +30,7 @@ func TestEachChangeIsApplied(t *testing.T) {
 	expect(c, ruleApply, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, true, c.apply(damaged(add(voter(5, "u5")))) != nil)
 }
 
+// A removal must be recorded in memory, in the v2 tree, and in the backend.
 func TestARemovalReachesThreePlaces(t *testing.T) {
 	b, err := backend.Open(backend.Config{
 		Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet,

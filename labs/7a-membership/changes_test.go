@@ -12,9 +12,10 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestRandomChanges is the lab's last test. It judges each change by the members that would result.
+// TestRandomChanges is the lab's checkpoint. It makes random changes, and decides whether each one should be
+// valid by looking at the members that it would result in.
 func TestRandomChanges(t *testing.T) {
-	// No seed counts without the central rule of the lab.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestWhenAVoterMayBeRemoved(t)
 	TestWhenAVoterMayBeAdded(t)
 	TestWhenALearnerMayBePromoted(t)
@@ -44,7 +45,8 @@ func TestRandomChanges(t *testing.T) {
 	})
 }
 
-// draw returns a change of id, the members after it, and whether it suits that ID.
+// draw returns a random change to the member with the given ID, and the members that would result. It also
+// reports whether that kind of change is possible for the ID. For example, only a learner can be promoted.
 func (c *cluster) draw(rnd *rand.Rand, id ids.ID) (ch change, after []*membership.Member, possible bool) {
 	m, url := c.Member(id), fmt.Sprint("u", rnd.IntN(10))
 	after = slices.DeleteFunc(c.Members(), func(other *membership.Member) bool { return other.ID == id })
@@ -72,7 +74,7 @@ func (c *cluster) draw(rnd *rand.Rand, id ids.ID) (ch change, after []*membershi
 	return ch, after, possible
 }
 
-// consistent reports whether no two members share their URL, or are both learners.
+// consistent reports whether all members have different URLs and at most one of them is a learner.
 func consistent(members []*membership.Member) bool {
 	for i, a := range members {
 		for _, b := range members[:i] {
@@ -84,6 +86,7 @@ func consistent(members []*membership.Member) bool {
 	return true
 }
 
+// canCommit reports whether a majority of the voters have started.
 func canCommit(members []*membership.Member) bool {
 	started := map[bool]int{}
 	for _, m := range members {

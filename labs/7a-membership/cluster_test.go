@@ -23,15 +23,16 @@ var (
 	quiet  = slog.New(slog.DiscardHandler)
 )
 
-// cluster is the membership as one member knows it.
+// A cluster is one member's view of the membership.
 type cluster struct {
 	*membership.RaftCluster
 	*explain.Story
 	tree v2store.Store
 }
 
-// clusterOf has a letter for each ID from 1 on: V is a voter, L a learner, v and l have never started, and x
-// was removed. Member 1 has the URL u1.
+// clusterOf returns a cluster with one member for each letter, starting with ID 1. V is a voter and L is a
+// learner. The letters v and l are a voter and a learner that have never started, and x is a member that was
+// removed. Member 1 has the URL u1, and so on.
 func clusterOf(t testing.TB, letters string) *cluster {
 	c := &cluster{membership.NewCluster(quiet, ""), explain.Begin(t), v2store.New(membership.StoreClusterPrefix)}
 	c.SetStore(c.tree)
@@ -65,7 +66,7 @@ func learner(id ids.ID, urls ...string) *membership.Member {
 	return m
 }
 
-// show prints members: "1[u1], 2[u2] learner unstarted".
+// show formats members, as in "1[u1], 2[u2] learner unstarted".
 func show(members ...*membership.Member) string {
 	var all []string
 	for _, m := range members {
@@ -81,7 +82,7 @@ func show(members ...*membership.Member) string {
 	return strings.Join(all, ", ")
 }
 
-// change is a configuration change with its description.
+// A change is a configuration change, together with its description for the story.
 type change struct {
 	raftpb.ConfChange
 	text string
@@ -99,13 +100,14 @@ func remove(id ids.ID) change {
 	return change{membership.RemoveConfChange(id), explain.Sprintf(lang.Text{EN: "remove %s", ZH: "移除成員%s"}, id)}
 }
 
+// update builds an update without calling UpdateConfChange, which students write in a task of its own.
 func update(m *membership.Member) change {
 	cc := membership.AddConfChange(m)
 	cc.Type = raftpb.ConfChangeUpdateNode
 	return change{cc, explain.Sprintf(lang.Text{EN: "update %s to %+v", ZH: "把成員%s更新為%+v"}, m.ID, m.RaftAttributes)}
 }
 
-// proposeURLs calls UpdateConfChange, and returns the member in its context.
+// proposeURLs calls UpdateConfChange, and returns the member that is encoded in the change's Context field.
 func (c *cluster) proposeURLs(id ids.ID, urls ...string) *membership.Member {
 	c.Tell(lang.Text{EN: "a client gives %s the URLs %v", ZH: "客戶端要把成員%s的URL改成%v"}, id, urls)
 	cc, m := c.UpdateConfChange(id, urls), new(membership.Member)
@@ -120,6 +122,7 @@ func (c *cluster) validate(ch change) error {
 	return c.ValidateConfigurationChange(ch.ConfChange)
 }
 
+// apply applies a change, and checks that Apply has released the cluster's lock.
 func (c *cluster) apply(ch change) (err error) {
 	c.Tell(lang.Text{EN: "apply: %s", ZH: "套用：%s"}, ch.text)
 	call := explain.Go(func() { err = c.Apply(ch.ConfChange); c.ID() })
@@ -127,18 +130,18 @@ func (c *cluster) apply(ch change) (err error) {
 	return err
 }
 
-// start publishes the name of a member.
+// start marks a member as started by publishing its name.
 func (c *cluster) start(id ids.ID) {
 	require.NoError(c.T, c.UpdateAttributes(id, membership.Attributes{Name: "m" + id.String()}))
 }
 
-// restart replaces the membership in memory by that in the v2 tree.
+// restart simulates a restart by reloading the members from the v2 tree.
 func (c *cluster) restart() {
 	c.Tell(lang.Text{EN: "a restart reads the v2 tree", ZH: "重啟，從v2樹讀回成員列表"})
 	require.NoError(c.T, c.Recover(nil))
 }
 
-// cause returns the innermost error, so that a solution may add its own words.
+// cause returns the innermost error, so that a solution is free to wrap its errors.
 func cause(err error) error {
 	for errors.Unwrap(err) != nil {
 		err = errors.Unwrap(err)

@@ -9,7 +9,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// checkAll expects that check accepts the safe clusters and refuses the unsafe ones, see clusterOf.
+// checkAll expects check to accept each safe cluster and to refuse each unsafe one. Both lists are separated by
+// spaces, and use the notation of clusterOf.
 func checkAll(t *testing.T, rule, call, safe, unsafe string, check func(*cluster) error) {
 	for letters := range strings.FieldsSeq(safe) {
 		c := clusterOf(t, letters)

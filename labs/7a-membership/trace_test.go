@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTrace tells the story that the questions are about: committed changes that conflict with each other,
-// so that their order decides. In every order at least two are refused.
+// TestTrace prints the trace that this lab's questions are about. The committed changes conflict with each
+// other, so their order decides which ones take effect. In every order, at least two of them are refused.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(72)
 	c := clusterOf(explain.Silent(t), "VVL"+strings.Repeat("V", 1+rnd.IntN(3)))

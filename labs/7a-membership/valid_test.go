@@ -10,14 +10,14 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// judges expects the same result for each change.
+// judges validates each of the changes, and expects the result to be want.
 func (c *cluster) judges(rule string, want error, changes ...change) {
 	for _, ch := range changes {
 		expect(c, rule, lang.Text{EN: "error", ZH: "錯誤"}, want, c.validate(ch))
 	}
 }
 
-// damaged cuts off the end of the context.
+// damaged returns a copy of ch whose Context field is truncated.
 func damaged(ch change) change {
 	ch.Context, ch.text = ch.Context[:3], explain.Sprintf(lang.Text{EN: "%s, with a damaged context", ZH: "%s，但Context已損壞"}, ch.text)
 	return ch

@@ -34,11 +34,11 @@ var (
 	errWaiting = errors.New("waiting")
 )
 
-// retryInterval is the time after which a server repeats ReadIndex.
+// retryInterval is how long a server waits for a response before it repeats a ReadIndex request.
 const retryInterval = 500 * time.Millisecond
 
-// follower is a real server. The test takes the place of the two other members, which lead in turn.
-// Each action returns when all goroutines wait.
+// A follower is a real server. The test plays the two other members, which take turns as the leader. Each
+// action of the test returns only when all of the server's goroutines are blocked.
 type follower struct {
 	*explain.Story
 	cluster        *servertest.Cluster
@@ -56,12 +56,13 @@ type follower struct {
 func follow(t *testing.T, play func(f *follower)) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &follower{Story: explain.Begin(t), cluster: servertest.New(), term: 2, lastTerm: 1, hops: map[hop.Step][]hop.IDs{}}
+		// Only the database needs a real directory. The log is on a simulated disk.
 		dir := t.TempDir()
-		err := os.MkdirAll(filepath.Join(dir, "member", "snap"), 0o700) // for the database; the log is in memory
+		err := os.MkdirAll(filepath.Join(dir, "member", "snap"), 0o700)
 		require.NoError(t, err)
 		cfg := f.cluster.Config(dir, "a", "a", "b", "c")
 		cfg.Hop, cfg.LogFS, cfg.BackendMmapSize = f.record, simdisk.New(1), 1<<20
-		cfg.UnsafeRejoinEmpty = true // it cannot ask the others whether it has run before
+		cfg.UnsafeRejoinEmpty = true // the server cannot ask the other members whether it has run before
 		f.server, err = f.cluster.Start(cfg)
 		require.NoError(t, err)
 		defer f.stop()
@@ -76,15 +77,15 @@ func follow(t *testing.T, play func(f *follower)) {
 	})
 }
 
-// read is a call of LinearizableReadNotify.
+// A read is a call to LinearizableReadNotify.
 type read struct {
 	number  int
 	cancel  context.CancelFunc
 	err     error
-	applied uint64 // the applied index when it returned
+	applied uint64 // the server's applied index when the call returned
 }
 
-// read begins a read.
+// read starts a read, without waiting for its result.
 func (f *follower) read() *read {
 	r := &read{number: len(f.reads) + 1, err: errWaiting}
 	f.reads = append(f.reads, r)
@@ -107,7 +108,7 @@ func (f *follower) cancel(r *read) {
 	f.settle()
 }
 
-// answer answers a ReadIndex request. The first one has number 1.
+// answer responds to a ReadIndex request with the given index. Requests are numbered from 1.
 func (f *follower) answer(request int, index uint64) {
 	expect(f, ruleShare, explain.Sprintf(lang.Text{EN: "request %d was sent", ZH: "是否已發出ReadIndex請求%d"}, request), true, request <= f.requests)
 	f.Tell(lang.Text{EN: "the leader answers request %d with index %d", ZH: "Leader回應ReadIndex請求%d，給出的索引是%d"}, request, index)
@@ -115,7 +116,7 @@ func (f *follower) answer(request int, index uint64) {
 	f.receive(raftpb.Message{Type: raftpb.MsgReadIndexResp, Index: index, Entries: []raftpb.Entry{{Data: id}}})
 }
 
-// applyUpTo sends committed entries one by one, which the follower applies.
+// applyUpTo sends the follower committed entries, one at a time, until it has applied index.
 func (f *follower) applyUpTo(index uint64) {
 	f.Tell(lang.Text{EN: "the entries up to index %d are applied one by one", ZH: "成員逐個套用條目，直到索引%d"}, index)
 	for last := f.server.AppliedIndex(); last < index; last++ {
@@ -127,6 +128,7 @@ func (f *follower) applyUpTo(index uint64) {
 	}
 }
 
+// changeLeader makes the other member the leader, in a new term.
 func (f *follower) changeLeader() {
 	f.Tell(lang.Text{EN: "another member becomes the leader", ZH: "另一個成員成為Leader"})
 	f.term++
@@ -142,6 +144,7 @@ func (f *follower) pass(d time.Duration) {
 	}
 }
 
+// stop stops the server, and fails the test if that takes more than a minute.
 func (f *follower) stop() {
 	go f.cluster.Close()
 	select {
@@ -152,7 +155,7 @@ func (f *follower) stop() {
 	}
 }
 
-// expect checks the result of reads: nil, an error, or errWaiting.
+// expect checks that each of the reads has the result want, which is nil, an error, or errWaiting.
 func (f *follower) expect(rule string, want error, reads ...*read) {
 	f.T.Helper()
 	f.mu.Lock()
@@ -162,7 +165,7 @@ func (f *follower) expect(rule string, want error, reads ...*read) {
 	}
 }
 
-// receive posts a message of the leader to the follower.
+// receive delivers a message from the current leader to the follower.
 func (f *follower) receive(m raftpb.Message) {
 	leader := f.others[f.term%2]
 	m.From, m.To, m.Term = uint64(leader), uint64(f.server.ID()), f.term
@@ -177,7 +180,7 @@ func (f *follower) receive(m raftpb.Message) {
 	f.settle()
 }
 
-// settle waits until all goroutines wait, and counts the new requests.
+// settle waits until all goroutines are blocked, and then counts any new ReadIndex requests.
 func (f *follower) settle() {
 	synctest.Wait()
 	for range f.recorded(hop.Asked)[f.requests:] {
@@ -186,12 +189,14 @@ func (f *follower) settle() {
 	}
 }
 
+// record is the hook that the server calls at each step of a request.
 func (f *follower) record(step hop.Step, of hop.IDs) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hops[step] = append(f.hops[step], of)
 }
 
+// recorded returns the IDs that the server has reported for a step so far.
 func (f *follower) recorded(step hop.Step) []hop.IDs {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -10,9 +10,10 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestRandomRounds draws what happens in each round. Reads begin at every stage of it.
+// TestRandomRounds is the lab's checkpoint. It plays rounds with random retries, cancellations and leader
+// changes, and starts new reads at every stage of a round.
 func TestRandomRounds(t *testing.T) {
-	// No seed counts without the central rules of the lab.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestLaterReadsShareTheNextRound(t)
 	TestNoWakeUpIsLost(t)
 
@@ -30,9 +31,11 @@ func TestRandomRounds(t *testing.T) {
 	})
 }
 
-// playRound plays a round that has just sent its first request. It returns the reads of the next one.
+// playRound finishes a round that has just sent its first request on behalf of reads. It returns the reads that
+// started in the meantime, which belong to the next round.
 func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
 	first, retries := f.requests, rnd.IntN(3)
+	// stillWaiting may start more reads, and then checks that none of this round's reads has returned.
 	stillWaiting := func(rule string) {
 		for rnd.IntN(3) == 0 {
 			next = append(next, f.read())
@@ -48,6 +51,7 @@ func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
 		f.pass(retryInterval)
 		stillWaiting(ruleTime)
 	}
+	// A late response to an earlier round must be ignored.
 	if first > 1 {
 		f.answer(1+rnd.IntN(first-1), f.server.AppliedIndex())
 		stillWaiting(ruleAnswer)

@@ -37,6 +37,7 @@ func TestLaterReadsShareTheNextRound(t *testing.T) {
 	})
 }
 
+// A response to any request of the current round completes that round. A response to an earlier round is ignored.
 func TestWhichAnswerCounts(t *testing.T) {
 	follow(t, func(f *follower) {
 		a := f.read()
@@ -53,6 +54,7 @@ func TestWhichAnswerCounts(t *testing.T) {
 	})
 }
 
+// A leader change fails a round that is still waiting for its response, but not one that already has its index.
 func TestAChangeOfTheLeader(t *testing.T) {
 	follow(t, func(f *follower) {
 		f.changeLeader()
@@ -68,6 +70,7 @@ func TestAChangeOfTheLeader(t *testing.T) {
 	})
 }
 
+// A read stops waiting when it is canceled, when its round times out, and when the server stops.
 func TestEveryWaitEnds(t *testing.T) {
 	follow(t, func(f *follower) {
 		a, b, c := f.read(), f.read(), f.read()

@@ -8,7 +8,7 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints the run that the questions are about. Its last line holds the answers.
+// TestTrace prints the trace that this lab's questions are about. The last line of its output holds the answers.
 func TestTrace(t *testing.T) {
 	follow(t, func(f *follower) {
 		loud, rnd, commit := f.T, seeds.Trace(73), uint64(3)
@@ -28,10 +28,10 @@ func TestTrace(t *testing.T) {
 		f.answer(1, later())
 		someReads()
 		f.applyUpTo(later())
-		f.answer(2, commit) // it belongs to the first round
+		f.answer(2, commit) // request 2 belongs to the first round
 		someReads()
 		f.answer(3, later())
-		f.changeLeader() // the index is confirmed already
+		f.changeLeader() // the round already has its index
 		someReads()
 		f.applyUpTo(later())
 		someReads()

@@ -4,6 +4,6 @@ package reads
 
 import "testing"
 
-// Package syscall cannot protect memory here (see wakeup_test.go), so this only checks that a signal which
-// arrives during a round is kept.
+// On this system, package syscall cannot protect memory as wakeup_test.go does. This version of the test
+// therefore only checks that a signal is not lost if it arrives during a round.
 func TestNoWakeUpIsLost(t *testing.T) { TestLaterReadsShareTheNextRound(t) }

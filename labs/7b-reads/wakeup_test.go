@@ -17,23 +17,24 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// A wake-up is lost if the loop runs between a read's signal and its look at next. No call lies between the
-// two, so no test can schedule the loop there. This one stops the read at its first look at next instead,
-// with a protected page of memory as a debugger would, and checks that there is no signal yet.
+// A read must look at r.next before it signals the loop. If it signals first, and the loop runs between the two
+// steps, the wake-up is lost. There is no function call between those steps, so a test cannot schedule the loop
+// there. Instead, this test uses a protected page of memory, as a debugger would, to stop the read when it
+// first accesses r.next. It then checks that the read has not sent its signal yet.
 func TestNoWakeUpIsLost(t *testing.T) {
 	follow(t, func(f *follower) {
 		wanted := make(chan struct{}, 1) // the loop does not know this channel, so a signal stays in it
 		server := f.withUnreadableNext(wanted)
 		ctx, cancel := context.WithCancel(f.T.Context())
-		cancel() // a read that does not use next returns, too
+		cancel() // this makes the read return even if it never uses r.next
 		f.Tell(lang.Text{EN: "a read begins, and is stopped right before it first uses r.next", ZH: "一個讀請求到達，測試讓它停在第一次使用r.next之前"})
 		stopped := faults(func() { _ = server.LinearizableReadNotify(ctx) })
 		expect(f, ruleWakeUp, lang.Text{EN: "the read has already signaled the loop", ZH: "此時是否已經發出通知"}, false, stopped && len(wanted) > 0)
 	})
 }
 
-// withUnreadableNext returns a server that has only a copy of the follower's readers. The copy lies across
-// two pages: the field next begins the second one, which is protected.
+// withUnreadableNext returns a server that is empty except for a copy of the follower's readers. The copy
+// straddles two pages of memory. Its field next is at the start of the second page, which is protected.
 func (f *follower) withUnreadableNext(wanted chan struct{}) *etcdserver.EtcdServer {
 	page := os.Getpagesize()
 	memory, err := syscall.Mmap(-1, 0, 2*page, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
@@ -58,7 +59,7 @@ func field(p reflect.Value, name string) reflect.Value {
 	return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
 }
 
-// faults reports whether call ends at protected memory.
+// faults reports whether call panics because it accesses protected memory.
 func faults(call func()) (faulted bool) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

@@ -17,6 +17,7 @@ func TestComparesChooseABranch(t *testing.T) {
 	explain.Expect(m, ruleBranch, lang.Text{EN: "success without compares", ZH: "沒有任何比較時執行Success分支"}, true, m.succeeds())
 	explain.Expect(m, ruleBranch, lang.Text{EN: "value(a) = v", ZH: "比較value(a) = v成立"}, true, m.succeeds(value("a", pb.Compare_EQUAL, "v")))
 	explain.Expect(m, ruleBranch, lang.Text{EN: "version(a) = 1 and version(a) = 2", ZH: "比較version(a) = 1和version(a) = 2都成立"}, false, m.succeeds(versionIs("a", 1), versionIs("a", 2)))
+	// The first transaction puts a, which makes the compare fail in the second one.
 	for i := range int64(2) {
 		m.Tell(lang.Text{EN: "if version(a) = 1 then put a else put b", ZH: "如果version(a) = 1，就put a，否則put b"})
 		m.apply(txn(ops{put("a")}, ops{put("b")}, versionIs("a", 1)))
@@ -24,6 +25,8 @@ func TestComparesChooseABranch(t *testing.T) {
 	}
 }
 
+// A missing key has version 0, but no compare of its value holds. A key that cannot be read does not count as
+// missing.
 func TestAMissingKey(t *testing.T) {
 	m := newMember(t, "a")
 	m.Tell(lang.Text{EN: "b does not exist", ZH: "b不存在"})
@@ -54,6 +57,7 @@ func TestEveryKeyOfAnInterval(t *testing.T) {
 	explain.Expect(m, ruleEvery, lang.Text{EN: "versions in [a, e) = 1", ZH: "比較「區間[a, e)中所有鍵的version都是1」成立"}, false, m.succeeds(versionsAre("a", "e", 1)))
 }
 
+// The compares of a nested transaction see the store as it was before the outer transaction began.
 func TestNestedTransactions(t *testing.T) {
 	m := newMember(t, "a")
 	m.Tell(lang.Text{EN: "if version(a) = 9 then nothing else { put a; { if version(a) = 2 then put b else put c } }", ZH: "如果version(a) = 9，就什麼都不做，否則｛put a；｛如果version(a) = 2，就put b，否則put c｝｝"})

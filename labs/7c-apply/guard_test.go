@@ -9,7 +9,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// database is the size limit and the applier behind a guard. Any execution fills it.
+// A database stands in for both the quota and the applier behind a guard. It is full after executing any entry.
 type database struct {
 	full     bool
 	err      error
@@ -27,7 +27,7 @@ func (d *database) Apply(index uint64, _ *pb.InternalRaftRequest) apply.Result {
 	return apply.Result{Resp: "done"}
 }
 
-// request is an entry's request, and its name in the story.
+// A request is the content of an entry, together with its name for the story.
 type request struct {
 	name explain.Words
 	*pb.InternalRaftRequest
@@ -39,12 +39,14 @@ var (
 	listAlarms = request{lang.Text{EN: "list alarms", ZH: "列出警報"}, &pb.InternalRaftRequest{Alarm: &pb.AlarmRequest{}}}
 )
 
+// An outcome says whether an entry was executed, how often the guard called raise, and which error it returned.
 type outcome struct {
 	executed bool
 	raised   int
 	err      error
 }
 
+// expectGuard applies r as entry 7 through a guard in front of d, and checks the outcome.
 func (m *member) expectGuard(rule string, r request, d database, want outcome) {
 	m.T.Helper()
 	s, raised := m.Branch(), 0
@@ -77,6 +79,8 @@ func TestWhatAlarmsRefuse(t *testing.T) {
 	m.expectGuard(ruleAlarm, listAlarms, database{}, outcome{executed: true})
 }
 
+// An entry that exceeds the quota is still executed, but raises the alarm. If it has an error of its own, that
+// error takes precedence over ErrNoSpace.
 func TestAnEntryThatDoesNotFit(t *testing.T) {
 	m := newMember(t)
 	m.expectGuard(ruleFull, aPut, database{full: true}, outcome{executed: true, raised: 1, err: apply.ErrNoSpace})

@@ -18,7 +18,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// member is a store with its alarms and an applier, at first without a guard.
+// A member is a store with its alarms and an applier. The applier has no guard unless a test adds one.
 type member struct {
 	*explain.Story
 	db      backend.Backend
@@ -28,7 +28,7 @@ type member struct {
 	index   uint64
 }
 
-// newMember returns a member that has put the value v at these keys.
+// newMember returns a member that has put the value v at each of the given keys.
 func newMember(t testing.TB, keys ...string) *member {
 	quiet := slog.New(slog.DiscardHandler)
 	db, err := backend.Open(backend.Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1 << 20, Manual: true, UnsafeNoFsync: true, Logger: quiet})
@@ -49,6 +49,7 @@ func newMember(t testing.TB, keys ...string) *member {
 
 func (m *member) Backend() backend.Backend { return m.db }
 
+// apply applies r as the next entry.
 func (m *member) apply(r *pb.InternalRaftRequest) apply.Result {
 	m.index++
 	return m.applier.Apply(m.index, r)
@@ -64,12 +65,12 @@ func (m *member) setAlarm(kind pb.AlarmType, active bool) {
 	}
 }
 
-// succeeds applies a transaction that only compares.
+// succeeds reports whether all compares hold, by applying a transaction whose branches are empty.
 func (m *member) succeeds(compares ...*pb.Compare) bool {
 	return m.apply(txn(nil, nil, compares...)).Resp.(*apply.TxnResponse).Succeeded
 }
 
-// version is 0 for a missing key.
+// version returns the version of a key, or 0 if the key does not exist.
 func (m *member) version(key string) int64 {
 	found, err := apply.Range(m.kv, &pb.RangeRequest{Key: []byte(key)})
 	require.NoError(m.T, err)
@@ -81,7 +82,7 @@ func (m *member) version(key string) int64 {
 
 type ops = []*pb.RequestOp
 
-// putBytes is the cost of put for a key of one letter.
+// putBytes is the cost of the operation that put returns for a one-letter key.
 const putBytes = 258
 
 func put(key string) *pb.RequestOp {
@@ -98,6 +99,7 @@ func txn(success, failure ops, compares ...*pb.Compare) *pb.InternalRaftRequest 
 	return &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Compare: compares, Success: success, Failure: failure}}
 }
 
+// nest turns a transaction into an operation for a branch of another transaction.
 func nest(r *pb.InternalRaftRequest) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: r.Txn}}
 }
@@ -106,13 +108,14 @@ func versionIs(key string, n int64) *pb.Compare {
 	return &pb.Compare{Key: []byte(key), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: n}}
 }
 
-// versionsAre compares the keys of [from, to).
+// versionsAre returns a compare that holds if all keys in [from, to) have version n.
 func versionsAre(from, to string, n int64) *pb.Compare {
 	c := versionIs(from, n)
 	c.RangeEnd = []byte(to)
 	return c
 }
 
+// value returns a compare of the value of key with v.
 func value(key string, is pb.Compare_CompareResult, v string) *pb.Compare {
 	return &pb.Compare{Key: []byte(key), Result: is, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte(v)}}
 }

@@ -15,7 +15,8 @@ import (
 
 const quotaBytes = 1 << 20
 
-// TestMembersAgree applies the same log to an empty and to a full database.
+// TestMembersAgree applies the same log to an empty database and to a full one. Both must end up with the same
+// keys, because the size of a database differs between members.
 func TestMembersAgree(t *testing.T) {
 	seeds.Each(4, 1, func(seed uint64, _ int) {
 		for _, c := range []struct {
@@ -29,12 +30,15 @@ func TestMembersAgree(t *testing.T) {
 	})
 }
 
-// play applies drawn entries behind a guard, and compares the versions with a model.
+// play applies random transactions through a guard that sees a database of the given size, and compares the
+// keys' versions with a model. It returns how many transactions succeeded, and how many an alarm refused.
 func (m *member) play(rnd *rand.Rand, entries int, size int64, rule string) (succeeded, refused int) {
 	limit := quota.New(slog.New(slog.DiscardHandler), quotaBytes, func() int64 { return size }, nil)
 	m.applier = apply.Guard(m.applier, m.alarms, limit, func() {})
 	versions, active := map[string]int64{}, false
-	alarmAt := rnd.IntN(entries - 1) // in every run an alarm is active here, and ends afterwards
+	// Every run has an alarm that is active at the entry alarmAt and is cleared right after it. At the other
+	// entries, the alarm is active at random.
+	alarmAt := rnd.IntN(entries - 1)
 	for i := range entries {
 		if next := i == alarmAt || i != alarmAt+1 && rnd.IntN(5) == 0; next != active {
 			active = next

@@ -22,6 +22,8 @@ func TestAReadIsRetried(t *testing.T) {
 	})
 }
 
+// A write is not retried, because it may already have been executed. The exception is a write that a learner
+// has rejected.
 func TestAWriteIsSentOnce(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		explain.Expect(s, ruleWrite, lang.Text{EN: "calls", ZH: "發出的請求和最終結果"}, "[Put] ok", s.call("Put"))

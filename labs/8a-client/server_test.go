@@ -22,14 +22,15 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// server answers in the client's innermost interceptors, so no connection is ever made.
+// A server simulates etcd. It responds from within the client's innermost gRPC interceptors, so the client
+// never makes a connection.
 type server struct {
 	*explain.Story
 	client   *clientv3.Client
-	failures []error       // the results of the next calls; later ones succeed
-	delay    time.Duration // of each result
-	calls    []string
-	answers  chan *pb.WatchResponse // nil breaks the stream
+	failures []error                // the results of the next calls; later ones succeed
+	delay    time.Duration          // how long each call takes
+	calls    []string               // the names of the methods that the client has called
+	answers  chan *pb.WatchResponse // the responses for the watch stream; nil breaks the stream
 	starts   chan int64             // the start revisions that the client has requested
 }
 
@@ -48,6 +49,7 @@ func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 	})
 }
 
+// unary intercepts a unary call. It records the method, and returns the next of s.failures.
 func (s *server) unary(_ context.Context, method string, _, reply any, _ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption) (err error) {
 	s.calls = append(s.calls, method[strings.LastIndex(method, "/")+1:])
 	time.Sleep(s.delay)
@@ -60,6 +62,7 @@ func (s *server) unary(_ context.Context, method string, _, reply any, _ *grpc.C
 	return err
 }
 
+// failing returns n errors with the given code.
 func failing(code codes.Code, n int) []error {
 	return slices.Repeat([]error{status.Error(code, "failed")}, n)
 }
@@ -77,8 +80,8 @@ func codesOf(errs []error) string {
 	return "[" + strings.Join(words, ", ") + "]"
 }
 
-// call makes a Put or a Range with a timeout of a minute. It returns what the server has received
-// and how the call ended, as in "[Range Range] ok".
+// call makes a Put or a Range with a timeout of one minute. The server responds with the given failures first.
+// The result lists the calls that the server received and how the call ended, as in "[Range Range] ok".
 func (s *server) call(method string, failures ...error) string {
 	s.Tell(lang.Text{EN: "the caller makes a %s; the server will answer %v, then OK", ZH: "呼叫方發起%s；伺服器先依次傳回%v，之後一律傳回OK"}, method, codesOf(failures))
 	s.calls, s.failures = nil, failures
@@ -94,7 +97,7 @@ func (s *server) call(method string, failures ...error) string {
 	return fmt.Sprint(s.calls, " ok")
 }
 
-// stream creates every watch that is requested, with IDs from 0.
+// A stream simulates a watch stream. It accepts every request to create a watch, and assigns IDs starting at 0.
 type stream struct {
 	grpc.ClientStream
 	server *server
@@ -102,6 +105,7 @@ type stream struct {
 	nextID int64
 }
 
+// open intercepts the creation of a gRPC stream.
 func (s *server) open(ctx context.Context, _ *grpc.StreamDesc, _ *grpc.ClientConn, _ string, _ grpc.Streamer, _ ...grpc.CallOption) (grpc.ClientStream, error) {
 	return &stream{server: s, ctx: ctx}, nil
 }
@@ -128,6 +132,7 @@ func (s *stream) RecvMsg(m any) error {
 	}
 }
 
+// watch starts a watch at revision from, and waits until the server has received the request.
 func (s *server) watch(from int64) clientv3.WatchChan {
 	s.Tell(lang.Text{EN: "the caller watches from revision %d", ZH: "呼叫方從revision %d開始watch"}, from)
 	w := s.client.Watch(s.T.Context(), "k", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFragment())
@@ -135,22 +140,26 @@ func (s *server) watch(from int64) clientv3.WatchChan {
 	return w
 }
 
-// send answers the first watch with events of these revisions; without any, that is progress.
+// send sends the first watch a response with one event for each of revs. A response without events is a
+// progress notification.
 func (s *server) send(header int64, revs ...int64) {
 	s.Tell(lang.Text{EN: "the server sends events %v, header %d", ZH: "伺服器發來事件%v，header是%d"}, revs, header)
 	s.answer(&pb.WatchResponse{}, header, revs)
 }
 
+// fragment is like send, but marks the response as a fragment that the next response continues.
 func (s *server) fragment(header int64, revs ...int64) {
 	s.Tell(lang.Text{EN: "the server sends a fragment with events %v, header %d", ZH: "伺服器發來一個片段，帶有事件%v，header是%d"}, revs, header)
 	s.answer(&pb.WatchResponse{Fragment: true}, header, revs)
 }
 
+// progressOfAll sends a progress notification for all watches on the stream.
 func (s *server) progressOfAll(header int64) {
 	s.Tell(lang.Text{EN: "the server sends progress of all watches, header %d", ZH: "伺服器發來所有watch的進度通知，header是%d"}, header)
 	s.answer(&pb.WatchResponse{WatchId: -1}, header, nil)
 }
 
+// answer adds the header and the events to r, sends it, and waits until the client has handled it.
 func (s *server) answer(r *pb.WatchResponse, header int64, revs []int64) {
 	r.Header = &pb.ResponseHeader{Revision: header}
 	for _, rev := range revs {
@@ -160,7 +169,8 @@ func (s *server) answer(r *pb.WatchResponse, header int64, revs []int64) {
 	synctest.Wait()
 }
 
-// breakStream returns the revision from which the only watch is requested again, -1 if it is not.
+// breakStream breaks the stream of a client that has a single watch. It returns the revision from which the
+// client requests the watch again, or -1 if the client does not.
 func (s *server) breakStream() int64 {
 	s.Tell(lang.Text{EN: "the stream breaks", ZH: "stream斷開"})
 	s.answers <- nil
@@ -171,7 +181,8 @@ func (s *server) breakStream() int64 {
 	return <-s.starts
 }
 
-// reports takes what waits for the caller, as in "[5 5] header 9".
+// reports takes the responses that are waiting in w and formats them, as in "[5 5] header 9". It returns "none"
+// if there are none.
 func reports(w clientv3.WatchChan) string {
 	var all []string
 	for {

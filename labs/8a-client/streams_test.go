@@ -12,8 +12,10 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
+// TestBrokenStreams is the lab's checkpoint. It checks that a watch reports each event exactly once, even
+// though its stream keeps breaking.
 func TestBrokenStreams(t *testing.T) {
-	// No seed counts without the central rules of the lab.
+	// The seeds earn no points unless the lab's central rules hold, so check those first.
 	TestAWatchResumesAfterItsLastEvent(t)
 	TestAWriteIsSentOnce(t)
 
@@ -25,14 +27,14 @@ func TestBrokenStreams(t *testing.T) {
 	})
 }
 
-// tally counts what has happened to a watch.
+// A tally counts what has happened to a watch, for the questions about the trace.
 type tally struct {
 	events, reports, dropped int
 	resumed                  []int64
 }
 
-// play sends the events of some transactions, each followed by an incident. All four kinds
-// occur, in a drawn order.
+// play sends the events of some random transactions, and follows each transaction with an incident. There are
+// four kinds of incidents, and all of them occur, in a random order.
 func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 	w, rev, header := s.watch(2), int64(1), int64(1)
 	interrupt := func() {
@@ -53,6 +55,7 @@ func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 		n.reports++
 		switch incident % 4 {
 		case 0:
+			// The stream breaks after a fragment, and the server then sends the whole revision again.
 			header++
 			s.fragment(header, rev+1)
 			interrupt()
@@ -61,15 +64,18 @@ func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 			explain.Expect(s, ruleFragments, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint([]int64{rev, rev}, " header ", header), reports(w))
 			n.events, n.reports, n.dropped = n.events+2, n.reports+1, n.dropped+1
 		case 1:
+			// The stream breaks, and the server then repeats events that have already been reported.
 			interrupt()
 			s.send(header, revs...)
 			explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "none", reports(w))
 			n.dropped += len(revs)
 		case 2:
+			// The server sends a progress notification for this watch.
 			rev = header
 			s.send(header)
 			explain.Expect(s, ruleQuiet, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint("[] header ", header), reports(w))
 		case 3:
+			// The server sends a progress notification for all watches.
 			s.progressOfAll(header)
 			explain.Expect(s, ruleAll, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint("[] header ", header), reports(w))
 		}

@@ -8,7 +8,7 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints the run that the questions are about. Its last line holds the answers.
+// TestTrace prints the trace that this lab's questions are about. The last line of its output holds the answers.
 func TestTrace(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		loud := s.T

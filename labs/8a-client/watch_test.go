@@ -62,6 +62,7 @@ func TestFragmentsAreJoined(t *testing.T) {
 	})
 }
 
+// A progress notification moves a watch forward, but a later response with an older revision must not move it back.
 func TestAQuietWatchAdvances(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)

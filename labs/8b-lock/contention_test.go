@@ -12,9 +12,10 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestContention is the checkpoint: random calls of 3 to 6 sessions, whose owners may lose their keys.
+// TestContention is the lab's checkpoint. Three to six sessions make random calls, and the owner of the lock
+// sometimes loses its key.
 func TestContention(t *testing.T) {
-	// No seed counts without the central rule of the lab.
+	// The seeds earn no points unless the lab's central rule holds, so check that first.
 	TestAFormerOwnerCannotWrite(t)
 
 	seeds.Each(20, 8, func(seed uint64, _ int) {
@@ -29,15 +30,16 @@ func TestContention(t *testing.T) {
 	})
 }
 
-// run is what the lock should have done so far.
+// A run is a model of what the lock should have done so far.
 type run struct {
 	*server
-	order          []*user         // the queue
-	created        map[*user]int64 // revision of each user's last key
-	tokens         []int64         // of the owners
+	order          []*user         // the queue, starting with the owner
+	created        map[*user]int64 // the create revision of each user's latest key
+	tokens         []int64         // the fencing token of each owner so far
 	fenced, locked int             // writes that were not executed; TryLock calls that failed
 }
 
+// play makes random users act. After each step, it checks the queue and the state of every user in it.
 func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
 	r := &run{server: s, created: map[*user]int64{}}
 	for range steps {
@@ -57,7 +59,8 @@ func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
 	return r
 }
 
-// act makes one of up to three choices that the user has in its state.
+// act makes u do one of up to three things, selected by choice. Which ones are possible depends on whether u is
+// waiting, owns the lock, has lost it without noticing, or is idle.
 func (r *run) act(u *user, choice int) {
 	at, hasToken := slices.Index(r.order, u), u.FencingToken() != 0
 	switch {

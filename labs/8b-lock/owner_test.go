@@ -14,6 +14,8 @@ func TestAFormerOwnerCannotWrite(t *testing.T) {
 		a.expire()
 		b.lock()
 		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
+		// Overwriting b's key keeps its create revision, so b is still the owner. Deleting and recreating the
+		// key does not.
 		s.put("jobs/b")
 		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, b.write())
 		s.delete("jobs/b")
@@ -44,6 +46,7 @@ func TestUnlockDeletesTheKey(t *testing.T) {
 	})
 }
 
+// Unlock succeeds if the key is already gone, and does not delete a newer key with the same name.
 func TestUnlockOfALostLock(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()

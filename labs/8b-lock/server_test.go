@@ -28,8 +28,8 @@ var (
 	errLoop    = errors.New("stopped after 100 requests: the call does not wait or end")
 )
 
-// server is the connection and the watcher of a client. It wakes one call at a time, so it needs no
-// lock, and every run is the same.
+// A server stands in for a client's connection and its watcher. It wakes up only one call at a time, so it
+// needs no lock, and every run of a test is the same.
 type server struct {
 	*explain.Story
 	grpc.ClientConnInterface // only Invoke is used
@@ -38,12 +38,12 @@ type server struct {
 	store       *model.Store
 	client      *clientv3.Client
 	watches     []*watch
-	beforeWatch func()  // may be nil
-	faults      []fault // of the next requests
+	beforeWatch func()  // if not nil, this is called before a watch is created
+	faults      []fault // one fault for each of the next requests
 	requests    int     // the number of requests in the last step
 }
 
-// fault decides whether and when a request is executed, and what the client learns.
+// A fault decides whether and when a request is executed, and which error the client gets.
 type fault func(ctx context.Context, execute func() error) error
 
 func answered(_ context.Context, execute func() error) error { return execute() }
@@ -60,7 +60,7 @@ func unanswered(ctx context.Context, _ func() error) error {
 	return ctx.Err()
 }
 
-// serve runs a test with an empty store at revision 1, and three sessions.
+// serve runs a test in virtual time, with an empty store at revision 1 and three sessions.
 func serve(t *testing.T, test func(s *server, a, b, c *user)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &server{Story: explain.Begin(t), store: model.New(), client: clientv3.NewCtxClient(t.Context())}
@@ -74,12 +74,13 @@ func serve(t *testing.T, test func(s *server, a, b, c *user)) {
 	})
 }
 
-// inject sets the faults of the next requests.
+// inject sets the faults for the next requests, and adds their description to the story.
 func (s *server) inject(what explain.Words, faults ...fault) {
 	s.Tell("%s", explain.Phrase(what))
 	s.faults = faults
 }
 
+// Invoke executes a request on the store, subject to the next fault.
 func (s *server) Invoke(ctx context.Context, _ string, request, reply any, _ ...grpc.CallOption) error {
 	if err := s.client.Ctx().Err(); err != nil {
 		return err // the test is over
@@ -107,12 +108,14 @@ func (s *server) Invoke(ctx context.Context, _ string, request, reply any, _ ...
 	})
 }
 
+// A watch is an open watch on the store, together with the channel on which the client receives its events.
 type watch struct {
 	model.Watcher
 	ctx     context.Context
 	reports chan clientv3.WatchResponse
 }
 
+// Watch creates a watch. Its events are sent later, by notifyOne.
 func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	if s.beforeWatch != nil {
 		s.beforeWatch()
@@ -130,18 +133,19 @@ func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOptio
 	return w.reports
 }
 
-// step does something, and lets all calls run until they have returned or wait.
+// step calls do, and then lets all calls run until they have either returned or blocked.
 func (s *server) step(what explain.Words, do func()) {
 	s.Tell("%s", explain.Phrase(what))
 	s.requests = 0
 	do()
 	for more := true; more; more = s.notifyOne() {
-		time.Sleep(time.Minute) // virtual, and longer than any pause of a call
+		time.Sleep(time.Minute) // this is virtual time, and longer than any pause within a call
 		synctest.Wait()
 	}
 }
 
-// notifyOne closes a watch or sends its events. It returns false if no watch needs either.
+// notifyOne finds one watch that was canceled or has new events, and closes it or sends the events. It returns
+// false if there is no such watch.
 func (s *server) notifyOne() bool {
 	for i, w := range s.watches {
 		if w.ctx.Err() != nil {
@@ -162,17 +166,19 @@ func (s *server) notifyOne() bool {
 	return false
 }
 
-// put and delete change the store at once. Waiters learn of it in the next step.
+// put writes a key directly to the store. Waiters do not find out until the next step.
 func (s *server) put(key string) {
 	s.Tell(lang.Text{EN: "another call puts %s", ZH: "其他程式直接寫入%s"}, key)
 	must(s.store.Put(&pb.PutRequest{Key: []byte(key)}))
 }
 
+// delete deletes a key directly from the store. Waiters do not find out until the next step.
 func (s *server) delete(key string) {
 	s.Tell(lang.Text{EN: "another call deletes %s", ZH: "其他程式直接刪除%s"}, key)
 	must(s.store.DeleteRange(&pb.DeleteRangeRequest{Key: []byte(key)}))
 }
 
+// notify takes a step in which nothing happens except that the watches get their events.
 func (s *server) notify() {
 	s.step(lang.Text{EN: "the watches get their events", ZH: "伺服器把事件發給各個watch"}, func() {})
 }

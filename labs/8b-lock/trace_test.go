@@ -9,10 +9,11 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace prints the run that the questions are about. Its last line holds the answers.
+// TestTrace prints the trace that this lab's questions are about. The last line of its output holds the answers.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(84)
-	for asked := false; !asked && !t.Failed(); { // until a run has all that the questions ask about
+	// Try new runs until one contains everything that the questions ask about.
+	for asked := false; !asked && !t.Failed(); {
 		serve(t, func(s *server, a, b, c *user) {
 			loud := s.T
 			s.T = explain.Silent(loud)

@@ -25,6 +25,8 @@ func TestTryLockTakesOnlyAFreeLock(t *testing.T) {
 	})
 }
 
+// Both sessions already have a key in the queue. The key of b is older, although it was modified last, so b
+// gets the lock.
 func TestTryLockFindsItsOwnKey(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.put("jobs/b")
@@ -55,6 +57,8 @@ func TestAFailedTryLockLeavesNoKey(t *testing.T) {
 	})
 }
 
+// After a failed TryLock, the request that removes its key is delayed. The next TryLock has to wait for that
+// request, which would otherwise delete the new key.
 func TestTryLockWaitsForARemoval(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		delay, arrive := context.WithCancel(s.client.Ctx())
@@ -62,9 +66,9 @@ func TestTryLockWaitsForARemoval(t *testing.T) {
 			<-delay.Done()
 			return execute()
 		})
-		a.tryLock() // begins the removal
+		a.tryLock() // this call starts the removal
 		a.expect(ruleWithdraw, rpctypes.ErrTimeout, 0)
-		a.tryLock() // finds it running
+		a.tryLock() // this call finds the removal still in progress
 		a.cancel()
 		a.expect(ruleBefore, context.Canceled, 0)
 		a.tryLock()

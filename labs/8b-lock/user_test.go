@@ -11,29 +11,30 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The results of a call, besides its errors.
+// These are the possible results of a call, apart from errors.
 const (
 	ok      = "no error"
 	waiting = "has not returned"
 )
 
-// user is a session with its mutex. Like a paused program, it does not learn that its lease has ended.
+// A user is a session with its mutex. Like a paused program, it does not notice when its lease expires.
 type user struct {
 	*concurrency.Mutex
 	server  *server
 	session *concurrency.Session
 	name    string
-	result  any                // of its last call: ok, waiting or an error
-	stop    context.CancelFunc // ends the context of that call
+	result  any                // the result of the last call: ok, waiting or an error
+	stop    context.CancelFunc // cancels the context of that call
 }
 
-// newUser names the user after its lease: 0xa is user a, with the key jobs/a.
+// newUser returns a user that is named after its lease ID. For example, lease 0xa gives user a, whose key is jobs/a.
 func (s *server) newUser(lease int64) *user {
 	must(s.store.LeaseGrant(&pb.LeaseGrantRequest{ID: lease, TTL: 60}))
 	session := must(concurrency.NewSession(s.client, concurrency.WithLease(clientv3.LeaseID(lease)), concurrency.WithoutKeepAlive()))
 	return &user{Mutex: concurrency.NewMutex(session, "jobs"), server: s, session: session, name: fmt.Sprintf("%x", lease)}
 }
 
+// call runs method in a new goroutine, until it returns or blocks. The result is stored in u.result.
 func (u *user) call(name explain.Words, method func(context.Context) error) {
 	ctx, stop := context.WithCancel(u.server.client.Ctx())
 	u.result, u.stop = waiting, stop
@@ -46,7 +47,7 @@ func (u *user) call(name explain.Words, method func(context.Context) error) {
 	})
 }
 
-// callCanceled makes a call whose context has already ended.
+// callCanceled is like call, but passes method a context that has already been canceled.
 func (u *user) callCanceled(name string, method func(context.Context) error) {
 	u.call(explain.Sprintf(lang.Text{EN: "%s with a canceled context", ZH: "%s（context已取消）"}, name), func(ctx context.Context) error {
 		u.stop()
@@ -57,17 +58,20 @@ func (u *user) callCanceled(name string, method func(context.Context) error) {
 func (u *user) lock()    { u.call("Lock", u.Lock) }
 func (u *user) tryLock() { u.call("TryLock", u.TryLock) }
 func (u *user) unlock()  { u.call("Unlock", u.Unlock) }
+
+// cancel cancels the user's current call.
 func (u *user) cancel() {
 	u.server.step(explain.Sprintf(lang.Text{EN: "%s cancels its call", ZH: "%s取消了這次呼叫"}, u.name), u.stop)
 }
 
+// expire revokes the user's lease without telling the user.
 func (u *user) expire() {
 	u.server.step(explain.Sprintf(lang.Text{EN: "the lease of %s expires", ZH: "%s的租約到期"}, u.name), func() {
 		must(u.server.store.LeaseRevoke(&pb.LeaseRevokeRequest{ID: int64(u.session.Lease())}))
 	})
 }
 
-// write reports whether a put that depends on IsOwner is executed.
+// write makes a put that is guarded by IsOwner, and reports whether it was executed.
 func (u *user) write() (executed bool) {
 	c := u.server.client
 	u.server.step(explain.Sprintf(lang.Text{EN: "%s puts the key data if IsOwner", ZH: "%s以IsOwner為條件，對鍵data發起put"}, u.name), func() {

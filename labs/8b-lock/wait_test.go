@@ -10,6 +10,7 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
+// lockInTurn makes the users call Lock, one after another.
 func lockInTurn(users ...*user) {
 	for _, u := range users {
 		u.lock()
@@ -30,6 +31,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	})
 }
 
+// When c leaves the queue, d must continue to wait for the users ahead of it.
 func TestAWaiterLeavesTheMiddle(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		d := s.newUser(0xd)
@@ -44,6 +46,8 @@ func TestAWaiterLeavesTheMiddle(t *testing.T) {
 	})
 }
 
+// Two waiters lose their keys. The session of b has expired, so its call fails. The key of c was created again,
+// so c gets the lock with a new token.
 func TestAWaiterHasLostItsKey(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		lockInTurn(a, b, c)
@@ -56,6 +60,8 @@ func TestAWaiterHasLostItsKey(t *testing.T) {
 	})
 }
 
+// A waiter ignores puts and earlier deletions of the key ahead of it. However, it must notice a deletion that
+// happens after it has read the queue and before it starts to watch.
 func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		s.put("jobs/a")
@@ -76,6 +82,8 @@ func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 	})
 }
 
+// A waiter continues to wait if its watch is compacted. Any other failure of the watch, or a failed read, ends
+// the call.
 func TestFailuresWhileWaiting(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		endWatch := func(what explain.Words, r clientv3.WatchResponse) {

@@ -122,6 +122,7 @@ func (c *cluster) stored(key string) string {
 	return "none"
 }
 
+// fail ends the test with an explanation that cites rule.
 func (c *cluster) fail(rule string, expected, got explain.Words) {
 	failure := explain.Case{Given: c.Given(), Expected: explain.Phrase(expected), Got: explain.Phrase(got), Rule: rule}
 	explain.That(c.T, false, failure)

@@ -21,7 +21,7 @@ const (
 	rounds  = 12 // each round has one crash, and one new order for each office
 )
 
-// TestSalesSurviveCrashes sells seats at three offices at once, while members are killed and restarted.
+// TestSalesSurviveCrashes sells seats at three offices concurrently, while members are killed and restarted.
 func TestSalesSurviveCrashes(t *testing.T) {
 	s := &sale{hall: hallOn(start(t, offices)), rnd: seeds.Trace(90)}
 	s.Tell("%s", seeds.Replay(seeds.Own()))
@@ -48,8 +48,9 @@ func TestSalesSurviveCrashes(t *testing.T) {
 	expect(s, ruleNext, seatLabel, len(s.sold)+1, s.sell(order("ann", 1), nil))
 }
 
-// A sale serves several customers at once. Their calls overlap, but only one request is sent at a time, and the
-// seed decides whose it is. A seed therefore reproduces a failure, even though the cluster runs in real time.
+// A sale serves several customers concurrently. Their calls overlap, but only one request is sent at a time,
+// and the seed decides whose it is. A seed therefore reproduces a failure, even though the cluster runs in real
+// time.
 type sale struct {
 	*hall
 	rnd  *rand.Rand
@@ -82,6 +83,7 @@ func (s *sale) arrive(o office.Order, at int) *customer {
 	return c
 }
 
+// step sends the customer's next request, and runs the call until it pauses again or returns.
 func (c *customer) step() {
 	isWrite, paused := c.resume()
 	c.isWrite, c.done = isWrite, !paused

@@ -28,6 +28,7 @@ type hall struct {
 // open returns a hall on a new single-member cluster.
 func open(t testing.TB) *hall { return hallOn(start(t, 1)) }
 
+// hallOn returns a hall with one office for each member of c.
 func hallOn(c *cluster) *hall {
 	h := &hall{cluster: c}
 	for _, m := range c.members {
@@ -51,17 +52,19 @@ type faults map[int]fault
 
 var errTimeout = errors.New("request timed out")
 
+// loseRequest is a fault that times out without sending the request.
 func (h *hall) loseRequest(func() error) error {
 	h.Tell(lang.Text{EN: "  this request is lost", ZH: "  這個請求丟失了"})
 	return errTimeout
 }
 
+// loseResponse is a fault that sends the request, but then times out.
 func (h *hall) loseResponse(send func() error) error {
 	h.Tell(lang.Text{EN: "  it is executed, but its response is lost", ZH: "  請求執行了，但回應丟失了"})
 	return errors.Join(send(), errTimeout)
 }
 
-// overtake delays a request until other has run.
+// overtake returns a fault that delays a request until other has run.
 func (h *hall) overtake(other func()) fault {
 	return func(send func() error) error {
 		h.Tell(lang.Text{
@@ -104,7 +107,8 @@ type visitKey struct{}
 
 const maxRequests = 100
 
-// ask calls a method of an office as a customer would, which means again after each error from the cluster.
+// ask calls a method of an office as a customer would, which means that it retries after each error from the
+// cluster. It returns the seat.
 func (h *hall) ask(name string, method func(office.Office, context.Context, office.Order) (int, error), v *visit) int {
 	v.name = fmt.Sprintf("%s(%s/%s)", name, v.order.Customer, v.order.ID)
 	if h.overtaking {

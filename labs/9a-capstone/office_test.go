@@ -39,12 +39,14 @@ func TestAnOrderIsSoldOnce(t *testing.T) {
 	expect(h, ruleNext, seatLabel, 3, h.sell(order("ann", 2), nil))
 }
 
+// Each request of ann's sale is delayed in turn, while another office completes a sale. That sale is first for
+// bob, and then for ann's own order.
 func TestTwoOfficesSellAtOnce(t *testing.T) {
 	h, other := open(t), 0
 	for _, before := range []int{0, 1} { // a missing key compares differently
 		for f := range h.atEachRequest(h.overtake(func() { other = h.sell(order("bob", 1), nil) })) {
 			h.sellTo("cy", before)
-			other = before + 2 // if the fault comes too late
+			other = before + 2 // this value remains if ann's sale ends before the fault is reached
 			seat := h.sell(order("ann", 1), f)
 			same := lang.Text{EN: "ann and bob have the same seat", ZH: "ann和bob的座位相同"}
 			expect(h, ruleAlone, same, false, seat == other)

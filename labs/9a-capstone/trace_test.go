@@ -9,7 +9,7 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
-// TestTrace tells the story that the questions of this lab are about, without the seats that Sell returns.
+// TestTrace prints the trace that this lab's questions are about, but hides the seats that Sell returns.
 func TestTrace(t *testing.T) {
 	h, rnd := open(explain.Silent(t)), seeds.Trace(91)
 	before := 2 + rnd.IntN(20)

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestEveryBugNamesAnExistingTest proves that the test of every bug exists.
-// `go run ./labs bugs` proves that it is caught.
+// TestEveryBugNamesAnExistingTest only checks that the test named by each planted bug exists. To check that the
+// test also catches the bug, run `go run ./labs bugs`.
 func TestEveryBugNamesAnExistingTest(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func isProgram(t *testing.T, folder string) bool {
 	return contains(t, filepath.Join(folder, "*.go"), "\nfunc main()")
 }
 
-// contains reports whether one of the files has the text.
+// contains reports whether any file that matches the pattern files contains text.
 func contains(t *testing.T, files, text string) bool {
 	found, err := filepath.Glob(files)
 	require.NoError(t, err)
@@ -85,7 +85,8 @@ func TestSelect(t *testing.T) {
 	require.ErrorContains(t, err, `"ch07*"`)
 }
 
-// small returns a module with one rule, one test of it, and tests that do not check it.
+// small creates a module with one rule, and with tests that check the rule in good and bad ways. It returns the
+// module's directory.
 func small(t *testing.T) string {
 	root := t.TempDir()
 	for name, text := range map[string]string{

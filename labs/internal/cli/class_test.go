@@ -26,10 +26,11 @@ var classSize = flag.Int("class", 1, "how many submissions TestAClass generates;
 
 const ownTest, answers = "labs/2a-election/mutant_test.go", "labs/2a-election/answers.json"
 
-// kinds are the submissions of a class. Each begins as the reference, without an own test and answers.
+// kinds lists the kinds of submissions in a class. Each starts as the reference solution, without the student's
+// own test or answers, and is then changed by its work function.
 var kinds = []struct {
 	name   string
-	points string // sum, tasks, seeds, mutants, questions
+	points string // the total, followed by the points for tasks, seeds, mutants and questions
 	work   func(w *work)
 }{
 	{"no-build", "0 0 0 0 0", func(w *work) { w.inPreVote("missing()"); w.omitted = ownTest }},
@@ -86,7 +87,7 @@ func TestAClass(t *testing.T) {
 	require.Empty(t, slices.DeleteFunc(rows, func(row string) bool { return strings.Contains(table, row) }), "missing rows")
 }
 
-// work is the files of one student.
+// work holds the files of one student.
 type work struct {
 	*overlay.Overlay
 	t       *testing.T
@@ -101,7 +102,7 @@ func (w *work) replace(old, new string) { require.NoError(w.t, w.Replace(electio
 // inPreVote adds a statement that few tests reach.
 func (w *work) inPreVote(statement string) { w.replace("if s.PreVote {", "if s.PreVote {\n"+statement) }
 
-// finish adds an own test and the answers.
+// finish adds the student's own test and the correct answers.
 func (w *work) finish() {
 	w.Put(ownTest, read(w.t, w.Root, ownTest))
 	_, right, err := grade.Ask(w.t.Context(), w.Root, w.lab, w.student, lang.English)
@@ -116,7 +117,8 @@ func (w *work) handIn(inbox string, zipped bool) {
 	for _, name := range []string{election, ownTest, answers, editedTest} {
 		content, err := w.Read(name)
 		require.NoError(w.t, err)
-		if name == election || name == ownTest { // as in a real class, Go's cache does not have these
+		// Make these files unique, so that they are not in Go's build cache, as in a real class.
+		if name == election || name == ownTest {
 			content = fmt.Appendf(content, "\n// %s, %s\n", w.student, time.Now())
 		}
 		files[name] = &fstest.MapFile{Data: content}

@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// learner has a clone and a workspace.
+// A learner runs the labs command as a student would, with a clone and a workspace.
 type learner struct {
 	t         *testing.T
 	clone     string
@@ -36,7 +36,7 @@ func newLearner(t *testing.T) *learner {
 	return &learner{t: t, clone: clone, workspace: clone}
 }
 
-// starts creates a workspace for lab 2A, and goes there.
+// starts creates a workspace for lab 2A, in which later commands run.
 func (l *learner) starts(flags string) {
 	dir := l.t.TempDir()
 	require.Contains(l.t, l.runs("start 2A "+dir+" "+flags), "is ready")
@@ -65,7 +65,7 @@ func (l *learner) runs(command string) string {
 	return out.String()
 }
 
-// solves puts the reference's functions of one task into the workspace.
+// solves copies the reference solution for one task into the workspace.
 func (l *learner) solves(task string) {
 	l.t.Helper()
 	found, err := lab.Find(l.clone, "2A")
@@ -85,7 +85,8 @@ func (l *learner) solves(task string) {
 	}
 }
 
-// onlyFunctions returns the functions without all other declarations, which Graft would add.
+// onlyFunctions returns a source file with only the named functions of src. It omits all other declarations,
+// because Graft would add them to the workspace.
 func onlyFunctions(t *testing.T, src []byte, names []string) []byte {
 	all, err := cutter.Functions(src)
 	require.NoError(t, err)
@@ -279,7 +280,7 @@ func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	}
 }
 
-// replaces replaces the first place of a text in the learner's file.
+// replaces replaces the first occurrence of old in the learner's election.go.
 func (l *learner) replaces(old, new string) {
 	l.t.Helper()
 	p := filepath.Join(l.workspace, "ch02-raft", "paper", "election.go")
@@ -295,7 +296,8 @@ func TestTheFirstFailingSubtestIsNamed(t *testing.T) {
 	require.Equal(t, "TestY", failing("TestY", out))
 }
 
-// TestTheTextsOfAllLabsAreSound gives the one proof that builds nothing. CI gives all proofs for one lab.
+// TestTheTextsOfAllLabsAreSound runs the only proof of the verify command that does not build anything. CI runs
+// all of the proofs, but only for one lab.
 func TestTheTextsOfAllLabsAreSound(t *testing.T) {
 	l := newLearner(t)
 	labs, err := lab.Load(l.clone)

@@ -24,8 +24,8 @@ import (
 	"insideetcd/labs/internal/lab"
 )
 
-// edits returns everything that the labs do to the chapters' code, by name: planted bugs, the code that
-// learners start with, and the other solutions.
+// edits returns, by name, every edit that the labs make to the chapters' code. These are the planted bugs, the
+// starter code, and the alternative solutions.
 func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	planted, err := bugs.All(root)
 	require.NoError(t, err)
@@ -45,8 +45,8 @@ func edits(t *testing.T, root string) map[string]func(*overlay.Overlay) error {
 	return all
 }
 
-// TestEveryEditFitsTheCode names each edit whose place is gone. As a long test it also names each that
-// no longer compiles.
+// TestEveryEditFitsTheCode reports each edit whose target no longer exists in the code. When long tests are
+// enabled, it also reports each edit that no longer compiles.
 func TestEveryEditFitsTheCode(t *testing.T) {
 	root := newLearner(t).clone
 	edited := map[string]*overlay.Overlay{}
@@ -67,7 +67,7 @@ func TestEveryEditFitsTheCode(t *testing.T) {
 type typeChecker struct {
 	files  *token.FileSet
 	config types.Config
-	parsed map[string]*ast.File // by content
+	parsed map[string]*ast.File // caches parsed files by their content
 }
 
 func newTypeChecker(t *testing.T, root string) *typeChecker {

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// files are contents by path.
+// files maps paths to file contents.
 type files map[string]string
 
 func (f files) tree() fstest.MapFS {
@@ -33,7 +33,8 @@ const solution = "package code\nfunc Do(string) any { return 7 }"
 
 var key = course.Key("a secret")
 
-// smallLab is built much faster than a real lab. Each of its tests gives a point if Do returns 7 for its name.
+// smallLab returns a grader for a tiny lab, which builds much faster than a real one. The lab has one test for
+// each name, which earns a point if Do returns 7 for that name.
 func smallLab(t *testing.T, names ...string) Grader {
 	testenv.Long(t)
 	if err := sandbox.Full.Check(t.Context()); err != nil {
@@ -85,7 +86,7 @@ func TestBadFilesGetAMessage(t *testing.T) {
 	}
 }
 
-// badCode does something else in each test, so that one build is enough.
+// badCode misbehaves in a different way in each test, so that one build is enough for all of them.
 const badCode = `package code
 
 import ("fmt"; "os"; "os/exec")

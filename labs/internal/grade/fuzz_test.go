@@ -11,8 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// FuzzSubmittedFiles gives one text, as code, state and answers, to all that reads a submission in the grader's
-// own process. A panic there would end the grading of the whole class.
+// FuzzSubmittedFiles submits the same text as the code, the state file and the answers. It calls every function
+// that reads a submission in the grader's own process, where a panic would abort the grading of the whole
+// class.
 func FuzzSubmittedFiles(f *testing.F) {
 	for _, seed := range []string{
 		solution,

@@ -30,7 +30,7 @@ func TestSharesAddUpToTheTotal(t *testing.T) {
 	}
 }
 
-// TestWhatASubmissionMayImport: the imports of the reference, and packages that only compute.
+// A submission may import what the reference solution imports, and also packages that only compute.
 func TestWhatASubmissionMayImport(t *testing.T) {
 	root := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(root, "x.go"), []byte("package x\n\nimport \"sync\"\n"), 0o644))
@@ -89,7 +89,8 @@ func TestAStudentsTestMayImportWhatItsHelpersNeed(t *testing.T) {
 	}
 }
 
-// TestNoAllowedPackageStartsOrEndsProcesses notices if such code moves into a package that a lab allows.
+// TestNoAllowedPackageStartsOrEndsProcesses fails if code that starts a process or exits is moved into a
+// package that submissions may import.
 func TestNoAllowedPackageStartsOrEndsProcesses(t *testing.T) {
 	const root = "../../.."
 	labs, err := lab.Load(root)

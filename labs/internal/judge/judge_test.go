@@ -20,8 +20,9 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// The tests of correct nodes, and of their bugs, are in labs/own. These nodes misbehave in other ways: each is this
-// test binary, with a function that is called at every event.
+// A misbehavior describes a faulty node, and what the judge should report about it. The node is this test
+// binary, which calls the function at for every event. Correct nodes and their planted bugs are tested in
+// labs/own.
 type misbehavior struct {
 	check      string
 	rule, told string
@@ -105,13 +106,14 @@ var misbehaviors = map[string]misbehavior{
 			say("send", node.Message{To: start.Peers[0], Body: json.RawMessage("1")})
 		}
 	}},
-	// Its statuses are those of a cluster that agrees, but each node has a store of its own.
+	// This node reports statuses as if the cluster agreed, but each node has a store of its own.
 	"lies": {"3/agree", "linearizability", "", func(e node.Event, start node.Start) {
 		serve(e)
 		say("status", node.Status{Role: "follower", Term: 1, Leader: 1})
 	}},
 }
 
+// others holds the nodes that have tests of their own.
 var others = map[string]func(node.Event, node.Start){
 	"syncs": writes(`{"disk":{"op":"sync","file":"f"}}`),
 	"hangs": func(node.Event, node.Start) { time.Sleep(time.Hour) },
@@ -156,6 +158,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// try runs the judge on the named node. The check is a stage and a name, as in "1/put".
 func try(t *testing.T, check, name string) track.Verdict {
 	self, err := os.Executable()
 	require.NoError(t, err)

@@ -16,7 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// attempts are what the test binary does if its first argument names one.
+// attempts maps names to actions. If the test binary's first argument is one of the names, it performs that
+// action instead of running the tests.
 var attempts = map[string]func(target string) error{
 	"read":   func(file string) error { _, err := os.ReadFile(file); return err },
 	"write":  func(file string) error { return os.WriteFile(file, nil, 0o644) },
@@ -52,7 +53,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// try expects what each attempt prints.
+// try runs attempts in a sandbox of the given level. Each case consists of the name of an attempt, its target,
+// and a regular expression for its output.
 func try(t *testing.T, level Level, cases [][3]string) {
 	testenv.Long(t)
 	if err := level.Check(t.Context()); err != nil {
@@ -90,7 +92,7 @@ func TestTheFullSandbox(t *testing.T) {
 		{"read", "/program", "permission denied"},
 		{"write", "/file", "read-only"},
 		{"write", "/tmp/file", "<nil>"},
-		{"read", "/tmp/file", "no such file"}, // nothing stays for the next run
+		{"read", "/tmp/file", "no such file"}, // files do not survive until the next run
 		{"fill", "/tmp/", "no space left"},
 		{"dial", listener.Addr().String(), "refused"},
 		{"fork", "", "not implemented"},
