@@ -9,6 +9,8 @@ import (
 
 // The tests in this file belong to task 6A.3, which is about reads and compaction.
 
+var diskLabel = lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}
+
 // example returns a store with the history from the doc comment of keyIndex. The key k is put at revisions 2
 // and 4, deleted at 5, put at 8, deleted and put again at 9, and deleted at 11. The other revisions are puts of
 // x.
@@ -27,7 +29,8 @@ func TestAReadFindsTheNewestNotAbove(t *testing.T) {
 		{2, "2.0"}, {3, "2.0"}, {4, "4.0"}, {5, "nothing"}, {7, "nothing"}, {8, "8.0"},
 		{9, "9.1"}, {10, "9.1"}, {11, "nothing"}, {13, "nothing"},
 	} {
-		expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of k at %d", ZH: "在revision %d讀取k"}, c.at), c.want, s.finds("k", c.at))
+		label := explain.Sprintf(lang.Text{EN: "a read of k at %d", ZH: "在revision %d讀取k"}, c.at)
+		expect(s, ruleRead, label, c.want, s.finds("k", c.at))
 	}
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在revision 2讀取x"}, "nothing", s.finds("x", 2))
 	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在revision 13讀取x"}, "13.0", s.finds("x", 13))
@@ -51,27 +54,29 @@ func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 	} {
 		s := example(t)
 		s.compact(c.at)
-		expect(s, ruleKeep, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, c.want, s.disk("k"))
+		expect(s, ruleKeep, diskLabel, c.want, s.disk("k"))
 	}
 }
 
 func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
 	s := example(t)
 	s.compact(5)
-	expect(s, ruleEvent, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "5.0† 8.0 9.0† 9.1 11.0†", s.disk("k"))
+	expect(s, ruleEvent, diskLabel, "5.0† 8.0 9.0† 9.1 11.0†", s.disk("k"))
+
 	s = example(t)
 	s.compact(11)
-	expect(s, ruleEvent, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "11.0†", s.disk("k"))
+	expect(s, ruleEvent, diskLabel, "11.0†", s.disk("k"))
 }
 
 func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	s := example(t)
 	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))
+
 	s.compact(9)
-	expect(s, ruleSame, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "9.0† 9.1 11.0†", s.disk("k"))
+	expect(s, ruleSame, diskLabel, "9.0† 9.1 11.0†", s.disk("k"))
 	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在revision 9讀取k"}, "9.1", s.finds("k", 9))
 
 	s = stored(t, txn{"+k", "-k", "+k"}, txn{"+x"})
 	s.compact(3)
-	expect(s, ruleSame, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "2.2", s.disk("k"))
+	expect(s, ruleSame, diskLabel, "2.2", s.disk("k"))
 }

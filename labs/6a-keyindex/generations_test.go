@@ -13,7 +13,8 @@ import (
 func expectGenerations(t *testing.T, want string, history ...txn) {
 	t.Helper()
 	s := stored(t, history...)
-	expect(s, ruleGenerations, lang.Text{EN: `generations of "k"`, ZH: "k的generation"}, want, fmt.Sprint(s.Generations([]byte("k"))))
+	label := lang.Text{EN: `generations of "k"`, ZH: "k的generation"}
+	expect(s, ruleGenerations, label, want, fmt.Sprint(s.Generations([]byte("k"))))
 }
 
 func TestATombstoneEndsAGeneration(t *testing.T) {

@@ -28,6 +28,7 @@ func history(t *testing.T, seed uint64) {
 	s, m := stored(t), newModel()
 	s.Story = explain.Begin(t)
 	s.Tell("%s", seeds.Replay(seed))
+
 	compacted := int64(1)
 	for range 60 {
 		switch draw := rnd.IntN(20); {
@@ -52,6 +53,7 @@ func drawTxn(rnd *rand.Rand, m *model) (changes txn) {
 	for _, key := range drawnKeys {
 		live[key] = m.finds(key, m.rev) != "nothing"
 	}
+
 	for range 1 + rnd.IntN(3) {
 		key := drawnKeys[rnd.IntN(len(drawnKeys))]
 		op := "+"
@@ -69,11 +71,18 @@ func drawTxn(rnd *rand.Rand, m *model) (changes txn) {
 func compare(s *store, m *model, compacted int64) {
 	s.T.Helper()
 	for _, key := range drawnKeys {
-		expect(s, ruleKeep, explain.Sprintf(lang.Text{EN: "%s on disk", ZH: "%s在磁碟上的記錄"}, key), m.disk(key), s.disk(key))
-		expect(s, ruleVersion, explain.Sprintf(lang.Text{EN: "the newest record of %s", ZH: "%s最新的記錄"}, key), m.newestRecord(key), s.newestRecord(key))
-		expect(s, ruleGenerations, explain.Sprintf(lang.Text{EN: "generations of %s", ZH: "%s的generation"}, key), fmt.Sprint(m.generations(key)), fmt.Sprint(s.Generations([]byte(key))))
+		label := explain.Sprintf(lang.Text{EN: "%s on disk", ZH: "%s在磁碟上的記錄"}, key)
+		expect(s, ruleKeep, label, m.disk(key), s.disk(key))
+
+		label = explain.Sprintf(lang.Text{EN: "the newest record of %s", ZH: "%s最新的記錄"}, key)
+		expect(s, ruleVersion, label, m.newestRecord(key), s.newestRecord(key))
+
+		label = explain.Sprintf(lang.Text{EN: "generations of %s", ZH: "%s的generation"}, key)
+		expect(s, ruleGenerations, label, fmt.Sprint(m.generations(key)), fmt.Sprint(s.Generations([]byte(key))))
+
 		for at := max(2, compacted); at <= m.rev; at++ {
-			expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of %s at %d", ZH: "在revision %[2]d讀取%[1]s"}, key, at), m.finds(key, at), s.finds(key, at))
+			label = explain.Sprintf(lang.Text{EN: "a read of %s at %d", ZH: "在revision %[2]d讀取%[1]s"}, key, at)
+			expect(s, ruleRead, label, m.finds(key, at), s.finds(key, at))
 		}
 	}
 }

@@ -52,6 +52,7 @@ func (m *model) apply(changes txn) {
 		if op[0] == '-' && !isLive {
 			continue
 		}
+
 		c := change{key: op[1:], rev: mvcc.Revision{Main: m.rev + 1, Sub: sub, Tombstone: op[0] == '-'}}
 		if op[0] == '+' {
 			c.created, c.version = m.rev+1, 1
@@ -62,6 +63,7 @@ func (m *model) apply(changes txn) {
 		m.changes = append(m.changes, c)
 		sub++
 	}
+
 	if sub > 0 {
 		m.rev++
 	}
@@ -131,9 +133,11 @@ func (m *model) story() string {
 		for last+1 < len(m.changes) && m.changes[last+1].key == c.key && m.changes[last+1].version > 1 {
 			last++
 		}
+
 		word := fmt.Sprintf("%s %v", c.key, c.rev)
 		if last-i > 3 {
-			word, i = fmt.Sprintf("%s … %v", word, m.changes[last].rev), last
+			word = fmt.Sprintf("%s … %v", word, m.changes[last].rev)
+			i = last
 		}
 		words = append(words, word)
 	}
@@ -164,8 +168,10 @@ func (s *store) write(m *model) {
 	tx := s.b.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
+
 	tx.UnsafeCreateBucket(backend.BucketKey)
 	tx.UnsafeCreateBucket(backend.BucketMeta)
+
 	for _, c := range m.changes {
 		kv := mvccpb.KeyValue{Key: []byte(c.key)}
 		if !c.rev.Tombstone {

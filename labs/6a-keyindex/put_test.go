@@ -8,24 +8,30 @@ import (
 
 // The tests in this file belong to task 6A.2, which is about the version and the create revision.
 
+var recordLabel = lang.Text{EN: "the record", ZH: "寫入的記錄"}
+
 func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"})
 	s.do("+k")
-	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
+	expect(s, ruleVersion, recordLabel, "4.0: create revision 2, version 3", s.newestRecord("k"))
+
 	s.do("+another", "+k")
-	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "5.1: create revision 2, version 4", s.newestRecord("k"))
+	expect(s, ruleVersion, recordLabel, "5.1: create revision 2, version 4", s.newestRecord("k"))
+
 	s.do("+another")
-	expect(s, ruleOnce, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "6.0: create revision 5, version 2", s.newestRecord("another"))
+	expect(s, ruleOnce, recordLabel, "6.0: create revision 5, version 2", s.newestRecord("another"))
 }
 
 func TestAPutBeginsAGeneration(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"}, txn{"-k"})
 	s.do("+k")
-	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "5.0: create revision 5, version 1", s.newestRecord("k"))
+	expect(s, ruleVersion, recordLabel, "5.0: create revision 5, version 1", s.newestRecord("k"))
+
 	s.do("+k")
-	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "6.0: create revision 5, version 2", s.newestRecord("k"))
+	expect(s, ruleVersion, recordLabel, "6.0: create revision 5, version 2", s.newestRecord("k"))
+
 	s.do("+new")
-	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "7.0: create revision 7, version 1", s.newestRecord("new"))
+	expect(s, ruleVersion, recordLabel, "7.0: create revision 7, version 1", s.newestRecord("new"))
 }
 
 // The put at revision 2 has been compacted, but the record at revision 3 still says that it is version 2. The
@@ -36,17 +42,22 @@ func TestAGenerationContinuesAfterACompaction(t *testing.T) {
 	m.apply(txn{"+k"})
 	m.compact(3)
 	s := storedModel(t, m)
-	s.Tell(lang.Text{EN: "2.0 was compacted; the record of 3.0 has create revision 2, version 2", ZH: "記錄2.0已被壓縮清除；記錄3.0的create_revision是2，version是2"})
+	s.Tell(lang.Text{
+		EN: "2.0 was compacted; the record of 3.0 has create revision 2, version 2",
+		ZH: "記錄2.0已被壓縮清除；記錄3.0的create_revision是2，version是2",
+	})
+
 	s.do("+k")
-	expect(s, ruleCompacted, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
+	expect(s, ruleCompacted, recordLabel, "4.0: create revision 2, version 3", s.newestRecord("k"))
 }
 
 func TestAnAbortedPutChangesNothing(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"})
 	s.abort("k")
 	s.do("+k")
-	expect(s, ruleAbort, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
+	expect(s, ruleAbort, recordLabel, "4.0: create revision 2, version 3", s.newestRecord("k"))
+
 	s.abort("new")
 	s.do("+new")
-	expect(s, ruleAbort, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "5.0: create revision 5, version 1", s.newestRecord("new"))
+	expect(s, ruleAbort, recordLabel, "5.0: create revision 5, version 1", s.newestRecord("new"))
 }

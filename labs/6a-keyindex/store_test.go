@@ -44,7 +44,13 @@ func openStore(t testing.TB, fill func(*store)) *store {
 
 func openBackend(t testing.TB, path string) backend.Backend {
 	t.Helper()
-	b, err := backend.Open(backend.Config{Path: path, MmapSize: 1 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{
+		Path:          path,
+		MmapSize:      1 << 20,
+		BatchInterval: time.Hour,
+		UnsafeNoFsync: true,
+		Logger:        quiet,
+	})
 	require.NoError(t, err)
 	return b
 }
@@ -72,15 +78,18 @@ func (s *store) restart() {
 func (s *store) do(changes ...string) int64 {
 	w := s.Write()
 	defer w.Abort()
+
 	for i, change := range changes {
 		key := []byte(change[1:])
 		if change[0] == '-' {
 			w.DeleteRange(interval.Point(key))
 			continue
 		}
-		w.Put(key, []byte(mvcc.Revision{Main: s.Rev() + 1, Sub: int32(i)}.String()), 0)
+		rev := mvcc.Revision{Main: s.Rev() + 1, Sub: int32(i)}
+		w.Put(key, []byte(rev.String()), 0)
 	}
 	w.End()
+
 	s.Tell("%d: %s", s.Rev(), strings.Join(changes, " "))
 	return s.Rev()
 }

@@ -17,20 +17,30 @@ func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(623)
 	history, m := drawGenerations(rnd)
 	s := stored(explain.Silent(t), history...)
+
 	first := m.generations("k")[0]
 	deleted := first[len(first)-1].Main // a compaction at this revision or later removes something
 	at := deleted + rnd.Int64N(m.rev-deleted-1)
+
 	before := strings.Fields(s.disk("k"))
-	lives, found := len(s.Generations([]byte("k"))), s.finds("k", at)
+	generations := len(s.Generations([]byte("k")))
+	found := s.finds("k", at)
 	s.compact(at)
 	after := s.disk("k")
 	s.do("+k")
+
 	var told strings.Builder
 	for i, changes := range history {
 		fmt.Fprintf(&told, "%d: %s\n", i+2, strings.Join(changes, " "))
 	}
-	told.WriteString(explain.Sprintf(lang.Text{EN: "then a compaction at %d, and one more put of k at %d\n", ZH: "接著壓縮到revision %d，然後再put一次k，這次put的revision是%d\n"}, at, s.Rev()))
-	explain.Ask(t, told.String(), lives, found, len(before)-len(strings.Fields(after)), strings.Count(after, "†"), version(s))
+	told.WriteString(explain.Sprintf(lang.Text{
+		EN: "then a compaction at %d, and one more put of k at %d\n",
+		ZH: "接著壓縮到revision %d，然後再put一次k，這次put的revision是%d\n",
+	}, at, s.Rev()))
+
+	removed := len(before) - len(strings.Fields(after))
+	tombstones := strings.Count(after, "†")
+	explain.Ask(t, told.String(), generations, found, removed, tombstones, version(s))
 }
 
 // version returns the version in the newest record of k.
@@ -47,6 +57,7 @@ func drawGenerations(rnd *rand.Rand) (history []txn, m *model) {
 		history = append(history, changes)
 		m.apply(changes)
 	}
+
 	for range 3 + rnd.IntN(2) {
 		for range 1 + rnd.IntN(3) {
 			add("+k")

@@ -16,6 +16,7 @@ func TestCatchingUp(t *testing.T) {
 	s.watch("a", 2)
 	s.watch("a", 4)
 	s.watch("c", 2)
+
 	s.sync()
 	s.expectSignal()
 	s.expectTaken(ruleCatchUp, "W1 [+a@2 -a@4] rev 4", "W2 [-a@4] rev 4")
@@ -28,6 +29,7 @@ func TestCatchingUpInSlices(t *testing.T) {
 	s.watch("a", 2)
 	s.sync()
 	s.expectWatchers(ruleCatchUp, 0, 1, 0)
+
 	s.sync()
 	s.expectTaken(ruleCatchUp, "W1 [+a@2] rev 3", "W1 [-a@3] rev 3")
 	s.expectWatchers(ruleCatchUp, 1, 0, 0)
@@ -52,8 +54,10 @@ func TestCompactionEndsAWatcher(t *testing.T) {
 	s.compact(3)
 	s.sync()
 	s.expectWatchers(ruleCompacted, 1, 0, 0)
+
 	_, err := s.stream.Watch(interval.Point([]byte("a")), mvcc.WatchOptions{ID: 1})
-	expect(s, ruleCompacted, lang.Text{EN: "error for another watcher with ID 1", ZH: "用ID 1再創建一個watcher時傳回的錯誤"}, mvcc.ErrWatcherDuplicateID, err)
+	label := lang.Text{EN: "error for another watcher with ID 1", ZH: "用ID 1再創建一個watcher時傳回的錯誤"}
+	expect(s, ruleCompacted, label, mvcc.ErrWatcherDuplicateID, err)
 	s.expectTaken(ruleCompacted, "W1 compacted at 3 rev 4", "W2 [-a@3 +a@4] rev 4")
 }
 
@@ -66,8 +70,10 @@ func TestRefusedResponsesComeLater(t *testing.T) {
 	s.watch("b", 2)
 	s.watch("b", 3)
 	s.sync()
+
 	s.expectWatchers(ruleRefused, 1, 0, 2)
 	s.expectTaken(ruleRefused, "W1 [+a@4] rev 4")
+
 	s.sync()
 	s.expectTaken(ruleRefused, "W2 compacted at 3 rev 4", "W3 [+b@3 +b@4] rev 4")
 }
@@ -80,6 +86,7 @@ func TestCanceledDuringARead(t *testing.T) {
 	s.watch("a", 2)
 	s.watch("a", 3)
 	s.watch("a", 3)
+
 	s.disk.onRead = func() {
 		s.Tell(lang.Text{EN: "W1 and W2 are canceled during the read", ZH: "後台迴圈讀歷史期間，客戶端取消了W1和W2"})
 		require.NoError(t, s.stream.Cancel(1))
@@ -90,6 +97,7 @@ func TestCanceledDuringARead(t *testing.T) {
 			expect(s, ruleCanceled, lang.Text{EN: "panic", ZH: "panic（none表示沒有）"}, "none", found)
 		}
 	}()
+
 	s.sync()
 	s.expectTaken(ruleCanceled, "W3 [+a@72] rev 72")
 	s.expectWatchers(ruleCanceled, 1, 0, 0)
@@ -101,13 +109,19 @@ func TestAfterASlice(t *testing.T) {
 	s := stored(t, "+a!", "+b")
 	s.watch("b", 2)
 	s.sync()
+
 	s.watch("a", 2)
-	s.Tell(lang.Text{EN: "W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)", ZH: "W2要等後台迴圈掃描下一遍；客戶端為整個stream請求進度通知（這種通知的ID是-1，寫作W-1）"})
+	s.Tell(lang.Text{
+		EN: "W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)",
+		ZH: "W2要等後台迴圈掃描下一遍；客戶端為整個stream請求進度通知（這種通知的ID是-1，寫作W-1）",
+	})
 	s.stream.RequestProgressAll()
 	s.sync()
 	s.expectTaken(ruleAfter, "W1 [+b@3] rev 3")
+
 	s.sync()
 	s.expectTaken(ruleAfter, "W2 [+a@2] rev 3")
+
 	s.sync()
 	s.expectTaken(ruleAfter, "W-1 progress rev 3")
 }

@@ -16,6 +16,7 @@ func TestEachWatcherGetsItsPart(t *testing.T) {
 	s.write("+a +z +b")
 	s.expectSignal()
 	s.expectTaken(ruleDeliver, "W1 [+a@2 +b@2] rev 2", "W2 [+b@2] rev 2")
+
 	s.write("-a", "+z")
 	s.expectTaken(ruleDeliver, "W1 [-a@3] rev 3")
 	s.expectWatchers(ruleDeliver, 2, 0, 0)
@@ -55,7 +56,11 @@ func TestAVictimRemembersItsRevision(t *testing.T) {
 	s.write("+a", "+a", "+a!!")
 	s.expectWatchers(ruleVictim, 0, 0, 1)
 	s.responses()
-	s.Tell(lang.Text{EN: "revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1", ZH: "revision 4的事件放不下。為了看出W1會從哪裡補起，測試保留W1，清空資料，再從revision 2重新寫入"})
+
+	s.Tell(lang.Text{
+		EN: "revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1",
+		ZH: "revision 4的事件放不下。為了看出W1會從哪裡補起，測試保留W1，清空資料，再從revision 2重新寫入",
+	})
 	require.NoError(t, s.Restore(newDisk(t)))
 	s.write("+a", "+a", "+a", "+a")
 	s.expectTaken(ruleVictim, "W1 [+a@4 +a@5] rev 5")

@@ -24,6 +24,7 @@ func TestSlowReceivers(t *testing.T) {
 		c := &receiver{store: stored(t), history: map[int64]string{}}
 		defer c.disk.remove()
 		c.Tell("%s", seeds.Replay(seed))
+
 		c.add("abc", 2)
 		for step := range 80 {
 			if step == 50 {
@@ -43,12 +44,14 @@ func progressInEachState(t *testing.T) {
 	s.compact(3)
 	s.requestProgress(1)
 	s.expectTaken(ruleProgress, "W1 progress rev 3")
+
 	s.watch("a", 2)
 	s.sync()
 	s.write("+a!!")
 	s.requestProgress(1)
 	s.requestProgress(2)
 	s.expectTaken(ruleNoProgress, "W2 compacted at 3 rev 3")
+
 	s.sync()
 	s.requestProgress(1)
 	s.expectWatchers(ruleProgress, 1, 0, 0)
@@ -118,13 +121,24 @@ func (c *receiver) receive() {
 	for _, r := range c.responses() {
 		c.Tell("  %s", describe(r))
 		p := c.positions[r.WatchID-1]
-		expect(c, ruleCompacted, lang.Text{EN: "a response after the last one", ZH: "watcher結束之後又收到了回應"}, false, p.ended)
+		label := lang.Text{EN: "a response arrives after the watcher has ended", ZH: "watcher結束之後又收到了回應"}
+		expect(c, ruleCompacted, label, false, p.ended)
+
 		switch {
 		case r.IsProgress():
-			expect(c, ruleNoProgress, lang.Text{EN: "progress goes back", ZH: "進度通知讓客戶端的進度倒退了"}, false, r.Revision+1 < p.next)
-			expect(c, ruleNoProgress, lang.Text{EN: "missing events", ZH: "收到進度通知時還缺的事件"}, "[]", c.moveTo(p, r.Revision))
+			label := lang.Text{
+				EN: "the progress notification moves the watcher backward",
+				ZH: "進度通知讓客戶端的進度倒退了",
+			}
+			expect(c, ruleNoProgress, label, false, r.Revision+1 < p.next)
+			label = lang.Text{EN: "missing events", ZH: "收到進度通知時還缺的事件"}
+			expect(c, ruleNoProgress, label, "[]", c.moveTo(p, r.Revision))
 		case r.CompactRevision != 0:
-			expect(c, ruleCompacted, lang.Text{EN: "it needs a compacted revision", ZH: "watcher結束時，它需要的revision確實已被壓縮"}, true, p.next < c.compacted)
+			label := lang.Text{
+				EN: "the ended watcher needed a compacted revision",
+				ZH: "watcher結束時，它需要的revision確實已被壓縮",
+			}
+			expect(c, ruleCompacted, label, true, p.next < c.compacted)
 			p.ended = true
 		default:
 			last := r.Events[len(r.Events)-1].KV().ModRevision()
@@ -137,13 +151,16 @@ func (c *receiver) receive() {
 func (c *receiver) finish() {
 	c.receive()
 	for round := 0; c.Watchers().Unsynced > 0; round++ {
-		expect(c, ruleCatchUp, lang.Text{EN: "the sync loop ends", ZH: "後台迴圈在500步之內補發完所有事件"}, true, round < 500)
+		label := lang.Text{EN: "the sync loop ends", ZH: "後台迴圈在500步之內補發完所有事件"}
+		expect(c, ruleCatchUp, label, true, round < 500)
 		c.sync()
 		c.receive()
 	}
+
 	for i, p := range c.positions {
 		if !p.ended {
-			expect(c, ruleOnce, explain.Sprintf(lang.Text{EN: "missing events of W%d", ZH: "W%d漏掉的事件"}, i+1), "[]", c.moveTo(p, c.Rev()))
+			label := explain.Sprintf(lang.Text{EN: "missing events of W%d", ZH: "W%d漏掉的事件"}, i+1)
+			expect(c, ruleOnce, label, "[]", c.moveTo(p, c.Rev()))
 		}
 	}
 }

@@ -36,8 +36,15 @@ type disk struct {
 
 func newDisk(t testing.TB) *disk {
 	path := filepath.Join(t.TempDir(), "db")
-	b, err := backend.Open(backend.Config{Path: path, MmapSize: 16 << 20, Manual: true, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{
+		Path:          path,
+		MmapSize:      16 << 20,
+		Manual:        true,
+		UnsafeNoFsync: true,
+		Logger:        quiet,
+	})
 	require.NoError(t, err)
+
 	d := &disk{Backend: b, onRead: func() {}}
 	d.remove = sync.OnceFunc(func() { require.NoError(t, errors.Join(b.Abandon(), os.Remove(path))) })
 	t.Cleanup(d.remove)
@@ -72,6 +79,7 @@ func stored(t testing.TB, history ...string) *store {
 	s := &store{Story: explain.Begin(t), disk: newDisk(t)}
 	earlier, err := mvcc.NewStore(quiet, s.disk, mvcc.Config{Manual: true})
 	require.NoError(t, err)
+
 	from := earlier.Rev() + 1
 	for i, txn := range history {
 		apply(earlier, txn)
@@ -79,13 +87,17 @@ func stored(t testing.TB, history ...string) *store {
 		case i+1 < len(history) && history[i+1] == txn:
 			continue // a run of identical transactions is reported in one line
 		case from < earlier.Rev():
-			s.Tell(lang.Text{EN: "revisions %d to %d: %s each", ZH: "revision %d到%d：每一個都是%s"}, from, earlier.Rev(), txn)
+			s.Tell(lang.Text{
+				EN: "revisions %d to %d: %s each",
+				ZH: "revision %d到%d：每一個都是%s",
+			}, from, earlier.Rev(), txn)
 		default:
 			s.Tell(lang.Text{EN: "revision %d: %s", ZH: "revision %d：%s"}, from, txn)
 		}
 		from = earlier.Rev() + 1
 	}
 	require.NoError(t, earlier.Close())
+
 	s.WatchableStore, err = mvcc.NewWatchableStore(quiet, s.disk, mvcc.Config{Manual: true})
 	require.NoError(t, err)
 	s.stream = s.NewWatchStream()
@@ -101,7 +113,8 @@ var values = map[string][]byte{"!": make([]byte, 65<<10), "!!": make([]byte, 4<<
 func apply(kv mvcc.KV, txn string) {
 	w := kv.Write()
 	for change := range strings.FieldsSeq(txn) {
-		if key := []byte(change[1:2]); change[0] == '-' {
+		key := []byte(change[1:2])
+		if change[0] == '-' {
 			w.DeleteRange(interval.Point(key))
 		} else {
 			w.Put(key, values[change[2:]], 0)
@@ -114,7 +127,8 @@ func apply(kv mvcc.KV, txn string) {
 func (s *store) write(txns ...string) {
 	for _, txn := range txns {
 		s.Tell(lang.Text{EN: "revision %d: %s", ZH: "revision %d：%s"}, s.Rev()+1, txn)
-		s.Run(lang.Text{EN: "deliver panics", ZH: "deliver發生panic"}, func(string) string { return ruleVictim }, func() { apply(s, txn) })
+		label := lang.Text{EN: "deliver panics", ZH: "deliver發生panic"}
+		s.Run(label, func(string) string { return ruleVictim }, func() { apply(s, txn) })
 	}
 }
 
@@ -129,7 +143,10 @@ func (s *store) watchWith(keys string, o mvcc.WatchOptions) {
 	o.ID = s.lastID
 	_, err := s.stream.Watch(interval.New([]byte{keys[0]}, []byte{keys[len(keys)-1] + 1}), o)
 	require.NoError(s.T, err)
-	s.Tell(lang.Text{EN: "W%d watches %c from revision %d", ZH: "創建W%[1]d，從revision %[3]d開始關注%[2]c"}, o.ID, []byte(keys), o.StartRev)
+	s.Tell(lang.Text{
+		EN: "W%d watches %c from revision %d",
+		ZH: "創建W%[1]d，從revision %[3]d開始關注%[2]c",
+	}, o.ID, []byte(keys), o.StartRev)
 }
 
 func (s *store) requestProgress(id mvcc.WatchID) {
@@ -140,7 +157,8 @@ func (s *store) requestProgress(id mvcc.WatchID) {
 // sync makes the sync loop handle one chunk of history, if there are any unsynced watchers.
 func (s *store) sync() {
 	s.Tell(lang.Text{EN: "one step of the sync loop", ZH: "後台迴圈處理一段歷史"})
-	s.Run(lang.Text{EN: "advance panics", ZH: "advance發生panic"}, func(string) string { return rulePlace }, func() { s.SyncWatchers() })
+	label := lang.Text{EN: "advance panics", ZH: "advance發生panic"}
+	s.Run(label, func(string) string { return rulePlace }, func() { s.SyncWatchers() })
 }
 
 func (s *store) compact(rev int64) {
@@ -156,6 +174,7 @@ func (s *store) responses() (list []mvcc.WatchResponse) {
 		return nil
 	}
 	<-s.stream.Chan()
+
 	// Take blocks if the code under test has left the stream locked. The timeout uses real time, because
 	// synctest cannot detect a goroutine that is blocked on a mutex.
 	taken := make(chan []mvcc.WatchResponse, 1)
@@ -163,7 +182,8 @@ func (s *store) responses() (list []mvcc.WatchResponse) {
 	select {
 	case list = <-taken:
 	case <-time.After(5 * time.Second):
-		expect(s, ruleFlush, lang.Text{EN: "the stream", ZH: "stream的鎖（released表示已解鎖，locked表示沒有解鎖）"}, "released", "locked")
+		label := lang.Text{EN: "the stream", ZH: "stream的鎖（released表示已解鎖，locked表示沒有解鎖）"}
+		expect(s, ruleFlush, label, "released", "locked")
 	}
 	return list
 }
@@ -178,20 +198,24 @@ func (s *store) expectTaken(rule string, want ...string) {
 	for _, r := range list {
 		got = append(got, describe(r))
 	}
-	expect(s, rule, lang.Text{EN: "responses", ZH: "取走的回應（none表示沒有）"}, cmp.Or(strings.Join(want, "; "), "none"), cmp.Or(strings.Join(got, "; "), "none"))
+
+	label := lang.Text{EN: "responses", ZH: "取走的回應（none表示沒有）"}
+	expect(s, rule, label, cmp.Or(strings.Join(want, "; "), "none"), cmp.Or(strings.Join(got, "; "), "none"))
 }
 
 // expectSignal checks that the stream has signaled the receiver.
 func (s *store) expectSignal() {
 	s.T.Helper()
-	expect(s, ruleFlush, lang.Text{EN: "a response was offered and flushed", ZH: "已經放入回應，並呼叫了flush"}, true, len(s.stream.Chan()) > 0)
+	label := lang.Text{EN: "a response was offered and flushed", ZH: "已經放入回應，並呼叫了flush"}
+	expect(s, ruleFlush, label, true, len(s.stream.Chan()) > 0)
 }
 
 // expectWatchers checks the number of watchers in each group.
 func (s *store) expectWatchers(rule string, synced, unsynced, victims int) {
 	s.T.Helper()
 	want := mvcc.WatcherCounts{Synced: synced, Unsynced: unsynced, Victims: victims}
-	expect(s, rule, lang.Text{EN: "watchers", ZH: "各組的watcher數量"}, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
+	label := lang.Text{EN: "watchers", ZH: "各組的watcher數量"}
+	expect(s, rule, label, fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
 }
 
 // describe formats a response, as in "W1 [+a@2 -a@3] rev 3", "W1 progress rev 3" or "W1 compacted at 2 rev 3".

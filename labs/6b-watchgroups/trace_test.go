@@ -28,6 +28,7 @@ func TestTrace(t *testing.T) {
 		}
 		return events
 	}
+
 	s.watch("a", 2)
 	s.watch("ab", 2)
 	s.write("+b")
@@ -40,10 +41,19 @@ func TestTrace(t *testing.T) {
 	}
 	puts("bc")
 	s.compact(refused - 1 + rnd.Int64N(3))
+
 	first, later := take(), 0
 	unsynced := s.Watchers().Unsynced
-	s.Tell(lang.Text{EN: "only now the sync loop runs; the receiver takes all responses, until no watcher is behind", ZH: "後台迴圈到這時才開始執行；客戶端不斷取走回應，直到沒有watcher落後"})
-	told := explain.Phrase(lang.Text{EN: "All watchers share one stream. +a!! fits only into an empty stream.", ZH: "所有watcher共用一個stream。+a表示put a；+a!!的值很大，只有空的stream才放得下。"}) + "\n" + s.Text() + "\n"
+	s.Tell(lang.Text{
+		EN: "only now the sync loop runs; the receiver takes all responses, until no watcher is behind",
+		ZH: "後台迴圈到這時才開始執行；客戶端不斷取走回應，直到沒有watcher落後",
+	})
+	intro := explain.Phrase(lang.Text{
+		EN: "All watchers share one stream. +a!! fits only into an empty stream.",
+		ZH: "所有watcher共用一個stream。+a表示put a；+a!!的值很大，只有空的stream才放得下。",
+	})
+	told := intro + "\n" + s.Text() + "\n"
+
 	for s.SyncWatchers() {
 		later += take()
 	}

@@ -43,7 +43,9 @@ func (d *disk) UnsafePut(_ backend.Bucket, _, _ []byte)                     {}
 func (d *disk) UnsafeForEach(backend.Bucket, func(k, v []byte) error) error { return nil }
 
 func (d *disk) UnsafeDelete(bucket backend.Bucket, key []byte) {
-	expect(d, ruleTogether, lang.Text{EN: "the record is deleted in the transaction", ZH: "記錄是在交易中刪除的"}, true, d.locked && d.begun > len(d.keys))
+	inTransaction := d.locked && d.begun > len(d.keys)
+	label := lang.Text{EN: "the record is deleted in the transaction", ZH: "記錄是在交易中刪除的"}
+	expect(d, ruleTogether, label, true, inTransaction)
 	expect(d, ruleTogether, lang.Text{EN: "bucket", ZH: "記錄所在的bucket"}, backend.BucketLease, bucket)
 	d.records = append(d.records, lease.ID(binary.BigEndian.Uint64(key)))
 }

@@ -14,6 +14,7 @@ func TestLeasesAreOfferedAtTheirExpiry(t *testing.T) {
 	play(t, func(m *member) {
 		m.promote()
 		m.expectOffers(ruleExpired, 0)
+
 		m.grant(1, 12)
 		m.grant(2, 11)
 		m.grant(3, 10)
@@ -21,6 +22,7 @@ func TestLeasesAreOfferedAtTheirExpiry(t *testing.T) {
 		m.expectOffers(ruleExpired, 9.999)
 		m.expectOffers(ruleExpired, 10, 3)
 		m.expectOffers(ruleExpired, 12.5, 2, 1)
+
 		m.tell(lang.Text{EN: "S1 is demoted", ZH: "S1退位"})
 		m.Demote()
 		m.expectOffers(ruleExpired, 100)
@@ -32,7 +34,9 @@ func TestAnOfferIsRepeated(t *testing.T) {
 		m.promote()
 		m.grant(1, 10)
 		m.expectOffers(ruleRetry, 11, 1)
-		expect(m, ruleRetry, lang.Text{EN: "the lease exists and is expired", ZH: "租約還在，而且仍然是過期的"}, true, m.IsExpired(1))
+		label := lang.Text{EN: "the lease exists and is expired", ZH: "租約還在，而且仍然是過期的"}
+		expect(m, ruleRetry, label, true, m.IsExpired(1))
+
 		m.expectOffers(ruleRetry, 13.999)
 		m.expectOffers(ruleRetry, 14, 1)
 		m.expectOffers(ruleRetry, 100, 1)
@@ -42,15 +46,22 @@ func TestAnOfferIsRepeated(t *testing.T) {
 func TestOffersAreLimited(t *testing.T) {
 	play(t, func(m *member) {
 		m.promote()
-		m.tell(lang.Text{EN: "501 leases are granted with TTL 10; the limit is 500", ZH: "創建501個租約，TTL都是10；limit是500"})
+		m.tell(lang.Text{
+			EN: "501 leases are granted with TTL 10; the limit is 500",
+			ZH: "創建501個租約，TTL都是10；limit是500",
+		})
 		for id := range lease.ID(501) {
 			_, err := m.Grant(id+1, 10)
 			require.NoError(m.T, err)
 		}
+
 		m.at(11)
 		expect(m, ruleLimit, lang.Text{EN: "number of offers", ZH: "上報的租約個數"}, 500, len(m.offers()))
-		rest := m.Expired()
-		expect(m, ruleLimit, lang.Text{EN: "number of offers in the next call", ZH: "下一次呼叫上報的租約個數"}, 1, len(rest))
-		expect(m, ruleExpired, lang.Text{EN: "the snapshot", ZH: "傳回的租約副本"}, lease.Lease{ID: 501, TTL: 10, Remaining: -time.Second}, *rest[0])
+
+		remainder := m.Expired()
+		label := lang.Text{EN: "number of offers in the next call", ZH: "下一次呼叫上報的租約個數"}
+		expect(m, ruleLimit, label, 1, len(remainder))
+		label = lang.Text{EN: "the snapshot", ZH: "傳回的租約副本"}
+		expect(m, ruleExpired, label, lease.Lease{ID: 501, TTL: 10, Remaining: -time.Second}, *remainder[0])
 	})
 }

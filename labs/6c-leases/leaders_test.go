@@ -23,7 +23,11 @@ func TestChangingLeaders(t *testing.T) {
 
 	seeds.Each(20, 10, func(seed uint64, _ int) {
 		play(t, func(first *member) {
-			c := &clients{cluster: first.cluster, rnd: rand.New(rand.NewPCG(seed, 64)), promised: map[lease.ID]time.Duration{}}
+			c := &clients{
+				cluster:  first.cluster,
+				rnd:      rand.New(rand.NewPCG(seed, 64)),
+				promised: map[lease.ID]time.Duration{},
+			}
 			c.Tell("%s", seeds.Replay(seed))
 			for _, m := range []*member{first, c.addMember(), c.addMember()} {
 				m.useConfirmations()
@@ -31,16 +35,20 @@ func TestChangingLeaders(t *testing.T) {
 					m.useCheckpoints()
 				}
 			}
+
 			first.promote()
 			for range 100 {
 				c.step()
 				c.tick(c.rnd.IntN(3) == 0)
 			}
+
 			c.now += time.Minute
 			c.tick(false)
 			for _, m := range c.members {
-				expect(c, ruleRetry, explain.Sprintf(lang.Text{EN: "leases left at %s", ZH: "%s上剩下的租約數"}, m.name), 0, len(m.Leases()))
-				expect(c, ruleTogether, explain.Sprintf(lang.Text{EN: "keys deleted at %s", ZH: "%s上刪除的鍵"}, m.name), c.deleted, m.disk.keys)
+				label := explain.Sprintf(lang.Text{EN: "leases left at %s", ZH: "%s上剩下的租約數"}, m.name)
+				expect(c, ruleRetry, label, 0, len(m.Leases()))
+				label = explain.Sprintf(lang.Text{EN: "keys deleted at %s", ZH: "%s上刪除的鍵"}, m.name)
+				expect(c, ruleTogether, label, c.deleted, m.disk.keys)
 			}
 		})
 	})
@@ -77,7 +85,10 @@ func (c *clients) renewAt(m *member, id lease.ID) {
 // before it notices the change.
 func (c *clients) step() {
 	c.wait()
-	id, old, next := lease.ID(1+c.rnd.IntN(4)), c.leader, c.members[c.rnd.IntN(3)]
+	id := lease.ID(1 + c.rnd.IntN(4))
+	old := c.leader
+	next := c.members[c.rnd.IntN(3)]
+
 	switch draw := c.rnd.IntN(10); {
 	case old.Lookup(id) == nil:
 		c.grant(id, ttlOf(id), keysOf(id)...)
@@ -98,14 +109,18 @@ func (c *clients) step() {
 func (c *clients) tick(lost bool) {
 	require.NoError(c.T, c.leader.propose(c.leader.DueCheckpoints()))
 	for _, id := range c.leader.offers() {
-		what := explain.Sprintf(lang.Text{EN: "lease %d is offered before %gs", ZH: "租約%d還沒到承諾的第%g秒就被上報了"}, id, c.promised[id].Seconds())
+		what := explain.Sprintf(lang.Text{
+			EN: "lease %d is offered before %gs",
+			ZH: "租約%d還沒到承諾的第%g秒就被上報了",
+		}, id, c.promised[id].Seconds())
 		expect(c, ruleMinimum, what, false, c.now < c.promised[id])
+
 		if lost {
 			c.tell(lang.Text{EN: "the proposal to revoke lease %d is lost", ZH: "撤銷租約%d的提案丟了"}, id)
 			continue
 		}
 		for _, m := range c.members {
-			expect(c, ruleTogether, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(id))
+			expect(c, ruleTogether, errorLabel, nil, m.revoke(id))
 		}
 		c.deleted = append(c.deleted, keysOf(id))
 	}

@@ -9,29 +9,37 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
+var expiryLabel = lang.Text{EN: "expiry", ZH: "到期時間"}
+
 func TestANewLeaderGivesTheWholeTTL(t *testing.T) {
 	play(t, func(m *member) {
 		m.useCheckpoints()
 		m.grant(1, 60)
 		m.at(50)
 		m.promote()
-		expect(m, ruleLife, lang.Text{EN: "expiry", ZH: "到期時間"}, 111, m.expiry(1))
+		expect(m, ruleLife, expiryLabel, 111, m.expiry(1))
 	})
 }
 
 // A new leader starts from the checkpoint only if it has checkpoints enabled.
 func TestANewLeaderUsesACheckpoint(t *testing.T) {
 	play(t, func(m *member) {
-		m.Tell(lang.Text{EN: "checkpoints are off at S1, but were on at an earlier leader", ZH: "S1沒有啟用checkpoint功能，但以前的Leader啟用過"})
+		m.Tell(lang.Text{
+			EN: "checkpoints are off at S1, but were on at an earlier leader",
+			ZH: "S1沒有啟用checkpoint功能，但以前的Leader啟用過",
+		})
 		m.grant(1, 60)
 		m.checkpoint(1, 20)
 		m.promote()
-		expect(m, ruleLife, lang.Text{EN: "expiry", ZH: "到期時間"}, 61, m.expiry(1))
+		expect(m, ruleLife, expiryLabel, 61, m.expiry(1))
+
 		m.useCheckpoints()
 		m.promote()
-		expect(m, ruleLife, lang.Text{EN: "expiry", ZH: "到期時間"}, 21, m.expiry(1))
+		expect(m, ruleLife, expiryLabel, 21, m.expiry(1))
+
 		m.checkpoint(1, math.MaxInt64)
 		m.promote()
-		expect(m, ruleLife, lang.Text{EN: "time left, without an overflow", ZH: "剩餘時間（不能溢位）"}, lease.MaxTTL*time.Second+extend, m.Lookup(1).Remaining)
+		label := lang.Text{EN: "time left, without an overflow", ZH: "剩餘時間（不能溢位）"}
+		expect(m, ruleLife, label, lease.MaxTTL*time.Second+extend, m.Lookup(1).Remaining)
 	})
 }

@@ -34,7 +34,8 @@ type cluster struct {
 	now        time.Duration
 	clockReads int // the number of calls to clock since the last call to tell
 
-	confirmations, proposals int // of leadership; of checkpoints
+	confirmations int // the number of calls to ConfirmLeadership
+	proposals     int // the number of checkpoints that have been proposed
 }
 
 // A member is a lessor that has no background goroutine, so the test decides when it does its work.
@@ -48,13 +49,17 @@ type member struct {
 // play calls test with a single member, S1, in virtual time. S1 is not the primary yet, has checkpoints
 // disabled, and does not confirm its leadership before a renewal.
 func play(t *testing.T, test func(m *member)) {
-	synctest.Test(t, func(t *testing.T) { test((&cluster{Story: explain.Begin(t)}).addMember()) })
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{Story: explain.Begin(t)}
+		test(c.addMember())
+	})
 }
 
 func (c *cluster) addMember() *member {
 	m := &member{cluster: c, name: fmt.Sprint("S", len(c.members)+1), disk: newDisk(c.Story)}
+	cfg := lease.Config{Manual: true, Now: c.clock, CheckpointInterval: checkpointInterval}
 	var err error
-	m.Lessor, err = lease.NewLessor(nil, diskBackend{disk: m.disk}, lease.Config{Manual: true, Now: c.clock, CheckpointInterval: checkpointInterval})
+	m.Lessor, err = lease.NewLessor(nil, diskBackend{disk: m.disk}, cfg)
 	require.NoError(c.T, err)
 	m.SetRangeDeleter(m.disk.begin)
 	c.members = append(c.members, m)
@@ -63,8 +68,10 @@ func (c *cluster) addMember() *member {
 
 // clock returns the cluster's time. It also counts its calls, so that it can fail the test if Renew retries forever.
 func (c *cluster) clock() time.Time {
-	if c.clockReads++; c.clockReads == 10_000 {
-		expect(c, ruleConfirm, lang.Text{EN: "Renew", ZH: "Renew的表現（應該結束，卻一直在重試）"}, "returns", "tries again without end")
+	c.clockReads++
+	if c.clockReads == 10_000 {
+		label := lang.Text{EN: "Renew", ZH: "Renew的表現（應該結束，卻一直在重試）"}
+		expect(c, ruleConfirm, label, "returns", "tries again without end")
 	}
 	return time.Unix(0, 0).Add(c.now)
 }
@@ -82,7 +89,10 @@ func (c *cluster) at(seconds float64) {
 
 // grant grants a lease on all members, and attaches the given keys to it.
 func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
-	c.tell(lang.Text{EN: "lease %d is granted with TTL %d and keys %v", ZH: "創建租約%d，TTL是%d，綁定的鍵是%v"}, id, ttlSeconds, keys)
+	c.tell(lang.Text{
+		EN: "lease %d is granted with TTL %d and keys %v",
+		ZH: "創建租約%d，TTL是%d，綁定的鍵是%v",
+	}, id, ttlSeconds, keys)
 	for _, m := range c.members {
 		_, err := m.Grant(id, ttlSeconds)
 		require.NoError(c.T, err)
@@ -94,7 +104,10 @@ func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
 
 // checkpoint applies a checkpoint on all members. A remaining time of 0 clears the checkpoint.
 func (c *cluster) checkpoint(id lease.ID, remainingSeconds int64) {
-	c.tell(lang.Text{EN: "the checkpoint of lease %d becomes %d", ZH: "套用租約%d的checkpoint，剩餘秒數是%d（0表示清除）"}, id, remainingSeconds)
+	c.tell(lang.Text{
+		EN: "the checkpoint of lease %d becomes %d",
+		ZH: "套用租約%d的checkpoint，剩餘秒數是%d（0表示清除）",
+	}, id, remainingSeconds)
 	for _, m := range c.members {
 		require.NoError(c.T, m.Checkpoint(id, remainingSeconds))
 	}
@@ -109,7 +122,10 @@ func (m *member) promote() {
 
 // useCheckpoints enables checkpoints on m.
 func (m *member) useCheckpoints() {
-	m.tell(lang.Text{EN: "%s turns checkpoints on, with an interval of %v", ZH: "%s啟用checkpoint功能，間隔是%v"}, m.name, checkpointInterval)
+	m.tell(lang.Text{
+		EN: "%s turns checkpoints on, with an interval of %v",
+		ZH: "%s啟用checkpoint功能，間隔是%v",
+	}, m.name, checkpointInterval)
 	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error { return m.propose(r) })
 }
 
@@ -148,6 +164,7 @@ func (m *member) renew(id lease.ID) string {
 	m.tell(lang.Text{EN: "%s is asked to renew lease %d", ZH: "%s收到租約%d的續約請求"}, m.name, id)
 	ctx, cancel := context.WithTimeoutCause(context.Background(), time.Second, errors.New(waits))
 	defer cancel()
+
 	ttl, err := m.Renew(ctx, id)
 	if err != nil {
 		return err.Error()

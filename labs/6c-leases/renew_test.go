@@ -7,21 +7,32 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
+var (
+	resultLabel    = lang.Text{EN: "result", ZH: "結果"}
+	proposalsLabel = lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}
+)
+
 func TestARenewalCountsFromNow(t *testing.T) {
 	play(t, func(m *member) {
 		m.useCheckpoints()
 		m.promote()
 		m.grant(1, 60)
 		m.at(6)
-		expect(m, ruleRenew, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
-		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
-		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}, 0, m.proposals)
+		expect(m, ruleRenew, resultLabel, "TTL 60", m.renew(1))
+		expect(m, ruleRenew, expiryLabel, 66, m.expiry(1))
+		expect(m, ruleClear, proposalsLabel, 0, m.proposals)
+
 		m.at(10)
-		expect(m, ruleRenew, lang.Text{EN: "a checkpoint is still due at 10s", ZH: "續約之後，仍然在第10秒發出checkpoint"}, false, m.DueCheckpoints() != nil)
+		label := lang.Text{EN: "a checkpoint is still due at 10s", ZH: "續約之後，仍然在第10秒發出checkpoint"}
+		expect(m, ruleRenew, label, false, m.DueCheckpoints() != nil)
+
 		m.at(5) // a real promotion would depend on task 6C.1
-		m.tell(lang.Text{EN: "the clock is set back, so that more than one TTL is left, as after a promotion", ZH: "把時鐘往回撥，讓剩餘時間超過一個TTL，模擬剛成為primary時的情況"})
+		m.tell(lang.Text{
+			EN: "the clock is set back, so that more than one TTL is left, as after a promotion",
+			ZH: "把時鐘往回撥，讓剩餘時間超過一個TTL，模擬剛成為primary時的情況",
+		})
 		m.renew(1)
-		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
+		expect(m, ruleRenew, expiryLabel, 66, m.expiry(1))
 	})
 }
 
@@ -32,15 +43,16 @@ func TestRefusedRenewals(t *testing.T) {
 		m.useCheckpoints()
 		m.promote()
 		m.grant(1, 15)
-		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, lease.ErrNotPrimary, follower.renew(1))
-		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, lease.ErrNotPrimary, follower.renew(2))
-		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, lease.ErrLeaseNotFound, m.renew(2))
+		expect(m, ruleRefuse, resultLabel, lease.ErrNotPrimary, follower.renew(1))
+		expect(m, ruleRefuse, resultLabel, lease.ErrNotPrimary, follower.renew(2))
+		expect(m, ruleRefuse, resultLabel, lease.ErrLeaseNotFound, m.renew(2))
+
 		m.at(10)
 		m.checkpoint(1, 5)
 		m.at(15)
-		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, waits, m.renew(1))
-		expect(m, ruleRefuse, lang.Text{EN: "expiry", ZH: "到期時間"}, 15, m.expiry(1))
-		expect(m, ruleRefuse, lang.Text{EN: "proposed checkpoints", ZH: "提議過的checkpoint個數"}, 0, m.proposals)
+		expect(m, ruleRefuse, resultLabel, waits, m.renew(1))
+		expect(m, ruleRefuse, expiryLabel, 15, m.expiry(1))
+		expect(m, ruleRefuse, proposalsLabel, 0, m.proposals)
 	})
 }
 
@@ -52,12 +64,15 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		// renew renews the lease, and checks how many proposals that took.
 		renew := func(proposals int) {
 			m.proposals = 0
-			expect(m, ruleClear, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
-			expect(m, ruleClear, lang.Text{EN: "proposals of the last renewal", ZH: "這次續約為清除checkpoint發起的提案個數"}, proposals, m.proposals)
+			expect(m, ruleClear, resultLabel, "TTL 60", m.renew(1))
+			label := lang.Text{EN: "proposals of the last renewal", ZH: "這次續約為清除checkpoint發起的提案個數"}
+			expect(m, ruleClear, label, proposals, m.proposals)
 		}
+
 		m.at(10)
 		m.checkpoint(1, 50)
 		renew(1)
+
 		m.at(20)
 		m.tell(lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "發出了一個checkpoint，但還沒套用"})
 		m.DueCheckpoints()
@@ -77,17 +92,19 @@ func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
 	play(t, func(m *member) {
 		m.useConfirmations()
 		m.tell(lang.Text{EN: "S1 is not primary", ZH: "S1不是primary"})
-		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, lease.ErrNotPrimary, m.renew(1))
+		expect(m, ruleConfirm, resultLabel, lease.ErrNotPrimary, m.renew(1))
+
 		m.promote()
 		m.grant(1, 10)
 		m.at(5)
-		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, "TTL 10", m.renew(1))
+		expect(m, ruleConfirm, resultLabel, "TTL 10", m.renew(1))
 		expect(m, ruleConfirm, lang.Text{EN: "confirmations", ZH: "確認Leader身分的次數"}, 1, m.confirmations)
+
 		m.tell(lang.Text{EN: "S1 is cut off", ZH: "S1與其他成員斷開"})
 		m.leader = nil
 		m.at(5.999)
-		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, "TTL 10", m.renew(1))
+		expect(m, ruleConfirm, resultLabel, "TTL 10", m.renew(1))
 		m.at(6)
-		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, errNoQuorum, m.renew(1))
+		expect(m, ruleConfirm, resultLabel, errNoQuorum, m.renew(1))
 	})
 }

@@ -9,6 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+var (
+	errorLabel       = lang.Text{EN: "error", ZH: "錯誤"}
+	deletedKeysLabel = lang.Text{EN: "keys of each ended transaction", ZH: "每個交易刪除的鍵（只算呼叫了End的交易）"}
+	lockedLabel      = lang.Text{EN: "the backend is still locked", ZH: "backend還沒解鎖"}
+)
+
 func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "d", "a", "e", "c")
@@ -16,11 +22,13 @@ func TestKeysAndLeaseAreDeletedTogether(t *testing.T) {
 		m.grant(3, 10)
 		for _, id := range []lease.ID{1, 3} {
 			m.disk.before["end"] = func() {
-				expect(m, ruleTogether, lang.Text{EN: "the lease is forgotten before End", ZH: "呼叫End之前，已經刪除了記憶體中的租約"}, true, m.Lookup(id) == nil)
+				label := lang.Text{EN: "the lease is forgotten before End", ZH: "呼叫End之前，已經刪除了記憶體中的租約"}
+				expect(m, ruleTogether, label, true, m.Lookup(id) == nil)
 			}
-			expect(m, ruleTogether, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(id))
+			expect(m, ruleTogether, errorLabel, nil, m.revoke(id))
 		}
-		expect(m, ruleTogether, lang.Text{EN: "keys of each ended transaction", ZH: "每個交易刪除的鍵（只算呼叫了End的交易）"}, "[[a c d e] []]", m.disk.keys)
+
+		expect(m, ruleTogether, deletedKeysLabel, "[[a c d e] []]", m.disk.keys)
 		expect(m, ruleTogether, lang.Text{EN: "deleted records", ZH: "刪除的記錄"}, "[1 3]", m.disk.records)
 	})
 }
@@ -30,20 +38,26 @@ func TestAChangeRightBeforeTheTransaction(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "a", "b")
 		m.disk.before["begin"] = func() {
-			m.tell(lang.Text{EN: "while beginDelete waits, another transaction detaches a and attaches c", ZH: "beginDelete等待期間，另一個交易把鍵a從租約上解綁，又綁定了鍵c"})
+			m.tell(lang.Text{
+				EN: "while beginDelete waits, another transaction detaches a and attaches c",
+				ZH: "beginDelete等待期間，另一個交易把鍵a從租約上解綁，又綁定了鍵c",
+			})
 			require.NoError(m.T, m.Assign([]byte("a"), lease.NoLease))
 			require.NoError(m.T, m.Assign([]byte("c"), 1))
 		}
-		expect(m, ruleKeys, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(1))
-		expect(m, ruleKeys, lang.Text{EN: "keys of each ended transaction", ZH: "每個交易刪除的鍵（只算呼叫了End的交易）"}, "[[b c]]", m.disk.keys)
+		expect(m, ruleKeys, errorLabel, nil, m.revoke(1))
+		expect(m, ruleKeys, deletedKeysLabel, "[[b c]]", m.disk.keys)
 
 		m.grant(2, 10)
 		m.disk.before["begin"] = func() {
-			m.tell(lang.Text{EN: "while beginDelete waits, another call revokes the lease", ZH: "beginDelete等待期間，另一次Revoke呼叫撤銷了這個租約"})
+			m.tell(lang.Text{
+				EN: "while beginDelete waits, another call revokes the lease",
+				ZH: "beginDelete等待期間，另一次Revoke呼叫撤銷了這個租約",
+			})
 			require.NoError(m.T, m.Revoke(2))
 		}
-		expect(m, ruleKeys, lang.Text{EN: "error", ZH: "錯誤"}, lease.ErrLeaseNotFound, m.revoke(2))
-		expect(m, ruleAbort, lang.Text{EN: "the backend is still locked", ZH: "backend還沒解鎖"}, false, m.disk.locked)
+		expect(m, ruleKeys, errorLabel, lease.ErrLeaseNotFound, m.revoke(2))
+		expect(m, ruleAbort, lockedLabel, false, m.disk.locked)
 	})
 }
 
@@ -58,12 +72,14 @@ func TestAFailedRevocationChangesNothing(t *testing.T) {
 				panic(found)
 			}
 			m.tell(lang.Text{EN: "DeleteRange panics", ZH: "DeleteRange發生panic"})
-			expect(m, ruleAbort, lang.Text{EN: "the panic that the caller sees", ZH: "呼叫者看到的panic"}, broken, found)
-			expect(m, ruleAbort, lang.Text{EN: "the backend is still locked", ZH: "backend還沒解鎖"}, false, m.disk.locked)
+			label := lang.Text{EN: "the panic that the caller sees", ZH: "呼叫者看到的panic"}
+			expect(m, ruleAbort, label, broken, found)
+			expect(m, ruleAbort, lockedLabel, false, m.disk.locked)
 			expect(m, ruleAbort, lang.Text{EN: "ended transactions", ZH: "呼叫了End的交易個數"}, 0, len(m.disk.keys))
 			expect(m, ruleAbort, lang.Text{EN: "keys of the lease", ZH: "租約的鍵"}, "[a b]", m.Keys(1))
 			expect(m, ruleAbort, lang.Text{EN: "deleted records", ZH: "刪除的記錄"}, "[]", m.disk.records)
 		}()
+
 		_ = m.revoke(1)
 	})
 }
@@ -71,8 +87,8 @@ func TestAFailedRevocationChangesNothing(t *testing.T) {
 func TestALeaseIsRevokedOnce(t *testing.T) {
 	play(t, func(m *member) {
 		m.grant(1, 10, "a", "b")
-		expect(m, ruleOnce, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(1))
-		expect(m, ruleOnce, lang.Text{EN: "error", ZH: "錯誤"}, lease.ErrLeaseNotFound, m.revoke(1))
+		expect(m, ruleOnce, errorLabel, nil, m.revoke(1))
+		expect(m, ruleOnce, errorLabel, lease.ErrLeaseNotFound, m.revoke(1))
 		expect(m, ruleOnce, lang.Text{EN: "transactions", ZH: "開始過的交易個數"}, 1, m.disk.begun)
 	})
 }

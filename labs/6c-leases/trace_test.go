@@ -16,12 +16,13 @@ import (
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(64)
 	c := &cluster{Story: explain.Begin(explain.Silent(t))}
-	wait := func(most int) { c.now += time.Duration(1+rnd.IntN(most)) * time.Second }
+	wait := func(maxSeconds int) { c.now += time.Duration(1+rnd.IntN(maxSeconds)) * time.Second }
 	old, next := c.addMember(), c.addMember()
 	for _, m := range c.members {
 		m.useCheckpoints()
 		m.useConfirmations()
 	}
+
 	old.promote()
 	c.grant(1, 30+rnd.Int64N(20))
 	c.grant(2, 13+rnd.Int64N(5))
@@ -29,16 +30,21 @@ func TestTrace(t *testing.T) {
 	require.NoError(t, old.propose(old.DueCheckpoints()))
 	wait(2)
 	old.renew(1)
+
 	wait(4)
 	next.promote()
 	c.tell(lang.Text{EN: "S1 is cut off, and still primary", ZH: "S1與其他成員斷開了，但仍然以為自己是primary"})
 	wait(3)
 	old.renew(1)
+
 	offers, last := 0, 0.0
-	for c.now += 4 * time.Second; c.now < 36*time.Second; wait(4) {
+	c.now += 4 * time.Second
+	for c.now < 36*time.Second {
 		if len(next.offers()) > 0 {
-			offers, last = offers+1, c.now.Seconds()
+			offers++
+			last = c.now.Seconds()
 		}
+		wait(4)
 	}
 	c.Tell(lang.Text{EN: "all proposals of S2 are lost", ZH: "S2的提案全都丟了"})
 	explain.Ask(t, c.Text()+"\n", old.expiry(1), next.expiry(1), next.expiry(2), offers, last)

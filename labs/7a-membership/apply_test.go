@@ -11,6 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+var (
+	errorLabel   = lang.Text{EN: "error", ZH: "錯誤"}
+	membersLabel = lang.Text{EN: "members", ZH: "成員列表"}
+)
+
 func TestEachChangeIsApplied(t *testing.T) {
 	c := clusterOf(t, "VL")
 	for _, step := range []struct {
@@ -22,31 +27,41 @@ func TestEachChangeIsApplied(t *testing.T) {
 		{add(learner(3, "u3")), "1[u1], 2[u9], 3[u3] learner unstarted"},
 		{add(voter(4, "u4")), "1[u1], 2[u9], 3[u3] learner unstarted, 4[u4] unstarted"},
 	} {
-		expect(c, ruleApply, lang.Text{EN: "error", ZH: "錯誤"}, nil, c.apply(step.change))
-		expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員列表"}, step.want, show(c.Members()...))
+		expect(c, ruleApply, errorLabel, nil, c.apply(step.change))
+		expect(c, ruleApply, membersLabel, step.want, show(c.Members()...))
 		c.restart()
-		expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員列表"}, step.want, show(c.Members()...))
+		expect(c, ruleApply, membersLabel, step.want, show(c.Members()...))
 	}
-	expect(c, ruleApply, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, true, c.apply(damaged(add(voter(5, "u5")))) != nil)
+
+	err := c.apply(damaged(add(voter(5, "u5"))))
+	expect(c, ruleApply, refusedLabel, true, err != nil)
 }
 
 // A removal must be recorded in memory, in the v2 tree, and in the backend.
 func TestARemovalReachesThreePlaces(t *testing.T) {
 	b, err := backend.Open(backend.Config{
-		Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet,
+		Path:          filepath.Join(t.TempDir(), "db"),
+		MmapSize:      1 << 20,
+		BatchInterval: time.Hour,
+		UnsafeNoFsync: true,
+		Logger:        quiet,
 	})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, b.Close()) }()
 	c := clusterOf(t, "VV")
 	c.SetBackend(b)
-	expect(c, ruleApply, lang.Text{EN: "error", ZH: "錯誤"}, nil, c.apply(remove(2)))
+
+	expect(c, ruleApply, errorLabel, nil, c.apply(remove(2)))
 	for range 2 {
-		expect(c, rulePlaces, lang.Text{EN: "members", ZH: "成員列表"}, "1[u1]", show(c.Members()...))
+		expect(c, rulePlaces, membersLabel, "1[u1]", show(c.Members()...))
 		expect(c, rulePlaces, "IsIDRemoved(2)", true, c.IsIDRemoved(2))
 		c.restart()
 	}
+
 	tx := b.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
-	expect(c, rulePlaces, lang.Text{EN: "the backend knows of the removal", ZH: "backend記下了這次移除"}, true, tx.UnsafeGet(backend.BucketMembersRemoved, []byte("2")) != nil)
+	recorded := tx.UnsafeGet(backend.BucketMembersRemoved, []byte("2")) != nil
+	label := lang.Text{EN: "the backend has recorded the removal", ZH: "backend記下了這次移除"}
+	expect(c, rulePlaces, label, true, recorded)
 }

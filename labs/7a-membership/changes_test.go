@@ -12,6 +12,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
+var refusedLabel = lang.Text{EN: "the change is refused", ZH: "變更被拒絕"}
+
 // TestRandomChanges is the lab's checkpoint. It makes random changes, and decides whether each one should be
 // valid by looking at the members that it would result in.
 func TestRandomChanges(t *testing.T) {
@@ -21,7 +23,8 @@ func TestRandomChanges(t *testing.T) {
 	TestWhenALearnerMayBePromoted(t)
 
 	seeds.Each(20, 10, func(seed uint64, _ int) {
-		c, rnd := clusterOf(t, "VVV"), rand.New(rand.NewPCG(seed, 72))
+		c := clusterOf(t, "VVV")
+		rnd := rand.New(rand.NewPCG(seed, 72))
 		c.Tell("%s", seeds.Replay(seed))
 		for range 40 {
 			id := ids.ID(1 + rnd.IntN(7))
@@ -29,17 +32,19 @@ func TestRandomChanges(t *testing.T) {
 				c.Tell(lang.Text{EN: "member %s starts", ZH: "成員%s啟動"}, id)
 				c.start(id)
 			}
+
 			ch, after, possible := c.draw(rnd, id)
 			valid := possible && consistent(after)
-			expect(c, ruleInvariants, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, !valid, c.validate(ch) != nil)
+			expect(c, ruleInvariants, refusedLabel, !valid, c.validate(ch) != nil)
 			if !valid {
 				continue
 			}
-			expect(c, ruleApply, lang.Text{EN: "error", ZH: "錯誤"}, nil, c.apply(ch))
+
+			expect(c, ruleApply, errorLabel, nil, c.apply(ch))
 			if rnd.IntN(3) == 0 {
 				c.restart()
 			}
-			expect(c, ruleApply, lang.Text{EN: "members", ZH: "成員列表"}, show(after...), show(c.Members()...))
+			expect(c, ruleApply, membersLabel, show(after...), show(c.Members()...))
 			c.Tell(lang.Text{EN: "members: %s", ZH: "成員列表：%s"}, show(after...))
 		}
 	})
@@ -48,13 +53,15 @@ func TestRandomChanges(t *testing.T) {
 // draw returns a random change to the member with the given ID, and the members that would result. It also
 // reports whether that kind of change is possible for the ID. For example, only a learner can be promoted.
 func (c *cluster) draw(rnd *rand.Rand, id ids.ID) (ch change, after []*membership.Member, possible bool) {
-	m, url := c.Member(id), fmt.Sprint("u", rnd.IntN(10))
+	m := c.Member(id)
+	url := fmt.Sprint("u", rnd.IntN(10))
 	after = slices.DeleteFunc(c.Members(), func(other *membership.Member) bool { return other.ID == id })
+
 	switch kind := rnd.IntN(6); {
 	case kind == 0:
 		if m != nil && !m.IsLearner {
 			c.Tell("CheckRemoveVotingMember(%s)", id)
-			expect(c, ruleMajority, lang.Text{EN: "it is refused", ZH: "變更被拒絕"}, !canCommit(after), c.CheckRemoveVotingMember(id) != nil)
+			expect(c, ruleMajority, refusedLabel, !canCommit(after), c.CheckRemoveVotingMember(id) != nil)
 		}
 		return remove(id), after, m != nil
 	case kind == 1 || m == nil:
@@ -69,6 +76,7 @@ func (c *cluster) draw(rnd *rand.Rand, id ids.ID) (ch change, after []*membershi
 		ch, possible = update(c.proposeURLs(id, url)), true
 		m.PeerURLs = []string{url}
 	}
+
 	after = append(after, m)
 	slices.SortFunc(after, func(a, b *membership.Member) int { return int(a.ID) - int(b.ID) })
 	return ch, after, possible

@@ -36,6 +36,7 @@ type cluster struct {
 func clusterOf(t testing.TB, letters string) *cluster {
 	c := &cluster{membership.NewCluster(quiet, ""), explain.Begin(t), v2store.New(membership.StoreClusterPrefix)}
 	c.SetStore(c.tree)
+
 	for i, letter := range letters {
 		id := ids.ID(i + 1)
 		if letter == 'x' {
@@ -44,6 +45,7 @@ func clusterOf(t testing.TB, letters string) *cluster {
 			require.NoError(t, err)
 			continue
 		}
+
 		m := voter(id, "u"+id.String())
 		m.IsLearner = letter == 'L' || letter == 'l'
 		c.AddMember(m)
@@ -51,6 +53,7 @@ func clusterOf(t testing.TB, letters string) *cluster {
 			c.start(id)
 		}
 	}
+
 	require.NoError(t, c.Recover(nil))
 	c.Tell(lang.Text{EN: "members: %s", ZH: "成員列表：%s"}, show(c.Members()...))
 	return c
@@ -104,16 +107,25 @@ func remove(id ids.ID) change {
 func update(m *membership.Member) change {
 	cc := membership.AddConfChange(m)
 	cc.Type = raftpb.ConfChangeUpdateNode
-	return change{cc, explain.Sprintf(lang.Text{EN: "update %s to %+v", ZH: "把成員%s更新為%+v"}, m.ID, m.RaftAttributes)}
+	return change{cc, explain.Sprintf(lang.Text{
+		EN: "update %s to %+v",
+		ZH: "把成員%s更新為%+v",
+	}, m.ID, m.RaftAttributes)}
 }
 
 // proposeURLs calls UpdateConfChange, and returns the member that is encoded in the change's Context field.
 func (c *cluster) proposeURLs(id ids.ID, urls ...string) *membership.Member {
 	c.Tell(lang.Text{EN: "a client gives %s the URLs %v", ZH: "客戶端要把成員%s的URL改成%v"}, id, urls)
-	cc, m := c.UpdateConfChange(id, urls), new(membership.Member)
-	expect(c, ruleUpdate, lang.Text{EN: "error of decoding the context", ZH: "解碼Context時的錯誤"}, nil, json.Unmarshal(cc.Context, m))
-	expect(c, ruleUpdate, lang.Text{EN: "Type, NodeID and the ID in the context", ZH: "提案的Type、NodeID，以及Context中的ID"},
-		[]any{raftpb.ConfChangeUpdateNode, id, id}, []any{cc.Type, ids.ID(cc.NodeID), m.ID})
+	cc := c.UpdateConfChange(id, urls)
+
+	m := new(membership.Member)
+	err := json.Unmarshal(cc.Context, m)
+	expect(c, ruleUpdate, lang.Text{EN: "error from decoding the context", ZH: "解碼Context時的錯誤"}, nil, err)
+
+	label := lang.Text{EN: "Type, NodeID and the ID in the context", ZH: "提案的Type、NodeID，以及Context中的ID"}
+	want := []any{raftpb.ConfChangeUpdateNode, id, id}
+	got := []any{cc.Type, ids.ID(cc.NodeID), m.ID}
+	expect(c, ruleUpdate, label, want, got)
 	return m
 }
 
@@ -125,7 +137,10 @@ func (c *cluster) validate(ch change) error {
 // apply applies a change, and checks that Apply has released the cluster's lock.
 func (c *cluster) apply(ch change) (err error) {
 	c.Tell(lang.Text{EN: "apply: %s", ZH: "套用：%s"}, ch.text)
-	call := explain.Go(func() { err = c.Apply(ch.ConfChange); c.ID() })
+	call := explain.Go(func() {
+		err = c.Apply(ch.ConfChange)
+		c.ID() // blocks if the cluster is still locked
+	})
 	expect(c, ruleLock, lang.Text{EN: "the cluster stays locked", ZH: "c.mu一直沒有解鎖"}, false, call.Blocked())
 	return err
 }

@@ -2,8 +2,8 @@ package reconfig
 
 import "testing"
 
-// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
-// README.md lists. The README also names the helpers that it can use.
+// TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
+// on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	c := clusterOf(t, "VVvL")
 	expect(c, ruleMajority, "it is refused", true, c.CheckRemoveVotingMember(1) != nil)

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch07-server/membership"
 )
 
@@ -39,8 +38,9 @@ func TestWhenALearnerMayBePromoted(t *testing.T) {
 		membership.ErrLearnerNotStarted, membership.ErrIDRemoved, membership.ErrIDNotFound,
 	} {
 		c.Tell("CheckPromoteMember(%d)", i+1)
-		expect(c, rulePromote, lang.Text{EN: "error", ZH: "錯誤"}, want, cause(c.CheckPromoteMember(ids.ID(i+1))))
+		expect(c, rulePromote, errorLabel, want, cause(c.CheckPromoteMember(ids.ID(i+1))))
 	}
+
 	checkAll(t, rulePromote, "CheckPromoteMember(1)", "LV LVv LVVv LVVvv", "Lv LVvv",
 		func(c *cluster) error { return c.CheckPromoteMember(1) })
 }

@@ -22,6 +22,7 @@ func TestTrace(t *testing.T) {
 		add(learner(8, "u8")), add(voter(9, "u9")), update(voter(1, "u9")),
 	}
 	rnd.Shuffle(len(log), func(i, j int) { log[i], log[j] = log[j], log[i] })
+
 	trace := c.Branch()
 	var refused []int
 	for i, ch := range log {
@@ -32,6 +33,7 @@ func TestTrace(t *testing.T) {
 			require.NoError(t, c.apply(ch))
 		}
 	}
+
 	voters, more := len(c.VotingMembers()), 0
 	urls := c.Member(1).PeerURLs
 	for ; c.CheckAddVotingMember() == nil && more < 10; more++ {

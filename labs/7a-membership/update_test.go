@@ -7,10 +7,13 @@ import (
 )
 
 func TestAnUpdateIsOnlyAProposal(t *testing.T) {
-	c, urls := clusterOf(t, "VV"), []string{"u9", "u8"}
-	expect(c, ruleUpdate, lang.Text{EN: "URLs in the context", ZH: "Context裡的URL"}, "[u8 u9]", c.proposeURLs(2, urls...).PeerURLs)
+	c := clusterOf(t, "VV")
+	urls := []string{"u9", "u8"}
+	proposed := c.proposeURLs(2, urls...)
+
+	expect(c, ruleUpdate, lang.Text{EN: "URLs in the context", ZH: "Context裡的URL"}, "[u8 u9]", proposed.PeerURLs)
 	expect(c, ruleUpdate, lang.Text{EN: "the caller's list", ZH: "呼叫者傳入的切片"}, "[u9 u8]", urls)
-	expect(c, ruleUpdate, lang.Text{EN: "members", ZH: "成員列表"}, "1[u1], 2[u2]", show(c.Members()...))
+	expect(c, ruleUpdate, membersLabel, "1[u1], 2[u2]", show(c.Members()...))
 }
 
 func TestAnUpdateKeepsTheRole(t *testing.T) {

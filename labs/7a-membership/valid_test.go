@@ -10,50 +10,58 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// judges validates each of the changes, and expects the result to be want.
-func (c *cluster) judges(rule string, want error, changes ...change) {
+// expectValidation validates each of the changes, and expects the result to be want.
+func (c *cluster) expectValidation(rule string, want error, changes ...change) {
 	for _, ch := range changes {
-		expect(c, rule, lang.Text{EN: "error", ZH: "錯誤"}, want, c.validate(ch))
+		expect(c, rule, errorLabel, want, c.validate(ch))
 	}
 }
 
 // damaged returns a copy of ch whose Context field is truncated.
 func damaged(ch change) change {
-	ch.Context, ch.text = ch.Context[:3], explain.Sprintf(lang.Text{EN: "%s, with a damaged context", ZH: "%s，但Context已損壞"}, ch.text)
+	ch.Context = ch.Context[:3]
+	ch.text = explain.Sprintf(lang.Text{EN: "%s, with a damaged context", ZH: "%s，但Context已損壞"}, ch.text)
 	return ch
 }
 
 func TestWhichIDsAreValid(t *testing.T) {
 	c := clusterOf(t, "Vvlx")
-	c.judges(ruleRemoved, membership.ErrIDRemoved, add(voter(4, "u9")), promote(4), remove(4), update(voter(4, "u9")), damaged(promote(4)))
-	c.judges(ruleIDs, membership.ErrIDExists, add(voter(1, "u9")), add(voter(3, "u9")), add(learner(2, "u1")))
-	c.judges(ruleIDs, membership.ErrIDNotFound, promote(5), remove(5), update(voter(5, "u1")))
-	c.judges(ruleIDs, membership.ErrMemberNotLearner, promote(1))
-	c.judges(ruleIDs, nil, promote(3), remove(1), remove(3))
+	c.expectValidation(ruleRemoved, membership.ErrIDRemoved,
+		add(voter(4, "u9")), promote(4), remove(4), update(voter(4, "u9")), damaged(promote(4)))
+	c.expectValidation(ruleIDs, membership.ErrIDExists, add(voter(1, "u9")), add(voter(3, "u9")), add(learner(2, "u1")))
+	c.expectValidation(ruleIDs, membership.ErrIDNotFound, promote(5), remove(5), update(voter(5, "u1")))
+	c.expectValidation(ruleIDs, membership.ErrMemberNotLearner, promote(1))
+	c.expectValidation(ruleIDs, nil, promote(3), remove(1), remove(3))
 }
 
 func TestAURLBelongsToOneMember(t *testing.T) {
 	c := clusterOf(t, "VV")
-	c.judges(ruleURLs, nil, add(voter(4, "u4")), update(voter(1, "u9")), update(voter(1, "u1", "u9")))
+	c.expectValidation(ruleURLs, nil, add(voter(4, "u4")), update(voter(1, "u9")), update(voter(1, "u1", "u9")))
+
 	c.AddMember(learner(3, "u3", "u7"))
 	c.Tell(lang.Text{EN: "members: %s", ZH: "成員列表：%s"}, show(c.Members()...))
-	c.judges(ruleURLs, membership.ErrPeerURLexists,
+	c.expectValidation(ruleURLs, membership.ErrPeerURLexists,
 		add(voter(4, "u1")), add(voter(4, "u4", "u7")), add(learner(4, "u2")), update(voter(1, "u1", "u2")))
 }
 
 func TestThereIsOneLearner(t *testing.T) {
-	clusterOf(t, "VV").judges(ruleLearners, nil, add(learner(3, "u3")))
+	clusterOf(t, "VV").expectValidation(ruleLearners, nil, add(learner(3, "u3")))
+
 	c := clusterOf(t, "Vl")
-	c.judges(ruleLearners, membership.ErrTooManyLearners, add(learner(3, "u3")))
-	c.judges(ruleLearners, nil, add(voter(3, "u3")), update(learner(2, "u9")))
+	c.expectValidation(ruleLearners, membership.ErrTooManyLearners, add(learner(3, "u3")))
+	c.expectValidation(ruleLearners, nil, add(voter(3, "u3")), update(learner(2, "u9")))
 }
 
 func TestMalformedChanges(t *testing.T) {
 	c := clusterOf(t, "V")
 	refuses := func(ch change, text string) {
-		expect(c, ruleMalformed, explain.Sprintf(lang.Text{EN: "the error contains %q", ZH: "錯誤訊息包含%q"}, text), true, strings.Contains(fmt.Sprint(c.validate(ch)), text))
+		label := explain.Sprintf(lang.Text{EN: "the error contains %q", ZH: "錯誤訊息包含%q"}, text)
+		message := fmt.Sprint(c.validate(ch))
+		expect(c, ruleMalformed, label, true, strings.Contains(message, text))
 	}
+
 	refuses(damaged(add(voter(2, "u2"))), "context of configuration change")
+
 	unknown := update(voter(1, "u1"))
 	unknown.Type, unknown.text = 7, "Type=7"
 	refuses(unknown, "unknown type 7")

@@ -37,16 +37,17 @@ var (
 // retryInterval is how long a server waits for a response before it repeats a ReadIndex request.
 const retryInterval = 500 * time.Millisecond
 
-// A follower is a real server. The test plays the two other members, which take turns as the leader. Each
+// A follower is a real server. The test plays the two other members, which alternate as the leader. Each
 // action of the test returns only when all of the server's goroutines are blocked.
 type follower struct {
 	*explain.Story
-	cluster        *servertest.Cluster
-	server         *etcdserver.EtcdServer
-	others         []ids.ID
-	term, lastTerm uint64 // of the leader, and of the last entry
-	reads          []*read
-	requests       int // how many ReadIndex requests were sent
+	cluster  *servertest.Cluster
+	server   *etcdserver.EtcdServer
+	others   []ids.ID
+	term     uint64 // the current leader's term
+	lastTerm uint64 // the term of the last entry in the follower's log
+	reads    []*read
+	requests int // how many ReadIndex requests were sent
 
 	mu   sync.Mutex
 	hops map[hop.Step][]hop.IDs
@@ -55,18 +56,29 @@ type follower struct {
 // follow calls play with a follower that knows its leader and has applied index 3.
 func follow(t *testing.T, play func(f *follower)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &follower{Story: explain.Begin(t), cluster: servertest.New(), term: 2, lastTerm: 1, hops: map[hop.Step][]hop.IDs{}}
+		f := &follower{
+			Story:    explain.Begin(t),
+			cluster:  servertest.New(),
+			term:     2,
+			lastTerm: 1,
+			hops:     map[hop.Step][]hop.IDs{},
+		}
+
 		// Only the database needs a real directory. The log is on a simulated disk.
 		dir := t.TempDir()
 		err := os.MkdirAll(filepath.Join(dir, "member", "snap"), 0o700)
 		require.NoError(t, err)
+
 		cfg := f.cluster.Config(dir, "a", "a", "b", "c")
-		cfg.Hop, cfg.LogFS, cfg.BackendMmapSize = f.record, simdisk.New(1), 1<<20
+		cfg.Hop = f.record
+		cfg.LogFS = simdisk.New(1)
+		cfg.BackendMmapSize = 1 << 20
 		cfg.UnsafeRejoinEmpty = true // the server cannot ask the other members whether it has run before
 		f.server, err = f.cluster.Start(cfg)
 		require.NoError(t, err)
 		defer f.stop()
 		synctest.Wait()
+
 		for _, m := range f.server.Cluster().Members() {
 			if m.ID != f.server.ID() {
 				f.others = append(f.others, m.ID)
@@ -89,7 +101,11 @@ type read struct {
 func (f *follower) read() *read {
 	r := &read{number: len(f.reads) + 1, err: errWaiting}
 	f.reads = append(f.reads, r)
-	f.Tell(lang.Text{EN: "read %d begins; the applied index is %d", ZH: "讀請求%d到達，此時成員已套用到索引%d"}, r.number, f.server.AppliedIndex())
+	f.Tell(lang.Text{
+		EN: "read %d begins; the applied index is %d",
+		ZH: "讀請求%d到達，此時成員已套用到索引%d",
+	}, r.number, f.server.AppliedIndex())
+
 	ctx, cancel := context.WithCancel(f.T.Context())
 	r.cancel = cancel
 	go func() {
@@ -110,15 +126,22 @@ func (f *follower) cancel(r *read) {
 
 // answer responds to a ReadIndex request with the given index. Requests are numbered from 1.
 func (f *follower) answer(request int, index uint64) {
-	expect(f, ruleShare, explain.Sprintf(lang.Text{EN: "request %d was sent", ZH: "是否已發出ReadIndex請求%d"}, request), true, request <= f.requests)
-	f.Tell(lang.Text{EN: "the leader answers request %d with index %d", ZH: "Leader回應ReadIndex請求%d，給出的索引是%d"}, request, index)
+	label := explain.Sprintf(lang.Text{EN: "request %d was sent", ZH: "是否已發出ReadIndex請求%d"}, request)
+	expect(f, ruleShare, label, true, request <= f.requests)
+	f.Tell(lang.Text{
+		EN: "the leader answers request %d with index %d",
+		ZH: "Leader回應ReadIndex請求%d，給出的索引是%d",
+	}, request, index)
 	id := binary.BigEndian.AppendUint64(nil, f.recorded(hop.Asked)[request-1].Request)
 	f.receive(raftpb.Message{Type: raftpb.MsgReadIndexResp, Index: index, Entries: []raftpb.Entry{{Data: id}}})
 }
 
 // applyUpTo sends the follower committed entries, one at a time, until it has applied index.
 func (f *follower) applyUpTo(index uint64) {
-	f.Tell(lang.Text{EN: "the entries up to index %d are applied one by one", ZH: "成員逐個套用條目，直到索引%d"}, index)
+	f.Tell(lang.Text{
+		EN: "the entries up to index %d are applied one by one",
+		ZH: "成員逐個套用條目，直到索引%d",
+	}, index)
 	for last := f.server.AppliedIndex(); last < index; last++ {
 		f.receive(raftpb.Message{
 			Type: raftpb.MsgApp, Index: last, LogTerm: f.lastTerm, Commit: last + 1,
@@ -161,7 +184,8 @@ func (f *follower) expect(rule string, want error, reads ...*read) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, r := range reads {
-		expect(f, rule, explain.Sprintf(lang.Text{EN: "result of read %d", ZH: "讀請求%d的結果"}, r.number), want, r.err)
+		label := explain.Sprintf(lang.Text{EN: "result of read %d", ZH: "讀請求%d的結果"}, r.number)
+		expect(f, rule, label, want, r.err)
 	}
 }
 
@@ -171,10 +195,13 @@ func (f *follower) receive(m raftpb.Message) {
 	m.From, m.To, m.Term = uint64(leader), uint64(f.server.ID()), f.term
 	body, err := m.Marshal()
 	require.NoError(f.T, err)
-	post, reply := httptest.NewRequest(http.MethodPost, "/raft", bytes.NewReader(body)), httptest.NewRecorder()
+
+	post := httptest.NewRequest(http.MethodPost, "/raft", bytes.NewReader(body))
 	post.Header.Set("X-Etcd-Cluster-ID", f.server.ClusterID().String())
 	post.Header.Set("X-Server-From", leader.String())
 	post.Header.Set("X-Server-Version", "3.4.0")
+
+	reply := httptest.NewRecorder()
 	f.server.RaftHandler().ServeHTTP(reply, post)
 	require.Equal(f.T, http.StatusNoContent, reply.Code, reply.Body)
 	f.settle()
@@ -185,7 +212,10 @@ func (f *follower) settle() {
 	synctest.Wait()
 	for range f.recorded(hop.Asked)[f.requests:] {
 		f.requests++
-		f.Tell(lang.Text{EN: "  the follower sends ReadIndex request %d", ZH: "  Follower發出ReadIndex請求%d"}, f.requests)
+		f.Tell(lang.Text{
+			EN: "  the follower sends ReadIndex request %d",
+			ZH: "  Follower發出ReadIndex請求%d",
+		}, f.requests)
 	}
 }
 

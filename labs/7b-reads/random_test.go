@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/labs/internal/seeds"
 )
@@ -20,7 +19,8 @@ func TestRandomRounds(t *testing.T) {
 	seeds.Each(8, 2, func(seed uint64, _ int) {
 		follow(t, func(f *follower) {
 			f.Tell("%s", seeds.Replay(seed))
-			rnd, reads := rand.New(rand.NewPCG(seed, 0)), []*read{}
+			rnd := rand.New(rand.NewPCG(seed, 0))
+			reads := []*read{}
 			for range 10 {
 				if len(reads) == 0 {
 					reads = append(reads, f.read())
@@ -35,6 +35,7 @@ func TestRandomRounds(t *testing.T) {
 // started in the meantime, which belong to the next round.
 func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
 	first, retries := f.requests, rnd.IntN(3)
+
 	// stillWaiting may start more reads, and then checks that none of this round's reads has returned.
 	stillWaiting := func(rule string) {
 		for rnd.IntN(3) == 0 {
@@ -42,20 +43,24 @@ func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
 		}
 		f.expect(rule, errWaiting, reads...)
 	}
+
 	if rnd.IntN(4) == 0 {
 		f.cancel(reads[0])
 		f.expect(ruleStop, context.Canceled, reads[0])
 		reads = reads[1:]
 	}
+
 	for range retries {
 		f.pass(retryInterval)
 		stillWaiting(ruleTime)
 	}
+
 	// A late response to an earlier round must be ignored.
 	if first > 1 {
 		f.answer(1+rnd.IntN(first-1), f.server.AppliedIndex())
 		stillWaiting(ruleAnswer)
 	}
+
 	if rnd.IntN(4) == 0 {
 		f.changeLeader()
 		f.expect(ruleLeader, etcdserver.ErrLeaderChanged, reads...)
@@ -68,7 +73,9 @@ func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
 		}
 		f.expect(ruleApplied, nil, reads...)
 	}
+
 	f.expect(ruleNext, errWaiting, next...)
-	expect(f, ruleShare, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, first+retries+min(1, len(next)), f.requests)
+	wantRequests := first + retries + min(1, len(next))
+	expect(f, ruleShare, requestsLabel, wantRequests, f.requests)
 	return next
 }

@@ -9,14 +9,19 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
+var requestsLabel = lang.Text{EN: "ReadIndex requests", ZH: "ReadIndex請求的個數"}
+
 func TestAReadWaitsForItsIndex(t *testing.T) {
 	follow(t, func(f *follower) {
-		expect(f, ruleShare, lang.Text{EN: "requests before the first read", ZH: "還沒有讀請求時發出的ReadIndex請求的個數"}, 0, f.requests)
+		label := lang.Text{EN: "requests before the first read", ZH: "還沒有讀請求時發出的ReadIndex請求的個數"}
+		expect(f, ruleShare, label, 0, f.requests)
+
 		r := f.read()
 		f.expect(ruleApplied, errWaiting, r)
 		f.answer(1, 5)
 		f.applyUpTo(4)
 		f.expect(ruleApplied, errWaiting, r)
+
 		f.applyUpTo(5)
 		f.expect(ruleApplied, nil, r)
 	})
@@ -27,13 +32,15 @@ func TestLaterReadsShareTheNextRound(t *testing.T) {
 		a, b, c := f.read(), f.read(), f.read()
 		f.answer(1, 4)
 		d := f.read()
-		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 1, f.requests)
+		expect(f, ruleShare, requestsLabel, 1, f.requests)
+
 		f.applyUpTo(4)
 		f.expect(ruleApplied, nil, a)
 		f.expect(ruleNext, errWaiting, b, c, d)
+
 		f.answer(2, 4)
 		f.expect(ruleShare, nil, b, c, d)
-		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 2, f.requests)
+		expect(f, ruleShare, requestsLabel, 2, f.requests)
 	})
 }
 
@@ -42,13 +49,15 @@ func TestWhichAnswerCounts(t *testing.T) {
 	follow(t, func(f *follower) {
 		a := f.read()
 		f.pass(2 * retryInterval)
-		expect(f, ruleTime, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 3, f.requests)
+		expect(f, ruleTime, requestsLabel, 3, f.requests)
 		f.answer(2, 3)
 		f.expect(ruleAnswer, nil, a)
+
 		b := f.read()
 		f.answer(3, 3)
 		f.expect(ruleAnswer, errWaiting, b)
-		expect(f, ruleAnswer, lang.Text{EN: "requests", ZH: "ReadIndex請求的個數"}, 4, f.requests)
+		expect(f, ruleAnswer, requestsLabel, 4, f.requests)
+
 		f.answer(4, 3)
 		f.expect(ruleAnswer, nil, b)
 	})
@@ -60,9 +69,11 @@ func TestAChangeOfTheLeader(t *testing.T) {
 		f.changeLeader()
 		a, b := f.read(), f.read()
 		f.expect(ruleLeader, errWaiting, a, b)
+
 		f.changeLeader()
 		f.expect(ruleLeader, etcdserver.ErrLeaderChanged, a)
 		f.expect(ruleLeader, errWaiting, b)
+
 		f.answer(2, 4)
 		f.changeLeader()
 		f.applyUpTo(4)
@@ -76,10 +87,12 @@ func TestEveryWaitEnds(t *testing.T) {
 		a, b, c := f.read(), f.read(), f.read()
 		f.cancel(b)
 		f.expect(ruleStop, context.Canceled, b)
+
 		f.pass(f.server.Cfg.ReqTimeout() - time.Millisecond)
 		f.expect(ruleTime, errWaiting, a)
 		f.pass(retryInterval)
 		f.expect(ruleTime, etcdserver.ErrTimeout, a)
+
 		f.answer(f.requests, 4)
 		f.Tell(lang.Text{EN: "the server stops", ZH: "伺服器停止"})
 		f.stop()

@@ -14,9 +14,13 @@ func TestWhichTransactionsAreSerializable(t *testing.T) {
 	nest := func(inner ...*pb.RequestOp) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: inner}}}
 	}
-	serializable := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Serializable: true}}}
-	linearizable := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{}}}
+	get := func(r *pb.RangeRequest) *pb.RequestOp {
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: r}}
+	}
+	serializable := get(&pb.RangeRequest{Serializable: true})
+	linearizable := get(&pb.RangeRequest{})
 	put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{}}}
+
 	for _, c := range []struct {
 		branches         string
 		success, failure ops

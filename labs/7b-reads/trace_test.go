@@ -11,7 +11,9 @@ import (
 // TestTrace prints the trace that this lab's questions are about. The last line of its output holds the answers.
 func TestTrace(t *testing.T) {
 	follow(t, func(f *follower) {
-		loud, rnd, commit := f.T, seeds.Trace(73), uint64(3)
+		loud := f.T
+		rnd := seeds.Trace(73)
+		commit := uint64(3)
 		f.T = explain.Silent(loud)
 		someReads := func() {
 			for range 1 + rnd.IntN(4) {
@@ -22,6 +24,7 @@ func TestTrace(t *testing.T) {
 			commit += 1 + rnd.Uint64N(5)
 			return commit
 		}
+
 		f.read()
 		f.pass(retryInterval)
 		someReads()
@@ -43,6 +46,7 @@ func TestTrace(t *testing.T) {
 		for _, r := range f.reads {
 			results[r.err]++
 		}
-		explain.Ask(loud, f.Text(), f.reads[0].applied, f.reads[1].applied, results[nil], results[etcdserver.ErrLeaderChanged], results[errWaiting])
+		explain.Ask(loud, f.Text(), f.reads[0].applied, f.reads[1].applied,
+			results[nil], results[etcdserver.ErrLeaderChanged], results[errWaiting])
 	})
 }

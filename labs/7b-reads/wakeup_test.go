@@ -27,9 +27,14 @@ func TestNoWakeUpIsLost(t *testing.T) {
 		server := f.withUnreadableNext(wanted)
 		ctx, cancel := context.WithCancel(f.T.Context())
 		cancel() // this makes the read return even if it never uses r.next
-		f.Tell(lang.Text{EN: "a read begins, and is stopped right before it first uses r.next", ZH: "一個讀請求到達，測試讓它停在第一次使用r.next之前"})
+
+		f.Tell(lang.Text{
+			EN: "a read begins, and is stopped right before it first uses r.next",
+			ZH: "一個讀請求到達，測試讓它停在第一次使用r.next之前",
+		})
 		stopped := faults(func() { _ = server.LinearizableReadNotify(ctx) })
-		expect(f, ruleWakeUp, lang.Text{EN: "the read has already signaled the loop", ZH: "此時是否已經發出通知"}, false, stopped && len(wanted) > 0)
+		label := lang.Text{EN: "the read has already signaled the loop", ZH: "此時是否已經發出通知"}
+		expect(f, ruleWakeUp, label, false, stopped && len(wanted) > 0)
 	})
 }
 
@@ -37,7 +42,8 @@ func TestNoWakeUpIsLost(t *testing.T) {
 // straddles two pages of memory. Its field next is at the start of the second page, which is protected.
 func (f *follower) withUnreadableNext(wanted chan struct{}) *etcdserver.EtcdServer {
 	page := os.Getpagesize()
-	memory, err := syscall.Mmap(-1, 0, 2*page, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+	const readWrite = syscall.PROT_READ | syscall.PROT_WRITE
+	memory, err := syscall.Mmap(-1, 0, 2*page, readWrite, syscall.MAP_ANON|syscall.MAP_PRIVATE)
 	require.NoError(f.T, err)
 	f.T.Cleanup(func() { require.NoError(f.T, syscall.Munmap(memory)) })
 
@@ -64,7 +70,8 @@ func faults(call func()) (faulted bool) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		found := recover()
-		if _, faulted = found.(interface{ Addr() uintptr }); found != nil && !faulted {
+		_, faulted = found.(interface{ Addr() uintptr })
+		if found != nil && !faulted {
 			panic(found)
 		}
 	}()

@@ -20,7 +20,8 @@ func (d *database) NeedsSpace(r *pb.InternalRaftRequest) bool     { return r.Put
 func (d *database) AvailableAtApply(*pb.InternalRaftRequest) bool { return !d.full }
 
 func (d *database) Apply(index uint64, _ *pb.InternalRaftRequest) apply.Result {
-	d.full, d.executed = true, append(d.executed, index)
+	d.full = true
+	d.executed = append(d.executed, index)
 	if d.err != nil {
 		return apply.Result{Err: d.err}
 	}
@@ -34,9 +35,15 @@ type request struct {
 }
 
 var (
-	aPut       = request{"put", &pb.InternalRaftRequest{Put: &pb.PutRequest{}}}
-	aDelete    = request{lang.Text{EN: "delete", ZH: "刪除"}, &pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{}}}
-	listAlarms = request{lang.Text{EN: "list alarms", ZH: "列出警報"}, &pb.InternalRaftRequest{Alarm: &pb.AlarmRequest{}}}
+	aPut    = request{"put", &pb.InternalRaftRequest{Put: &pb.PutRequest{}}}
+	aDelete = request{
+		lang.Text{EN: "delete", ZH: "刪除"},
+		&pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{}},
+	}
+	listAlarms = request{
+		lang.Text{EN: "list alarms", ZH: "列出警報"},
+		&pb.InternalRaftRequest{Alarm: &pb.AlarmRequest{}},
+	}
 )
 
 // An outcome says whether an entry was executed, how often the guard called raise, and which error it returned.
@@ -49,9 +56,16 @@ type outcome struct {
 // expectGuard applies r as entry 7 through a guard in front of d, and checks the outcome.
 func (m *member) expectGuard(rule string, r request, d database, want outcome) {
 	m.T.Helper()
-	s, raised := m.Branch(), 0
-	s.Tell(lang.Text{EN: "entry 7: %s; fits before its execution: %t, after it: false; its own error: %v", ZH: "條目7的請求：%s；執行前AvailableAtApply傳回%t，執行後傳回false；執行本身的錯誤：%v"}, explain.Phrase(r.name), !d.full, d.err)
-	got := apply.Guard(&d, m.alarms, &d, func() { raised++ }).Apply(7, r.InternalRaftRequest)
+	s := m.Branch()
+	s.Tell(lang.Text{
+		EN: "entry 7: %s; fits before its execution: %t, after it: false; its own error: %v",
+		ZH: "條目7的請求：%s；執行前AvailableAtApply傳回%t，執行後傳回false；執行本身的錯誤：%v",
+	}, explain.Phrase(r.name), !d.full, d.err)
+
+	raised := 0
+	guard := apply.Guard(&d, m.alarms, &d, func() { raised++ })
+	got := guard.Apply(7, r.InternalRaftRequest)
+
 	var executed []uint64
 	if want.executed {
 		executed = []uint64{7}
@@ -59,13 +73,14 @@ func (m *member) expectGuard(rule string, r request, d database, want outcome) {
 	explain.Expect(s, rule, lang.Text{EN: "executed entries", ZH: "已執行的條目"}, executed, d.executed)
 	explain.Expect(s, rule, lang.Text{EN: "error", ZH: "錯誤"}, want.err, got.Err)
 	explain.Expect(s, rule, lang.Text{EN: "has a response", ZH: "Resp不是nil"}, want.err == nil, got.Resp != nil)
-	explain.Expect(s, rule, lang.Text{EN: "calls of raise", ZH: "呼叫raise的次數"}, want.raised, raised)
+	explain.Expect(s, rule, lang.Text{EN: "calls to raise", ZH: "呼叫raise的次數"}, want.raised, raised)
 }
 
 func TestAnEntryPassesTheGuard(t *testing.T) {
 	m := newMember(t)
 	m.expectGuard(rulePass, aPut, database{}, outcome{executed: true})
-	m.expectGuard(rulePass, aPut, database{err: apply.ErrKeyNotFound}, outcome{executed: true, err: apply.ErrKeyNotFound})
+	m.expectGuard(rulePass, aPut, database{err: apply.ErrKeyNotFound},
+		outcome{executed: true, err: apply.ErrKeyNotFound})
 }
 
 func TestWhatAlarmsRefuse(t *testing.T) {
@@ -73,6 +88,7 @@ func TestWhatAlarmsRefuse(t *testing.T) {
 	m.setAlarm(pb.AlarmType_NOSPACE, true)
 	m.expectGuard(ruleAlarm, aPut, database{}, outcome{err: apply.ErrNoSpace})
 	m.expectGuard(ruleAlarm, aDelete, database{full: true}, outcome{executed: true})
+
 	m.setAlarm(pb.AlarmType_CORRUPT, true)
 	m.expectGuard(ruleAlarm, aPut, database{}, outcome{err: apply.ErrCorrupt})
 	m.expectGuard(ruleAlarm, aDelete, database{}, outcome{err: apply.ErrCorrupt})
@@ -84,5 +100,6 @@ func TestWhatAlarmsRefuse(t *testing.T) {
 func TestAnEntryThatDoesNotFit(t *testing.T) {
 	m := newMember(t)
 	m.expectGuard(ruleFull, aPut, database{full: true}, outcome{executed: true, raised: 1, err: apply.ErrNoSpace})
-	m.expectGuard(ruleFull, aPut, database{full: true, err: apply.ErrKeyNotFound}, outcome{executed: true, raised: 1, err: apply.ErrKeyNotFound})
+	m.expectGuard(ruleFull, aPut, database{full: true, err: apply.ErrKeyNotFound},
+		outcome{executed: true, raised: 1, err: apply.ErrKeyNotFound})
 }

@@ -31,8 +31,15 @@ type member struct {
 // newMember returns a member that has put the value v at each of the given keys.
 func newMember(t testing.TB, keys ...string) *member {
 	quiet := slog.New(slog.DiscardHandler)
-	db, err := backend.Open(backend.Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1 << 20, Manual: true, UnsafeNoFsync: true, Logger: quiet})
+	db, err := backend.Open(backend.Config{
+		Path:          filepath.Join(t.TempDir(), "db"),
+		MmapSize:      1 << 20,
+		Manual:        true,
+		UnsafeNoFsync: true,
+		Logger:        quiet,
+	})
 	require.NoError(t, err)
+
 	m := &member{Story: explain.Begin(t), db: db}
 	m.kv, err = mvcc.NewStore(quiet, db, mvcc.Config{})
 	require.NoError(t, err)
@@ -40,6 +47,7 @@ func newMember(t testing.TB, keys ...string) *member {
 	m.alarms, err = alarm.NewAlarmStore(quiet, m)
 	require.NoError(t, err)
 	m.applier = apply.NewApplierV3(m.kv, nil, m.alarms, nil)
+
 	for _, key := range keys {
 		m.Tell(lang.Text{EN: "put %s=v", ZH: "執行put %s=v"}, key)
 		m.apply(&pb.InternalRaftRequest{Put: put(key).GetRequestPut()})
@@ -86,13 +94,15 @@ type ops = []*pb.RequestOp
 const putBytes = 258
 
 func put(key string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte("v")}}}
+	r := &pb.PutRequest{Key: []byte(key), Value: []byte("v")}
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: r}}
 }
 
 func puts(n int) ops { return slices.Repeat(ops{put("k")}, n) }
 
 func del(key string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}}}
+	r := &pb.DeleteRangeRequest{Key: []byte(key)}
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: r}}
 }
 
 func txn(success, failure ops, compares ...*pb.Compare) *pb.InternalRaftRequest {
@@ -117,5 +127,10 @@ func versionsAre(from, to string, n int64) *pb.Compare {
 
 // value returns a compare of the value of key with v.
 func value(key string, is pb.Compare_CompareResult, v string) *pb.Compare {
-	return &pb.Compare{Key: []byte(key), Result: is, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte(v)}}
+	return &pb.Compare{
+		Key:         []byte(key),
+		Result:      is,
+		Target:      pb.Compare_VALUE,
+		TargetUnion: &pb.Compare_Value{Value: []byte(v)},
+	}
 }

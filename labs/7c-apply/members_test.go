@@ -24,7 +24,10 @@ func TestMembersAgree(t *testing.T) {
 			rule string
 		}{{0, ruleBranch}, {quotaBytes, ruleFull}} {
 			m := newMember(t)
-			m.Tell(lang.Text{EN: "%s; the database has %d of %d bytes", ZH: "%s；資料庫已有%d位元組，配額是%d位元組"}, seeds.Replay(seed), c.size, quotaBytes)
+			m.Tell(lang.Text{
+				EN: "%s; the database has %d of %d bytes",
+				ZH: "%s；資料庫已有%d位元組，配額是%d位元組",
+			}, seeds.Replay(seed), c.size, quotaBytes)
 			m.play(rand.New(rand.NewPCG(seed, 74)), 40, c.size, c.rule)
 		}
 	})
@@ -35,19 +38,27 @@ func TestMembersAgree(t *testing.T) {
 func (m *member) play(rnd *rand.Rand, entries int, size int64, rule string) (succeeded, refused int) {
 	limit := quota.New(slog.New(slog.DiscardHandler), quotaBytes, func() int64 { return size }, nil)
 	m.applier = apply.Guard(m.applier, m.alarms, limit, func() {})
+
 	versions, active := map[string]int64{}, false
 	// Every run has an alarm that is active at the entry alarmAt and is cleared right after it. At the other
 	// entries, the alarm is active at random.
 	alarmAt := rnd.IntN(entries - 1)
 	for i := range entries {
-		if next := i == alarmAt || i != alarmAt+1 && rnd.IntN(5) == 0; next != active {
+		next := i == alarmAt || (i != alarmAt+1 && rnd.IntN(5) == 0)
+		if next != active {
 			active = next
 			m.setAlarm(pb.AlarmType_NOSPACE, active)
 		}
+
 		key := []string{"a", "b"}[rnd.IntN(2)]
-		n, cited := versions[key]+rnd.Int64N(4)/3, rule
-		m.Tell(lang.Text{EN: "if version(%s) = %d then put %[1]s else delete %[1]s", ZH: "如果version(%s) = %d，就put %[1]s，否則刪除%[1]s"}, key, n)
+		n := versions[key] + rnd.Int64N(4)/3 // one compare in four fails
+		m.Tell(lang.Text{
+			EN: "if version(%s) = %d then put %[1]s else delete %[1]s",
+			ZH: "如果version(%s) = %d，就put %[1]s，否則刪除%[1]s",
+		}, key, n)
 		m.apply(txn(ops{put(key)}, ops{del(key)}, versionIs(key, n)))
+
+		cited := rule
 		switch {
 		case active:
 			refused++
@@ -58,7 +69,8 @@ func (m *member) play(rnd *rand.Rand, entries int, size int64, rule string) (suc
 		default:
 			delete(versions, key)
 		}
-		explain.Expect(m, cited, explain.Sprintf(lang.Text{EN: "version of %s", ZH: "%s的version"}, key), versions[key], m.version(key))
+		label := explain.Sprintf(lang.Text{EN: "version of %s", ZH: "%s的version"}, key)
+		explain.Expect(m, cited, label, versions[key], m.version(key))
 	}
 	return succeeded, refused
 }

@@ -8,8 +8,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
-// README.md lists. The README also names the helpers that it can use.
+// TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
+// on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	m := newMember(t, "a", "b", "b")
 	explain.Expect(m, ruleCost, "bytes of one put in each branch", putBytes, quota.ApplyCost(txn(puts(1), puts(1))))

@@ -26,22 +26,31 @@ import (
 // never makes a connection.
 type server struct {
 	*explain.Story
-	client   *clientv3.Client
-	failures []error                // the results of the next calls; later ones succeed
-	delay    time.Duration          // how long each call takes
-	calls    []string               // the names of the methods that the client has called
-	answers  chan *pb.WatchResponse // the responses for the watch stream; nil breaks the stream
-	starts   chan int64             // the start revisions that the client has requested
+	client    *clientv3.Client
+	failures  []error                // the results of the next calls; later ones succeed
+	delay     time.Duration          // how long each call takes
+	calls     []string               // the names of the methods that the client has called
+	responses chan *pb.WatchResponse // the responses for the watch stream; nil breaks the stream
+	starts    chan int64             // the start revisions that the client has requested
 }
 
 // serve runs a test with a new client and its server, in virtual time.
 func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &server{Story: explain.Begin(t), answers: make(chan *pb.WatchResponse, 16), starts: make(chan int64, 16)}
+		s := &server{
+			Story:     explain.Begin(t),
+			responses: make(chan *pb.WatchResponse, 16),
+			starts:    make(chan int64, 16),
+		}
 		cfg.Endpoints = append(cfg.Endpoints, "http://member.invalid:2379")
-		cfg.DialOptions = []grpc.DialOption{grpc.WithChainUnaryInterceptor(s.unary), grpc.WithChainStreamInterceptor(s.open)}
+		cfg.DialOptions = []grpc.DialOption{
+			grpc.WithChainUnaryInterceptor(s.unary),
+			grpc.WithChainStreamInterceptor(s.open),
+		}
+
 		var err error
-		if s.client, err = clientv3.New(cfg); err != nil {
+		s.client, err = clientv3.New(cfg)
+		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.client.Close()
@@ -50,7 +59,10 @@ func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 }
 
 // unary intercepts a unary call. It records the method, and returns the next of s.failures.
-func (s *server) unary(_ context.Context, method string, _, reply any, _ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption) (err error) {
+func (s *server) unary(
+	_ context.Context, method string, _, reply any,
+	_ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption,
+) (err error) {
 	s.calls = append(s.calls, method[strings.LastIndex(method, "/")+1:])
 	time.Sleep(s.delay)
 	if r, ok := reply.(*pb.AuthenticateResponse); ok {
@@ -75,7 +87,9 @@ func codesOf(errs []error) string {
 		for n < len(errs) && status.Code(errs[n]) == code {
 			n++
 		}
-		words, errs = append(words, strings.TrimPrefix(fmt.Sprint(n, " × ", code), "1 × ")), errs[n:]
+		word := strings.TrimPrefix(fmt.Sprint(n, " × ", code), "1 × ")
+		words = append(words, word)
+		errs = errs[n:]
 	}
 	return "[" + strings.Join(words, ", ") + "]"
 }
@@ -83,12 +97,17 @@ func codesOf(errs []error) string {
 // call makes a Put or a Range with a timeout of one minute. The server responds with the given failures first.
 // The result lists the calls that the server received and how the call ended, as in "[Range Range] ok".
 func (s *server) call(method string, failures ...error) string {
-	s.Tell(lang.Text{EN: "the caller makes a %s; the server will answer %v, then OK", ZH: "呼叫方發起%s；伺服器先依次傳回%v，之後一律傳回OK"}, method, codesOf(failures))
+	s.Tell(lang.Text{
+		EN: "the caller makes a %s; the server will answer %v, then OK",
+		ZH: "呼叫方發起%s；伺服器先依次傳回%v，之後一律傳回OK",
+	}, method, codesOf(failures))
 	s.calls, s.failures = nil, failures
+
 	op := clientv3.OpGet("k")
 	if method == "Put" {
 		op = clientv3.OpPut("k", "v")
 	}
+
 	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
 	defer cancel()
 	if _, err := s.client.Do(ctx, op); err != nil {
@@ -106,14 +125,18 @@ type stream struct {
 }
 
 // open intercepts the creation of a gRPC stream.
-func (s *server) open(ctx context.Context, _ *grpc.StreamDesc, _ *grpc.ClientConn, _ string, _ grpc.Streamer, _ ...grpc.CallOption) (grpc.ClientStream, error) {
+func (s *server) open(
+	ctx context.Context, _ *grpc.StreamDesc, _ *grpc.ClientConn,
+	_ string, _ grpc.Streamer, _ ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	return &stream{server: s, ctx: ctx}, nil
 }
 
 func (s *stream) SendMsg(m any) error {
 	if r := m.(*pb.WatchRequest).GetCreateRequest(); r != nil {
 		s.server.starts <- r.StartRevision
-		s.server.answers <- &pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 1}, Created: true, WatchId: s.nextID}
+		header := &pb.ResponseHeader{Revision: 1}
+		s.server.responses <- &pb.WatchResponse{Header: header, Created: true, WatchId: s.nextID}
 		s.nextID++
 	}
 	return nil
@@ -123,7 +146,7 @@ func (s *stream) RecvMsg(m any) error {
 	select {
 	case <-s.ctx.Done():
 		return s.ctx.Err()
-	case r := <-s.server.answers:
+	case r := <-s.server.responses:
 		if r == nil {
 			return status.Error(codes.Unavailable, "the stream broke")
 		}
@@ -144,28 +167,34 @@ func (s *server) watch(from int64) clientv3.WatchChan {
 // progress notification.
 func (s *server) send(header int64, revs ...int64) {
 	s.Tell(lang.Text{EN: "the server sends events %v, header %d", ZH: "伺服器發來事件%v，header是%d"}, revs, header)
-	s.answer(&pb.WatchResponse{}, header, revs)
+	s.respond(&pb.WatchResponse{}, header, revs)
 }
 
 // fragment is like send, but marks the response as a fragment that the next response continues.
 func (s *server) fragment(header int64, revs ...int64) {
-	s.Tell(lang.Text{EN: "the server sends a fragment with events %v, header %d", ZH: "伺服器發來一個片段，帶有事件%v，header是%d"}, revs, header)
-	s.answer(&pb.WatchResponse{Fragment: true}, header, revs)
+	s.Tell(lang.Text{
+		EN: "the server sends a fragment with events %v, header %d",
+		ZH: "伺服器發來一個片段，帶有事件%v，header是%d",
+	}, revs, header)
+	s.respond(&pb.WatchResponse{Fragment: true}, header, revs)
 }
 
 // progressOfAll sends a progress notification for all watches on the stream.
 func (s *server) progressOfAll(header int64) {
-	s.Tell(lang.Text{EN: "the server sends progress of all watches, header %d", ZH: "伺服器發來所有watch的進度通知，header是%d"}, header)
-	s.answer(&pb.WatchResponse{WatchId: -1}, header, nil)
+	s.Tell(lang.Text{
+		EN: "the server sends progress of all watches, header %d",
+		ZH: "伺服器發來所有watch的進度通知，header是%d",
+	}, header)
+	s.respond(&pb.WatchResponse{WatchId: -1}, header, nil)
 }
 
-// answer adds the header and the events to r, sends it, and waits until the client has handled it.
-func (s *server) answer(r *pb.WatchResponse, header int64, revs []int64) {
+// respond adds the header and the events to r, sends it, and waits until the client has handled it.
+func (s *server) respond(r *pb.WatchResponse, header int64, revs []int64) {
 	r.Header = &pb.ResponseHeader{Revision: header}
 	for _, rev := range revs {
 		r.Events = append(r.Events, &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: rev}})
 	}
-	s.answers <- r
+	s.responses <- r
 	synctest.Wait()
 }
 
@@ -173,7 +202,7 @@ func (s *server) answer(r *pb.WatchResponse, header int64, revs []int64) {
 // client requests the watch again, or -1 if the client does not.
 func (s *server) breakStream() int64 {
 	s.Tell(lang.Text{EN: "the stream breaks", ZH: "stream斷開"})
-	s.answers <- nil
+	s.responses <- nil
 	synctest.Wait()
 	if len(s.starts) == 0 {
 		return -1

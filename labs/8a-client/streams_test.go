@@ -12,6 +12,8 @@ import (
 	"insideetcd/labs/internal/seeds"
 )
 
+var newReportsLabel = lang.Text{EN: "new reports", ZH: "新收到的報告"}
+
 // TestBrokenStreams is the lab's checkpoint. It checks that a watch reports each event exactly once, even
 // though its stream keeps breaking.
 func TestBrokenStreams(t *testing.T) {
@@ -36,23 +38,27 @@ type tally struct {
 // play sends the events of some random transactions, and follows each transaction with an incident. There are
 // four kinds of incidents, and all of them occur, in a random order.
 func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
-	w, rev, header := s.watch(2), int64(1), int64(1)
+	w := s.watch(2)
+	rev, header := int64(1), int64(1)
 	interrupt := func() {
-		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, rev+1, s.breakStream())
+		explain.Expect(s, ruleResume, resumeLabel, rev+1, s.breakStream())
 		n.resumed = append(n.resumed, rev+1)
 	}
+
 	for _, incident := range rnd.Perm(transactions) {
 		rev += 1 + rnd.Int64N(3)
 		header = max(header, rev+rnd.Int64N(5))
 		revs := slices.Repeat([]int64{rev}, 1+rnd.IntN(3))
+
 		cut := rnd.IntN(len(revs))
 		if cut > 0 {
 			s.fragment(header, revs[:cut]...)
 		}
 		s.send(header, revs[cut:]...)
-		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint(revs, " header ", header), reports(w))
+		explain.Expect(s, ruleOnce, newReportsLabel, fmt.Sprint(revs, " header ", header), reports(w))
 		n.events += len(revs)
 		n.reports++
+
 		switch incident % 4 {
 		case 0:
 			// The stream breaks after a fragment, and the server then sends the whole revision again.
@@ -61,23 +67,26 @@ func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 			interrupt()
 			rev++
 			s.send(header, rev, rev)
-			explain.Expect(s, ruleFragments, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint([]int64{rev, rev}, " header ", header), reports(w))
-			n.events, n.reports, n.dropped = n.events+2, n.reports+1, n.dropped+1
+			want := fmt.Sprint([]int64{rev, rev}, " header ", header)
+			explain.Expect(s, ruleFragments, newReportsLabel, want, reports(w))
+			n.events += 2
+			n.reports++
+			n.dropped++
 		case 1:
 			// The stream breaks, and the server then repeats events that have already been reported.
 			interrupt()
 			s.send(header, revs...)
-			explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "none", reports(w))
+			explain.Expect(s, ruleOnce, newReportsLabel, "none", reports(w))
 			n.dropped += len(revs)
 		case 2:
 			// The server sends a progress notification for this watch.
 			rev = header
 			s.send(header)
-			explain.Expect(s, ruleQuiet, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint("[] header ", header), reports(w))
+			explain.Expect(s, ruleQuiet, newReportsLabel, fmt.Sprint("[] header ", header), reports(w))
 		case 3:
 			// The server sends a progress notification for all watches.
 			s.progressOfAll(header)
-			explain.Expect(s, ruleAll, lang.Text{EN: "new reports", ZH: "新收到的報告"}, fmt.Sprint("[] header ", header), reports(w))
+			explain.Expect(s, ruleAll, newReportsLabel, fmt.Sprint("[] header ", header), reports(w))
 		}
 	}
 	interrupt()

@@ -8,12 +8,19 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
+var (
+	resumeLabel  = lang.Text{EN: "revision at which the watch resumes", ZH: "斷線後從哪個revision繼續"}
+	reportsLabel = lang.Text{EN: "reports", ZH: "收到的報告"}
+)
+
 func TestProgressReachesEveryWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		first, second := s.watch(3), s.watch(5)
 		s.progressOfAll(9)
-		explain.Expect(s, ruleAll, lang.Text{EN: "reports of the first", ZH: "第一個watch收到的報告"}, "[] header 9", reports(first))
-		explain.Expect(s, ruleAll, lang.Text{EN: "reports of the second", ZH: "第二個watch收到的報告"}, "[] header 9", reports(second))
+		label := lang.Text{EN: "reports of the first watch", ZH: "第一個watch收到的報告"}
+		explain.Expect(s, ruleAll, label, "[] header 9", reports(first))
+		label = lang.Text{EN: "reports of the second watch", ZH: "第二個watch收到的報告"}
+		explain.Expect(s, ruleAll, label, "[] header 9", reports(second))
 	})
 }
 
@@ -21,7 +28,7 @@ func TestProgressOfAllMovesNoWatch(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
 		s.progressOfAll(9)
-		explain.Expect(s, ruleAll, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 3, s.breakStream())
+		explain.Expect(s, ruleAll, resumeLabel, 3, s.breakStream())
 	})
 }
 
@@ -30,12 +37,15 @@ func TestEventsAreReportedOnce(t *testing.T) {
 		w := s.watch(3)
 		s.send(9, 3, 5, 5)
 		got := reports(w)
-		explain.Expect(s, ruleReport, lang.Text{EN: "the caller gets a report", ZH: "呼叫方是否收到了報告"}, true, got != "none")
-		explain.Expect(s, ruleOnce, lang.Text{EN: "reports", ZH: "收到的報告"}, "[3 5 5] header 9", got)
+		label := lang.Text{EN: "the caller gets a report", ZH: "呼叫方是否收到了報告"}
+		explain.Expect(s, ruleReport, label, true, got != "none")
+		explain.Expect(s, ruleOnce, reportsLabel, "[3 5 5] header 9", got)
+
 		s.send(9, 3)
-		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "none", reports(w))
+		explain.Expect(s, ruleOnce, newReportsLabel, "none", reports(w))
+
 		s.send(9, 5, 5, 6)
-		explain.Expect(s, ruleOnce, lang.Text{EN: "new reports", ZH: "新收到的報告"}, "[6] header 9", reports(w))
+		explain.Expect(s, ruleOnce, newReportsLabel, "[6] header 9", reports(w))
 	})
 }
 
@@ -43,9 +53,10 @@ func TestAWatchResumesAfterItsLastEvent(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		s.watch(3)
 		s.send(20, 4, 7)
-		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 8, s.breakStream())
+		explain.Expect(s, ruleResume, resumeLabel, 8, s.breakStream())
+
 		s.send(20, 4)
-		explain.Expect(s, ruleResume, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 8, s.breakStream())
+		explain.Expect(s, ruleResume, resumeLabel, 8, s.breakStream())
 	})
 }
 
@@ -53,12 +64,13 @@ func TestFragmentsAreJoined(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)
 		s.fragment(9, 4, 5)
-		explain.Expect(s, ruleFragments, lang.Text{EN: "reports", ZH: "收到的報告"}, "none", reports(w))
-		explain.Expect(s, ruleFragments, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 3, s.breakStream())
+		explain.Expect(s, ruleFragments, reportsLabel, "none", reports(w))
+		explain.Expect(s, ruleFragments, resumeLabel, 3, s.breakStream())
+
 		s.fragment(9, 4, 5)
 		s.fragment(9, 5)
 		s.send(9, 5)
-		explain.Expect(s, ruleFragments, lang.Text{EN: "reports", ZH: "收到的報告"}, "[4 5 5 5] header 9", reports(w))
+		explain.Expect(s, ruleFragments, reportsLabel, "[4 5 5 5] header 9", reports(w))
 	})
 }
 
@@ -68,10 +80,11 @@ func TestAQuietWatchAdvances(t *testing.T) {
 		w := s.watch(3)
 		s.send(4, 4)
 		s.send(9)
-		explain.Expect(s, ruleQuiet, lang.Text{EN: "reports", ZH: "收到的報告"}, "[4] header 4, [] header 9", reports(w))
-		explain.Expect(s, ruleQuiet, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 10, s.breakStream())
+		explain.Expect(s, ruleQuiet, reportsLabel, "[4] header 4, [] header 9", reports(w))
+		explain.Expect(s, ruleQuiet, resumeLabel, 10, s.breakStream())
+
 		s.send(6, 4)
 		s.send(6)
-		explain.Expect(s, ruleQuiet, lang.Text{EN: "resumes at", ZH: "斷線後從哪個revision繼續"}, 10, s.breakStream())
+		explain.Expect(s, ruleQuiet, resumeLabel, 10, s.breakStream())
 	})
 }

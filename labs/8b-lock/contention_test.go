@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3/concurrency"
 	"insideetcd/labs/internal/seeds"
 )
@@ -33,10 +32,11 @@ func TestContention(t *testing.T) {
 // A run is a model of what the lock should have done so far.
 type run struct {
 	*server
-	order          []*user         // the queue, starting with the owner
-	created        map[*user]int64 // the create revision of each user's latest key
-	tokens         []int64         // the fencing token of each owner so far
-	fenced, locked int             // writes that were not executed; TryLock calls that failed
+	order   []*user         // the queue, starting with the owner
+	created map[*user]int64 // the create revision of each user's latest key
+	tokens  []int64         // the fencing token of each owner so far
+	fenced  int             // the number of writes that were not executed
+	locked  int             // the number of TryLock calls that failed
 }
 
 // play makes random users act. After each step, it checks the queue and the state of every user in it.
@@ -44,6 +44,7 @@ func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
 	r := &run{server: s, created: map[*user]int64{}}
 	for range steps {
 		r.act(users[rnd.IntN(len(users))], rnd.IntN(3))
+
 		var keys []string
 		for i, u := range r.order {
 			keys = append(keys, fmt.Sprintf("jobs/%s@%d", u.name, r.created[u]))
@@ -54,7 +55,7 @@ func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
 			u.expect(ruleQueue, ok, r.created[u])
 			r.tokens = slices.Compact(append(r.tokens, r.created[u]))
 		}
-		expect(s, ruleQueue, lang.Text{EN: "queue", ZH: "佇列"}, keys, s.queue())
+		expect(s, ruleQueue, queueLabel, keys, s.queue())
 	}
 	return r
 }
@@ -62,7 +63,9 @@ func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
 // act makes u do one of up to three things, selected by choice. Which ones are possible depends on whether u is
 // waiting, owns the lock, has lost it without noticing, or is idle.
 func (r *run) act(u *user, choice int) {
-	at, hasToken := slices.Index(r.order, u), u.FencingToken() != 0
+	at := slices.Index(r.order, u)
+	hasToken := u.FencingToken() != 0
+
 	switch {
 	case at > 0:
 		if choice == 0 {
@@ -79,19 +82,20 @@ func (r *run) act(u *user, choice int) {
 		r.notify()
 		r.order = r.order[1:]
 	case at == 0:
-		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, u.write())
+		expect(r, ruleFence, executedLabel, true, u.write())
 	case hasToken && choice == 0:
 		u.unlock()
 		u.expect(ruleNotHeld, ok, 0)
 	case hasToken:
-		expect(r, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, u.write())
+		expect(r, ruleFence, executedLabel, false, u.write())
 		r.fenced++
 	case choice == 0 && len(r.order) > 0:
 		u.tryLock()
 		u.expect(ruleFree, concurrency.ErrLocked, 0)
 		r.locked++
 	default:
-		r.order, r.created[u] = append(r.order, u), r.store.Rev()+1
+		r.order = append(r.order, u)
+		r.created[u] = r.store.Rev() + 1
 		if choice == 0 {
 			u.tryLock()
 		} else {

@@ -6,8 +6,8 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
-// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
-// README.md lists. The README also names the helpers that it can use.
+// TestMutant is the test that you write. It must pass on the reference solution, and must fail an assertion
+// on each mutant that README.md lists. The README also describes the helpers that you can use.
 func TestMutant(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		expect(s, ruleNoToken, "executed", false, a.write())

@@ -7,29 +7,34 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
+var executedLabel = lang.Text{EN: "the write is executed", ZH: "是否寫入成功"}
+
 func TestAFormerOwnerCannotWrite(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		a.lock()
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, a.write())
+		expect(s, ruleFence, executedLabel, true, a.write())
+
 		a.expire()
 		b.lock()
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
+		expect(s, ruleFence, executedLabel, false, a.write())
+
 		// Overwriting b's key keeps its create revision, so b is still the owner. Deleting and recreating the
 		// key does not.
 		s.put("jobs/b")
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, true, b.write())
+		expect(s, ruleFence, executedLabel, true, b.write())
+
 		s.delete("jobs/b")
 		s.put("jobs/b")
-		expect(s, ruleFence, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, b.write())
+		expect(s, ruleFence, executedLabel, false, b.write())
 	})
 }
 
 func TestNoWriteWithoutAToken(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		s.Tell(lang.Text{EN: "a has never called Lock", ZH: "a從未呼叫過Lock"})
-		expect(s, ruleNoToken, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
+		expect(s, ruleNoToken, executedLabel, false, a.write())
 		s.put("jobs/a")
-		expect(s, ruleNoToken, lang.Text{EN: "executed", ZH: "是否寫入成功"}, false, a.write())
+		expect(s, ruleNoToken, executedLabel, false, a.write())
 	})
 }
 
@@ -39,10 +44,11 @@ func TestUnlockDeletesTheKey(t *testing.T) {
 		s.put("jobs/b")
 		a.unlock()
 		a.expect(ruleRelease, ok, 0)
-		expect(s, ruleRelease, lang.Text{EN: "queue", ZH: "佇列"}, "[jobs/b@3]", s.queue())
+		expect(s, ruleRelease, queueLabel, "[jobs/b@3]", s.queue())
+
 		a.unlock()
 		a.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
-		expect(s, ruleNotHeld, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 0, s.requests)
+		expect(s, ruleNotHeld, requestsLabel, 0, s.requests)
 	})
 }
 
@@ -53,11 +59,12 @@ func TestUnlockOfALostLock(t *testing.T) {
 		a.expire()
 		a.unlock()
 		a.expect(ruleNotHeld, ok, 0)
+
 		b.lock()
 		s.delete("jobs/b")
 		s.put("jobs/b")
 		b.unlock()
-		expect(s, ruleRelease, lang.Text{EN: "queue", ZH: "佇列"}, "[jobs/b@6]", s.queue())
+		expect(s, ruleRelease, queueLabel, "[jobs/b@6]", s.queue())
 	})
 }
 
@@ -67,9 +74,11 @@ func TestUnlockDespiteFailures(t *testing.T) {
 		s.inject(lang.Text{EN: "the next request is refused", ZH: "下一個請求會被拒絕"}, refused)
 		a.unlock()
 		a.expect(ruleFailedUnlock, errRefused, 2)
-		s.inject(lang.Text{EN: "the next answer is lost", ZH: "下一個請求會執行，但回應會丟失"}, answerLost)
+
+		s.inject(lang.Text{EN: "the next response is lost", ZH: "下一個請求會執行，但回應會丟失"}, responseLost)
 		a.unlock()
 		a.expect(ruleFailedUnlock, ok, 0)
+
 		b.lock()
 		b.callCanceled("Unlock", b.Unlock)
 		b.expect(ruleFailedUnlock, ok, 0)

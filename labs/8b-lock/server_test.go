@@ -25,7 +25,7 @@ var (
 	expect = explain.Expect
 
 	errRefused = errors.New("the server refuses")
-	errLoop    = errors.New("stopped after 100 requests: the call does not wait or end")
+	errLoop    = errors.New("stopped after 100 requests: the call neither waits nor returns")
 )
 
 // A server stands in for a client's connection and its watcher. It wakes up only one call at a time, so it
@@ -50,7 +50,7 @@ func answered(_ context.Context, execute func() error) error { return execute() 
 
 func refused(context.Context, func() error) error { return errRefused }
 
-func answerLost(_ context.Context, execute func() error) error {
+func responseLost(_ context.Context, execute func() error) error {
 	_ = execute()
 	return rpctypes.ErrTimeout
 }
@@ -64,7 +64,8 @@ func unanswered(ctx context.Context, _ func() error) error {
 func serve(t *testing.T, test func(s *server, a, b, c *user)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &server{Story: explain.Begin(t), store: model.New(), client: clientv3.NewCtxClient(t.Context())}
-		s.client.KV, s.client.Watcher = clientv3.NewKVFromKVClient(stub.NewKVClient(s)), s
+		s.client.KV = clientv3.NewKVFromKVClient(stub.NewKVClient(s))
+		s.client.Watcher = s
 		t.Cleanup(func() {
 			for _, w := range s.watches {
 				close(w.reports)
@@ -88,21 +89,23 @@ func (s *server) Invoke(ctx context.Context, _ string, request, reply any, _ ...
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	s.requests++
 	if s.requests > 100 {
 		return errLoop
 	}
+
 	next := answered
 	if len(s.faults) > 0 {
 		next, s.faults = s.faults[0], s.faults[1:]
 	}
 	return next(ctx, func() error {
-		answer, err := s.store.Do(request)
+		response, err := s.store.Do(request)
 		if errors.Is(err, model.ErrLeaseNotFound) {
 			return rpctypes.ErrLeaseNotFound
 		}
 		if err == nil {
-			proto.Merge(reply.(proto.Message), answer.(proto.Message))
+			proto.Merge(reply.(proto.Message), response.(proto.Message))
 		}
 		return err
 	})
@@ -120,6 +123,7 @@ func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOptio
 	if s.beforeWatch != nil {
 		s.beforeWatch()
 	}
+
 	op := clientv3.OpWatch(key, opts...)
 	r := &pb.WatchCreateRequest{Key: op.KeyBytes(), RangeEnd: op.RangeBytes(), StartRevision: op.Rev()}
 	if op.IsFilterPut() {
@@ -128,6 +132,7 @@ func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOptio
 	if op.IsFilterDelete() {
 		r.Filters = append(r.Filters, pb.WatchCreateRequest_NODELETE)
 	}
+
 	w := &watch{must(s.store.Watch(r)), ctx, make(chan clientv3.WatchResponse, 100)}
 	s.watches = append(s.watches, w)
 	return w.reports
@@ -153,7 +158,9 @@ func (s *server) notifyOne() bool {
 			close(w.reports)
 			return true
 		}
-		if events, next, _ := s.store.Events(w.Watcher); len(events) > 0 { // the store is never compacted
+
+		events, next, _ := s.store.Events(w.Watcher) // this cannot fail, because the store is never compacted
+		if len(events) > 0 {
 			r := clientv3.WatchResponse{Header: &pb.ResponseHeader{Revision: s.store.Rev()}}
 			for _, e := range events {
 				r.Events = append(r.Events, (*clientv3.Event)(e))
@@ -185,7 +192,12 @@ func (s *server) notify() {
 
 // queue returns the keys of the lock with their create revisions, as in "[jobs/b@2 jobs/a@3]".
 func (s *server) queue() string {
-	r := &pb.RangeRequest{Key: []byte("jobs/"), RangeEnd: []byte("jobs0"), SortTarget: pb.RangeRequest_CREATE, SortOrder: pb.RangeRequest_ASCEND}
+	r := &pb.RangeRequest{
+		Key:        []byte("jobs/"),
+		RangeEnd:   []byte("jobs0"),
+		SortTarget: pb.RangeRequest_CREATE,
+		SortOrder:  pb.RangeRequest_ASCEND,
+	}
 	var keys []string
 	for _, kv := range must(s.store.Range(r)).Kvs {
 		keys = append(keys, fmt.Sprintf("%s@%d", kv.Key, kv.CreateRevision))

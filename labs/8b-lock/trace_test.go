@@ -19,7 +19,9 @@ func TestTrace(t *testing.T) {
 			s.T = explain.Silent(loud)
 			s.Tell(lang.Text{EN: "the store is empty, at revision 1", ZH: "目前沒有任何鍵，revision是1"})
 			r := s.play(rnd, 24, a, b, c)
-			if asked = len(r.tokens) > 1 && r.fenced > 0 && r.locked > 0; asked {
+
+			asked = len(r.tokens) > 1 && r.fenced > 0 && r.locked > 0
+			if asked {
 				explain.Ask(loud, s.Text(), len(r.tokens), slices.Max(r.tokens), r.fenced, r.locked, s.store.Rev())
 			}
 		})

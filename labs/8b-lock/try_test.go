@@ -9,19 +9,27 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
+var (
+	requestsLabel = lang.Text{EN: "requests in this step", ZH: "這一步發出的請求數"}
+	queueLabel    = lang.Text{EN: "queue", ZH: "佇列"}
+)
+
 func TestTryLockTakesOnlyAFreeLock(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
 		s.put("other/c")
 		b.tryLock()
 		b.expect(ruleFree, ok, 3)
-		expect(s, ruleFree, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
-		expect(s, ruleHeader, lang.Text{EN: "revision of b's header", ZH: "b記下的header中的revision"}, 3, b.Header().GetRevision())
+		expect(s, ruleFree, requestsLabel, 1, s.requests)
+		label := lang.Text{EN: "revision of b's header", ZH: "b記下的header中的revision"}
+		expect(s, ruleHeader, label, 3, b.Header().GetRevision())
+
 		a.tryLock()
 		a.expect(ruleFree, concurrency.ErrLocked, 0)
-		expect(s, ruleFree, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
-		expect(s, ruleFree, lang.Text{EN: "queue", ZH: "佇列"}, "[jobs/b@3]", s.queue())
+		expect(s, ruleFree, requestsLabel, 1, s.requests)
+		expect(s, ruleFree, queueLabel, "[jobs/b@3]", s.queue())
+
 		b.expire()
-		expect(s, ruleLease, lang.Text{EN: "queue", ZH: "佇列"}, "[]", s.queue())
+		expect(s, ruleLease, queueLabel, "[]", s.queue())
 	})
 }
 
@@ -32,10 +40,13 @@ func TestTryLockFindsItsOwnKey(t *testing.T) {
 		s.put("jobs/b")
 		s.put("jobs/a")
 		s.put("jobs/b")
+
 		b.tryLock()
 		b.expect(ruleOldest, ok, 2)
-		expect(s, ruleOldest, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
-		expect(s, ruleHeader, lang.Text{EN: "revision of b's header", ZH: "b記下的header中的revision"}, 4, b.Header().GetRevision())
+		expect(s, ruleOldest, requestsLabel, 1, s.requests)
+		label := lang.Text{EN: "revision of b's header", ZH: "b記下的header中的revision"}
+		expect(s, ruleHeader, label, 4, b.Header().GetRevision())
+
 		a.tryLock()
 		a.expect(ruleOldest, concurrency.ErrLocked, 0)
 	})
@@ -43,14 +54,16 @@ func TestTryLockFindsItsOwnKey(t *testing.T) {
 
 func TestAFailedTryLockLeavesNoKey(t *testing.T) {
 	serve(t, func(s *server, a, b, _ *user) {
-		s.inject(lang.Text{EN: "the next answer is lost", ZH: "下一個請求會執行，但回應會丟失"}, answerLost)
+		s.inject(lang.Text{EN: "the next response is lost", ZH: "下一個請求會執行，但回應會丟失"}, responseLost)
 		a.tryLock()
 		a.expect(ruleWithdraw, rpctypes.ErrTimeout, 0)
-		expect(s, ruleWithdraw, lang.Text{EN: "queue", ZH: "佇列"}, "[]", s.queue())
+		expect(s, ruleWithdraw, queueLabel, "[]", s.queue())
+
 		a.callCanceled("TryLock", a.TryLock)
 		a.expect(ruleBefore, context.Canceled, 0)
-		expect(s, ruleBefore, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 0, s.requests)
-		s.inject(lang.Text{EN: "the next request gets no answer", ZH: "下一個請求一直得不到回應"}, unanswered)
+		expect(s, ruleBefore, requestsLabel, 0, s.requests)
+
+		s.inject(lang.Text{EN: "the next request gets no response", ZH: "下一個請求一直得不到回應"}, unanswered)
 		b.tryLock()
 		b.cancel()
 		b.expect(ruleCanceled, context.Canceled, 0)
@@ -62,17 +75,27 @@ func TestAFailedTryLockLeavesNoKey(t *testing.T) {
 func TestTryLockWaitsForARemoval(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
 		delay, arrive := context.WithCancel(s.client.Ctx())
-		s.inject(lang.Text{EN: "the next answer is lost, and the request after it is delayed", ZH: "下一個請求會執行，但回應會丟失；再下一個請求會在路上耽擱"}, answerLost, func(_ context.Context, execute func() error) error {
+		delayed := func(_ context.Context, execute func() error) error {
 			<-delay.Done()
 			return execute()
-		})
+		}
+		s.inject(lang.Text{
+			EN: "the next response is lost, and the request after it is delayed",
+			ZH: "下一個請求會執行，但回應會丟失；再下一個請求會在路上耽擱",
+		}, responseLost, delayed)
+
 		a.tryLock() // this call starts the removal
 		a.expect(ruleWithdraw, rpctypes.ErrTimeout, 0)
+
 		a.tryLock() // this call finds the removal still in progress
 		a.cancel()
 		a.expect(ruleBefore, context.Canceled, 0)
+
 		a.tryLock()
-		s.step(lang.Text{EN: "the delayed request arrives, and deletes jobs/a", ZH: "耽擱的請求到達，刪除了jobs/a"}, arrive)
+		s.step(lang.Text{
+			EN: "the delayed request arrives, and deletes jobs/a",
+			ZH: "耽擱的請求到達，刪除了jobs/a",
+		}, arrive)
 		a.expect(ruleBefore, ok, 4)
 	})
 }

@@ -30,17 +30,26 @@ type user struct {
 // newUser returns a user that is named after its lease ID. For example, lease 0xa gives user a, whose key is jobs/a.
 func (s *server) newUser(lease int64) *user {
 	must(s.store.LeaseGrant(&pb.LeaseGrantRequest{ID: lease, TTL: 60}))
-	session := must(concurrency.NewSession(s.client, concurrency.WithLease(clientv3.LeaseID(lease)), concurrency.WithoutKeepAlive()))
-	return &user{Mutex: concurrency.NewMutex(session, "jobs"), server: s, session: session, name: fmt.Sprintf("%x", lease)}
+	withLease := concurrency.WithLease(clientv3.LeaseID(lease))
+	session := must(concurrency.NewSession(s.client, withLease, concurrency.WithoutKeepAlive()))
+	return &user{
+		Mutex:   concurrency.NewMutex(session, "jobs"),
+		server:  s,
+		session: session,
+		name:    fmt.Sprintf("%x", lease),
+	}
 }
 
 // call runs method in a new goroutine, until it returns or blocks. The result is stored in u.result.
 func (u *user) call(name explain.Words, method func(context.Context) error) {
 	ctx, stop := context.WithCancel(u.server.client.Ctx())
 	u.result, u.stop = waiting, stop
-	u.server.step(explain.Sprintf(lang.Text{EN: "%s calls %s", ZH: "%s呼叫%s"}, u.name, explain.Phrase(name)), func() {
+
+	what := explain.Sprintf(lang.Text{EN: "%s calls %s", ZH: "%s呼叫%s"}, u.name, explain.Phrase(name))
+	u.server.step(what, func() {
 		go func() {
-			if u.result = method(ctx); u.result == nil {
+			u.result = method(ctx)
+			if u.result == nil {
 				u.result = ok
 			}
 		}()
@@ -49,7 +58,8 @@ func (u *user) call(name explain.Words, method func(context.Context) error) {
 
 // callCanceled is like call, but passes method a context that has already been canceled.
 func (u *user) callCanceled(name string, method func(context.Context) error) {
-	u.call(explain.Sprintf(lang.Text{EN: "%s with a canceled context", ZH: "%s（context已取消）"}, name), func(ctx context.Context) error {
+	what := explain.Sprintf(lang.Text{EN: "%s with a canceled context", ZH: "%s（context已取消）"}, name)
+	u.call(what, func(ctx context.Context) error {
 		u.stop()
 		return method(ctx)
 	})
@@ -74,7 +84,11 @@ func (u *user) expire() {
 // write makes a put that is guarded by IsOwner, and reports whether it was executed.
 func (u *user) write() (executed bool) {
 	c := u.server.client
-	u.server.step(explain.Sprintf(lang.Text{EN: "%s puts the key data if IsOwner", ZH: "%s以IsOwner為條件，對鍵data發起put"}, u.name), func() {
+	what := explain.Sprintf(lang.Text{
+		EN: "%s puts the key data if IsOwner",
+		ZH: "%s以IsOwner為條件，對鍵data發起put",
+	}, u.name)
+	u.server.step(what, func() {
 		r, err := c.Txn(c.Ctx()).If(u.IsOwner()).Then(clientv3.OpPut("data", u.name)).Commit()
 		expect(u.server, ruleFence, lang.Text{EN: "error of the transaction", ZH: "交易傳回的錯誤"}, nil, err)
 		executed = r.Succeeded
@@ -85,6 +99,11 @@ func (u *user) write() (executed bool) {
 // expect checks the result of the user's last call, and its fencing token.
 func (u *user) expect(rule string, result any, token int64) {
 	u.server.T.Helper()
-	expect(u.server, rule, explain.Sprintf(lang.Text{EN: "the call of %s", ZH: "%s的呼叫結果（no error表示成功，has not returned表示還在等待）"}, u.name), result, u.result)
-	expect(u.server, rule, explain.Sprintf(lang.Text{EN: "the token of %s", ZH: "%s的token"}, u.name), token, u.FencingToken())
+	label := explain.Sprintf(lang.Text{
+		EN: "the call of %s",
+		ZH: "%s的呼叫結果（no error表示成功，has not returned表示還在等待）",
+	}, u.name)
+	expect(u.server, rule, label, result, u.result)
+	label = explain.Sprintf(lang.Text{EN: "the token of %s", ZH: "%s的token"}, u.name)
+	expect(u.server, rule, label, token, u.FencingToken())
 }

@@ -21,11 +21,14 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
 		lockInTurn(b, c, a)
 		c.expect(ruleWatch, waiting, 0)
+
 		b.expire()
-		expect(s, ruleOneRead, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
+		expect(s, ruleOneRead, requestsLabel, 1, s.requests)
 		c.expect(ruleAhead, ok, 3)
-		expect(s, ruleHeader, lang.Text{EN: "revision of c's header", ZH: "c記下的header中的revision"}, 5, c.Header().GetRevision())
+		label := lang.Text{EN: "revision of c's header", ZH: "c記下的header中的revision"}
+		expect(s, ruleHeader, label, 5, c.Header().GetRevision())
 		a.expect(ruleAhead, waiting, 0)
+
 		c.expire()
 		a.expect(ruleAhead, ok, 4)
 	})
@@ -39,8 +42,10 @@ func TestAWaiterLeavesTheMiddle(t *testing.T) {
 		c.cancel()
 		c.expect(ruleWatch, context.Canceled, 0)
 		d.expect(ruleAhead, waiting, 0)
+
 		b.expire()
-		expect(s, ruleOneRead, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 1, s.requests)
+		expect(s, ruleOneRead, requestsLabel, 1, s.requests)
+
 		a.expire()
 		d.expect(ruleAhead, ok, 5)
 	})
@@ -68,9 +73,11 @@ func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 		s.delete("jobs/a")
 		lockInTurn(a, b)
 		b.expect(ruleWatch, waiting, 0)
+
 		s.put("jobs/a")
 		s.notify()
-		expect(s, ruleWatch, lang.Text{EN: "requests", ZH: "這一步發出的請求數"}, 0, s.requests)
+		expect(s, ruleWatch, requestsLabel, 0, s.requests)
+
 		s.delete("jobs/a")
 		s.notify()
 		s.beforeWatch = func() {
@@ -90,10 +97,17 @@ func TestFailuresWhileWaiting(t *testing.T) {
 			expect(s, ruleWatch, lang.Text{EN: "watches", ZH: "進行中的watch數"}, 1, len(s.watches))
 			s.step(what, func() { s.watches[0].reports <- r })
 		}
+
 		lockInTurn(a, b)
-		endWatch(lang.Text{EN: "the watch of b ends: compacted", ZH: "b的watch因壓縮而結束"}, clientv3.WatchResponse{Canceled: true, CompactRevision: 3})
+		compacted := clientv3.WatchResponse{Canceled: true, CompactRevision: 3}
+		endWatch(lang.Text{EN: "the watch of b ends: compacted", ZH: "b的watch因壓縮而結束"}, compacted)
 		b.expect(ruleWatch, waiting, 0)
-		endWatch(lang.Text{EN: "the watch of b ends: permission denied", ZH: "b的watch因權限不足（permission denied）而結束"}, clientv3.WatchResponse{Canceled: true, CancelReason: "permission denied"})
+
+		denied := clientv3.WatchResponse{Canceled: true, CancelReason: "permission denied"}
+		endWatch(lang.Text{
+			EN: "the watch of b ends: permission denied",
+			ZH: "b的watch因權限不足（permission denied）而結束",
+		}, denied)
 		b.expect(ruleWatch, "permission denied", 0)
 
 		c.lock()
@@ -102,6 +116,6 @@ func TestFailuresWhileWaiting(t *testing.T) {
 		s.inject(lang.Text{EN: "the next request is refused", ZH: "下一個請求會被拒絕"}, refused)
 		a.expire()
 		c.expect(ruleFailedRead, errRefused, 0)
-		expect(s, ruleFailedRead, lang.Text{EN: "queue", ZH: "佇列"}, "[jobs/c@7]", s.queue())
+		expect(s, ruleFailedRead, queueLabel, "[jobs/c@7]", s.queue())
 	})
 }

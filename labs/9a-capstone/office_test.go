@@ -22,10 +22,15 @@ func TestAnOrderIsLookedUp(t *testing.T) {
 	_, err := h.members[0].client.Put(t.Context(), order("ann", 12).Key(), "37")
 	require.NoError(t, err)
 	h.Tell(lang.Text{EN: "ann/12 has seat 37", ZH: "ann/12的座位是37"})
+
 	expect(h, ruleRecord, seatLabel, 37, h.seat(order("ann", 12), nil))
 	expect(h, ruleRecord, seatLabel, 0, h.seat(order("ann", 1), nil))
 	expect(h, ruleUnknown, seatLabel, 37, h.seat(order("ann", 12), faults{1: h.loseResponse}))
-	h.Tell(lang.Text{EN: "the office's member has not applied this sale yet", ZH: "售票處連線的成員落後了，還沒有套用這次寫入"})
+
+	h.Tell(lang.Text{
+		EN: "the office's member has not applied this sale yet",
+		ZH: "售票處連線的成員落後了，還沒有套用這次寫入",
+	})
 	h.behind = true
 	expect(h, ruleFresh, seatLabel, 37, h.seat(order("ann", 12), nil))
 }
@@ -42,18 +47,24 @@ func TestAnOrderIsSoldOnce(t *testing.T) {
 // Each request of ann's sale is delayed in turn, while another office completes a sale. That sale is first for
 // bob, and then for ann's own order.
 func TestTwoOfficesSellAtOnce(t *testing.T) {
-	h, other := open(t), 0
-	for _, before := range []int{0, 1} { // a missing key compares differently
-		for f := range h.atEachRequest(h.overtake(func() { other = h.sell(order("bob", 1), nil) })) {
+	h := open(t)
+	other := 0
+	bobFirst := h.overtake(func() { other = h.sell(order("bob", 1), nil) })
+
+	// The very first sale is a special case, because it compares a key that does not exist yet.
+	for _, before := range []int{0, 1} {
+		for f := range h.atEachRequest(bobFirst) {
 			h.sellTo("cy", before)
 			other = before + 2 // this value remains if ann's sale ends before the fault is reached
 			seat := h.sell(order("ann", 1), f)
+
 			same := lang.Text{EN: "ann and bob have the same seat", ZH: "ann和bob的座位相同"}
 			expect(h, ruleAlone, same, false, seat == other)
 			seats := []int{min(seat, other), max(seat, other)}
 			expect(h, ruleNext, lang.Text{EN: "their seats", ZH: "兩人的座位"}, []int{before + 1, before + 2}, seats)
 		}
 	}
+
 	for f := range h.atEachRequest(h.overtake(func() { h.sell(order("ann", 1), nil) })) {
 		expect(h, ruleOnce, seatLabel, 1, h.sell(order("ann", 1), f))
 		expect(h, ruleNext, seatLabel, 2, h.sell(order("bob", 1), nil))
@@ -78,7 +89,11 @@ func (h *hall) atEachRequest(f fault) func(yield func(faults) bool) {
 		for n, reached := 1, true; reached; n++ {
 			h.empty()
 			reached = false
-			if !yield(faults{n: func(send func() error) error { reached = true; return f(send) }}) {
+			noted := func(send func() error) error {
+				reached = true
+				return f(send)
+			}
+			if !yield(faults{n: noted}) {
 				return
 			}
 		}

@@ -15,16 +15,19 @@ import (
 // TestTheClusterFitsIntoTheSandbox runs the checkpoint in the sandbox, as a teacher's grader does.
 func TestTheClusterFitsIntoTheSandbox(t *testing.T) {
 	testenv.Long(t)
-	if err := sandbox.Full.Check(t.Context()); err != nil || testing.Short() {
-		t.Skip("with -short, or without a sandbox: ", err)
+	err := sandbox.Full.Check(t.Context())
+	if err != nil || testing.Short() {
+		t.Skip("this test needs a sandbox, and does not run with -short: ", err)
 	}
 	t.Parallel()
+
 	root, err := module.Find(".")
 	require.NoError(t, err)
 	options := runner.Options{Sandbox: sandbox.Full}
 	binary, err := runner.Build(t.Context(), overlay.New(root), "labs/9a-capstone", options)
 	require.NoError(t, err)
 	defer binary.Close()
+
 	result, err := binary.Run(t.Context(), "TestSalesSurviveCrashes", runner.Limits{})
 	require.NoError(t, err)
 	require.Equal(t, runner.Passed, result.Status, result.Output)

@@ -28,7 +28,7 @@ func TestEveryBugNamesAnExistingTest(t *testing.T) {
 		assert.True(t, declares(t, filepath.Join(root, folder), top), "%s: %s has no %s", b.ID, folder, top)
 		if b.Show != "" {
 			program, _, _ := strings.Cut(b.Show, " ")
-			assert.True(t, isProgram(t, filepath.Join(root, program)), "%s: %s is no program", b.ID, program)
+			assert.True(t, isProgram(t, filepath.Join(root, program)), "%s: %s is not a program", b.ID, program)
 			assert.NotEmpty(t, b.StoryZH, b.ID)
 		}
 		assert.GreaterOrEqual(t, len(b.Name()), 2, "%s: the rule has no name before its colon", b.ID)
@@ -73,7 +73,7 @@ func TestTheSameTextChoosesTheSameSample(t *testing.T) {
 			seen[b.ID] = true
 		}
 	}
-	require.Len(t, seen, 100, "every bug is selected at some time")
+	require.Len(t, seen, 100, "every bug should be selected by some commit")
 }
 
 func TestSelect(t *testing.T) {
@@ -114,15 +114,23 @@ func TestRed(t *testing.T)       { t.Error("R1") }
 
 func TestWhatCountsAsCaught(t *testing.T) {
 	testenv.Long(t)
-	hunter := NewChecker(small(t))
-	half := Bug{ID: "half", Package: ".", File: "vote.go", Find: "n/2 + 1", Replace: "(n+1)/2", CaughtBy: "TestRegression_R1_Majority", Rule: "R1: more than half", Story: "-"}
-	with := func(change func(*Bug)) Bug { b := half; change(&b); return b }
+	checker := NewChecker(small(t))
+	half := Bug{
+		ID: "half", Package: ".", File: "vote.go", Find: "n/2 + 1", Replace: "(n+1)/2",
+		CaughtBy: "TestRegression_R1_Majority", Rule: "R1: more than half", Story: "-",
+	}
+	with := func(change func(*Bug)) Bug {
+		b := half
+		change(&b)
+		return b
+	}
+	ruleInMessage := with(func(b *Bug) { b.Rule = "half of four is no majority: or there are two" })
 	for name, c := range map[string]struct {
 		bug  Bug
 		want Verdict
 	}{
 		"by the name of the test":         {half, Caught},
-		"by the words of the assertion":   {with(func(b *Bug) { b.Rule = "half of four is no majority: or there are two" }), Caught},
+		"by the words of the assertion":   {ruleInMessage, Caught},
 		"by an assertion in the code":     {with(func(b *Bug) { b.CaughtBy = "TestAssertion" }), Caught},
 		"a test without a check":          {with(func(b *Bug) { b.CaughtBy = "TestBlind" }), Survived},
 		"a rule that is not named":        {with(func(b *Bug) { b.CaughtBy = "TestNameless" }), RuleNotNamed},
@@ -130,9 +138,9 @@ func TestWhatCountsAsCaught(t *testing.T) {
 		"R1 is not R11":                   {with(func(b *Bug) { b.Rule = "R11: another" }), RuleNotNamed},
 		"a test that fails on everything": {with(func(b *Bug) { b.CaughtBy = "TestRed" }), FailsAnyway},
 		"a bug that does not compile":     {with(func(b *Bug) { b.Replace = "n +" }), NoBuild},
-		"a place that changed":            {with(func(b *Bug) { b.Find = "n/3" }), Stale},
+		"code that has since changed":     {with(func(b *Bug) { b.Find = "n/3" }), Stale},
 	} {
-		got, err := hunter.Check(t.Context(), c.bug)
+		got, err := checker.Check(t.Context(), c.bug)
 		require.NoError(t, err)
 		require.Equal(t, c.want, got.Verdict, "%s\n%s", name, got.Output)
 	}
@@ -142,19 +150,25 @@ func TestWhatCountsAsCaught(t *testing.T) {
 func TestOnlyAFailureIsJudged(t *testing.T) {
 	b := Bug{Rule: "R1: x"}
 	for status, want := range map[runner.Status]Verdict{
-		runner.TimedOut: TimedOut, runner.TooMuchOutput: TimedOut, runner.Vanished: RuleNotNamed, runner.Todo: RuleNotNamed, runner.Passed: Survived,
+		runner.TimedOut:      TimedOut,
+		runner.TooMuchOutput: TimedOut,
+		runner.Vanished:      RuleNotNamed,
+		runner.Todo:          RuleNotNamed,
+		runner.Passed:        Survived,
 	} {
 		require.Equal(t, want, judge(b, runner.Result{Status: status, Output: "    x_test.go:1: R1"}), status)
 	}
 	require.Equal(t, Caught, judge(b, runner.Result{Status: runner.Failed, Output: "    x_test.go:1: R1"}))
-	require.Equal(t, TimedOut, judge(b, runner.Result{Status: runner.Failed, Output: "panic: test timed out after 1m\nR1 x_test.go:1"}))
+	timedOut := runner.Result{Status: runner.Failed, Output: "panic: test timed out after 1m\nR1 x_test.go:1"}
+	require.Equal(t, TimedOut, judge(b, timedOut))
 }
 
 func TestSignatureIgnoresTime(t *testing.T) {
 	run := "=== RUN   TestX\n    x_test.go:7: R1\nseeds tried: 12\n--- FAIL: TestX (0.12s)\n"
 	require.Equal(t, 12, seedsOf(run))
 	require.Equal(t, signature(run), signature(strings.Replace(run, "0.12s", "0.31s", 1)), "time does not count")
-	require.Equal(t, signature(run), signature(run+"    testing.go:1464: TempDir RemoveAll cleanup: directory not empty\n"), "nor does the removal of directories")
+	cleanup := "    testing.go:1464: TempDir RemoveAll cleanup: directory not empty\n"
+	require.Equal(t, signature(run), signature(run+cleanup), "a failure to remove a directory does not count")
 	require.NotEqual(t, signature(run), signature(strings.Replace(run, "12\n", "13\n", 1)))
 	require.Equal(t, 1, seedsOf("nothing about them"))
 }

@@ -32,12 +32,12 @@ func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(root, "cmd", "count", "main.go"), []byte(counting), 0o644))
 	for name, c := range map[string]struct {
 		find, replace string
-		patience      time.Duration
+		timeout       time.Duration
 		want          Effect
 	}{
 		"a line changes": {"votes := 1", "votes := 2", time.Minute,
 			Effect{runner.Passed, []string{"  2. Ballots", "  …", "     c", "-    vote 1"}}},
-		"a loop without end": {"func main() {", "func main() {\n\tfor {}", 100 * time.Millisecond,
+		"an endless loop": {"func main() {", "func main() {\n\tfor {}", 100 * time.Millisecond,
 			Effect{runner.TimedOut, []string{"- 1. Votes in en"}}},
 		"it fills the memory": {"println(\"   vote\", votes)", "for all := [][]byte{}; ; all = append(all, make([]byte, 1<<26)) {}", time.Minute,
 			Effect{runner.OutOfMemory, []string{"  2. Ballots", "  …", "     c", "-    vote 1", "-    vote 2"}}},
@@ -45,7 +45,7 @@ func TestWithoutShowsTheEffectOfABug(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := Bug{Package: "cmd/count", File: "main.go", Find: c.find, Replace: c.replace, Show: "./cmd/count"}
-			effect, err := Without(t.Context(), root, b, lang.English, c.patience)
+			effect, err := Without(t.Context(), root, b, lang.English, c.timeout)
 			require.NoError(t, err)
 			require.Equal(t, c.want, effect)
 		})

@@ -31,7 +31,8 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 		"=1+1.zip":          {Data: []byte("no zip")},
 		".DS_Store":         {},
 	}))
-	table, err := Class{Subject: &Lab{Grader: grade.Grader{Lab: lab.Lab{ID: "2A"}}}, Students: []string{"ann", "bob", "cy"}}.collect(dir)
+	c := Class{Subject: &Lab{Grader: grade.Grader{Lab: lab.Lab{ID: "2A"}}}, Students: []string{"ann", "bob", "cy"}}
+	table, err := c.collect(dir)
 	require.NoError(t, err)
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
@@ -82,7 +83,9 @@ func TestAnUnfinishedSubmissionHoldsOnlyItsRowAndIsGradedAgain(t *testing.T) {
 		"no interpreter":  texts.Errorf(texts.NoRuntime, "perl", "not found", "perl"),
 		"broken compiler": texts.Errorf(texts.StarterFails, "rust", "the linker failed"),
 	} {
-		c := Class{Subject: &failsOnce{err: err}, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard}
+		c := Class{
+			Subject: &failsOnce{err: err}, Root: "../../..", Journal: t.TempDir() + "/journal", Progress: io.Discard,
+		}
 		for _, want := range []string{"?", "40"} {
 			ann, bob := &Row{Student: "ann"}, &Row{Student: "bob"}
 			require.NoError(t, c.gradeAll(t.Context(), t.TempDir(), Table{ann, bob}), name)

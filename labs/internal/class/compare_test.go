@@ -46,13 +46,16 @@ func TestACopyIsFlaggedButAnIndependentSolutionIsNot(t *testing.T) {
 			for name := range f.Functions {
 				text, err := cutter.Text(reference[f.Path], name)
 				require.NoError(t, err)
-				copied.files[f.Path] = append(copied.files[f.Path], declaration.ReplaceAllString(text, "var ${2}2 = func($1, ")+"\n"...)
+				asVariable := declaration.ReplaceAllString(text, "var ${2}2 = func($1, ") + "\n"
+				copied.files[f.Path] = append(copied.files[f.Path], asVariable...)
 			}
 		}
 		require.NoError(t, c.compare(Table{copied, other}))
-		require.GreaterOrEqual(t, copied.InSolution.Percent, notablePercent, "lab %s: a copy is found wherever it stands", l.ID)
+		require.GreaterOrEqual(t, copied.InSolution.Percent, notablePercent,
+			"lab %s: a copy should be found wherever it is in the file", l.ID)
 		if l.ID != "9A" { // its alternative solution is too short to cause a hold
-			require.GreaterOrEqual(t, other.InSolution.Percent, notablePercent, "lab %s: a copy of alt_*.go is found", l.ID)
+			require.GreaterOrEqual(t, other.InSolution.Percent, notablePercent,
+				"lab %s: a copy of alt_*.go should be found", l.ID)
 		}
 		require.Less(t, other.InClosest.Percent, notablePercent, "lab %s: the two solutions are independent", l.ID)
 	}

@@ -84,7 +84,8 @@ func TestAClass(t *testing.T) {
 	t.Logf("graded in %s:\n%s", time.Since(start).Round(time.Second), table)
 	table = strings.Join(strings.Fields(table), " ")
 	table = strings.ReplaceAll(table, "?", "") // all of these submissions are copies, so their points are held
-	require.Empty(t, slices.DeleteFunc(rows, func(row string) bool { return strings.Contains(table, row) }), "missing rows")
+	missing := slices.DeleteFunc(rows, func(row string) bool { return strings.Contains(table, row) })
+	require.Empty(t, missing, "these rows are missing from the table")
 }
 
 // work holds the files of one student.

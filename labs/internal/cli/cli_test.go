@@ -115,7 +115,8 @@ func TestAStudentSolvesATask(t *testing.T) {
 	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2A "+filepath.Join(l.clone, "inside")))
 	require.Contains(t, l.runs("start 9.9 x"), "There is no lab")
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
-	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"), "There is no rule \"ch02-up-to-date-by-length-only\"")
+	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"),
+		"There is no rule \"ch02-up-to-date-by-length-only\"")
 	l.workspace = dir
 
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
@@ -141,15 +142,21 @@ func TestAStudentSolvesATask(t *testing.T) {
 
 	l.replaces("s.startElection(false)", "s.becomeFollower(s.currentTerm)")
 	said = l.runs("reveal")
-	require.Contains(t, said, "+\ts.startElection(false)", "one task of the file has passed")
-	require.NotContains(t, said, "s.termStart", "the others have not")
+	require.Contains(t, said, "+\ts.startElection(false)", "the solution of a task that has passed is shown")
+	require.NotContains(t, said, "s.termStart", "the solutions of the other tasks are not shown")
 	said = l.runs("check")
-	for _, want := range []string{"failed ", "given     server 1 of 3", "expected  role: candidate", "got       role: follower", "rule      election timeout: ", "Followers 2; §5.2; book §2.1)",
-		"replay    go run ./labs check -run TestAFollowerWithoutALeaderCampaigns"} {
+	for _, want := range []string{
+		"failed ", "given     server 1 of 3", "expected  role: candidate", "got       role: follower",
+		"rule      election timeout: ", "Followers 2; §5.2; book §2.1)",
+		"replay    go run ./labs check -run TestAFollowerWithoutALeaderCampaigns",
+	} {
 		require.Contains(t, said, want)
 	}
 	said = l.runs("check -lang zh-TW")
-	for _, want := range []string{"未通過    TestAFollower", "情況      節點1啟動（共3個節點）", "預期      角色：candidate", "實際      角色：follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
+	for _, want := range []string{
+		"未通過    TestAFollower", "情況      節點1啟動（共3個節點）", "預期      角色：candidate", "實際      角色：follower",
+		"規則      選舉逾時：", "重新執行  go run ./labs check",
+	} {
 		require.Contains(t, said, want)
 	}
 	said = l.runs("trace")
@@ -160,13 +167,16 @@ func TestAStudentSolvesATask(t *testing.T) {
 	l.replaces("_ = s.peers[9]", "return 1")
 	said = l.runs("check")
 	require.Contains(t, said, "Your code does not compile")
-	require.Regexp(t, `(?m)^ch02-raft/paper/election.go:\d+`, filepath.ToSlash(said), "the learner's own file")
+	require.Regexp(t, `(?m)^ch02-raft/paper/election.go:\d+`, filepath.ToSlash(said),
+		"the error refers to the learner's own file")
 }
 
 func TestAWorkspaceContainsNoSolutions(t *testing.T) {
 	l := newLearner(t)
 	l.starts("")
-	for _, name := range []string{"2a-election/alt_election.go", "2a-election/lab.json", "2a-election/trace_test.go", "bugs/ch02-labs.json"} {
+	for _, name := range []string{
+		"2a-election/alt_election.go", "2a-election/lab.json", "2a-election/trace_test.go", "bugs/ch02-labs.json",
+	} {
 		require.FileExists(t, filepath.Join(l.clone, "labs", name))
 		require.NoFileExists(t, filepath.Join(l.workspace, "labs", name), "solutions and answers stay in the clone")
 	}
@@ -174,7 +184,7 @@ func TestAWorkspaceContainsNoSolutions(t *testing.T) {
 	const walk, solution = "ch02-raft/book/zh-CN/2.1.md", "func (s *Server) onRequestVote("
 	require.Contains(t, string(read(t, l.clone, walk)), solution)
 	require.NotContains(t, string(read(t, l.workspace, walk)), solution, "the walks show no solution")
-	require.Contains(t, string(read(t, l.workspace, walk)), "```go", "but the other code")
+	require.Contains(t, string(read(t, l.workspace, walk)), "```go", "the walks still show other code")
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
 }
 
@@ -194,13 +204,18 @@ func TestAStudentIsGuidedThroughTheWholeLab(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	l.starts("")
-	solution, err := cutter.Graft(read(t, l.workspace, election), read(t, l.clone, "labs/2a-election/alt_election.go"),
-		[]string{"Server.electionTimeout", "Server.onRequestVote", "Server.upToDate", "Server.onRequestVoteReply", "Server.becomeLeader"})
+	functions := []string{
+		"Server.electionTimeout", "Server.onRequestVote", "Server.upToDate",
+		"Server.onRequestVoteReply", "Server.becomeLeader",
+	}
+	alternative := "labs/2a-election/alt_election.go"
+	solution, err := cutter.Graft(read(t, l.workspace, election), read(t, l.clone, alternative), functions)
 	require.NoError(t, err)
 	write(t, l.workspace, election, solution)
 	require.Contains(t, l.runs("check"), "✓ 2A.c  Checkpoint\n\nAll tests pass")
 	require.Contains(t, l.runs("hint"), "2A.m  Your own test, hint 1 of 3")
-	require.Contains(t, l.runs("check -run TestMutant"), "todo      TestMutant", "the learner's test runs, not the reference's")
+	require.Contains(t, l.runs("check -run TestMutant"), "todo      TestMutant",
+		"the learner's test runs, not the reference's")
 	require.Contains(t, l.runs("check -run TestNothing"), "has no test")
 
 	out, err := exec.Command("go", "-C", l.workspace, "test", "./ch02-raft/paper").CombinedOutput()
@@ -209,14 +224,17 @@ func TestAStudentIsGuidedThroughTheWholeLab(t *testing.T) {
 	l.replaces("package paper\n", "package paper\n\nimport \"log\"\n")
 	l.replaces("s.termStart = next", `log.Print("elected")`)
 	said := l.runs("check -run TestElections")
-	for _, want := range []string{`imports "log"`, "Your code printed this in TestElections", " elected\n", "failed    TestElections"} {
+	for _, want := range []string{
+		`imports "log"`, "Your code printed this in TestElections", " elected\n", "failed    TestElections",
+	} {
 		require.Contains(t, said, want)
 	}
 	require.Contains(t, l.runs("pack -student s1"), `imports "log"`)
 	require.Contains(t, l.runs("trace"), "the last 60 of ")
 	require.Contains(t, l.runs("hint -lang zh-TW"), "2A.c  綜合測試，提示1")
 	require.Contains(t, l.runs("check"), "rule      reads wait for the empty entry: s.termStart")
-	require.NoError(t, run(t.Context(), l.workspace, io.Discard, []string{"check"}), "go run would print the exit status")
+	err = run(t.Context(), l.workspace, io.Discard, []string{"check"})
+	require.NoError(t, err, "a failed check is not an error, because go run would print the exit status")
 
 	l.replaces("2*marks > len(s.peers)", "marks > half(s)")
 	require.Regexp(t, `(?s)undefined: half.*helper functions.*`+election, l.runs("check"))
@@ -265,7 +283,7 @@ func TestAWorkspaceFromAnEarlierCommitGetsAdvice(t *testing.T) {
 	}
 
 	madeAt(earlier)
-	require.NotContains(t, l.runs("check"), "renamed", "what still fits needs no advice")
+	require.NotContains(t, l.runs("check"), "renamed", "a workspace that still compiles needs no advice")
 	l.replaces("package paper\n", "package paper\n\nvar _ = formerName\n")
 	for _, command := range []string{"check", "grade"} {
 		isTold(command, "undefined: formerName")

@@ -44,7 +44,8 @@ func TestACourse(t *testing.T) {
 	require.Regexp(t, `\nbob,0,.*without a sandbox.\n.*does not compile`, table, "a changed submission is graded again")
 
 	t.Setenv("PATH", "")
-	require.Equal(t, table, teacher.runs("grade -lab 2A -format csv -all "+inbox+flags), "kept results need no compiler")
+	again := teacher.runs("grade -lab 2A -format csv -all " + inbox + flags)
+	require.Equal(t, table, again, "saved results need no compiler")
 	for _, what := range []string{"-all " + inbox, "-submission " + ann.workspace} {
 		said := teacher.runs("grade -lab 2A " + what + strings.TrimSuffix(flags, " -sandbox none"))
 		require.Contains(t, said, "Nothing was graded", "the tools of the sandbox are not in PATH")

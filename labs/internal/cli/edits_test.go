@@ -101,7 +101,8 @@ func (c *typeChecker) check(o *overlay.Overlay) error {
 		for _, name := range p.GoFiles {
 			src, err := o.Read(folder + "/" + name)
 			if err == nil && c.parsed[string(src)] == nil {
-				c.parsed[string(src)], err = parser.ParseFile(c.files, folder+"/"+name, src, parser.SkipObjectResolution)
+				filename := folder + "/" + name
+				c.parsed[string(src)], err = parser.ParseFile(c.files, filename, src, parser.SkipObjectResolution)
 			}
 			if err != nil {
 				return err

@@ -33,7 +33,8 @@ func TestEveryLabHasASceneAndAnswers(t *testing.T) {
 				_, questions, _ := strings.Cut(l.Readme.In(in), "\n## "+heading+"\n")
 				questions, _, _ = strings.Cut(questions, "\n#")
 				numbers := regexp.MustCompile(`(?m)^\d+\. `)
-				require.Equal(t, numbers.FindAllString(questions, -1), numbers.FindAllString(list, -1), "%s %s", l.ID, heading)
+				asked := numbers.FindAllString(questions, -1)
+				require.Equal(t, asked, numbers.FindAllString(list, -1), "%s %s", l.ID, heading)
 			}
 		}
 	}

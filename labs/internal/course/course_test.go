@@ -22,8 +22,9 @@ func TestEachStudentGetsDifferentHiddenSeeds(t *testing.T) {
 			for i := range 5 {
 				seed := key.Seed(l, student, i)
 				require.NotZero(t, seed, "0 means no seed")
-				require.Equal(t, seed, key.Seed(l, student, i), "the same again")
-				require.NotEqual(t, seed, Key("another secret of this length").Seed(l, student, i), "the key decides")
+				require.Equal(t, seed, key.Seed(l, student, i), "the same inputs give the same seed")
+				require.NotEqual(t, seed, Key("another secret of this length").Seed(l, student, i),
+					"another key gives another seed")
 				require.Empty(t, seen[seed])
 				seen[seed] = fmt.Sprint(l, student, i)
 			}

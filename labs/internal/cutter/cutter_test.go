@@ -66,7 +66,7 @@ func (s *Server[T]) Count(limit int) (n int, err error) {
 func Count() int { return rand.IntN(3) }
 
 func sorted(v []int) { sort.Ints(v) }
-`, string(got), "fmt was used by the body alone; sort and rand are used elsewhere")
+`, string(got), "only the body used fmt; sort and rand are used elsewhere")
 }
 
 func TestEmptyListsTracingAndMetricsCalls(t *testing.T) {
@@ -110,7 +110,8 @@ func TestUnusedImportsAreRemoved(t *testing.T) {
 
 	got, err = Empty([]byte("package p\n\nimport \"fmt\"\n\nfunc f() { fmt.Println() }\n"), []string{"f"}, "todo")
 	require.NoError(t, err)
-	require.Equal(t, "package p\n\nfunc f() {\n\tpanic(\"todo\")\n}\n", string(got), "without imports there is no import declaration")
+	require.Equal(t, "package p\n\nfunc f() {\n\tpanic(\"todo\")\n}\n", string(got),
+		"without imports there is no import declaration")
 }
 
 func TestAMissingFunctionIsAnError(t *testing.T) {

@@ -10,24 +10,24 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// ended is a test that panics when it fails.
-type ended struct {
+// fakeTest is a testing.TB that records its log, and panics when it fails.
+type fakeTest struct {
 	testing.TB
 	logged []string
 }
 
-func (e *ended) Helper()         {}
-func (e *ended) Log(args ...any) { e.logged = append(e.logged, fmt.Sprint(args...)) }
-func (e *ended) Logf(format string, args ...any) {
+func (e *fakeTest) Helper()         {}
+func (e *fakeTest) Log(args ...any) { e.logged = append(e.logged, fmt.Sprint(args...)) }
+func (e *fakeTest) Logf(format string, args ...any) {
 	e.logged = append(e.logged, fmt.Sprintf(format, args...))
 }
-func (e *ended) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
+func (e *fakeTest) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
 // subject is an object under test.
 type subject struct{ *Story }
 
 func TestAFailureShowsTheStorySoFar(t *testing.T) {
-	e := &ended{}
+	e := &fakeTest{}
 	s := subject{Begin(e)}
 	s.Tell("seed %d", 7)
 	s.Tell("it rains")
@@ -58,16 +58,18 @@ func TestWordsAreATextOrAString(t *testing.T) {
 }
 
 func TestABrokenInvariantIsExplained(t *testing.T) {
-	s := subject{Begin(&ended{})}
+	s := subject{Begin(&fakeTest{})}
 	rule := func(panicked string) string { return "the rule of " + panicked }
 	require.PanicsWithValue(t, "\ngiven     it ticks\nexpected  the numbered invariants hold\ngot       invariant P2 is broken\nrule      the rule of invariant P2 is broken\n",
 		func() { s.Run("it ticks", rule, func() { panic("invariant P2 is broken") }) })
-	require.PanicsWithValue(t, "still to be written", func() { s.Run("it ticks", rule, func() { panic("still to be written") }) })
+	require.PanicsWithValue(t, "still to be written", func() {
+		s.Run("it ticks", rule, func() { panic("still to be written") })
+	})
 	s.Run("it ticks", rule, func() {})
 }
 
 func TestAnswersAreTheLastLine(t *testing.T) {
-	e := &ended{}
+	e := &fakeTest{}
 	Ask(e, "what happened", 3, "b", true)
 	require.Equal(t, []string{"\nwhat happened\n", `ANSWERS ["3","b","true"]`}, e.logged)
 	Silent(e).Log("a secret")

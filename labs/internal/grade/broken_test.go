@@ -47,7 +47,12 @@ func smallLab(t *testing.T, names ...string) Grader {
 		task.Tests = append(task.Tests, lab.Test{Name: "Test" + name, Points: 1})
 	}
 	root := t.TempDir()
-	clone := files{"go.mod": "module small\ngo 1.26", "code/a.go": "package code", "code/do.go": solution, "lab/do_test.go": tests}
+	clone := files{
+		"go.mod":         "module small\ngo 1.26",
+		"code/a.go":      "package code",
+		"code/do.go":     solution,
+		"lab/do_test.go": tests,
+	}
 	require.NoError(t, os.CopyFS(root, clone.tree()))
 	return Grader{Root: root, Sandbox: sandbox.Full, Lab: lab.Lab{Folder: "lab", Tasks: []lab.Task{task}}}
 }
@@ -67,16 +72,26 @@ func TestBadFilesGetAMessage(t *testing.T) {
 		points int
 		says   string
 	}{
-		"does not compile": {files{"code/do.go": solution + "\nvar _ = x"}, 0, "code/do.go:3:9: undefined: x.*Fix this"},
-		"no receiver":      {files{"code/do.go": solution + "\nfunc () helper() {}"}, 0, "does not compile.*no receiver"},
-		"another package":  {files{"code/do.go": "package other"}, 0, "Do not change the `package"},
-		"missing file":     {files{}, 0, "missing: open code/do.go.*labs pack"},
-		"huge file":        {files{"code/do.go": strings.Repeat(" ", 2<<20)}, 0, "at most 1048576 bytes"},
-		"embeds files":     {files{"code/do.go": `package code; import _ "embed"`}, 0, "This file may import bytes"},
-		"new file":         {files{"code/do.go": solution + "\nvar _ = f", "code/f.go": "package code; func f() {}"}, 0, `undefined: f.*"code/f.go" are not graded.*helper functions`},
-		"edited tests":     {files{"code/do.go": wrong, "lab/do_test.go": "package lab", "code/do_test.go": "package code"}, 0, `check -run TestDo.*_test.go" are not graded`},
-		"changed go.mod":   {files{"code/do.go": solution, "go.mod": "module other"}, 1, `"go.mod" are not graded`},
-		"old workspace":    {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": 1}}`}, 1, "passed"},
+		"does not compile": {
+			files{"code/do.go": solution + "\nvar _ = x"}, 0, "code/do.go:3:9: undefined: x.*Fix this",
+		},
+		"no receiver": {
+			files{"code/do.go": solution + "\nfunc () helper() {}"}, 0, "does not compile.*no receiver",
+		},
+		"another package": {files{"code/do.go": "package other"}, 0, "Do not change the `package"},
+		"missing file":    {files{}, 0, "missing: open code/do.go.*labs pack"},
+		"huge file":       {files{"code/do.go": strings.Repeat(" ", 2<<20)}, 0, "at most 1048576 bytes"},
+		"embeds files":    {files{"code/do.go": `package code; import _ "embed"`}, 0, "This file may import bytes"},
+		"new file": {
+			files{"code/do.go": solution + "\nvar _ = f", "code/f.go": "package code; func f() {}"},
+			0, `undefined: f.*"code/f.go" are not graded.*helper functions`,
+		},
+		"edited tests": {
+			files{"code/do.go": wrong, "lab/do_test.go": "package lab", "code/do_test.go": "package code"},
+			0, `check -run TestDo.*_test.go" are not graded`,
+		},
+		"changed go.mod": {files{"code/do.go": solution, "go.mod": "module other"}, 1, `"go.mod" are not graded`},
+		"old workspace":  {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": 1}}`}, 1, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := graded(t, g, c.files, nil)
@@ -150,7 +165,9 @@ func TestATestThatDeadlocksDoesNotKillAMutant(t *testing.T) {
 		"caught_by": "lab.TestMutant", "rule": "seven", "story": "none"}`
 
 	g := smallLab(t)
-	g.Lab.Mutants = lab.Mutants{File: "mutant_test.go", Test: "TestMutant", Bugs: []string{"wrong", "deadlock"}, Points: 2}
+	g.Lab.Mutants = lab.Mutants{
+		File: "mutant_test.go", Test: "TestMutant", Bugs: []string{"wrong", "deadlock"}, Points: 2,
+	}
 	require.NoError(t, os.CopyFS(g.Root, files{
 		"lab/mutant_test.go":   ownTest,
 		"labs/bugs/small.json": fmt.Sprintf("["+bug+","+bug+"]", "wrong", "return 8", "deadlock", "select {}"),

@@ -25,7 +25,8 @@ func FuzzSubmittedFiles(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
-	g := Grader{Root: f.TempDir(), Lab: lab.Lab{Tasks: []lab.Task{{Functions: []lab.Function{{Package: "code", Func: "Do"}}}}}}
+	task := lab.Task{Functions: []lab.Function{{Package: "code", Func: "Do"}}}
+	g := Grader{Root: f.TempDir(), Lab: lab.Lab{Tasks: []lab.Task{task}}}
 	require.NoError(f, os.CopyFS(g.Root, files{"code/do.go": solution}.tree()))
 	f.Fuzz(func(t *testing.T, text string) {
 		defer func() { require.Nil(t, recover(), "no submission makes the grader panic") }()

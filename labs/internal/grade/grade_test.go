@@ -112,7 +112,8 @@ func TestNoAllowedPackageStartsOrEndsProcesses(t *testing.T) {
 	processes := regexp.MustCompile(`"os/exec"|os\.Exit\(|os\.StartProcess\(|syscall\.(Fork)?Exec\(`)
 	for folder, file := range allowedIn {
 		sources, _ := filepath.Glob(filepath.Join(root, folder, "*.go"))
-		for _, source := range slices.DeleteFunc(sources, func(s string) bool { return strings.HasSuffix(s, "_test.go") }) {
+		isTest := func(s string) bool { return strings.HasSuffix(s, "_test.go") }
+		for _, source := range slices.DeleteFunc(sources, isTest) {
 			code, err := os.ReadFile(source)
 			require.NoError(t, err)
 			assert.Empty(t, string(processes.Find(code)), "%s may import the package of %s", file, source)
@@ -143,7 +144,8 @@ func TestEachStudentGetsADifferentTrace(t *testing.T) {
 }
 
 func TestReadAnswersToleratesCommonVariations(t *testing.T) {
-	answers, err := readAnswers(fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}, "a")
+	submitted := fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}
+	answers, err := readAnswers(submitted, "a")
 	require.NoError(t, err)
 	require.Equal(t, []string{"yes", "30000000", ""}, answers)
 }

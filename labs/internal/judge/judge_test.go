@@ -55,28 +55,33 @@ func floods(w io.Writer) func(node.Event, node.Start) {
 }
 
 var misbehaviors = map[string]misbehavior{
-	"prints":         {"1/put", "the protocol", `"hello", which is not a JSON object`, writes("hello")},
-	"misspells":      {"1/put", "the protocol", `unknown field "revison"`, writes(`{"respond":{"id":1,"revison":2}}`)},
-	"two in a line":  {"1/put", "the protocol", "exactly one effect", writes(`{"done":true}{"done":true}`)},
-	"no request":     {"1/put", "the protocol", `{"id":99}, but this process received no request`, writes(`{"respond":{"id":99}}`)},
-	"no peer":        {"2/calm", "the protocol", "one of the peers", writes(`{"send":{"to":9,"body":1}}`)},
-	"leaves its dir": {"1/put", "the protocol", "a file name may contain only", writes(`{"disk":{"op":"remove","file":"../x"}}`)},
-	"a huge file":    {"1/put", "the protocol", "beyond the capacity of the disk", writes(`{"disk":{"op":"truncate","file":"x","offset":1000000000000}}`)},
-	"a huge term":    {"2/calm", "bounds", "above 100000", writes(`{"status":{"role":"follower","term":1000000000000}}`)},
-	"elects itself":  {"2/calm", "majority", "heard from 0", writes(`{"status":{"role":"leader","term":1}}`)},
-	"commits alone":  {"2/calm", "majority", "only these logs", writes(`{"status":{"role":"follower","term":1,"commit":1,"terms":[1]}}`)},
-	"no status":      {"2/calm", "the protocol", "no status", func(node.Event, node.Start) {}},
+	"prints":        {"1/put", "the protocol", `"hello", which is not a JSON object`, writes("hello")},
+	"misspells":     {"1/put", "the protocol", `unknown field "revison"`, writes(`{"respond":{"id":1,"revison":2}}`)},
+	"two in a line": {"1/put", "the protocol", "exactly one effect", writes(`{"done":true}{"done":true}`)},
+	"no request":    {"1/put", "the protocol", `{"id":99}, but this process received no request`, writes(`{"respond":{"id":99}}`)},
+	"no peer":       {"2/calm", "the protocol", "one of the peers", writes(`{"send":{"to":9,"body":1}}`)},
+	"leaves its dir": {
+		"1/put", "the protocol", "a file name may contain only", writes(`{"disk":{"op":"remove","file":"../x"}}`),
+	},
+	"a huge file":   {"1/put", "the protocol", "beyond the capacity of the disk", writes(`{"disk":{"op":"truncate","file":"x","offset":1000000000000}}`)},
+	"a huge term":   {"2/calm", "bounds", "above 100000", writes(`{"status":{"role":"follower","term":1000000000000}}`)},
+	"elects itself": {"2/calm", "majority", "heard from 0", writes(`{"status":{"role":"leader","term":1}}`)},
+	"commits alone": {"2/calm", "majority", "only these logs", writes(`{"status":{"role":"follower","term":1,"commit":1,"terms":[1]}}`)},
+	"no status":     {"2/calm", "the protocol", "no status", func(node.Event, node.Start) {}},
 	"unknown error": {"1/put", "the protocol", "Have you implemented it yet?", func(e node.Event, _ node.Start) {
 		if e.Request != nil {
 			say("respond", node.Response{ID: e.Request.ID, Error: "todo"})
 		}
 	}},
-	"is silent":      {"1/put", "liveness", "received no response", func(node.Event, node.Start) {}},
-	"huge output":    {"1/put", "the protocol", "more than 2 MiB", floods(os.Stdout)},
-	"huge log":       {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
-	"exits":          {"1/put", "the protocol", "exit status 3", func(node.Event, node.Start) { os.Exit(3) }},
-	"half a line":    {"1/put", "the protocol", `"{\"do", but did not finish`, func(node.Event, node.Start) { fmt.Print(`{"do`); os.Exit(0) }},
-	"responds twice": {"1/put", "the protocol", "already responded to that request", func(e node.Event, _ node.Start) { serve(e); serve(e) }},
+	"is silent":   {"1/put", "liveness", "received no response", func(node.Event, node.Start) {}},
+	"huge output": {"1/put", "the protocol", "more than 2 MiB", floods(os.Stdout)},
+	"huge log":    {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
+	"exits":       {"1/put", "the protocol", "exit status 3", func(node.Event, node.Start) { os.Exit(3) }},
+	"half a line": {"1/put", "the protocol", `"{\"do", but did not finish`, func(node.Event, node.Start) { fmt.Print(`{"do`); os.Exit(0) }},
+	"responds twice": {"1/put", "the protocol", "already responded to that request", func(e node.Event, _ node.Start) {
+		serve(e)
+		serve(e)
+	}},
 	"a real file": {"1/put", "the protocol", `the real file "state"`, func(e node.Event, _ node.Start) {
 		serve(e)
 		os.WriteFile("state", nil, 0o600)
@@ -122,14 +127,16 @@ var others = map[string]func(node.Event, node.Start){
 		say("disk", node.FileOp{Op: "remove", File: fmt.Sprint(os.Getpid())})
 	},
 	"forks": func(e node.Event, _ node.Start) {
-		if serve(e); e.Start != nil {
+		serve(e)
+		if e.Start != nil {
 			child := exec.Command(os.Args[0], "node", "sleeps")
 			child.Stdout = os.Stdout
 			child.Start()
 		}
 	},
 	"forgets deletions": func(e node.Event, _ node.Start) {
-		if fmt.Fprintln(os.Stderr, "my own words"); e.Request != nil && e.Request.Op == "delete" {
+		fmt.Fprintln(os.Stderr, "my own words")
+		if e.Request != nil && e.Request.Op == "delete" {
 			e.Request.Key, e.Request.End = "z", ""
 		}
 		serve(e)
@@ -162,12 +169,14 @@ func TestMain(m *testing.M) {
 func try(t *testing.T, check, name string) track.Verdict {
 	self, err := os.Executable()
 	require.NoError(t, err)
-	v, err := Judge{}.Try(t.Context(), track.Trial{Stage: int(check[0] - '0'), Check: check[2:], Seed: 1, Runs: 1, Workers: 1, Shrink: others[name] != nil,
+	v, err := Judge{}.Try(t.Context(), track.Trial{
+		Stage: int(check[0] - '0'), Check: check[2:], Seed: 1, Runs: 1, Workers: 1, Shrink: others[name] != nil,
 		Launch: func(dir string) (*exec.Cmd, error) {
 			cmd := exec.Command(self, "node", name)
 			cmd.Dir = dir
 			return cmd, nil
-		}})
+		},
+	})
 	require.NoError(t, err)
 	return v
 }
@@ -192,10 +201,11 @@ func TestANodeThatHangsIsKilled(t *testing.T) {
 
 func TestAnInterruptStopsANodeThatSyncsForever(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	_, err := Judge{}.Try(ctx, track.Trial{Stage: 4, Check: "restart", Seed: 1, Launch: func(string) (*exec.Cmd, error) {
+	launch := func(string) (*exec.Cmd, error) {
 		interrupt()
 		return exec.Command(os.Args[0], "node", "syncs"), nil
-	}})
+	}
+	_, err := Judge{}.Try(ctx, track.Trial{Stage: 4, Check: "restart", Seed: 1, Launch: launch})
 	require.ErrorIs(t, err, context.Canceled)
 }
 
@@ -217,6 +227,6 @@ func TestAFailureIsShrunkAndReportedWithTheLog(t *testing.T) {
 	require.Equal(t, uint64(1), f.Seed)
 
 	recording, err := record.Read(strings.NewReader(string(f.Recording)))
-	require.NoError(t, err, "the playground opens it")
+	require.NoError(t, err, "the playground must be able to open the recording")
 	require.Equal(t, "the data model", recording.Texts[recording.Steps[recording.Start].Broken].EN)
 }

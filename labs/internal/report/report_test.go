@@ -43,11 +43,11 @@ func TestGradescope(t *testing.T) {
 	require.Equal(t, []string{"visible", "hidden", "a note"}, []string{got.Visibility, got.Stdout, got.Output})
 	require.NotNil(t, got.Leaderboard)
 	require.Equal(t, map[string]any{
-		"score": 10.0, "max_score": 10.0, "status": "passed", "name": "TestTimer", "number": "2A.1", "output": "passed\n",
-		"output_format": "text", "tags": []any{"public"}, "visibility": "visible",
+		"score": 10.0, "max_score": 10.0, "status": "passed", "name": "TestTimer", "number": "2A.1",
+		"output": "passed\n", "output_format": "text", "tags": []any{"public"}, "visibility": "visible",
 	}, got.Tests[0])
 	require.Equal(t, "failed", got.Tests[1]["status"])
-	require.Equal(t, "after_due_date", got.Tests[2]["visibility"], "a hidden seed is not shown before")
+	require.Equal(t, "after_due_date", got.Tests[2]["visibility"], "a hidden seed is not shown before the due date")
 }
 
 func TestCSV(t *testing.T) {
@@ -62,7 +62,8 @@ func TestText(t *testing.T) {
 		"10 / 10  passed  2A.1    TestTimer\n"+
 		" 0 / 20  failed  2A.2    TestVote\n"+
 		" 5 / 5   passed  2A.h    seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
-	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "The formats are text, csv, gradescope")
+	err := Write(&bytes.Buffer{}, "pdf", example, lang.English)
+	require.ErrorContains(t, err, "The formats are text, csv, gradescope")
 
 	var chinese bytes.Buffer
 	require.NoError(t, Write(&chinese, "text", example, lang.Traditional))

@@ -58,7 +58,8 @@ func TestOnlyAPassIsAPass(t *testing.T) {
 	defer binary.Close()
 	for test, want := range map[string]Status{
 		"TestGood": Passed, "TestSub/a": Passed, "TestLong": Passed,
-		"TestWrong": Failed, "TestPanic": Failed, "TestExit0": Failed, "TestFatal": Failed, "TestSub": Failed, "TestSub/b": Failed,
+		"TestWrong": Failed, "TestPanic": Failed, "TestExit0": Failed, "TestFatal": Failed,
+		"TestSub": Failed, "TestSub/b": Failed,
 		"TestTodo": Todo, "TestLoop": TimedOut, "TestChatter": TooMuchOutput,
 		"TestGoexit": Failed, "TestSkipped": Vanished, "TestNotThere": Vanished, "TestFakeAndFail": Failed,
 	} {

@@ -25,6 +25,6 @@ func TestStudentsShareSeedsButGradingUsesOthers(t *testing.T) {
 	first := Trace(1).Uint64()
 	*firstSeed = 100
 	require.Equal(t, []uint64{100, 101}, played())
-	require.NotEqual(t, first, Trace(1).Uint64(), "another seed, another trace")
+	require.NotEqual(t, first, Trace(1).Uint64(), "a different seed gives a different trace")
 	require.Equal(t, "seed 101 (go test -lab.seed=101)", Replay(101))
 }

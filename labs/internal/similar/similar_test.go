@@ -21,11 +21,12 @@ func TestWhatCountsAsShared(t *testing.T) {
 	files := func(src string) Files { return Files{"x.go": []byte(src)} }
 	baseline := NewBaseline(files(given), files(given+obvious+original), files(obvious))
 	reference := baseline.Read(files(given + obvious + original))
+	disguised := strings.NewReplacer("s.p", "me.p", "1", "2", "; ", " // mine\n").Replace(original)
 	for _, c := range []struct {
 		name, src string
 		want      Share
 	}{
-		{"other names, numbers, comments and layout", strings.NewReplacer("s.p", "me.p", "1", "2", "; ", " // mine\n").Replace(original), Share{100, []string{"x.go:1-7"}}},
+		{"other names, numbers, comments and layout", disguised, Share{100, []string{"x.go:1-7"}}},
 		{"a function in a variable", "var count = func() " + votes, Share{99, []string{"x.go:1-5"}}},
 		{"padding", original + strings.Repeat("\nvar _ = a.b + c.d", 100), Share{100, []string{"x.go:1-5"}}},
 		{"false line numbers", "//line y.go:70\n" + original, Share{100, []string{"x.go:2-6"}}},

@@ -52,7 +52,8 @@ func TestOnlyAChangeCausesANewBuild(t *testing.T) {
 		Build:   []string{"sh", "{sources}"},
 	}}
 	dir := t.TempDir()
-	require.NoError(t, write(dir, similar.Files{NodeFile: []byte("shell"), "main.sh": []byte("echo >>builds; . ./a.h")}))
+	files := similar.Files{NodeFile: []byte("shell"), "main.sh": []byte("echo >>builds; . ./a.h")}
+	require.NoError(t, write(dir, files))
 
 	for _, step := range []struct {
 		header string

@@ -16,7 +16,11 @@ import (
 type scriptedJudge map[string]*Failure
 
 func (scriptedJudge) Checks(int) []Check {
-	return []Check{{Name: "first", Points: 20}, {Name: "central", Points: 30, Central: true}, {Name: "last", Points: 50}}
+	return []Check{
+		{Name: "first", Points: 20},
+		{Name: "central", Points: 30, Central: true},
+		{Name: "last", Points: 50},
+	}
 }
 
 func (j scriptedJudge) Try(ctx context.Context, t Trial) (Verdict, error) {
