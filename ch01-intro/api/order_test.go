@@ -14,7 +14,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// Example: range_end has number 64, the member of the oneof number 7, so the member comes first.
+// In the .proto file's numbering, range_end is field 64 and the oneof's value is field 7, so the value
+// must be written first.
 func TestCompareIsWrittenInFieldNumberOrder(t *testing.T) {
 	c := &etcdserverpb.Compare{
 		Result:      etcdserverpb.Compare_GREATER,
@@ -59,8 +60,8 @@ func TestEmptyRequestIsPresent(t *testing.T) {
 	require.NotNil(t, back.AuthEnable)
 }
 
-// Every message, with every field set and each member of its oneofs in turn, is written in
-// field-number order on every level, and comes back the same.
+// The test fills in every field of every message, trying each member of a oneof in turn. The fields must
+// be written in field-number order at every level of nesting, and must survive a round trip.
 func TestEveryMessageIsWrittenInFieldNumberOrder(t *testing.T) {
 	checked := 0
 	protoregistry.GlobalTypes.RangeMessages(func(typ protoreflect.MessageType) bool {
@@ -86,7 +87,8 @@ func TestEveryMessageIsWrittenInFieldNumberOrder(t *testing.T) {
 	require.Greater(t, checked, 100, "the messages of the API are not registered")
 }
 
-// fill sets every field of m, in each oneof the member number choice, to the given depth.
+// fill sets every field of m, including those of nested messages down to the given depth. In each oneof,
+// it sets the member whose index is choice.
 func fill(m protoreflect.Message, choice, depth int) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {

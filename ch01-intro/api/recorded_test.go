@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// vtMessage has the generated methods of every message.
+// vtMessage lists the generated methods that every message has.
 type vtMessage interface {
 	proto.Message
 	MarshalVT() ([]byte, error)
@@ -30,7 +30,7 @@ type vtMessage interface {
 	SizeVT() int
 }
 
-// line is one line of the recording: where it was seen, what it is, its bytes.
+// line is one line of the recording. It holds a message's bytes, its name and where it was seen.
 type line struct {
 	number            int
 	sort, place, name string
@@ -74,8 +74,8 @@ func newMessage(t *testing.T, name string) vtMessage {
 	return typ.New().Interface().(vtMessage)
 }
 
-// requireSameBytes decodes what etcd wrote and encodes it again: nothing may be lost, added or
-// moved. Unknown fields are an error too: the .proto file lacks them.
+// requireSameBytes decodes what etcd wrote and checks that encoding it again gives the same bytes. It
+// also fails on unknown fields, because they mean that our .proto file is incomplete.
 func requireSameBytes(t *testing.T, l line, m vtMessage) {
 	t.Helper()
 	require.NoError(t, m.UnmarshalVT(l.data), l)
@@ -136,8 +136,8 @@ func TestStoredKeyValuesReadTheSameRawAndDecoded(t *testing.T) {
 	}
 }
 
-// The log has two kinds of messages without a mark. Every entry must be recognized, and both kinds
-// must keep their bytes.
+// The log holds two kinds of request, and nothing marks which is which. Every entry must be recognized
+// as the right kind, and must encode to the same bytes again.
 func TestEtcdLogEntriesAreRecognizedAndRoundTrip(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, l := range recorded(t, "entry") {

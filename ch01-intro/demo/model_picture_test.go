@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// boardsOf plays a scene, and returns its frames by name.
+// boardsOf plays a scene and returns the board of each frame, keyed by the frame's name.
 func boardsOf(t *testing.T, play func(lang.Story) error) map[string]board.Board {
 	var picture lang.Picture
 	require.NoError(t, play(lang.Story{Out: io.Discard, Picture: &picture}))

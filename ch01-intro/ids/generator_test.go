@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The example of the layout: 2 bytes of the member, 5 of the time, 1 to count.
+// An ID consists of 2 bytes for the member, 5 bytes for the time and 1 byte for a counter.
 func TestLayout(t *testing.T) {
 	g := NewGenerator(0x1234, time.UnixMilli(0xabcdef0123))
 	require.Equal(t, uint64(0x1234_abcdef0123_01), g.Next())
@@ -37,7 +37,7 @@ func TestMemberNeverChanges(t *testing.T) {
 	}
 }
 
-// Invariant 2.
+// Invariant 2: different members never generate the same ID.
 func TestMembersStartedTogetherGiveDifferentIDs(t *testing.T) {
 	now := time.UnixMilli(1_700_000_000_000)
 	seen := make(map[uint64]uint16)
@@ -53,8 +53,8 @@ func TestMembersStartedTogetherGiveDifferentIDs(t *testing.T) {
 	}
 }
 
-// Invariant 3: a member that starts again a millisecond later repeats no ID, even if it had used
-// all IDs of that time.
+// Invariant 3: a member that restarts a millisecond later does not repeat an ID, even if it had used up
+// all the IDs of the previous millisecond.
 func TestRestartsNeverRepeat(t *testing.T) {
 	start := time.UnixMilli(1_700_000_000_000)
 	seen := make(map[uint64]int)

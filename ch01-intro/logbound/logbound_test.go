@@ -13,7 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A long value is cut, whatever its type and place, and the line has its full length.
+// A long value is truncated regardless of its type and position, and the log line states its full
+// length.
 func TestALongValueIsTruncated(t *testing.T) {
 	long := strings.Repeat("名", 1<<19)
 	for name, log := range map[string]func(lg *slog.Logger){
@@ -36,7 +37,8 @@ func TestALongValueIsTruncated(t *testing.T) {
 	require.Contains(t, out.String(), `"msg":"x","n":7,"urls":["http://a:1"]}`, "a short value is not changed")
 }
 
-// A queue that is full for a minute, with space for one message each second.
+// The test simulates a queue that is full for a minute, with 1,000 failures each second. The incident
+// must be reported only when it begins and when it ends.
 func TestAnIncidentIsLoggedTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Incident

@@ -6,8 +6,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Every change of the key space has a revision. A key has the revisions of its creation and its
-// last change, and counts its puts.
+// Every change to the key space gets a new revision. A key records the revision that created it, the
+// revision that last changed it, and how many times it has been put.
 func Example_revisions() {
 	s := begin()
 	s.put("a", "1")
@@ -26,14 +26,14 @@ func Example_revisions() {
 	// 5.0  put    a = 2      create 2, mod 5, version 3
 }
 
-// A delete ends the generation of a key. The next put begins another one: version 1 again,
-// and a create revision of its own.
+// A delete ends a key's generation. The next put starts a new generation, which begins at version 1 and
+// has its own create revision.
 func Example_generations() {
 	s := begin()
 	s.put("a", "1")
 	s.put("a", "2")
 	s.del("a", "")
-	s.del("a", "") // nothing there: no revision
+	s.del("a", "") // the key does not exist, so the revision stays the same
 	s.put("a", "3")
 	fmt.Print(s.Timeline())
 	// Output:
@@ -48,7 +48,8 @@ func Example_generations() {
 	// 5.0  put    a = 3      create 5, mod 5, version 1
 }
 
-// A request has one revision, however many keys it changes. The sub revision is their order.
+// A request gets one revision, however many keys it changes. Sub revisions give the order of the
+// changes.
 func Example_subRevisions() {
 	s := begin()
 	s.do("txn", &pb.TxnRequest{Success: ops(opPut("b", "1"), opPut("a", "1"), opPut("c", "1"))})
@@ -97,7 +98,8 @@ func ExampleStore_Put() {
 	// 5.0  put    a = 3      create 2, mod 5, version 4, lease 7
 }
 
-// key and range_end name keys: one, those of [key, range_end), or all from the key on.
+// The fields key and range_end select a single key, the keys in [key, range_end), or all keys from key
+// onward.
 func ExampleStore_Range_interval() {
 	s := begin()
 	for _, key := range []string{"a", "b", "b1", "c"} {
@@ -147,7 +149,8 @@ func ExampleStore_Range_revision() {
 	// at 4  get everything at 5                refused: etcdserver: mvcc: required revision is a future revision
 }
 
-// The limit is applied after the filters and the order; the count is that of the interval.
+// The limit is applied after filtering and sorting. The count is always the number of keys in the whole
+// interval.
 func ExampleStore_Range_options() {
 	s := begin()
 	s.put("a", "3") // 2
@@ -218,8 +221,8 @@ func ExampleStore_DeleteRange() {
 	// at 5  delete ..c                         refused: etcdserver: key is not provided
 }
 
-// After a compaction, reads and watches before its revision are refused. From its revision on
-// nothing changes.
+// After a compaction, reads and watches at earlier revisions are refused. The compact revision and all
+// later ones can still be read.
 func ExampleStore_Compact() {
 	s := begin()
 	s.put("a", "1")

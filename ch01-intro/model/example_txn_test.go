@@ -7,7 +7,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Compare and swap: the classic use of a transaction.
+// This example shows compare-and-swap, which is the classic use of a transaction.
 func ExampleStore_Txn() {
 	s := begin()
 	s.put("a", "1")
@@ -26,9 +26,8 @@ func ExampleStore_Txn() {
 	// at 3  a: 1 to 3                          else {[a=2] of 1}
 }
 
-// The compares see the state before the transaction, also those of a transaction inside it; the
-// reads see what the transaction has written so far. A read with a revision sees that revision,
-// without the changes of this transaction.
+// Compares see the state from before the transaction, even if they are in a nested transaction. Reads
+// see what the transaction has written so far, unless they ask for a specific revision.
 func ExampleStore_Txn_whatIsSeen() {
 	s := begin()
 	s.put("a", "old")
@@ -41,7 +40,7 @@ func ExampleStore_Txn_whatIsSeen() {
 		opGet(atTwo),
 		opPut("b", "1"),
 		opTxn(&pb.TxnRequest{
-			Compare: exists("b"), // not before
+			Compare: exists("b"), // b did not exist before the transaction
 			Success: ops(opPut("c", "b was there")),
 			Failure: ops(opPut("c", "b was not there")),
 		}),
@@ -53,8 +52,8 @@ func ExampleStore_Txn_whatIsSeen() {
 	// at 3  get everything                     [a=new b=1 c=b was not there] of 3
 }
 
-// There are five targets of a compare, and four results. Where there is no key, revisions, version
-// and lease are 0, and no comparison of values holds.
+// A compare has one of five targets and one of four operators. If the key does not exist, its revisions,
+// version and lease count as 0, and every comparison of its value is false.
 func ExampleStore_Txn_compares() {
 	s := begin()
 	s.grant(7, 60)
@@ -94,7 +93,7 @@ func ExampleStore_Txn_compares() {
 	// at 4  in no known way                    then {}
 }
 
-// A transaction happens as a whole or not at all. Only what would run is checked against
+// A transaction takes effect completely or not at all. Only the branch that would run is checked against
 // the store.
 func ExampleStore_Txn_allOrNothing() {
 	s := begin()

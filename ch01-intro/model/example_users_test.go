@@ -14,8 +14,8 @@ func (s story) as(user, what string, request any) {
 	s.do(who+": "+what, model.Call{User: user, Request: request})
 }
 
-// withAuthentication returns a story with authentication. User al has the role config, which may
-// read [a, c) and write a; bo has no role.
+// withAuthentication returns a story in which authentication is enabled. User al has the role config,
+// which may read [a, c) and write a. User bo has no role.
 func withAuthentication() story {
 	s := story{model.New()}
 	for _, r := range []any{
@@ -72,7 +72,7 @@ func ExampleAuthStore_AuthEnable() {
 	// at 1  guest: get a                       [] of 0
 }
 
-// A user may do what their roles permit together.
+// A user has the combined permissions of all their roles.
 func ExampleStore_Authorize() {
 	s := withAuthentication()
 	s.as("al", "get a", one("a"))
@@ -115,8 +115,8 @@ func ExampleStore_Authorize_transactions() {
 	// at 3  al: txn in a txn: get x            refused: etcdserver: permission denied
 }
 
-// The end of a lease deletes its keys. So revoking it needs the write permission for all of them,
-// and so does adding a key, because the user could then let the lease expire.
+// A lease's keys are deleted when it ends, so revoking a lease requires write permission for all of
+// them. Attaching a key requires the same, because the user could then let the lease expire.
 func ExampleStore_Authorize_leases() {
 	s := withAuthentication()
 	s.as("root", "grant lease 7", &pb.LeaseGrantRequest{ID: 7, TTL: 60})
@@ -136,7 +136,8 @@ func ExampleStore_Authorize_leases() {
 	// at 6  root: revoke lease 7               ok
 }
 
-// A deleted role is removed from all its users. They do not get a new role with the same name.
+// A deleted role is removed from all its users. If a role with the same name is added later, they do not
+// get it.
 func ExampleAuthStore_RoleDelete() {
 	s := withAuthentication()
 	s.as("al", "get a", one("a"))

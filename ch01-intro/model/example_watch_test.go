@@ -42,7 +42,8 @@ func ExampleStore_Watch() {
 	// at 6  watch a from -1                    refused: etcdserver: mvcc: required revision has been compacted
 }
 
-// Filters leave out a kind of event; prev_kv adds what was there one revision before.
+// A filter omits one kind of event. With prev_kv, each event includes the key as it was one revision
+// earlier.
 func ExampleStore_Events() {
 	s := begin()
 	see := func(what string, r *pb.WatchCreateRequest) {
@@ -66,8 +67,8 @@ func ExampleStore_Events() {
 	//        no deletes: [2 put a = 1, 3 put a = 2, 4 put b = 1, 5 put a = 3]
 }
 
-// A key belongs to the lease that its newest version names. When the lease ends, the keys
-// that still belong to it are deleted, in one revision.
+// A key is attached to the lease that was given in its latest put. When a lease ends, all keys that are
+// still attached to it are deleted in a single revision.
 func Example_leases() {
 	s := begin()
 	s.grant(7, 60)
@@ -79,8 +80,8 @@ func Example_leases() {
 	attach("a", 7)
 	attach("c", 7)
 	attach("d", 7)
-	attach("c", 8)  // moves
-	s.put("d", "1") // leaves
+	attach("c", 8)  // c moves to lease 8
+	s.put("d", "1") // d is detached from its lease
 	s.do("keys of 7", &pb.LeaseTimeToLiveRequest{ID: 7, Keys: true})
 	s.do("keys of 8", &pb.LeaseTimeToLiveRequest{ID: 8, Keys: true})
 	s.do("revoke 7", &pb.LeaseRevokeRequest{ID: 7})

@@ -17,10 +17,10 @@ func put(t *testing.T, s *model.Store, key, value string) {
 	require.NoError(t, err)
 }
 
-// TestACloneIsIndependent: neither of two stores sees what happens to the other.
+// After Clone, a change to either store must not be visible in the other.
 func TestACloneIsIndependent(t *testing.T) {
 	s := model.New()
-	for range 5 { // so that append has capacity left and does not copy
+	for range 5 { // leave spare capacity, so that a later append does not copy
 		put(t, s, "a", "1")
 	}
 	before := s.Timeline()
@@ -37,8 +37,8 @@ func TestACloneIsIndependent(t *testing.T) {
 	require.Empty(t, s.Users())
 }
 
-// TestHashDiffersForDifferentStores: two stores are different if any request could get different
-// answers, now or later.
+// Two stores must have different hashes if any request, now or later, could get different responses from
+// them.
 func TestHashDiffersForDifferentStores(t *testing.T) {
 	seen := map[uint64]string{}
 	for name, requests := range map[string][]any{
@@ -75,7 +75,7 @@ func TestHashDiffersForDifferentStores(t *testing.T) {
 	}
 }
 
-// TestResponsesAndRequestsShareNoMemoryWithTheHistory: the caller may change both.
+// The caller may modify a request or a response afterward without changing the store's history.
 func TestResponsesAndRequestsShareNoMemoryWithTheHistory(t *testing.T) {
 	s := model.New()
 	request := &pb.PutRequest{Key: []byte("a"), Value: []byte("1")}
@@ -99,7 +99,8 @@ func TestResponsesAndRequestsShareNoMemoryWithTheHistory(t *testing.T) {
 	require.Contains(t, s.Timeline(), before)
 }
 
-// TestARefusedRequestChangesNothing: later requests get the same answers.
+// A refused request must leave the store's hash unchanged, so that later requests get the same
+// responses.
 func TestARefusedRequestChangesNothing(t *testing.T) {
 	s := model.New()
 	put(t, s, "a", "1")
@@ -127,8 +128,8 @@ func TestDoPanicsOnAnythingButARequest(t *testing.T) {
 	})
 }
 
-// TestVersionIsOneAgainAfterADelete is the rule of generations, for a delete of its own, one
-// in a transaction, and the end of a lease.
+// A put after a delete starts a new generation. The test deletes the key in three ways: directly, in a
+// transaction, and by revoking its lease.
 func TestVersionIsOneAgainAfterADelete(t *testing.T) {
 	for _, end := range []any{
 		&pb.DeleteRangeRequest{Key: []byte("a")},
@@ -152,8 +153,8 @@ func TestVersionIsOneAgainAfterADelete(t *testing.T) {
 	}
 }
 
-// TestComparesSeeTheStateBeforeTheTransaction is rule 1 of Txn, where it is easily forgotten: in a
-// transaction inside, after a write outside.
+// This test checks rule 1 of Txn in the case that is easiest to get wrong, where a nested transaction
+// compares a key that the outer transaction has just written.
 func TestComparesSeeTheStateBeforeTheTransaction(t *testing.T) {
 	s := model.New()
 	got, err := s.Txn(&pb.TxnRequest{Success: ops(

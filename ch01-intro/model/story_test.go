@@ -9,7 +9,8 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// story prints the requests to a store, one a line: the revision after it, the request, the answer.
+// story wraps a store and prints one line for each request. The line shows the revision after the
+// request, the request itself and the response.
 type story struct{ *model.Store }
 
 func begin() story { return story{model.New()} }
@@ -141,7 +142,7 @@ func inner(op *pb.ResponseOp) any {
 	return op.GetResponseTxn()
 }
 
-// Operations of transactions.
+// The following functions build the operations of a transaction.
 
 func opPut(key, value string) *pb.RequestOp {
 	return opPutWith(&pb.PutRequest{Key: []byte(key), Value: []byte(value)})

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The costs of a simulated tick.
+// The benchmarks in this file measure what a simulated tick costs.
 
 func benchServer(b *testing.B, id uint64, disk Stored) *Server {
 	s, err := New(Config{ID: id, Servers: []uint64{1, 2, 3}, ElectionTicks: 10, HeartbeatTicks: 1, Rand: rand.New(rand.NewPCG(1, id))}, disk)
@@ -15,7 +15,7 @@ func benchServer(b *testing.B, id uint64, disk Stored) *Server {
 	return s
 }
 
-// deliverAll delivers and saves at once until nothing is under way.
+// deliverAll completes every save and delivers every message without delay, until the servers are idle.
 func deliverAll(servers []*Server) {
 	for busy := true; busy; {
 		busy = false
@@ -65,7 +65,7 @@ func BenchmarkTickFollower(b *testing.B) {
 	}
 }
 
-// One tick of three servers with all that it leads to: two heartbeats and their answers.
+// One operation is a tick on three servers, including the two heartbeats and replies that it causes.
 func BenchmarkTickCluster(b *testing.B) {
 	servers, _ := benchCluster(b)
 	b.ReportAllocs()
@@ -78,7 +78,8 @@ func BenchmarkTickCluster(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "ticks/s")
 }
 
-// A command from Propose until three servers have applied it, without the heartbeat.
+// One operation is a command, from Propose until it has been replicated and applied. There are no
+// heartbeats.
 func BenchmarkPropose(b *testing.B) {
 	servers, leader := benchCluster(b)
 	command := make([]byte, 64)

@@ -21,12 +21,12 @@ type cluster struct {
 	rules   map[Rule]bool
 
 	wire      []Message
-	delivered int                 // messages delivered
-	hold      func(Message) bool  // messages that are to wait in held
-	held      []Message           //
-	cut       map[[2]uint64]bool  // links that lose what they carry
+	delivered int                 // number of messages delivered so far
+	hold      func(Message) bool  // selects the messages to hold back
+	held      []Message           // messages that are waiting for Release
+	cut       map[[2]uint64]bool  // links that lose all messages
 	slow      map[uint64]bool     // disks that write only on Flush
-	writing   map[uint64][]Output // what slow disks have before them
+	writing   map[uint64][]Output // outputs that slow disks have yet to write
 }
 
 // newCluster starts n servers without a leader.
@@ -65,22 +65,23 @@ func (c *cluster) Start(id uint64) {
 	c.servers[id] = s
 }
 
-// Crash stops server id. What it has not on disk is lost; messages that it has sent are still under
-// way.
+// Crash stops server id. Anything that it has not written to disk is lost, but the messages that it has
+// already sent are still delivered.
 func (c *cluster) Crash(id uint64) {
 	delete(c.servers, id)
 	delete(c.writing, id)
 	delete(c.slow, id)
 }
 
-// Restart is a crash and a start.
+// Restart crashes server id and starts it again.
 func (c *cluster) Restart(id uint64) {
 	c.t.Helper()
 	c.Crash(id)
 	c.Start(id)
 }
 
-// take does what server id wants done. What waits for a slow disk is done at the next Flush.
+// take handles the output of server id. If its disk is slow, whatever depends on the disk waits for the
+// next Flush.
 func (c *cluster) take(id uint64) {
 	for out, ok := c.servers[id].Take(); ok; out, ok = c.servers[id].Take() {
 		for _, r := range out.Rules {
@@ -127,7 +128,7 @@ func (c *cluster) save(id uint64, save Save) {
 	d.Snapshot, d.Entries = l.snapshot, l.entries
 }
 
-// apply executes committed entries: the state is the list of their commands.
+// apply executes committed entries. The state machine is simply the list of their commands.
 func (c *cluster) apply(id uint64, out Output) {
 	c.t.Helper()
 	d := c.disks[id]
@@ -188,7 +189,7 @@ func (c *cluster) Release() {
 	c.Deliver()
 }
 
-// Tick lets n ticks pass everywhere.
+// Tick advances every running server by n ticks, and delivers all messages after each tick.
 func (c *cluster) Tick(n int) {
 	c.t.Helper()
 	for range n {
@@ -201,7 +202,7 @@ func (c *cluster) Tick(n int) {
 	}
 }
 
-// TickOnly lets n ticks pass at server id.
+// TickOnly is like Tick, but advances only server id.
 func (c *cluster) TickOnly(id uint64, n int) {
 	c.t.Helper()
 	for range n {
@@ -210,7 +211,7 @@ func (c *cluster) TickOnly(id uint64, n int) {
 	}
 }
 
-// Isolate cuts server id off, both ways.
+// Isolate cuts all links to and from the given servers.
 func (c *cluster) Isolate(ids ...uint64) {
 	for _, id := range ids {
 		for _, other := range c.ids {
@@ -219,10 +220,11 @@ func (c *cluster) Isolate(ids ...uint64) {
 	}
 }
 
-// Heal ends all cuts.
+// Heal restores all links.
 func (c *cluster) Heal() { c.cut = map[[2]uint64]bool{} }
 
-// Campaign makes server id's election timeout pass now, long after any server heard a leader.
+// Campaign makes the election timer of server id expire now. It also makes every server behave as if it
+// had not heard from a leader for a long time.
 func (c *cluster) Campaign(id uint64) {
 	c.t.Helper()
 	for _, other := range c.ids {
@@ -244,7 +246,7 @@ func (c *cluster) Elect(id uint64) *Server {
 	return c.servers[id]
 }
 
-// Propose gives commands to server id.
+// Propose proposes the commands on server id and delivers the resulting messages.
 func (c *cluster) Propose(id uint64, commands ...string) {
 	c.t.Helper()
 	for _, command := range commands {
@@ -253,7 +255,7 @@ func (c *cluster) Propose(id uint64, commands ...string) {
 	c.Deliver()
 }
 
-// Fill proposes n commands, the number first to last.
+// Fill proposes the numbers from first to last as commands, one at a time.
 func (c *cluster) Fill(id uint64, first, last int) {
 	c.t.Helper()
 	for i := first; i <= last; i++ {
@@ -279,7 +281,7 @@ func (c *cluster) OneLeader() uint64 {
 	return leaders[0]
 }
 
-// Terms returns the terms of server id's log, from its first entry on.
+// Terms returns the term of each entry in the log of server id.
 func (c *cluster) Terms(id uint64) (terms []uint64) {
 	for _, e := range c.servers[id].log.entries {
 		terms = append(terms, e.Term)
@@ -287,7 +289,7 @@ func (c *cluster) Terms(id uint64) (terms []uint64) {
 	return terms
 }
 
-// Logs restarts server id with a log of these terms.
+// Logs restarts server id with a log that has one entry for each of the given terms.
 func (c *cluster) Logs(id uint64, terms ...uint64) {
 	d := Stored{}
 	for i, term := range terms {

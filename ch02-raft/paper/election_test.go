@@ -38,8 +38,8 @@ func TestHalfOfFourIsNotAMajority(t *testing.T) {
 	c.OneLeader()
 }
 
-// A vote is a matter of both logs' last entries (§5.4.1). Each row: the voter's log, the
-// candidate's last entry.
+// A vote depends on the last entries of both logs (§5.4.1). Each row gives the terms in the voter's log,
+// and the index and term of the candidate's last entry.
 func TestVotesGoToLogsThatAreUpToDate(t *testing.T) {
 	for _, row := range []struct {
 		why         string
@@ -76,7 +76,7 @@ func TestOneVotePerTerm(t *testing.T) {
 	require.Equal(t, yes, ask(3, 6), "a new term, a new vote (RequestVote receiver 2, §5.2: votedFor is of currentTerm)")
 }
 
-// The promise must outlive the server that gave it.
+// A vote is a promise, so the server must still remember it after a crash.
 func TestAVoteSurvivesACrash(t *testing.T) {
 	c := newCluster(t, 3)
 	require.Equal(t, &RequestVoteReply{VoteGranted: true}, c.Ask(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}}))
@@ -86,6 +86,8 @@ func TestAVoteSurvivesACrash(t *testing.T) {
 		"a second vote in term 5: votedFor is on disk before the reply leaves (Figure 2, persistent state)")
 }
 
+// The server first learns of term 5 from another message, and only then votes. The vote must be saved
+// even though the term does not change along with it.
 func TestAVoteCanBeSavedInAnOldTerm(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Ask(Message{From: 2, To: 1, Term: 5, Body: &AppendEntriesReply{}})
@@ -160,8 +162,8 @@ func TestAVoteOfAnOldTermDoesNotCount(t *testing.T) {
 	require.Equal(t, Candidate, s.role, "a vote of term 1 counts in term 2 (a reply of an old term is dropped, §5.1)")
 }
 
-// When the election timer restarts, and when not: learners of Raft often get this wrong. Each row
-// is one message to a follower of term 5 that follows server 2 and has the log t1 t5.
+// People who are learning Raft often reset the election timer at the wrong times. Each row sends one
+// message to a follower in term 5 whose log has entries of terms 1 and 5. The leader is server 2.
 func TestWhatResetsTheElectionTimer(t *testing.T) {
 	for _, row := range []struct {
 		why   string
@@ -216,7 +218,8 @@ func TestACandidateFollowsTheLeaderOfItsTerm(t *testing.T) {
 	require.EqualValues(t, 2, c.servers[1].leader)
 }
 
-// A leader that was cut off learns from any message, reply or not, that there is a new term.
+// A leader that was cut off learns about a new term from any message, whether it is a request or a
+// reply.
 func TestAHigherTermMakesEveryRoleAFollower(t *testing.T) {
 	for _, body := range []Body{
 		&RequestVote{}, &RequestVoteReply{}, &AppendEntries{}, &AppendEntriesReply{},

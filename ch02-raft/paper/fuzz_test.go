@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// Fuzz data is a program: every few bytes are one input to a server, which must not panic. Numbers
-// are small, so that they are often equal.
+// The fuzz data is interpreted as a program, in which every few bytes describe one input to a server.
+// The server must not panic. Most numbers are small, so that they are often equal.
 
-// program reads the data; at its end it reads zeros.
+// program reads values from the fuzz data. Once the data is used up, it returns zeros.
 type program struct{ data []byte }
 
 func (p *program) byte() byte {
@@ -22,7 +22,7 @@ func (p *program) byte() byte {
 	return b
 }
 
-// number returns a number that is mostly below 16, and sometimes any.
+// number returns a number that is usually below 16, but occasionally arbitrary.
 func (p *program) number() uint64 {
 	b := p.byte()
 	if b < 250 {
@@ -116,8 +116,8 @@ func runProgram(t *testing.T, data []byte) {
 	}
 }
 
-// FuzzStep passes well-formed messages to a server that no correct server would send, in any state.
-// It may refuse or accept them, but its invariants (P1 to P8) must hold.
+// FuzzStep sends a server, in any state, messages that are well formed but that no correct server would
+// send. The server may refuse or accept them, but its invariants (P1 to P8) must hold.
 func FuzzStep(f *testing.F) {
 	for seed := range uint64(8) {
 		f.Add(randomProgram(seed, 200))

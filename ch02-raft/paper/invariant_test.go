@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server with damaged state stops at once, and names the invariant.
+// A server whose state is corrupted panics immediately, with a message that names the broken invariant.
 func TestABrokenInvariantStopsTheServer(t *testing.T) {
 	for _, row := range []struct {
 		damage func(*Server)

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// While the disk is busy the leader continues: it sends, counts its followers, commits and applies.
-// What it wants to save meanwhile becomes one write.
+// While its disk is busy, the leader continues to send entries and to commit those that its followers
+// have saved. Everything that it needs to save in the meantime is combined into one write.
 func TestASlowDiskBatchesWrites(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -25,8 +25,8 @@ func TestASlowDiskBatchesWrites(t *testing.T) {
 	require.Len(t, c.applied[1], 20)
 }
 
-// A server that cannot write must not start new terms: its old requests would all arrive once the
-// disk works again, each with a higher term.
+// A server that cannot write must not keep starting new terms. Otherwise all its queued requests would
+// be sent once the disk works again, each with a higher term than the last.
 func TestAServerWithABusyDiskDoesNotCampaign(t *testing.T) {
 	c := newCluster(t, 3)
 	c.slow[3] = true

@@ -6,7 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Book §2.5.3: a server that was cut off returns.
+// A server that was cut off rejoins the cluster. It deposes the leader unless PreVote is on
+// (book §2.5.3).
 func TestAServerReturnsFromAPartition(t *testing.T) {
 	for _, preVote := range []bool{false, true} {
 		c := newCluster(t, 3, func(cfg *Config) { cfg.PreVote = preVote })
@@ -71,13 +72,13 @@ func TestPreVoteElectsWithEveryFlag(t *testing.T) {
 	}
 }
 
-// With PreVote and CheckQuorum together a server could be excluded for ever: it has a higher term
-// and refuses the leader, and the leader's followers ignore it.
+// With both PreVote and CheckQuorum, a server could be locked out forever. It refuses the leader because
+// its own term is higher, while the leader's followers ignore its requests for votes.
 func TestAServerWithAHigherTermRejoins(t *testing.T) {
 	c := newCluster(t, 3, withPreVote, withCheckQuorum)
 	c.Elect(1)
 	c.Isolate(3)
-	c.servers[3].startElection(false) // its pre-votes came through, its campaign did not
+	c.servers[3].startElection(false) // as if it had won the pre-vote just before it was cut off
 	c.Tick(4)
 	require.EqualValues(t, 2, c.servers[3].currentTerm)
 	c.Heal()

@@ -63,13 +63,13 @@ func TestANewLeaderReadsOnlyAfterCommittingItsEmptyEntry(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 5, Index: 3}}, c.reads[2], "the empty entry is committed (§8)")
 }
 
-// The leader's round is answered, slowly; in between others elect a new leader that
-// acknowledges a write. Answers to the old round prove nothing about now.
+// The replies to a round of heartbeats are delayed. In that time the others could have elected a new
+// leader and acknowledged a write, so these replies must not confirm a read that arrived later.
 func TestAnOldReplyDoesNotConfirmANewRead(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.hold = func(m Message) bool { return m.To == 1 }
-	c.TickOnly(1, 2) // a round, answered
+	c.TickOnly(1, 2) // start a round, whose replies are held back
 	old := c.held
 	require.NotEmpty(t, old)
 	c.held = nil
@@ -152,7 +152,8 @@ func TestVotersHonorTheLease(t *testing.T) {
 	require.Nil(t, c.Ask(vote), "server 2 heard the leader just now: no vote, and no new term (dissertation §4.2.3)")
 	require.EqualValues(t, 1, c.servers[2].currentTerm)
 
-	c.servers[2].Step(Message{From: 3, To: 2, Term: 9, Body: &ReadIndexReply{}}) // it learns of term 9 in another way
+	// The server learns of term 9 through a different kind of message.
+	c.servers[2].Step(Message{From: 3, To: 2, Term: 9, Body: &ReadIndexReply{}})
 	require.EqualValues(t, 9, c.servers[2].currentTerm)
 	require.Equal(t, &RequestVoteReply{}, c.Ask(vote), "the promise holds in every term (dissertation §6.4.1)")
 

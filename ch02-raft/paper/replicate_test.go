@@ -20,8 +20,8 @@ func TestACommandReachesEveryServer(t *testing.T) {
 	require.ErrorIs(t, c.servers[2].Propose([]byte("d")), ErrNotLeader)
 }
 
-// Figure 7 of the paper: a leader of term 8 and six followers, each with a log that crashes and
-// partitions can leave. All end with the leader's log.
+// This is Figure 7 of the Raft paper. A leader of term 8 has six followers, whose logs are in various
+// states that crashes and partitions can cause. All of them must end up with the leader's log.
 func TestFigure7(t *testing.T) {
 	c := newCluster(t, 7)
 	leader := []uint64{1, 1, 1, 4, 4, 5, 5, 6, 6, 6}
@@ -29,9 +29,9 @@ func TestFigure7(t *testing.T) {
 	c.Logs(2, 1, 1, 1, 4, 4, 5, 5, 6, 6)          // (a) one is missing
 	c.Logs(3, 1, 1, 1, 4)                         // (b) many are missing
 	c.Logs(4, 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6)    // (c) one too many
-	c.Logs(5, 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7) // (d) a leader of term 7 was here
-	c.Logs(6, 1, 1, 1, 4, 4, 4, 4)                // (e) both
-	c.Logs(7, 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3)    // (f) both, twice
+	c.Logs(5, 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7) // (d) extra entries from term 7
+	c.Logs(6, 1, 1, 1, 4, 4, 4, 4)                // (e) missing and extra entries
+	c.Logs(7, 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3)    // (f) the same, over two terms
 	for _, id := range c.ids {
 		c.servers[id].currentTerm = 7
 	}
@@ -45,7 +45,8 @@ func TestFigure7(t *testing.T) {
 	require.Contains(t, c.rules, RuleLeaders3Conflict)
 }
 
-// A follower with a long wrong tail costs a message for each TERM in the way, not for each entry.
+// Repairing a log with many conflicting entries takes one message for each conflicting term, not one for
+// each entry.
 func TestConflictsSkipBackATermAtATime(t *testing.T) {
 	c := newCluster(t, 3)
 	right, wrong := []uint64{1}, []uint64{1}
@@ -103,8 +104,8 @@ func TestFollowerRepliesToAppendEntries(t *testing.T) {
 	}
 }
 
-// Messages overtake each other. An append that comes late must not cut off what a newer one
-// brought and the follower has answered.
+// Messages can be reordered. A delayed append must not remove entries that a newer one delivered and
+// that the follower has already acknowledged.
 func TestALateAppendDoesNotTruncateTheLog(t *testing.T) {
 	c := newCluster(t, 5)
 	c.Elect(1)
@@ -152,7 +153,7 @@ func TestADeadFollowerIsNotFlooded(t *testing.T) {
 	require.Equal(t, c.Terms(1), c.Terms(3))
 }
 
-// Replies overtake each other too.
+// Replies can be reordered too, and a delayed reply must not undo a follower's progress.
 func TestMatchIndexOnlyGrows(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -182,7 +183,7 @@ func TestNextIndexStaysAboveZero(t *testing.T) {
 	require.Equal(t, c.Terms(1), c.Terms(3))
 }
 
-// What a follower said to the leader of an earlier term is about another log.
+// A reply from an earlier term says nothing about the current leader's log.
 func TestAReplyOfAnOldTermIsIgnored(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Logs(2, 1, 1)
@@ -192,8 +193,8 @@ func TestAReplyOfAnOldTermIsIgnored(t *testing.T) {
 	require.Zero(t, s.peer(1).matchIndex, "server 1 answered an append of an earlier term (a reply of an old term is dropped, §5.1)")
 }
 
-// Figure 8 of the paper. S1 to S5; entry 2 of term 2 gets onto a majority in term 4, and is
-// NOT committed by that: S5 can still win and replace it.
+// This is Figure 8 of the Raft paper, with servers S1 to S5. Entry 2 of term 2 reaches a majority during
+// term 4. That does not commit it, because S5 can still win an election and replace it.
 func TestFigure8(t *testing.T) {
 	c := newCluster(t, 5)
 	c.Logs(1, 1, 2)
@@ -203,7 +204,7 @@ func TestFigure8(t *testing.T) {
 	c.Logs(5, 1, 3)
 	c.servers[1].currentTerm = 3 // (c) S1 comes back and wins term 4
 	c.hold = func(m Message) bool {
-		a, ok := m.Body.(*AppendEntries) // what S1 begins term 4 with does not get through
+		a, ok := m.Body.(*AppendEntries) // hold back the entry that S1 appends in term 4
 		return ok && m.From == 1 && len(a.Entries) > 0 && a.Entries[len(a.Entries)-1].Term == 4
 	}
 	c.Isolate(5)
@@ -239,7 +240,7 @@ func TestFigure8(t *testing.T) {
 	require.NotEqual(t, Leader, c.servers[5].role, "(e) S5 cannot win: its log is not up-to-date (§5.4.1)")
 }
 
-// The leader's own disk counts towards the majority once the write is done, not before.
+// The leader counts itself toward the majority only after its own write has finished.
 func TestTheLeaderCountsItselfWhenItHasSaved(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -273,7 +274,7 @@ func TestEntriesAreAppliedOnceAcrossARestart(t *testing.T) {
 	}
 }
 
-// A message that was sent keeps its entries, whatever the log does later.
+// The entries in a message must not change after it has been sent, even if the log is overwritten.
 func TestSentEntriesDoNotChange(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)

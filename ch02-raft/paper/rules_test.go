@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Visualizers show which rule a server follows. So each rule has a name of its own, and is used at
-// least once in these short runs.
+// Visualizers show which rule a server is following, so each rule needs a unique name. Apart from a few
+// optional ones, each rule must also fire at least once in these short runs.
 func TestEveryRuleHasANameAndFires(t *testing.T) {
 	names := map[string]bool{}
 	for _, r := range Rules() {
@@ -32,7 +32,7 @@ func TestEveryRuleHasANameAndFires(t *testing.T) {
 	c.Propose(leader, "a")
 	c.Read(leader, 1)
 	other := leader%3 + 1
-	c.servers[other].startElection(false) // without a pre-vote, and is ignored
+	c.servers[other].startElection(false) // it skips the pre-vote, and the others ignore it
 	c.Tick(30)
 	c.servers[c.OneLeader()].Transfer(c.OneLeader()%3 + 1)
 	c.Tick(4)
@@ -69,7 +69,8 @@ func TestEveryRuleHasANameAndFires(t *testing.T) {
 	c.Ask(Message{From: 3, To: 2, Term: c.servers[2].currentTerm, Body: &AppendEntries{}})
 	c.Tick(1)
 	watch(c)
-	optional := []Rule{RuleRequestVote2Voted, RuleRequestVote2OldLog, RuleLeaders4OldTerm, RulePreVote2Refused} // no lab asks for them
+	// No lab asks for these rules.
+	optional := []Rule{RuleRequestVote2Voted, RuleRequestVote2OldLog, RuleLeaders4OldTerm, RulePreVote2Refused}
 	for r := range rules {
 		require.True(t, fired[r] || slices.Contains(optional, r), "%v is never used", r)
 	}

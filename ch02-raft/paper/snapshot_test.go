@@ -25,7 +25,7 @@ func TestAFollowerFarBehindGetsTheSnapshot(t *testing.T) {
 	require.EqualValues(t, 52, c.servers[3].lastApplied, "and it is on the follower's disk")
 }
 
-// A snapshot is big and slow: it arrives after the entries that it replaces.
+// A snapshot is large and slow to send, so it may arrive after the entries that it replaces.
 func TestALateSnapshotChangesNothing(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
@@ -97,8 +97,8 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	require.False(t, ok)
 }
 
-// The leader and the follower compact on their own. An append can begin before the
-// follower's snapshot ends.
+// The leader and the follower compact their logs independently, so an append can begin with entries that
+// the follower's snapshot already covers.
 func TestAnAppendThatBeginsInsideTheSnapshot(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)

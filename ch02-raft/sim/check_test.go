@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// steady is a run of three servers without faults, in which clients write all the time and
-// snapshots are made.
+// steady returns a case with three servers, no random faults and a constant stream of client requests.
+// The given actions are inserted at their times.
 func steady(actions ...Action) Case {
 	c := Case{Engine: "toy", Nodes: 3, Seed: 1, Rates: Rates{Ticks: 200, ElectionTicks: 10, HeartbeatTicks: 1,
 		DelayMin: 1000, DelayMax: 2000, TimeoutTicks: 20, KeepEvery: 1, LoseTail: true}}
@@ -25,7 +25,8 @@ func steady(actions ...Action) Case {
 	return c
 }
 
-// Each invariant is violated by an engine with one bug.
+// For each invariant, the test runs an engine with a bug that violates it, and expects the simulator to
+// notice.
 func TestEachInvariantCanFail(t *testing.T) {
 	restart := Action{At: 40 * Tick, Kind: Crash, Node: 2, For: 5 * Tick}
 	snapshots := func(c *Case) { c.Rates.CompactEvery = 5 }

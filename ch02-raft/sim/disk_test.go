@@ -22,7 +22,8 @@ func describe(d *disk) string {
 	return s
 }
 
-// A save that a crash cuts off after each of its records: snapshot, entries, state.
+// A save writes the snapshot, then the entries, then the state. The test crashes after each of these
+// records.
 func TestATornWriteLeavesAPrefix(t *testing.T) {
 	save := Save{Snapshot: &Snapshot{Index: 2, Term: 1}, Entries: entries(4, 5, 2), State: &HardState{Term: 2}}
 	for keep, want := range []string{
@@ -65,7 +66,7 @@ func TestADiskRefusesGaps(t *testing.T) {
 	require.ErrorContains(t, d.write(Save{Snapshot: &Snapshot{Index: 4}}), "a snapshot up to 4 would replace the one up to 5")
 }
 
-// scriptedDisk is a disk that holds after each crash what the test has listed.
+// scriptedDisk is a disk whose contents after each crash are listed in advance by the test.
 type scriptedDisk []Stored
 
 func (f *scriptedDisk) Save(Save) error { return nil }
@@ -76,8 +77,9 @@ func (f *scriptedDisk) Crash([]Save, bool) (found Stored, err error) {
 	return found, nil
 }
 
-// An example: a snapshot up to 3 is written, then entry 5, then the server stops. The log does not
-// show yet that entry 3 was committed, so the next start ignores the snapshot; a later one uses it.
+// The server writes a snapshot up to entry 3, then writes entry 5, and then crashes. The log does not
+// yet show that entry 3 was committed, so the next start ignores the snapshot, but a later start may use
+// it.
 func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	snap := Snapshot{Index: 3, Term: 1}
 	d := disk{
@@ -92,7 +94,8 @@ func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 	require.Equal(t, "term 0 snapshot 3/t1: 4/t1 5/t1", describe(&d))
 }
 
-// A server has made the snapshot up to entry 2 twice, with a crash in between. Either may be on its disk.
+// A server has taken the snapshot up to entry 2 twice, with a crash in between. Its disk may hold either
+// one.
 func TestASnapshotIsMadeAgainAfterACrash(t *testing.T) {
 	first, second := Snapshot{Index: 2, Term: 1, State: []byte("first")}, Snapshot{Index: 2, Term: 1, State: []byte("second")}
 	after := []Entry{{Index: 3, Term: 1, Data: []byte("x")}}

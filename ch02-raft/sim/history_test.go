@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// history numbers the requests, all of the key x.
+// history numbers the given requests and makes all of them use the key x.
 func history(ops ...Op) []Op {
 	for i := range ops {
 		ops[i].ID, ops[i].Key = uint64(i+1), "x"
@@ -60,7 +60,7 @@ func TestLinearizable(t *testing.T) {
 	}
 }
 
-// The error ends with the answer that no order explains.
+// The error lists the requests up to the first response that no order can explain.
 func TestLinearizableShowsTheOffendingResponse(t *testing.T) {
 	ops := history(put("1", 1, 2, ""), put("2", 3, 4, "1"), get(5, 6, "1"), get(7, 8, "2"))
 	require.EqualError(t, Linearizable(ops), "no order of the requests of key x explains their answers:\n"+

@@ -6,7 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A state machine may have durable state of its own. The newer of that and the snapshot is used.
+// A state machine may have durable state of its own. It starts from that state or from the snapshot,
+// whichever is newer.
 func TestAStateMachineStartsFromTheNewerState(t *testing.T) {
 	found := Stored{Snapshot: Snapshot{Index: 5, Term: 1, State: []byte("a=5\n")}, Entries: entries(6, 9, 1)}
 	for kept, want := range map[uint64]uint64{7: 7, 3: 5} {

@@ -93,10 +93,11 @@ func TestFramesShowARun(t *testing.T) {
 	require.Equal(t, run(t, toy{}, c).Hash, s.Hash())
 }
 
-// The example of the package comment: what remains of a write during which the server crashes, and
-// that its reply is not sent.
+// This is the example from the package comment. A server crashes during a write, so only part of the
+// write survives, and the reply is never sent.
 func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
-	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} { // of two entries; entry 1 is old
+	// Entry 1 is already on disk. The write has two more entries, of which keep survive the crash.
+	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} {
 		c := Case{Engine: "toy", Nodes: 2, Seed: 1, Rates: Rates{Ticks: 30, ElectionTicks: 10, HeartbeatTicks: 4, DelayMin: 100, DelayMax: 100,
 			TimeoutTicks: 50, LoseTail: true, Torn: true, SyncMin: 1, SyncMax: 1}}
 		c.Actions = []Action{
@@ -117,7 +118,7 @@ func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
 	}
 }
 
-// Actions that no seed draws.
+// This test covers the actions that are never drawn at random.
 func TestHandWrittenActions(t *testing.T) {
 	s, err := New(toy{}, steady(
 		Action{At: 20 * Tick, Kind: Crash, Node: 2}, Action{At: 50 * Tick, Kind: Restart, Node: 2},
@@ -160,8 +161,8 @@ func TestActionsAndRatesAsText(t *testing.T) {
 		steady().Rates.String())
 }
 
-// Of hundreds of actions on five servers, one crash is enough to make an engine refuse its disk, so
-// the other actions are removed.
+// The case has hundreds of actions on five servers, but one crash is enough to make this engine refuse
+// its disk. Shrink should remove the other actions.
 func TestShrinkLeavesWhatMatters(t *testing.T) {
 	engine := toy{"refuses its disk"}
 	for seed := uint64(1); seed < 20; seed++ {

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// toy is a small engine that passes the simulator: server 1 is always the leader. There are no
-// elections, so nothing works while server 1 is down, which no invariant forbids. The tests of the
-// invariants give it bugs.
+// toy is a small engine that satisfies the simulator by making server 1 the permanent leader. There are
+// no elections, so nothing works while server 1 is down, but no invariant forbids that. The tests of the
+// invariants turn on bugs in it.
 type toy struct{ bugs string }
 
 func (toy) Name() string { return "toy" }
@@ -38,11 +38,11 @@ type toyNode struct {
 	bug             string
 	role            Role
 	term            uint64
-	newTerm         bool // to be saved
+	newTerm         bool // whether the term still has to be saved
 	snap            Snapshot
 	newSnap         *Snapshot
 	log             []Entry
-	unsaved         int // entries at the end of log that no Ready has had saved
+	unsaved         int // number of entries at the end of log that have not been in a Ready yet
 	saved           uint64
 	commit          uint64
 	applied, handed uint64
@@ -60,7 +60,8 @@ type toyRead struct{ id, index, round uint64 }
 
 type toyTaken struct{ last uint64 }
 
-// toyBody is every message of the toy: entries and a round of reads, or the answer to them.
+// toyBody is the body of all the toy's messages. A request carries entries and a read round, and a reply
+// acknowledges them.
 type toyBody struct {
 	prev, prevTerm uint64
 	entries        []Entry
@@ -179,7 +180,7 @@ func (n *toyNode) receiveEntries(leader uint64, b toyBody) {
 	}
 }
 
-// advance commits what a majority has, and confirms reads.
+// advance commits the entries that a majority has saved, and confirms reads.
 func (n *toyNode) advance() {
 	matches := []uint64{n.saved}
 	rounds := []uint64{n.round}

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// cluster is a configuration that tests change by texts such as "joint v4 r1".
+// cluster is a configuration that tests modify with strings such as "joint v4 r1".
 type cluster struct{ Changer }
 
 func newCluster(t testing.TB, steps ...string) *cluster {
@@ -25,8 +25,8 @@ func newCluster(t testing.TB, steps ...string) *cluster {
 	return c
 }
 
-// change makes a change: "v1 l2 r3 u4" is a simple one, "joint …" and "autoleave …" begin a joint
-// configuration, and "leave" ends it.
+// change applies one step. A step such as "v1 l2 r3 u4" is a simple change, the prefixes "joint" and
+// "autoleave" enter a joint configuration, and "leave" leaves it.
 func (c *cluster) change(step string) error {
 	kind, words, _ := strings.Cut(step, " ")
 	var config tracker.Config
@@ -54,7 +54,7 @@ func parse(words string) []pb.ConfChangeSingle {
 	return ccs
 }
 
-// A cluster grows, replaces two members at once, and one voter becomes a learner.
+// A cluster grows, replaces two members in a single change, and then turns a voter into a learner.
 func ExampleChanger() {
 	c := newCluster(&testing.T{}, "v1", "v2", "v3")
 	for _, step := range []string{"l4", "v4", "joint v5 v6 r2 r3", "leave", "autoleave l1 v2", "leave"} {
@@ -115,8 +115,8 @@ func TestPromotionKeepsTheLearnersProgress(t *testing.T) {
 	require.Equal(t, "StateProbe match=120 next=121", c.Tracker.Progress[2].String())
 }
 
-// A computation must not modify its input: raft checks whether a change is possible before it
-// appends it.
+// A Changer must not modify its input, because raft also uses it to check whether a change is possible
+// before appending that change.
 func TestAChangerDoesNotModifyItsTracker(t *testing.T) {
 	c := newCluster(t, "v1", "v2", "l3", "joint v4 l2")
 	before := fmt.Sprint(c.Tracker.Config, c.Tracker.Progress)
@@ -125,8 +125,8 @@ func TestAChangerDoesNotModifyItsTracker(t *testing.T) {
 	require.Equal(t, before, fmt.Sprint(c.Tracker.Config, c.Tracker.Progress))
 }
 
-// Each configuration is the same after it was saved in a snapshot and restored, and any quorums of
-// two successive configurations have a common member (Raft §6).
+// Every configuration must survive being saved in a snapshot and restored. In addition, any two quorums
+// of successive configurations must have a member in common (Raft §6).
 func TestRandomChanges(t *testing.T) {
 	for seed := range uint64(300) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
@@ -157,8 +157,8 @@ func randomStep(rnd *rand.Rand) string {
 	return []string{"", "joint ", "autoleave ", "leave "}[rnd.IntN(4)] + strings.Join(words, " ")
 }
 
-// requireQuorumsMeet tries all sets of members: there must not be a quorum of a and a quorum of b
-// without a common member.
+// requireQuorumsMeet tries every way of splitting the members in two, and fails if one part is a quorum
+// of a while the other is a quorum of b.
 func requireQuorumsMeet(t *testing.T, a, b tracker.Config, at string) {
 	const members = 5
 	votes := func(set int) map[uint64]bool {

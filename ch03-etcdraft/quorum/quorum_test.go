@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ackedIndexes has the known index of each voter.
+// ackedIndexes maps each voter to the highest index that it is known to have.
 type ackedIndexes map[uint64]Index
 
 func (h ackedIndexes) AckedIndex(id uint64) (Index, bool) { i, ok := h[id]; return i, ok }
@@ -21,7 +21,7 @@ func voters(ids ...uint64) MajorityConfig {
 	return c
 }
 
-// The example of the package comment.
+// This is the example from the package comment.
 func ExampleMajorityConfig_CommittedIndex() {
 	c := voters(1, 2, 3, 4, 5)
 	h := ackedIndexes{1: 9, 2: 5, 3: 7, 5: 8}

@@ -9,21 +9,21 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A heartbeat without anything new allocates nothing, at any member: an application may have
-// thousands of idle groups.
+// A heartbeat that carries nothing new must not allocate on any member, because an application may have
+// thousands of idle Raft groups.
 func TestAHeartbeatAllocatesNothing(t *testing.T) {
 	c := newBench(t, 3)
 	beat := func() {
 		c.nodes[0].Tick()
 		c.settle()
 	}
-	beat() // the arrays of messages get their size
+	beat() // let the message buffers grow to their final size
 	beat()
 	require.Zero(t, testing.AllocsPerRun(1000, beat), "tick, two heartbeats, two answers")
 }
 
-// Counts what a leader of three members allocates for a proposal, from Propose until the entry is
-// handed out to be applied, with the answers of both followers.
+// The test counts the allocations that the leader of three members makes for one proposal, from Propose
+// until the entry is ready to be applied. That includes handling both followers' responses.
 func TestAProposalAllocatesLittleAtTheLeader(t *testing.T) {
 	c := newBench(t, 3)
 	leader, term, data := c.nodes[0], c.nodes[0].BasicStatus().Term, make([]byte, 256)

@@ -44,7 +44,7 @@ func BenchmarkRawNode(b *testing.B) {
 	}
 }
 
-// The same through a Node, from several goroutines.
+// BenchmarkNode is like BenchmarkRawNode, but proposes through a Node from several goroutines.
 func BenchmarkNode(b *testing.B) {
 	for _, proposers := range []int{1, 64} {
 		b.Run(fmt.Sprintf("%d_proposers", proposers), func(b *testing.B) {
@@ -86,7 +86,7 @@ func BenchmarkNode(b *testing.B) {
 	}
 }
 
-// benchReadies handles Readies until the node ends.
+// benchReadies yields the node's Readies until the node stops.
 func benchReadies(n Node) func(yield func(Ready) bool) {
 	done := n.(*node).done
 	return func(yield func(Ready) bool) {

@@ -11,16 +11,16 @@ import (
 
 // This file measures a cluster in memory, without disk and network.
 
-// bench has members that pass messages to each other. Its queues are used again, so all allocations
-// during a run are the library's.
+// bench is a set of members that pass messages to each other. It reuses its queues, so every allocation
+// during a run is made by the library.
 type bench struct {
 	nodes   []*raft.RawNode
 	storage []*raft.MemoryStorage
 	network []pb.Message
-	arrived []pb.Message // the other array of the network, while it is delivered
+	arrived []pb.Message // messages being delivered; swapped with network in each round
 
 	committed int // normal entries with data that member 1 has applied
-	reads     int // that member 1 has answered
+	reads     int // reads that member 1 has answered
 }
 
 const benchMsgSize = 1 << 20
@@ -121,7 +121,7 @@ func (b *bench) keepShort(tb testing.TB) {
 	}
 }
 
-// One operation: a proposal of 256 bytes until it is handed out at the leader to be applied.
+// One operation is a proposal of 256 bytes, from Propose until the leader can apply it.
 func BenchmarkCommit(b *testing.B) {
 	for _, n := range []int{1, 3} {
 		b.Run(fmt.Sprintf("nodes=%d", n), func(b *testing.B) {
@@ -139,8 +139,8 @@ func BenchmarkCommit(b *testing.B) {
 	}
 }
 
-// One operation: 1,000 entries of 1 KiB, one proposal each, until all three members have them and
-// the leader applies them.
+// One operation proposes 1,000 entries of 1 KiB separately, and ends when all three members have them
+// and the leader has applied them.
 func BenchmarkReplicate1000x1KiB(b *testing.B) {
 	c, data := newBench(b, 3), make([]byte, 1024)
 	b.ReportAllocs()
@@ -155,8 +155,7 @@ func BenchmarkReplicate1000x1KiB(b *testing.B) {
 	}
 }
 
-// One operation: 1,000 readers of three members ask at the same time, until all are
-// answered.
+// One operation starts 1,000 concurrent reads on a cluster of three, and ends when all are answered.
 func BenchmarkReadIndex1000Readers(b *testing.B) {
 	c := newBench(b, 3)
 	contexts, next := make([]byte, 1000*8), uint64(0)
@@ -175,8 +174,8 @@ func BenchmarkReadIndex1000Readers(b *testing.B) {
 	}
 }
 
-// One operation: 10,000 proposals of 64 bytes to a single member, and the one Ready that
-// has all of them.
+// One operation makes 10,000 proposals of 64 bytes on a single member, and handles the one Ready that
+// contains all of them.
 func BenchmarkReadyOf10000(b *testing.B) {
 	c, data := newBench(b, 1), make([]byte, 64)
 	b.ReportAllocs()
@@ -190,7 +189,7 @@ func BenchmarkReadyOf10000(b *testing.B) {
 	}
 }
 
-// One operation: a tick of the leader of three, its heartbeats and the answers.
+// One operation is a tick on the leader of three members, including its heartbeats and their responses.
 func BenchmarkHeartbeat(b *testing.B) {
 	c := newBench(b, 3)
 	b.ReportAllocs()
@@ -200,7 +199,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 	}
 }
 
-// quiet is a logger that only panics and ends the process.
+// quiet is a logger that discards everything except fatal errors and panics, on which it panics.
 type quiet struct{}
 
 func (quiet) Debug(...any)            {}

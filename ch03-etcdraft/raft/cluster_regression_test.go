@@ -8,8 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Regression R1: a read that was requested again was confirmed by late answers to the first
-// attempt, although another leader had been elected in between.
+// Regression R1: a retried read was confirmed by late responses to the first attempt, although another
+// leader had been elected in the meantime.
 func TestRegression_R1_LateResponsesConfirmOnlyTheirOwnRound(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -38,7 +38,8 @@ func TestRegression_R1_LateResponsesConfirmOnlyTheirOwnRound(t *testing.T) {
 	require.Len(t, c.reads[1], 1, "the first attempt came before the write and may be answered")
 }
 
-// Regression R4: a transfer and a pre-vote must not avoid the check either.
+// Regression R4: a node must not campaign while it has a committed configuration change that it has not
+// applied. Neither a leadership transfer nor a pre-vote may bypass that check.
 func TestRegression_R4_NoWayToCampaignOverAnUnappliedConfChange(t *testing.T) {
 	for name, attempt := range map[string]func(*cluster){
 		"transfer": func(c *cluster) {
@@ -60,7 +61,7 @@ func TestRegression_R4_NoWayToCampaignOverAnUnappliedConfChange(t *testing.T) {
 			c.tick(1, 1)
 			require.Equal(t, "voters=(1 2)", c.raft(1).prs.Config.String())
 
-			c.raft(2).raftLog.commitTo(c.raft(1).raftLog.committed) // and 2 has not applied it
+			c.raft(2).raftLog.commitTo(c.raft(1).raftLog.committed) // 2 knows too, but has not applied it
 			require.NotZero(t, c.raft(2).unappliedConfChange())
 			attempt(c)
 			require.Equal(t, StateFollower, c.node(2).BasicStatus().RaftState,
@@ -69,8 +70,8 @@ func TestRegression_R4_NoWayToCampaignOverAnUnappliedConfChange(t *testing.T) {
 	}
 }
 
-// Regression R4: the change was handed out, but the application is still applying the entries
-// before it.
+// Regression R4: a node must not campaign after the change has been delivered in a Ready, as long as the
+// application has not finished applying that Ready.
 func TestRegression_R4_NoCampaignOverAChangeThatIsBeingApplied(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -82,15 +83,15 @@ func TestRegression_R4_NoCampaignOverAChangeThatIsBeingApplied(t *testing.T) {
 	c.handleMembers(1)
 	c.deliver(ofType(pb.MsgApp)) // with the new commit index
 	rn := c.node(2)
-	require.Len(t, rn.Ready().CommittedEntries, 1) // and no Advance
+	require.Len(t, rn.Ready().CommittedEntries, 1) // Advance is deliberately not called
 
 	c.tick(30, 2)
 	_ = rn.Campaign()
 	require.Equal(t, StateFollower, rn.BasicStatus().RaftState, "R4: it would count a majority of the members before the change")
 }
 
-// The application may compact entries that it has applied before it calls Advance. Then these
-// entries cannot be searched for changes, and need not be.
+// The application may compact applied entries before it calls Advance. Raft then cannot search those
+// entries for configuration changes, and does not need to.
 func TestACampaignAfterACompactionBeforeAdvance(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -109,8 +110,8 @@ func TestACampaignAfterACompactionBeforeAdvance(t *testing.T) {
 	require.Equal(t, StateCandidate, m.rn.BasicStatus().RaftState)
 }
 
-// Regression R6: a node that starts from a snapshot has the same members as one that has applied
-// the log, also if a voter became a learner.
+// Regression R6: a node that starts from a snapshot must have the same members as one that has applied
+// the log, even if a voter became a learner.
 func TestRegression_R6_MembersFromASnapshotAreThoseOfTheLog(t *testing.T) {
 	c := newTestCluster(t, 5)
 	c.elect(1)
@@ -133,9 +134,9 @@ func TestRegression_R6_MembersFromASnapshotAreThoseOfTheLog(t *testing.T) {
 	require.Equal(t, StateFollower, c.node(5).BasicStatus().RaftState, "R6: a learner does not campaign")
 }
 
-// Regression R8: while an entry is being written, it is replaced, and then put back. The entry in
-// between never reaches the disk, because there is no other Ready before Advance. So index and term
-// are enough to confirm a write.
+// Regression R8: while an entry is being written, it is replaced and then put back. The replacement
+// never reaches the disk, because there is no other Ready before Advance. The index and term are
+// therefore enough to confirm a write.
 func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 	c := newTestCluster(t, 3)
 	m := c.members[2]
@@ -146,7 +147,7 @@ func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 	rd := m.rn.Ready()
 	receive(3, 3, ents(2, 3))
 	require.Empty(t, m.rn.EarlyReady().Entries, "R8: a second write while the first is under way")
-	receive(4, 1, ents(2, 2)) // of the log of a leader of term 4
+	receive(4, 1, ents(2, 2)) // the leader of term 4 has the original entry
 
 	m.handle(rd, rightOrder)
 	m.settle()

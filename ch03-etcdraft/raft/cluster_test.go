@@ -22,7 +22,7 @@ type cluster struct {
 	onMessage func(pb.Message) // called for each message that is delivered or lost; may be nil
 }
 
-// newTestCluster starts a cluster of n voters. edit may change the Config of each.
+// newTestCluster starts a cluster of n voters. The edit functions are applied to each voter's Config.
 func newTestCluster(t testing.TB, n int, edit ...func(*Config)) *cluster {
 	c := &cluster{t: t, members: map[uint64]*member{}, isolated: map[uint64]bool{},
 		reads: map[uint64][]ReadState{}}
@@ -109,7 +109,7 @@ func (c *cluster) deliver(which func(pb.Message) bool) {
 			c.onMessage(msg)
 		}
 		if c.members[msg.To] != nil && !c.isolated[msg.To] && !c.isolated[msg.From] {
-			_ = c.node(msg.To).Step(msg) // the error is for a sender that is not a member
+			_ = c.node(msg.To).Step(msg) // Step fails only if the sender is not a member
 		}
 	}
 }
@@ -188,8 +188,8 @@ func TestThreeMembersReplicate(t *testing.T) {
 	}
 }
 
-// A leader that is cut off commits nothing. Its entries are replaced by those of the new leader
-// (Raft §5.3), after one refusal for a whole term.
+// A leader that is cut off commits nothing. When it rejoins, the new leader replaces its entries
+// (Raft §5.3), which takes one rejection for the whole term instead of one for each entry.
 func TestAnIsolatedLeaderAcceptsTheNewLeadersLog(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -327,7 +327,8 @@ func TestFollowersReadThroughTheirLeader(t *testing.T) {
 	require.Equal(t, []ReadState{{Index: c.raft(1).raftLog.committed, RequestCtx: []byte("r")}}, c.reads[2])
 }
 
-// A leader that is cut off does not know that another one was elected; its round gets no answers.
+// A leader that is cut off does not know that another one has been elected. It must not answer reads,
+// and it cannot, because its heartbeats get no responses.
 func TestACutOffLeaderAnswersNoRead(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -356,7 +357,7 @@ func TestALeaderCountsItselfOnceItsDiskHasTheEntry(t *testing.T) {
 	require.Equal(t, before+1, c.raft(1).raftLog.committed)
 }
 
-// Two of five answer the round: the other three may have another leader.
+// Only two of the five members confirm the round. The other three may have elected another leader.
 func TestAMinorityConfirmsNoRead(t *testing.T) {
 	c := newTestCluster(t, 5)
 	c.elect(1)
@@ -371,11 +372,11 @@ func TestAMinorityConfirmsNoRead(t *testing.T) {
 	require.Empty(t, c.reads[1], "a quorum has to answer a round that began after the read arrived")
 }
 
-// A lease ends before the followers that granted it would vote for another node. (In etcd it may
-// last up to two election timeouts.)
+// A lease must expire before the followers that granted it would vote for another node. (In etcd, it may
+// last for up to two election timeouts.)
 func TestALeaseEndsBeforeAnotherNodeCanBeElected(t *testing.T) {
 	c := newTestCluster(t, 3, func(c *Config) { c.CheckQuorum, c.ReadOnlyOption = true, ReadOnlyLeaseBased })
-	c.tick(10, 1, 2, 3) // after a restart all refuse votes for an election timeout
+	c.tick(10, 1, 2, 3) // after a start, every node refuses votes for one election timeout
 	c.take(func(pb.Message) bool { return true })
 	for range 30 {
 		if c.node(1).BasicStatus().RaftState == StateLeader {
@@ -403,8 +404,8 @@ func TestALeaseEndsBeforeAnotherNodeCanBeElected(t *testing.T) {
 	require.Less(t, answered, 9, "lease: it ends before the followers, after 10 ticks, vote for a candidate")
 }
 
-// The clocks of the other members run a third faster than the leader's, with any offset: a lease
-// must hold even then.
+// The other members' clocks run a third faster than the leader's, with every possible offset. Even then,
+// no other leader may be elected while the lease is valid.
 func TestNoOtherLeaderIsElectedWhileALeaseHolds(t *testing.T) {
 	const slow, fast = 4, 3 // the length of a tick of the leader, and of the others
 	for _, electionTicks := range []int{2, 3, 4, 5, 6, 7, 10, 11} {
@@ -473,8 +474,8 @@ func TestAProbeIsOneMessageAtATime(t *testing.T) {
 	require.Len(t, toThree, 1, "StateProbe: one message, then wait for the answer")
 }
 
-// A probe ends with its answer, even if Match does not change, and not with the answer to an
-// earlier message.
+// Probing ends when the response to the probe arrives, even if Match does not change. A response to an
+// earlier message does not end it.
 func TestAResponseEndsProbing(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)

@@ -9,7 +9,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A change that could not be applied is refused before it is in the log: it becomes an empty entry.
+// A change that could not be applied is refused before it reaches the log, and an empty entry takes its
+// place.
 func TestImpossibleConfChangesBecomeEmptyEntries(t *testing.T) {
 	for _, change := range []string{"r1", "l1", ""} {
 		m := startMember(t)
@@ -69,8 +70,8 @@ func TestAnApplicationCanValidateConfChangesItself(t *testing.T) {
 	}
 }
 
-// A learner may be a voter already, by a change that it has not received. The others may need its
-// vote, and it learns of the change only from the leader that they elect.
+// A learner may already have been promoted to voter by a change that it has not received. The others may
+// need its vote, and it can learn about the change only from the leader that they elect.
 func TestALearnerVotes(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)

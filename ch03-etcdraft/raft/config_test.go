@@ -44,8 +44,8 @@ func TestConfigDefaults(t *testing.T) {
 	require.Zero(t, given.MaxCommittedSizePerReady, "the caller's Config does not change")
 }
 
-// The election timeout is uniform in [ElectionTick, 2*ElectionTick-1], from a random source of the
-// node.
+// The election timeout is drawn uniformly from [ElectionTick, 2*ElectionTick-1], using the node's own
+// source of randomness.
 func TestElectionTimeoutRange(t *testing.T) {
 	c := testConfig(NewMemoryStorage())
 	c.RandIntn = nil
@@ -60,7 +60,7 @@ func TestElectionTimeoutRange(t *testing.T) {
 	require.Len(t, seen, 10, "each value occurs")
 }
 
-// brokenStorage fails in one method.
+// brokenStorage is a Storage whose methods return the given errors.
 type brokenStorage struct {
 	*MemoryStorage
 	initial, first, last error

@@ -59,7 +59,7 @@ S1 → S2 MsgHeartbeat Term:1
 	require.Contains(t, DescribeEntry(pb.Entry{Type: pb.EntryConfChange, Data: []byte("\xff")}), "decode")
 }
 
-// The form of etcd's expvar raft.status.
+// The status has the same form as the expvar raft.status in etcd.
 func TestStatusJSON(t *testing.T) {
 	m := startMember(t, func(c *Config) { c.ID = 0x8e9e05c52164694d })
 	require.Equal(t, `{"id":"8e9e05c52164694d","term":2,"vote":"8e9e05c52164694d","commit":2,`+
@@ -68,7 +68,7 @@ func TestStatusJSON(t *testing.T) {
 		m.rn.Status().String())
 
 	m.crash()
-	m.settle() // it has applied the members again, and does not lead
+	m.settle() // it knows its members again, but is not the leader
 	var fields map[string]any
 	require.NoError(t, json.Unmarshal([]byte(m.rn.Status().String()), &fields))
 	require.Empty(t, fields["progress"], "only the leader knows")

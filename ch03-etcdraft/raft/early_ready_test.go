@@ -9,7 +9,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// write lets a member begin to write its next Ready, and returns a function that ends the write.
+// write makes a member start writing its next Ready, and returns a function that finishes the write.
 func (c *cluster) write(id uint64) (finish func()) {
 	c.t.Helper()
 	m := c.members[id]
@@ -30,7 +30,8 @@ func (c *cluster) write(id uint64) (finish func()) {
 	}
 }
 
-// settleWhileWriting is settle while the disks of some members write.
+// settleWhileWriting is like settle, except that the given members are in the middle of a write and
+// handle only early Readies.
 func (c *cluster) settleWhileWriting(writing ...uint64) {
 	c.t.Helper()
 	for busy := true; busy; {
@@ -91,8 +92,8 @@ func TestAFollowerRespondsToHeartbeatsWhileWriting(t *testing.T) {
 	c.requireApplied(1, "a", "b")
 }
 
-// Its vote for itself may not be on disk yet. After a crash it might be elected again in the same
-// term, and append other entries than those that learners have.
+// A single voter's vote for itself may not be on disk yet. After a crash, it could be elected again in
+// the same term and append entries that differ from those it had sent to its learners.
 func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 	c := newTestCluster(t, 1)
 	require.NoError(t, c.node(1).Campaign())
@@ -107,10 +108,10 @@ func TestASingleVoterSendsNothingWhileItWrites(t *testing.T) {
 	require.False(t, c.node(1).HasEarlyReady())
 }
 
-// After a power failure the change that adds 2 is in the log, and is not known to be committed. 1
-// elects itself, and this commits the change. If the change were in force before the vote is on
-// disk, 2 would receive messages of this term. After another power failure 1 could lead in the same
-// term again, with other entries.
+// After a power failure, the change that adds node 2 is in the log but is not known to be committed.
+// Node 1 elects itself, which commits the change. If the change took effect before the vote was on disk,
+// node 2 would receive messages from this term. After another power failure, node 1 could then lead the
+// same term again with different entries.
 func TestAMembershipChangeWaitsForTheVoteThatCommitsIt(t *testing.T) {
 	c := newTestCluster(t, 1)
 	m := c.members[1]
@@ -128,7 +129,8 @@ func TestAMembershipChangeWaitsForTheVoteThatCommitsIt(t *testing.T) {
 	require.Empty(t, m.rn.EarlyReady().Messages, "P1: no message has a term that is not saved yet")
 }
 
-// A leader whose disk is stuck acknowledges nothing. A member whose disk works should lead.
+// A leader whose disk is stuck cannot acknowledge any writes, so a member with a working disk should
+// take over.
 func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -160,8 +162,8 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 	}
 }
 
-// The member with the longest log may have stopped. A leader that waits for it to take over would
-// refuse all proposals.
+// The member with the longest log may be down. A leader that waited for it to take over would refuse all
+// proposals in the meantime.
 func TestALeaderWhoseDiskIsStuckTransfersToAnActiveMember(t *testing.T) {
 	c := newTestCluster(t, 5, func(c *Config) { c.CheckQuorum = true })
 	c.elect(1)
@@ -181,9 +183,9 @@ func TestALeaderWhoseDiskIsStuckTransfersToAnActiveMember(t *testing.T) {
 	c.requireApplied(2, "a", "b")
 }
 
-// A follower that is applying entries handles a snapshot after that. Until then it answers
-// heartbeats, and the leader sends it the entry after the snapshot. If it refused that entry, the
-// leader would send another snapshot.
+// A follower that is busy with a Ready handles a snapshot only afterward. Until then it responds to
+// heartbeats, so the leader sends it the entry that follows the snapshot. If the follower rejected that
+// entry, the leader would send another snapshot.
 func TestAFollowerThatIsWritingIsSentASnapshotOnlyOnce(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.elect(1)
@@ -222,7 +224,7 @@ func TestAFollowerThatIsWritingIsSentASnapshotOnlyOnce(t *testing.T) {
 	c.requireApplied(3, "a", "e")
 }
 
-// ticksToNextTerm ticks a node until it campaigns again, and returns how often.
+// ticksToNextTerm ticks a node until it campaigns again, and returns the number of ticks.
 func (c *cluster) ticksToNextTerm(id uint64) (ticks int) {
 	for term := c.raft(id).Term; c.raft(id).Term == term; ticks++ {
 		c.tick(1, id)
@@ -230,7 +232,8 @@ func (c *cluster) ticksToNextTerm(id uint64) (ticks int) {
 	return ticks
 }
 
-// A vote request and a vote leave only when the disk has written. Then the others need as long.
+// Vote requests and votes are sent only after the disk has saved them. If that was slow on this node, it
+// may be just as slow on the others, so the node allows more time for the election.
 func TestTheElectionTimeoutGrowsWhenVotesAreSlow(t *testing.T) {
 	for _, id := range []uint64{1, 2} { // the candidate, a voter
 		c := newTestCluster(t, 3)
@@ -248,7 +251,7 @@ func TestTheElectionTimeoutGrowsWhenVotesAreSlow(t *testing.T) {
 	}
 }
 
-// The disk of the candidate is fast, and that of the voter takes longer than an election.
+// The candidate's disk is fast, but the voter's disk takes longer than an election timeout.
 func TestALateVoteLengthensTheNextElection(t *testing.T) {
 	c := newTestCluster(t, 3)
 	for range 2 {

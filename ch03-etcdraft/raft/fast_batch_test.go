@@ -14,11 +14,12 @@ import (
 
 const testBatchDelay = 2 * time.Millisecond
 
-// batcher is node 1 of three, in term 2. Its followers answer only when the test says so.
+// batcher is node 1 of three, and is the leader in term 2. Its followers respond only when the test says
+// so.
 type batcher struct {
 	*server
 	t    *testing.T
-	mu   sync.Mutex // the timer of a batch makes the loop send while the test sleeps
+	mu   sync.Mutex // guards sent, because the batch timer can fire while the test sleeps
 	sent []int      // the number of entries in each append or forwarded proposal for node 2
 }
 
@@ -63,7 +64,8 @@ func (b *batcher) acknowledge(from, index uint64) {
 	b.receive(pb.Message{Type: pb.MsgAppResp, From: from, Term: 2, Index: index})
 }
 
-// propose starts n proposals of that size, each when the node has taken the one before.
+// propose starts n proposals of the given size. It waits for the node to receive each one before it
+// starts the next.
 func (b *batcher) propose(n, bytes int) {
 	for range n {
 		go b.Propose(b.t.Context(), make([]byte, bytes))
@@ -79,7 +81,8 @@ func (b *batcher) takeSent() (sent []int) {
 	return sent
 }
 
-// makeBusy appends one large batch: in a new batcher, entries 5 to 12.
+// makeBusy appends one large batch, which makes the leader count as busy. In a new batcher, the batch is
+// entries 5 to 12.
 func (b *batcher) makeBusy() {
 	b.receive(pb.Message{Type: pb.MsgProp, Entries: make([]pb.Entry, busyEntries)})
 	require.Equal(b.t, []int{busyEntries}, b.takeSent())

@@ -11,10 +11,10 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// FuzzMessages passes random messages, most of them such as no node sends, to a node of three in
-// every state. The node must continue, and its invariants are checked after every step. The only
-// exception is a message from the leader of its term that contradicts its log: that ends the node
-// with a *Contradiction.
+// FuzzMessages sends random messages, most of which no real node would send, to a member of a three-node
+// cluster in every possible state. The node must keep running, and its invariants are checked after
+// every step. The only exception is a message from the current leader that contradicts the node's log,
+// which makes the node panic with a *Contradiction.
 //
 //	go test ./ch03-etcdraft/raft -fuzz FuzzMessages -fuzztime 1m
 func FuzzMessages(f *testing.F) {
@@ -40,8 +40,8 @@ func TestNoMessageMakesANodePanic(t *testing.T) {
 	require.Less(t, contradictions, 500, "the messages reach other states, too")
 }
 
-// handleRandomMessages plays script, a few bytes a step, and reports whether the node ended with a
-// contradiction.
+// handleRandomMessages performs one step for each byte of script, and reports whether the node panicked
+// with a contradiction.
 func handleRandomMessages(t *testing.T, seed uint64, script []byte) (contradiction bool) {
 	t.Helper()
 	rnd := rand.New(rand.NewPCG(seed, 1))
@@ -86,8 +86,8 @@ func TestAnEntryWithoutATermIsRejected(t *testing.T) {
 	require.Empty(t, rn.Ready().Messages, "and nothing is acknowledged")
 }
 
-// randomNode is a node of three with options drawn by rnd, or one that has just been started on an
-// empty disk and belongs to no cluster yet.
+// randomNode returns a member of a three-node cluster with random options. Sometimes it instead returns
+// a node that has just started with an empty disk and does not belong to a cluster yet.
 func randomNode(t *testing.T, rnd *rand.Rand) *member {
 	if rnd.IntN(5) == 0 {
 		m := &member{t: t, acked: map[string]bool{}, store: NewMemoryStorage()}
@@ -119,7 +119,7 @@ func anyMessage(rnd *rand.Rand, r *raft) pb.Message {
 		Term: near(r.Term), Index: near(r.raftLog.lastIndex()), LogTerm: near(r.raftLog.lastTerm()),
 		Commit: near(r.raftLog.committed), Reject: rnd.IntN(3) == 0, RejectHint: near(r.raftLog.lastIndex()),
 	}
-	if rnd.IntN(8) == 0 { // a change that is always possible: no leader appends another one
+	if rnd.IntN(8) == 0 { // use a change that is always valid, because a leader appends no other kind
 		learner := pb.ConfChangeV2{Changes: []pb.ConfChangeSingle{{Type: pb.ConfChangeAddLearnerNode, NodeID: 9}}}
 		data, _ := learner.Marshal()
 		m.Entries = []pb.Entry{{Index: m.Index + 1, Term: m.Term, Type: pb.EntryConfChangeV2, Data: data}}

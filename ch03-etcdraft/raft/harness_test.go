@@ -26,7 +26,7 @@ func newTestRawNode(t testing.TB, c *Config) *RawNode {
 	return rn
 }
 
-// ents makes consecutive entries from index first on, one for each term.
+// ents returns consecutive entries that start at index first, one for each of the given terms.
 func ents(first uint64, terms ...uint64) []pb.Entry {
 	out := make([]pb.Entry, len(terms))
 	for i, term := range terms {
@@ -36,7 +36,7 @@ func ents(first uint64, terms ...uint64) []pb.Entry {
 	return out
 }
 
-// storageOf returns a storage with a snapshot at index snap, and entries after it.
+// storageOf returns a storage with a snapshot at snapIndex, followed by the given entries.
 func storageOf(snapIndex, snapTerm uint64, voters []uint64, entries []pb.Entry) *MemoryStorage {
 	s := NewMemoryStorage()
 	s.snapshot.Metadata = pb.SnapshotMetadata{
@@ -54,7 +54,7 @@ type disk struct {
 	hs   pb.HardState
 }
 
-// read returns the Storage of a process that starts.
+// read returns the Storage that a newly started process would load from the disk.
 func (d *disk) read() *MemoryStorage {
 	s := NewMemoryStorage()
 	if !IsEmptySnap(d.snap) {
@@ -91,10 +91,10 @@ const (
 	advance         part = "advance"
 )
 
-// rightOrder is the order of the package comment.
+// rightOrder is the order that the package comment prescribes for handling a Ready.
 var rightOrder = []part{snapshotToDisk, entriesToDisk, hardStateToDisk, applyAndAnswer, advance}
 
-// member is a node with its disk and its state machine, called by the test.
+// member is a node together with its disk and its state machine. The test drives it directly.
 type member struct {
 	t     testing.TB
 	c     Config
@@ -144,7 +144,7 @@ func (m *member) settle() {
 	}
 }
 
-// handle does the parts in the given order.
+// handle performs the given parts of handling rd, in the given order.
 func (m *member) handle(rd Ready, order []part) {
 	m.t.Helper()
 	for _, p := range order {
@@ -170,7 +170,7 @@ func (m *member) handle(rd Ready, order []part) {
 	}
 }
 
-// apply is the state machine. It checks that entries come without a gap, and each once.
+// apply is the state machine. It checks that each entry is delivered exactly once and without gaps.
 func (m *member) apply(rd Ready) {
 	m.t.Helper()
 	if !IsEmptySnap(rd.Snapshot) {

@@ -136,8 +136,8 @@ func TestNodeProposeWaitsForALeader(t *testing.T) {
 	})
 }
 
-// A proposal for a term is only for the leader of that term: any other node drops it, and does not
-// forward it.
+// Only the leader of the given term accepts a proposal from ProposeInTerm. Any other node drops it
+// instead of forwarding it.
 func TestNodeProposeInTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		term := s.Status().Term
@@ -185,7 +185,7 @@ func TestNodeBatchesProposalsWhileTheDiskIsBusy(t *testing.T) {
 	})
 }
 
-// After a Ready was received, there is none until Advance.
+// After the application has received a Ready, the node offers no other until Advance is called.
 func TestNodeOffersOneReadyAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		storage := NewMemoryStorage()
@@ -212,7 +212,7 @@ func TestNodeKeepsMessagesUntilTheirReadyIsTaken(t *testing.T) {
 	n := RestartNode(testConfig(storageOf(1, 1, []uint64{1, 2, 3}, nil)))
 	defer n.Stop()
 	require.NoError(t, n.Campaign(t.Context()))
-	n.Status() // the loop has offered the Ready once, and has done something else
+	n.Status() // the loop has now offered the Ready once and moved on to another request
 	require.Len(t, (<-n.Ready()).Messages, 2, "offered is not taken")
 }
 
@@ -249,7 +249,7 @@ func TestNodeIgnoresWhatPeersMustNotSend(t *testing.T) {
 	})
 }
 
-// Tick never blocks: 128 ticks wait, the others are lost and logged.
+// Tick never blocks. Up to 128 ticks are buffered, and any more are dropped and logged.
 func TestNodeTickNeverBlocks(t *testing.T) {
 	var buf bytes.Buffer
 	n := &node{tickc: make(chan struct{}, tickBuffer), done: make(chan struct{}),
@@ -308,7 +308,7 @@ func TestNodeRestart(t *testing.T) {
 		func() { StartNode(testConfig(NewMemoryStorage()), nil) })
 }
 
-// Calls all methods from many goroutines, for the race detector.
+// The test calls the node from many goroutines, so that the race detector can check it.
 func TestNodeIsSafeForConcurrentUse(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		var wg sync.WaitGroup

@@ -8,7 +8,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Invariant P1: entries that were on disk before may be applied while the others are written.
+// Invariant P1: entries that are already on disk may be applied while the others are being written.
 func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 	committed := []pb.Entry{{Index: 3}, {Index: 4}, {Index: 5}}
 	for _, row := range []struct {
@@ -31,7 +31,7 @@ func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 	}
 }
 
-// Invariant P2, for the messages of several Readies of one node.
+// This test checks invariant P2 for the messages in a series of Readies from one node.
 func TestOnlyALeaderSendsBeforeTheSave(t *testing.T) {
 	var p Planner
 	becomes := func(role StateType) *SoftState { return &SoftState{RaftState: role} }
@@ -64,7 +64,7 @@ func TestOnlyALeaderSendsBeforeTheSave(t *testing.T) {
 	}
 }
 
-// Regression R4: of several changes in a Ready the last one counts.
+// Regression R4: if a Ready has several configuration changes, the plan names the last one.
 func TestAPlanNamesTheLastConfChange(t *testing.T) {
 	committed := []pb.Entry{
 		{Index: 7, Type: pb.EntryConfChange}, {Index: 8}, {Index: 9, Type: pb.EntryConfChangeV2}, {Index: 10},

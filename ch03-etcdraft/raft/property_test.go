@@ -11,9 +11,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// A random run with proposals, reads, changes of members, snapshots, and crashes at any part of any
-// Ready. After each crash all acknowledged proposals must be there, in their first order, and no
-// invariant may be broken (the package panics then). A failure prints its rapid seed.
+// The test performs random proposals, reads, membership changes and snapshots, and crashes at random
+// points while handling a Ready. After each crash, all acknowledged proposals must still be there in
+// their original order. A broken invariant makes the package panic. On failure, rapid prints its seed.
 func TestCrashesLoseNoAcknowledgedProposal(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		page := rapid.SampledFrom([]uint64{1, 40, 200, noLimit}).Draw(rt, "bytes a page")
@@ -35,12 +35,12 @@ func TestCrashesLoseNoAcknowledgedProposal(t *testing.T) {
 	})
 }
 
-// randomMember is the member of a random run. Its snapshots have the state of its state machine.
+// randomMember is the member in a random run. Its snapshots record how many proposals it has applied.
 type randomMember struct {
 	*member
 	rt    *rapid.T
 	count int
-	order []string // acknowledged proposals, in their first order
+	order []string // acknowledged proposals, in their original order
 }
 
 func (l *randomMember) proposeSome(rt *rapid.T) {
@@ -104,14 +104,14 @@ func (l *randomMember) takeSnapshot(rt *rapid.T) {
 	require.NoError(rt, err)
 	l.disk.snap = snap
 	if rapid.Bool().Draw(rt, "compact") {
-		// Not after the applied index: raft may still read those entries.
+		// Do not compact beyond the applied index, because raft may still read those entries.
 		if applied := l.rn.BasicStatus().Applied; applied > 0 {
 			_ = l.store.Compact(min(l.cursor, applied)) // ErrCompacted: nothing to do
 		}
 	}
 }
 
-// fromSnapshot returns the state of the state machine in the snapshot.
+// fromSnapshot returns the state machine's contents as of the latest snapshot.
 func (l *randomMember) fromSnapshot() []string {
 	var n int
 	if !IsEmptySnap(l.disk.snap) {

@@ -93,8 +93,8 @@ func TestTickQuiesced(t *testing.T) {
 	require.Equal(t, StateLeader, m.rn.BasicStatus().RaftState, "quiesced ticks count")
 }
 
-// A removed member, or one of another cluster, sends vote requests with a high term. With
-// CheckQuorum a leader ignores them.
+// A removed member, or a member of another cluster, may send vote requests with a high term. With
+// CheckQuorum, a leader ignores them.
 func TestNonMembersCannotDeposeALeaderWithCheckQuorum(t *testing.T) {
 	for _, typ := range []pb.MessageType{pb.MsgVote, pb.MsgPreVote} {
 		m := startMember(t, func(c *Config) { c.CheckQuorum = true })
@@ -147,7 +147,7 @@ func TestProposalWithoutEntriesIsDropped(t *testing.T) {
 	require.Equal(t, ErrProposalDropped, startMember(t).rn.Step(pb.Message{Type: pb.MsgProp}))
 }
 
-// The data of a proposal is kept, its entry is copied.
+// Raft keeps a proposal's data but copies its entries, so the caller may reuse the slice.
 func TestTheCallerMayReuseTheProposalSlice(t *testing.T) {
 	m := startMember(t)
 	es := []pb.Entry{{Data: []byte("a")}, {Data: []byte("b")}}
@@ -207,7 +207,7 @@ func TestMustSync(t *testing.T) {
 	}
 }
 
-// Breaks each invariant that check asserts.
+// The test breaks each invariant that the method check asserts, and expects a panic.
 func TestInvariantsAreAsserted(t *testing.T) {
 	for name, row := range map[string]struct {
 		spoil func(*raft)

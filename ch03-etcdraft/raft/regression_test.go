@@ -11,7 +11,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The numbers are those of final/REGRESSIONS.md: faults that etcd and similar programs have had.
+// The numbers in these tests refer to final/REGRESSIONS.md, which lists bugs that etcd and similar
+// programs have had.
 
 // Regression S2: a single node acknowledged writes before its WAL was synced. A committed entry in
 // a Ready must be on disk already, or be in Entries of the same Ready.
@@ -38,7 +39,8 @@ func TestRegression_S2_CommittedEntriesCanBePersistedFirst(t *testing.T) {
 	}
 }
 
-// Regression S2: the application crashes after each part of the right order.
+// Regression S2: the application handles a Ready in the right order and crashes after each part in turn.
+// No acknowledged proposal may be lost.
 func TestRegression_S2_CrashAfterEachPart(t *testing.T) {
 	for n := range len(rightOrder) + 1 {
 		t.Run(fmt.Sprintf("after %d parts", n), func(t *testing.T) {
@@ -59,8 +61,8 @@ func TestRegression_S2_CrashAfterEachPart(t *testing.T) {
 	}
 }
 
-// The same crash with the parts in a wrong order loses an acknowledged proposal. This is why the
-// package comment says BEFORE, and shows that the test above can fail.
+// If the parts are done in the wrong order, the same crash loses an acknowledged proposal. That is why
+// the package comment insists on the order, and it shows that the test above can fail.
 func TestRegression_S2_AnsweringFirstLosesWrites(t *testing.T) {
 	m := startMember(t)
 	m.propose("a")
@@ -126,8 +128,8 @@ func TestCrashBetweenEntriesAndHardState(t *testing.T) {
 	require.EqualValues(t, 2, m.rn.BasicStatus().Term)
 }
 
-// Regression R3: a new leader answered reads before an entry of its own term was committed. Its
-// commit index was older than writes that the former leader had acknowledged.
+// Regression R3: a new leader answered reads before an entry of its own term was committed. Its commit
+// index could then be behind writes that the previous leader had acknowledged.
 func TestRegression_R3_ReadWaitsForACommitInTheLeadersTerm(t *testing.T) {
 	m := startMember(t)
 	m.propose("acknowledged by the old leader")
@@ -147,7 +149,8 @@ func TestRegression_R3_ReadWaitsForACommitInTheLeadersTerm(t *testing.T) {
 		"the read is answered once the empty entry is committed")
 }
 
-// Regression R3, through the API: a single voter answers as soon as it leads.
+// Regression R3, tested through the public API: a single voter answers reads as soon as it is the
+// leader.
 func TestRegression_R3_SingleVoterAnswersImmediately(t *testing.T) {
 	m := startMember(t)
 	m.rn.ReadIndex([]byte("r1"))
@@ -159,8 +162,8 @@ func TestRegression_R3_SingleVoterAnswersImmediately(t *testing.T) {
 	require.False(t, m.rn.HasReady())
 }
 
-// Regression R4: a node campaigned with a committed configuration change that it had not applied,
-// and there were two leaders. etcd 3.4 checks for changes of version 1 only.
+// Regression R4: a node campaigned while it had a committed configuration change that it had not
+// applied, which led to two leaders. etcd 3.4 checks only for version 1 changes.
 func TestRegression_R4_NoCampaignOverAnUnappliedConfChange(t *testing.T) {
 	v1 := pb.ConfChange{Type: pb.ConfChangeAddLearnerNode, NodeID: 2}
 	for name, cc := range map[string]pb.ConfChangeI{"version 1": v1, "version 2": v1.AsV2()} {
@@ -186,7 +189,7 @@ func TestRegression_R4_NoCampaignOverAnUnappliedConfChange(t *testing.T) {
 	}
 }
 
-// Regression R4: at most one change is unapplied; others become empty entries.
+// Regression R4: at most one change may be unapplied at a time. Any others become empty entries.
 func TestRegression_R4_OneConfChangeAtATime(t *testing.T) {
 	m := startMember(t)
 	addLearner := func(id uint64) pb.ConfChange {
@@ -221,7 +224,7 @@ func types(es []pb.Entry) (out []pb.EntryType) {
 }
 
 // Regression R9: with a limit on the size of a Ready, committed entries were lost after a restart,
-// because the applied index was set to the commit index and not to the last entry handed out.
+// because the applied index was set to the commit index instead of the last entry delivered.
 func TestRegression_R9_PagesWithoutGaps(t *testing.T) {
 	size := func(data string) int {
 		return pb.Entry{Type: pb.EntryNormal, Term: 2, Index: 100, Data: []byte(data)}.Size()
@@ -235,7 +238,7 @@ func TestRegression_R9_PagesWithoutGaps(t *testing.T) {
 			m.propose(want...)
 
 			pages := 0
-			for m.rn.HasReady() && pages < 3 { // then the process ends
+			for m.rn.HasReady() && pages < 3 { // crash after three pages
 				rd := m.rn.Ready()
 				require.LessOrEqual(t, len(rd.CommittedEntries), perPage)
 				m.handle(rd, rightOrder)
@@ -248,7 +251,7 @@ func TestRegression_R9_PagesWithoutGaps(t *testing.T) {
 	}
 }
 
-// Regression R9, with Config.Applied.
+// Regression R9: after a restart, entries are delivered from just after Config.Applied.
 func TestRegression_R9_RestartFromApplied(t *testing.T) {
 	m := startMember(t)
 	m.propose("a", "b", "c")
@@ -295,7 +298,7 @@ func TestRegression_R10_RefusedProposalChangesNothing(t *testing.T) {
 	require.Equal(t, before.raftLog.lastIndex(), m.rn.raft.raftLog.lastIndex())
 }
 
-// Regression R8: an entry counted as stored although another entry had replaced it.
+// Regression R8: an entry was marked as stored although another entry had replaced it.
 func TestRegression_R8_StableToChecksTheTerm(t *testing.T) {
 	u := newUnstable(6, DiscardLogger())
 	u.truncateAndAppend(ents(6, 2, 2, 2)) // 6 to 8 of term 2, being written

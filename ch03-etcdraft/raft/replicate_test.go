@@ -17,9 +17,9 @@ func (c *cluster) committed() (indexes []uint64) {
 	return indexes
 }
 
-// The second answer to an entry commits it. At that moment the third member may not be sent
-// anything: it has to answer a probe, or its window is full. It gets the commit index after its
-// answer, without waiting for a tick.
+// An entry is committed when the second member has it. At that moment the leader may be unable to send
+// to the third member, because a probe is outstanding or its window is full. That member must get the
+// commit index as soon as it responds, without waiting for a tick.
 func TestEveryMemberLearnsOfACommitWithoutATick(t *testing.T) {
 	for _, window := range []int{1, 2, 256} {
 		c := newTestCluster(t, 3, func(c *Config) { c.MaxInflightMsgs = window })
@@ -46,8 +46,8 @@ func TestAnUnreachableMemberLearnsOfACommitAfterItsFirstResponse(t *testing.T) {
 	require.Equal(t, []uint64{5, 5, 5}, c.committed())
 }
 
-// A message without anything new costs a packet and an answer: a leader sends none except
-// heartbeats.
+// A message that carries nothing new still costs a packet and a response, so the leader sends no such
+// messages other than heartbeats.
 func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 	for _, change := range []string{"u2", "l4", "r3", "v4 r3"} {
 		c := newTestCluster(t, 3)
@@ -68,9 +68,9 @@ func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 	}
 }
 
-// The snapshot that arrives may be older than the one in the leader's message: a transport may send
-// one that it has already. If the follower's log then reaches the first entry of the leader's,
-// entries follow, even if the transport never reports the outcome.
+// The snapshot that arrives may be older than the one in the leader's message, because a transport may
+// send one that it already has. If that snapshot reaches the start of the leader's log, the leader
+// continues with entries, even if the transport never reports the outcome.
 func TestAnOlderSnapshotThatReachesTheLogIsEnough(t *testing.T) {
 	for _, row := range []struct {
 		name          string
@@ -120,9 +120,9 @@ func (slowSnapshots) Snapshot() (pb.Snapshot, error) {
 	return pb.Snapshot{}, ErrSnapshotTemporarilyUnavailable
 }
 
-// A follower's window is full when the application compacts the entries that it needs next. Its
-// next answer arrives before a snapshot is ready: the leader continues, and sends the snapshot when
-// it has one.
+// While a follower's window is full, the application compacts the entries that the follower needs next.
+// The follower's response then arrives before a snapshot is ready. The leader must keep running, and
+// send the snapshot once it has one.
 func TestALeaderContinuesWhileItsSnapshotIsNotReady(t *testing.T) {
 	c := newTestCluster(t, 3, func(c *Config) { c.MaxInflightMsgs = 1 })
 	c.elect(1)

@@ -8,7 +8,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// threeToFive is the worked example: entries 1 to 5, compacted at 3.
+// threeToFive returns the storage from the worked example, which has entries 1 to 5 and is compacted at
+// 3.
 func threeToFive(t *testing.T) *MemoryStorage {
 	s := NewMemoryStorage()
 	require.NoError(t, s.Append(ents(1, 1, 2, 3, 4, 5)))
@@ -71,7 +72,7 @@ func TestMemoryStorageEntries(t *testing.T) {
 	require.Equal(t, ErrUnavailable, err, "only the dummy is left")
 }
 
-// A reader does not know the last index, which may change at any moment.
+// EntriesAfter serves readers that do not know the last index, which may change at any moment.
 func TestMemoryStorageEntriesAfter(t *testing.T) {
 	ms := NewMemoryStorage()
 	require.NoError(t, ms.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 3, Term: 1}}))
@@ -83,7 +84,8 @@ func TestMemoryStorageEntriesAfter(t *testing.T) {
 	}
 	require.Len(t, after(3), 3)
 	require.Equal(t, []pb.Entry{{Index: 6, Term: 1}}, after(5))
-	require.NoError(t, ms.Append([]pb.Entry{{Index: 4, Term: 2}})) // of a new leader: the later entries are removed
+	// An entry from a new leader replaces entry 4 and removes the later ones.
+	require.NoError(t, ms.Append([]pb.Entry{{Index: 4, Term: 2}}))
 	require.Empty(t, after(5))
 	require.Empty(t, after(4))
 	_, err := ms.EntriesAfter(2)

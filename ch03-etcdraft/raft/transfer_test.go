@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// After a transfer to a member that cannot take over, a transfer to the leader itself ends it, also
-// through a follower. Then the leader accepts proposals again at once.
+// A transfer to a member that cannot take over is canceled by a transfer to the leader itself, even if
+// that is requested through a follower. The leader then accepts proposals again immediately.
 func TestATransferToTheLeaderCancelsTheCurrentOne(t *testing.T) {
 	for _, asked := range []uint64{1, 2} {
 		c := newTestCluster(t, 3)

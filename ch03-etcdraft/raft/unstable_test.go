@@ -8,7 +8,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The worked example of the type's comment.
+// This is the worked example from the comment on unstable.
 func TestUnstableWorkedExample(t *testing.T) {
 	u := newUnstable(6, DiscardLogger())
 	u.truncateAndAppend(ents(6, 1, 1, 1))
@@ -93,7 +93,7 @@ func TestUnstableSnapshot(t *testing.T) {
 	require.Nil(t, u.snapshot)
 }
 
-// The large array of a burst is released.
+// After a burst of entries has been saved, the large array that held them is released.
 func TestUnstableReleasesALargeArray(t *testing.T) {
 	u := newUnstable(1, DiscardLogger())
 	for i := range uint64(600) { // its array has a capacity of 1024

@@ -14,8 +14,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// cluster has members without goroutines, and a network that the test controls: nothing happens
-// unless the test does it, and a seed always gives the same run.
+// cluster is a set of members that run without goroutines, on a network that the test controls. Nothing
+// happens unless the test does it, so a seed always gives the same run.
 type cluster struct {
 	t       testing.TB
 	rng     *rand.Rand
@@ -89,7 +89,7 @@ func (m *member) start() error {
 	return m.settle()
 }
 
-// crash ends the process. Waiting clients get no answer.
+// crash kills the process. Clients that are waiting get no response.
 func (m *member) crash() {
 	m.running = false
 	if m.c.onCrash != nil {
@@ -97,7 +97,8 @@ func (m *member) crash() {
 	}
 }
 
-// crashAtWrite ends the process during a Ready: n more writes reach the disk.
+// crashAtWrite arranges for the process to crash during a Ready, after n more writes have reached the
+// disk.
 func (m *member) crashAtWrite(n int) { m.log = &crashingLog{MemoryLog: m.disk, left: n} }
 
 // do gives an input to a running member, and handles everything that follows from it.
@@ -113,8 +114,8 @@ func (m *member) do(input func()) {
 	}
 }
 
-// crashingLog is the log of a process that ends after some more writes. A snapshot, the entries of
-// a Ready and a HardState are one write each.
+// crashingLog is the log of a process that crashes after a given number of writes. A snapshot, the
+// entries of a Ready and a HardState each count as one write.
 type crashingLog struct {
 	*MemoryLog
 	left int
@@ -155,7 +156,7 @@ func (m *member) tickTimes(ticks int) {
 func (m *member) elect() {
 	for tries := 0; m.node.BasicStatus().RaftState != raft.StateLeader; tries++ {
 		require.Less(m.c.t, tries, 10, "member %d cannot win an election", m.id)
-		for _, other := range m.c.members { // they have not heard from a leader for long
+		for _, other := range m.c.members { // pretend that they have not heard from a leader for a long time
 			if other != m {
 				for range electionTicks {
 					other.node.TickQuiesced()
@@ -167,7 +168,7 @@ func (m *member) elect() {
 	}
 }
 
-// ids are sorted, because the order of a map must not decide what happens.
+// ids returns the members' IDs in sorted order, so that a run does not depend on map iteration order.
 func (c *cluster) ids() []uint64 {
 	var ids []uint64
 	for id := range c.members {
@@ -252,7 +253,7 @@ func (w memoryTransport) SetPeers(map[uint64]string) {}
 func (w memoryTransport) Stop()                      {}
 func (w memoryTransport) Send(messages []pb.Message) { w.c.network = append(w.c.network, messages...) }
 
-// reply is the answer to a request, once there is one.
+// reply holds the response to a request once it has arrived.
 type reply struct {
 	Result
 	err  error
@@ -286,7 +287,7 @@ func (m *member) change(kind pb.ConfChangeType, id uint64) *reply {
 	return &r
 }
 
-// requireValue asserts the value of a reply that has come.
+// requireValue checks that the reply has arrived and has the given value.
 func (r *reply) requireValue(t testing.TB, value, why string) {
 	t.Helper()
 	require.True(t, r.done, "no answer: %s", why)

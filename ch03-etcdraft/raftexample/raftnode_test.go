@@ -8,7 +8,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The steps of a PUT in the package comment.
+// This test follows the steps of a PUT as the package comment describes them.
 func TestPutIsAnsweredAfterCommitAndApply(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader := c.members[1]
@@ -114,8 +114,8 @@ func TestADeposedLeaderAnswersNoReads(t *testing.T) {
 	get.requireValue(t, "new", "no stale read: the new leader was asked")
 }
 
-// A member that was cut off has asked for votes all the time. When it is connected again, the
-// leader stays.
+// A member keeps asking for votes while it is cut off. When it reconnects, the leader must stay in
+// place.
 func TestAReturningMemberDoesNotDeposeTheLeader(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader := c.members[1]
@@ -139,7 +139,7 @@ func TestAReturningMemberDoesNotDeposeTheLeader(t *testing.T) {
 	}
 }
 
-// A follower may not have applied the index yet that it gets from the leader.
+// A follower may not yet have applied the read index that it gets from the leader.
 func TestAReadWaitsUntilItsIndexIsApplied(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	c.members[1].elect()
@@ -180,7 +180,7 @@ func TestALaggingMemberCatchesUpBySnapshot(t *testing.T) {
 	lagging := c.members[3]
 	require.Less(t, lagging.appliedIndex, c.members[1].snapshotIndex)
 	c.heal()
-	for range 10 { // a heartbeat, a refusal, a snapshot, its acknowledgement, the other entries
+	for range 10 { // enough for a heartbeat, a rejection, the snapshot, its acknowledgment and the rest
 		c.members[1].tickTimes(1)
 		c.deliverAll()
 	}

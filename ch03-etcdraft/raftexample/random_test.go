@@ -23,12 +23,12 @@ type randomRun struct {
 	history  []sim.Op
 	at       []uint64 // the member that each request of history was sent to
 	event    int64
-	lastSeen map[string]string // by key: the value in the last answer, which a compare-and-swap expects
+	lastSeen map[string]string // maps each key to its last known value, which the next compare-and-swap expects
 }
 
-// TestRandomRunsAreLinearizable: whatever the network does, there is one order of all requests that
-// explains every answer, and in which each request is between its call and its answer. After the
-// faults have ended, the members agree.
+// Whatever the network does, there must be one order of all requests that explains every response, and
+// in which each request takes effect between its call and its response. Once the faults have stopped,
+// the members must agree.
 func TestRandomRunsAreLinearizable(t *testing.T) {
 	answered, total, snapshots := 0, 0, 0
 	for seed := *first; seed < *first+*seeds; seed++ {
@@ -89,7 +89,7 @@ func (s *randomRun) randomStep() {
 	}
 }
 
-// kill ends a process now, or at one of its next writes.
+// kill crashes a process, either now or at one of its next writes.
 func (s *randomRun) kill(m *member) {
 	if s.rng.IntN(3) == 0 {
 		m.crash()
@@ -98,7 +98,7 @@ func (s *randomRun) kill(m *member) {
 	}
 }
 
-// dropClients ends the requests at a member that was killed, without answers.
+// dropClients marks the outcome of every request that was waiting at a killed member as unknown.
 func (s *randomRun) dropClients(id uint64) {
 	for i := range s.history {
 		if s.history[i].Outcome == sim.Waiting && s.at[i] == id {
@@ -113,8 +113,8 @@ func (s *randomRun) restart(m *member) {
 	}
 }
 
-// maxWaiting limits the concurrent requests: the time to search for an order of them grows with
-// their permutations.
+// maxWaiting limits the number of concurrent requests, because the time to search for a valid order
+// grows with the number of their permutations.
 const maxWaiting = 6
 
 func (s *randomRun) waiting() (n int) {

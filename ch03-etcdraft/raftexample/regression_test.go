@@ -9,9 +9,9 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Regression R1: the answer to a first ReadIndex request arrives late, after a second request was
-// sent. In between a write was acknowledged that the first answer does not include. A read that
-// waits for the second answer must not use the first.
+// Regression R1: the response to a first ReadIndex request arrives late, after a second request has been
+// sent. In between, a write was acknowledged that the first response does not cover. A read that is
+// waiting for the second response must not use the first.
 func TestRegression_R1_ALateResponseToAnEarlierRequestIsIgnored(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader, follower := c.members[1], c.members[3]
@@ -60,8 +60,8 @@ func (c *cluster) answersTo(id uint64) (kept []pb.Message) {
 	return kept
 }
 
-// Regression R2: the leader changes between a ReadIndex request and its answer. The old leader will
-// never answer, so the request must go to the new one at once.
+// Regression R2: the leader changes between a ReadIndex request and its response. The old leader will
+// never respond, so the request must be sent to the new one immediately.
 func TestRegression_R2_ALeaderChangeWhileAReadWaitsIsNoticed(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	c.members[1].elect()
@@ -80,7 +80,8 @@ func TestRegression_R2_ALeaderChangeWhileAReadWaitsIsNoticed(t *testing.T) {
 	require.NoError(t, get.err)
 }
 
-// A leader that is elected again does not know the requests of its earlier term.
+// A leader that is reelected has forgotten the requests from its earlier term, so they must be sent
+// again.
 func TestRegression_R2_AReelectedLeaderIsAskedAgain(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
 	leader, follower := c.members[1], c.members[3]
@@ -94,13 +95,13 @@ func TestRegression_R2_AReelectedLeaderIsAskedAgain(t *testing.T) {
 	require.True(t, get.done, "R2: the read still waits for an answer from an earlier term")
 }
 
-// Regression S13: a crash may happen between any two records of a Ready. A member must start with
-// any number of records.
+// Regression S13: a crash may happen between any two records of a Ready, so a member must be able to
+// start from any prefix of its log.
 func TestRegression_S13_AMemberStartsFromAnyPrefixOfItsLog(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3).withSmallLimits()
 	leader, lagging := c.members[1], c.members[3]
 	leader.elect()
-	for round := range 4 { // each time it needs compacted entries
+	for round := range 4 { // in each round, member 3 falls behind the compacted log
 		c.isolate(3)
 		for i := range 30 {
 			leader.put("a", fmt.Sprint(round, i))
@@ -133,7 +134,8 @@ func TestRegression_S13_NothingAcknowledgedIsLost(t *testing.T) {
 	m.crash()
 	require.NoError(t, m.start())
 	m.elect()
-	acknowledged := map[int]string{} // by length of the log
+	// acknowledged maps a number of log records to the value that was acknowledged at that point.
+	acknowledged := map[int]string{}
 	for i := range 40 {
 		value := fmt.Sprint(i)
 		m.do(func() {
@@ -162,9 +164,9 @@ func TestRegression_S13_NothingAcknowledgedIsLost(t *testing.T) {
 	}
 }
 
-// Entries that a snapshot has replaced are still in an append-only log, at indexes after the
-// snapshot. If they were kept, the last term would be too low, and this member might vote for a
-// candidate that lacks committed entries.
+// An append-only log still contains entries that a snapshot has replaced, at indexes after the snapshot.
+// If they were loaded, the last term would be too low, and this member might vote for a candidate that
+// lacks committed entries.
 func TestEntriesThatASnapshotReplacedStayGone(t *testing.T) {
 	disk := NewMemoryLog()
 	require.NoError(t, disk.Save(pb.HardState{Term: 2, Commit: 1}, []pb.Entry{{Term: 1, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}, {Term: 2, Index: 4}}))

@@ -85,7 +85,7 @@ func (h *memoryNetwork) setCut(id uint64, cut bool) {
 	h.cut[id] = cut
 }
 
-// servers are three members in a bubble of virtual time.
+// servers is a cluster of three members that runs in virtual time.
 type servers struct {
 	t       *testing.T
 	network *memoryNetwork
@@ -124,11 +124,11 @@ func (s *servers) start(id uint64, log Log) {
 
 func (s *servers) waitForLeader() uint64 { return s.waitForLeaderOf(1, 2, 3) }
 
-// waitForLeaderOf waits until these members follow one of them, and returns it. The time is random,
-// because votes may split.
+// waitForLeaderOf waits until the given members all follow one of them, and returns that member's ID.
+// How long this takes varies, because votes may split.
 func (s *servers) waitForLeaderOf(members ...uint64) uint64 {
 	s.t.Helper()
-	for range 600 { // a minute of the bubble
+	for range 600 { // one minute of virtual time
 		var leads []uint64
 		for _, id := range members {
 			status, err := s.servers[id].Status(s.t.Context())
@@ -201,7 +201,7 @@ func TestHTTPStatusSaysWhetherAWriteMayHaveHappened(t *testing.T) {
 	})
 }
 
-// history has the requests of all clients and their answers.
+// history records the requests of all clients and their responses.
 type history struct {
 	mu    sync.Mutex
 	ops   []sim.Op
@@ -258,8 +258,8 @@ func (s *servers) client(name int, h *history) {
 	}
 }
 
-// With three Servers, six clients, and one member after the other cut off, the history is
-// linearizable.
+// Six clients use three Servers while the members are cut off one after another. The resulting history
+// must be linearizable.
 func TestClientsOfServersAreLinearizable(t *testing.T) {
 	inVirtualTime(t, func(s *servers) {
 		var h history
@@ -300,8 +300,8 @@ func TestConfigErrorsSayWhatToDo(t *testing.T) {
 	require.ErrorContains(t, err, "Commit is 9, the log ends at 0")
 }
 
-// TestHTTPTransport: three members over real sockets; one is stopped, misses entries, and gets a
-// snapshot when it is back.
+// Three members communicate over real sockets. One of them is stopped, misses some entries, and must get
+// a snapshot when it comes back.
 func TestHTTPTransport(t *testing.T) {
 	lg := slog.New(slog.DiscardHandler)
 	peers, transports, logs := map[uint64]string{}, map[uint64]*HTTPTransport{}, map[uint64]*MemoryLog{}

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// batch is a MsgApp of a busy leader: 64 puts of 256 bytes.
+// batch returns a MsgApp such as a busy leader sends, with 64 puts of 256 bytes each.
 func batch() raftpb.Message {
 	m := raftpb.Message{Type: raftpb.MsgApp, To: 1 << 60, From: 1 << 61, Term: 7, Index: 1 << 20, LogTerm: 7, Commit: 1 << 20}
 	for i := range 64 {

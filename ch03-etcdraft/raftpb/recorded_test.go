@@ -48,7 +48,7 @@ func TestRecordedBytes(t *testing.T) {
 	}, seen)
 }
 
-// The smallest encodings.
+// This test checks the exact bytes of the smallest encodings.
 func TestGoldenBytes(t *testing.T) {
 	for _, c := range []struct {
 		name, hex string

@@ -51,7 +51,7 @@ func TestAProbeNeverGoesBelowWhatIsAcknowledged(t *testing.T) {
 	require.EqualValues(t, 8, pr.Next, "P1: match < next")
 }
 
-// Regression R7: Next was not above Match.
+// Regression R7: Next could fall to or below Match.
 func TestRegression_R7_MatchStaysBelowNext(t *testing.T) {
 	for state := StateProbe; state <= StateSnapshot; state++ {
 		for match := range uint64(5) {

@@ -15,14 +15,15 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A message is drawn on the channel that the transport has named, and as arrived just when Process has got it.
+// A message must be drawn on the channel that the transport reported. It is drawn as having arrived if
+// and only if Process has received it.
 func TestTheMessagesAreDrawnAsPrinted(t *testing.T) {
 	for _, play := range []func(*world){playTransporter, playPeer, playPipeline, playWriter, playSnapshot} {
 		var out strings.Builder
 		var picture lang.Picture
 		synctest.Test(t, func(t *testing.T) {
 			require.NoError(t, inWorld(play)(lang.Story{Out: &out, In: lang.English, Picture: &picture}))
-			time.Sleep(time.Hour) // of virtual time: delayed requests end
+			time.Sleep(time.Hour) // let delayed requests finish, in virtual time
 		})
 		require.NotEmpty(t, picture.Frames)
 		for _, f := range picture.Frames {
@@ -51,7 +52,7 @@ func framesOf(t *testing.T, play func(*world)) []lang.Frame {
 	return picture.Frames
 }
 
-// A request is drawn at the last step just when it is accepted.
+// A request is drawn as reaching the last step if and only if it is accepted.
 func TestOnlyAnAcceptedRequestPassesAllSteps(t *testing.T) {
 	for _, play := range []func(*world){playPipelineHandler, playStreamHandler, playSnapshotHandler} {
 		for _, f := range framesOf(t, play) {

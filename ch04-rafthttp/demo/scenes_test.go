@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Every sentence of these scenes holds, and no goroutine is left running.
+// Each step of these scenes checks the claim that it prints. All checks must pass, and no goroutine may
+// leak.
 func TestEachStepProvesItsSentence(t *testing.T) {
 	for _, s := range []scene.Scene{httpServerScene, roundTripperScene} {
 		t.Run(s.Name, func(t *testing.T) {

@@ -23,8 +23,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// sink counts messages and keeps the last ones, as raft keeps its log. With a smaller heap there
-// would be more garbage collections than in a real member.
+// sink counts entries and keeps the most recent messages, just as raft keeps its log. Otherwise the heap
+// would be smaller, and garbage collection more frequent, than in a real member.
 type sink struct {
 	entries atomic.Int64
 	wanted  atomic.Int64  // number of entries that wait waits for
@@ -54,7 +54,7 @@ func (s *sink) Process(_ context.Context, m pb.Message) error {
 	return nil
 }
 
-// wait returns when n entries have arrived in all.
+// wait blocks until a total of n entries have arrived.
 func (s *sink) wait(n int64) {
 	for s.wanted.Store(n); s.entries.Load() < n; {
 		<-s.arrived
@@ -66,7 +66,7 @@ func (s *sink) ReportUnreachable(uint64)                        {}
 func (s *sink) ReportSnapshot(uint64, raft.SnapshotStatus)      {}
 func (s *sink) SaveDBFrom(r io.Reader, _ uint64) (int64, error) { return io.Copy(io.Discard, r) }
 
-// tcpPair is two Transports over real sockets, with all streams.
+// tcpPair returns two Transports that are connected over real sockets, with their streams open.
 func tcpPair(tb testing.TB) (a, b *Transport, atB *sink) {
 	listeners, urls := map[ids.ID]net.Listener{}, map[ids.ID]string{}
 	for id := ids.ID(1); id <= 2; id++ {
@@ -96,8 +96,8 @@ func tcpPair(tb testing.TB) (a, b *Transport, atB *sink) {
 	return a, b, sinks[2]
 }
 
-// window is the number of entries in flight: about as many bytes as the buffers of a TCP connection
-// have with entries of 64 KiB. The sender continues when half of them have arrived.
+// window is the number of entries in flight. With entries of 64 KiB, that is about as much as the
+// buffers of a TCP connection hold. The sender continues when half of them have arrived.
 const window = 64
 
 // BenchmarkStream sends appends of one entry each from raft to raft, over TCP on loopback.
@@ -129,9 +129,9 @@ func benchmarkStream(b *testing.B, size int) {
 	b.ReportMetric(float64((testenv.CPUTime()-start).Nanoseconds())/float64(b.N), "cpu-ns/op")
 }
 
-// BenchmarkTCPCopy is the limit for BenchmarkStream: the same bytes over a plain TCP connection.
-// "kept" reads each entry into its own memory, as a member does; "dropped" reads all into one
-// buffer.
+// BenchmarkTCPCopy gives an upper bound for BenchmarkStream by sending the same bytes over a plain TCP
+// connection. The case "kept" reads each entry into newly allocated memory, as a member does, and
+// "dropped" reads all of them into one buffer.
 func BenchmarkTCPCopy(b *testing.B) {
 	b.Run("kept", func(b *testing.B) { benchmarkTCP(b, true) })
 	b.Run("dropped", func(b *testing.B) { benchmarkTCP(b, false) })
@@ -178,7 +178,7 @@ func benchmarkTCP(b *testing.B, kept bool) {
 
 var snapshotMiB = flag.Int64("rafthttp.snapshot", 64, "MiB of the snapshot that is streamed")
 
-// A database is streamed: whatever its size, the memory at both ends is limited.
+// The database is streamed, so the memory used at both ends is bounded regardless of its size.
 func TestASnapshotIsNotHeldInMemory(t *testing.T) {
 	a, _, _ := tcpPair(t)
 	size := *snapshotMiB << 20
@@ -223,7 +223,7 @@ func TestStreamKeepsUpWithTCP(t *testing.T) {
 		r := testing.Benchmark(bench)
 		return cost{float64(r.Bytes) * float64(r.N) / r.T.Seconds() / (1 << 20), r.Extra["cpu-ns/op"] / 1000}
 	}
-	var throughput, cpu []float64 // as a part of plain TCP
+	var throughput, cpu []float64 // as fractions of plain TCP's performance
 	for range 5 {
 		stream := run(func(b *testing.B) { benchmarkStream(b, 64<<10) })
 		kept := run(func(b *testing.B) { benchmarkTCP(b, true) })

@@ -48,7 +48,7 @@ func appendAfter(index, logTerm, term uint64, ents ...pb.Entry) pb.Message {
 	return pb.Message{Type: pb.MsgApp, From: 1, To: 2, Term: term, LogTerm: logTerm, Index: index, Entries: ents, Commit: 9}
 }
 
-// The worked example of msgappv2_codec.go.
+// This is the worked example from msgappv2_codec.go.
 func TestMsgAppV2WorkedExample(t *testing.T) {
 	e := entries(11, 3, 3, 5)
 	messages := []pb.Message{
@@ -75,7 +75,7 @@ func TestMsgAppV2WorkedExample(t *testing.T) {
 	require.Equal(t, messages, got)
 }
 
-// Any messages are the same after encoding and decoding.
+// Any sequence of messages must survive encoding and decoding unchanged.
 func TestWhatIsEncodedIsDecoded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		number := rapid.Uint64Range(0, 4)
@@ -99,8 +99,8 @@ func TestWhatIsEncodedIsDecoded(t *testing.T) {
 	})
 }
 
-// If a stream is cut, all messages before the cut are decoded, then there is an error; io.EOF only
-// between messages.
+// If a stream is truncated, the decoder returns all complete messages and then an error. That error is
+// io.EOF only if the stream ends exactly between two messages.
 func TestAStreamCutAnywhere(t *testing.T) {
 	messages := []pb.Message{appendAfter(10, 2, 3, entries(11, 3, 2, 9)...), appendAfter(12, 3, 3, entries(13, 3, 3, 9)...), linkHeartbeat}
 	for _, typ := range []streamType{streamTypeMessage, streamTypeMsgAppV2} {
@@ -123,7 +123,7 @@ func TestAStreamCutAnywhere(t *testing.T) {
 	}
 }
 
-// A length alone allocates little memory until its bytes arrive.
+// A length prefix must not make the decoder allocate much memory before the announced bytes arrive.
 func TestHostileLengthsTakeNoMemory(t *testing.T) {
 	word := func(n uint64) string { return string(binaryWord(n)) }
 	for name, stream := range map[string]struct {
@@ -157,7 +157,8 @@ func binaryWord(n uint64) []byte {
 	return f.buf
 }
 
-// An empty entry has 8 bytes in the stream and more in memory, so it counts as more.
+// An empty entry takes 8 bytes in the stream but more in memory, so it counts for more toward the size
+// limit.
 func TestAMillionEmptyEntriesAreRejected(t *testing.T) {
 	testenv.Long(t)
 	most := uint64(MaxMessageBytes/entryWeight) + 1

@@ -33,8 +33,8 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// mixed is a cluster of Debian's etcd and our node. With one member of each, every commit needs
-// both.
+// mixed is a cluster that consists of Debian's etcd and our node. With one member of each kind, every
+// commit needs both.
 type mixed struct {
 	t       *testing.T
 	cluster ids.ID
@@ -42,7 +42,7 @@ type mixed struct {
 	ours    *node
 	start   func() // starts our node
 
-	membersOfCluster string // JSON, the answer of our node
+	membersOfCluster string // the JSON that our node serves at /members
 }
 
 // debian is one of Debian's members.
@@ -52,7 +52,7 @@ type debian struct {
 	clientURL, peer string
 }
 
-// etcdMemberID is how etcd derives an ID from URL and token.
+// etcdMemberID derives a member ID from a peer URL and a cluster token, the way etcd does.
 func etcdMemberID(url, token string) ids.ID {
 	sum := sha1.Sum([]byte(url + token))
 	return ids.ID(binary.BigEndian.Uint64(sum[:8]))
@@ -68,7 +68,7 @@ func etcdClusterID(members ...ids.ID) ids.ID {
 	return ids.ID(binary.BigEndian.Uint64(sum[:8]))
 }
 
-// mix has the options of a cluster.
+// mix holds the options for a mixed cluster.
 type mix struct {
 	theirs int               // number of Debian's members
 	wait   bool              // ours is started later
@@ -134,7 +134,7 @@ func (m mix) tlsFlags() []string {
 		"--peer-trusted-ca-file", m.tls.TrustedCAFile, "--peer-client-cert-auth"}
 }
 
-// handler adds the answers of a server with this transport.
+// handler adds the endpoints /version and /members, which a full server would provide, to h.
 func (d *mixed) handler(h http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/raft", h)
@@ -173,15 +173,17 @@ func (d *mixed) ctl(args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// awaitReady returns when Debian's etcd answers a linearizable read: there is a leader.
+// awaitReady waits until Debian's etcd can serve a linearizable read, which means that there is a
+// leader.
 func (d *mixed) awaitReady() {
 	d.t.Helper()
 	etcd := d.theirs[0]
 	require.NoError(d.t, etcd.Await(etcd.CheckHealth))
 }
 
-// A cluster of Debian's etcd 3.4.23 and a raft node with this transport. Whichever member leads,
-// writes and linearizable reads at Debian's member need our answers, and our node gets its entries.
+// The cluster consists of Debian's etcd 3.4.23 and a raft node that uses this transport. Whichever
+// member leads, writes and linearizable reads on Debian's member need our responses, and our node must
+// receive the entries.
 func TestDebiansEtcdIsAPeer(t *testing.T) {
 	testenv.Long(t)
 	t.Run("http", func(t *testing.T) { leadInTurn(t, mix{theirs: 1}) })
@@ -221,7 +223,7 @@ func (n *node) streaming(to ids.ID) bool {
 	return n.tr.Channel(to, pb.MsgApp) == ChannelMsgApp && n.tr.Channel(to, pb.MsgHeartbeat) == ChannelMessage
 }
 
-// The requests of TestAnswers get the same answers from Debian's etcd.
+// Debian's etcd and our transport must give the same responses to requests like those in TestAnswers.
 func TestResponsesMatchDebiansEtcd(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()
@@ -320,7 +322,7 @@ func (d *mixed) ask(r *http.Request, url string) answer {
 	}
 }
 
-// Debian's members answer probes with the time, in the form that is read here.
+// Debian's members respond to probes with the current time, in the format that this package parses.
 func TestDebiansProbe(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()

@@ -21,7 +21,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// asPeer returns a request of another member, 0xb, to 0xa.
+// asPeer returns a request from member 0xb to member 0xa.
 func asPeer(method, path, body string) *http.Request {
 	r := httptest.NewRequest(method, path, strings.NewReader(body))
 	for name, value := range map[string]string{
@@ -156,8 +156,8 @@ func TestProbesAreAnsweredWithTheTime(t *testing.T) {
 	})
 }
 
-// A body without an end is read only up to the size limit of a message, and all bodies together use
-// no more memory than that.
+// An endless body is read only up to the size limit of a message. The same limit applies to the total
+// size of all bodies that are being read.
 func TestAnEndlessBodyIsRefused(t *testing.T) {
 	a := start(t, memnet.New(), 0xa)
 	defer a.stop()
@@ -200,7 +200,7 @@ func TestALongHeaderIsRefused(t *testing.T) {
 	})
 }
 
-// counting counts bytes, and ends a test that would use too much memory.
+// counting counts the bytes that are read, and fails before a test can use too much memory.
 type counting struct {
 	r io.Reader
 	n int64
@@ -215,7 +215,8 @@ func (c *counting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// A client sends a byte from time to time. There is a time limit for a header and for a body.
+// A client sends one byte every so often. The server must disconnect it, because both the header and the
+// body have a time limit.
 func TestASlowSenderIsDisconnected(t *testing.T) {
 	for _, c := range []struct {
 		name, head string

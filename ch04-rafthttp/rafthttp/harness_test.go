@@ -24,8 +24,8 @@ import (
 
 const testCluster ids.ID = 0xc1
 
-// member is a Transport with its server, on a host of a network in memory. Instead of raft it
-// records messages.
+// member is a Transport and its HTTP server, running on a host of an in-memory network. It stands in for
+// raft and records the messages that it receives.
 type member struct {
 	t      *testing.T
 	n      *memnet.Network
@@ -42,7 +42,7 @@ type member struct {
 	waiting     sync.WaitGroup
 	process     func(context.Context, pb.Message) error // replaces the recording of messages
 	dials       map[string]int                          // answered stream requests, by path
-	channels    []string                                // of sent messages
+	channels    []string                                // the channel of each message sent
 	saved       map[uint64][]byte                       // databases by index
 	saveErr     error
 	syncing     time.Duration // the time to sync a database
@@ -72,7 +72,7 @@ func (m *member) host() string { return fmt.Sprintf("m%s", m.id) }
 func (m *member) addr() string { return m.host() + ":2380" }
 func (m *member) url() string  { return "http://" + m.addr() }
 
-// serve starts the server; halt stops it and closes all connections.
+// serve starts the member's HTTP server. To stop it and close all connections, call halt.
 func (m *member) serve() {
 	l, err := m.n.Host(m.host()).Listen(m.addr())
 	require.NoError(m.t, err)
@@ -107,7 +107,7 @@ func connectAll(members ...*member) {
 	}
 }
 
-// pair starts two members that have all their streams.
+// pair starts two members and waits until all streams between them are open.
 func pair(t *testing.T) (n *memnet.Network, a, b *member) {
 	n = memnet.New()
 	a, b = start(t, n, 0xa), start(t, n, 0xb)

@@ -16,8 +16,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Many hostile clients connect, send anything, and stay connected. Two members continue to exchange
-// messages during this time, and afterwards neither memory nor goroutines of the clients are left.
+// Many hostile clients connect, send garbage and stay connected. Two members must keep exchanging
+// messages in the meantime, and the clients must leave no connections or goroutines behind.
 func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 	requests := hostileRequests()
 	synctest.Test(t, func(t *testing.T) {
@@ -31,7 +31,7 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 			clients.Go(func() {
 				c, err := n.Host("hostile").DialContext(t.Context(), "tcp", a.addr())
 				if err != nil {
-					return // refused: too many at once
+					return // refused because too many clients are connecting
 				}
 				defer c.Close()
 				_, _ = io.WriteString(c, requests[i%len(requests)](rnd))
@@ -49,7 +49,8 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 		synctest.Wait()
 		require.True(t, a.streaming(b) && b.streaming(a), "the streams of members are untouched")
 		require.Equal(t, open, n.Open(), "no connection of the clients is left")
-		// Only remotes are left, at most maxLearned, each with four goroutines that send.
+		// Only the remotes remain. There are at most maxLearned of them, each with four sending
+		// goroutines.
 		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+maxLearned*(connPerPipeline+1)+10, "no goroutine of the clients is left")
 		require.LessOrEqual(t, len(a.tr.remotes), maxLearned)
 		require.Empty(t, a.saved)

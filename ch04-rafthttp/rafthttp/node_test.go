@@ -22,7 +22,7 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// node is a raft node with real sockets, and without storage and state machine.
+// node is a raft node that uses real sockets. It keeps its log in memory and has no real state machine.
 type node struct {
 	t       *testing.T
 	id      ids.ID
@@ -165,7 +165,7 @@ func (n *node) wait(what string, f func() bool) {
 	}
 }
 
-// waitFor returns when an entry with this text was applied.
+// waitFor waits until an entry that contains text has been applied.
 func (n *node) waitFor(text string) {
 	n.t.Helper()
 	n.wait(fmt.Sprintf("apply %q", text), func() bool {
@@ -187,8 +187,8 @@ func (n *node) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	n.raft.ReportSnapshot(id, status)
 }
 
-// Three members with real sockets, without TLS and with client certificates: they elect a leader,
-// replicate and read, and leave no goroutine behind.
+// Three members communicate over real sockets, once without TLS and once with client certificates. They
+// must elect a leader, replicate entries, serve reads and leave no goroutine behind.
 func TestARaftClusterOverRealSockets(t *testing.T) {
 	for _, c := range []struct {
 		name string

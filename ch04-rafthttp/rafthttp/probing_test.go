@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Results of probes are logged only when they change. A failed probe measures nothing, so the last
-// measured values stay.
+// Probe results are logged only when they change. A failed probe measures nothing, so the previous
+// measurements are kept.
 func TestProbesLogOnlyChanges(t *testing.T) {
 	var log lockedBuffer
 	lg := slog.New(slog.NewTextHandler(&log, nil))

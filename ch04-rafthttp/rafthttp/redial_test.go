@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/memnet"
 )
 
-// A peer that refuses the stream is dialed less and less often, down to every 800 ms. After a
-// success, a broken stream is soon opened again.
+// A peer that refuses the stream is dialed less and less often, until the interval reaches 800 ms. After
+// a successful dial, a broken stream is reopened quickly again.
 func TestARefusedStreamIsDialedLessOften(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -30,7 +30,7 @@ func TestARefusedStreamIsDialedLessOften(t *testing.T) {
 		a.tr.AddPeer(b.id, []string{b.url()})
 		time.Sleep(time.Second)
 		require.True(t, a.streaming(b))
-		a.tr.RemovePeer(b.id) // ends the streams; b dials at once, and is refused once
+		a.tr.RemovePeer(b.id) // closes the streams; b redials immediately and is refused once
 		time.Sleep(defaultRetryInterval / 2)
 		a.tr.AddPeer(b.id, []string{b.url()})
 		time.Sleep(2 * defaultRetryInterval)
@@ -38,8 +38,8 @@ func TestARefusedStreamIsDialedLessOften(t *testing.T) {
 	})
 }
 
-// The answer 200 alone does not mean that there is a stream: before 2.1 this path had another
-// meaning.
+// Status 200 alone does not mean that a stream is open, because this path had a different meaning before
+// etcd 2.1.
 func TestAStreamFromAnOldServerIsRefused(t *testing.T) {
 	for _, c := range []struct {
 		version  string

@@ -26,7 +26,7 @@ type file struct {
 
 func (f *file) Close() error { f.closed++; return nil }
 
-// database returns a file with text, then err; nil means io.EOF.
+// database returns a file that yields text and then fails with err, or with io.EOF if err is nil.
 func database(text string, err error) *file {
 	r := io.Reader(strings.NewReader(text))
 	if err != nil {
@@ -39,7 +39,7 @@ type errReader struct{ err error }
 
 func (e errReader) Read([]byte) (int, error) { return 0, e.err }
 
-// endless returns zeros without an end.
+// endless is a reader that returns zeros forever.
 type endless struct{}
 
 func (endless) Read(b []byte) (int, error) { clear(b); return len(b), nil }
@@ -76,8 +76,8 @@ func TestASnapshotArrivesWithItsDatabase(t *testing.T) {
 	})
 }
 
-// A large database on a slow disk: while it is synced nothing is read, and net/http assumes that
-// the sender has disconnected.
+// Syncing a large database on a slow disk takes long. Nothing is read from the connection in that time,
+// so net/http assumes that the sender has disconnected. The snapshot must be delivered anyway.
 func TestASnapshotMayTakeLongToSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -91,7 +91,7 @@ func TestASnapshotMayTakeLongToSync(t *testing.T) {
 	})
 }
 
-// After any failure of a snapshot, it is reported to raft once, the database is closed, and the
+// However a snapshot fails, the failure is reported to raft once, the database is closed, and the
 // receiver's raft gets no message.
 func TestAFailedSnapshotIsReportedOnce(t *testing.T) {
 	for _, c := range []struct {
@@ -145,7 +145,7 @@ func TestAFailedSnapshotIsReportedOnce(t *testing.T) {
 	}
 }
 
-// If a link is cut during a snapshot, sending ends after a time limit, and the receiver has no
+// If a link is cut during a snapshot, the sender times out, and the receiver does not keep the
 // incomplete database.
 func TestASnapshotOnACutLinkFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -172,7 +172,7 @@ func TestASnapshotOnACutLinkFails(t *testing.T) {
 	})
 }
 
-// slow pauses after every "every" bytes.
+// slow is a reader that pauses each time it has read a given number of bytes.
 type slow struct {
 	r     io.Reader
 	every int
@@ -256,7 +256,7 @@ func TestConcurrentSnapshotsAreLimited(t *testing.T) {
 	require.True(t, h.begin("5"))
 }
 
-// A receiver whose answer does not end delays the sender only until a time limit.
+// If the receiver's response never ends, the sender gives up after a timeout.
 func TestASlowResponseToASnapshotTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()

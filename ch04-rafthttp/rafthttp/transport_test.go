@@ -86,8 +86,8 @@ func TestMessagesOfAStreamKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// No message is sent for an hour. Reads fail after five seconds, so only heartbeats keep the
-// streams open. The number of dials shows that they are the same streams.
+// No message is sent for an hour. Reads time out after five seconds, so only link heartbeats keep the
+// streams open. The number of dials shows that the streams were never reopened.
 func TestAnIdleStreamStaysOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -196,8 +196,8 @@ func TestPauseDropsMessagesInBothDirections(t *testing.T) {
 	})
 }
 
-// If raft does not accept more messages, the stream must still be read: a proposal may wait for a
-// leader, but a heartbeat after it must not wait.
+// The stream must still be read while raft is not accepting proposals. A proposal may have to wait for a
+// leader, but a heartbeat that follows it must not.
 func TestAWaitingProposalDelaysNothingElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -223,7 +223,8 @@ func TestAWaitingProposalDelaysNothingElse(t *testing.T) {
 	})
 }
 
-// A peer that opens its streams and never reads them uses a limited queue, for five seconds.
+// A peer that opens a stream and never reads it ties up only a bounded queue, and is disconnected after
+// five seconds.
 func TestAPeerThatNeverReadsIsDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -285,8 +286,8 @@ func TestRemovedMembersAreInformed(t *testing.T) {
 	})
 }
 
-// Regression M3: a member that has the address of a former one gets messages for that member. It
-// refuses them on every channel, and the sender continues.
+// Regression M3: a member that has taken over the address of a former member receives messages meant for
+// that member. It must refuse them on every channel, and the sender must keep running.
 func TestRegression_M3_MessagesForAnotherMemberAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
@@ -443,7 +444,8 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 
 		n.Cut(a.host(), b.host())
 		b.serve()
-		for range connPerPipeline + pipelineBufferMessages + 1 { // four that wait for an answer, a full queue, one more
+		// Send enough messages to occupy every connection and fill the queue, and then one more.
+		for range connPerPipeline + pipelineBufferMessages + 1 {
 			a.send(b, pb.Message{Type: pb.MsgVote, Term: 1})
 			synctest.Wait()
 		}

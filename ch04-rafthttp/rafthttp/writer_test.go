@@ -14,8 +14,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// testStream is a message stream as if a peer had opened it. A write waits while it is stuck, and
-// fails if it is broken.
+// testStream is a message stream that behaves as if a peer had opened it. Writes block while the stream
+// is stuck, and fail if it is broken.
 type testStream struct {
 	*closeNotifier
 	bytes.Buffer
@@ -84,13 +84,14 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 	})
 }
 
-// A peer that opens a new stream was not inactive.
+// A peer that replaces its stream with a new one must count as active the whole time.
 func TestAReplacedStreamIsNotAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startWithUnreachablePeer(t)
 		defer a.stop()
 		first := a.dial(&testStream{})
-		time.Sleep(heartbeatInterval / 2) // BEFORE the reader's dial fails again, it is active
+		// The peer must be active before the reader's next dial fails.
+		time.Sleep(heartbeatInterval / 2)
 		a.tr.peer(0xb).msgAppReader.stop()
 		a.tr.peer(0xb).msgAppV2Reader.stop()
 		a.tr.peer(0xb).status.activate()
@@ -103,7 +104,7 @@ func TestAReplacedStreamIsNotAFailure(t *testing.T) {
 	})
 }
 
-// Removing a peer that never reads its stream does not wait for the time limit of a write.
+// Removing a peer that never reads its stream must not wait for the blocked write to time out.
 func TestRemovePeerInterruptsABlockedWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -118,15 +119,15 @@ func TestRemovePeerInterruptsABlockedWrite(t *testing.T) {
 		require.NoError(t, err)
 		synctest.Wait()
 		a.tr.Send([]pb.Message{{Type: pb.MsgProp, To: 0xdead, From: 0xa, Entries: entries(1, 1, 1, 1<<20)}})
-		synctest.Wait() // more than the connection holds: the write waits
+		synctest.Wait() // the message exceeds the connection's buffer, so the write blocks
 		began := time.Now()
 		a.tr.RemovePeer(0xdead)
 		require.Less(t, time.Since(began), ConnWriteTimeout/2, "a write that waits is interrupted")
 	})
 }
 
-// A stream on which no write waits ends as a complete response. If that last write failed, a peer with TLS
-// would miss a record, and log "bad record MAC" whenever a member stops.
+// If no write is blocked, a stream ends as a complete HTTP response. If that final write failed, a peer
+// that uses TLS would miss a record and log "bad record MAC" whenever a member stops.
 func TestAnIdleStreamEndsCleanly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)

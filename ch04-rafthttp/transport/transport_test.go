@@ -28,8 +28,8 @@ var quiet = slog.New(slog.DiscardHandler)
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// serveTLS answers "hello" at a loopback address; wrap may wrap the listener, as other layers of a
-// server do.
+// serveTLS starts a server that responds with "hello" on a loopback address. If wrap is not nil, it
+// wraps the listener, as other layers of a real server do.
 func serveTLS(t *testing.T, info TLSInfo, wrap func(net.Listener) net.Listener) (url string) {
 	l, err := Listen("https", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -143,7 +143,7 @@ func TestRegression_A5_RevokedCertificatesAreRefused(t *testing.T) {
 			}
 			defer conn.Close()
 			if _, err = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"); err == nil {
-				_, err = io.ReadAll(conn) // with TLS 1.3 session tickets and refusals are received with the answer
+				_, err = io.ReadAll(conn) // in TLS 1.3, session tickets and refusals arrive with the response
 			}
 			return conn.ConnectionState().DidResume, err
 		}
@@ -173,7 +173,7 @@ func TestRegression_A5_SilentClientsAreDropped(t *testing.T) {
 	require.NoError(t, err)
 	clientConfig, err := TLSInfo{TrustedCAFile: ca.File, ServerName: "server"}.ClientConfig()
 	require.NoError(t, err)
-	issued := time.Now() // a bubble's clock begins in the year 2000
+	issued := time.Now() // the virtual clock starts in the year 2000
 	clientConfig.Time = func() time.Time { return issued }
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -229,7 +229,7 @@ func (l *failOnce) Accept() (c net.Conn, err error) {
 	return l.Listener.Accept()
 }
 
-// After a temporary lack of files or memory a TLS port accepts connections again.
+// After a temporary shortage of file descriptors or memory, a TLS listener accepts connections again.
 func TestATLSListenerSurvivesAnAcceptError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
@@ -341,7 +341,7 @@ func TestEachReadAndWriteHasATimeout(t *testing.T) {
 		require.NoError(t, read(), "each read has the whole time")
 		require.Equal(t, 5*time.Second, lasts(read))
 
-		// A server's limit for a whole request counts in addition to that of each read.
+		// A server's deadline for the whole request applies in addition to the timeout of each read.
 		require.NoError(t, c.SetReadDeadline(time.Now().Add(6*time.Second)))
 		time.AfterFunc(4*time.Second, func() { _, _ = other.Write([]byte("x")) })
 		require.NoError(t, read())
@@ -356,7 +356,7 @@ func TestEachReadAndWriteHasATimeout(t *testing.T) {
 }
 
 func TestListenOnASocketFile(t *testing.T) {
-	dir, err := os.MkdirTemp("", "s") // short: the name of a socket has about 100 bytes
+	dir, err := os.MkdirTemp("", "s") // the path of a socket is limited to about 100 bytes
 	require.NoError(t, err)
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "etcd.sock")

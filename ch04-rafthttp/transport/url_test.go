@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// The peer URLs that etcd 3.4 accepts, and its error texts for others.
+// ParsePeerURL accepts the same URLs as etcd 3.4, and rejects the others with the same error messages.
 func TestParsePeerURL(t *testing.T) {
 	for s, refused := range map[string]string{
 		"http://10.0.0.1:2380":         "",
@@ -37,7 +37,7 @@ func TestParsePeerURL(t *testing.T) {
 
 // A round tripper uses the socket file in a member's URL.
 func TestRequestsOverSocketFiles(t *testing.T) {
-	dir, err := os.MkdirTemp("", "s") // short: the name of a socket has about 100 bytes
+	dir, err := os.MkdirTemp("", "s") // the path of a socket is limited to about 100 bytes
 	require.NoError(t, err)
 	defer os.RemoveAll(dir)
 	t.Chdir(dir)

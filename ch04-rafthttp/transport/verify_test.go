@@ -17,12 +17,14 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// Every certificate between the root and the client is checked. Only the list of another known CA
-// does not count.
+// Every certificate between the root and the client is checked for revocation. A revocation list is
+// ignored only if it comes from a different, known CA.
 func TestRegression_A5_WhichListsCount(t *testing.T) {
 	root, second := testcert.NewCA(t, "root"), testcert.NewCA(t, "second")
-	between := root.NewCA(t, "between", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign }) // no cRLSign
-	other, _ := between.Issue(t, testcert.Name{CN: "other"})                                              // has the number of between
+	// The intermediate CA lacks the key usage cRLSign.
+	between := root.NewCA(t, "between", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign })
+	// This certificate has the same serial number as the intermediate CA's.
+	other, _ := between.Issue(t, testcert.Name{CN: "other"})
 	client, _ := between.Issue(t, testcert.Name{CN: "client"})
 	chain := []*x509.Certificate{testcert.Read(t, client), testcert.Read(t, between.File), testcert.Read(t, root.File)}
 	trusted := []*x509.Certificate{testcert.Read(t, root.File), testcert.Read(t, second.File)}
@@ -101,7 +103,7 @@ func TestADialedPeerMustHaveAnAllowedName(t *testing.T) {
 	require.ErrorIs(t, get(t, url, TLSInfo{TrustedCAFile: ca.File, AllowedHostname: "member.example"}), ErrNotAllowed)
 }
 
-// A member also checks the list when it connects to another member.
+// A member also checks the revocation list when it connects to another member.
 func TestRegression_A5_ARevokedServerIsRefused(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "server"})
@@ -143,7 +145,7 @@ func TestTLSBefore12IsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "protocol version", "TLS 1.2 is the oldest")
 }
 
-// The settings can limit the versions, but never below 1.2.
+// The settings can restrict the TLS versions further, but can never allow one older than 1.2.
 func TestTLSVersionsFollowTheSettings(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "server"})
@@ -167,7 +169,7 @@ func TestTLSVersionsFollowTheSettings(t *testing.T) {
 	}
 }
 
-// Two suites have an old name, which many configurations use.
+// Two cipher suites also have an older name, which many configurations still use.
 func TestNamesOfCipherSuites(t *testing.T) {
 	for name, want := range map[string]uint16{
 		"TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305":          tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
@@ -183,7 +185,7 @@ func TestNamesOfCipherSuites(t *testing.T) {
 	require.False(t, found)
 }
 
-// Monitoring searches logs for this text, so it is the same for all checks.
+// Monitoring tools search the logs for this text, so every check must use it.
 func TestTheErrorForARefusedCertificateMatchesEtcds(t *testing.T) {
 	alice := tls.ConnectionState{PeerCertificates: []*x509.Certificate{{IPAddresses: []net.IP{net.IPv4(10, 9, 8, 7)}}}}
 	hello := &tls.ClientHelloInfo{Conn: fromLoopback{}}

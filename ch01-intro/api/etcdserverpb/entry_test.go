@@ -10,8 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// writeRequest3_4 writes a v2 request as etcd 3.4 does: fields 1 to 16, zero or not, except
-// the two optional ones. It uses nothing of this package on purpose.
+// writeRequest3_4 encodes a v2 request the way etcd 3.4 does. It always writes fields 1 to 16, even if
+// they are zero, except that the optional fields prevExist (8) and refresh (17) are written only if they
+// are set. It deliberately uses no code from this package.
 func writeRequest3_4(id uint64, method, path, val string, dir bool, prevExist, refresh *bool) []byte {
 	var b []byte
 	number := func(num protowire.Number, v uint64) {
@@ -128,7 +129,8 @@ func FuzzDecodeRaftEntry(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(writeRequest3_4(7, "SYNC", "", "", false, nil, nil))
 	f.Add([]byte{0x22, 0x05, 0x0a, 0x03, 'f', 'o', 'o', 0xa2, 0x06, 0x02, 0x08, 0x07})
-	f.Add([]byte{0x83, 0x9e, 0xe1, 0x30, 0x24}) // a group that ends with another number: the generated decoder skips it
+	// This group ends with a different field number than it began with. The generated decoder skips it.
+	f.Add([]byte{0x83, 0x9e, 0xe1, 0x30, 0x24})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		raftReq, v2, err := DecodeRaftEntry(data)
 		if err == nil && raftReq == nil && v2 == nil {
@@ -137,7 +139,8 @@ func FuzzDecodeRaftEntry(f *testing.F) {
 		if err != nil && (raftReq != nil || v2 != nil) {
 			t.Fatalf("%x returned an error (%v) and a request", data, err)
 		}
-		damaged := proto.Unmarshal(data, new(emptypb.Empty)) != nil // then MayBeV2 leaves the decision to DecodeRaftEntry
+		// If the data is damaged, MayBeV2 leaves the decision to DecodeRaftEntry.
+		damaged := proto.Unmarshal(data, new(emptypb.Empty)) != nil
 		if err == nil && v2 == nil && !damaged && MayBeV2(data) {
 			t.Fatalf("%x has a field 2 and no v2 request", data)
 		}

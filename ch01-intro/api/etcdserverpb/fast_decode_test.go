@@ -22,6 +22,8 @@ func TestALargeValueIsNotCopied(t *testing.T) {
 	require.Same(t, &data[bytes.IndexByte(data, 'v')], &r.Put.Value[0])
 }
 
+// FuzzSharingAValueChangesNothing checks that the decoder that avoids copying a large value gives the
+// same result as the generated decoder, and does not modify its input.
 func FuzzSharingAValueChangesNothing(f *testing.F) {
 	data := largePut(f)
 	short := []byte{0x22, 3, 0x12, 1, 'w'} // a put of "w"

@@ -65,8 +65,8 @@ func TestRecordedRequests(t *testing.T) {
 	require.EqualValues(t, uint64(0x48276a8f75b6a87), m.ClusterID)
 }
 
-// In the raft log both kinds are bare bytes: data that is not an InternalRaftRequest must be a
-// Request.
+// Nothing in the Raft log marks which of the two kinds of request an entry holds. Data that does not
+// decode as an InternalRaftRequest is taken to be a Request, so no Request may decode as one.
 func TestStrictDecodingDistinguishesTheTwoKinds(t *testing.T) {
 	recorded := wiretest.Recorded(t, recordedPath)
 	sync := etcdserverpb.Request{Method: "SYNC", ID: 1, Time: 1}.AppendTo(nil)

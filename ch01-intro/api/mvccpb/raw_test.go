@@ -111,9 +111,9 @@ func TestAccessorsDoNotAllocate(t *testing.T) {
 	}))
 }
 
-// FuzzRawKeyValue compares with two decoders: the generated one and protobuf's own. The generated
-// one accepts varints that overflow, protobuf's own accepts wrong wire types, so data that both
-// accept is well formed.
+// FuzzRawKeyValue compares the accessors with two decoders, the generated one and the protobuf
+// library's. The first accepts varints that overflow and the second accepts wrong wire types, so the
+// test treats data as well formed only if both accept it.
 func FuzzRawKeyValue(f *testing.F) {
 	f.Add([]byte(example))
 	f.Add([]byte{})
@@ -165,7 +165,8 @@ func isIntact(r RawKeyValue) bool {
 	return ok
 }
 
-// TestIntactBytesCanBeDecoded changes a few bytes of an encoding, as a damaged disk may.
+// TestIntactBytesCanBeDecoded truncates an encoding and changes a few of its bytes, as a damaged disk
+// might. If Header still reports the bytes as intact, Decode must accept them.
 func TestIntactBytesCanBeDecoded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw, err := (&KeyValue{Key: []byte("k"), CreateRevision: 300, ModRevision: 400, Version: 2, Value: []byte("value"), Lease: 7}).MarshalVT()

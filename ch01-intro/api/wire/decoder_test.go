@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch01-intro/api/wire"
 )
 
-// parcel is a message with one field of each kind: 1 number, 2 bytes, 3 a nested parcel,
-// 4 numbers.
+// parcel is a test message with one field of each kind. Field 1 is a number, field 2 is bytes, field 3
+// is a nested parcel, and field 4 is a list of numbers.
 type parcel struct {
 	number  uint64
 	bytes   []byte
@@ -63,7 +63,7 @@ func TestDecoderAcceptsPackedAndUnpackedRepeatedFields(t *testing.T) {
 	require.Equal(t, []uint64{1, 2, 3, 4}, p.numbers)
 }
 
-// Errors name the place: message, field and offset in the outermost input.
+// An error names the message, the field and the offset within the outermost input.
 func TestDecoderErrors(t *testing.T) {
 	for _, c := range []struct {
 		name, where, what string

@@ -11,8 +11,8 @@ import (
 // noon is the time at which the stories begin.
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-// story prints the operations on a tree, one a line: the index after it, and the answer of the HTTP
-// API.
+// story wraps a tree and prints one line for each operation. The line shows the index after the
+// operation and the response that the HTTP API would send.
 type story struct{ *v2.Tree }
 
 func begin() story { return story{v2.New(0, noon)} }
@@ -30,7 +30,8 @@ func file(value string) v2.Write { return v2.Write{Value: value} }
 
 func in(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 
-// Every change has an index. Set makes a new node each time, update changes the one there is.
+// Every change gets a new index. Set creates a new node each time, whereas Update modifies the existing
+// one.
 func ExampleTree_Set() {
 	s := begin()
 	s.print(s.Set("/a", file("1")))
@@ -48,7 +49,7 @@ func ExampleTree_Set() {
 	// at 3  {"errorCode":104,"message":"Not a directory","cause":"/a","index":3}
 }
 
-// Directories are made around a file as needed. A listing has one level or all levels, without
+// A file's parent directories are created as needed. A listing covers one level or all levels, and omits
 // hidden names.
 func ExampleTree_Get() {
 	s := begin()
@@ -184,8 +185,8 @@ func ExampleTree_First() {
 	s.Set("/dir/_hidden", file("1"))                           // 1
 	s.print(s.First(now))                                      // a recursive watch does not get hidden nodes
 	s.Set("/dir/a", file("1"))                                 // 2
-	s.Set("/dir/a", v2.Write{Refresh: true})                   // 3, a refresh is no event for watches
-	s.print(s.First(now))                                      //
+	s.Set("/dir/a", v2.Write{Refresh: true})                   // 3; watches do not see a refresh
+	s.print(s.First(now))                                      // still the event at index 2
 	s.print(s.First(v2.Watch{Path: "/dir", CreatedAt: 0}))     // not recursive: no children
 	s.print(s.First(v2.Watch{Path: "/dir/_hidden"}))           // a watch of the hidden path itself
 	s.Delete("/dir", true, true)                               // 4

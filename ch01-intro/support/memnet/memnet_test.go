@@ -32,7 +32,7 @@ func connected(t *testing.T, bufferBytes int) (n *Network, dialed, accepted net.
 	return n, dialed, accepted
 }
 
-// Runs the conformance test of the Go project for net.Conn.
+// This test runs the Go project's conformance test for net.Conn.
 func TestAConnectionPassesGosConformanceTest(t *testing.T) {
 	nettest.TestConn(t, func() (c1, c2 net.Conn, stop func(), err error) {
 		_, c1, c2 = connected(t, DefaultBufferBytes)
@@ -154,7 +154,8 @@ func TestADialWithoutAListenerIsRefused(t *testing.T) {
 	require.NoError(t, err, "the address is free again")
 }
 
-// An hour of HTTP in virtual time: the reason why this package exists.
+// An HTTP request that takes an hour finishes immediately in virtual time, which is why this package
+// exists.
 func TestHTTPRunsInVirtualTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New()

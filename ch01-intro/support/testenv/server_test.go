@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server keeps its data and its addresses from one start to the next, however it ended.
+// A server keeps its data and its addresses across restarts, whether it was stopped or killed.
 func TestAReferenceIsStoppedKilledAndStartedAgain(t *testing.T) {
 	t.Setenv("ETCD_DATA_DIR", "of another server") // it would refuse to start with both
 	etcd := StartReference(t, t.TempDir(), "--enable-v2")
@@ -68,7 +68,8 @@ func (s *skipping) Fatalf(format string, args ...any) {
 	s.ended += "fail: " + fmt.Sprintf(format, args...)
 }
 
-// Where a comparison is required, a missing program is a failure.
+// A missing program normally skips the test. If all tests are required to run, it fails the test
+// instead.
 func TestAMissingProgramIsNamed(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	for required, want := range map[string]string{"": "skip: NOT COMPARED: ", "1": "fail: " + allTests + " is set, but "} {

@@ -11,8 +11,7 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// write passes the steps of a server to its file, with IDs like those of etcd, and returns the
-// events in the file.
+// write records a server's steps in the trace file at path, and returns all the events in that file.
 func write(t *testing.T, path, name string, steps func(hop.Hook)) []Event {
 	f, err := hop.OpenFile(path, name)
 	require.NoError(t, err)
@@ -33,7 +32,7 @@ func TestTheFilesOfServersAreMerged(t *testing.T) {
 		hook.At(hop.Leader, hop.IDs{Term: 2, Peer: m1})
 		hook.At(hop.Proposed, hop.IDs{Request: request})
 		hook.At(hop.Appended, hop.IDs{Term: 2, Index: 9}) // no Peer: proposed at the leader itself
-		hook.At(hop.Woken, hop.IDs{Request: request})     // of a read
+		hook.At(hop.Woken, hop.IDs{Request: request})     // this step belongs to a read
 		hook.At(hop.Replicated, hop.IDs{Term: 2, Index: 9, Peer: m2})
 	})
 	follower := write(t, filepath.Join(dir, "2"), "m2", func(hook hop.Hook) {

@@ -19,7 +19,8 @@ func election() []Event {
 	}
 }
 
-// The lines are the contract with other programs: a change here is a new schema version.
+// Other programs depend on the exact form of these lines, so changing them requires a new schema
+// version.
 func TestSchemaVersion1(t *testing.T) {
 	var out bytes.Buffer
 	w := NewWriter(&out)

@@ -162,7 +162,7 @@ func TestAWhyWalkFollowsTheWalksOfItsSection(t *testing.T) {
 	}
 }
 
-// Each rule of the grammar is broken once.
+// Each case breaks one rule of the grammar, and expects an error with the file name and line number.
 func TestAMistakeHasFileAndLine(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{"# 2.1 ", "# 2.2 ", "en/2.1.md:4: the title does not begin with # 2.1"},
@@ -193,7 +193,7 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 	require.ErrorContains(t, err, "election.md:1: a walk is named like")
 }
 
-// Each way in which the languages may differ happens once.
+// Each case makes the Chinese text differ from the English text in one way, and expects an error.
 func TestBothLanguagesAreTheSameWalk(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{"demo election", "demo", "zh-TW/2.1.md:11: the command, or the number"},

@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch02-raft/sim/paperengine"
 )
 
-// TestScripts plays every script. After a change, read the difference before you accept it
-// with -rewrite: each line is something that Raft does.
+// TestScripts plays every script. After a change, read the diff before you accept it with -rewrite,
+// because each line describes something that Raft does.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		p := NewPlayer(paperengine.Engine{})
@@ -76,7 +76,7 @@ func TestEachStepHasCommentsInBothLanguages(t *testing.T) {
 	require.Equal(t, "# 一\nrun 1\n", In("# one\n#zh 一\nrun 1\n", lang.Traditional))
 }
 
-// play plays lines and returns the output of the last one.
+// play runs the given script lines and returns the output of the last one.
 func play(t *testing.T, lines ...string) (string, error) {
 	t.Helper()
 	p := NewPlayer(paperengine.Engine{})

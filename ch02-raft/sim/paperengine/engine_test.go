@@ -18,8 +18,8 @@ func TestStartRefusesImpossibleStoredState(t *testing.T) {
 	require.EqualError(t, err, "paper: configuration: server 9 is not one of [1 2 3]")
 }
 
-// Random faults for clusters of every size, each case twice: no invariant is violated, and the same
-// case gives the same run.
+// The test runs clusters of every size under random faults. No invariant may be violated, and running a
+// case a second time must give the same result.
 func TestRandomFaults(t *testing.T) {
 	for nodes := 1; nodes <= 7; nodes++ {
 		for seed := range uint64(10) {
@@ -52,8 +52,8 @@ func TestExplainNamesRules(t *testing.T) {
 	require.NotNil(t, node.Status().Match)
 }
 
-// Simulated ticks of three servers a second, with the invariants checked after each event:
-// a leader, its heartbeats, no client, no faults.
+// This benchmark measures simulated ticks per second for three servers, with the invariants checked
+// after each event. There is a leader that sends heartbeats, but there are no clients and no faults.
 func BenchmarkQuietCluster(b *testing.B) {
 	c := sim.Case{Engine: "paper", Nodes: 3, Seed: 1, Rates: sim.Rates{
 		Ticks: 20_000, ElectionTicks: 10, HeartbeatTicks: 1, DelayMin: 100, DelayMax: 1000, TimeoutTicks: 20}}

@@ -23,7 +23,8 @@ func traceFile(t testing.TB, events ...trace.Event) *bytes.Buffer {
 	return &file
 }
 
-// A trace tells less than the simulator knows, but nothing else.
+// A trace contains less than the simulator knows, but what it does contain must agree with the
+// simulator.
 func TestACaseAndItsTraceEndInTheSameState(t *testing.T) {
 	for seed := range uint64(3) {
 		c, file := sim.Draw("paper", 3, seed), filepath.Join(t.TempDir(), "steps.json")
@@ -92,7 +93,7 @@ type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-// Whatever Read accepts, a picture can draw.
+// Any input that Read accepts must be valid enough to be drawn.
 func FuzzRead(f *testing.F) {
 	f.Add(traceFile(f, trace.Event{Kind: trace.Send, Node: 1, Peer: 2}, trace.Event{Kind: trace.Save, Node: 2, Index: 1, Last: 1 << 40},
 		trace.Event{Kind: trace.Deliver, Node: 2, Peer: 1, Value: 1}, trace.Event{Kind: trace.Return, Node: 1, Value: 7}).Bytes())

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch02-raft/sim/paperengine"
 )
 
-// leases is a run made to break lease reads: the leader is cut off again and again for two
-// election timeouts, and clients write to the newest leader and read from the oldest.
+// leases returns a case that is designed to break lease reads. The leader is repeatedly cut off for two
+// election timeouts, while clients write to the newest leader and read from the oldest.
 func leases(seed uint64) sim.Case {
 	c := sim.Case{Engine: "paper", Nodes: 3, Seed: seed, Rates: sim.Rates{Ticks: 600, ElectionTicks: 10, HeartbeatTicks: 1,
 		CheckQuorum: true, LeaseRead: true, DriftPercent: 30, DelayMin: 200, DelayMax: 500, TimeoutTicks: 10}}

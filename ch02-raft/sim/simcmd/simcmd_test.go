@@ -51,7 +51,8 @@ func command(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	return status, out.String(), problems.String()
 }
 
-// The paper's engine under about 2,000 seeds of five servers, and some of other sizes.
+// The test runs the paper's engine with up to 2,000 seeds on five servers, and with fewer seeds on
+// clusters of other sizes.
 func TestPaperHoldsEveryInvariant(t *testing.T) {
 	for nodes, seeds := range map[int]int{5: 2000, 3: 200, 4: 100, 7: 50, 2: 50, 1: 20} {
 		status, out, problems := command(t, "-engine", "paper", "-out", t.TempDir(),
@@ -73,8 +74,8 @@ func TestASweepIsDeterministic(t *testing.T) {
 	require.Equal(t, sweep(1), sweep(2))
 }
 
-// A failure prints the seed, the invariant, the numbers, the shrunk actions, its files and one
-// command. The command reproduces it.
+// A failure report shows the seed, the violated invariant, statistics, the shrunk actions, the files
+// that were written, and a command that reproduces the failure.
 func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	dir := t.TempDir()
 	status, out, _ := command(t, "-engine", "forgetful", "-seeds", "50", "-out", dir)
@@ -143,15 +144,15 @@ func TestMistakesAreExplained(t *testing.T) {
 	}
 }
 
-// A sweep that is interrupted reports what is done, and is not a failure.
+// An interrupted sweep reports the seeds that it has finished, and does not count as a failure.
 func TestASweepCanBeInterrupted(t *testing.T) {
 	status, out, _ := command(t, "-engine", "paper", "-nodes", "3", "-for", "50ms")
 	require.Zero(t, status)
 	require.Regexp(t, `^\d+ seeds .* 0 violations\n$`, out)
 }
 
-// BenchmarkIdleTicks is three servers under the paper's engine without clients: at least
-// 50,000 ticks of the cluster a second on one core.
+// BenchmarkIdleTicks runs the paper's engine on three servers without clients. One core should simulate
+// at least 50,000 cluster ticks per second.
 func BenchmarkIdleTicks(b *testing.B) {
 	c := sim.Case{Engine: "paper", Nodes: 3, Seed: 1, Rates: sim.Rates{Ticks: 1 << 40, ElectionTicks: 10, HeartbeatTicks: 1,
 		DelayMin: 500, DelayMax: 1000, SyncMin: 100, SyncMax: 200, TimeoutTicks: 10}}

@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// lastFrames plays a script line by line. After each line that begins with the verb, it compares what that line prints with
-// the last frame. No frame may be red.
+// lastFrames plays a script line by line. After each line that begins with verb, it calls compare with
+// the latest frame and the line's output. It also checks that no frame is marked as broken.
 func lastFrames[State any](t *testing.T, name, verb string, compare func(state State, printed string)) {
 	text := scriptText(t, name, lang.English)
 	picture, p, compared := &lang.Picture{}, newPlayer(), 0

@@ -24,7 +24,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// The demo prints what the tests check, with a comment at the same steps in both languages.
+// The demo must print exactly what the tests check, and both languages must have comments at the same
+// steps.
 func TestPlayGivesTheRecordedScriptInBothLanguages(t *testing.T) {
 	comment := regexp.MustCompile(`(?m)(^#.*\n)+`)
 	scripts, err := files.ReadDir("testdata")

@@ -16,8 +16,8 @@ var (
 	from  = flag.Uint64("raft.from", 0, "the first seed")
 )
 
-// TestSeeds runs raft in the simulator of chapter 2, which checks its invariants: three to five
-// members, with new random limits at each start of a node.
+// TestSeeds runs raft in the simulator from chapter 2, which checks the invariants. Each cluster has
+// three to five members, and a node gets new random limits every time it starts.
 //
 //	go test ./ch03-etcdraft/sim/raftengine -run Seeds -raft.from 4711 -raft.seeds 1 -v
 func TestSeeds(t *testing.T) {
@@ -49,10 +49,9 @@ func TestTheSameSeedGivesTheSameRun(t *testing.T) {
 	require.Equal(t, run().Hash, run().Hash)
 }
 
-// Regression R5: if PreVote and CheckQuorum were on at some members and off at others, as during an
-// upgrade, a cluster could stay without a leader forever: a member with a higher term ignored the
-// others, and they ignored it. After the faults end a leader must be elected in time, and must
-// stay.
+// Regression R5: if PreVote and CheckQuorum were on at some members and off at others, as happens during
+// an upgrade, a cluster could stay without a leader forever. A member with a higher term ignored the
+// others, and they ignored it. Once the faults stop, a leader must be elected in time and stay in place.
 func TestRegression_R5_MixedOptionsAlwaysElectALeader(t *testing.T) {
 	mixed := Engine{Tune: func(c *raft.Config, cfg sim.Config) {
 		c.PreVote, c.CheckQuorum = cfg.Rand.IntN(2) == 0, cfg.Rand.IntN(2) == 0

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The form is that of Debian's etcd 3.4.23.
+// The JSON has the same form as that of Debian's etcd 3.4.23.
 func TestLeaderJSON(t *testing.T) {
 	ls := NewLeaderStats("a1")
 	require.JSONEq(t, `{"leader":"a1","followers":{}}`, string(ls.JSON()))

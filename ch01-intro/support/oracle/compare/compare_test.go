@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// modelTarget is a target that uses a second model, with the faults of a test.
+// modelTarget is a target that is backed by a second model. Tests inject faults through its hooks.
 type modelTarget struct {
 	s       *model.Store
 	watches map[int64]model.Watcher
@@ -43,7 +43,7 @@ func (t *modelTarget) Do(request any) (any, error) {
 	return response, err
 }
 
-// serve passes new events to all watches at once.
+// serve delivers any new events to every watch.
 func (t *modelTarget) serve() {
 	for id, w := range t.watches {
 		events, w, err := t.s.Events(w)
@@ -90,8 +90,8 @@ func TestAModelAgreesWithItself(t *testing.T) {
 	require.Greater(t, total.Watches, 30*5)
 }
 
-// TestPermissionsAreCheckedInHistories: with users, many requests are executed while authentication is on,
-// and many are refused.
+// In histories with user accounts, many requests must succeed while authentication is enabled, and many
+// must be refused. Otherwise the histories would not exercise the permission checks.
 func TestPermissionsAreCheckedInHistories(t *testing.T) {
 	executed, refused := 0, 0
 	for seed := range uint64(30) {
@@ -113,8 +113,8 @@ func TestPermissionsAreCheckedInHistories(t *testing.T) {
 	require.Greater(t, refused, 30*150/10)
 }
 
-// TestFaultsAreFound: each fault is found within a few histories, and shrunk to a few of
-// 200 steps.
+// Each injected fault must be found within 20 histories, and the failing history must shrink from 200
+// steps to at most 8.
 func TestFaultsAreFound(t *testing.T) {
 	ranges := func(change func(*pb.RangeResponse)) func(*modelTarget) {
 		return func(w *modelTarget) {
@@ -198,7 +198,7 @@ func TestFaultsAreFound(t *testing.T) {
 	}
 }
 
-// TestAKnownDifferenceIsNotADivergence: a known difference is counted, and ends the history if it must.
+// A known difference is counted instead of being reported. It ends the history only if its row says so.
 func TestAKnownDifferenceIsNotADivergence(t *testing.T) {
 	plant := func() *modelTarget {
 		w := newModelTarget()
@@ -230,7 +230,7 @@ func TestAKnownDifferenceIsNotADivergence(t *testing.T) {
 	require.Len(t, diverged.Trace, 2)
 }
 
-// TestABrokenTargetIsAnError: an error that is not one of etcd is not a divergence.
+// An error that does not come from etcd, such as a broken connection, is not a divergence.
 func TestABrokenTargetIsAnError(t *testing.T) {
 	gone := errors.New("connection refused")
 	w := newModelTarget()

@@ -14,7 +14,8 @@ import (
 
 var begin = time.Unix(2_000_000_000, 0)
 
-// history is 150 requests of each API, drawn and answered, as a simulated run needs them.
+// history draws and executes 150 requests for each API, as a simulated run does, and reports each
+// outcome.
 func history(seed uint64, told func(request, response any, err error)) {
 	random, store, tree := rand.New(rand.NewPCG(seed, 0)), model.New(), v2.New(0, begin)
 	for i := range 150 {
@@ -29,7 +30,7 @@ func history(seed uint64, told func(request, response any, err error)) {
 	}
 }
 
-// TestASeedDeterminesTheHistory: nothing but the seed decides what is drawn and answered.
+// The requests and their responses must depend on nothing but the seed.
 func TestASeedDeterminesTheHistory(t *testing.T) {
 	tell := func(seed uint64) (told []string) {
 		history(seed, func(request, response any, err error) {

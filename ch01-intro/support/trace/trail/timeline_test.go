@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// hopsOf reads "client:sent m1:checked".
+// hopsOf parses a list of member:step pairs, such as "client:sent m1:checked".
 func hopsOf(texts string) (hops []hop.Hop) {
 	for i, text := range strings.Fields(texts) {
 		member, step, _ := strings.Cut(text, ":")
@@ -40,7 +40,7 @@ func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	require.Equal(t, []string{"client wait client", "m2 disk m2", "m2 request m3", "m2 request m1", "m3 disk m3", "m1 disk m1", "m3 reply m2"}, links)
 }
 
-// The leader is another etcd, and the client has asked a follower.
+// The client has sent its request to a follower, and the leader is another etcd that records no hops.
 func TestAFollowerGetsNoReplyFromAnotherFollower(t *testing.T) {
 	for _, l := range linksOf(hopsOf(`client:sent m1:received m3:received m1:saved m3:saved m3:acknowledged m1:committed`)) {
 		require.NotEqual(t, "reply", l.Kind)

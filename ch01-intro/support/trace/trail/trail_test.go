@@ -17,7 +17,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// recorded are the hops of all members: m1 is the leader, and two clients write at the same time.
+// recorded holds the hops of all members while m1 is the leader and two clients write concurrently.
 var recorded = []hop.Hop{
 	{Member: "m1", At: at(1), Step: hop.Accepted, IDs: hop.IDs{Call: 7}},
 	{Member: "m1", At: at(2), Step: hop.Proposed, IDs: hop.IDs{Call: 7, Request: 52}},
@@ -34,15 +34,16 @@ var recorded = []hop.Hop{
 	{Member: "m2", At: at(8), Step: hop.Saved, IDs: hop.IDs{Term: 2, Index: 9}},
 	{Member: "m2", At: at(12), Step: hop.Committed, IDs: hop.IDs{Term: 2, Index: 9}},
 	{Member: "m2", At: at(12), Step: hop.Applied, IDs: hop.IDs{Request: 52, Term: 2, Index: 9}},
-	{Member: "m3", At: at(0), Step: hop.Saved, IDs: hop.IDs{Term: 1, Index: 9}}, // of an old leader, never committed
+	// This entry came from an old leader and was never committed.
+	{Member: "m3", At: at(0), Step: hop.Saved, IDs: hop.IDs{Term: 1, Index: 9}},
 	{Member: "m3", At: at(7), Step: hop.Received, IDs: hop.IDs{Term: 2, Index: 9}},
 	{Member: "client", At: at(13), Step: hop.Returned, IDs: hop.IDs{Revision: 4}},
 }
 
 func at(ms int) time.Time { return time.UnixMilli(int64(ms)) }
 
-// The client has the number of the call, the server the request ID, the log term and index, a
-// watcher the revision.
+// Each layer knows a call by a different ID. The client uses the call number, the server the request ID,
+// the log the term and index, and a watcher the revision. Follow must connect all of them.
 func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 	var steps []string
 	for _, h := range Follow(recorded, 7) {
