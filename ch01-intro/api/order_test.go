@@ -79,7 +79,8 @@ func TestEveryMessageIsWrittenInFieldNumberOrder(t *testing.T) {
 
 			back := typ.New().Interface().(vtMessage)
 			require.NoError(t, back.UnmarshalVT(b))
-			require.True(t, proto.Equal(vt, back), "%s changed on its way: %v, %v", typ.Descriptor().FullName(), vt, back)
+			require.True(t, proto.Equal(vt, back),
+				"%s changed in a round trip: %v, %v", typ.Descriptor().FullName(), vt, back)
 		}
 		checked++
 		return true

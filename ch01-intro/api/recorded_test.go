@@ -158,7 +158,10 @@ func TestEtcdLogEntriesAreRecognizedAndRoundTrip(t *testing.T) {
 		require.True(t, raftReq.ProtoReflect().Has(field), l)
 		seen[l.name] = true
 	}
-	for _, kind := range []string{"PUT", "POST", "DELETE", "SYNC", "put", "txn", "compaction", "lease_grant", "authenticate", "alarm"} {
+	for _, kind := range []string{
+		"PUT", "POST", "DELETE", "SYNC",
+		"put", "txn", "compaction", "lease_grant", "authenticate", "alarm",
+	} {
 		require.True(t, seen[kind], "the recording holds no %s: record it again", kind)
 	}
 }

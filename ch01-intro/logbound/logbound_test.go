@@ -18,13 +18,13 @@ import (
 func TestALongValueIsTruncated(t *testing.T) {
 	long := strings.Repeat("名", 1<<19)
 	for name, log := range map[string]func(lg *slog.Logger){
-		"a text":        func(lg *slog.Logger) { lg.Info("x", "user", long) },
-		"an error":      func(lg *slog.Logger) { lg.Info("x", "error", fmt.Errorf("no user: %w", errors.New(long))) },
-		"a list":        func(lg *slog.Logger) { lg.Info("x", "urls", []string{"http://a:1", long}) },
-		"bytes":         func(lg *slog.Logger) { lg.Info("x", "key", []byte(long)) },
-		"in a group":    func(lg *slog.Logger) { lg.Info("x", slog.Group("peer", "name", long)) },
-		"of the logger": func(lg *slog.Logger) { lg.With("name", long).WithGroup("g").Info("x") },
-		"the message":   func(lg *slog.Logger) { lg.Info(long) },
+		"a text":      func(lg *slog.Logger) { lg.Info("x", "user", long) },
+		"an error":    func(lg *slog.Logger) { lg.Info("x", "error", fmt.Errorf("no user: %w", errors.New(long))) },
+		"a list":      func(lg *slog.Logger) { lg.Info("x", "urls", []string{"http://a:1", long}) },
+		"bytes":       func(lg *slog.Logger) { lg.Info("x", "key", []byte(long)) },
+		"in a group":  func(lg *slog.Logger) { lg.Info("x", slog.Group("peer", "name", long)) },
+		"in With":     func(lg *slog.Logger) { lg.With("name", long).WithGroup("g").Info("x") },
+		"the message": func(lg *slog.Logger) { lg.Info(long) },
 	} {
 		var out bytes.Buffer
 		log(slog.New(Handler(slog.NewJSONHandler(&out, nil))))
@@ -42,18 +42,18 @@ func TestALongValueIsTruncated(t *testing.T) {
 func TestAnIncidentIsLoggedTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Incident
-		told := 0
+		logged := 0
 		for range 60 {
 			for range 1000 {
 				if s.Occurred() {
-					told++
+					logged++
 				}
 			}
 			_, _, over := s.Ended()
 			require.False(t, over, "an incident is logged twice: it is not over yet")
 			time.Sleep(time.Second)
 		}
-		require.Equal(t, 1, told, "an incident is logged twice: when it begins")
+		require.Equal(t, 1, logged, "an incident is logged twice: when it begins")
 		time.Sleep(quietTime)
 		count, lasted, over := s.Ended()
 		require.True(t, over)

@@ -170,7 +170,8 @@ func ExampleStore_Range_options() {
 	})
 	get("by version", func(r *pb.RangeRequest) { r.SortTarget = pb.RangeRequest_VERSION })
 	get("by create revision", func(r *pb.RangeRequest) { r.SortTarget = pb.RangeRequest_CREATE })
-	get("by mod revision, limit 2, no order", func(r *pb.RangeRequest) { r.SortTarget, r.Limit = pb.RangeRequest_MOD, 2 })
+	get("by mod revision, limit 2, no order",
+		func(r *pb.RangeRequest) { r.SortTarget, r.Limit = pb.RangeRequest_MOD, 2 })
 	get("by mod revision, limit 2, upwards", func(r *pb.RangeRequest) {
 		r.SortTarget, r.SortOrder, r.Limit = pb.RangeRequest_MOD, pb.RangeRequest_ASCEND, 2
 	})
@@ -230,7 +231,9 @@ func ExampleStore_Compact() {
 	s.del("a", "")
 	s.put("b", "1")
 	early := s.watch("all from 3", &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 3})
-	exact := s.watch("all from 4", &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 4, PrevKv: true})
+	exact := s.watch("all from 4", &pb.WatchCreateRequest{
+		Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 4, PrevKv: true,
+	})
 	s.compact(4)
 	for rev := int64(3); rev <= 5; rev++ {
 		r := all()

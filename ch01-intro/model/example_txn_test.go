@@ -13,7 +13,11 @@ func ExampleStore_Txn() {
 	s.put("a", "1")
 	swap := func(from, to string) {
 		s.do("a: "+from+" to "+to, &pb.TxnRequest{
-			Compare: []*pb.Compare{{Key: []byte("a"), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte(from)}}},
+			Compare: []*pb.Compare{{
+				Key:         []byte("a"),
+				Target:      pb.Compare_VALUE,
+				TargetUnion: &pb.Compare_Value{Value: []byte(from)},
+			}},
 			Success: ops(opPut("a", to)),
 			Failure: ops(opGet(one("a"))),
 		})
@@ -64,16 +68,46 @@ func ExampleStore_Txn_compares() {
 	}
 	a, none := []byte("a"), []byte("none")
 	try("version = 2", &pb.Compare{Key: a, Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 2}})
-	try("create revision != 2", &pb.Compare{Key: a, Result: pb.Compare_NOT_EQUAL, Target: pb.Compare_CREATE, TargetUnion: &pb.Compare_CreateRevision{CreateRevision: 2}})
-	try("mod revision > 2", &pb.Compare{Key: a, Result: pb.Compare_GREATER, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: 2}})
-	try("value < n", &pb.Compare{Key: a, Result: pb.Compare_LESS, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte("n")}})
+	try("create revision != 2", &pb.Compare{
+		Key:         a,
+		Result:      pb.Compare_NOT_EQUAL,
+		Target:      pb.Compare_CREATE,
+		TargetUnion: &pb.Compare_CreateRevision{CreateRevision: 2},
+	})
+	try("mod revision > 2", &pb.Compare{
+		Key:         a,
+		Result:      pb.Compare_GREATER,
+		Target:      pb.Compare_MOD,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: 2},
+	})
+	try("value < n", &pb.Compare{
+		Key:         a,
+		Result:      pb.Compare_LESS,
+		Target:      pb.Compare_VALUE,
+		TargetUnion: &pb.Compare_Value{Value: []byte("n")},
+	})
 	try("lease = 7", &pb.Compare{Key: a, Target: pb.Compare_LEASE, TargetUnion: &pb.Compare_Lease{Lease: 7}})
 	try("none: create revision = 0", &pb.Compare{Key: none, Target: pb.Compare_CREATE})
 	try("none: value = ''", &pb.Compare{Key: none, Target: pb.Compare_VALUE})
-	try("none: value != x", &pb.Compare{Key: none, Result: pb.Compare_NOT_EQUAL, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte("x")}})
+	try("none: value != x", &pb.Compare{
+		Key:         none,
+		Result:      pb.Compare_NOT_EQUAL,
+		Target:      pb.Compare_VALUE,
+		TargetUnion: &pb.Compare_Value{Value: []byte("x")},
+	})
 	s.put("b", "m")
-	try("all: value = m", &pb.Compare{Key: a, RangeEnd: []byte{0}, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte("m")}})
-	try("all: version = 2", &pb.Compare{Key: a, RangeEnd: []byte{0}, Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 2}})
+	try("all: value = m", &pb.Compare{
+		Key:         a,
+		RangeEnd:    []byte{0},
+		Target:      pb.Compare_VALUE,
+		TargetUnion: &pb.Compare_Value{Value: []byte("m")},
+	})
+	try("all: version = 2", &pb.Compare{
+		Key:         a,
+		RangeEnd:    []byte{0},
+		Target:      pb.Compare_VERSION,
+		TargetUnion: &pb.Compare_Version{Version: 2},
+	})
 	try("in no known way", &pb.Compare{Key: a, Result: 9})
 	// Output:
 	// at 1  grant lease 7 for 60 s             lease 7 for 60 s
@@ -109,8 +143,12 @@ func ExampleStore_Txn_allOrNothing() {
 	s.do("put b, get a at 9", &pb.TxnRequest{Success: ops(opPut("b", "1"), at(9))})
 	s.do("put b, get a at 2", &pb.TxnRequest{Success: ops(opPut("b", "1"), at(2))})
 	s.do("put b, get a at -1", &pb.TxnRequest{Success: ops(opPut("b", "1"), at(-1))})
-	s.do("put b, keep the value of c", &pb.TxnRequest{Success: ops(opPut("b", "1"), opPutWith(&pb.PutRequest{Key: []byte("c"), IgnoreValue: true}))})
-	s.do("get a at 2, put b for lease 5", &pb.TxnRequest{Success: ops(at(2), opPutWith(&pb.PutRequest{Key: []byte("b"), Lease: 5}))})
+	s.do("put b, keep the value of c", &pb.TxnRequest{
+		Success: ops(opPut("b", "1"), opPutWith(&pb.PutRequest{Key: []byte("c"), IgnoreValue: true})),
+	})
+	s.do("get a at 2, put b for lease 5", &pb.TxnRequest{
+		Success: ops(at(2), opPutWith(&pb.PutRequest{Key: []byte("b"), Lease: 5})),
+	})
 	s.do("else get a at 2", &pb.TxnRequest{Success: ops(opPut("b", "1")), Failure: ops(at(2))})
 	fmt.Print(s.Timeline())
 	// Output:
@@ -169,7 +207,9 @@ func ExampleStore_Txn_refused() {
 	many := func(n int) (list []*pb.RequestOp) { return slices.Repeat(ops(opGet(one("a"))), n) }
 	s.do("129 operations", &pb.TxnRequest{Failure: many(129)})
 	s.do("1, and 128 inside", &pb.TxnRequest{Success: ops(opTxn(&pb.TxnRequest{Success: many(128)}))})
-	s.do("1, and 127 inside", &pb.TxnRequest{Success: ops(opTxn(&pb.TxnRequest{Compare: exists("a"), Success: many(127)}))})
+	s.do("1, and 127 inside", &pb.TxnRequest{
+		Success: ops(opTxn(&pb.TxnRequest{Compare: exists("a"), Success: many(127)})),
+	})
 	s.do("compare without a key", &pb.TxnRequest{Compare: []*pb.Compare{{}}})
 	s.do("put without a key", &pb.TxnRequest{Success: ops(opPut("", "v"))})
 	s.do("else get without a key", &pb.TxnRequest{Failure: ops(opGet(one("")))})

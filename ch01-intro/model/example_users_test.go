@@ -21,7 +21,8 @@ func withAuthentication() story {
 	for _, r := range []any{
 		&pb.PutRequest{Key: []byte("a"), Value: []byte("1")}, &pb.PutRequest{Key: []byte("x"), Value: []byte("secret")},
 		&pb.AuthUserAddRequest{Name: "al", Password: "p"}, &pb.AuthUserAddRequest{Name: "bo", Password: "p"},
-		&pb.AuthRoleAddRequest{Name: "config"}, grant("config", authpb.Permission_READ, "a", "c"), grant("config", authpb.Permission_WRITE, "a", ""),
+		&pb.AuthRoleAddRequest{Name: "config"},
+		grant("config", authpb.Permission_READ, "a", "c"), grant("config", authpb.Permission_WRITE, "a", ""),
 		&pb.AuthUserGrantRoleRequest{User: "al", Role: "config"},
 		&pb.AuthUserAddRequest{Name: "root", Password: "r"}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"},
 		&pb.AuthEnableRequest{},
@@ -34,7 +35,10 @@ func withAuthentication() story {
 }
 
 func grant(role string, kind authpb.Permission_Type, key, end string) *pb.AuthRoleGrantPermissionRequest {
-	return &pb.AuthRoleGrantPermissionRequest{Name: role, Perm: &authpb.Permission{PermType: kind, Key: []byte(key), RangeEnd: []byte(end)}}
+	return &pb.AuthRoleGrantPermissionRequest{
+		Name: role,
+		Perm: &authpb.Permission{PermType: kind, Key: []byte(key), RangeEnd: []byte(end)},
+	}
 }
 
 func interval(key, end string) *pb.RangeRequest {
@@ -107,7 +111,9 @@ func ExampleStore_Authorize_transactions() {
 	s.as("al", "if a exists, get a", &pb.TxnRequest{Compare: exists("a"), Success: ops(opGet(one("a")))})
 	s.as("al", "if x exists, get a", &pb.TxnRequest{Compare: exists("x"), Success: ops(opGet(one("a")))})
 	s.as("al", "else get x", &pb.TxnRequest{Success: ops(opGet(one("a"))), Failure: ops(opGet(one("x")))})
-	s.as("al", "txn in a txn: get x", &pb.TxnRequest{Success: ops(opTxn(&pb.TxnRequest{Success: ops(opGet(one("x")))}))})
+	s.as("al", "txn in a txn: get x", &pb.TxnRequest{
+		Success: ops(opTxn(&pb.TxnRequest{Success: ops(opGet(one("x")))})),
+	})
 	// Output:
 	// at 3  al: if a exists, get a             then {[a=1] of 1}
 	// at 3  al: if x exists, get a             refused: etcdserver: permission denied

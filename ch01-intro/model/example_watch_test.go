@@ -56,7 +56,9 @@ func ExampleStore_Events() {
 	s.put("a", "3")
 	see("all", &pb.WatchCreateRequest{PrevKv: true})
 	see("no puts", &pb.WatchCreateRequest{Filters: []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT}})
-	see("no deletes", &pb.WatchCreateRequest{Filters: []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NODELETE}})
+	see("no deletes", &pb.WatchCreateRequest{
+		Filters: []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NODELETE},
+	})
 	// Output:
 	// at 2  put a = 1                          ok
 	// at 3  put a = 2                          ok

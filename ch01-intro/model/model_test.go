@@ -52,15 +52,22 @@ func TestHashDiffersForDifferentStores(t *testing.T) {
 		"a lease":        {&pb.LeaseGrantRequest{ID: 1, TTL: 9}},
 		"a longer lease": {&pb.LeaseGrantRequest{ID: 1, TTL: 10}},
 		"another lease":  {&pb.LeaseGrantRequest{ID: 2, TTL: 9}},
-		"a key of it":    {&pb.LeaseGrantRequest{ID: 1, TTL: 9}, &pb.PutRequest{Key: []byte("a"), Lease: 1}},
+		"a key attached": {&pb.LeaseGrantRequest{ID: 1, TTL: 9}, &pb.PutRequest{Key: []byte("a"), Lease: 1}},
 		"a user":         {&pb.AuthUserAddRequest{Name: "u"}},
 		"a password":     {&pb.AuthUserAddRequest{Name: "u", Password: "p"}},
 		"a role":         {&pb.AuthRoleAddRequest{Name: "u"}},
 		"a permission":   {&pb.AuthRoleAddRequest{Name: "u"}, grant("u", authpb.Permission_READ, "a", "")},
-		"another one":    {&pb.AuthRoleAddRequest{Name: "u"}, grant("u", authpb.Permission_WRITE, "a", "")},
-		"a user of root": {&pb.AuthUserAddRequest{Name: "root"}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}},
-		"authentication": {&pb.AuthUserAddRequest{Name: "root"}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}, &pb.AuthEnableRequest{}},
-		"a key beside":   {&pb.LeaseGrantRequest{ID: 1, TTL: 9}, &pb.PutRequest{Key: []byte("a")}},
+		"write access":   {&pb.AuthRoleAddRequest{Name: "u"}, grant("u", authpb.Permission_WRITE, "a", "")},
+		"the root role": {
+			&pb.AuthUserAddRequest{Name: "root"},
+			&pb.AuthUserGrantRoleRequest{User: "root", Role: "root"},
+		},
+		"authentication": {
+			&pb.AuthUserAddRequest{Name: "root"},
+			&pb.AuthUserGrantRoleRequest{User: "root", Role: "root"},
+			&pb.AuthEnableRequest{},
+		},
+		"a key unattached": {&pb.LeaseGrantRequest{ID: 1, TTL: 9}, &pb.PutRequest{Key: []byte("a")}},
 	} {
 		s, again := model.New(), model.New()
 		for _, r := range requests {
@@ -113,7 +120,8 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		&pb.RangeRequest{Key: []byte("a"), Revision: 2}, &pb.DeleteRangeRequest{}, &pb.CompactionRequest{Revision: 9},
 		&pb.TxnRequest{Success: ops(opPut("b", "1"), opGet(&pb.RangeRequest{Key: []byte("a"), Revision: 2}))},
 		&pb.LeaseGrantRequest{TTL: model.MaxTTL + 1}, &pb.LeaseRevokeRequest{ID: 1},
-		&pb.AuthEnableRequest{}, &pb.AuthUserAddRequest{}, grant("r", authpb.Permission_READ, "a", ""), &pb.AuthRoleDeleteRequest{Role: "r"},
+		&pb.AuthEnableRequest{}, &pb.AuthUserAddRequest{},
+		grant("r", authpb.Permission_READ, "a", ""), &pb.AuthRoleDeleteRequest{Role: "r"},
 	} {
 		response, err := s.Do(r)
 		require.Error(t, err, "%v", r)

@@ -60,7 +60,7 @@ func (s story) see(what string, w model.Watcher) model.Watcher {
 		fmt.Printf("       %s: ended, %s, compact revision %d\n", what, err, s.Compacted())
 		return w
 	}
-	told := []string{}
+	lines := []string{}
 	for _, e := range events {
 		text := fmt.Sprintf("%d delete %s", e.Kv.ModRevision, e.Kv.Key)
 		if e.Type == mvccpb.Event_PUT {
@@ -69,9 +69,9 @@ func (s story) see(what string, w model.Watcher) model.Watcher {
 		if e.PrevKv != nil {
 			text += fmt.Sprintf(" (was %s)", e.PrevKv.Value)
 		}
-		told = append(told, text)
+		lines = append(lines, text)
 	}
-	fmt.Printf("       %s: [%s]\n", what, strings.Join(told, ", "))
+	fmt.Printf("       %s: [%s]\n", what, strings.Join(lines, ", "))
 	return w
 }
 

@@ -32,7 +32,9 @@ func TestParse(t *testing.T) {
 }
 
 func TestParseRejectsInvalidVersions(t *testing.T) {
-	for _, text := range []string{"", "3", "3.4", "3.4.", "3.4.5.6", "a.b.c", "-1.0.0", "3.+4.0", "3.4.99999999999", "not_decided"} {
+	for _, text := range []string{
+		"", "3", "3.4", "3.4.", "3.4.5.6", "a.b.c", "-1.0.0", "3.+4.0", "3.4.99999999999", "not_decided",
+	} {
 		_, err := Parse(text)
 		require.ErrorContains(t, err, "MAJOR.MINOR.PATCH", "%q", text)
 		require.ErrorContains(t, err, text)

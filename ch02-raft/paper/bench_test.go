@@ -8,7 +8,13 @@ import (
 // The benchmarks in this file measure what a simulated tick costs.
 
 func benchServer(b *testing.B, id uint64, disk Stored) *Server {
-	s, err := New(Config{ID: id, Servers: []uint64{1, 2, 3}, ElectionTicks: 10, HeartbeatTicks: 1, Rand: rand.New(rand.NewPCG(1, id))}, disk)
+	s, err := New(Config{
+		ID:             id,
+		Servers:        []uint64{1, 2, 3},
+		ElectionTicks:  10,
+		HeartbeatTicks: 1,
+		Rand:           rand.New(rand.NewPCG(1, id)),
+	}, disk)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -90,7 +96,8 @@ func BenchmarkPropose(b *testing.B) {
 			b.Fatal(err)
 		}
 		deliverAll(servers)
-		if n++; n%1000 == 0 {
+		n++
+		if n%1000 == 0 {
 			for _, s := range servers {
 				if err := s.Compact(s.lastApplied, nil); err != nil {
 					b.Fatal(err)

@@ -137,7 +137,8 @@ func (c *cluster) apply(id uint64, out Output) {
 		d.Applied = out.Snapshot.Index
 	}
 	for _, e := range out.Committed {
-		require.Equal(c.t, d.Applied+1, e.Index, "server %d: each entry is applied once and in order (All servers 1, §5.3)", id)
+		require.Equal(c.t, d.Applied+1, e.Index,
+			"server %d: each entry is applied once and in order (All servers 1, §5.3)", id)
 		d.Applied = e.Index
 		if e.Command != nil {
 			c.applied[id] = append(c.applied[id], string(e.Command))
@@ -242,7 +243,7 @@ func (c *cluster) Campaign(id uint64) {
 func (c *cluster) Elect(id uint64) *Server {
 	c.t.Helper()
 	c.Campaign(id)
-	require.Equal(c.t, Leader, c.servers[id].role, "server %d is to win its campaign", id)
+	require.Equal(c.t, Leader, c.servers[id].role, "server %d should have won the election", id)
 	return c.servers[id]
 }
 
@@ -293,7 +294,9 @@ func (c *cluster) Terms(id uint64) (terms []uint64) {
 func (c *cluster) Logs(id uint64, terms ...uint64) {
 	d := Stored{}
 	for i, term := range terms {
-		d.Entries = append(d.Entries, Entry{Index: uint64(i + 1), Term: term, Command: fmt.Appendf(nil, "%d/t%d", i+1, term)})
+		d.Entries = append(d.Entries, Entry{
+			Index: uint64(i + 1), Term: term, Command: fmt.Appendf(nil, "%d/t%d", i+1, term),
+		})
 		d.CurrentTerm = term
 	}
 	c.disks[id] = &d

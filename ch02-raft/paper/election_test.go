@@ -57,7 +57,12 @@ func TestVotesGoToLogsThatAreUpToDate(t *testing.T) {
 	} {
 		c := newCluster(t, 3)
 		c.Logs(1, row.voter...)
-		answer := c.Ask(Message{From: 2, To: 1, Term: 9, Body: &RequestVote{LastLogIndex: row.index, LastLogTerm: row.term}})
+		answer := c.Ask(Message{
+			From: 2,
+			To:   1,
+			Term: 9,
+			Body: &RequestVote{LastLogIndex: row.index, LastLogTerm: row.term},
+		})
 		require.Equal(t, &RequestVoteReply{VoteGranted: row.granted}, answer,
 			"%s: voter %v, candidate's last entry %d/t%d (up-to-date, §5.4.1)", row.why, row.voter, row.index, row.term)
 	}
@@ -71,17 +76,20 @@ func TestOneVotePerTerm(t *testing.T) {
 	yes, no := &RequestVoteReply{VoteGranted: true}, &RequestVoteReply{}
 	require.Equal(t, yes, ask(2, 5))
 	require.Equal(t, yes, ask(2, 5), "the same candidate asks again: its answer was lost")
-	require.Equal(t, no, ask(3, 5), "the vote of term 5 is given (RequestVote receiver 2, §5.2)")
+	require.Equal(t, no, ask(3, 5), "it has already voted in term 5 (RequestVote receiver 2, §5.2)")
 	require.Equal(t, no, ask(3, 4), "term 4 is over (RequestVote receiver 1, §5.1)")
-	require.Equal(t, yes, ask(3, 6), "a new term, a new vote (RequestVote receiver 2, §5.2: votedFor is of currentTerm)")
+	require.Equal(t, yes, ask(3, 6),
+		"a new term, a new vote (RequestVote receiver 2, §5.2: votedFor is of currentTerm)")
 }
 
 // A vote is a promise, so the server must still remember it after a crash.
 func TestAVoteSurvivesACrash(t *testing.T) {
 	c := newCluster(t, 3)
-	require.Equal(t, &RequestVoteReply{VoteGranted: true}, c.Ask(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}}))
+	require.Equal(t, &RequestVoteReply{VoteGranted: true},
+		c.Ask(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}}))
 	c.Restart(1)
-	require.EqualValues(t, 5, c.servers[1].currentTerm, "currentTerm is on disk before the reply leaves (Figure 2, persistent state)")
+	require.EqualValues(t, 5, c.servers[1].currentTerm,
+		"currentTerm is on disk before the reply leaves (Figure 2, persistent state)")
 	require.Equal(t, &RequestVoteReply{}, c.Ask(Message{From: 3, To: 1, Term: 5, Body: &RequestVote{}}),
 		"a second vote in term 5: votedFor is on disk before the reply leaves (Figure 2, persistent state)")
 }
@@ -91,8 +99,9 @@ func TestAVoteSurvivesACrash(t *testing.T) {
 func TestAVoteCanBeSavedInAnOldTerm(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Ask(Message{From: 2, To: 1, Term: 5, Body: &AppendEntriesReply{}})
-	require.EqualValues(t, 5, c.disks[1].CurrentTerm, "the term comes first, by any message")
-	require.Equal(t, &RequestVoteReply{VoteGranted: true}, c.Ask(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}}))
+	require.EqualValues(t, 5, c.disks[1].CurrentTerm, "any message with a higher term updates the saved term")
+	require.Equal(t, &RequestVoteReply{VoteGranted: true},
+		c.Ask(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}}))
 	c.Restart(1)
 	require.Equal(t, &RequestVoteReply{}, c.Ask(Message{From: 3, To: 1, Term: 5, Body: &RequestVote{}}),
 		"a second vote in term 5: votedFor is on disk before the reply leaves (Figure 2, persistent state)")
@@ -103,7 +112,7 @@ func TestATermSurvivesACrash(t *testing.T) {
 	c.Ask(Message{From: 2, To: 1, Term: 5, Body: &AppendEntries{}})
 	c.Restart(1)
 	require.Equal(t, &AppendEntriesReply{}, c.Ask(Message{From: 3, To: 1, Term: 4, Body: &AppendEntries{}}),
-		"it follows a leader of term 4 after one of term 5: currentTerm is on disk before the reply leaves (Figure 2, persistent state)")
+		"it must refuse a leader of term 4 after one of term 5: currentTerm is on disk before the reply leaves (Figure 2, persistent state)")
 }
 
 func TestNothingIsAcknowledgedBeforeItIsOnDisk(t *testing.T) {
@@ -111,7 +120,8 @@ func TestNothingIsAcknowledgedBeforeItIsOnDisk(t *testing.T) {
 	s := c.servers[1]
 	s.Step(Message{From: 2, To: 1, Term: 5, Body: &RequestVote{}})
 	out, _ := s.Take()
-	require.Equal(t, &HardState{CurrentTerm: 5, VotedFor: 2}, out.Save.State, "a vote is saved (Figure 2, persistent state)")
+	require.Equal(t, &HardState{CurrentTerm: 5, VotedFor: 2}, out.Save.State,
+		"a vote is saved (Figure 2, persistent state)")
 	require.Empty(t, out.Send, "a vote must not leave before it is saved")
 	require.Len(t, out.SendAfterSave, 1)
 	s.Saved()
@@ -140,9 +150,10 @@ func TestAVoteCountsOnce(t *testing.T) {
 	for range 3 {
 		s.Step(Message{From: 2, To: 1, Term: s.currentTerm, Body: &RequestVoteReply{VoteGranted: true}})
 	}
-	require.Equal(t, Candidate, s.role, "one voter's reply came three times: 2 of 5 votes (Candidates 2, §5.2)")
+	require.Equal(t, Candidate, s.role,
+		"a reply that arrives three times counts once, so it has 2 of 5 votes (Candidates 2, §5.2)")
 	s.Step(Message{From: 3, To: 1, Term: s.currentTerm, Body: &RequestVoteReply{}})
-	require.Equal(t, Candidate, s.role, "a refusal is no vote (Candidates 2, §5.2)")
+	require.Equal(t, Candidate, s.role, "a refusal does not count as a vote (Candidates 2, §5.2)")
 	s.Step(Message{From: 3, To: 1, Term: s.currentTerm, Body: &RequestVoteReply{VoteGranted: true}})
 	require.Equal(t, Leader, s.role, "3 of 5 votes (Candidates 2, §5.2)")
 }
@@ -159,7 +170,8 @@ func TestAVoteOfAnOldTermDoesNotCount(t *testing.T) {
 			s.Step(m)
 		}
 	}
-	require.Equal(t, Candidate, s.role, "a vote of term 1 counts in term 2 (a reply of an old term is dropped, §5.1)")
+	require.Equal(t, Candidate, s.role,
+		"a vote of term 1 must not count in term 2 (a reply of an old term is dropped, §5.1)")
 }
 
 // People who are learning Raft often reset the election timer at the wrong times. Each row sends one
@@ -170,13 +182,19 @@ func TestWhatResetsTheElectionTimer(t *testing.T) {
 		m     Message
 		reset bool
 	}{
-		{"a heartbeat of the current leader", Message{From: 2, Term: 5, Body: &AppendEntries{PrevLogIndex: 2, PrevLogTerm: 5}}, true},
-		{"a heartbeat that does not fit the log: it is the leader still", Message{From: 2, Term: 5, Body: &AppendEntries{PrevLogIndex: 9, PrevLogTerm: 5}}, true},
-		{"a heartbeat of an old term (AppendEntries receiver 1, §5.1)", Message{From: 3, Term: 4, Body: &AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1}}, false},
+		{"a heartbeat of the current leader",
+			Message{From: 2, Term: 5, Body: &AppendEntries{PrevLogIndex: 2, PrevLogTerm: 5}}, true},
+		{"a heartbeat from the leader that does not match the log",
+			Message{From: 2, Term: 5, Body: &AppendEntries{PrevLogIndex: 9, PrevLogTerm: 5}}, true},
+		{"a heartbeat of an old term (AppendEntries receiver 1, §5.1)",
+			Message{From: 3, Term: 4, Body: &AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1}}, false},
 		{"a vote given", Message{From: 3, Term: 6, Body: &RequestVote{LastLogIndex: 2, LastLogTerm: 5}}, true},
-		{"a vote refused for its log: only a higher term came", Message{From: 3, Term: 6, Body: &RequestVote{LastLogIndex: 1, LastLogTerm: 1}}, false},
-		{"a vote refused for its term", Message{From: 3, Term: 4, Body: &RequestVote{LastLogIndex: 2, LastLogTerm: 3}}, false},
-		{"a pre-vote changes nothing", Message{From: 3, Term: 5, Body: &PreVote{LastLogIndex: 2, LastLogTerm: 5}}, false},
+		{"a vote request with a higher term that is refused for its log",
+			Message{From: 3, Term: 6, Body: &RequestVote{LastLogIndex: 1, LastLogTerm: 1}}, false},
+		{"a vote refused for its term",
+			Message{From: 3, Term: 4, Body: &RequestVote{LastLogIndex: 2, LastLogTerm: 3}}, false},
+		{"a pre-vote changes nothing",
+			Message{From: 3, Term: 5, Body: &PreVote{LastLogIndex: 2, LastLogTerm: 5}}, false},
 		{"a reply of a higher term", Message{From: 3, Term: 7, Body: &AppendEntriesReply{Success: true}}, false},
 	} {
 		c := newCluster(t, 3)
@@ -187,7 +205,8 @@ func TestWhatResetsTheElectionTimer(t *testing.T) {
 		}
 		row.m.To = 1
 		s.Step(row.m)
-		require.Equal(t, row.reset, s.election.elapsed == 0, "the election timer of a follower, on %s (book §2.1)", row.why)
+		require.Equal(t, row.reset, s.election.elapsed == 0,
+			"the election timer of a follower, on %s (book §2.1)", row.why)
 	}
 }
 

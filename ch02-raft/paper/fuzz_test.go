@@ -52,7 +52,13 @@ func (p *program) body() Body {
 		return &RequestVoteReply{VoteGranted: p.byte()%4 != 0}
 	case KindAppendEntries:
 		prev := p.number()
-		return &AppendEntries{PrevLogIndex: prev, PrevLogTerm: p.number(), Entries: p.entries(prev), LeaderCommit: p.number(), Stamp: p.stamp()}
+		return &AppendEntries{
+			PrevLogIndex: prev,
+			PrevLogTerm:  p.number(),
+			Entries:      p.entries(prev),
+			LeaderCommit: p.number(),
+			Stamp:        p.stamp(),
+		}
 	case KindAppendEntriesReply:
 		return &AppendEntriesReply{Success: p.byte()%2 == 0, MatchIndex: p.number(), PrevLogIndex: p.number(),
 			ConflictIndex: p.number(), ConflictTerm: p.number(), Stamp: p.stamp()}
@@ -83,9 +89,11 @@ func runProgram(t *testing.T, data []byte) {
 		ID: 1, Servers: []uint64{1, 2, 3}, ElectionTicks: 4, HeartbeatTicks: 1,
 		PreVote: flags&1 != 0, CheckQuorum: flags&2 != 0, LeaseRead: flags&4 != 0, Explain: flags&8 != 0,
 	}
-	c := &cluster{t: t, config: cfg, ids: cfg.Servers, servers: map[uint64]*Server{}, disks: map[uint64]*Stored{1: {}},
-		applied: map[uint64][]string{}, reads: map[uint64][]ReadState{}, rules: map[Rule]bool{}, slow: map[uint64]bool{1: flags&16 != 0},
-		writing: map[uint64][]Output{}}
+	c := &cluster{
+		t: t, config: cfg, ids: cfg.Servers, servers: map[uint64]*Server{}, disks: map[uint64]*Stored{1: {}},
+		applied: map[uint64][]string{}, reads: map[uint64][]ReadState{}, rules: map[Rule]bool{},
+		slow: map[uint64]bool{1: flags&16 != 0}, writing: map[uint64][]Output{},
+	}
 	c.Start(1)
 	for len(p.data) > 0 {
 		s := c.servers[1]

@@ -11,7 +11,7 @@ import (
 func TestABrokenInvariantStopsTheServer(t *testing.T) {
 	for _, row := range []struct {
 		damage func(*Server)
-		says   string
+		want   string
 	}{
 		{func(s *Server) { s.commitIndex = 9 }, "invariant P1: lastApplied 2, commitIndex 9, last index 2"},
 		{func(s *Server) { s.commitIndex, s.lastApplied = 1, 1 }, "invariant P1: commitIndex fell from 2 to 1"},
@@ -21,7 +21,13 @@ func TestABrokenInvariantStopsTheServer(t *testing.T) {
 		{func(s *Server) { s.checked.term, s.votedFor = 0, 3 }, "invariant P6: a leader that voted for 3"},
 		{func(s *Server) { s.peer(2).nextIndex = 1 }, "invariant P7: server 2 has match 2, next 1, last index 2"},
 		{func(s *Server) { s.cutFrom(2) }, "invariant P4: entry 2 to be cut off, committed up to 2"},
-		{func(s *Server) { s.log.append(Entry{Index: 3, Term: 1}); s.cutFrom(3) }, "invariant P5: entry 3 to be cut off at a leader"},
+		{
+			func(s *Server) {
+				s.log.append(Entry{Index: 3, Term: 1})
+				s.cutFrom(3)
+			},
+			"invariant P5: entry 3 to be cut off at a leader",
+		},
 	} {
 		c := newCluster(t, 3)
 		s := c.Elect(1)
@@ -29,13 +35,13 @@ func TestABrokenInvariantStopsTheServer(t *testing.T) {
 		require.Contains(t, panicText(func() {
 			row.damage(s)
 			s.Tick()
-		}), row.says)
+		}), row.want)
 	}
 }
 
 // panicText returns what f panics with.
-func panicText(f func()) (words string) {
-	defer func() { words = fmt.Sprint(recover()) }()
+func panicText(f func()) (text string) {
+	defer func() { text = fmt.Sprint(recover()) }()
 	f()
 	return ""
 }

@@ -15,7 +15,8 @@ func TestAServerReturnsFromAPartition(t *testing.T) {
 		c.Isolate(3)
 		c.Tick(100)
 		if preVote {
-			require.EqualValues(t, 1, c.servers[3].currentTerm, "it asks first, and gets no answer: the term stays (PreVote, dissertation §9.6)")
+			require.EqualValues(t, 1, c.servers[3].currentTerm,
+				"it asks first, and gets no answer: the term stays (PreVote, dissertation §9.6)")
 		} else {
 			require.Greater(t, c.servers[3].currentTerm, uint64(3), "it campaigns again and again")
 		}
@@ -39,9 +40,9 @@ func TestWhenAPreVoteIsGranted(t *testing.T) {
 	short := Message{From: 3, To: 2, Term: 1, Body: &PreVote{LastLogIndex: 1, LastLogTerm: 1}}
 	require.Equal(t, &PreVoteReply{}, c.Ask(short), "the candidate's log is shorter (PreVote, §5.4.1)")
 	ask.Term = 50
-	require.Equal(t, &PreVoteReply{VoteGranted: true}, c.Ask(ask), "of a higher term")
+	require.Equal(t, &PreVoteReply{VoteGranted: true}, c.Ask(ask), "a pre-vote with a higher term is granted too")
 	require.EqualValues(t, 1, c.servers[2].currentTerm, "a pre-vote changes no term (PreVote, dissertation §9.6)")
-	require.Equal(t, state, *c.disks[2], "nor anything else")
+	require.Equal(t, state, *c.disks[2], "a pre-vote changes nothing on disk")
 }
 
 func TestAPreCandidateThatIsBehindLearnsTheTerm(t *testing.T) {
@@ -86,7 +87,8 @@ func TestAServerWithAHigherTermRejoins(t *testing.T) {
 	leader := c.OneLeader()
 	c.Propose(leader, "a")
 	c.Tick(2)
-	require.Equal(t, []string{"a"}, c.applied[3], "the leader learns the term from the refusal, and after a new election all servers are in the new term")
+	require.Equal(t, []string{"a"}, c.applied[3],
+		"the leader learns the term from the refusal, and after a new election all servers are in the new term")
 }
 
 func TestALeaderWithoutMajorityStepsDown(t *testing.T) {
@@ -96,7 +98,8 @@ func TestALeaderWithoutMajorityStepsDown(t *testing.T) {
 		c.Isolate(3, 4, 5)
 		c.Tick(12)
 		require.Equal(t, check, s.role != Leader, "with CheckQuorum %v (dissertation §6.2)", check)
-		require.Equal(t, check, c.servers[1].Propose([]byte("x")) != nil, "clients get an error, and need not wait for a timeout")
+		require.Equal(t, check, c.servers[1].Propose([]byte("x")) != nil,
+			"clients get an error, and need not wait for a timeout")
 	}
 }
 

@@ -24,10 +24,11 @@ func TestAReadAsksAMajority(t *testing.T) {
 	c.Elect(2)
 	c.Propose(2, "b")
 	c.Tick(4)
-	require.Len(t, c.reads[1], 1, "an old leader must not answer: \"b\" is acknowledged elsewhere (ReadIndex step 3, §8)")
+	require.Len(t, c.reads[1], 1,
+		"an old leader must not answer: \"b\" is acknowledged elsewhere (ReadIndex step 3, §8)")
 	c.Heal()
 	c.Tick(4)
-	require.Len(t, c.reads[1], 1, "what waited at the old leader is given up")
+	require.Len(t, c.reads[1], 1, "the old leader drops the read that was waiting")
 	require.Equal(t, Follower, c.servers[1].role)
 }
 
@@ -43,7 +44,7 @@ func TestAFollowerAsksTheLeader(t *testing.T) {
 	require.Equal(t, []ReadState{{ID: 7, Index: 2}}, c.reads[2])
 	c.deliver(again)
 	c.Deliver()
-	require.Len(t, c.reads[2], 1, "an answer that comes twice is given once")
+	require.Len(t, c.reads[2], 1, "a duplicate reply must not answer the read twice")
 }
 
 // A new leader holds all committed entries but does not know that they are committed.
@@ -51,13 +52,15 @@ func TestANewLeaderReadsOnlyAfterCommittingItsEmptyEntry(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Elect(1)
 	c.Propose(1, "a")
-	require.EqualValues(t, 1, c.servers[2].commitIndex, "\"a\" is acknowledged; server 2 has it and does not know that it is committed")
+	require.EqualValues(t, 1, c.servers[2].commitIndex,
+		"\"a\" is acknowledged; server 2 has it and does not know that it is committed")
 	c.Crash(1)
 	c.hold = func(m Message) bool { a, ok := m.Body.(*AppendEntries); return ok && len(a.Entries) > 0 }
 	c.Elect(2)
 	require.NoError(t, c.servers[2].Read(5))
 	c.TickOnly(2, 4)
-	require.Empty(t, c.reads[2], "the leader's commitIndex is 1, \"a\" is entry 2 (ReadIndex step 1: a commit in its own term first, §8)")
+	require.Empty(t, c.reads[2],
+		"the leader's commitIndex is 1, \"a\" is entry 2 (ReadIndex step 1: a commit in its own term first, §8)")
 	c.Release()
 	c.TickOnly(2, 4)
 	require.Equal(t, []ReadState{{ID: 5, Index: 3}}, c.reads[2], "the empty entry is committed (§8)")
@@ -79,7 +82,8 @@ func TestAnOldReplyDoesNotConfirmANewRead(t *testing.T) {
 		s.Step(m)
 	}
 	c.Deliver()
-	require.Empty(t, c.reads[1], "the answers were sent before the read arrived (ReadIndex: one number for each attempt, §8)")
+	require.Empty(t, c.reads[1],
+		"the answers were sent before the read arrived (ReadIndex: one number for each attempt, §8)")
 	c.Release()
 	require.Equal(t, []ReadState{{ID: 9, Index: 1}}, c.reads[1])
 }
@@ -93,7 +97,7 @@ func TestOneRoundServesAllWaitingReads(t *testing.T) {
 	}
 	c.Deliver()
 	require.Len(t, c.reads[1], 100)
-	require.LessOrEqual(t, c.delivered, 8, "a round for the first, and a round for all that came during it")
+	require.LessOrEqual(t, c.delivered, 8, "the first read needs one round, and all the others share a second one")
 }
 
 func TestALostRoundIsFollowedByAnother(t *testing.T) {
@@ -158,7 +162,8 @@ func TestVotersHonorTheLease(t *testing.T) {
 	require.Equal(t, &RequestVoteReply{}, c.Ask(vote), "the promise holds in every term (dissertation §6.4.1)")
 
 	c.Restart(2)
-	require.Equal(t, &RequestVoteReply{}, c.Ask(vote), "after a restart it does not know which leader it has answered, so it waits (dissertation §6.4.1)")
+	require.Equal(t, &RequestVoteReply{}, c.Ask(vote),
+		"after a restart it does not know which leader it has answered, so it waits (dissertation §6.4.1)")
 	for range 10 {
 		c.servers[2].Tick()
 		c.servers[2].resetElectionTimer()
@@ -174,9 +179,10 @@ func TestALeadershipTransferEndsTheLease(t *testing.T) {
 	c.hold = func(m Message) bool { return m.Body.Kind() == KindTimeoutNow }
 	s.Transfer(2)
 	c.Tick(12)
-	require.Zero(t, s.transfer.to, "given up")
-	require.False(t, s.holdsLease(), "TimeoutNow may still arrive: no lease in this term any more (dissertation §6.4.1)")
+	require.Zero(t, s.transfer.to, "the transfer should have been abandoned")
+	require.False(t, s.holdsLease(),
+		"TimeoutNow may still arrive: no lease in this term any more (dissertation §6.4.1)")
 	c.hold = nil
 	c.Read(1, 3)
-	require.Len(t, c.reads[1], 1, "a majority answers instead")
+	require.Len(t, c.reads[1], 1, "the read is confirmed by a majority instead")
 }

@@ -80,17 +80,20 @@ func TestFollowerRepliesToAppendEntries(t *testing.T) {
 		commit uint64
 	}{
 		{"an old term", 1, AppendEntries{PrevLogIndex: 5, PrevLogTerm: 1}, AppendEntriesReply{PrevLogIndex: 5}, log, 0},
-		{"the log ends before", 3, AppendEntries{PrevLogIndex: 9, PrevLogTerm: 3},
+		{"the log is too short", 3, AppendEntries{PrevLogIndex: 9, PrevLogTerm: 3},
 			AppendEntriesReply{PrevLogIndex: 9, ConflictIndex: 6}, log, 0},
-		{"another term there", 3, AppendEntries{PrevLogIndex: 5, PrevLogTerm: 3},
+		{"the previous entry has a different term", 3, AppendEntries{PrevLogIndex: 5, PrevLogTerm: 3},
 			AppendEntriesReply{PrevLogIndex: 5, ConflictIndex: 3, ConflictTerm: 2}, log, 0},
 		{"it fits at the end", 3, AppendEntries{PrevLogIndex: 5, PrevLogTerm: 2, Entries: entries(6, 3, 3)},
 			AppendEntriesReply{Success: true, MatchIndex: 7}, []uint64{1, 1, 2, 2, 2, 3, 3}, 0},
-		{"it is there already: what follows stays", 3, AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1, Entries: entries(2, 1, 2)},
+		{"the entries are already there, so later ones stay", 3,
+			AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1, Entries: entries(2, 1, 2)},
 			AppendEntriesReply{Success: true, MatchIndex: 3}, log, 0},
-		{"an entry conflicts: it goes, and all that follow", 3, AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, Entries: entries(3, 2, 3)},
+		{"a conflicting entry and all later ones are removed", 3,
+			AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, Entries: entries(3, 2, 3)},
 			AppendEntriesReply{Success: true, MatchIndex: 4}, []uint64{1, 1, 2, 3}, 0},
-		{"commit what is known to agree, and not more", 3, AppendEntries{PrevLogIndex: 3, PrevLogTerm: 2, LeaderCommit: 5},
+		{"only entries that are known to match are committed", 3,
+			AppendEntries{PrevLogIndex: 3, PrevLogTerm: 2, LeaderCommit: 5},
 			AppendEntriesReply{Success: true, MatchIndex: 3}, log, 3},
 		{"from the very beginning", 3, AppendEntries{Entries: entries(1, 1), LeaderCommit: 1},
 			AppendEntriesReply{Success: true, MatchIndex: 1}, log, 1},
@@ -100,7 +103,8 @@ func TestFollowerRepliesToAppendEntries(t *testing.T) {
 		answer := c.Ask(Message{From: 2, To: 1, Term: row.term, Body: &row.a})
 		require.Equal(t, &row.answer, answer, "AppendEntries receiver 1 to 5, %s", row.why)
 		require.Equal(t, row.log, c.Terms(1), "AppendEntries receiver 3 and 4, %s", row.why)
-		require.Equal(t, row.commit, c.servers[1].commitIndex, "AppendEntries receiver 5: min(leaderCommit, last new entry), %s", row.why)
+		require.Equal(t, row.commit, c.servers[1].commitIndex,
+			"AppendEntries receiver 5: min(leaderCommit, last new entry), %s", row.why)
 	}
 }
 
@@ -118,7 +122,8 @@ func TestALateAppendDoesNotTruncateTheLog(t *testing.T) {
 	c.Tick(4)
 	require.Equal(t, []uint64{1, 1, 1, 1}, c.Terms(2))
 	c.deliver(late)
-	require.Equal(t, []uint64{1, 1, 1, 1}, c.Terms(2), "entries that agree stay, with what follows them (AppendEntries receiver 3, §5.3)")
+	require.Equal(t, []uint64{1, 1, 1, 1}, c.Terms(2),
+		"entries that agree stay, with what follows them (AppendEntries receiver 3, §5.3)")
 }
 
 func TestLostAppendsAreRepairedByTheHeartbeat(t *testing.T) {
@@ -163,7 +168,8 @@ func TestMatchIndexOnlyGrows(t *testing.T) {
 	s.Step(Message{From: 2, To: 1, Term: 1, Body: &AppendEntriesReply{Success: true, MatchIndex: 2}})
 	require.EqualValues(t, 4, p.matchIndex, "an old reply says 2 (matchIndex increases monotonically, Figure 2)")
 	s.Step(Message{From: 2, To: 1, Term: 1, Body: &AppendEntriesReply{PrevLogIndex: 3, ConflictIndex: 1}})
-	require.EqualValues(t, 5, p.nextIndex, "an old refusal, of what is known to be there (nextIndex > matchIndex, Figure 2)")
+	require.EqualValues(t, 5, p.nextIndex,
+		"an old refusal of an acknowledged entry is ignored (nextIndex > matchIndex, Figure 2)")
 }
 
 func TestNextIndexStaysAboveZero(t *testing.T) {
@@ -176,7 +182,8 @@ func TestNextIndexStaysAboveZero(t *testing.T) {
 	s.Step(Message{From: 3, To: 1, Term: s.currentTerm, Body: &AppendEntriesReply{PrevLogIndex: 1}})
 	c.Deliver()
 	require.Len(t, c.held, 1)
-	require.Equal(t, KindAppendEntries, c.held[0].Body.Kind(), "there is no entry 0 to go back to (nextIndex > matchIndex, Figure 2)")
+	require.Equal(t, KindAppendEntries, c.held[0].Body.Kind(),
+		"there is no entry 0 to go back to (nextIndex > matchIndex, Figure 2)")
 	require.EqualValues(t, 1, s.peer(3).nextIndex)
 	c.hold = nil
 	c.Tick(4)
@@ -190,7 +197,8 @@ func TestAReplyOfAnOldTermIsIgnored(t *testing.T) {
 	c.hold = func(m Message) bool { return m.Body.Kind() == KindAppendEntries }
 	s := c.Elect(2)
 	s.Step(Message{From: 1, To: 2, Term: s.currentTerm - 1, Body: &AppendEntriesReply{Success: true, MatchIndex: 2}})
-	require.Zero(t, s.peer(1).matchIndex, "server 1 answered an append of an earlier term (a reply of an old term is dropped, §5.1)")
+	require.Zero(t, s.peer(1).matchIndex,
+		"server 1 answered an append of an earlier term (a reply of an old term is dropped, §5.1)")
 }
 
 // This is Figure 8 of the Raft paper, with servers S1 to S5. Entry 2 of term 2 reaches a majority during
@@ -210,10 +218,16 @@ func TestFigure8(t *testing.T) {
 	c.Isolate(5)
 	s := c.Elect(1)
 	require.EqualValues(t, 4, s.currentTerm)
-	c.Ask(Message{From: 1, To: 3, Term: 4, Body: &AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1, Entries: s.log.entries[1:2]}})
+	c.Ask(Message{
+		From: 1,
+		To:   3,
+		Term: 4,
+		Body: &AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1, Entries: s.log.entries[1:2]},
+	})
 	s.Step(Message{From: 3, To: 1, Term: 4, Body: &AppendEntriesReply{Success: true, MatchIndex: 2}})
 	s.Step(Message{From: 2, To: 1, Term: 4, Body: &AppendEntriesReply{Success: true, MatchIndex: 2}})
-	require.Zero(t, s.commitIndex, "entry 2 of term 2 is on 3 of 5 servers, the leader is of term 4: not committed by counting (§5.4.2, Figure 8)")
+	require.Zero(t, s.commitIndex,
+		"entry 2 of term 2 is on 3 of 5 servers, the leader is of term 4: not committed by counting (§5.4.2, Figure 8)")
 
 	c.hold, c.held = nil, nil // (d) S1 crashes, S5 wins term 5 with the votes of S3 and S4
 	c.Crash(1)
@@ -222,7 +236,8 @@ func TestFigure8(t *testing.T) {
 	c.servers[5].currentTerm = 4
 	c.Elect(5)
 	c.Tick(4)
-	require.Equal(t, []uint64{1, 3, 5}, c.Terms(3), "(d) the entry of term 2 is replaced, and it was never acknowledged")
+	require.Equal(t, []uint64{1, 3, 5}, c.Terms(3),
+		"(d) the entry of term 2 is replaced, and it was never acknowledged")
 
 	c = newCluster(t, 5) // (e) the other outcome: an entry of term 4 gets onto a majority first
 	c.Logs(1, 1, 2)
@@ -234,7 +249,7 @@ func TestFigure8(t *testing.T) {
 	c.Isolate(5)
 	s = c.Elect(1)
 	c.Tick(2)
-	require.EqualValues(t, 3, s.commitIndex, "(e) the entry of term 4 is committed, and with it all before")
+	require.EqualValues(t, 3, s.commitIndex, "(e) the entry of term 4 is committed, along with all earlier ones")
 	c.Heal()
 	c.Campaign(5)
 	require.NotEqual(t, Leader, c.servers[5].role, "(e) S5 cannot win: its log is not up-to-date (§5.4.1)")
@@ -254,7 +269,7 @@ func TestTheLeaderCountsItselfWhenItHasSaved(t *testing.T) {
 	c.Heal()
 	c.slow[1] = true
 	c.Propose(1, "b")
-	require.EqualValues(t, 3, s.commitIndex, "both followers have it on disk: the leader need not")
+	require.EqualValues(t, 3, s.commitIndex, "both followers have it on disk, so the leader's disk is not needed")
 }
 
 func TestEntriesAreAppliedOnceAcrossARestart(t *testing.T) {
@@ -286,7 +301,8 @@ func TestSentEntriesDoNotChange(t *testing.T) {
 	require.Equal(t, "old", string(sent.Entries[0].Command))
 	c.servers[1].Step(Message{From: 2, To: 1, Term: 2, Body: &AppendEntries{PrevLogIndex: 1, PrevLogTerm: 1,
 		Entries: []Entry{{Index: 2, Term: 2, Command: []byte("new")}}}})
-	require.Equal(t, "old", string(sent.Entries[0].Command), "the log was cut and appended to, the message was not (invariant 1)")
+	require.Equal(t, "old", string(sent.Entries[0].Command),
+		"the log was cut and appended to, the message was not (invariant 1)")
 	require.Equal(t, "new", string(c.servers[1].log.entries[1].Command))
 }
 

@@ -53,7 +53,9 @@ func TestEveryRuleHasANameAndFires(t *testing.T) {
 	c.Fill(2, 1, 5)
 	require.NoError(t, c.servers[2].Compact(4, nil))
 	c.Tick(30)
-	for _, body := range []Body{&AppendEntries{}, &RequestVote{}, &InstallSnapshot{Snapshot: Snapshot{Index: 1, Term: 1}}} {
+	for _, body := range []Body{
+		&AppendEntries{}, &RequestVote{}, &InstallSnapshot{Snapshot: Snapshot{Index: 1, Term: 1}},
+	} {
 		c.Ask(Message{From: 1, To: 2, Term: 1, Body: body})
 	}
 	c.Heal()

@@ -19,10 +19,11 @@ func TestAFollowerFarBehindGetsTheSnapshot(t *testing.T) {
 	c.Heal()
 	c.Tick(6)
 	require.Equal(t, c.Terms(1), c.Terms(3))
-	require.Equal(t, "the state after 40", c.applied[3][0], "the state replaces what the follower had (InstallSnapshot receiver 8, §7)")
+	require.Equal(t, "the state after 40", c.applied[3][0],
+		"the state replaces what the follower had (InstallSnapshot receiver 8, §7)")
 	require.Equal(t, "after", c.applied[3][len(c.applied[3])-1])
 	c.Restart(3)
-	require.EqualValues(t, 52, c.servers[3].lastApplied, "and it is on the follower's disk")
+	require.EqualValues(t, 52, c.servers[3].lastApplied, "the snapshot is on the follower's disk")
 }
 
 // A snapshot is large and slow to send, so it may arrive after the entries that it replaces.
@@ -36,9 +37,15 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 	before := *c.disks[2]
 	var answer Body
 	require.NotPanics(t, func() {
-		answer = c.Ask(Message{From: 1, To: 2, Term: 1, Body: &InstallSnapshot{Snapshot: Snapshot{Index: 2, Term: 1, State: []byte("old")}}})
+		answer = c.Ask(Message{
+			From: 1,
+			To:   2,
+			Term: 1,
+			Body: &InstallSnapshot{Snapshot: Snapshot{Index: 2, Term: 1, State: []byte("old")}},
+		})
 	}, "a snapshot of the past changes nothing (InstallSnapshot, §7)")
-	require.Equal(t, &InstallSnapshotReply{MatchIndex: 4}, answer, "the follower says what it has (InstallSnapshot, §7)")
+	require.Equal(t, &InstallSnapshotReply{MatchIndex: 4}, answer,
+		"the follower says what it has (InstallSnapshot, §7)")
 	require.Equal(t, before, *c.disks[2], "a snapshot of the past changes nothing (InstallSnapshot, §7)")
 	require.Equal(t, []string{"a", "b", "c"}, c.applied[2])
 	require.EqualValues(t, 4, s.commitIndex)
@@ -47,7 +54,12 @@ func TestALateSnapshotChangesNothing(t *testing.T) {
 func TestASnapshotOfEntriesAlreadyInTheLog(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Logs(1, 1, 1, 1, 1)
-	c.Ask(Message{From: 2, To: 1, Term: 2, Body: &InstallSnapshot{Snapshot: Snapshot{Index: 2, Term: 1, State: []byte("s")}}})
+	c.Ask(Message{
+		From: 2,
+		To:   1,
+		Term: 2,
+		Body: &InstallSnapshot{Snapshot: Snapshot{Index: 2, Term: 1, State: []byte("s")}},
+	})
 	require.Len(t, c.Terms(1), 4, "the entries stay, and what follows them (InstallSnapshot receiver 6, §7)")
 	require.Equal(t, []string{"1/t1", "2/t1"}, c.applied[1], "and are committed up to the snapshot")
 }
@@ -55,13 +67,24 @@ func TestASnapshotOfEntriesAlreadyInTheLog(t *testing.T) {
 func TestASnapshotReplacesALogThatConflicts(t *testing.T) {
 	c := newCluster(t, 3)
 	c.Logs(1, 1, 1, 1, 1)
-	c.Ask(Message{From: 2, To: 1, Term: 3, Body: &InstallSnapshot{Snapshot: Snapshot{Index: 3, Term: 2, State: []byte("s")}}})
-	require.Empty(t, c.Terms(1), "entry 3 is of another term, so no entry after it can stay (InstallSnapshot receiver 7, §7)")
+	c.Ask(Message{
+		From: 2,
+		To:   1,
+		Term: 3,
+		Body: &InstallSnapshot{Snapshot: Snapshot{Index: 3, Term: 2, State: []byte("s")}},
+	})
+	require.Empty(t, c.Terms(1),
+		"entry 3 is of another term, so no entry after it can stay (InstallSnapshot receiver 7, §7)")
 	require.Equal(t, []string{"s"}, c.applied[1])
 	require.Equal(t, Snapshot{Index: 3, Term: 2, State: []byte("s")}, c.disks[1].Snapshot)
 	require.Empty(t, c.disks[1].Entries)
 	require.Equal(t, &AppendEntriesReply{Success: true, MatchIndex: 4},
-		c.Ask(Message{From: 2, To: 1, Term: 3, Body: &AppendEntries{PrevLogIndex: 3, PrevLogTerm: 2, Entries: []Entry{{Index: 4, Term: 3}}}}),
+		c.Ask(Message{
+			From: 2,
+			To:   1,
+			Term: 3,
+			Body: &AppendEntries{PrevLogIndex: 3, PrevLogTerm: 2, Entries: []Entry{{Index: 4, Term: 3}}},
+		}),
 		"and the log continues after the snapshot")
 }
 

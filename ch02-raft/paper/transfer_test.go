@@ -14,7 +14,8 @@ func TestLeadershipIsTransferred(t *testing.T) {
 		c.Tick(2)
 		s.Transfer(3)
 		c.Deliver()
-		require.EqualValues(t, 3, c.OneLeader(), "it needs no timeout, and leases do not prevent it (dissertation §3.10)")
+		require.EqualValues(t, 3, c.OneLeader(),
+			"it needs no timeout, and leases do not prevent it (dissertation §3.10)")
 		require.EqualValues(t, 2, c.servers[3].currentTerm)
 		c.Propose(3, "b")
 		c.Tick(2)
@@ -45,7 +46,8 @@ func TestAFailedTransferIsAbandoned(t *testing.T) {
 	c.Tick(9)
 	require.ErrorIs(t, s.Propose([]byte("x")), ErrTransferring)
 	c.Tick(1)
-	require.NoError(t, s.Propose([]byte("x")), "after an election timeout the leader accepts commands again (dissertation §3.10)")
+	require.NoError(t, s.Propose([]byte("x")),
+		"after an election timeout the leader accepts commands again (dissertation §3.10)")
 }
 
 func TestInvalidTransfersAreIgnored(t *testing.T) {

@@ -61,9 +61,11 @@ func TestASnapshotReplacesWhatItCovers(t *testing.T) {
 
 func TestADiskRefusesGaps(t *testing.T) {
 	d := disk{synced: Stored{Snapshot: Snapshot{Index: 5, Term: 1}, Entries: entries(6, 7, 1)}}
-	require.ErrorContains(t, d.write(Save{Entries: entries(9, 9, 1)}), "entries from 9 on cannot be saved into a log of 6 to 7")
+	require.ErrorContains(t, d.write(Save{Entries: entries(9, 9, 1)}),
+		"entries from 9 on cannot be saved into a log of 6 to 7")
 	require.ErrorContains(t, d.write(Save{Entries: entries(5, 9, 1)}), "entries from 5 on")
-	require.ErrorContains(t, d.write(Save{Snapshot: &Snapshot{Index: 4}}), "a snapshot up to 4 would replace the one up to 5")
+	require.ErrorContains(t, d.write(Save{Snapshot: &Snapshot{Index: 4}}),
+		"a snapshot up to 4 would replace the one up to 5")
 }
 
 // scriptedDisk is a disk whose contents after each crash are listed in advance by the test.
@@ -97,13 +99,16 @@ func TestASkippedSnapshotMayReappearLater(t *testing.T) {
 // A server has taken the snapshot up to entry 2 twice, with a crash in between. Its disk may hold either
 // one.
 func TestASnapshotIsMadeAgainAfterACrash(t *testing.T) {
-	first, second := Snapshot{Index: 2, Term: 1, State: []byte("first")}, Snapshot{Index: 2, Term: 1, State: []byte("second")}
+	first := Snapshot{Index: 2, Term: 1, State: []byte("first")}
+	second := Snapshot{Index: 2, Term: 1, State: []byte("second")}
 	after := []Entry{{Index: 3, Term: 1, Data: []byte("x")}}
 	d := disk{late: []Snapshot{first}}
 	want := Stored{Snapshot: second, Entries: after}
 	require.True(t, d.matches(Stored{Snapshot: second, Entries: after}, want))
 	require.True(t, d.matches(Stored{Snapshot: first, Entries: after}, want))
 	require.False(t, d.matches(Stored{Snapshot: first}, want), "entry 3 is missing")
-	require.False(t, d.matches(Stored{Snapshot: Snapshot{Index: 2, Term: 1, State: []byte("another")}, Entries: after}, want))
-	require.True(t, d.matches(Stored{Snapshot: first, Entries: after}, Stored{Entries: []Entry{{Index: 1, Term: 1}, {Index: 2, Term: 1}, after[0]}}))
+	another := Snapshot{Index: 2, Term: 1, State: []byte("another")}
+	require.False(t, d.matches(Stored{Snapshot: another, Entries: after}, want))
+	uncompacted := Stored{Entries: []Entry{{Index: 1, Term: 1}, {Index: 2, Term: 1}, after[0]}}
+	require.True(t, d.matches(Stored{Snapshot: first, Entries: after}, uncompacted))
 }

@@ -39,20 +39,29 @@ func TestLinearizable(t *testing.T) {
 	}{
 		{"one after the other", history(put("1", 1, 2, ""), get(3, 4, "1")), true},
 		{"a stale read", history(put("1", 1, 2, ""), put("2", 3, 4, "1"), get(5, 6, "1")), false},
-		{"a read beside a write may see it or not", history(put("1", 1, 2, ""), put("2", 3, 9, "1"), get(4, 5, "1"), get(6, 7, "2")), true},
-		{"but time does not run back", history(put("1", 1, 2, ""), put("2", 3, 9, "1"), get(4, 5, "2"), get(6, 7, "1")), false},
+		{"a read concurrent with a write may or may not see it",
+			history(put("1", 1, 2, ""), put("2", 3, 9, "1"), get(4, 5, "1"), get(6, 7, "2")), true},
+		{"a later read cannot see an older value",
+			history(put("1", 1, 2, ""), put("2", 3, 9, "1"), get(4, 5, "2"), get(6, 7, "1")), false},
 		{"a value that was never written", history(get(1, 2, "7")), false},
 		{"a value whose write was refused", history(unanswered(put("1", 1, 0, ""), Refused), get(3, 4, "1")), false},
 		{"a write that timed out and was seen", history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, "1")), true},
-		{"or never", history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, "")), true},
-		{"or late", history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, ""), get(5, 6, "1")), true},
-		{"but not back again", history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, "1"), get(5, 6, "")), false},
-		{"still waiting is the same", history(unanswered(put("1", 1, 0, ""), Waiting), get(3, 4, "1")), true},
+		{"a timed-out write is never seen", history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, "")), true},
+		{"a timed-out write is seen late",
+			history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, ""), get(5, 6, "1")), true},
+		{"a timed-out write is seen and then disappears",
+			history(unanswered(put("1", 1, 0, ""), Unknown), get(3, 4, "1"), get(5, 6, "")), false},
+		{"a write that is still waiting is seen",
+			history(unanswered(put("1", 1, 0, ""), Waiting), get(3, 4, "1")), true},
 		{"a swap", history(put("1", 1, 2, ""), cas("1", "2", 3, 4, "1"), get(5, 6, "2")), true},
-		{"a swap that found something else", history(put("1", 1, 2, ""), cas("7", "2", 3, 4, "1"), get(5, 6, "1")), true},
-		{"two swaps of one value", history(put("1", 1, 2, ""), cas("1", "2", 3, 9, "1"), cas("1", "3", 3, 9, "1")), false},
-		{"a swap that timed out and was seen", history(put("1", 1, 2, ""), unanswered(cas("1", "2", 3, 0, ""), Unknown), get(5, 6, "2")), true},
-		{"though it cannot have swapped", history(put("1", 1, 2, ""), unanswered(cas("7", "2", 3, 0, ""), Unknown), get(5, 6, "2")), false},
+		{"a swap that found something else",
+			history(put("1", 1, 2, ""), cas("7", "2", 3, 4, "1"), get(5, 6, "1")), true},
+		{"two swaps of one value",
+			history(put("1", 1, 2, ""), cas("1", "2", 3, 9, "1"), cas("1", "3", 3, 9, "1")), false},
+		{"a swap that timed out and was seen",
+			history(put("1", 1, 2, ""), unanswered(cas("1", "2", 3, 0, ""), Unknown), get(5, 6, "2")), true},
+		{"a timed-out swap is seen although it cannot have succeeded",
+			history(put("1", 1, 2, ""), unanswered(cas("7", "2", 3, 0, ""), Unknown), get(5, 6, "2")), false},
 		{"a read that timed out says nothing", history(put("1", 1, 2, ""), unanswered(get(3, 0, ""), Unknown)), true},
 	} {
 		err := Linearizable(c.ops)
@@ -68,13 +77,19 @@ func TestLinearizableShowsTheOffendingResponse(t *testing.T) {
 }
 
 func TestCommandsAreText(t *testing.T) {
-	for _, c := range []Command{{1, "put", "a", "", "5"}, {2, "cas", "a", "5", "6"}, {3, "cas", "a", "", "6"}, {4, "put", "a", "", ""}} {
+	for _, c := range []Command{
+		{1, "put", "a", "", "5"}, {2, "cas", "a", "5", "6"}, {3, "cas", "a", "", "6"},
+		{4, "put", "a", "", ""},
+	} {
 		again, ok := ParseCommand(c.Encode())
 		require.True(t, ok)
 		require.Equal(t, c, again)
 	}
 	require.Equal(t, "#2 cas a - 6", string(Command{2, "cas", "a", "", "6"}.Encode()))
-	for _, text := range []string{"", "#", "#1", "#x put a 5", "#1 put a", "#1 put a 5 6", "#1 cas a 5", "#1 del a 5", "#1 cas a 5 6 7", "put a 5 6"} {
+	for _, text := range []string{
+		"", "#", "#1", "#x put a 5", "#1 put a", "#1 put a 5 6", "#1 cas a 5", "#1 del a 5",
+		"#1 cas a 5 6 7", "put a 5 6",
+	} {
 		_, ok := ParseCommand([]byte(text))
 		require.False(t, ok, "%q", text)
 	}

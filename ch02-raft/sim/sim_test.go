@@ -22,9 +22,16 @@ func TestACorrectEnginePasses(t *testing.T) {
 		require.Nil(t, r.Failure, "seed %d on %d servers", seed, r.Case.Nodes)
 		total.Add(r.Stats)
 	}
-	for what, n := range map[string]int64{"crashes": total.Crashes, "partitions": total.Partitions, "drops": total.Dropped,
-		"snapshots": total.Snapshots, "answers": total.Answered, "lost records": total.LostRecords, "elections": total.Elections} {
-		require.Greater(t, n, int64(10), "the runs must know %s", what)
+	for what, n := range map[string]int64{
+		"crashes":      total.Crashes,
+		"partitions":   total.Partitions,
+		"drops":        total.Dropped,
+		"snapshots":    total.Snapshots,
+		"answers":      total.Answered,
+		"lost records": total.LostRecords,
+		"elections":    total.Elections,
+	} {
+		require.Greater(t, n, int64(10), "the runs must include %s", what)
 	}
 }
 
@@ -55,7 +62,7 @@ func TestACaseThatCannotBeRunIsRefused(t *testing.T) {
 		"no servers":         func(c *Case) { c.Nodes = 0 },
 		"too many servers":   func(c *Case) { c.Nodes = 64 },
 		"no heartbeat":       func(c *Case) { c.Rates.HeartbeatTicks = 0 },
-		"heartbeats too far": func(c *Case) { c.Rates.HeartbeatTicks = 10 },
+		"heartbeat too slow": func(c *Case) { c.Rates.HeartbeatTicks = 10 },
 		"delay backwards":    func(c *Case) { c.Rates.DelayMax = 0 },
 		"drift":              func(c *Case) { c.Rates.DriftPercent = 51 },
 	} {
@@ -68,7 +75,10 @@ func TestACaseThatCannotBeRunIsRefused(t *testing.T) {
 
 // Frames are for visualizers; reading them does not change the run.
 func TestFramesShowARun(t *testing.T) {
-	c := steady(Action{At: 50 * Tick, Kind: Isolate, Node: 2, For: 50 * Tick}, Action{At: 120 * Tick, Kind: Crash, Node: 3, For: 20 * Tick})
+	c := steady(
+		Action{At: 50 * Tick, Kind: Isolate, Node: 2, For: 50 * Tick},
+		Action{At: 120 * Tick, Kind: Crash, Node: 3, For: 20 * Tick},
+	)
 	s, err := New(toy{}, c)
 	require.NoError(t, err)
 	var cut, down, flying bool
@@ -98,8 +108,10 @@ func TestFramesShowARun(t *testing.T) {
 func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
 	// Entry 1 is already on disk. The write has two more entries, of which keep survive the crash.
 	for keep, last := range map[uint64]uint64{0: 1, 1: 2, 2: 3} {
-		c := Case{Engine: "toy", Nodes: 2, Seed: 1, Rates: Rates{Ticks: 30, ElectionTicks: 10, HeartbeatTicks: 4, DelayMin: 100, DelayMax: 100,
-			TimeoutTicks: 50, LoseTail: true, Torn: true, SyncMin: 1, SyncMax: 1}}
+		c := Case{Engine: "toy", Nodes: 2, Seed: 1, Rates: Rates{
+			Ticks: 30, ElectionTicks: 10, HeartbeatTicks: 4, DelayMin: 100, DelayMax: 100,
+			TimeoutTicks: 50, LoseTail: true, Torn: true, SyncMin: 1, SyncMax: 1,
+		}}
 		c.Actions = []Action{
 			{At: 10 * Tick, Kind: Put, Key: "a", Node: 1}, {At: 10 * Tick, Kind: Put, Key: "a", Node: 1},
 			{At: 10 * Tick, Kind: CrashWriting, Node: 2, For: 5 * Tick, Arg: keep},
@@ -111,7 +123,8 @@ func TestACrashDuringAWriteSendsNoReply(t *testing.T) {
 			if e.Kind == trace.Crash {
 				require.Equal(t, last, e.Last, "%d of the records survive", keep)
 				require.Equal(t, 2-keep, e.Value)
-				require.Equal(t, trace.Save, log[i-1].Kind, "there is no event between the beginning of the write and the crash")
+				require.Equal(t, trace.Save, log[i-1].Kind,
+					"there is no event between the beginning of the write and the crash")
 			}
 		}
 		require.Equal(t, int64(1), r.Stats.Crashes)
@@ -144,16 +157,20 @@ func TestHandWrittenActions(t *testing.T) {
 
 func TestActionsAndRatesAsText(t *testing.T) {
 	for want, a := range map[string]Action{
-		"   20.000 ms crash S2 for 5.0 ms":                     {At: 20_000, Kind: Crash, Node: 2, For: 5000, Arg: 77},
-		"   20.000 ms partition S1 S3 | others":                {At: 20_000, Kind: Partition, Arg: 0b101},
-		"   20.000 ms cut S1 → S3":                             {At: 20_000, Kind: Cut, Node: 1, Peer: 3},
-		"   20.000 ms heal":                                    {At: 20_000, Kind: Heal},
-		"   20.000 ms transfer the leader → S3":                {At: 20_000, Kind: Transfer, Peer: 3},
-		"   20.000 ms lag S1 by 3.0 ms for 5.0 ms":             {At: 20_000, Kind: Lag, Node: 1, For: 5000, Arg: 3000},
-		"   20.000 ms slow-disk S1 ×20 for 5.0 ms":             {At: 20_000, Kind: SlowDisk, Node: 1, For: 5000, Arg: 20},
-		"   20.000 ms isolate-elected after 1.0 ms for 5.0 ms": {At: 20_000, Kind: IsolateElected, For: 5000, Arg: 1000},
-		"   20.000 ms cas a at the leader":                     {At: 20_000, Kind: CAS, Key: "a"},
-		"   20.000 ms put a at S2":                             {At: 20_000, Kind: Put, Key: "a", Node: 2},
+		"   20.000 ms crash S2 for 5.0 ms":         {At: 20_000, Kind: Crash, Node: 2, For: 5000, Arg: 77},
+		"   20.000 ms partition S1 S3 | others":    {At: 20_000, Kind: Partition, Arg: 0b101},
+		"   20.000 ms cut S1 → S3":                 {At: 20_000, Kind: Cut, Node: 1, Peer: 3},
+		"   20.000 ms heal":                        {At: 20_000, Kind: Heal},
+		"   20.000 ms transfer the leader → S3":    {At: 20_000, Kind: Transfer, Peer: 3},
+		"   20.000 ms lag S1 by 3.0 ms for 5.0 ms": {At: 20_000, Kind: Lag, Node: 1, For: 5000, Arg: 3000},
+		"   20.000 ms slow-disk S1 ×20 for 5.0 ms": {
+			At: 20_000, Kind: SlowDisk, Node: 1, For: 5000, Arg: 20,
+		},
+		"   20.000 ms isolate-elected after 1.0 ms for 5.0 ms": {
+			At: 20_000, Kind: IsolateElected, For: 5000, Arg: 1000,
+		},
+		"   20.000 ms cas a at the leader": {At: 20_000, Kind: CAS, Key: "a"},
+		"   20.000 ms put a at S2":         {At: 20_000, Kind: Put, Key: "a", Node: 2},
 	} {
 		require.Equal(t, want, a.String())
 	}
@@ -185,7 +202,9 @@ func TestShrinkLeavesWhatMatters(t *testing.T) {
 
 // Without requests, only the engine and its messages allocate.
 func TestIdleTicksAllocateNothing(t *testing.T) {
-	c := Case{Engine: "toy", Nodes: 3, Seed: 1, Rates: Rates{Ticks: 1 << 30, ElectionTicks: 1 << 20, HeartbeatTicks: 1 << 19, TimeoutTicks: 1}}
+	c := Case{Engine: "toy", Nodes: 3, Seed: 1, Rates: Rates{
+		Ticks: 1 << 30, ElectionTicks: 1 << 20, HeartbeatTicks: 1 << 19, TimeoutTicks: 1,
+	}}
 	s, err := New(toy{}, c)
 	require.NoError(t, err)
 	for range 100 {

@@ -17,8 +17,10 @@ func (e toy) Start(cfg Config, disk Stored) (Node, error) {
 	if e.bugs == "refuses its disk" && disk.State.Term > 0 {
 		return nil, errors.New("the toy refuses its disk")
 	}
-	n := &toyNode{cfg: cfg, bug: e.bugs, term: disk.State.Term, snap: disk.Snapshot, log: disk.Entries, commit: disk.Applied,
-		applied: disk.Applied, handed: disk.Applied, match: map[uint64]uint64{}, acked: map[uint64]uint64{}}
+	n := &toyNode{
+		cfg: cfg, bug: e.bugs, term: disk.State.Term, snap: disk.Snapshot, log: disk.Entries, commit: disk.Applied,
+		applied: disk.Applied, handed: disk.Applied, match: map[uint64]uint64{}, acked: map[uint64]uint64{},
+	}
 	if e.bugs == "applies twice after a restart" {
 		n.applied, n.handed = disk.Snapshot.Index, disk.Snapshot.Index
 	}
@@ -254,7 +256,8 @@ func (n *toyNode) Ready() (Ready, bool) {
 	if n.bug == "never ends" && n.ticks > 20 {
 		return Ready{}, true
 	}
-	if !n.newTerm && n.newSnap == nil && n.unsaved == 0 && len(n.out)+len(n.late)+len(n.ready) == 0 && n.handed >= n.commit {
+	nothingToSave := !n.newTerm && n.newSnap == nil && n.unsaved == 0
+	if nothingToSave && len(n.out)+len(n.late)+len(n.ready) == 0 && n.handed >= n.commit {
 		return Ready{}, false
 	}
 	rd := Ready{Send: n.out, SendAfterSave: n.late, Reads: n.ready, Snapshot: n.install, Engine: toyTaken{last}}

@@ -73,11 +73,14 @@ func ExampleChanger() {
 func TestChangesThatCannotBeMade(t *testing.T) {
 	for _, row := range []struct{ name, before, step, want string }{
 		{"two voters at once", "v1", "v2 v3", "changing several voters at once requires a joint configuration"},
-		{"one voter replaced by another", "v1 joint", "v2 r1", "changing several voters at once requires a joint configuration"},
+		{"one voter replaced by another", "v1 joint", "v2 r1",
+			"changing several voters at once requires a joint configuration"},
 		{"the last voter", "v1", "r1", "the change would leave no voters"},
 		{"the last voter becomes a learner", "v1", "l1", "the change would leave no voters"},
-		{"a simple change in a joint configuration", "v1 | joint v2", "v3", "a simple change must wait until the joint configuration has ended"},
-		{"a joint change in a joint configuration", "v1 | joint v2", "joint v3", "the previous joint configuration has not ended yet"},
+		{"a simple change in a joint configuration", "v1 | joint v2", "v3",
+			"a simple change must wait until the joint configuration has ended"},
+		{"a joint change in a joint configuration", "v1 | joint v2", "joint v3",
+			"the previous joint configuration has not ended yet"},
 		{"a joint change without voters", "", "joint v1", "a joint configuration needs voters on both sides"},
 		{"leave without a joint configuration", "v1", "leave", "there is no joint configuration to leave"},
 	} {
@@ -109,7 +112,8 @@ func TestChangesThatChangeNothing(t *testing.T) {
 
 func TestPromotionKeepsTheLearnersProgress(t *testing.T) {
 	c := newCluster(t, "v1", "l2")
-	require.Equal(t, "StateProbe match=0 next=100 learner", c.Tracker.Progress[2].String(), "a new member is sent the next entry")
+	require.Equal(t, "StateProbe match=0 next=100 learner", c.Tracker.Progress[2].String(),
+		"a new member is sent the next entry")
 	c.Tracker.Progress[2].MaybeUpdate(120)
 	require.NoError(t, c.change("v2"))
 	require.Equal(t, "StateProbe match=120 next=121", c.Tracker.Progress[2].String())

@@ -66,9 +66,9 @@ func TestVotesDecideByMajority(t *testing.T) {
 		{"one voter has not answered", voters(1), nil, VotePending},
 		{"one voter agrees", voters(1), map[uint64]bool{1: yes}, VoteWon},
 		{"one voter refuses", voters(1), map[uint64]bool{1: no}, VoteLost},
-		{"half of two is no majority", voters(1, 2), map[uint64]bool{1: yes}, VotePending},
+		{"half of two is not a majority", voters(1, 2), map[uint64]bool{1: yes}, VotePending},
 		{"one refusal of two decides", voters(1, 2), map[uint64]bool{1: yes, 2: no}, VoteLost},
-		{"half of four is no majority", voters(1, 2, 3, 4), map[uint64]bool{1: yes, 2: yes}, VotePending},
+		{"half of four is not a majority", voters(1, 2, 3, 4), map[uint64]bool{1: yes, 2: yes}, VotePending},
 		{"two refusals of four decide", voters(1, 2, 3, 4), map[uint64]bool{3: no, 4: no}, VoteLost},
 		{"three of four", voters(1, 2, 3, 4), map[uint64]bool{1: yes, 2: yes, 4: yes, 3: no}, VoteWon},
 		{"other nodes do not count", voters(1, 2, 3), map[uint64]bool{7: yes, 8: yes, 9: yes}, VotePending},
@@ -108,8 +108,10 @@ func TestCommittedIndexMatchesItsDefinition(t *testing.T) {
 		other := voters(2, 3, 20)
 		h[20] = Index(rnd.IntN(20))
 		joint := JointConfig{c, other}
-		require.Equal(t, min(committedByDefinition(c, h), committedByDefinition(other, h)), joint.CommittedIndex(h), "seed %d", seed)
-		require.Equal(t, c.CommittedIndex(h), JointConfig{c}.CommittedIndex(h), "if one set is empty, the other decides")
+		want := min(committedByDefinition(c, h), committedByDefinition(other, h))
+		require.Equal(t, want, joint.CommittedIndex(h), "seed %d", seed)
+		require.Equal(t, c.CommittedIndex(h), JointConfig{c}.CommittedIndex(h),
+			"if one set is empty, the other decides")
 		require.Equal(t, c.CommittedIndex(h), JointConfig{nil, c}.CommittedIndex(h))
 	}
 }

@@ -35,7 +35,9 @@ func newBench(tb testing.TB, n int) *bench {
 	}
 	for _, id := range voters {
 		s := raft.NewMemoryStorage()
-		must(tb, s.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: pb.ConfState{Voters: voters}}}))
+		must(tb, s.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{
+			Index: 1, Term: 1, ConfState: pb.ConfState{Voters: voters},
+		}}))
 		must(tb, s.SetHardState(pb.HardState{Term: 1, Commit: 1}))
 		node, err := raft.NewRawNode(&raft.Config{
 			ID: id, ElectionTick: 1 << 20, HeartbeatTick: 1, Storage: s, Applied: 1,

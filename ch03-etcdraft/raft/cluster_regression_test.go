@@ -33,7 +33,8 @@ func TestRegression_R1_LateResponsesConfirmOnlyTheirOwnRound(t *testing.T) {
 	c.tick(5, 1)
 	c.handleReady()
 	for _, read := range c.reads[1] {
-		require.Equal(t, "first attempt", string(read.RequestCtx), "R1: confirmed by answers to an earlier round: a stale read")
+		require.Equal(t, "first attempt", string(read.RequestCtx),
+			"R1: confirmed by answers to an earlier round: a stale read")
 	}
 	require.Len(t, c.reads[1], 1, "the first attempt came before the write and may be answered")
 }
@@ -87,7 +88,8 @@ func TestRegression_R4_NoCampaignOverAChangeThatIsBeingApplied(t *testing.T) {
 
 	c.tick(30, 2)
 	_ = rn.Campaign()
-	require.Equal(t, StateFollower, rn.BasicStatus().RaftState, "R4: it would count a majority of the members before the change")
+	require.Equal(t, StateFollower, rn.BasicStatus().RaftState,
+		"R4: it would count a majority of the members before the change")
 }
 
 // The application may compact applied entries before it calls Advance. Raft then cannot search those
@@ -141,7 +143,9 @@ func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 	c := newTestCluster(t, 3)
 	m := c.members[2]
 	receive := func(term, leader uint64, entries []pb.Entry) {
-		require.NoError(t, m.rn.Step(pb.Message{Type: pb.MsgApp, From: leader, To: 2, Term: term, Index: 1, LogTerm: 1, Entries: entries}))
+		require.NoError(t, m.rn.Step(pb.Message{
+			Type: pb.MsgApp, From: leader, To: 2, Term: term, Index: 1, LogTerm: 1, Entries: entries,
+		}))
 	}
 	receive(2, 1, ents(2, 2))
 	rd := m.rn.Ready()
@@ -152,5 +156,5 @@ func TestRegression_R8_AnEntryThatComesBackIsTheOneOnDisk(t *testing.T) {
 	m.handle(rd, rightOrder)
 	m.settle()
 	require.EqualValues(t, 2, m.rn.raft.raftLog.stableIndex())
-	require.Equal(t, ents(2, 2), m.disk.ents, "R8: the disk has another entry than the log")
+	require.Equal(t, ents(2, 2), m.disk.ents, "R8: the disk must hold the same entry as the log")
 }

@@ -400,7 +400,7 @@ func TestALeaseEndsBeforeAnotherNodeCanBeElected(t *testing.T) {
 		}
 		c.tick(1, 1)
 	}
-	require.Greater(t, answered, 3, "with a lease, reads are answered at once")
+	require.Greater(t, answered, 3, "with a lease, reads are answered immediately")
 	require.Less(t, answered, 9, "lease: it ends before the followers, after 10 ticks, vote for a candidate")
 }
 
@@ -454,7 +454,8 @@ func TestPreVoteKeepsTheTerm(t *testing.T) {
 			c.tick(1, 1, 2, 3)
 			c.settle()
 		}
-		require.Equal(t, preVote, term == c.node(1).BasicStatus().Term, "pre-vote: a request changes neither term nor vote")
+		require.Equal(t, preVote, term == c.node(1).BasicStatus().Term,
+			"pre-vote: a request changes neither term nor vote")
 	}
 }
 

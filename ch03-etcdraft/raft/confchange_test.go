@@ -80,7 +80,7 @@ func TestALearnerVotes(t *testing.T) {
 	c.isolated[3] = true
 	c.change(1, "v3")
 	c.settle()
-	require.True(t, c.raft(3).prs.Progress[3].IsLearner, "as far as it knows")
+	require.True(t, c.raft(3).prs.Progress[3].IsLearner, "member 3 still believes that it is a learner")
 
 	c.isolated[1], c.isolated[3] = true, false
 	require.NoError(t, c.node(2).Campaign())

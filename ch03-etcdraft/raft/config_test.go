@@ -11,8 +11,8 @@ import (
 
 func TestConfigRefusesWithExactTexts(t *testing.T) {
 	for _, row := range []struct {
-		spoil func(*Config)
-		text  string
+		corrupt func(*Config)
+		text    string
 	}{
 		{func(c *Config) { c.ID = None }, "Config.ID must not be 0"},
 		{func(c *Config) { c.HeartbeatTick = 0 }, "Config.HeartbeatTick must be at least 1"},
@@ -25,14 +25,21 @@ func TestConfigRefusesWithExactTexts(t *testing.T) {
 		},
 	} {
 		c := testConfig(NewMemoryStorage())
-		row.spoil(c)
+		row.corrupt(c)
 		require.PanicsWithValue(t, row.text, func() { _, _ = NewRawNode(c) })
 		require.PanicsWithValue(t, row.text, func() { RestartNode(c) })
 	}
 }
 
 func TestConfigDefaults(t *testing.T) {
-	c := Config{ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: NewMemoryStorage(), MaxInflightMsgs: 1, MaxSizePerMsg: 77}
+	c := Config{
+		ID:              1,
+		ElectionTick:    10,
+		HeartbeatTick:   1,
+		Storage:         NewMemoryStorage(),
+		MaxInflightMsgs: 1,
+		MaxSizePerMsg:   77,
+	}
 	require.NoError(t, c.validate())
 	require.EqualValues(t, 77, c.MaxCommittedSizePerReady)
 	require.Equal(t, noLimit, c.MaxUncommittedEntriesSize)
@@ -93,9 +100,11 @@ func TestStartRefusesAnImpossibleState(t *testing.T) {
 		app  uint64
 		text string
 	}{
-		{"commit beyond the last entry", pb.HardState{Term: 1, Commit: 6}, 0, "HardState.Commit 6 is out of range [3, 5]"},
+		{"commit beyond the last entry", pb.HardState{Term: 1, Commit: 6}, 0,
+			"HardState.Commit 6 is out of range [3, 5]"},
 		{"commit below the snapshot", pb.HardState{Term: 1, Commit: 2}, 0, "HardState.Commit 2 is out of range [3, 5]"},
-		{"applied beyond commit", pb.HardState{Term: 1, Commit: 4}, 5, "applied index 5 must be between 3 and commit index 4"},
+		{"applied beyond commit", pb.HardState{Term: 1, Commit: 4}, 5,
+			"applied index 5 must be between 3 and commit index 4"},
 		{"applied below the snapshot", pb.HardState{Term: 1, Commit: 4}, 2, "applied index 2 must be between"},
 	} {
 		t.Run(row.name, func(t *testing.T) {

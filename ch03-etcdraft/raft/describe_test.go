@@ -15,7 +15,9 @@ func TestDescribe(t *testing.T) {
 	cc, err := confChangeEntry(pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: 2})
 	require.NoError(t, err)
 	cc.Term, cc.Index = 1, 3
-	snap := pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 5, Term: 2, ConfState: pb.ConfState{Voters: []uint64{1, 2}}}}
+	snap := pb.Snapshot{Metadata: pb.SnapshotMetadata{
+		Index: 5, Term: 2, ConfState: pb.ConfState{Voters: []uint64{1, 2}},
+	}}
 	const conf = "Voters:[1 2] VotersOutgoing:[] Learners:[] LearnersNext:[] AutoLeave:false"
 
 	for _, row := range []struct{ got, want string }{
@@ -31,8 +33,9 @@ func TestDescribe(t *testing.T) {
 		{DescribeMessage(pb.Message{From: 10, To: 11, Type: pb.MsgApp, Term: 3, LogTerm: 2, Index: 5, Commit: 4,
 			Entries: []pb.Entry{{Term: 3, Index: 6, Data: []byte("x")}, {Term: 3, Index: 7}}}),
 			`S10 → S11 MsgApp Term:3 Log:5/t2 Commit:4 Entries:[6/t3 EntryNormal "x", 7/t3 EntryNormal ""]`},
-		{DescribeMessage(pb.Message{From: 1, To: 2, Type: pb.MsgAppResp, Term: 3, Index: 5, LogTerm: 2, Reject: true, RejectHint: 4}),
-			"S1 → S2 MsgAppResp Term:3 Index:5 Rejected (Hint: 4/t2)"},
+		{DescribeMessage(pb.Message{
+			From: 1, To: 2, Type: pb.MsgAppResp, Term: 3, Index: 5, LogTerm: 2, Reject: true, RejectHint: 4,
+		}), "S1 → S2 MsgAppResp Term:3 Index:5 Rejected (Hint: 4/t2)"},
 		{DescribeMessage(pb.Message{From: 1, To: 2, Type: pb.MsgSnap, Term: 3, Snapshot: snap}),
 			"S1 → S2 MsgSnap Term:3 Snapshot: Index:5 Term:2 ConfState:" + conf},
 		{DescribeReady(Ready{}), "<empty Ready>"},
@@ -71,7 +74,7 @@ func TestStatusJSON(t *testing.T) {
 	m.settle() // it knows its members again, but is not the leader
 	var fields map[string]any
 	require.NoError(t, json.Unmarshal([]byte(m.rn.Status().String()), &fields))
-	require.Empty(t, fields["progress"], "only the leader knows")
+	require.Empty(t, fields["progress"], "only the leader tracks progress")
 	require.NotNil(t, fields["progress"], "{} and not null")
 	require.Equal(t, "StateFollower", fields["raftState"])
 }

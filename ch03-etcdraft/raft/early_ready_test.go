@@ -42,7 +42,8 @@ func (c *cluster) settleWhileWriting(writing ...uint64) {
 			}
 			for c.node(id).HasEarlyReady() {
 				rd := c.node(id).EarlyReady()
-				require.False(c.t, slices.ContainsFunc(rd.Messages, isPromise), "P2: a promise is sent after it is saved")
+				require.False(c.t, slices.ContainsFunc(rd.Messages, isPromise),
+					"P2: a promise is sent after it is saved")
 				c.reads[id] = append(c.reads[id], rd.ReadStates...)
 				c.network = append(c.network, rd.Messages...)
 			}
@@ -158,7 +159,8 @@ func TestALeaderWhoseDiskIsStuckStepsDown(t *testing.T) {
 				c.requireLeader(1)
 			}
 		}
-		require.Equal(t, row.role, c.node(1).BasicStatus().RaftState, "a member whose disk is stuck does not campaign; %s", row.name)
+		require.Equal(t, row.role, c.node(1).BasicStatus().RaftState,
+			"a member whose disk is stuck does not campaign; %s", row.name)
 	}
 }
 
@@ -175,7 +177,8 @@ func TestALeaderWhoseDiskIsStuckTransfersToAnActiveMember(t *testing.T) {
 		c.tick(1, 1)
 		c.settleWhileWriting(1)
 	}
-	require.Equal(t, StateFollower, c.node(1).BasicStatus().RaftState, "a leader whose disk is stuck hands over to a member that was heard of")
+	require.Equal(t, StateFollower, c.node(1).BasicStatus().RaftState,
+		"a leader whose disk is stuck transfers leadership to a recently active member")
 	leader := c.raft(1).lead
 	c.requireLeader(leader)
 	c.propose(leader, "b")
@@ -264,5 +267,5 @@ func TestALateVoteLengthensTheNextElection(t *testing.T) {
 	require.Equal(t, 3*timeout, c.ticksToNextTerm(1), "a candidate waits for slow voters")
 	timeout = r.randomizedElectionTimeout
 	c.handleMembers(1)
-	require.Equal(t, timeout, c.ticksToNextTerm(1), "only in that term")
+	require.Equal(t, timeout, c.ticksToNextTerm(1), "the timeout is longer only in that term")
 }

@@ -32,7 +32,11 @@ func inLimitedBatcher(t *testing.T, maxUncommitted uint64, f func(b *batcher)) {
 		c.MaxBatchDelay, c.MaxSizePerMsg = testBatchDelay, 1000
 		c.MaxUncommittedEntriesSize = maxUncommitted
 		b := &batcher{t: t}
-		b.server = &server{Node: StartNode(c, []Peer{{ID: 1}, {ID: 2}, {ID: 3}}), storage: storage, ended: make(chan struct{})}
+		b.server = &server{
+			Node:    StartNode(c, []Peer{{ID: 1}, {ID: 2}, {ID: 3}}),
+			storage: storage,
+			ended:   make(chan struct{}),
+		}
 		b.onReady = func(rd Ready) {
 			b.mu.Lock()
 			defer b.mu.Unlock()

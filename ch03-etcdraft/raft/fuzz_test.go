@@ -81,7 +81,9 @@ func handleRandomMessages(t *testing.T, seed uint64, script []byte) (contradicti
 // An entry of term 0 must not match an empty log, where the term is 0 as well.
 func TestAnEntryWithoutATermIsRejected(t *testing.T) {
 	rn := newTestRawNode(t, testConfig(NewMemoryStorage()))
-	require.NoError(t, rn.Step(pb.Message{Type: pb.MsgApp, From: 2, To: 1, Term: 5, Commit: 1, Entries: []pb.Entry{{Index: 1}}}))
+	require.NoError(t, rn.Step(pb.Message{
+		Type: pb.MsgApp, From: 2, To: 1, Term: 5, Commit: 1, Entries: []pb.Entry{{Index: 1}},
+	}))
 	require.Zero(t, rn.raft.raftLog.lastIndex())
 	require.Empty(t, rn.Ready().Messages, "and nothing is acknowledged")
 }
@@ -125,7 +127,8 @@ func anyMessage(rnd *rand.Rand, r *raft) pb.Message {
 		m.Entries = []pb.Entry{{Index: m.Index + 1, Term: m.Term, Type: pb.EntryConfChangeV2, Data: data}}
 	}
 	for i := range rnd.IntN(4) {
-		m.Entries = append(m.Entries, pb.Entry{Index: m.Index + 1 + uint64(len(m.Entries)), Term: near(m.Term), Data: []byte{byte(i)}})
+		index := m.Index + 1 + uint64(len(m.Entries))
+		m.Entries = append(m.Entries, pb.Entry{Index: index, Term: near(m.Term), Data: []byte{byte(i)}})
 	}
 	if rnd.IntN(4) == 0 {
 		m.Context = []byte(campaignTransfer)
@@ -135,7 +138,10 @@ func anyMessage(rnd *rand.Rand, r *raft) pb.Message {
 	if m.Type == pb.MsgSnap {
 		m.Snapshot = pb.Snapshot{Metadata: pb.SnapshotMetadata{
 			Index: near(r.raftLog.committed + 1), Term: near(r.Term),
-			ConfState: pb.ConfState{Voters: []uint64{uint64(rnd.IntN(3)), 1, 2}, Learners: []uint64{uint64(rnd.IntN(9))}},
+			ConfState: pb.ConfState{
+				Voters:   []uint64{uint64(rnd.IntN(3)), 1, 2},
+				Learners: []uint64{uint64(rnd.IntN(9))},
+			},
 		}}
 	}
 	return m

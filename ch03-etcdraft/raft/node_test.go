@@ -142,11 +142,14 @@ func TestNodeProposeInTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
 		term := s.Status().Term
 		require.NoError(t, s.ProposeInTerm(t.Context(), term, []byte("now")))
-		require.ErrorIs(t, s.ProposeInTerm(t.Context(), term-1, []byte("before")), ErrProposalDropped, "bound to a term that is over")
-		require.ErrorIs(t, s.ProposeInTerm(t.Context(), term+1, []byte("later")), ErrProposalDropped, "bound to a term to come")
+		require.ErrorIs(t, s.ProposeInTerm(t.Context(), term-1, []byte("before")), ErrProposalDropped,
+			"bound to a term that is over")
+		require.ErrorIs(t, s.ProposeInTerm(t.Context(), term+1, []byte("later")), ErrProposalDropped,
+			"bound to a future term")
 		require.Equal(t, term, s.Status().Term, "the term does not change")
 		require.NoError(t, s.Step(t.Context(), pb.Message{Type: pb.MsgHeartbeat, From: 2, Term: term + 1}))
-		require.ErrorIs(t, s.ProposeInTerm(t.Context(), term+1, []byte("passed on")), ErrProposalDropped, "bound to a term that another node leads")
+		require.ErrorIs(t, s.ProposeInTerm(t.Context(), term+1, []byte("passed on")), ErrProposalDropped,
+			"bound to a term that another node leads")
 		synctest.Wait()
 		require.True(t, s.has("now")())
 	})
@@ -199,7 +202,8 @@ func TestNodeOffersOneReadyAtATime(t *testing.T) {
 			t.Fatalf("a second Ready before Advance: %s", DescribeReady(rd))
 		default:
 		}
-		require.Equal(t, pb.ConfState{Voters: []uint64{1}}, *n.ApplyConfChange(pb.ConfChange{}), "other calls are handled during this time")
+		require.Equal(t, pb.ConfState{Voters: []uint64{1}}, *n.ApplyConfChange(pb.ConfChange{}),
+			"other calls are handled during this time")
 		require.NoError(t, storage.Append(rd.Entries))
 		n.Advance()
 		require.NoError(t, n.Campaign(t.Context()))
@@ -227,7 +231,9 @@ func TestNodeReadIndex(t *testing.T) {
 
 func TestNodeChangesMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *server) {
-		require.NoError(t, s.ProposeConfChange(t.Context(), pb.ConfChange{Type: pb.ConfChangeAddLearnerNode, NodeID: 2}))
+		require.NoError(t, s.ProposeConfChange(t.Context(), pb.ConfChange{
+			Type: pb.ConfChangeAddLearnerNode, NodeID: 2,
+		}))
 		synctest.Wait()
 		require.Equal(t, pb.ConfState{Voters: []uint64{1}, Learners: []uint64{2}}, s.Status().Config.ConfState())
 	})

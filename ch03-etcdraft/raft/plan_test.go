@@ -17,11 +17,12 @@ func TestOnlyStoredEntriesAreAppliedBeforeTheSave(t *testing.T) {
 		now  int
 	}{
 		{"nothing new", Ready{CommittedEntries: committed}, 3},
-		{"new ones behind", Ready{CommittedEntries: committed, Entries: []pb.Entry{{Index: 6}}}, 3},
+		{"new entries follow", Ready{CommittedEntries: committed, Entries: []pb.Entry{{Index: 6}}}, 3},
 		{"some are new", Ready{CommittedEntries: committed, Entries: []pb.Entry{{Index: 4}, {Index: 5}}}, 1},
 		{"all are new", Ready{CommittedEntries: committed, Entries: []pb.Entry{{Index: 3}}}, 0},
 		{"more are new than are committed", Ready{CommittedEntries: committed, Entries: []pb.Entry{{Index: 2}}}, 0},
-		{"behind a snapshot", Ready{CommittedEntries: committed, Snapshot: pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 2}}}, 0},
+		{"after a snapshot",
+			Ready{CommittedEntries: committed, Snapshot: pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 2}}}, 0},
 		{"none", Ready{Entries: []pb.Entry{{Index: 6}}}, 0},
 	} {
 		plan := new(Planner).Plan(row.rd)
@@ -36,25 +37,29 @@ func TestOnlyALeaderSendsBeforeTheSave(t *testing.T) {
 	var p Planner
 	becomes := func(role StateType) *SoftState { return &SoftState{RaftState: role} }
 	for _, step := range []struct {
-		name string
-		ss   *SoftState
-		hs   pb.HardState
-		says pb.MessageType
-		now  bool
+		name  string
+		ss    *SoftState
+		hs    pb.HardState
+		sends pb.MessageType
+		now   bool
 	}{
-		{name: "a follower acknowledges", says: pb.MsgAppResp},
-		{name: "it answers a heartbeat", says: pb.MsgHeartbeatResp, now: true},
-		{name: "it campaigns", ss: becomes(StateCandidate), hs: pb.HardState{Term: 2, Vote: 1}, says: pb.MsgVote},
+		{name: "a follower acknowledges", sends: pb.MsgAppResp},
+		{name: "it answers a heartbeat", sends: pb.MsgHeartbeatResp, now: true},
+		{name: "it campaigns", ss: becomes(StateCandidate), hs: pb.HardState{Term: 2, Vote: 1}, sends: pb.MsgVote},
 		{name: "it is elected, its vote is saved", ss: becomes(StateLeader), now: true},
 		{name: "it sends entries", now: true},
 		{name: "its commit index moves", hs: pb.HardState{Term: 2, Vote: 1, Commit: 7}, now: true},
 		{name: "a new term, and elected in the same Ready", hs: pb.HardState{Term: 3, Vote: 1, Commit: 7}},
 		{name: "another vote", hs: pb.HardState{Term: 3, Vote: 2, Commit: 7}},
-		{name: "that is saved", now: true},
-		{name: "it steps down in its term", ss: becomes(StateFollower), says: pb.MsgVoteResp},
-		{name: "it acknowledges again", says: pb.MsgAppResp},
+		{name: "the vote has been saved", now: true},
+		{name: "it steps down in its term", ss: becomes(StateFollower), sends: pb.MsgVoteResp},
+		{name: "it acknowledges again", sends: pb.MsgAppResp},
 	} {
-		rd := Ready{SoftState: step.ss, HardState: step.hs, Messages: []pb.Message{{To: 2, Type: step.says}, {To: 3, Type: step.says}}}
+		rd := Ready{
+			SoftState: step.ss,
+			HardState: step.hs,
+			Messages:  []pb.Message{{To: 2, Type: step.sends}, {To: 3, Type: step.sends}},
+		}
 		plan := p.Plan(rd)
 		want := Plan{SendAfterSave: rd.Messages}
 		if step.now {

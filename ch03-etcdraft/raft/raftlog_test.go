@@ -30,19 +30,20 @@ func TestRaftLogJoinsStorageAndUnstable(t *testing.T) {
 	}{
 		{"stored only", 4, 6, noLimit, ents(4, 1, 1), nil},
 		{"unstable only", 6, 8, noLimit, ents(6, 2, 2), nil},
-		{"over the border", 5, 7, noLimit, ents(5, 1, 2), nil},
+		{"stored and unstable", 5, 7, noLimit, ents(5, 1, 2), nil},
 		{"all", 4, 8, noLimit, ents(4, 1, 1, 2, 2), nil},
 		{"limit met in Storage", 4, 8, size, ents(4, 1), nil},
-		{"limit met at the border", 4, 8, 2 * size, ents(4, 1, 1), nil},
-		{"limit met behind the border", 4, 8, 3 * size, ents(4, 1, 1, 2), nil},
-		{"nothing asked", 5, 5, noLimit, nil, nil},
+		{"limit met at the end of Storage", 4, 8, 2 * size, ents(4, 1, 1), nil},
+		{"limit met in unstable", 4, 8, 3 * size, ents(4, 1, 1, 2), nil},
+		{"empty range", 5, 5, noLimit, nil, nil},
 		{"compacted", 3, 6, noLimit, nil, ErrCompacted},
 	} {
 		got, err := l.slice(row.lo, row.hi, row.max)
 		require.Equal(t, row.err, err, row.name)
 		require.Equal(t, row.want, got, row.name)
 	}
-	requirePanicHas(t, func() { _, _ = l.slice(6, 9, noLimit) }, "entries [6, 9) requested from a log that holds [4, 7]")
+	requirePanicHas(t, func() { _, _ = l.slice(6, 9, noLimit) },
+		"entries [6, 9) requested from a log that holds [4, 7]")
 }
 
 // If a stored entry does not fit into the limit, no unstable entry may follow, however small.

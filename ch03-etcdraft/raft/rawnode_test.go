@@ -24,7 +24,8 @@ func TestBootstrapFirstReady(t *testing.T) {
 	}, rn.Ready())
 
 	used := newTestRawNode(t, testConfig(storageOf(3, 1, []uint64{1}, nil)))
-	require.EqualError(t, used.Bootstrap([]Peer{{ID: 1}}), "the Storage already has a log, so this is not a new cluster")
+	require.EqualError(t, used.Bootstrap([]Peer{{ID: 1}}),
+		"the Storage already has a log, so this is not a new cluster")
 }
 
 func TestRestartFirstReady(t *testing.T) {
@@ -113,7 +114,9 @@ func TestMalformedMessagesAreIgnored(t *testing.T) {
 		m := startMember(t)
 		before := m.rn.BasicStatus()
 		// Entries after index 77 must have indexes above 77.
-		err := m.rn.Step(pb.Message{Type: typ, From: 9, To: 1, Term: 1 << 63, Index: 77, LogTerm: 98, Entries: []pb.Entry{{}}})
+		err := m.rn.Step(pb.Message{
+			Type: typ, From: 9, To: 1, Term: 1 << 63, Index: 77, LogTerm: 98, Entries: []pb.Entry{{}},
+		})
 		switch {
 		case IsLocalMsg(typ):
 			require.Equal(t, ErrStepLocalMsg, err)
@@ -174,7 +177,8 @@ func TestOnlyEntriesOfTheCurrentTermAreCounted(t *testing.T) {
 		r.maybeCommit()
 	}
 	hold(committed + 1) // a majority is known to have entries of the old term only
-	require.Equal(t, committed, r.raftLog.committed, "Raft §5.4.2: an entry of an earlier term must not be committed by counting")
+	require.Equal(t, committed, r.raftLog.committed,
+		"Raft §5.4.2: an entry of an earlier term must not be committed by counting")
 	hold(committed + 2)
 	require.Equal(t, committed+2, r.raftLog.committed)
 }
@@ -198,7 +202,7 @@ func TestMustSync(t *testing.T) {
 		want bool
 	}{
 		{"nothing new", prev, 0, false},
-		{"commit can be found out again", pb.HardState{Term: 1, Vote: 1, Commit: 2}, 0, false},
+		{"the commit index can be recovered", pb.HardState{Term: 1, Vote: 1, Commit: 2}, 0, false},
 		{"term", pb.HardState{Term: 2, Vote: 1, Commit: 1}, 0, true},
 		{"vote", pb.HardState{Term: 1, Vote: 2, Commit: 1}, 0, true},
 		{"entries", prev, 1, true},
@@ -210,10 +214,13 @@ func TestMustSync(t *testing.T) {
 // The test breaks each invariant that the method check asserts, and expects a panic.
 func TestInvariantsAreAsserted(t *testing.T) {
 	for name, row := range map[string]struct {
-		spoil func(*raft)
-		text  string
+		corrupt func(*raft)
+		text    string
 	}{
-		"I1": {func(r *raft) { r.raftLog.committed = 99 }, "broken invariant I1: applied 2 ≤ committed 99 ≤ last index 2"},
+		"I1": {
+			func(r *raft) { r.raftLog.committed = 99 },
+			"broken invariant I1: applied 2 ≤ committed 99 ≤ last index 2",
+		},
 		"I2": {func(r *raft) { r.Term = 1 }, "broken invariant I2"},
 		"I3": {func(r *raft) { r.Vote = 7 }, "broken invariant I3: vote of term 2 changed from 1 to 7"},
 		"I4": {func(r *raft) { r.lead = 7 }, "broken invariant I4: StateLeader of term 2 believes that 7 leads"},
@@ -224,7 +231,7 @@ func TestInvariantsAreAsserted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := startMember(t).rn.raft
-			row.spoil(r)
+			row.corrupt(r)
 			requirePanicHas(t, r.check, row.text)
 		})
 	}

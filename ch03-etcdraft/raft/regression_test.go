@@ -32,7 +32,8 @@ func TestRegression_S2_CommittedEntriesCanBePersistedFirst(t *testing.T) {
 				require.True(t, rd.MustSync, "S2: a Ready with entries demands an fsync")
 			}
 			for _, e := range rd.CommittedEntries {
-				require.LessOrEqual(t, e.Index, safe, "S2: entry %d is committed, and it was in no Entries before", e.Index)
+				require.LessOrEqual(t, e.Index, safe,
+					"S2: entry %d is committed, and it was in no Entries before", e.Index)
 			}
 			m.handle(rd, rightOrder)
 		}
@@ -142,7 +143,8 @@ func TestRegression_R3_ReadWaitsForACommitInTheLeadersTerm(t *testing.T) {
 	r.becomeCandidate()
 	r.becomeLeader() // elected; nothing of the new term is committed
 	m.rn.ReadIndex([]byte("early"))
-	require.Empty(t, r.readStates, "R3: the commit index %d may be older than an acknowledged write", r.raftLog.committed)
+	require.Empty(t, r.readStates,
+		"R3: the commit index %d may be older than an acknowledged write", r.raftLog.committed)
 
 	r.maybeCommit()
 	require.Equal(t, []ReadState{{Index: 4, RequestCtx: []byte("early")}}, m.rn.Ready().ReadStates,
@@ -198,12 +200,14 @@ func TestRegression_R4_OneConfChangeAtATime(t *testing.T) {
 	require.NoError(t, m.rn.ProposeConfChange(addLearner(2)))
 	require.NoError(t, m.rn.ProposeConfChange(addLearner(3)))
 	rd := m.rn.Ready()
-	require.Equal(t, []pb.EntryType{pb.EntryConfChange, pb.EntryNormal}, types(rd.Entries), "R4: two changes unapplied at once")
+	require.Equal(t, []pb.EntryType{pb.EntryConfChange, pb.EntryNormal}, types(rd.Entries),
+		"R4: two changes must not be unapplied at the same time")
 	m.handle(rd, rightOrder)
 
 	require.NoError(t, m.rn.ProposeConfChange(addLearner(3)))
 	m.settle()
-	require.Equal(t, []uint64{2, 3}, m.rn.Status().Config.ConfState().Learners, "the next one is accepted once the first is applied")
+	require.Equal(t, []uint64{2, 3}, m.rn.Status().Config.ConfState().Learners,
+		"the next one is accepted once the first is applied")
 }
 
 // Regression R4: a new leader does not know whether its log has an unapplied change.

@@ -28,7 +28,8 @@ func TestEveryMemberLearnsOfACommitWithoutATick(t *testing.T) {
 		for index := uint64(3); index < 10; index++ {
 			c.propose(1, "a")
 			c.settle()
-			require.Equal(t, []uint64{index, index, index}, c.committed(), "commit news: after a write, window %d", window)
+			require.Equal(t, []uint64{index, index, index}, c.committed(),
+				"commit news: after a write, window %d", window)
 		}
 	}
 }
@@ -63,7 +64,8 @@ func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 		c.settle()
 		require.NotEmpty(t, sent)
 		for m, times := range sent {
-			require.Equal(t, 1, times, "no news: after %s member %d is sent commit index %d again", change, m.to, m.commit)
+			require.Equal(t, 1, times,
+				"no news: after %s member %d is sent commit index %d again", change, m.to, m.commit)
 		}
 	}
 }

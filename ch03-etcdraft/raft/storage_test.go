@@ -102,7 +102,7 @@ func TestMemoryStorageAppend(t *testing.T) {
 		{"the same again", ents(3, 3, 4, 5), ents(3, 3, 4, 5)},
 		{"another term from 4 on", ents(4, 6), ents(3, 3, 6)},
 		{"partly compacted", ents(2, 3, 3, 7), ents(3, 3, 7)},
-		{"behind the end", ents(6, 5), ents(3, 3, 4, 5, 5)},
+		{"after the end", ents(6, 5), ents(3, 3, 4, 5, 5)},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s := threeToFive(t)
@@ -124,7 +124,8 @@ func TestMemoryStorageSnapshots(t *testing.T) {
 
 	snap, err := s.CreateSnapshot(4, cs, []byte("state"))
 	require.NoError(t, err)
-	require.Equal(t, pb.SnapshotMetadata{ConfState: *cs, Index: 4, Term: 4}, snap.Metadata, "the term is that of the entry in the log")
+	require.Equal(t, pb.SnapshotMetadata{ConfState: *cs, Index: 4, Term: 4}, snap.Metadata,
+		"the term is that of the entry in the log")
 	_, err = s.CreateSnapshot(4, cs, nil)
 	require.Equal(t, ErrSnapOutOfDate, err)
 	snap, err = s.CreateSnapshot(5, nil, nil)

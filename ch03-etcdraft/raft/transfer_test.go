@@ -19,7 +19,8 @@ func TestATransferToTheLeaderCancelsTheCurrentOne(t *testing.T) {
 		require.ErrorIs(t, c.node(1).Propose([]byte("b")), ErrProposalDropped)
 		c.node(asked).TransferLeader(1)
 		c.settle()
-		require.Equal(t, None, c.node(1).BasicStatus().LeadTransferee, "called off: asked %d", asked)
+		require.Equal(t, None, c.node(1).BasicStatus().LeadTransferee,
+			"the transfer should be canceled by a request to member %d", asked)
 		c.propose(1, "b")
 		c.settle()
 		c.requireApplied(2, "a", "b")

@@ -28,10 +28,10 @@ func TestUnstableReplacesFromTheFirstIndexOn(t *testing.T) {
 		ents, want []pb.Entry
 		wantOffset uint64
 	}{
-		{"behind the end", ents(8, 2), ents(5, 1, 1, 1, 2), 5},
+		{"after the end", ents(8, 2), ents(5, 1, 1, 1, 2), 5},
 		{"in the middle", ents(6, 2), ents(5, 1, 2), 5},
 		{"at the offset", ents(5, 2, 2), ents(5, 2, 2), 5},
-		{"below the offset: stored entries are void", ents(3, 2, 2), ents(3, 2, 2), 3},
+		{"below the offset, replacing stored entries", ents(3, 2, 2), ents(3, 2, 2), 3},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			u := newUnstable(5, DiscardLogger())
@@ -44,7 +44,8 @@ func TestUnstableReplacesFromTheFirstIndexOn(t *testing.T) {
 		})
 	}
 	u := newUnstable(5, DiscardLogger())
-	requirePanicHas(t, func() { u.truncateAndAppend(ents(7, 1)) }, "invariant U1: append at index 7 leaves a gap after 4")
+	requirePanicHas(t, func() { u.truncateAndAppend(ents(7, 1)) },
+		"invariant U1: append at index 7 leaves a gap after 4")
 }
 
 func TestUnstableStableTo(t *testing.T) {

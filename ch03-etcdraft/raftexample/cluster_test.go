@@ -124,7 +124,8 @@ type crashingLog struct {
 var errCrashed = errors.New("the process has ended")
 
 func (l *crashingLog) write(write func() error) error {
-	if l.left--; l.left < 0 {
+	l.left--
+	if l.left < 0 {
 		return errCrashed
 	}
 	return write()

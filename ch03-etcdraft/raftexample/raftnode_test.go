@@ -83,7 +83,14 @@ func TestRequestsTimeOut(t *testing.T) {
 	require.ErrorIs(t, put.err, ErrTimeout)
 	require.ErrorIs(t, get.err, ErrTimeout)
 	require.Empty(t, m.proposals)
-	require.Equal(t, reads{leadership: m.reads.leadership, requestedAt: m.reads.requestedAt, waiting: m.reads.waiting[:0], confirmed: m.reads.confirmed[:0], requested: m.reads.requested[:0]}, m.reads)
+	noReads := reads{
+		leadership:  m.reads.leadership,
+		requestedAt: m.reads.requestedAt,
+		waiting:     m.reads.waiting[:0],
+		confirmed:   m.reads.confirmed[:0],
+		requested:   m.reads.requested[:0],
+	}
+	require.Equal(t, noReads, m.reads)
 }
 
 // A leader that was deposed may not know it yet. Its own store may have old values.
@@ -165,7 +172,7 @@ func TestAReadWaitsUntilItsIndexIsApplied(t *testing.T) {
 		late = nil
 		c.deliverAll()
 	}
-	get.requireValue(t, "1", "applied first: now it is")
+	get.requireValue(t, "1", "applied first: the entry has now been applied")
 }
 
 // A member that needs compacted entries gets a snapshot.
@@ -205,7 +212,7 @@ func TestMembersAreAddedAndRemoved(t *testing.T) {
 	add := leader.change(pb.ConfChangeAddLearnerNode, 4)
 	add.requireNone(t, "a change of members needs a majority, too")
 	c.deliverAll()
-	add.requireValue(t, "", "in force")
+	add.requireValue(t, "", "the change has taken effect")
 	c.config.Join = true
 	c.config.Peers[4] = "member-4"
 	joined := c.add(4)
@@ -247,7 +254,8 @@ func TestTheLastMemberCannotBeRemoved(t *testing.T) {
 
 func TestMixedUpAddressesAreReported(t *testing.T) {
 	c := newCluster(t, 1, 1, 2, 3)
-	require.ErrorContains(t, c.members[1].process(pb.Message{Type: pb.MsgHeartbeat, From: 2, To: 3, Term: 9}), "mixed up")
+	require.ErrorContains(t, c.members[1].process(pb.Message{Type: pb.MsgHeartbeat, From: 2, To: 3, Term: 9}),
+		"mixed up")
 }
 
 // Invariant N3: a member does not acknowledge what it could not write.

@@ -38,7 +38,9 @@ func TestRandomRunsAreLinearizable(t *testing.T) {
 			s.randomStep()
 		}
 		s.endFaults(seed)
-		require.NoError(t, sim.Linearizable(s.history), "linearizable reads: seed %d; replay: go test ./ch03-etcdraft/raftexample -run %s -seed %d -seeds 1", seed, t.Name(), seed)
+		require.NoError(t, sim.Linearizable(s.history),
+			"linearizable reads: seed %d; replay: go test ./ch03-etcdraft/raftexample -run %s -seed %d -seeds 1",
+			seed, t.Name(), seed)
 		for _, op := range s.history {
 			total++
 			if op.Outcome == sim.Answered {
@@ -59,30 +61,30 @@ func TestRandomRunsAreLinearizable(t *testing.T) {
 func (s *randomRun) randomStep() {
 	s.event++
 	m := s.members[1+s.rng.Uint64N(3)]
-	switch dice := s.rng.IntN(1000); {
-	case dice < 250:
+	switch roll := s.rng.IntN(1000); {
+	case roll < 250:
 		if m.running && !m.paused {
 			m.tickTimes(1)
 		}
-	case dice < 820:
+	case roll < 820:
 		if n := len(s.network); n > 0 {
 			s.deliver(s.rng.IntN(min(n, 4)))
 		}
-	case dice < 840:
+	case roll < 840:
 		if n := len(s.network); n > 0 {
 			s.lose(s.rng.IntN(n))
 		}
-	case dice < 975:
+	case roll < 975:
 		if m.running && !m.paused {
 			s.request(m)
 		}
-	case dice < 980:
+	case roll < 980:
 		s.isolate(m.id)
-	case dice < 988:
+	case roll < 988:
 		s.heal()
-	case dice < 992:
+	case roll < 992:
 		m.paused = !m.paused
-	case dice < 995:
+	case roll < 995:
 		s.kill(m)
 	default:
 		s.restart(m)
@@ -196,10 +198,12 @@ func (s *randomRun) endFaults(seed uint64) {
 
 func (s *randomRun) agree() bool {
 	a, b, c := s.members[1], s.members[2], s.members[3]
-	if a.leadership() != b.leadership() || b.leadership() != c.leadership() || a.appliedIndex != b.appliedIndex || b.appliedIndex != c.appliedIndex {
+	sameLeadership := a.leadership() == b.leadership() && b.leadership() == c.leadership()
+	if !sameLeadership || a.appliedIndex != b.appliedIndex || b.appliedIndex != c.appliedIndex {
 		return false
 	}
-	require.Equal(s.t, string(a.kvstore.getSnapshot()), string(b.kvstore.getSnapshot()), fmt.Sprint("after entry ", a.appliedIndex))
-	require.Equal(s.t, string(b.kvstore.getSnapshot()), string(c.kvstore.getSnapshot()), fmt.Sprint("after entry ", a.appliedIndex))
+	where := fmt.Sprint("after entry ", a.appliedIndex)
+	require.Equal(s.t, string(a.kvstore.getSnapshot()), string(b.kvstore.getSnapshot()), where)
+	require.Equal(s.t, string(b.kvstore.getSnapshot()), string(c.kvstore.getSnapshot()), where)
 	return true
 }

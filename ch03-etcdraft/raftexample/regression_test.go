@@ -121,7 +121,8 @@ func TestRegression_S13_AMemberStartsFromAnyPrefixOfItsLog(t *testing.T) {
 			snapshots++
 		}
 		crashed := &member{c: c, id: 3, disk: &MemoryLog{records: records[:n:n]}}
-		require.NoError(t, crashed.start(), "S13: a crash after %d of %d records leaves a log that cannot be used", n, len(records))
+		require.NoError(t, crashed.start(),
+			"S13: a crash after %d of %d records leaves a log that cannot be used", n, len(records))
 	}
 	require.GreaterOrEqual(t, snapshots, 4, "snapshots were sent")
 }
@@ -152,14 +153,16 @@ func TestRegression_S13_NothingAcknowledgedIsLost(t *testing.T) {
 			last = value
 		}
 		again := &member{c: c, id: 1, disk: &MemoryLog{records: records[:n:n]}}
-		require.NoError(t, again.start(), "S13: a crash after %d of %d records leaves a log that cannot be used", n, len(records))
+		require.NoError(t, again.start(),
+			"S13: a crash after %d of %d records leaves a log that cannot be used", n, len(records))
 		again.elect()
 		if last != "" {
 			got := again.kvstore.kvStore["a"]
 			var gotN, lastN int
 			fmt.Sscan(got, &gotN)
 			fmt.Sscan(last, &lastN)
-			require.GreaterOrEqual(t, gotN, lastN, "S13: %q was acknowledged before the crash, %q is found after it", last, got)
+			require.GreaterOrEqual(t, gotN, lastN,
+				"S13: %q was acknowledged before the crash, %q is found after it", last, got)
 		}
 	}
 }
@@ -169,8 +172,10 @@ func TestRegression_S13_NothingAcknowledgedIsLost(t *testing.T) {
 // lacks committed entries.
 func TestEntriesThatASnapshotReplacedStayGone(t *testing.T) {
 	disk := NewMemoryLog()
-	require.NoError(t, disk.Save(pb.HardState{Term: 2, Commit: 1}, []pb.Entry{{Term: 1, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}, {Term: 2, Index: 4}}))
-	require.NoError(t, disk.SaveSnapshot(pb.Snapshot{Data: []byte(`{}`), Metadata: pb.SnapshotMetadata{Index: 3, Term: 5}}))
+	entries := []pb.Entry{{Term: 1, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}, {Term: 2, Index: 4}}
+	require.NoError(t, disk.Save(pb.HardState{Term: 2, Commit: 1}, entries))
+	snapshot := pb.Snapshot{Data: []byte(`{}`), Metadata: pb.SnapshotMetadata{Index: 3, Term: 5}}
+	require.NoError(t, disk.SaveSnapshot(snapshot))
 	saved, err := disk.Load()
 	require.NoError(t, err)
 	require.Len(t, saved.Entries, 4, "the snapshot does not count yet")

@@ -95,9 +95,14 @@ type servers struct {
 
 func inVirtualTime(t *testing.T, test func(*servers)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &servers{t: t, servers: map[uint64]*Server{}, network: &memoryNetwork{rafts: map[uint64]Raft{}, cut: map[uint64]bool{}}}
+		s := &servers{
+			t:       t,
+			servers: map[uint64]*Server{},
+			network: &memoryNetwork{rafts: map[uint64]Raft{}, cut: map[uint64]bool{}},
+		}
 		s.config = Config{
-			Peers: map[uint64]string{1: "http://one", 2: "http://two", 3: "http://three"}, SnapCount: 20, CatchUpEntries: 5,
+			Peers:     map[uint64]string{1: "http://one", 2: "http://two", 3: "http://three"},
+			SnapCount: 20, CatchUpEntries: 5,
 			Logger: slog.New(slog.DiscardHandler), raftLog: raft.DiscardLogger(),
 		}
 		for id := range s.config.Peers {
@@ -240,7 +245,8 @@ func (s *servers) client(name int, h *history) {
 	seen := ""
 	for round := range 60 {
 		id := uint64(1 + (name+round)%3)
-		op := sim.Op{Node: id, Key: "a", Kind: []string{"put", "get", "cas"}[round%3], New: fmt.Sprint(name, "/", round), Old: seen}
+		kind := []string{"put", "get", "cas"}[round%3]
+		op := sim.Op{Node: id, Key: "a", Kind: kind, New: fmt.Sprint(name, "/", round), Old: seen}
 		method, path := "PUT", "/kv/a"
 		switch op.Kind {
 		case "get":

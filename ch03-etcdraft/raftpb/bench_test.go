@@ -10,7 +10,9 @@ import (
 
 // batch returns a MsgApp such as a busy leader sends, with 64 puts of 256 bytes each.
 func batch() raftpb.Message {
-	m := raftpb.Message{Type: raftpb.MsgApp, To: 1 << 60, From: 1 << 61, Term: 7, Index: 1 << 20, LogTerm: 7, Commit: 1 << 20}
+	m := raftpb.Message{
+		Type: raftpb.MsgApp, To: 1 << 60, From: 1 << 61, Term: 7, Index: 1 << 20, LogTerm: 7, Commit: 1 << 20,
+	}
 	for i := range 64 {
 		m.Entries = append(m.Entries, raftpb.Entry{Term: 7, Index: 1<<20 + uint64(i), Data: make([]byte, 300)})
 	}

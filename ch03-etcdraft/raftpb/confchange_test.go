@@ -37,12 +37,25 @@ func TestWhenAChangeIsJoint(t *testing.T) {
 		enter, autoLeave, leave bool
 	}{
 		{"one change needs no joint configuration", raftpb.ConfChangeV2{Changes: one}, false, true, false},
-		{"two do, and it ends by itself", raftpb.ConfChangeV2{Changes: two}, true, true, false},
-		{"one change may request it", raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointImplicit, Changes: one}, true, true, false},
-		{"and request that it stays", raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit, Changes: one}, true, false, false},
+		{"two changes need one, which ends automatically", raftpb.ConfChangeV2{Changes: two}, true, true, false},
+		{
+			"one change may request it",
+			raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointImplicit, Changes: one},
+			true,
+			true,
+			false,
+		},
+		{
+			"one change may request that it stays",
+			raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit, Changes: one},
+			true,
+			false,
+			false,
+		},
 		{"an empty change ends it", raftpb.ConfChangeV2{}, false, true, true},
-		{"a context does not count", raftpb.ConfChangeV2{Context: []byte("why")}, false, true, true},
-		{"a transition does", raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit}, true, false, false},
+		{"an empty change with a context also ends it", raftpb.ConfChangeV2{Context: []byte("why")}, false, true, true},
+		{"an explicit transition enters it even without changes",
+			raftpb.ConfChangeV2{Transition: raftpb.ConfChangeTransitionJointExplicit}, true, false, false},
 	} {
 		autoLeave, enter := c.change.EnterJoint()
 		require.Equal(t, c.enter, enter, c.name)

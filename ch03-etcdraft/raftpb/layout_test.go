@@ -79,14 +79,19 @@ func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	wiretest.CheckWriting(t, s, "ConfState", 3, raftpb.ConfState{}, raftpb.ConfState{Voters: []uint64{0}})
 	wiretest.CheckWriting(t, s, "SnapshotMetadata", 4, raftpb.SnapshotMetadata{})
 	wiretest.CheckWriting(t, s, "Snapshot", 5, raftpb.Snapshot{}, raftpb.Snapshot{Data: empty})
-	wiretest.CheckWriting(t, s, "Message", 6, raftpb.Message{}, raftpb.Message{Entries: make([]raftpb.Entry, 3), Context: empty})
+	wiretest.CheckWriting(t, s, "Message", 6, raftpb.Message{}, raftpb.Message{
+		Entries: make([]raftpb.Entry, 3), Context: empty,
+	})
 	wiretest.CheckWriting(t, s, "ConfChange", 7, raftpb.ConfChange{})
 	wiretest.CheckWriting(t, s, "ConfChangeSingle", 8, raftpb.ConfChangeSingle{})
-	wiretest.CheckWriting(t, s, "ConfChangeV2", 9, raftpb.ConfChangeV2{}, raftpb.ConfChangeV2{Changes: make([]raftpb.ConfChangeSingle, 2)})
+	wiretest.CheckWriting(t, s, "ConfChangeV2", 9, raftpb.ConfChangeV2{},
+		raftpb.ConfChangeV2{Changes: make([]raftpb.ConfChangeSingle, 2)})
 }
 
 func FuzzEntry(f *testing.F) {
-	wiretest.FuzzReading[raftpb.Entry](f, wiretest.Compile(f, layout), "Entry", wiretest.Recorded(f, recordedPath)["entry"]...)
+	schema := wiretest.Compile(f, layout)
+	seeds := wiretest.Recorded(f, recordedPath)["entry"]
+	wiretest.FuzzReading[raftpb.Entry](f, schema, "Entry", seeds...)
 }
 
 func FuzzHardState(f *testing.F) {
@@ -104,11 +109,15 @@ func FuzzSnapshot(f *testing.F) {
 }
 
 func FuzzMessage(f *testing.F) {
-	wiretest.FuzzReading[raftpb.Message](f, wiretest.Compile(f, layout), "Message", wiretest.Recorded(f, recordedPath)["message"]...)
+	schema := wiretest.Compile(f, layout)
+	seeds := wiretest.Recorded(f, recordedPath)["message"]
+	wiretest.FuzzReading[raftpb.Message](f, schema, "Message", seeds...)
 }
 
 func FuzzConfChange(f *testing.F) {
-	wiretest.FuzzReading[raftpb.ConfChange](f, wiretest.Compile(f, layout), "ConfChange", wiretest.Recorded(f, recordedPath)["confchange"]...)
+	schema := wiretest.Compile(f, layout)
+	seeds := wiretest.Recorded(f, recordedPath)["confchange"]
+	wiretest.FuzzReading[raftpb.ConfChange](f, schema, "ConfChange", seeds...)
 }
 
 func FuzzConfChangeV2(f *testing.F) {

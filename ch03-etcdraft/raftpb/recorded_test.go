@@ -28,7 +28,8 @@ func TestRecordedBytes(t *testing.T) {
 		cc := wiretest.CheckBytes[raftpb.ConfChange](t, b)
 		steps = append(steps, raftpb.ConfChangeSingle{Type: cc.Type, NodeID: cc.NodeID})
 	}
-	require.Equal(t, "v3319814642761637952 l15424721905002838120 r15424721905002838120", raftpb.ConfChangesToString(steps))
+	require.Equal(t, "v3319814642761637952 l15424721905002838120 r15424721905002838120",
+		raftpb.ConfChangesToString(steps))
 
 	require.Len(t, recorded["snapshot"], 1)
 	snap := wiretest.CheckBytes[raftpb.Snapshot](t, recorded["snapshot"][0])

@@ -42,7 +42,8 @@ func TestProgressStateTransitions(t *testing.T) {
 	pr.BecomeSnapshot(50)
 	require.Equal(t, "StateSnapshot match=7 next=8 paused pendingSnap=50", pr.String())
 	pr.BecomeProbe()
-	require.Equal(t, "StateProbe match=7 next=51", pr.String(), "it has arrived: the next entry is the one after it")
+	require.Equal(t, "StateProbe match=7 next=51", pr.String(),
+		"after the snapshot, the next entry is the one that follows it")
 }
 
 func TestAProbeNeverGoesBelowWhatIsAcknowledged(t *testing.T) {

@@ -30,7 +30,8 @@ func TestTheMessagesAreDrawnAsPrinted(t *testing.T) {
 			var l frame
 			require.NoError(t, json.Unmarshal(f.State, &l))
 			for _, m := range l.Messages {
-				sent := fmt.Sprintf(`S%d → S%d  (%s.*|%d × %s  )\[%s\]`, l.From.ID, l.To.ID, m.Text, m.Count, m.Type, m.Channel)
+				sent := fmt.Sprintf(`S%d → S%d  (%s.*|%d × %s  )\[%s\]`,
+					l.From.ID, l.To.ID, m.Text, m.Count, m.Type, m.Channel)
 				require.Regexp(t, sent, out.String(), f.Name)
 				processed := slices.Contains(l.To.Calls, "Process("+m.Text+")")
 				require.Equal(t, processed, m.Fate == "arrived", "%s: %+v", f.Name, m)

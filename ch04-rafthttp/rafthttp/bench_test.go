@@ -116,7 +116,9 @@ func benchmarkStream(b *testing.B, size int) {
 				at.wait(sent - window/2)
 			}
 			e := []pb.Entry{{Term: 1, Index: uint64(sent + 1), Data: data}}
-			a.Send([]pb.Message{{Type: pb.MsgApp, From: 1, To: 2, Term: 1, LogTerm: 1, Index: uint64(sent), Entries: e}})
+			a.Send([]pb.Message{{
+				Type: pb.MsgApp, From: 1, To: 2, Term: 1, LogTerm: 1, Index: uint64(sent), Entries: e,
+			}})
 		}
 		at.wait(n)
 	}
@@ -204,7 +206,8 @@ func TestASnapshotIsNotHeldInMemory(t *testing.T) {
 	}
 	require.NoError(t, m.Err())
 	extra := int64(most) - int64(before.HeapAlloc)
-	t.Logf("%d MiB in %v, at most %.1f MiB of memory more", *snapshotMiB, time.Since(start).Round(time.Millisecond), float64(extra)/(1<<20))
+	t.Logf("%d MiB in %v, at most %.1f MiB of extra memory", *snapshotMiB,
+		time.Since(start).Round(time.Millisecond), float64(extra)/(1<<20))
 	require.Less(t, extra, int64(64<<20), "memory while a snapshot is streamed is bounded")
 }
 
@@ -235,6 +238,7 @@ func TestStreamKeepsUpWithTCP(t *testing.T) {
 	}
 	slices.Sort(throughput)
 	slices.Sort(cpu)
-	t.Logf("of bare TCP into one buffer, median of five: throughput %.2f, bytes for a second of CPU %.2f", throughput[2], cpu[2])
+	t.Logf("of bare TCP into one buffer, median of five: throughput %.2f, bytes for a second of CPU %.2f",
+		throughput[2], cpu[2])
 	require.GreaterOrEqual(t, cpu[2], 0.5, "a stream has at least half the performance of plain TCP")
 }

@@ -39,13 +39,16 @@ func decoded(typ streamType, r io.Reader) (messages []pb.Message, err error) {
 
 // The bytes were recorded from etcd 3.4.23.
 func TestLinkHeartbeatsMatchEtcds(t *testing.T) {
-	require.Equal(t, "000000000000001e"+strings.ReplaceAll("08 08 10 00 18 00 20 00 28 00 30 00 40 00 4a 0a 12 08 0a 02 28 00 10 00 18 00 50 00 58 00", " ", ""),
+	recorded := "08 08 10 00 18 00 20 00 28 00 30 00 40 00 4a 0a 12 08 0a 02 28 00 10 00 18 00 50 00 58 00"
+	require.Equal(t, "000000000000001e"+strings.ReplaceAll(recorded, " ", ""),
 		hex.EncodeToString(encoded(t, streamTypeMessage, linkHeartbeat)))
 	require.Equal(t, "00", hex.EncodeToString(encoded(t, streamTypeMsgAppV2, linkHeartbeat)))
 }
 
 func appendAfter(index, logTerm, term uint64, ents ...pb.Entry) pb.Message {
-	return pb.Message{Type: pb.MsgApp, From: 1, To: 2, Term: term, LogTerm: logTerm, Index: index, Entries: ents, Commit: 9}
+	return pb.Message{
+		Type: pb.MsgApp, From: 1, To: 2, Term: term, LogTerm: logTerm, Index: index, Entries: ents, Commit: 9,
+	}
 }
 
 // This is the worked example from msgappv2_codec.go.
@@ -61,7 +64,10 @@ func TestMsgAppV2WorkedExample(t *testing.T) {
 	var kinds []byte
 	for i := range messages {
 		if i > 0 {
-			kinds = append(kinds, encoded(t, streamTypeMsgAppV2, messages[:i+1]...)[len(encoded(t, streamTypeMsgAppV2, messages[:i]...))])
+			// The kind of message i is the first byte after the messages before it.
+			stream := encoded(t, streamTypeMsgAppV2, messages[:i+1]...)
+			offset := len(encoded(t, streamTypeMsgAppV2, messages[:i]...))
+			kinds = append(kinds, stream[offset])
 			continue
 		}
 		kinds = append(kinds, encoded(t, streamTypeMsgAppV2, messages[0])[0])
@@ -69,7 +75,8 @@ func TestMsgAppV2WorkedExample(t *testing.T) {
 	require.Equal(t, []byte{msgTypeApp, msgTypeAppEntries, msgTypeAppEntries, msgTypeApp, msgTypeLinkHeartbeat}, kinds)
 
 	stream := encoded(t, streamTypeMsgAppV2, messages...)
-	require.Contains(t, hex.EncodeToString(stream), "01"+"0000000000000000"+"0000000000000009", "n = 0 and the commit index")
+	require.Contains(t, hex.EncodeToString(stream), "01"+"0000000000000000"+"0000000000000009",
+		"n = 0 and the commit index")
 	got, err := decoded(streamTypeMsgAppV2, bytes.NewReader(stream))
 	require.ErrorIs(t, err, io.EOF)
 	require.Equal(t, messages, got)
@@ -84,7 +91,9 @@ func TestWhatIsEncodedIsDecoded(t *testing.T) {
 				Type: pb.MsgApp, From: 1, To: 2, Term: number.Draw(t, "term"), LogTerm: number.Draw(t, "logTerm"),
 				Index: number.Draw(t, "index"), Commit: rapid.Uint64().Draw(t, "commit"),
 			}
-			m.Entries = entries(m.Index+1, m.Term, rapid.IntRange(0, 3).Draw(t, "entries"), rapid.IntRange(1, 5).Draw(t, "bytes"))
+			count := rapid.IntRange(0, 3).Draw(t, "entries")
+			size := rapid.IntRange(1, 5).Draw(t, "bytes")
+			m.Entries = entries(m.Index+1, m.Term, count, size)
 			if rapid.IntRange(0, 5).Draw(t, "kind") == 0 {
 				m = linkHeartbeat
 			}
@@ -102,7 +111,10 @@ func TestWhatIsEncodedIsDecoded(t *testing.T) {
 // If a stream is truncated, the decoder returns all complete messages and then an error. That error is
 // io.EOF only if the stream ends exactly between two messages.
 func TestAStreamCutAnywhere(t *testing.T) {
-	messages := []pb.Message{appendAfter(10, 2, 3, entries(11, 3, 2, 9)...), appendAfter(12, 3, 3, entries(13, 3, 3, 9)...), linkHeartbeat}
+	messages := []pb.Message{
+		appendAfter(10, 2, 3, entries(11, 3, 2, 9)...), appendAfter(12, 3, 3, entries(13, 3, 3, 9)...),
+		linkHeartbeat,
+	}
 	for _, typ := range []streamType{streamTypeMessage, streamTypeMsgAppV2} {
 		boundaries := map[int]int{0: 0}
 		for i := range messages {
@@ -137,9 +149,9 @@ func TestHostileLengthsTakeNoMemory(t *testing.T) {
 		"msgapp: a huge number":          {streamTypeMsgAppV2, "\x01" + word(1<<63)},
 		"msgapp: a huge entry":           {streamTypeMsgAppV2, "\x01" + word(1) + word(1<<63)},
 		"msgapp: sizes that wrap around": {streamTypeMsgAppV2, "\x01" + word(2) + word(1<<64-entryWeight)},
-		"msgapp: a type that is none":    {streamTypeMsgAppV2, "\x03"},
-		"message: no protobuf":           {streamTypeMessage, word(3) + "\xff\xff\xff"},
-		"msgapp: an entry no protobuf":   {streamTypeMsgAppV2, "\x01" + word(1) + word(3) + "\xff\xff\xff"},
+		"msgapp: an unknown type":        {streamTypeMsgAppV2, "\x03"},
+		"message: invalid protobuf":      {streamTypeMessage, word(3) + "\xff\xff\xff"},
+		"msgapp: an invalid entry":       {streamTypeMsgAppV2, "\x01" + word(1) + word(3) + "\xff\xff\xff"},
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -147,7 +159,8 @@ func TestHostileLengthsTakeNoMemory(t *testing.T) {
 		runtime.ReadMemStats(&after)
 		require.Error(t, err, name)
 		require.NotEqual(t, io.EOF, err, name)
-		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(4<<20), "%s: memory for a length alone is bounded", name)
+		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(4<<20),
+			"%s: memory for a length alone is bounded", name)
 	}
 }
 
@@ -162,7 +175,8 @@ func binaryWord(n uint64) []byte {
 func TestAMillionEmptyEntriesAreRejected(t *testing.T) {
 	testenv.Long(t)
 	most := uint64(MaxMessageBytes/entryWeight) + 1
-	r := io.MultiReader(strings.NewReader("\x01"), bytes.NewReader(binaryWord(most)), io.LimitReader(endless{}, int64(8*most)))
+	r := io.MultiReader(strings.NewReader("\x01"), bytes.NewReader(binaryWord(most)),
+		io.LimitReader(endless{}, int64(8*most)))
 	dec := streamTypeMsgAppV2.decoder(r, 2, 1)
 	_, err := dec.decode()
 	require.ErrorContains(t, err, "append of more than")
@@ -174,7 +188,7 @@ func FuzzDecoders(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, typ := range []streamType{streamTypeMessage, streamTypeMsgAppV2} {
 			if _, err := decoded(typ, bytes.NewReader(b)); err == nil {
-				t.Fatal("a decoder ends with an error, if only io.EOF")
+				t.Fatal("decoding must end with an error, even if it is just io.EOF")
 			}
 		}
 	})
@@ -192,7 +206,8 @@ func TestEncodingDoesNotAllocate(t *testing.T) {
 				}
 				m.Index += 4
 			})
-			require.LessOrEqual(t, allocs, 1.0, "allocations a message on the %s stream, entries of %d bytes", typ, bytes)
+			require.LessOrEqual(t, allocs, 1.0,
+				"allocations per message on the %s stream, entries of %d bytes", typ, bytes)
 		}
 	}
 }

@@ -112,8 +112,10 @@ func startWithDebian(t *testing.T, mix mix) *mixed {
 		d.start()
 	}
 	for _, m := range d.theirs {
-		m.Args = slices.Concat(m.Args, []string{"--name", names[m.id], "--listen-peer-urls", m.peer, "--initial-advertise-peer-urls", m.peer,
-			"--initial-cluster", initial, "--initial-cluster-token", token}, mix.tlsFlags(), mix.flags)
+		m.Args = slices.Concat(m.Args, []string{
+			"--name", names[m.id], "--listen-peer-urls", m.peer, "--initial-advertise-peer-urls", m.peer,
+			"--initial-cluster", initial, "--initial-cluster-token", token,
+		}, mix.tlsFlags(), mix.flags)
 		require.NoError(t, m.Launch())
 	}
 	return d
@@ -166,7 +168,8 @@ func (d *mixed) ctl(args ...string) string {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), 20*time.Second)
 	defer cancel()
-	cmd := testenv.Command(ctx, "etcdctl", append([]string{"--endpoints", d.theirs[0].clientURL, "--command-timeout", "15s"}, args...)...)
+	flags := []string{"--endpoints", d.theirs[0].clientURL, "--command-timeout", "15s"}
+	cmd := testenv.Command(ctx, "etcdctl", append(flags, args...)...)
 	cmd.Env = append(cmd.Env, "ETCDCTL_API=3")
 	out, err := cmd.CombinedOutput()
 	require.NoError(d.t, err, "etcdctl %v: %s", args, out)
@@ -208,11 +211,15 @@ func leadInTurn(t *testing.T, mix mix) {
 	}
 	require.Contains(t, d.ctl("member", "list"), ourName)
 
-	require.Eventually(t, func() bool { return d.ours.streaming(d.theirs[0].id) }, 5*time.Second, 20*time.Millisecond, "Debian's etcd has dialed both streams")
+	streaming := func() bool { return d.ours.streaming(d.theirs[0].id) }
+	require.Eventually(t, streaming, 5*time.Second, 20*time.Millisecond, "Debian's etcd has dialed both streams")
 	require.False(t, d.ours.tr.ActiveSince(d.theirs[0].id).IsZero())
 	stream, _ := d.ours.tr.Probed(d.theirs[0].id)
 	if !stream.Healthy { // probes begin after four seconds
-		require.Eventually(t, func() bool { stream, _ = d.ours.tr.Probed(d.theirs[0].id); return stream.Healthy }, 10*time.Second, 100*time.Millisecond)
+		require.Eventually(t, func() bool {
+			stream, _ = d.ours.tr.Probed(d.theirs[0].id)
+			return stream.Healthy
+		}, 10*time.Second, 100*time.Millisecond)
 	}
 	require.Less(t, stream.ClockSkew.Abs(), time.Second, "both use the same clock")
 	d.stop()
@@ -249,16 +256,17 @@ func TestResponsesMatchDebiansEtcd(t *testing.T) {
 		{"wrong method, stream", request("POST", "/raft/stream/message/"+unknown, "")},
 		{"wrong method, snapshot", request("GET", "/raft/snapshot", "")},
 		{"no version", with(request("POST", "/raft", ""), versionHeader, "")},
-		{"an old one", with(request("POST", "/raft", ""), versionHeader, "2.3.0")},
-		{"one that wants more", with(request("POST", "/raft", ""), minVersionHeader, "3.5.0")},
+		{"an old version", with(request("POST", "/raft", ""), versionHeader, "2.3.0")},
+		{"a peer that requires a later version", with(request("POST", "/raft", ""), minVersionHeader, "3.5.0")},
 		{"wrong cluster", with(request("POST", "/raft", ""), clusterIDHeader, "77")},
 		{"wrong cluster, stream", with(request("GET", "/raft/stream/message/"+unknown, ""), clusterIDHeader, "77")},
 		{"wrong cluster, snapshot", with(request("POST", "/raft/snapshot", ""), clusterIDHeader, "77")},
-		{"no protobuf", request("POST", "/raft", "\xff\xff")},
+		{"invalid protobuf", request("POST", "/raft", "\xff\xff")},
 		{"no such stream", request("GET", "/raft/stream/x/"+unknown, "")},
 		{"no hexadecimal ID", request("GET", "/raft/stream/message/xyz", "")},
 		{"an unknown member's stream", request("GET", "/raft/stream/message/"+unknown, "")},
-		{"a stream of another member", with(request("GET", "/raft/stream/message/"+ours.ID.String(), ""), toHeader, "77")},
+		{"a stream of another member",
+			with(request("GET", "/raft/stream/message/"+ours.ID.String(), ""), toHeader, "77")},
 		{"half a message", request("POST", "/raft/snapshot", "\x00\x00\x00\x00\x00\x00\x00\x09123")},
 		{"no snapshot", request("POST", "/raft/snapshot", withLength(vote))},
 		{"another path", request("GET", "/raft/other", "")},
@@ -275,7 +283,8 @@ func TestResponsesMatchDebiansEtcd(t *testing.T) {
 
 // reversed returns the same request in the other direction: only the IDs are exchanged.
 func reversed(r *http.Request, d *mixed) *http.Request {
-	swap := strings.NewReplacer(d.ours.id.String(), d.theirs[0].id.String(), d.theirs[0].id.String(), d.ours.id.String())
+	ourID, theirID := d.ours.id.String(), d.theirs[0].id.String()
+	swap := strings.NewReplacer(ourID, theirID, theirID, ourID)
 	body := ""
 	if r.GetBody != nil {
 		b, _ := r.GetBody()
@@ -327,11 +336,12 @@ func TestDebiansProbe(t *testing.T) {
 	d := startWithDebian(t, mix{theirs: 1})
 	d.awaitReady()
 	got := d.ask(&http.Request{Method: "GET", URL: at(ProbingPrefix), Header: http.Header{}}, d.theirs[0].peer)
-	var said probeResponse
-	require.NoError(t, json.Unmarshal([]byte(got.Body), &said))
-	require.True(t, said.OK)
-	require.WithinDuration(t, time.Now(), said.Now, time.Minute)
-	require.Equal(t, d.ask(&http.Request{Method: "GET", URL: at(ProbingPrefix), Header: http.Header{}}, d.ours.tr.URLs[0]).ContentType, got.ContentType)
+	var probe probeResponse
+	require.NoError(t, json.Unmarshal([]byte(got.Body), &probe))
+	require.True(t, probe.OK)
+	require.WithinDuration(t, time.Now(), probe.Now, time.Minute)
+	ours := d.ask(&http.Request{Method: "GET", URL: at(ProbingPrefix), Header: http.Header{}}, d.ours.tr.URLs[0])
+	require.Equal(t, ours.ContentType, got.ContentType)
 }
 
 var catchUp = flag.Bool("rafthttp.catchup", false, "let Debian's etcd send a snapshot: some 5,000 writes before")
@@ -408,7 +418,8 @@ func (d *mixed) sendBack(database []byte) {
 		body, _ := io.ReadAll(answer.Body)
 		return string(body)
 	}
-	require.Eventually(d.t, func() bool { return strings.Contains(text(), `"count":"5601"`) }, 30*time.Second, 100*time.Millisecond,
+	hasAllKeys := func() bool { return strings.Contains(text(), `"count":"5601"`) }
+	require.Eventually(d.t, hasAllKeys, 30*time.Second, 100*time.Millisecond,
 		"all keys are at the member that had lost them")
 	require.Positive(d.t, d.ours.snapshots.Load(), "with a snapshot from our node")
 	require.Equal(d.t, "OK", d.ctl("put", "at last", "v"))
@@ -421,8 +432,10 @@ func (d *mixed) put(n int) {
 	for c := range 32 {
 		clients.Go(func() {
 			for i := c; i < n; i += 32 {
-				body := fmt.Sprintf(`{"key":%q,"value":"dg=="}`, base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "key-%d", i)))
-				answer, err := http.Post(d.theirs[i%len(d.theirs)].clientURL+"/v3/kv/put", "application/json", strings.NewReader(body))
+				body := fmt.Sprintf(`{"key":%q,"value":"dg=="}`,
+					base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "key-%d", i)))
+				endpoint := d.theirs[i%len(d.theirs)].clientURL + "/v3/kv/put"
+				answer, err := http.Post(endpoint, "application/json", strings.NewReader(body))
 				if err != nil {
 					failed.Add(1)
 					continue

@@ -52,7 +52,13 @@ func withLength(m pb.Message) string {
 // the row says otherwise.
 func TestAnswers(t *testing.T) {
 	vote := pb.Message{Type: pb.MsgVote, From: 0xb, To: 0xa, Term: 1}
-	snap := pb.Message{Type: pb.MsgSnap, From: 0xb, To: 0xa, Term: 1, Snapshot: pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 5, Term: 1}}}
+	snap := pb.Message{
+		Type:     pb.MsgSnap,
+		From:     0xb,
+		To:       0xa,
+		Term:     1,
+		Snapshot: pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 5, Term: 1}},
+	}
 	hup := pb.Message{Type: pb.MsgHup, From: math.MaxUint64, To: 0xa} // as if raft's own log thread had sent it
 	removed, other := vote, vote
 	removed.From, other.To = 0xdead, 0xc
@@ -70,31 +76,47 @@ func TestAnswers(t *testing.T) {
 		{"wrong method, stream", asPeer("POST", stream, ""), 405, "Method Not Allowed\n"},
 		{"wrong method, snapshot", asPeer("PUT", "/raft/snapshot", ""), 405, "Method Not Allowed\n"},
 		{"no version", with(asPeer("POST", "/raft", wire(vote)), versionHeader, ""), 412, "incompatible version\n"},
-		{"an old one", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "2.3.0"), 412, "incompatible version\n"},
-		{"one that requires a later version", with(asPeer("POST", "/raft", wire(vote)), minVersionHeader, "3.5.0"), 412, "incompatible version\n"},
-		{"a later one", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "3.5.33"), 204, ""},
-		{"one that is too new (etcd accepts it)", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "3.6.0-rc.1"), 412, "incompatible version\n"},
+		{"an old version", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "2.3.0"), 412,
+			"incompatible version\n"},
+		{"a peer that requires a later version", with(asPeer("POST", "/raft", wire(vote)), minVersionHeader, "3.5.0"),
+			412, "incompatible version\n"},
+		{"a later version", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "3.5.33"), 204, ""},
+		{"a version that is too new (etcd accepts it)",
+			with(asPeer("POST", "/raft", wire(vote)), versionHeader, "3.6.0-rc.1"), 412, "incompatible version\n"},
 		{"too new, stream", with(asPeer("GET", stream, ""), versionHeader, "3.7.5"), 412, "incompatible version\n"},
-		{"too new, snapshot", with(asPeer("POST", "/raft/snapshot", ""), versionHeader, "3.7.5"), 412, "incompatible version\n"},
-		{"no version at all (etcd panics)", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "x"), 412, "incompatible version\n"},
-		{"wrong cluster", with(asPeer("POST", "/raft", wire(vote)), clusterIDHeader, "77"), 412, "cluster ID mismatch\n"},
+		{"too new, snapshot", with(asPeer("POST", "/raft/snapshot", ""), versionHeader, "3.7.5"), 412,
+			"incompatible version\n"},
+		{"a malformed version (etcd panics)", with(asPeer("POST", "/raft", wire(vote)), versionHeader, "x"), 412,
+			"incompatible version\n"},
+		{"wrong cluster", with(asPeer("POST", "/raft", wire(vote)), clusterIDHeader, "77"), 412,
+			"cluster ID mismatch\n"},
 		{"wrong cluster, stream", with(asPeer("GET", stream, ""), clusterIDHeader, ""), 412, "cluster ID mismatch\n"},
-		{"wrong cluster, snapshot", with(asPeer("POST", "/raft/snapshot", ""), clusterIDHeader, "77"), 412, "cluster ID mismatch\n"},
-		{"no protobuf", asPeer("POST", "/raft", "\xff\xff"), 400, "error unmarshalling raft message\n"},
+		{"wrong cluster, snapshot", with(asPeer("POST", "/raft/snapshot", ""), clusterIDHeader, "77"), 412,
+			"cluster ID mismatch\n"},
+		{"invalid protobuf", asPeer("POST", "/raft", "\xff\xff"), 400, "error unmarshalling raft message\n"},
 		{"the body breaks off", brokenBody(asPeer("POST", "/raft", "")), 400, "error reading raft message\n"},
-		{"removed sender", asPeer("POST", "/raft", wire(removed)), 403, `{"message":"cannot process message from removed member"}`},
-		{"for another member (etcd takes it)", asPeer("POST", "/raft", wire(other)), 412, "to field mismatch\n"},
-		{"what a node says to itself (etcd accepts it)", asPeer("POST", "/raft", wire(hup)), 400, "wrong raft message type\n"},
+		{"removed sender", asPeer("POST", "/raft", wire(removed)), 403,
+			`{"message":"cannot process message from removed member"}`},
+		{"for another member (etcd accepts it)", asPeer("POST", "/raft", wire(other)), 412, "to field mismatch\n"},
+		{"a local message type (etcd accepts it)", asPeer("POST", "/raft", wire(hup)), 400,
+			"wrong raft message type\n"},
 		{"no such stream", asPeer("GET", "/raft/stream/x/b", ""), 404, "invalid path\n"},
 		{"no hexadecimal ID", asPeer("GET", "/raft/stream/message/xyz", ""), 404, "invalid from\n"},
 		{"a removed member's stream", asPeer("GET", "/raft/stream/message/dead", ""), 410, "removed member\n"},
 		{"an unknown member's stream", asPeer("GET", "/raft/stream/message/c", ""), 404, "error sender not found\n"},
 		{"a stream of another member", with(asPeer("GET", stream, ""), toHeader, "c"), 412, "to field mismatch\n"},
 		{"a snapshot", asPeer("POST", "/raft/snapshot", withLength(snap)+"database"), 204, ""},
-		{"half a message", asPeer("POST", "/raft/snapshot", withLength(snap)[:20]), 400, "failed to decode raft message (unexpected EOF)\n"},
+		{"half a message", asPeer("POST", "/raft/snapshot", withLength(snap)[:20]), 400,
+			"failed to decode raft message (unexpected EOF)\n"},
 		{"nothing", asPeer("POST", "/raft/snapshot", ""), 400, "failed to decode raft message (unexpected EOF)\n"},
-		{"a removed sender's snapshot (etcd stores the database first)", asPeer("POST", "/raft/snapshot", withLength(removedSnap)+"database"), 403, `{"message":"cannot process message from removed member"}`},
-		{"a snapshot for another member", asPeer("POST", "/raft/snapshot", withLength(otherSnap)+"database"), 412, "to field mismatch\n"},
+		{
+			"a removed sender's snapshot (etcd stores the database first)",
+			asPeer("POST", "/raft/snapshot", withLength(removedSnap)+"database"),
+			403,
+			`{"message":"cannot process message from removed member"}`,
+		},
+		{"a snapshot for another member", asPeer("POST", "/raft/snapshot", withLength(otherSnap)+"database"), 412,
+			"to field mismatch\n"},
 		{"no snapshot", asPeer("POST", "/raft/snapshot", withLength(vote)), 400, "wrong raft message type\n"},
 		{"another path", asPeer("GET", "/raft/other", ""), 404, "404 page not found\n"},
 	} {
@@ -232,7 +254,12 @@ func TestASlowSenderIsDisconnected(t *testing.T) {
 		{"a snapshot that drips", "POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.4.23\r\nX-Min-Cluster-Version: 3.0.0\r\nContent-Length: 1000000\r\n\r\n",
 			4 * time.Second, minRatePeriod + 10*time.Second},
 		{"a database that drips", "POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.4.23\r\nX-Min-Cluster-Version: 3.0.0\r\nContent-Length: 1000000\r\n\r\n" +
-			withLength(pb.Message{Type: pb.MsgSnap, From: 0xb, To: 0xa, Snapshot: pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 5, Term: 1}}}),
+			withLength(pb.Message{
+				Type:     pb.MsgSnap,
+				From:     0xb,
+				To:       0xa,
+				Snapshot: pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 5, Term: 1}},
+			}),
 			4 * time.Second, minRatePeriod + 10*time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -258,7 +285,7 @@ func TestASlowSenderIsDisconnected(t *testing.T) {
 				took := time.Since(began)
 				require.NoError(t, conn.Close())
 				dripping.Wait()
-				require.LessOrEqual(t, took, c.within, "a slow sender is given up in time")
+				require.LessOrEqual(t, took, c.within, "a slow sender is disconnected in time")
 			})
 		})
 	}

@@ -55,7 +55,8 @@ func start(t *testing.T, n *memnet.Network, id ids.ID) *member {
 		removed: map[uint64]bool{}, dials: map[string]int{}, saved: map[uint64][]byte{},
 	}
 	m.tr = &Transport{
-		Logger: slog.New(slog.NewTextHandler(&m.log, &slog.HandlerOptions{Level: slog.LevelWarn})), DialTimeout: time.Second, Dial: n.Host(m.host()).DialContext,
+		Logger:      slog.New(slog.NewTextHandler(&m.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		DialTimeout: time.Second, Dial: n.Host(m.host()).DialContext,
 		ID: id, URLs: []string{m.url()}, ClusterID: testCluster, Raft: m, Snapshotter: m, ErrorC: make(chan error, 1),
 		Trace: func(_ ids.ID, _ *pb.Message, channel string) {
 			m.mu.Lock()

@@ -51,7 +51,8 @@ func TestHostileClientsLeaveNothingBehind(t *testing.T) {
 		require.Equal(t, open, n.Open(), "no connection of the clients is left")
 		// Only the remotes remain. There are at most maxLearned of them, each with four sending
 		// goroutines.
-		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+maxLearned*(connPerPipeline+1)+10, "no goroutine of the clients is left")
+		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+maxLearned*(connPerPipeline+1)+10,
+			"no goroutine of the clients is left")
 		require.LessOrEqual(t, len(a.tr.remotes), maxLearned)
 		require.Empty(t, a.saved)
 		for _, m := range a.received() {
@@ -76,13 +77,16 @@ func hostileRequests() []func(rnd *rand.Rand) string {
 			return fmt.Sprintf("GET /raft/stream/message/%x HTTP/1.1\r\n"+head+"\r\n", rnd.Uint32(), rnd.Uint32())
 		},
 		func(rnd *rand.Rand) string {
-			return fmt.Sprintf("POST /raft HTTP/1.1\r\n"+head+"Content-Length: %d\r\n\r\n%s", rnd.Uint32(), len(vote)+rnd.IntN(3), vote)
+			return fmt.Sprintf("POST /raft HTTP/1.1\r\n"+head+"Content-Length: %d\r\n\r\n%s", rnd.Uint32(),
+				len(vote)+rnd.IntN(3), vote)
 		},
 		func(rnd *rand.Rand) string {
-			return fmt.Sprintf("POST /raft HTTP/1.1\r\n"+head+"Transfer-Encoding: chunked\r\n\r\nfffffff\r\n%s", rnd.Uint32(), randomBytes(rnd, 1000))
+			return fmt.Sprintf("POST /raft HTTP/1.1\r\n"+head+"Transfer-Encoding: chunked\r\n\r\nfffffff\r\n%s",
+				rnd.Uint32(), randomBytes(rnd, 1000))
 		},
 		func(rnd *rand.Rand) string {
-			return fmt.Sprintf("POST /raft/snapshot HTTP/1.1\r\n"+head+"Transfer-Encoding: chunked\r\n\r\n400\r\n%s", rnd.Uint32(), randomBytes(rnd, 1000))
+			return fmt.Sprintf("POST /raft/snapshot HTTP/1.1\r\n"+head+"Transfer-Encoding: chunked\r\n\r\n400\r\n%s",
+				rnd.Uint32(), randomBytes(rnd, 1000))
 		},
 		func(rnd *rand.Rand) string {
 			return "GET /raft/probing HTTP/1.1\r\nHost: a\r\nX: " + strings.Repeat("x", 2*headerBytes)

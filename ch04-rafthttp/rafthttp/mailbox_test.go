@@ -22,7 +22,8 @@ func TestTheQueueIsBoundedInBytes(t *testing.T) {
 	for range 5 {
 		require.True(t, box.put(pb.Message{Context: make([]byte, 1500)}))
 	}
-	require.False(t, box.put(pb.Message{Context: make([]byte, 1500)}), "there is a limit of bytes, not only of messages")
+	require.False(t, box.put(pb.Message{Context: make([]byte, 1500)}),
+		"there is a limit of bytes, not only of messages")
 	for range 5 {
 		require.True(t, box.next(&m))
 	}

@@ -50,7 +50,10 @@ func listen(t *testing.T) (l net.Listener, url string) {
 	return l, "http://" + l.Addr().String()
 }
 
-func startNode(t *testing.T, id, cluster ids.ID, l net.Listener, peers []raft.Peer, urls map[ids.ID]string, tls transport.TLSInfo, around func(http.Handler) http.Handler, store SnapshotStore) *node {
+func startNode(
+	t *testing.T, id, cluster ids.ID, l net.Listener, peers []raft.Peer, urls map[ids.ID]string,
+	tls transport.TLSInfo, around func(http.Handler) http.Handler, store SnapshotStore,
+) *node {
 	n := &node{
 		t: t, id: id, l: l, storage: raft.NewMemoryStorage(), stopc: make(chan struct{}),
 		reads: map[string]uint64{}, notify: make(chan struct{}),
@@ -208,7 +211,8 @@ func TestARaftClusterOverRealSockets(t *testing.T) {
 			}
 			var nodes []*node
 			for id, l := range listeners {
-				nodes = append(nodes, startNode(t, id, 0xc1, l, peers, urls, c.tls, func(h http.Handler) http.Handler { return h }, nil))
+				unwrapped := func(h http.Handler) http.Handler { return h }
+				nodes = append(nodes, startNode(t, id, 0xc1, l, peers, urls, c.tls, unwrapped, nil))
 			}
 			nodes[0].wait("a leader", func() bool { return nodes[0].leader() != 0 })
 			for i, n := range nodes {

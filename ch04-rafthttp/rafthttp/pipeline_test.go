@@ -25,7 +25,8 @@ func TestTheOutcomeOfASnapshotByPipelineIsReported(t *testing.T) {
 		synctest.Wait()
 		require.Equal(t, since, a.tr.ActiveSince(b.id), "it was active before")
 		_, snapshots := a.reports(b.id)
-		require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFinish}, snapshots, "raft waits for the outcome of every snapshot")
+		require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFinish}, snapshots,
+			"raft waits for the outcome of every snapshot")
 	})
 }
 
@@ -42,7 +43,7 @@ func TestAnotherMembersAddressIsNotUsedAgain(t *testing.T) {
 		}
 		unreachable, _ := a.reports(b.id)
 		require.Equal(t, 1, unreachable, "after an answer of another member the next address is tried")
-		require.Len(t, b.received(), 1, "the second one to the next address")
+		require.Len(t, b.received(), 1, "the second message goes to the next address")
 		require.Empty(t, c.received())
 	})
 }
@@ -79,13 +80,18 @@ func TestDroppedMessagesAreLoggedOnce(t *testing.T) {
 		a.tr.AddPeer(0xb, []string{"http://mute:1"})
 		a.tr.AddRemote(0xc, []string{"http://mute:1"})
 		for range 15_000 {
-			a.tr.Send([]pb.Message{{Type: pb.MsgHeartbeat, From: 0xa, To: 0xb, Term: 1}, {Type: pb.MsgVote, From: 0xa, To: 0xc, Term: 1}})
+			a.tr.Send([]pb.Message{
+				{Type: pb.MsgHeartbeat, From: 0xa, To: 0xb, Term: 1},
+				{Type: pb.MsgVote, From: 0xa, To: 0xc, Term: 1},
+			})
 			time.Sleep(time.Millisecond)
 		}
 		logged := a.log.String()
 		for _, who := range []string{"the peer", "the remote"} {
-			require.Equal(t, 1, strings.Count(logged, who+" is not keeping up"), "dropped messages are told once: %s", who)
+			require.Equal(t, 1, strings.Count(logged, who+" is not keeping up"),
+				"dropped messages are logged once: %s", who)
 		}
-		require.Less(t, strings.Count(logged, "\n"), 10, "dropped messages are told once, and there are few other lines:\n%s", logged)
+		require.Less(t, strings.Count(logged, "\n"), 10,
+			"dropped messages are logged once, and there are few other lines:\n%s", logged)
 	})
 }

@@ -16,7 +16,7 @@ func TestProbesLogOnlyChanges(t *testing.T) {
 	var log lockedBuffer
 	lg := slog.New(slog.NewTextHandler(&log, nil))
 	p := &probe{prober: newProber(lg, nil, "stream"), rtt: roundTrip.WithLabelValues("test")}
-	told := func(what string) int { return strings.Count(log.String(), what) }
+	timesLogged := func(what string) int { return strings.Count(log.String(), what) }
 	works := ProbeStatus{Healthy: true, RoundTrip: 5 * time.Millisecond}
 	skewed := works
 	skewed.ClockSkew = -2 * time.Second
@@ -26,15 +26,16 @@ func TestProbesLogOnlyChanges(t *testing.T) {
 	for range 2 {
 		p.record(skewed, nil)
 	}
-	require.Equal(t, 1, told("the clock of a peer is off"))
+	require.Equal(t, 1, timesLogged("the clock of a peer is off"))
 	broken := errors.New("broken")
 	for range 2 {
 		p.record(ProbeStatus{}, broken)
 	}
-	require.Equal(t, 1, told("a peer is not responding to probes"))
-	require.Equal(t, ProbeStatus{RoundTrip: 5 * time.Millisecond, ClockSkew: -2 * time.Second, Err: broken}, p.status, "what was measured before it stays")
+	require.Equal(t, 1, timesLogged("a peer is not responding to probes"))
+	require.Equal(t, ProbeStatus{RoundTrip: 5 * time.Millisecond, ClockSkew: -2 * time.Second, Err: broken}, p.status,
+		"the earlier measurements are kept")
 	p.record(works, nil)
-	require.Equal(t, 1, told("a peer is responding to probes again"))
+	require.Equal(t, 1, timesLogged("a peer is responding to probes again"))
 	p.record(skewed, nil)
-	require.Equal(t, 2, told("the clock of a peer is off"), "the clock was right in between")
+	require.Equal(t, 2, timesLogged("the clock of a peer is off"), "the clock was right in between")
 }

@@ -63,7 +63,8 @@ func TestAStreamFromAnOldServerIsRefused(t *testing.T) {
 			defer server.Close()
 			a.tr.AddPeer(0xb, []string{"http://old:1"})
 			time.Sleep(time.Second)
-			require.Equal(t, c.accepted, !a.tr.ActiveSince(0xb).IsZero(), "a stream from a server of version %q", c.version)
+			require.Equal(t, c.accepted, !a.tr.ActiveSince(0xb).IsZero(),
+				"a stream from a server of version %q", c.version)
 		})
 	}
 }

@@ -104,7 +104,8 @@ func TestAFailedSnapshotIsReportedOnce(t *testing.T) {
 		{"the database is shorter than announced", database("12345", nil), 6, nil, "1 bytes before the announced 6"},
 		{"it is longer", database("1234567", nil), 6, nil, "more than the announced 6"},
 		{"it cannot be read", database("123", errDisk), 6, nil, "disk full"},
-		{"the receiver cannot save it", database("123456", nil), 6, func(b *member) { b.saveErr = errDisk }, "failed to save KV snapshot (disk full)"},
+		{"the receiver cannot save it", database("123456", nil), 6, func(b *member) { b.saveErr = errDisk },
+			"failed to save KV snapshot (disk full)"},
 		{"the receiver's raft does not take it", database("123456", nil), 6, func(b *member) {
 			b.process = func(context.Context, pb.Message) error { return errors.New("stopped") }
 		}, "failed to process raft message (stopped)"},
@@ -135,7 +136,8 @@ func TestAFailedSnapshotIsReportedOnce(t *testing.T) {
 				require.ErrorContains(t, m.Err(), c.want, "half a database does not arrive as a whole one")
 				synctest.Wait()
 				unreachable, snapshots := a.reports(b.id)
-				require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots, "it is reported to raft exactly once")
+				require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots,
+					"it is reported to raft exactly once")
 				require.Positive(t, unreachable)
 				require.Equal(t, 1, c.db.closed, "the database is closed exactly once")
 				require.Empty(t, b.received())
@@ -182,7 +184,8 @@ type slow struct {
 
 func (s *slow) Read(b []byte) (int, error) {
 	n, err := s.r.Read(b)
-	if s.got += n; s.got >= s.every {
+	s.got += n
+	if s.got >= s.every {
 		s.got = 0
 		time.Sleep(s.pause)
 	}
@@ -200,7 +203,8 @@ func TestRegression_S14_TwoSnapshotsQuickly(t *testing.T) {
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			index := m.Snapshot.Metadata.Index
-			require.Equal(t, []byte{byte(index)}, b.saved[index], "S14: the database of snapshot %d is there when raft gets it", index)
+			require.Equal(t, []byte{byte(index)}, b.saved[index],
+				"S14: the database of snapshot %d is there when raft gets it", index)
 			b.got = append(b.got, m)
 			return nil
 		}
@@ -234,7 +238,8 @@ func TestRemovingAPeerCancelsItsSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, b := pair(t)
 		defer stopAll(a, b)
-		m := NewSnapshotMessage(snapshotTo(b, 7), &file{Reader: &slow{r: endless{}, every: 1 << 10, pause: time.Millisecond}}, 1<<40)
+		db := &file{Reader: &slow{r: endless{}, every: 1 << 10, pause: time.Millisecond}}
+		m := NewSnapshotMessage(snapshotTo(b, 7), db, 1<<40)
 		a.tr.SendSnapshot(m)
 		time.Sleep(time.Second)
 		a.tr.RemovePeer(b.id)
@@ -252,7 +257,7 @@ func TestConcurrentSnapshotsAreLimited(t *testing.T) {
 	}
 	require.False(t, h.begin("5"), "invariant 2: at most maxReceiving")
 	h.end("2")
-	require.False(t, h.begin("1"), "invariant 2: one of each sender")
+	require.False(t, h.begin("1"), "invariant 2: at most one from each sender")
 	require.True(t, h.begin("5"))
 }
 
@@ -287,6 +292,6 @@ func TestASlowResponseToASnapshotTimesOut(t *testing.T) {
 		a.tr.SendSnapshot(m)
 		<-m.Done()
 		require.Error(t, m.Err())
-		require.LessOrEqual(t, time.Since(began), 2*snapshotBodyTimeout, "an answer has to come to its end")
+		require.LessOrEqual(t, time.Since(began), 2*snapshotBodyTimeout, "reading the response must time out")
 	})
 }

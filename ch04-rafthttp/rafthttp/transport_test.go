@@ -172,8 +172,8 @@ func TestReconnectsLeaveNothingBehind(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
-		require.Equal(t, before, n.Open(), "no connection leaks by a reconnect")
-		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+10, "no goroutine leaks by a reconnect")
+		require.Equal(t, before, n.Open(), "reconnecting leaks no connections")
+		require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+10, "reconnecting leaks no goroutines")
 	})
 }
 
@@ -247,7 +247,8 @@ func TestAPeerThatNeverReadsIsDisconnected(t *testing.T) {
 		synctest.Wait()
 		traced := a.traced()
 		require.Contains(t, traced, ChannelNone)
-		require.NotContains(t, traced, ChannelPipeline, "a full stream is not bypassed: messages would overtake each other")
+		require.NotContains(t, traced, ChannelPipeline,
+			"a full stream is not bypassed: messages would overtake each other")
 		unreachable, _ := a.reports(0xdead)
 		require.Positive(t, unreachable, "unreachable is told for messages that do not fit")
 		w.mu.Lock()
@@ -367,11 +368,12 @@ func TestRemovePeerDoesNotWaitForRaft(t *testing.T) {
 		b.tr.RemovePeer(a.id)
 		require.Zero(t, time.Since(start))
 		require.Zero(t, b.tr.ActivePeers())
-		require.NotContains(t, string(b.tr.LeaderStats.JSON()), `"a":`, "statistics are of those who are here")
+		require.NotContains(t, string(b.tr.LeaderStats.JSON()), `"a":`, "a removed peer is dropped from the statistics")
 		b.send(a, pb.Message{Type: pb.MsgHeartbeat})
 		b.tr.SendSnapshot(NewSnapshotMessage(pb.Message{Type: pb.MsgSnap, To: uint64(a.id)}, database("x", nil), 1))
 		_, snapshots := b.reports(a.id)
-		require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots, "a snapshot to a removed peer has failed")
+		require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots,
+			"a snapshot to a removed peer has failed")
 	})
 }
 
@@ -427,18 +429,18 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 		n := memnet.New()
 		a, b := start(t, n, 0xa), start(t, n, 0xb)
 		defer stopAll(a, b)
-		told := func() int { u, _ := a.reports(b.id); return u }
+		reported := func() int { u, _ := a.reports(b.id); return u }
 		a.tr.AddPeer(b.id, []string{b.url()})
 
 		b.process = func(context.Context, pb.Message) error { return errors.New("stopped") }
 		a.send(b, pb.Message{Type: pb.MsgVote, Term: 1})
 		synctest.Wait()
-		require.Equal(t, 1, told(), "unreachable is told: the peer's raft refuses the message")
+		require.Equal(t, 1, reported(), "unreachable is told: the peer's raft refuses the message")
 
 		b.halt()
 		a.send(b, pb.Message{Type: pb.MsgSnap, Term: 1})
 		synctest.Wait()
-		require.Equal(t, 2, told(), "unreachable is told: there is no listener")
+		require.Equal(t, 2, reported(), "unreachable is told: there is no listener")
 		_, snapshots := a.reports(b.id)
 		require.Equal(t, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
 
@@ -449,9 +451,10 @@ func TestUndeliveredMessagesAreReported(t *testing.T) {
 			a.send(b, pb.Message{Type: pb.MsgVote, Term: 1})
 			synctest.Wait()
 		}
-		require.Equal(t, 3, told(), "unreachable is told: the queue is full")
+		require.Equal(t, 3, reported(), "unreachable is told: the queue is full")
 		time.Sleep(postTimeout * pipelineBufferMessages)
-		require.Equal(t, 3+connPerPipeline+pipelineBufferMessages, told(), "unreachable is told of each message without an answer")
+		require.Equal(t, 3+connPerPipeline+pipelineBufferMessages, reported(),
+			"unreachable is told of each message without an answer")
 		n.Heal(a.host(), b.host())
 	})
 }

@@ -38,7 +38,9 @@ func (d *testStream) Flush() error { return nil }
 // dial attaches a stream of peer 0xb.
 func (m *member) dial(d *testStream) *testStream {
 	d.closeNotifier = newCloser()
-	m.tr.peer(0xb).attachOutgoingConn(&outgoingConn{t: streamTypeMessage, Writer: d, flusher: d, Closer: d.closeNotifier})
+	m.tr.peer(0xb).attachOutgoingConn(&outgoingConn{
+		t: streamTypeMessage, Writer: d, flusher: d, Closer: d.closeNotifier,
+	})
 	synctest.Wait()
 	return d
 }
@@ -61,11 +63,11 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startWithUnreachablePeer(t)
 		defer a.stop()
-		told := func() int { u, _ := a.reports(0xb); return u }
+		reported := func() int { u, _ := a.reports(0xb); return u }
 
 		a.dial(&testStream{broken: errors.New("broken")})
 		a.sendHeartbeat(1)
-		require.Equal(t, 1, told(), "unreachable is told of a message that could not be written")
+		require.Equal(t, 1, reported(), "unreachable is told of a message that could not be written")
 
 		stuck := a.dial(&testStream{stuck: make(chan struct{}), broken: errors.New("broken")})
 		for commit := range uint64(3) {
@@ -73,7 +75,7 @@ func TestAfterAReconnectNoOldMessagesAreSent(t *testing.T) {
 		}
 		close(stuck.stuck)
 		synctest.Wait()
-		require.Equal(t, 3, told(), "unreachable is told of the one that was written, and of those that waited")
+		require.Equal(t, 3, reported(), "unreachable is told of the one that was written, and of those that waited")
 
 		next := a.dial(&testStream{})
 		a.sendHeartbeat(9)

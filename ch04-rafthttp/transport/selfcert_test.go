@@ -41,9 +41,9 @@ func TestSelfSignedCertificate(t *testing.T) {
 	c, err := tls.Dial("tcp", l.Addr().String(), config)
 	require.NoError(t, err)
 	defer c.Close()
-	said, err := io.ReadAll(c)
+	greeting, err := io.ReadAll(c)
 	require.NoError(t, err)
-	require.Equal(t, "hello", string(said))
+	require.Equal(t, "hello", string(greeting))
 	require.NoError(t, c.ConnectionState().PeerCertificates[0].VerifyHostname("localhost"))
 	require.NoError(t, c.ConnectionState().PeerCertificates[0].VerifyHostname("::1"))
 

@@ -52,12 +52,12 @@ func get(t *testing.T, url string, info TLSInfo) error {
 	rt, err := NewTransport(Client{TLS: info, DialTimeout: time.Second})
 	require.NoError(t, err)
 	defer rt.CloseIdleConnections()
-	answer, err := (&http.Client{Transport: rt}).Get(url)
+	resp, err := (&http.Client{Transport: rt}).Get(url)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	_, err = io.ReadAll(answer.Body)
+	defer resp.Body.Close()
+	_, err = io.ReadAll(resp.Body)
 	return err
 }
 
@@ -79,23 +79,37 @@ func TestClientCertificatesAreChecked(t *testing.T) {
 	}{
 		{"signed by our CA", nil, alice, false},
 		{"no certificate", nil, TLSInfo{TrustedCAFile: ca.File}, true},
-		{"no certificate, none required", func(i *TLSInfo) { i.ClientCertAuth, i.TrustedCAFile = false, "" }, TLSInfo{TrustedCAFile: ca.File}, false},
+		{"no certificate, none required", func(i *TLSInfo) { i.ClientCertAuth, i.TrustedCAFile = false, "" },
+			TLSInfo{TrustedCAFile: ca.File}, false},
 		{"signed by another CA", nil, client(foreign, testcert.Name{CN: "alice"}), true},
 		{"expired", nil, client(ca, testcert.Name{CN: "alice", Until: time.Now().Add(-time.Minute)}), true},
 		{"the allowed common name", func(i *TLSInfo) { i.AllowedCN = "alice" }, alice, false},
-		{"another one", func(i *TLSInfo) { i.AllowedCN = "bob" }, alice, true},
+		{"another common name", func(i *TLSInfo) { i.AllowedCN = "bob" }, alice, true},
 		{"one of the allowed common names", func(i *TLSInfo) { i.AllowedCN = "bob, alice" }, alice, false},
-		{"a common name with a comma", func(i *TLSInfo) { i.AllowedCN = "Acme, Inc." }, client(ca, testcert.Name{CN: "Acme, Inc."}), false},
-		{"no common name, and a comma too many", func(i *TLSInfo) { i.AllowedCN = "bob," }, client(ca, testcert.Name{}), true},
-		{"a negative serial number", nil, client(ca, testcert.Name{Edit: func(c *x509.Certificate) { c.SerialNumber.SetInt64(-5) }}), false},
-		{"an allowed host name at another address", func(i *TLSInfo) { i.AllowedHostname = "10.9.8.7" }, client(ca, testcert.Name{IPs: []string{"10.9.8.7"}}), true},
-		{"one of the allowed host names", func(i *TLSInfo) { i.AllowedHostname = "bob.example,alice.example" }, alice, false},
-		{"none of the allowed host names", func(i *TLSInfo) { i.AllowedHostname = "bob.example,carol.example" }, alice, true},
+		{"a common name with a comma", func(i *TLSInfo) { i.AllowedCN = "Acme, Inc." },
+			client(ca, testcert.Name{CN: "Acme, Inc."}), false},
+		{"no common name, and a trailing comma in the list", func(i *TLSInfo) { i.AllowedCN = "bob," },
+			client(ca, testcert.Name{}), true},
+		{"a negative serial number", nil,
+			client(ca, testcert.Name{Edit: func(c *x509.Certificate) { c.SerialNumber.SetInt64(-5) }}), false},
+		{"an allowed host name at another address", func(i *TLSInfo) { i.AllowedHostname = "10.9.8.7" },
+			client(ca, testcert.Name{IPs: []string{"10.9.8.7"}}), true},
+		{"one of the allowed host names", func(i *TLSInfo) { i.AllowedHostname = "bob.example,alice.example" },
+			alice, false},
+		{"none of the allowed host names", func(i *TLSInfo) { i.AllowedHostname = "bob.example,carol.example" },
+			alice, true},
 		{"the allowed host name", func(i *TLSInfo) { i.AllowedHostname = "alice.example" }, alice, false},
-		{"another one", func(i *TLSInfo) { i.AllowedHostname = "bob.example" }, alice, true},
-		{"of another address", nil, client(ca, testcert.Name{CN: "alice", IPs: []string{"10.9.8.7"}}), true},
-		{"of another address, without the check", func(i *TLSInfo) { i.SkipClientSANVerify = true }, client(ca, testcert.Name{CN: "alice", IPs: []string{"10.9.8.7"}}), false},
-		{"a check without ClientCertAuth requires a certificate, too", func(i *TLSInfo) { i.ClientCertAuth, i.AllowedCN = false, "alice" }, TLSInfo{TrustedCAFile: ca.File}, true},
+		{"another host name", func(i *TLSInfo) { i.AllowedHostname = "bob.example" }, alice, true},
+		{"a certificate for another address", nil,
+			client(ca, testcert.Name{CN: "alice", IPs: []string{"10.9.8.7"}}), true},
+		{"a certificate for another address, without the check", func(i *TLSInfo) { i.SkipClientSANVerify = true },
+			client(ca, testcert.Name{CN: "alice", IPs: []string{"10.9.8.7"}}), false},
+		{
+			"a check without ClientCertAuth requires a certificate, too",
+			func(i *TLSInfo) { i.ClientCertAuth, i.AllowedCN = false, "alice" },
+			TLSInfo{TrustedCAFile: ca.File},
+			true,
+		},
 	} {
 		info := server
 		if c.rule != nil {
@@ -108,7 +122,8 @@ func TestClientCertificatesAreChecked(t *testing.T) {
 			require.NoError(t, err, c.name)
 		}
 	}
-	require.Error(t, get(t, serveTLS(t, server, nil), TLSInfo{CertFile: serverCert, KeyFile: serverKey, TrustedCAFile: foreign.File}), "a server signed by another CA")
+	trustsForeignCA := TLSInfo{CertFile: serverCert, KeyFile: serverKey, TrustedCAFile: foreign.File}
+	require.Error(t, get(t, serveTLS(t, server, nil), trustsForeignCA), "a server signed by another CA")
 }
 
 // Regression A5: a revoked certificate is refused by every listener, however it is wrapped, and
@@ -156,11 +171,13 @@ func TestRegression_A5_RevokedCertificatesAreRefused(t *testing.T) {
 		revoke(bad)
 		_, err = ask()
 		require.Error(t, err, "A5: a revoked certificate is refused when it resumes a session, listener %s", name)
-		require.Error(t, get(t, url, TLSInfo{CertFile: bad, KeyFile: badKey, TrustedCAFile: ca.File}), "A5: a revoked certificate is refused, listener %s", name)
+		require.Error(t, get(t, url, TLSInfo{CertFile: bad, KeyFile: badKey, TrustedCAFile: ca.File}),
+			"A5: a revoked certificate is refused, listener %s", name)
 		require.NoError(t, get(t, url, TLSInfo{CertFile: good, KeyFile: goodKey, TrustedCAFile: ca.File}))
 
 		require.NoError(t, os.WriteFile(crl, []byte("garbage"), 0o600))
-		require.Error(t, get(t, url, TLSInfo{CertFile: good, KeyFile: goodKey, TrustedCAFile: ca.File}), "A5: without a readable list all certificates are refused")
+		require.Error(t, get(t, url, TLSInfo{CertFile: good, KeyFile: goodKey, TrustedCAFile: ca.File}),
+			"A5: without a readable list all certificates are refused")
 	}
 }
 
@@ -177,9 +194,9 @@ func TestRegression_A5_SilentClientsAreDropped(t *testing.T) {
 	clientConfig.Time = func() time.Time { return issued }
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
-		below, err := n.Host("server").Listen("server:1")
+		inner, err := n.Host("server").Listen("server:1")
 		require.NoError(t, err)
-		l := newTLSListener(quiet, below, config, handshakeTimeout)
+		l := newTLSListener(quiet, inner, config, handshakeTimeout)
 		defer l.Close()
 		dial := func() net.Conn {
 			c, err := n.Host("client").DialContext(t.Context(), "mem", "server:1")
@@ -233,9 +250,9 @@ func (l *failOnce) Accept() (c net.Conn, err error) {
 func TestATLSListenerSurvivesAnAcceptError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.New()
-		below, err := n.Host("server").Listen("server:1")
+		inner, err := n.Host("server").Listen("server:1")
 		require.NoError(t, err)
-		l := newTLSListener(quiet, &failOnce{Listener: below}, &tls.Config{}, handshakeTimeout)
+		l := newTLSListener(quiet, &failOnce{Listener: inner}, &tls.Config{}, handshakeTimeout)
 		defer l.Close()
 		client, err := n.Host("client").DialContext(t.Context(), "mem", "server:1")
 		require.NoError(t, err)
@@ -264,9 +281,9 @@ func (l ownErrorListener) Accept() (net.Conn, error) {
 }
 
 func TestATLSListenerClosesWhateverErrorAcceptReturns(t *testing.T) {
-	below, err := memnet.New().Host("server").Listen("server:1")
+	inner, err := memnet.New().Host("server").Listen("server:1")
 	require.NoError(t, err)
-	l := newTLSListener(quiet, ownErrorListener{below}, &tls.Config{}, handshakeTimeout)
+	l := newTLSListener(quiet, ownErrorListener{inner}, &tls.Config{}, handshakeTimeout)
 
 	closed := make(chan error, 1)
 	go func() { closed <- l.Close() }()
@@ -319,9 +336,9 @@ func TestInvalidTLSSettingsAreReportedAtStartup(t *testing.T) {
 func TestEachReadAndWriteHasATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := memnet.NewSize(10)
-		below, err := n.Host("a").Listen("a:1")
+		inner, err := n.Host("a").Listen("a:1")
 		require.NoError(t, err)
-		l := TimeoutListener(below, 5*time.Second, 7*time.Second)
+		l := TimeoutListener(inner, 5*time.Second, 7*time.Second)
 		other, err := n.Host("b").DialContext(t.Context(), "mem", "a:1")
 		require.NoError(t, err)
 		c, err := l.Accept()

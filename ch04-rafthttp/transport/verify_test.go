@@ -22,30 +22,34 @@ import (
 func TestRegression_A5_WhichListsCount(t *testing.T) {
 	root, second := testcert.NewCA(t, "root"), testcert.NewCA(t, "second")
 	// The intermediate CA lacks the key usage cRLSign.
-	between := root.NewCA(t, "between", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign })
+	intermediate := root.NewCA(t, "between", func(c *x509.Certificate) { c.KeyUsage = x509.KeyUsageCertSign })
 	// This certificate has the same serial number as the intermediate CA's.
-	other, _ := between.Issue(t, testcert.Name{CN: "other"})
-	client, _ := between.Issue(t, testcert.Name{CN: "client"})
-	chain := []*x509.Certificate{testcert.Read(t, client), testcert.Read(t, between.File), testcert.Read(t, root.File)}
+	other, _ := intermediate.Issue(t, testcert.Name{CN: "other"})
+	client, _ := intermediate.Issue(t, testcert.Name{CN: "client"})
+	chain := []*x509.Certificate{
+		testcert.Read(t, client), testcert.Read(t, intermediate.File), testcert.Read(t, root.File),
+	}
 	trusted := []*x509.Certificate{testcert.Read(t, root.File), testcert.Read(t, second.File)}
 	for _, c := range []struct {
 		name, list string
 		want       error
 	}{
-		{"no certificate is revoked", between.Revoke(t), nil},
-		{"the client's is revoked", between.Revoke(t, client), ErrRevoked},
-		{"in a list of version 1", between.RevokeV1(t, client), ErrRevoked},
-		{"in the last list of a file", testcert.Join(t, root.Revoke(t), root.File, between.Revoke(t, client)), ErrRevoked},
+		{"no certificate is revoked", intermediate.Revoke(t), nil},
+		{"the client's is revoked", intermediate.Revoke(t, client), ErrRevoked},
+		{"in a list of version 1", intermediate.RevokeV1(t, client), ErrRevoked},
+		{"in the last list of a file",
+			testcert.Join(t, root.Revoke(t), root.File, intermediate.Revoke(t, client)), ErrRevoked},
 		{"with another key of its CA", testcert.NewCA(t, "between").Revoke(t, client), ErrRevoked},
 		{"by a separate signer of lists", root.NewCA(t, "lists").Revoke(t, client), ErrRevoked},
-		{"the intermediate CA's is revoked", root.Revoke(t, between.File), ErrRevoked},
-		{"another client's is revoked", between.Revoke(t, other), nil},
+		{"the intermediate CA's is revoked", root.Revoke(t, intermediate.File), ErrRevoked},
+		{"another client's is revoked", intermediate.Revoke(t, other), nil},
 		{"the root has revoked the same number", root.Revoke(t, client), nil},
 		{"another trusted CA has revoked the same number", second.Revoke(t, client), nil},
 		{"the root has revoked its own number", root.Revoke(t, root.File), nil},
 	} {
 		require.ErrorIs(t, checkRevoked(c.list, [][]*x509.Certificate{chain}, trusted), c.want, "A5: %s", c.name)
-		require.NoError(t, checkRevoked(c.list, [][]*x509.Certificate{chain, trusted[1:]}, trusted), "one good chain is enough")
+		require.NoError(t, checkRevoked(c.list, [][]*x509.Certificate{chain, trusted[1:]}, trusted),
+			"one good chain is enough")
 	}
 }
 
@@ -65,7 +69,12 @@ func (z zone) LookupAddr(ctx context.Context, addr string) ([]string, error) {
 }
 
 func TestAPeerConnectsFromAnAddressInItsCertificate(t *testing.T) {
-	dns := zone{"forward.test": "10.0.0.9", "10.0.0.1": "m1.etcd.test.", "10.0.0.2": "pod.set.etcd.test.", "10.0.0.3": "notetcd.test."}
+	dns := zone{
+		"forward.test": "10.0.0.9",
+		"10.0.0.1":     "m1.etcd.test.",
+		"10.0.0.2":     "pod.set.etcd.test.",
+		"10.0.0.3":     "notetcd.test.",
+	}
 	for _, c := range []struct {
 		name, hosts, from string
 		want              error
@@ -85,7 +94,9 @@ func TestAPeerConnectsFromAnAddressInItsCertificate(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), handshakeTimeout)
 			defer cancel()
 			from := net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.from))
-			require.ErrorIs(t, checkAddress(ctx, dns, &x509.Certificate{DNSNames: strings.Fields(c.hosts)}, from), c.want, "a peer is at an address of its certificate: %s", c.name)
+			cert := &x509.Certificate{DNSNames: strings.Fields(c.hosts)}
+			require.ErrorIs(t, checkAddress(ctx, dns, cert, from), c.want,
+				"a peer is at an address of its certificate: %s", c.name)
 			if c.want == nil {
 				require.NoError(t, ctx.Err(), "%s: time is left for the handshake", c.name)
 			}
@@ -109,7 +120,8 @@ func TestRegression_A5_ARevokedServerIsRefused(t *testing.T) {
 	cert, key := ca.Issue(t, testcert.Name{CN: "server"})
 	url := serveTLS(t, TLSInfo{CertFile: cert, KeyFile: key}, nil)
 	require.NoError(t, get(t, url, TLSInfo{TrustedCAFile: ca.File, CRLFile: ca.Revoke(t)}))
-	require.ErrorIs(t, get(t, url, TLSInfo{TrustedCAFile: ca.File, CRLFile: ca.Revoke(t, cert)}), ErrRevoked, "A5: a revoked server is refused")
+	require.ErrorIs(t, get(t, url, TLSInfo{TrustedCAFile: ca.File, CRLFile: ca.Revoke(t, cert)}), ErrRevoked,
+		"A5: a revoked server is refused")
 }
 
 func TestARejectedCertificateIsCounted(t *testing.T) {

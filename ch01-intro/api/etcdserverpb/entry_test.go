@@ -50,7 +50,8 @@ func TestBareRequestIsNotDecodedAsInternalRaftRequest(t *testing.T) {
 	}{
 		{"publish", writeRequest3_4(7, "PUT", "/0/members/8e9e05c52164694d/attributes", attributes, false, nil, nil)},
 		{"cluster version", writeRequest3_4(7, "PUT", "/0/version", "3.4.0", false, nil, nil)},
-		{"sync: path and value are empty, as valid embedded messages are", writeRequest3_4(7, "SYNC", "", "", false, nil, nil)},
+		{"sync, whose empty path and value look like valid embedded messages",
+			writeRequest3_4(7, "SYNC", "", "", false, nil, nil)},
 		{"delete", writeRequest3_4(7, "DELETE", "/1/k", "", false, nil, nil)},
 		{"directory", writeRequest3_4(7, "PUT", "/1/d", "", true, &yes, &yes)},
 		{"no method at all", writeRequest3_4(0, "", "", "", false, nil, nil)},
@@ -76,7 +77,7 @@ func TestAnyBareRequestIsDecodedAsARequest(t *testing.T) {
 			optional.Draw(t, "PrevExist"), optional.Draw(t, "Refresh"))
 		raftReq, v2, err := DecodeRaftEntry(data)
 		if err != nil || raftReq != nil || v2 == nil {
-			t.Fatalf("a bare Request %x decoded as (%v, %v, %v), want it alone", data, raftReq, v2, err)
+			t.Fatalf("a bare Request %x decoded as (%v, %v, %v), want only a v2 request", data, raftReq, v2, err)
 		}
 	})
 }

@@ -46,10 +46,10 @@ func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 
 func TestRecordedRequests(t *testing.T) {
 	recorded := wiretest.Recorded(t, recordedPath)
-	var said []string
+	var requests []string
 	for _, b := range recorded["request"] {
 		r := wiretest.CheckBytes[etcdserverpb.Request](t, b)
-		said = append(said, r.Method+" "+r.Path)
+		requests = append(requests, r.Method+" "+r.Path)
 	}
 	require.Equal(t, []string{
 		"PUT /0/members/2e1259d415f2a040/attributes",
@@ -57,7 +57,7 @@ func TestRecordedRequests(t *testing.T) {
 		"PUT /1/two",
 		"PUT /1/two",
 		"QGET /1/two",
-	}, said)
+	}, requests)
 
 	require.Len(t, recorded["metadata"], 1)
 	m := wiretest.CheckBytes[etcdserverpb.Metadata](t, recorded["metadata"][0])
@@ -80,9 +80,13 @@ func TestStrictDecodingDistinguishesTheTwoKinds(t *testing.T) {
 }
 
 func FuzzRequest(f *testing.F) {
-	wiretest.FuzzReading[etcdserverpb.Request](f, wiretest.Compile(f, layout), "Request", wiretest.Recorded(f, recordedPath)["request"]...)
+	schema := wiretest.Compile(f, layout)
+	seeds := wiretest.Recorded(f, recordedPath)["request"]
+	wiretest.FuzzReading[etcdserverpb.Request](f, schema, "Request", seeds...)
 }
 
 func FuzzMetadata(f *testing.F) {
-	wiretest.FuzzReading[etcdserverpb.Metadata](f, wiretest.Compile(f, layout), "Metadata", wiretest.Recorded(f, recordedPath)["metadata"]...)
+	schema := wiretest.Compile(f, layout)
+	seeds := wiretest.Recorded(f, recordedPath)["metadata"]
+	wiretest.FuzzReading[etcdserverpb.Metadata](f, schema, "Metadata", seeds...)
 }

@@ -82,7 +82,8 @@ func TestAccessorsReturnTheFieldsBeforeDamagedBytes(t *testing.T) {
 		{"cut after the key", RawKeyValue{0x0a, 1, 'k', 0x10}, "k"},
 		{"field number 0", RawKeyValue{0x0a, 1, 'k', 0x02, 1, 'x'}, "k"},
 		{"an open group", RawKeyValue{0x0a, 1, 'k', 0x0b, 0x0a, 1, 'x'}, "k"},
-		{"varint of 11 bytes", RawKeyValue{0x0a, 1, 'k', 0x10, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 1}, "k"},
+		{"varint of 11 bytes",
+			RawKeyValue{0x0a, 1, 'k', 0x10, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 1}, "k"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			require.Equal(t, c.key, string(c.raw.Key()))
@@ -123,7 +124,8 @@ func FuzzRawKeyValue(f *testing.F) {
 	f.Add([]byte{0x2a, 1, 'v', 0x2a, 0, 0x0a, 0x80, 0x00, 0x18, 0x7f}) // overlong length
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := RawKeyValue(bytes.Clone(data))
-		key, value, create, mod, version, lease := r.Key(), r.Value(), r.CreateRevision(), r.ModRevision(), r.Version(), r.Lease()
+		key, value := r.Key(), r.Value()
+		create, mod, version, lease := r.CreateRevision(), r.ModRevision(), r.Version(), r.Lease()
 		header, whole := r.Header()
 		stripped := r.WithoutValue()
 		require.Equal(t, data, []byte(r), "an accessor wrote into the bytes")
@@ -132,7 +134,14 @@ func FuzzRawKeyValue(f *testing.F) {
 		if kv.UnmarshalVT(data) != nil || proto.Unmarshal(data, official) != nil {
 			return
 		}
-		got := &KeyValue{Key: key, CreateRevision: create, ModRevision: mod, Version: version, Value: value, Lease: lease}
+		got := &KeyValue{
+			Key:            key,
+			CreateRevision: create,
+			ModRevision:    mod,
+			Version:        version,
+			Value:          value,
+			Lease:          lease,
+		}
 		kv.unknownFields, official.unknownFields = nil, nil
 		require.True(t, kv.EqualVT(got), "%x: decoded %v, raw %v", data, kv, got)
 		require.True(t, official.EqualVT(got), "%x: decoded %v, raw %v", data, official, got)
@@ -169,7 +178,14 @@ func isIntact(r RawKeyValue) bool {
 // might. If Header still reports the bytes as intact, Decode must accept them.
 func TestIntactBytesCanBeDecoded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		raw, err := (&KeyValue{Key: []byte("k"), CreateRevision: 300, ModRevision: 400, Version: 2, Value: []byte("value"), Lease: 7}).MarshalVT()
+		raw, err := (&KeyValue{
+			Key:            []byte("k"),
+			CreateRevision: 300,
+			ModRevision:    400,
+			Version:        2,
+			Value:          []byte("value"),
+			Lease:          7,
+		}).MarshalVT()
 		require.NoError(t, err)
 		require.True(t, isIntact(raw))
 		raw = raw[:rapid.IntRange(0, len(raw)).Draw(t, "length")]

@@ -73,16 +73,19 @@ func TestDecoderErrors(t *testing.T) {
 		{"number of more than 64 bits", "parcel: field 1 at offset 0: ", "variable length integer overflow",
 			[]byte{0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x02}},
 		{"bytes longer than the input", "parcel: field 2 at offset 2: ", "unexpected EOF", []byte{0x08, 1, 0x12, 9, 1}},
-		{"known field of another wire type", "parcel: field 2 at offset 0: ", "wrong wire type 0, want 2", []byte{0x10, 1}},
+		{"known field of another wire type", "parcel: field 2 at offset 0: ", "wrong wire type 0, want 2",
+			[]byte{0x10, 1}},
 		{"known group", "parcel: field 1 at offset 0: ", "wrong wire type 3, want 0", []byte{0x0b, 0x0c}},
 		{"nested", "parcel: field 3: inner: field 1 at offset 4: ", "unexpected EOF", []byte{0x08, 1, 0x1a, 1, 0x08}},
 		{"twice nested", "parcel: field 3: inner: field 3: inner: field 2 at offset 4: ", "unexpected EOF",
 			[]byte{0x1a, 4, 0x1a, 2, 0x12, 1}},
-		{"field number 0", "parcel: at offset 2: ", "no tag with a field number from 1 to 536870911", []byte{0x08, 1, 0x00, 0x00}},
+		{"field number 0", "parcel: at offset 2: ", "no tag with a field number from 1 to 536870911",
+			[]byte{0x08, 1, 0x00, 0x00}},
 		{"field number too large", "parcel: at offset 0: ", "no tag with a field number from 1 to 536870911",
 			[]byte{0x80, 0x80, 0x80, 0x80, 0x10, 0x00}},
 		{"tag cut off", "parcel: at offset 0: ", "no tag with a field number from 1 to 536870911", []byte{0x80}},
-		{"end of a group that never began", "parcel: field 9 at offset 0: ", "mismatching end group marker", []byte{0x4c}},
+		{"end of a group that never began", "parcel: field 9 at offset 0: ", "mismatching end group marker",
+			[]byte{0x4c}},
 		{"packed number cut off", "parcel: field 4 at offset 0: ", "unexpected EOF", []byte{0x22, 1, 0x80}},
 		{"after an undamaged field", "parcel: field 6 at offset 2: ", "unexpected EOF", []byte{0x08, 1, 0x32}},
 	} {
@@ -133,7 +136,8 @@ func TestSizesAgreeWithWhatIsAppended(t *testing.T) {
 	for _, field := range []protowire.Number{1, 15, 16, 2047, 2048} {
 		for _, v := range []uint64{0, 127, 128, 1 << 63} {
 			require.Len(t, wire.AppendVarint(nil, field, v), wire.SizeVarint(field, v))
-			require.Len(t, wire.AppendVarints(nil, field, []uint64{v, 0, v}), wire.SizeVarints(field, []uint64{v, 0, v}))
+			require.Len(t, wire.AppendVarints(nil, field, []uint64{v, 0, v}),
+				wire.SizeVarints(field, []uint64{v, 0, v}))
 		}
 		require.Len(t, wire.AppendBool(nil, field, true), wire.SizeBool(field))
 		for _, v := range [][]byte{nil, {}, make([]byte, 127), make([]byte, 128)} {

@@ -20,7 +20,10 @@ func TestTheCommandLine(t *testing.T) {
 	scenes := []Scene{
 		{Name: "vote", Section: "2.1", About: vote, Play: func(s lang.Story) error { s.Explain(vote); return nil }},
 		{Name: "broken", Section: "2.5.1", Play: func(lang.Story) error { Check(false, "one leader"); return nil }},
-		{Name: "rainy", Play: PlaySteps([]Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)}, vote)},
+		{
+			Name: "rainy",
+			Play: PlaySteps([]Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)}, vote),
+		},
 		{Name: "steps", Play: PlaySteps([]Step{step("one", nil), step("two", nil), step("three", nil)}, vote)},
 		{Name: "silent", Play: PlaySteps([]Step{step("", nil)}, vote)},
 		{Name: "sim", Tool: func(args []string) int { return len(args) }},

@@ -16,9 +16,9 @@ func TestAReferenceIsStoppedKilledAndStartedAgain(t *testing.T) {
 	t.Setenv("ETCD_DATA_DIR", "of another server") // it would refuse to start with both
 	etcd := StartReference(t, t.TempDir(), "--enable-v2")
 	key := "http://" + etcd.ClientAddr + "/v2/keys/a"
-	answer, err := http.PostForm(key, url.Values{"value": {"kept"}})
+	resp, err := http.PostForm(key, url.Values{"value": {"kept"}})
 	require.NoError(t, err)
-	require.NoError(t, answer.Body.Close())
+	require.NoError(t, resp.Body.Close())
 
 	status, err := etcd.Stop()
 	require.NoError(t, err)
@@ -29,10 +29,10 @@ func TestAReferenceIsStoppedKilledAndStartedAgain(t *testing.T) {
 	require.Equal(t, "signal: killed", etcd.ExitStatus())
 	require.NoError(t, etcd.Start())
 
-	answer, err = http.Get(key + "?recursive=true")
+	resp, err = http.Get(key + "?recursive=true")
 	require.NoError(t, err)
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
 	require.Contains(t, string(body), "kept")
 }
@@ -72,7 +72,8 @@ func (s *skipping) Fatalf(format string, args ...any) {
 // instead.
 func TestAMissingProgramIsNamed(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	for required, want := range map[string]string{"": "skip: NOT COMPARED: ", "1": "fail: " + allTests + " is set, but "} {
+	wants := map[string]string{"": "skip: NOT COMPARED: ", "1": "fail: " + allTests + " is set, but "}
+	for required, want := range wants {
 		t.Setenv(allTests, required)
 		var test skipping
 		Reference(&test)

@@ -44,13 +44,16 @@ func TestTheFilesOfServersAreMerged(t *testing.T) {
 		hook.At(hop.Applying, hop.IDs{Term: 2, Index: 9}) // in the file, but not in the trace
 		hook.At(hop.Applied, hop.IDs{Term: 2, Index: 9, Request: request})
 	})
-	require.Equal(t, Event{V: Version, Seq: 3, At: follower[2].At, Kind: Save, Node: m2, Term: 2, Index: 9, Last: 9, Text: "entry 9",
-		Place: follower[2].Place}, follower[2])
+	want := Event{
+		V: Version, Seq: 3, At: follower[2].At, Kind: Save, Node: m2, Term: 2, Index: 9, Last: 9,
+		Text: "entry 9", Place: follower[2].Place,
+	}
+	require.Equal(t, want, follower[2])
 	require.Regexp(t, `^ch01-intro/support/trace/file_test.go:\d+$`, follower[2].Place)
 
-	var told strings.Builder
+	var narrative strings.Builder
 	for _, e := range Merge(leader, follower) {
-		told.WriteString(strings.Repeat(" ", int(e.Node-1)*30) + Sentence(e) + "\n")
+		narrative.WriteString(strings.Repeat(" ", int(e.Node-1)*30) + Sentence(e) + "\n")
 	}
 	require.Equal(t, `run member m1
 IS LEADER of term 2
@@ -63,7 +66,7 @@ appends 9, proposed at S1
                               has it on disk
                               commits up to 9
                               applies 9
-`, strings.ReplaceAll(told.String(), " \n", "\n"))
+`, strings.ReplaceAll(narrative.String(), " \n", "\n"))
 }
 
 func TestARestartedServerAppendsToItsFile(t *testing.T) {

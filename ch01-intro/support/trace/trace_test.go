@@ -58,7 +58,7 @@ func TestReadRefusesOtherFiles(t *testing.T) {
 	}{
 		{"a line cut off by a crash is left out", good + `{"v":1,"se`, "", 1},
 		{"a field of a later writer is ignored", `{"v":1,"seq":1,"at":0,"kind":"new","color":"red"}` + "\n", "", 1},
-		{"a line that is no JSON", good + "hello\n", "line 2 is not an event", 1},
+		{"a line that is not valid JSON", good + "hello\n", "line 2 is not an event", 1},
 		{"a later version", `{"v":2,"seq":1,"at":0,"kind":"run"}` + "\n", "version 2", 0},
 	} {
 		events, err := Read(strings.NewReader(c.text))
@@ -123,5 +123,5 @@ func TestNarrativeAndTable(t *testing.T) {
    13.900 ms                            ← S1 RequestVote term 2
    13.900 ms                            term 2, votes for S1
    15.000 ms  IS LEADER of term 2
-`, table.String(), "one column a server")
+`, table.String(), "each server has its own column")
 }

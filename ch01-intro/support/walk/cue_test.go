@@ -14,9 +14,13 @@ func TestCues(t *testing.T) {
 		text = strings.Replace(text, "The state.", "The state.\n\n<!-- cue: "+cue+" -->", 1)
 		return Parse(Walk{Chapter: "ch02", ID: "2.1", In: l}, string(file(text).Data))
 	}
-	w, err := parse(lang.English, english, "S1 leads. // S2: follows | election 3 | IS LEADER | 2/t1 +term -match | a || b … c")
+	w, err := parse(lang.English, english,
+		"S1 leads. // S2: follows | election 3 | IS LEADER | 2/t1 +term -match | a || b … c")
 	require.NoError(t, err)
-	require.Equal(t, []Cue{{"S1 leads.", []string{"S2: follows"}, "ch02", "election", 3, "", "IS LEADER", "2/t1", "+term -match", Span{"a || b", "c"}, 27, ""}}, w.Cues)
+	require.Equal(t, []Cue{{
+		"S1 leads.", []string{"S2: follows"}, "ch02", "election", 3, "", "IS LEADER", "2/t1",
+		"+term -match", Span{"a || b", "c"}, 27, "",
+	}}, w.Cues)
 	require.Contains(t, w.Sections[2].Text.Markdown, "<!-- cue:", "go generate writes the text back")
 	require.Equal(t, "The state.\n\n", w.Sections[2].Text.Prose())
 
@@ -49,5 +53,8 @@ go run ./labs without another
 	for _, c := range w.Cues {
 		got = append(got, [2]string{c.Figure, c.Bug})
 	}
-	require.Equal(t, [][2]string{{"ch02/book/en/figures/2.1_1.svg", "a-bug"}, {"", ""}, {"ch02/book/en/figures/2.1_2.svg", "another"}}, got)
+	require.Equal(t, [][2]string{
+		{"ch02/book/en/figures/2.1_1.svg", "a-bug"}, {"", ""},
+		{"ch02/book/en/figures/2.1_2.svg", "another"},
+	}, got)
 }

@@ -66,7 +66,12 @@ So.
 </details>
 `
 
-var chinese = strings.NewReplacer("Try it", "試試看", "A bug in etcd 3.3: ", "etcd 3.3的缺陷：", "Think", "想一想", "Answer", "答案").Replace(english)
+var chinese = strings.NewReplacer(
+	"Try it", "試試看",
+	"A bug in etcd 3.3: ", "etcd 3.3的缺陷：",
+	"Think", "想一想",
+	"Answer", "答案",
+).Replace(english)
 
 // file returns a file in which a tilde stands for a backtick.
 func file(text string) *fstest.MapFile {
@@ -88,7 +93,12 @@ func TestRead(t *testing.T) {
 	require.Equal(t, 1, w.Answers)
 	require.Equal(t, []Stop{
 		{Path: "paper/server.go", Symbol: "Server", Line: 23},
-		{Path: "paper/election.go", Symbol: "Server.startElection", Line: 27, Spans: []Span{{"first", "last"}, {"only", ""}}},
+		{
+			Path:   "paper/election.go",
+			Symbol: "Server.startElection",
+			Line:   27,
+			Spans:  []Span{{"first", "last"}, {"only", ""}},
+		},
 	}, w.Stops)
 	require.Equal(t, []Run{
 		{Command: "go run ./demo election", Line: 11, Outputs: []Text{{"S1 candidate\n…\n## 3 is not a heading", 15}}},
@@ -101,7 +111,9 @@ func TestRead(t *testing.T) {
 		kinds = append(kinds, s.Kind)
 	}
 	require.Equal(t, []Kind{Intro, TryIt, AtStop, AtStop, Bug, Think}, kinds)
-	require.Equal(t, Section{Kind: AtStop, Heading: "Votes", Line: 27, Stop: 2, Text: Text{"It asks for votes.", 31}}, w.SectionAt(29))
+	require.Equal(t, Section{
+		Kind: AtStop, Heading: "Votes", Line: 27, Stop: 2, Text: Text{"It asks for votes.", 31},
+	}, w.SectionAt(29))
 }
 
 const lesson = `# Chapter 2: Raft
@@ -133,8 +145,14 @@ func TestALessonComesBeforeTheWalksOfItsChapter(t *testing.T) {
 	w := pages[0]
 	require.True(t, w.IsLesson())
 	require.Equal(t, "ch02/README.zh-CN.md", w.FileIn(lang.Simplified))
-	require.Equal(t, []Stop{{Path: "paper/server.go", Symbol: "Server", Line: 11, Spans: []Span{{"a || b", "c"}, {"d", ""}}}}, w.Stops)
-	require.Equal(t, []Text{{"S1 candidate", 16}}, w.Runs[0].Outputs, "output belongs to the nearest command, even in another section")
+	require.Equal(t, []Stop{{
+		Path:   "paper/server.go",
+		Symbol: "Server",
+		Line:   11,
+		Spans:  []Span{{"a || b", "c"}, {"d", ""}},
+	}}, w.Stops)
+	require.Equal(t, []Text{{"S1 candidate", 16}}, w.Runs[0].Outputs,
+		"output belongs to the nearest command, even in another section")
 }
 
 func TestNeighborsAreOfTheSameKind(t *testing.T) {
@@ -169,7 +187,8 @@ func TestAMistakeHasFileAndLine(t *testing.T) {
 		{"- Who leads?", "Text.", "en/2.1.md:4: list the questions"},
 		{"## Try it", "## Try this", `en/2.1.md:8: a walk has no part "Try this"`},
 		{"./demo", "./demo | head", `en/2.1.md:11: "go run ./demo | head election" is not a single plain`},
-		{"demo election", "demo election\ngo run ./demo", "en/2.1.md:11: \"go run ./demo election\\ngo run ./demo\" is not a single"},
+		{"demo election", "demo election\ngo run ./demo",
+			"en/2.1.md:11: \"go run ./demo election\\ngo run ./demo\" is not a single"},
 		{"go run ./demo election", "S1", "en/2.1.md:11: output without a command"},
 		{"go run ./demo election", "S1", "en/2.1.md:8: no command"},
 		{"of text.", "~~~go\ncode\n~~~", `en/2.1.md:22: a code block marked "go"`},
@@ -237,8 +256,10 @@ func f() {
 		want  string
 	}{
 		{"comments are kept", []Span{{"a(", ""}}, begin + `a("//") // why||// ...|}`},
-		{"blocks and conditions are completed", []Span{{"b()", ""}}, begin + "// ...||// Why not?|if b() &&|c() {|// ...|}|// ...|}"},
-		{"a statement comes with its case", []Span{{"j()", ""}}, begin + "// ...|switch {|// ...|case h:|// ...|j()|}|}"},
+		{"blocks and conditions are completed", []Span{{"b()", ""}},
+			begin + "// ...||// Why not?|if b() &&|c() {|// ...|}|// ...|}"},
+		{"a statement comes with its case", []Span{{"j()", ""}},
+			begin + "// ...|switch {|// ...|case h:|// ...|j()|}|}"},
 	} {
 		lines, err := d.Excerpt(c.spans)
 		require.NoError(t, err)
@@ -290,8 +311,10 @@ func (l *Log[T]) Append() {} // by one
 
 const First, Second = 1, 2
 `)},
-		"a/rpc.proto": {Data: []byte("// KV stores.\nservice KV {\n  rpc Put(A) returns (A) {}\n}\nmessage A {}\nmessage B {\n  A a = 1;\n}\n")},
-		"a/notes.md":  {Data: []byte("func No() {}")},
+		"a/rpc.proto": {
+			Data: []byte("// KV stores.\nservice KV {\n  rpc Put(A) returns (A) {}\n}\nmessage A {}\nmessage B {\n  A a = 1;\n}\n"),
+		},
+		"a/notes.md": {Data: []byte("func No() {}")},
 	}
 	declared, err := Declarations(sources, "a")
 	require.NoError(t, err)

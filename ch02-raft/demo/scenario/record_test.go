@@ -25,14 +25,18 @@ func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 		var lines, recorded []string
 		for _, p := range scene.Paragraphs {
 			lines = append(lines, p.commands...)
-			require.Equal(t, p.Comment.EN != "", p.Title.ZH != "", "%s %d: a paragraph with a comment needs a title", scene.Script, p.Number)
+			require.Equal(t, p.Comment.EN != "", p.Title.ZH != "",
+				"%s %d: a paragraph with a comment needs a title", scene.Script, p.Number)
 		}
 		stale := slices.Contains(lines, "expect not linearizable")
 		require.Equal(t, stale, r.Steps[len(r.Steps)-1].Broken != 0, scene.Name)
 		require.False(t, r.Full, scene.Name)
 
-		lines = slices.DeleteFunc(lines, func(line string) bool { return commands[strings.Fields(line)[0]].effect == noChange })
-		printed, err := NewPlayer(paperengine.Engine{}).Play(lines[0] + "\nshow terms saves rules\n" + strings.Join(lines[1:], "\n"))
+		lines = slices.DeleteFunc(lines, func(line string) bool {
+			return commands[strings.Fields(line)[0]].effect == noChange
+		})
+		script := lines[0] + "\nshow terms saves rules\n" + strings.Join(lines[1:], "\n")
+		printed, err := NewPlayer(paperengine.Engine{}).Play(script)
 		require.NoError(t, err)
 		for _, step := range r.Steps {
 			if !slices.Contains(lines, step.Lines[0]) {

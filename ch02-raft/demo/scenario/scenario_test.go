@@ -66,7 +66,8 @@ func TestEachStepHasCommentsInBothLanguages(t *testing.T) {
 		require.Len(t, chinese, len(english), name)
 		for i := range english {
 			require.Equal(t, english[i].command, chinese[i].command, name)
-			require.Equal(t, strings.Contains(english[i].comment, "#"), strings.Contains(chinese[i].comment, "#"), "%s: %s", name, english[i].comment)
+			require.Equal(t, strings.Contains(english[i].comment, "#"), strings.Contains(chinese[i].comment, "#"),
+				"%s: %s", name, english[i].comment)
 			for line := range strings.Lines(english[i].comment + chinese[i].comment) {
 				require.LessOrEqual(t, lang.Width(strings.TrimSpace(line)), 98, line)
 			}

@@ -10,8 +10,17 @@ import (
 )
 
 func TestStartRefusesImpossibleStoredState(t *testing.T) {
-	cfg := sim.Config{ID: 1, Voters: []uint64{1, 2, 3}, ElectionTicks: 10, HeartbeatTicks: 1, Rand: rand.New(rand.NewPCG(1, 1))}
-	_, err := Engine{}.Start(cfg, sim.Stored{State: sim.HardState{Term: 3}, Entries: []sim.Entry{{Index: 1, Term: 2}, {Index: 2, Term: 1}}})
+	cfg := sim.Config{
+		ID:             1,
+		Voters:         []uint64{1, 2, 3},
+		ElectionTicks:  10,
+		HeartbeatTicks: 1,
+		Rand:           rand.New(rand.NewPCG(1, 1)),
+	}
+	_, err := Engine{}.Start(cfg, sim.Stored{
+		State:   sim.HardState{Term: 3},
+		Entries: []sim.Entry{{Index: 1, Term: 2}, {Index: 2, Term: 1}},
+	})
 	require.EqualError(t, err, "paper: stored state of server 1: entry 2 has term 1 after term 2")
 	cfg.ID = 9
 	_, err = Engine{}.Start(cfg, sim.Stored{})
@@ -26,7 +35,8 @@ func TestRandomFaults(t *testing.T) {
 			c := sim.Draw("paper", nodes, seed)
 			once, err := sim.Run(Engine{}, c)
 			require.NoError(t, err)
-			require.Nil(t, once.Failure, "%d servers, seed %d: go run ./ch02-raft sim -nodes %[1]d -seed %[2]d -replay", nodes, seed)
+			require.Nil(t, once.Failure,
+				"%d servers, seed %d: go run ./ch02-raft sim -nodes %[1]d -seed %[2]d -replay", nodes, seed)
 			again, err := sim.Run(Engine{}, c, sim.Explain)
 			require.NoError(t, err)
 			require.Equal(t, once.Stats, again.Stats, "%d servers, seed %d: explaining changes nothing", nodes, seed)
@@ -36,7 +46,14 @@ func TestRandomFaults(t *testing.T) {
 
 // TestExplainNamesRules also checks that a leader's status includes its followers.
 func TestExplainNamesRules(t *testing.T) {
-	cfg := sim.Config{ID: 1, Voters: []uint64{1}, ElectionTicks: 10, HeartbeatTicks: 1, Rand: rand.New(rand.NewPCG(1, 1)), Explain: true}
+	cfg := sim.Config{
+		ID:             1,
+		Voters:         []uint64{1},
+		ElectionTicks:  10,
+		HeartbeatTicks: 1,
+		Rand:           rand.New(rand.NewPCG(1, 1)),
+		Explain:        true,
+	}
 	node, err := Engine{}.Start(cfg, sim.Stored{})
 	require.NoError(t, err)
 	for range 20 {

@@ -43,7 +43,8 @@ func TestACaseAndItsTraceEndInTheSameState(t *testing.T) {
 		require.NoError(t, traced.check())
 		for i, want := range whole.Steps[whole.Start].Nodes {
 			got := traced.Steps[traced.Start].Nodes[i]
-			require.Equal(t, fmt.Sprint(want.Role, want.Term, want.Commit), fmt.Sprint(got.Role, got.Term, got.Commit), "seed %d", seed)
+			require.Equal(t, fmt.Sprint(want.Role, want.Term, want.Commit), fmt.Sprint(got.Role, got.Term, got.Commit),
+				"seed %d", seed)
 			if log := whole.Logs[want.Log]; len(log) > 0 {
 				require.Contains(t, traced.Logs[got.Log], log[len(log)-1], "seed %d", seed)
 			}
@@ -63,7 +64,10 @@ func TestTheTracesOfTwoServersShowAnEntryInFlight(t *testing.T) {
 			trace.Event{At: 4, Kind: trace.Save, Node: b, Index: 9, Last: 9},
 			trace.Event{At: 5, Kind: trace.Saved, Node: b, Last: 9}))
 	require.NoError(t, err)
-	require.Equal(t, []Message{{Contents: sim.Contents{First: 9, Last: 9}, Seq: 3, From: 1, To: 2, Kind: "MsgApp", Sent: 2, Ended: 3}}, r.Messages)
+	require.Equal(t, []Message{{
+		Contents: sim.Contents{First: 9, Last: 9},
+		Seq:      3, From: 1, To: 2, Kind: "MsgApp", Sent: 2, Ended: 3,
+	}}, r.Messages)
 	end := r.Steps[r.Start].Nodes
 	require.Equal(t, []Entry{{Index: 9, Term: 2}}, r.Logs[end[0].Log])
 	require.Equal(t, []Entry{{Index: 9, Synced: true}}, r.Logs[end[1].Log], "a follower's trace does not tell the term")
@@ -95,8 +99,12 @@ func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
 // Any input that Read accepts must be valid enough to be drawn.
 func FuzzRead(f *testing.F) {
-	f.Add(traceFile(f, trace.Event{Kind: trace.Send, Node: 1, Peer: 2}, trace.Event{Kind: trace.Save, Node: 2, Index: 1, Last: 1 << 40},
-		trace.Event{Kind: trace.Deliver, Node: 2, Peer: 1, Value: 1}, trace.Event{Kind: trace.Return, Node: 1, Value: 7}).Bytes())
+	seed := traceFile(f,
+		trace.Event{Kind: trace.Send, Node: 1, Peer: 2},
+		trace.Event{Kind: trace.Save, Node: 2, Index: 1, Last: 1 << 40},
+		trace.Event{Kind: trace.Deliver, Node: 2, Peer: 1, Value: 1},
+		trace.Event{Kind: trace.Return, Node: 1, Value: 7})
+	f.Add(seed.Bytes())
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if r, err := Read(bytes.NewReader(text)); err == nil {
 			require.NoError(t, r.check())

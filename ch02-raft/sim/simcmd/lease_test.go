@@ -12,8 +12,10 @@ import (
 // leases returns a case that is designed to break lease reads. The leader is repeatedly cut off for two
 // election timeouts, while clients write to the newest leader and read from the oldest.
 func leases(seed uint64) sim.Case {
-	c := sim.Case{Engine: "paper", Nodes: 3, Seed: seed, Rates: sim.Rates{Ticks: 600, ElectionTicks: 10, HeartbeatTicks: 1,
-		CheckQuorum: true, LeaseRead: true, DriftPercent: 30, DelayMin: 200, DelayMax: 500, TimeoutTicks: 10}}
+	c := sim.Case{Engine: "paper", Nodes: 3, Seed: seed, Rates: sim.Rates{
+		Ticks: 600, ElectionTicks: 10, HeartbeatTicks: 1,
+		CheckQuorum: true, LeaseRead: true, DriftPercent: 30, DelayMin: 200, DelayMax: 500, TimeoutTicks: 10,
+	}}
 	for at := int64(0); at < 600*sim.Tick; at += sim.Tick / 4 {
 		kind := []string{sim.Get, sim.Get, sim.Put}[at/(sim.Tick/4)%3]
 		if phase := at % (60 * sim.Tick); phase == 40*sim.Tick {

@@ -58,7 +58,9 @@ func TestPaperHoldsEveryInvariant(t *testing.T) {
 		status, out, problems := command(t, "-engine", "paper", "-out", t.TempDir(),
 			"-nodes", strconv.Itoa(nodes), "-seeds", strconv.Itoa(testenv.Size(seeds/20+1, seeds)))
 		require.Zero(t, status, "%s\n%s", out, problems)
-		require.Regexp(t, `^\d+ seeds × \d servers, .+ simulated, \d+ messages, \d+ crashes, \d+ partitions, .* 0 violations\n$`, out)
+		require.Regexp(t,
+			`^\d+ seeds × \d servers, .+ simulated, \d+ messages, \d+ crashes, \d+ partitions, .* 0 violations\n$`,
+			out)
 		t.Log(out)
 	}
 }
@@ -80,19 +82,22 @@ func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	dir := t.TempDir()
 	status, out, _ := command(t, "-engine", "forgetful", "-seeds", "50", "-out", dir)
 	require.Equal(t, 1, status)
-	require.Regexp(t, `(?s)^seed (\d+): invariant 8, stable storage violated at [\d.]+ ms: S\d: it is in term \d+ and voted for S\d, its disk says`, out)
+	require.Regexp(t,
+		`(?s)^seed (\d+): invariant 8, stable storage violated at [\d.]+ ms: S\d: it is in term \d+ and voted for S\d, its disk says`,
+		out)
 	require.Regexp(t, `shrunk in \d+ runs from \d+ actions on 5 servers to 0 on 2`, out)
 	require.Regexp(t, `(\d) violations\n$`, out)
 
 	replay := regexp.MustCompile(`replay: go run ./ch02-raft sim (.*)`).FindStringSubmatch(out)
 	require.NotNil(t, replay, out)
-	status, told, _ := command(t, strings.Fields(replay[1])...)
+	status, narrative, _ := command(t, strings.Fields(replay[1])...)
 	require.Equal(t, 1, status)
-	require.Contains(t, told, "RequestVote term")
-	require.Contains(t, told, "VIOLATION: invariant 8, stable storage")
-	require.Contains(t, told, "rule: ")
+	require.Contains(t, narrative, "RequestVote term")
+	require.Contains(t, narrative, "VIOLATION: invariant 8, stable storage")
+	require.Contains(t, narrative, "rule: ")
 
-	file, err := os.ReadFile(regexp.MustCompile(`watch:  go run ./final/cmd/companion -open (.*)`).FindStringSubmatch(out)[1])
+	watch := regexp.MustCompile(`watch:  go run ./final/cmd/companion -open (.*)`).FindStringSubmatch(out)
+	file, err := os.ReadFile(watch[1])
 	require.NoError(t, err)
 	steps, err := record.Read(bytes.NewReader(file))
 	require.NoError(t, err)
@@ -154,8 +159,10 @@ func TestASweepCanBeInterrupted(t *testing.T) {
 // BenchmarkIdleTicks runs the paper's engine on three servers without clients. One core should simulate
 // at least 50,000 cluster ticks per second.
 func BenchmarkIdleTicks(b *testing.B) {
-	c := sim.Case{Engine: "paper", Nodes: 3, Seed: 1, Rates: sim.Rates{Ticks: 1 << 40, ElectionTicks: 10, HeartbeatTicks: 1,
-		DelayMin: 500, DelayMax: 1000, SyncMin: 100, SyncMax: 200, TimeoutTicks: 10}}
+	c := sim.Case{Engine: "paper", Nodes: 3, Seed: 1, Rates: sim.Rates{
+		Ticks: 1 << 40, ElectionTicks: 10, HeartbeatTicks: 1,
+		DelayMin: 500, DelayMax: 1000, SyncMin: 100, SyncMax: 200, TimeoutTicks: 10,
+	}}
 	s, err := sim.New(paperengine.Engine{}, c)
 	require.NoError(b, err)
 	b.ReportAllocs()

@@ -59,7 +59,8 @@ func TestTheProgressMatchesTheProgressCommand(t *testing.T) {
 				pr := o.Rows[i].Progress
 				inflight := len(pr.Inflights)
 				want := fmt.Sprintf("%d: %s match=%d next=%d", i+1, pr.State, pr.Match, pr.Next)
-				require.Contains(t, line, want+mark(pr.Paused, " paused")+mark(inflight > 0, fmt.Sprint(" inflight=", inflight)))
+				want += mark(pr.Paused, " paused") + mark(inflight > 0, fmt.Sprint(" inflight=", inflight))
+				require.Contains(t, line, want)
 				hasWholeLog := pr.Match == o.Rows[o.Leader].Progress.Match
 				require.Equal(t, hasWholeLog, slices.Contains(o.Rows[o.Leader].Acked, uint64(i+1)), line)
 				require.Equal(t, inflight > 0, strings.Contains(line, "inflight"), line)

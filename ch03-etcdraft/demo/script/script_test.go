@@ -39,7 +39,9 @@ func TestPlayGivesTheRecordedScriptInBothLanguages(t *testing.T) {
 
 			// Long lines are wrapped, and details lose their marks.
 			withoutMarks := strings.ReplaceAll(scriptText(t, name, l), "\n~ ", "\n")
-			require.Equal(t, strings.Join(strings.Fields(withoutMarks), ""), strings.Join(strings.Fields(output.String()), ""), name)
+			want := strings.Join(strings.Fields(withoutMarks), "")
+			got := strings.Join(strings.Fields(output.String()), "")
+			require.Equal(t, want, got, name)
 			steps = append(steps, comment.ReplaceAllString(withoutMarks, "#\n"))
 		}
 		require.Equal(t, steps[0], steps[1], name)

@@ -51,7 +51,8 @@ func (t *modelTarget) serve() {
 			events = t.see(events)
 		}
 		got := t.got[id]
-		if got.Events = append(got.Events, events...); err != nil {
+		got.Events = append(got.Events, events...)
+		if err != nil {
 			got.CompactRevision = t.s.Compacted()
 			delete(t.watches, id)
 		} else {
@@ -140,7 +141,8 @@ func TestFaultsAreFound(t *testing.T) {
 				kv.Version = min(kv.Version, 2)
 			}
 		})},
-		{"a header from the past", ranges(func(r *pb.RangeResponse) { r.Header.Revision = max(1, r.Header.Revision-1) })},
+		{"a header from the past",
+			ranges(func(r *pb.RangeResponse) { r.Header.Revision = max(1, r.Header.Revision-1) })},
 		{"a missing lease with the error of a missing key", func(w *modelTarget) {
 			w.refuse = func(request any, err error) error {
 				if errors.Is(err, model.ErrLeaseNotFound) {

@@ -37,7 +37,10 @@ func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	for _, l := range f.Links {
 		links = append(links, fmt.Sprint(hops[l.From].Member, " ", l.Kind, " ", hops[l.To].Member))
 	}
-	require.Equal(t, []string{"client wait client", "m2 disk m2", "m2 request m3", "m2 request m1", "m3 disk m3", "m1 disk m1", "m3 reply m2"}, links)
+	require.Equal(t, []string{
+		"client wait client", "m2 disk m2", "m2 request m3", "m2 request m1", "m3 disk m3",
+		"m1 disk m1", "m3 reply m2",
+	}, links)
 }
 
 // The client has sent its request to a follower, and the leader is another etcd that records no hops.

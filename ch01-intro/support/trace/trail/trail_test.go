@@ -59,8 +59,14 @@ func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 
 func TestEachGoroutineIsAParagraph(t *testing.T) {
 	hops := []hop.Hop{
-		{At: at(0), Member: "m1", Goroutine: "a.run", Function: "f", File: "a/a.go", Line: 1, Step: hop.Proposed, IDs: hop.IDs{Call: 1, Request: 0x1f}},
-		{At: at(2), Member: "m1", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2, Step: hop.Appended, IDs: hop.IDs{Term: 2, Index: 9}},
+		{
+			At: at(0), Member: "m1", Goroutine: "a.run", Function: "f", File: "a/a.go", Line: 1,
+			Step: hop.Proposed, IDs: hop.IDs{Call: 1, Request: 0x1f},
+		},
+		{
+			At: at(2), Member: "m1", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2,
+			Step: hop.Appended, IDs: hop.IDs{Term: 2, Index: 9},
+		},
 		{At: at(3), Member: "m2", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2, Step: hop.Answered},
 	}
 	for _, in := range []lang.Language{lang.English, lang.Traditional} {
