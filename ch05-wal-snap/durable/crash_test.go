@@ -10,10 +10,10 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// One Ready has a snapshot from the leader and the entries after it. The power fails at any
-// moment while it is saved: afterwards there is the old log or the new one (or its beginning),
-// and it can be read. etcd 3.4 writes the entries before the HardState that makes the snapshot
-// valid; between the two its log has a gap, and the member does not start.
+// A single Ready contains a snapshot from the leader and the entries that follow it. The test cuts the
+// power at every step of saving it. Afterward the log must be readable, and must be either the old log
+// or a prefix of the new one. etcd 3.4 writes the entries before the HardState that makes the snapshot
+// valid. If it crashes between the two, its log has a gap and the member does not start.
 func TestACrashWhileASnapshotAndEntriesAreSaved(t *testing.T) {
 	received := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
 	var behind []raftpb.Entry

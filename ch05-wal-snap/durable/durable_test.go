@@ -17,12 +17,12 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// disk is a directory that one process after the other uses; each is killed.
+// disk is a data directory that a series of simulated processes use, one after another.
 type disk struct {
 	*testing.T
 	dir  string
 	keep uint
-	fs   fileutil.FS // nil: this machine's
+	fs   fileutil.FS // nil means the real file system
 	log  *Log
 }
 
@@ -39,7 +39,7 @@ func newDiskOn(t *testing.T, fsys fileutil.FS, keep uint) *disk {
 	return d
 }
 
-// start starts a member that has all its state in its snapshots.
+// start creates or loads the log, like a member that keeps all its state in snapshots.
 func start(cfg Config) (*Log, Found, error) {
 	l, err := New(cfg)
 	if err != nil {
@@ -86,7 +86,7 @@ func (d *disk) saveSnapshot(term, index uint64) {
 	require.NoError(d, d.log.SaveSnapshot(s))
 }
 
-// released reports whether the newest snapshot that the log names is valid.
+// released reports whether the newest snapshot recorded in the log is valid.
 func (d *disk) released() bool { return d.log.valid == d.log.recorded }
 
 func TestSaveThenLoad(t *testing.T) {
@@ -101,8 +101,9 @@ func TestSaveThenLoad(t *testing.T) {
 	require.Len(t, saved.Entries, 4)
 }
 
-// S13: a member is killed between the file of a snapshot, its record and the HardState that makes
-// it valid. Until then it starts with what it had before.
+// S13: Saving a snapshot takes three steps: writing its file, recording it in the log, and saving the
+// HardState that makes it valid. A member that is killed before the last step restarts with its
+// previous state.
 func TestRegression_S13_ASnapshotIsValidOnceItsIndexIsCommitted(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 2, 1, 2, 3)
@@ -127,8 +128,8 @@ func TestRegression_S13_ASnapshotIsValidOnceItsIndexIsCommitted(t *testing.T) {
 	require.Len(t, d.restart().Entries, 1)
 }
 
-// The log names a snapshot, but its HardState was never written, and the log continued without
-// it, past its index. A member must not start from it: a log that is opened there does not
+// The log records a snapshot whose HardState was never written, and then grows past the snapshot's
+// index. A member must not start from that snapshot, because the segments that it would open do not
 // contain the snapshot's record.
 func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 	disk := simdisk.New(1)
@@ -142,7 +143,7 @@ func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 	require.NoError(t, l.SaveSnapshot(raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}))
 	l.Close()
 	l, _ = load()
-	for i := uint64(2); i <= 150; i++ { // another leader still has them all
+	for i := uint64(2); i <= 150; i++ { // A new leader still has these entries, and sends them instead.
 		require.NoError(t, l.Save(raftpb.HardState{Term: 5, Commit: i}, []raftpb.Entry{{Term: 5, Index: i, Data: make([]byte, 100)}}))
 	}
 	l.Close()
@@ -152,7 +153,8 @@ func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 	l.Close()
 }
 
-// A member without its log would have forgotten its votes and acknowledged entries.
+// A member that has lost its log must not start, because it has forgotten its votes and the entries
+// that it acknowledged.
 func TestAMissingLogIsReported(t *testing.T) {
 	d := newDisk(t)
 	d.saveSnapshot(5, 100)
@@ -168,7 +170,7 @@ func TestAMissingLogIsReported(t *testing.T) {
 	require.ErrorContains(t, err, "a snapshot of index 100")
 }
 
-// lastRecord returns the place of the last record of the log.
+// lastRecord returns the location of the last record in the log.
 func (d *disk) lastRecord() (last wal.Location) {
 	require.NoError(d, wal.Scan(quiet, d.log.WALDir(), func(l wal.Location, _ walpb.Record) error {
 		last = l
@@ -190,8 +192,8 @@ func TestATornTailIsRepaired(t *testing.T) {
 	require.Len(t, d.restart().Entries, 2, "D2: the repaired log can be written")
 }
 
-// The HardState is saved later than the snapshot's record: saves between the two must not release
-// segments.
+// The HardState that commits a snapshot is saved after the snapshot's record. Other saves between the
+// two must not release any segments.
 func TestSegmentsStayUntilTheSnapshotIsCommitted(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 2, 1, 2, 3)
@@ -217,7 +219,7 @@ func TestASnapshotBelowTheCommitIndexIsValidImmediately(t *testing.T) {
 	require.True(t, d.released(), "D1: the commit index of an earlier process makes it valid")
 }
 
-// counting counts the open files.
+// counting is a file system that counts its open files.
 type counting struct {
 	fileutil.FS
 	open *atomic.Int64
@@ -249,8 +251,8 @@ func (f countedFile) Close() error {
 	return f.File.Close()
 }
 
-// A repair first reads what is left of the log, and must then close it: on Windows an open file
-// cannot be shortened.
+// Before a repair, Load reads what is left of the log. It must close the files again, because Windows
+// cannot truncate a file that is open.
 func TestLoadClosesWhatItOpened(t *testing.T) {
 	var open atomic.Int64
 	d := newDiskOn(t, counting{fileutil.OS, &open}, 5)
@@ -267,8 +269,9 @@ func TestLoadClosesWhatItOpened(t *testing.T) {
 	require.Zero(t, open.Load(), "load closes what it opened: nothing is open after a repair")
 }
 
-// The database has applied an entry that the log does not have, so that entry was synced. The log
-// may look complete or torn; in both cases it is not changed.
+// The database has applied an entry that is missing from the log. That entry must have been synced, so
+// the log is damaged. Load must refuse the log and leave it unchanged, whether it looks complete or
+// torn.
 func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 1, 1)
@@ -292,7 +295,7 @@ func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 	require.NoError(t, load(1))
 }
 
-// The last record is torn, and before it synced entries are missing.
+// The last record is torn, but entries that were synced before it are missing too.
 func TestATornLogThatAlsoLostEntriesIsRefused(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 1, 1)
@@ -306,13 +309,15 @@ func TestATornLogThatAlsoLostEntriesIsRefused(t *testing.T) {
 	d.notRepaired()
 }
 
+// notRepaired checks that no repair has left a backup copy of a segment.
 func (d *disk) notRepaired() {
 	copies, err := filepath.Glob(filepath.Join(d.dir, "wal", "*.broken"))
 	require.NoError(d, err)
 	require.Empty(d, copies, "D2: a log that is refused stays as it is")
 }
 
-// A commit index alone is not synced, but the database that has applied the entries may be.
+// A save that changes only the commit index is not synced, so after a crash the database may be ahead
+// of the log's commit index. Load raises the commit index to match.
 func TestEntriesInTheDatabaseCountAsCommitted(t *testing.T) {
 	d := newDisk(t)
 	d.save(2, 1, 1, 2, 3)

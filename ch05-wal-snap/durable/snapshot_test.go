@@ -50,9 +50,9 @@ func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 	require.Len(t, found.Entries, 2)
 }
 
-// Writing the file of a member's own snapshot takes long. In the meantime a snapshot comes from
-// the leader, and the record of the own one is written between the other's record and its
-// HardState. The power fails at any later call.
+// While a member is still writing the file of its own snapshot, a snapshot arrives from the leader. The
+// member's own snapshot is therefore recorded between the record of the leader's snapshot and the
+// HardState that commits it. The test cuts the power at each later disk call.
 func TestASnapshotIsRecordedLate(t *testing.T) {
 	for calls := range 12 {
 		for seed := range uint64(20) {
@@ -100,8 +100,8 @@ func TestOldSnapshotsArePurged(t *testing.T) {
 	require.Equal(t, []string{snap.FileName(2, 4), snap.FileName(2, 5)}, d.snapshots(), "old snapshots are purged, and the newest stay")
 }
 
-// Snapshots that the log does not name, or whose HardState is missing, are newer than the one
-// that a restart needs.
+// A restart needs the newest valid snapshot. The purge must keep it even if there are newer snapshots
+// that the log has not recorded or not committed.
 func TestThePurgeKeepsTheValidSnapshot(t *testing.T) {
 	d := newDiskOn(t, nil, 1)
 	for i := uint64(1); i <= 2; i++ {
@@ -164,8 +164,8 @@ func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 	})
 }
 
-// Two saves at the same time are a mistake of the caller; it must be noticed even if the disk is
-// slow.
+// Calling Save concurrently is a bug in the caller. It must panic even while the first call is waiting
+// for a slow disk.
 func TestConcurrentSavesPanic(t *testing.T) {
 	disk := simdisk.New(1)
 	l, _, err := start(Config{Logger: quiet, FS: disk, Dir: "/member", SegmentBytes: 1 << 16})

@@ -42,7 +42,8 @@ func TestLockBelongsToTheOpenFile(t *testing.T) {
 	require.ErrorIs(t, err, ErrLocked, "also within one process")
 	require.ErrorContains(t, err, path)
 
-	// Closing another handle of the same file keeps the lock; it would release a POSIX record lock.
+	// Closing another handle to the same file must not release the lock. A POSIX record lock would be
+	// released.
 	other, err := os.Open(path)
 	require.NoError(t, err)
 	require.NoError(t, other.Close())
@@ -75,8 +76,8 @@ func TestALockedFileIsRenamed(t *testing.T) {
 	require.ErrorIs(t, RemoveUnlocked(OS, to), os.ErrNotExist)
 }
 
-// watched tries to take the lock at the moment when a file is removed or renamed: if that were
-// possible, the purge could remove a file that is in use.
+// watched is a file system that tries to lock a file at the moment when it is removed or renamed. If
+// that succeeded, the purge could remove a file that is in use.
 type watched struct {
 	FS
 	locked bool
@@ -113,8 +114,8 @@ func TestTheLockIsHeldUntilTheFileIsRemoved(t *testing.T) {
 	require.Equal(t, changeWhileOpen, fs.locked, "the lock is held until the file is removed, where the system allows it")
 }
 
-// If a file system cannot reserve blocks, only the length is set, and the file is never
-// shortened.
+// On a file system that cannot reserve blocks, Preallocate only sets the file's length. That must never
+// shorten the file.
 func TestPreallocateNeverShortensAFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
 	write(t, path, "content")

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// handles counts how often this process has a file open.
+// handles returns the number of open handles that this process has for a file.
 func handles(t *testing.T, path string) (n int) {
 	links, err := filepath.Glob("/proc/self/fd/*")
 	require.NoError(t, err)

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// A data directory is created at the first start, with all directories above it. What is synced
-// in it later survives a power failure only if the names of the directories do.
+// The first start creates the data directory and all its parents. Files that are synced there later
+// survive a power failure only if the entries for those directories have been synced too.
 func TestCreatedDirectoriesSurviveAPowerCut(t *testing.T) {
 	for seed := uint64(1); seed <= 50; seed++ {
 		disk := simdisk.New(seed)

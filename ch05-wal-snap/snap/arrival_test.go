@@ -25,23 +25,25 @@ const (
 	walDir = "/member/wal"
 )
 
-// member has a member's directories on a simulated disk: its log, its snapshots, and a database
-// whose content names its last entry.
+// member holds a member's log, snapshots and database on a simulated disk. The database is a text file
+// that states the index of the last applied entry.
 type member struct {
 	t    *testing.T
 	disk *simdisk.Disk
-	left atomic.Int64 // number of calls until the power fails; steady: it does not
+	left atomic.Int64 // disk calls left before the power fails, or steady
 	log  wal.Config
 	wal  *wal.WAL
 	snap *Snapshotter
 	held *HeldDB
 }
 
+// steady is the value of member.left for a disk that never loses power.
 const steady = math.MaxInt64
 
 // before is called before every call to the disk.
 func (m *member) before(c simdisk.Call) error {
-	if strings.HasSuffix(c.Path, "0.tmp") { // the log's next segment, which is prepared at any moment
+	// The log may prepare its next segment at any moment, so those calls are not counted.
+	if strings.HasSuffix(c.Path, "0.tmp") {
 		return nil
 	}
 	if m.left.Add(-1) >= 0 {
@@ -51,7 +53,7 @@ func (m *member) before(c simdisk.Call) error {
 	return simdisk.ErrStopped
 }
 
-// lagging has entries 1 to 5; the leader's log begins after them.
+// lagging returns a member that has entries 1 to 5. The leader no longer has the entries that follow.
 func lagging(t *testing.T, seed uint64) *member {
 	disk := simdisk.New(seed)
 	m := &member{t: t, disk: disk, snap: NewOn(disk, quiet, dir)}
@@ -77,11 +79,11 @@ func (m *member) write(name, content string) {
 	require.NoError(m.t, errors.Join(err, f.Sync(), f.Close(), m.disk.SyncDir(dir)))
 }
 
-// arrival has the steps of a member when a snapshot comes from the leader.
+// arrival lists the steps that a member takes when it receives a snapshot from the leader.
 var arrival = []struct {
 	name string
 	do   func(m *member) error
-	want reached // after a restart without a power failure
+	want reached // the state after being killed at this step and restarted
 }{
 	{"nothing", func(m *member) error { return nil }, reached{0, 5, 5}},
 	{"database saved", func(m *member) error { return m.receive(10) }, reached{0, 5, 5}},
@@ -95,7 +97,7 @@ var arrival = []struct {
 	{"installed", func(m *member) error { return m.held.Install("db") }, reached{10, 10, 10}},
 }
 
-// reached is the state that a member has reached.
+// reached holds the indexes of a member's snapshot, its database and its last log entry.
 type reached struct{ snapshot, database, last uint64 }
 
 func (m *member) receive(index uint64) error {
@@ -165,8 +167,8 @@ func TestRegression_S13_AMemberThatStopsWhileASnapshotArrives(t *testing.T) {
 	}
 }
 
-// The power fails before every call to the disk while a snapshot arrives, and again at the next
-// attempt.
+// The test cuts the power before each disk call that a member makes while it installs a snapshot. After
+// a restart, the member must have either its complete old state or the complete new one.
 func TestPowerCutBeforeEveryCallWhileASnapshotArrives(t *testing.T) {
 	outcomes := map[reached]int{}
 	for _, loss := range []simdisk.Loss{simdisk.InOrder, simdisk.AnyOrder} {
@@ -189,8 +191,8 @@ func TestPowerCutBeforeEveryCallWhileASnapshotArrives(t *testing.T) {
 	t.Log("outcomes (snapshot, database, last entry):", outcomes)
 }
 
-// arrive does the steps until the power fails before a call, and reports whether it completed
-// them.
+// arrive runs the steps of arrival, and stops the disk after the given number of calls. It reports
+// whether all steps completed.
 func (m *member) arrive(calls int64) bool {
 	m.left.Store(calls)
 	var err error
@@ -205,7 +207,7 @@ func (m *member) arrive(calls int64) bool {
 	return err == nil
 }
 
-// If the disk is full or cannot sync, there is an error, and the space is freed.
+// If the disk is full or a sync fails, saving returns an error and removes the partial file.
 func TestAFailedTransferLeavesNoFile(t *testing.T) {
 	disk := simdisk.New(1)
 	s := NewOn(disk, quiet, dir)
@@ -264,8 +266,8 @@ func TestAnInstalledDatabaseSurvivesAPowerCut(t *testing.T) {
 	}
 }
 
-// If the disk returns an error, the file may be intact. An older snapshot in its place would need
-// entries that the log no longer has.
+// A file that cannot be read because of a disk error may still be intact, so Load must not set it
+// aside. Falling back to an older snapshot would require entries that the log no longer has.
 func TestADiskErrorDoesNotSetAFileAside(t *testing.T) {
 	m := lagging(t, 1)
 	for _, index := range []uint64{3, 4} {

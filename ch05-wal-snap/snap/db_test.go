@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// Chapter 4 saves a received database with this interface.
+// The transport of chapter 4 saves a received database through this interface.
 var _ rafthttp.SnapshotStore = (*Snapshotter)(nil)
 
 // ls returns the names in dir, separated by spaces.
@@ -91,8 +91,8 @@ func TestABrokenStreamLeavesNoFile(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
-// There are two streams of one database: the leader has given up the first one, which continues
-// for a while. The one that is complete first is kept, and the other does not write to it.
+// Two streams deliver the same database, because the leader has given up on the first one while it is
+// still running. The stream that finishes first wins, and the other must not write to its file.
 func TestTwoStreamsOfOneDatabaseDoNotInterfere(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
@@ -113,8 +113,8 @@ func TestTwoStreamsOfOneDatabaseDoNotInterfere(t *testing.T) {
 	require.Equal(t, DBFileName(7), ls(t, dir))
 }
 
-// purged is a file system on which the purge is faster: it had the lock, and when it releases it
-// the file is removed.
+// purged is a file system on which the purge always wins the race for a file's lock. By the time the
+// caller gets the lock, the file has been removed.
 type purged struct{ fileutil.FS }
 
 func (p purged) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
@@ -132,14 +132,14 @@ func TestAFilePurgedWhileItIsLockedIsNotHeld(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoDBSnapshot, "a file purged while it is locked is not held: there is nothing to install")
 }
 
-// The apply loop is slow and still installs snapshot 10. Snapshot 20 arrives and is saved, so 10
-// is old; but its file must not be removed while it is being installed, because the member could
-// not continue (etcd #18055).
+// The apply loop is slow and is still installing snapshot 10 when snapshot 20 is saved. Snapshot 10 is
+// now obsolete, but its file must not be removed during the installation, because the member could not
+// continue without it (etcd #18055).
 func TestRegression_S14_ASecondSnapshotDoesNotRemoveTheFirstInUse(t *testing.T) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
 	db := filepath.Join(dir, "db")
-	receive(t, s, 5) // of a snapshot that raft did not want
+	receive(t, s, 5) // Raft rejected this snapshot, so it is never installed.
 	receive(t, s, 10)
 	first, err := s.HoldDB(10)
 	require.NoError(t, err)

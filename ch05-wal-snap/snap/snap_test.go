@@ -25,7 +25,7 @@ func at(index, term uint64) raftpb.Snapshot {
 	}
 }
 
-// saved is a directory with snapshots at 10, 20 and 30.
+// saved returns a snapshotter and its directory, which holds snapshots at 10, 20 and 30.
 func saved(t *testing.T) (*Snapshotter, string) {
 	dir := t.TempDir()
 	s := New(quiet, dir)
@@ -129,8 +129,8 @@ func TestBrokenFileIsSetAside(t *testing.T) {
 	}
 }
 
-// A changed byte never changes what is loaded. (Bits beyond 32 in the varint of the checksum have
-// no meaning in protobuf.)
+// A flipped bit must either be detected or make no difference. Some flips make none, because protobuf
+// ignores the bits beyond the 32nd in the checksum's varint.
 func TestFlippedBytesAreDetected(t *testing.T) {
 	whole := encode(at(30, 1))
 	for i := range whole {
@@ -148,11 +148,12 @@ func TestFlippedBytesAreDetected(t *testing.T) {
 	}
 }
 
-// One snapshot in 2^32 has the checksum 0. 3.4 refuses a file with this checksum. This package
-// never writes it, but reads the file if the checksum is right.
+// One snapshot in 2^32 has the checksum 0, and etcd 3.4 refuses such a file. This package never writes
+// that checksum, but accepts it if it is correct.
 func TestAChecksumOfZeroIsValid(t *testing.T) {
 	rare := at(30, 1)
-	rare.Data = []byte("0000110001010100011101000111001000000000") // found with toChecksumZero of TestEtcdRejectsASnapshotWithChecksumZero
+	// This data was found with toChecksumZero, which TestEtcdRejectsASnapshotWithChecksumZero uses.
+	rare.Data = []byte("0000110001010100011101000111001000000000")
 	require.Zero(t, crc32.Checksum(rare.AppendTo(nil), castagnoli))
 	got, err := decode(snappb.Snapshot{Data: rare.AppendTo(nil)}.AppendTo(nil))
 	require.NoError(t, err, "a checksum of zero is valid")
@@ -166,7 +167,7 @@ func TestAChecksumOfZeroIsValid(t *testing.T) {
 	require.Equal(t, rare, *got, "and nothing else is read from it")
 }
 
-// A crash of SaveSnap leaves a file that is not read as a snapshot.
+// The partial file that a crash in SaveSnap leaves behind must not be loaded as a snapshot.
 func TestHalfWrittenSnapshotHasAnotherName(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, TempPrefix+"."+FileName(1, 40)+".part"), []byte("half"), 0o600))
@@ -185,7 +186,7 @@ func TestAFailedSaveLeavesNoFile(t *testing.T) {
 	require.Empty(t, leftovers)
 }
 
-// A snapshot of a running etcd 3.4.23, and the same bytes from this package.
+// The test reads a snapshot that etcd 3.4.23 wrote, and checks that encoding it gives the same bytes.
 func TestReadsEtcdsSnapshot(t *testing.T) {
 	path := filepath.Join("testdata", FileName(2, 11))
 	got, err := Read(path)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// pages is a database that writes itself in pieces.
+// pages is a fake database that writes its content one page at a time.
 type pages struct {
 	content  []byte
 	announce int64
@@ -51,7 +51,7 @@ func TestADatabaseIsReadAsItWasWritten(t *testing.T) {
 	})
 }
 
-// From one member's database to another's file, like the two ends of a snapshot request.
+// The test streams one member's database into another member's file, as a snapshot transfer does.
 func TestADatabaseIsSentToAnotherMember(t *testing.T) {
 	db := database(100_000)
 	stream := NewDBStream(db)

@@ -25,7 +25,7 @@ func TestSavingAllocatesNothing(t *testing.T) {
 	}
 }
 
-// One large batch must not use memory for ever.
+// The buffer that one large batch needs must be released afterward.
 func TestALargeBatchDoesNotKeepItsMemory(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	w.SetUnsafeNoFsync()
@@ -38,9 +38,9 @@ func TestALargeBatchDoesNotKeepItsMemory(t *testing.T) {
 	require.Len(t, c.ents, 2)
 }
 
-// Each entry has its own memory: appending to one must not change the
-// next. Nil stays nil and empty stays empty, so that the entry is the same when it is sent to
-// another member.
+// Each entry that ReadAll returns has its own memory, so appending to one must not change the next. Nil
+// data stays nil and empty data stays empty, so that the entry is unchanged when it is sent to another
+// member.
 func TestEntriesThatWereReadAreIndependent(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	saved := []raftpb.Entry{

@@ -17,7 +17,7 @@ import (
 
 var readMiB = flag.Int("wal.mib", 64, "how much the benchmark of ReadAll reads, in MiB")
 
-// benchEntryBytes is the size of an entry's data: about a put of a small value.
+// benchEntryBytes is the size of an entry's data, which is about that of a put with a small value.
 const benchEntryBytes = 256
 
 // BenchmarkSave saves n entries and a state in each call. After each call it writes the same
@@ -52,7 +52,8 @@ func benchmarkSave(b *testing.B, n int, noFsync bool) {
 		batch.save(b, w)
 		saving += time.Since(start)
 		grown := w.encoder.end() - before
-		if len(w.locks) > segment { // a new segment: the call wrote as many bytes as the one before
+		// After a cut, assume that this call wrote as many bytes as the previous one.
+		if len(w.locks) > segment {
 			grown = batch.bytes
 			forget(b, w)
 		}
@@ -78,12 +79,11 @@ func BenchmarkFrame(b *testing.B) {
 	}
 }
 
-// batch is the content of one Ready: entries that follow those of the previous one, and a commit
-// index.
+// batch is the content of one Ready: a commit index, and entries that continue from the previous Ready.
 type batch struct {
 	ents  []raftpb.Entry
 	state raftpb.HardState
-	bytes int64 // end of the log after the previous call
+	bytes int64 // number of bytes that the previous save wrote
 }
 
 func newBatch(n int) *batch {
@@ -116,8 +116,8 @@ func forget(t testing.TB, w *WAL) {
 	}
 }
 
-// plainFiles measures the disk itself: bytes are appended to a preallocated file, and to the next
-// one when it is full. Creating the next one is not measured.
+// plainFiles measures the speed of the disk itself. It appends bytes to a preallocated file, and starts
+// a new file when that one is full. The time to create a file is not measured.
 type plainFiles struct {
 	dir     string
 	noFsync bool
@@ -162,10 +162,10 @@ func (p *plainFiles) append(b *testing.B, n int64) time.Duration {
 	return took
 }
 
-// BenchmarkReadAll reads a log of -wal.mib MiB from the cache of the operating system, like a
-// restart: 64 entries for each state, as a busy member saves them. MB/s are bytes of the log a
-// second; core-MB/s are bytes for each second of CPU time, including garbage collection, so they
-// do not depend on other work of the machine.
+// BenchmarkReadAll reads a log of -wal.mib MiB from the operating system's cache, as a restart does.
+// The log has 64 entries per HardState, like that of a busy member. MB/s is the speed in elapsed time.
+// core-MB/s is the speed in CPU time, including garbage collection, so it does not depend on what else
+// the machine is doing.
 func BenchmarkReadAll(b *testing.B) {
 	w := newLog(b, DefaultSegmentBytes)
 	w.SetUnsafeNoFsync()
@@ -174,7 +174,7 @@ func BenchmarkReadAll(b *testing.B) {
 	for written < int64(*readMiB)<<20 {
 		before := w.encoder.end()
 		batch.save(b, w)
-		written += max(0, w.encoder.end()-before) // except the last bytes of full segments
+		written += max(0, w.encoder.end()-before) // This leaves out the batches that end a segment.
 		entries += len(batch.ents)
 	}
 	require.NoError(b, w.Close())

@@ -91,20 +91,21 @@ func (is savedState) check(t *testing.T, where Config, refusalAllowed bool) (out
 	return "opened"
 }
 
-// The power fails before each call that a log makes to its disk: during Create, Save and cut. Of
-// the unsynced sectors the first ones survive, in order. After the restart everything that was
-// acknowledged is there, and the log opens.
+// The test cuts the power before each disk call that a log makes during Create, Save and cut. Unsynced
+// sectors reach the disk in order. After the restart, the log must open and contain everything that was
+// acknowledged.
 func TestPowerCutBeforeEveryCall(t *testing.T) {
 	everyCall(t, simdisk.InOrder)
 }
 
-// The same, but any of the unsynced sectors may survive. Then a log may also refuse to open; it
-// never loses anything without an error.
+// This test is like TestPowerCutBeforeEveryCall, but any subset of the unsynced sectors may survive.
+// The log may then refuse to open, but it must never lose acknowledged data silently.
 func TestPowerCutWithSectorsInAnyOrder(t *testing.T) {
 	testenv.Long(t)
 	everyCall(t, simdisk.AnyOrder)
 }
 
+// everyCall cuts the power before each disk call of runLog in turn, and checks what a restart finds.
 func everyCall(t *testing.T, loss simdisk.Loss) {
 	whole := steadyDisk()
 	runLog(whole)
@@ -131,7 +132,8 @@ func everyCall(t *testing.T, loss simdisk.Loss) {
 	}
 }
 
-// A directory that existed before the log never contains an incomplete log.
+// If Create is interrupted in a directory that already exists, it must not leave an incomplete log
+// there.
 func TestPowerCutWhileCreatingInAnExistingDirectory(t *testing.T) {
 	for calls := 0; ; calls++ {
 		created := false
@@ -172,8 +174,9 @@ func TestParentDirectoriesSurviveAPowerCut(t *testing.T) {
 	}
 }
 
-// Invariant 5: a process is killed before each of its calls, and the next one reads the log.
-// Then, before or after its first Save, the power fails: what was read is still there.
+// This test checks invariant 5. A process is killed before each of its disk calls, and the next process
+// reads the log. Then the power fails, before or after that process's first Save. Everything that it
+// read must still be there.
 func TestWhatWasReadAfterAKillSurvivesAPowerCut(t *testing.T) {
 	whole := steadyDisk()
 	runLog(whole)
@@ -208,7 +211,7 @@ func TestWhatWasReadAfterAKillSurvivesAPowerCut(t *testing.T) {
 	}
 }
 
-// The next Create removes what an interrupted one has left, even if it is complete.
+// Create removes the files that an interrupted Create has left behind.
 func TestTheLeftoverOfAnInterruptedCreateIsRemoved(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "wal")
 	require.NoError(t, os.MkdirAll(dir+".tmp", 0o700))
@@ -235,7 +238,7 @@ func TestLogThatCannotBeOpenedAfterCreationIsSetAside(t *testing.T) {
 	require.Regexp(t, `^wal\.broken\.\d{8}\.\d{6}\.\d{6}$`, names[0].Name())
 }
 
-// The order in which names become durable.
+// A file must be synced before it is renamed, and its directory must be synced before the next write.
 func TestNamesAreSyncedBeforeAnythingDependsOnThem(t *testing.T) {
 	disk := steadyDisk()
 	runLog(disk)
@@ -253,7 +256,7 @@ func TestNamesAreSyncedBeforeAnythingDependsOnThem(t *testing.T) {
 	require.True(t, slices.Contains(ops, simdisk.Truncate))
 }
 
-// tornLog returns a log whose last record is torn; before is the content of its segment.
+// tornLog creates a log whose last record is torn. It returns the path and content of its segment.
 func tornLog(t *testing.T, disk *testDisk) (path string, before []byte) {
 	w, err := on(disk, 4096).Create(testDir, member)
 	require.NoError(t, err)
@@ -271,9 +274,9 @@ func tornLog(t *testing.T, disk *testDisk) (path string, before []byte) {
 	return last.File, before
 }
 
-// The power fails before each call of a Repair, and after the last one. As long as the segment
-// may be shortened, its old content is in the copy; after Repair has returned, both the copy and
-// the shorter segment stay.
+// The test cuts the power before each disk call of Repair, and after the last one. Whenever the segment
+// has been truncated, the backup copy must hold its old content. Once Repair has returned, both the
+// copy and the truncation must survive.
 func TestPowerCutDuringRepairLeavesACopyOrTheOriginal(t *testing.T) {
 	for calls := 0; ; calls++ {
 		done := false

@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// cutLog has ten entries in five segments: two entries fill a segment.
+// cutLog returns a log with ten entries in five full segments, followed by a segment without entries.
 func cutLog(t *testing.T) *WAL {
 	t.Helper()
 	w := newLog(t, 2048)
@@ -26,7 +26,7 @@ func cutLog(t *testing.T) *WAL {
 	return w
 }
 
-// book §5.1.5.
+// When a segment is full, the log continues in a new one (book §5.1.5).
 func TestFullSegmentIsCut(t *testing.T) {
 	w := cutLog(t)
 	names, err := readWalNames(w.lg, w.disk, w.dir)
@@ -38,7 +38,8 @@ func TestFullSegmentIsCut(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, c.ents, 10)
 
-	// Invariant 3, and the head that replaces older segments: checksum, metadata, state.
+	// Check invariant 3. Also check that each segment begins with the checksum, metadata and state that
+	// make it readable without the older segments.
 	kinds := map[string][]string{}
 	ends := map[string]int64{}
 	require.NoError(t, Scan(quiet, w.dir, func(l Location, rec walpb.Record) error {
@@ -67,8 +68,8 @@ func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 6, Term: 1}))
 	require.NoError(t, w.Close())
-	// To read from 6, the segment that begins at 5 is the newest that is needed. Without earlier
-	// segments the log can be read too: the checksum starts with the crc record of the segment.
+	// Reading from index 6 starts in the segment that begins at 5. The earlier segments are not needed,
+	// because the running checksum starts from that segment's crc record.
 	for _, old := range []segmentName{{0, 0}, {1, 3}} {
 		require.NoError(t, os.Remove(w.path(old)))
 	}
@@ -82,7 +83,7 @@ func TestOpeningAtASnapshotReadsOnlyLaterSegments(t *testing.T) {
 	require.Equal(t, member, c.metadata)
 }
 
-// Invariant 4, with the purge.
+// The purge must not remove the segments that invariant 4 keeps locked.
 func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	w := cutLog(t)
 	left := func() (all []segmentName) {
@@ -122,7 +123,8 @@ func TestSegmentNameSkipsPastASnapshotFromTheLeader(t *testing.T) {
 	require.Equal(t, []uint64{101}, indexes(c.ents))
 }
 
-// The head of a new segment has the state from the log, also if this process has not saved one.
+// The name and head of a new segment must reflect the last index and state in the log, even if an
+// earlier process saved them.
 func TestCutAfterAReopenKnowsStateAndIndex(t *testing.T) {
 	reopened := func() *WAL {
 		w := newLog(t, 2048)
@@ -136,14 +138,15 @@ func TestCutAfterAReopenKnowsStateAndIndex(t *testing.T) {
 		return w
 	}
 	w := reopened()
-	for range 100 { // of 48 bytes
+	for range 100 { // Each save writes 48 bytes.
 		require.NoError(t, w.Save(state(4, 7, 3), nil))
 	}
 	require.Equal(t, segmentName{1, 4}, w.locks[1].name, "no entry since the reopening")
 
 	w = reopened()
 	require.NoError(t, w.Save(raftpb.HardState{}, []raftpb.Entry{bigEntry(4, 4, 2048)}))
-	var head []string // of the new segment; no state since the reopening
+	// Collect the new segment's records. Its state must be the one from before the reopening.
+	var head []string
 	require.NoError(t, Scan(quiet, w.dir, func(l Location, rec walpb.Record) error {
 		if l.File == w.path(segmentName{1, 5}) {
 			head = append(head, fmt.Sprintf("%s %x", TypeName(rec.Type), rec.Data))
@@ -160,12 +163,13 @@ func TestThePipelineRemovesItsFiles(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, tmp)
 
-	// After a crash the file is left; it is emptied when its name is used again.
+	// A crash leaves these files behind. They must be emptied before they are reused.
 	junk := strings.Repeat("junk", 3000)
 	for _, name := range []string{"0.tmp", "1.tmp"} {
 		require.NoError(t, os.WriteFile(filepath.Join(w.dir, name), []byte(junk), 0o600))
 	}
-	for i := uint64(11); i <= 16; i++ { // reopened for each entry; every second one begins a new segment
+	// Reopen the log for each entry. Every second entry fills a segment.
+	for i := uint64(11); i <= 16; i++ {
 		w, err = on(nil, 2048).Open(w.dir, walpb.Snapshot{})
 		require.NoError(t, err)
 		c, err := readAll(w)
@@ -177,8 +181,8 @@ func TestThePipelineRemovesItsFiles(t *testing.T) {
 	}
 }
 
-// Reserving 64 MB takes long, so a cut uses a file that was prepared, and the next one is
-// prepared after it.
+// Preallocating 64 MB is slow, so a cut uses a file that was prepared in the background. The next file
+// is prepared after the cut.
 func TestACutFindsTheNextSegmentPrepared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := steadyDisk()
@@ -192,7 +196,7 @@ func TestACutFindsTheNextSegmentPrepared(t *testing.T) {
 			defer w.fp.mu.Unlock()
 			return w.fp.spare
 		}
-		for i := uint64(1); i <= 6; i++ { // two fill a segment
+		for i := uint64(1); i <= 6; i++ { // Two entries fill a segment.
 			synctest.Wait()
 			prepared := spare()
 			require.NotNil(t, prepared.File, "the next segment is prepared")

@@ -26,10 +26,10 @@ var damageSegment = flag.Int64("damage.segment", 24<<10, "bytes of a segment of 
 
 // sampleLog is a log that was completely written and synced, before it is damaged.
 type sampleLog struct {
-	names   []string // of its segments
+	names   []string // file names of the segments
 	bytes   [][]byte
 	records []Location
-	indexes []uint64 // for each record the index of its entry, 0 if it is none
+	indexes []uint64 // the entry index of each record, or 0 if the record is not an entry
 	ents    []raftpb.Entry
 	state   raftpb.HardState
 }
@@ -66,11 +66,11 @@ func (s sampleLog) end(segment int) (end int) {
 	return end
 }
 
-// damage is a change of one segment.
+// damage describes a change to one segment.
 type damage struct {
 	kind     string
 	segment  int
-	from, to int // range of changed bytes; for cut and zeros up to the end of the file
+	from, to int // the changed bytes, which for a truncation or a zeroed tail reach the end of the file
 	bytes    []byte
 }
 
@@ -78,7 +78,7 @@ func (d damage) String() string {
 	return fmt.Sprintf("%s, segment %d, bytes %d to %d", d.kind, d.segment, d.from, d.to)
 }
 
-// All outcomes of a start with a damaged log.
+// These are the possible outcomes of starting with a damaged log.
 const (
 	whole            = "opens, nothing lost"
 	wholeRepair      = "repaired, nothing lost"
@@ -163,8 +163,8 @@ func (m *matrix) outcome(d damage) string {
 	return whole
 }
 
-// onlyTheEnd checks a log that was opened although records are missing: they were at its end, and
-// the damage reached the end. All records before the damage are there.
+// onlyTheEnd checks a log that opened although records are missing. That is allowed only if the damage
+// reaches the end of the log, and all records before the damage have survived.
 func (m *matrix) onlyTheEnd(d damage, kept int) {
 	t, s := m.t, m.s
 	require.Equal(t, len(s.names)-1, d.segment, "%v: only the last segment may be torn", d)
@@ -194,7 +194,7 @@ func (m *matrix) refusal(d damage, err error) string {
 	// If the end of a file is missing, the error is at the beginning of the next file.
 	require.True(t, at == d.segment || at == d.segment+1, "%v: blamed on %s", d, damage.File)
 	laterNoticed := errors.Is(err, ErrWrongType) || errors.Is(err, ErrMetadataConflict) || strings.Contains(err.Error(), headMissing)
-	if at == d.segment && damage.Offset > 0 && !laterNoticed { // these are noticed later
+	if at == d.segment && damage.Offset > 0 && !laterNoticed { // Those errors are noticed only at a later record.
 		// The first checksum cannot be checked; the error is at the next one.
 		latest := max(d.to, int(m.s.records[1].Offset))
 		require.LessOrEqual(t, int(damage.Offset), latest, "%v: blamed on byte %d", d, damage.Offset)
@@ -244,8 +244,8 @@ func (s sampleLog) withChange(segment int, change func(b []byte)) []byte {
 	return b
 }
 
-// A small log. For every byte, and some after its end: the file ends there, zeros begin there,
-// the byte is zero, and each of its bits is flipped.
+// TestDamageMatrixOfASmallLog damages a small log at every byte, including a few bytes past its end. At
+// each byte it truncates the file, zeroes the rest of the file, zeroes the byte, and flips each bit.
 func TestDamageMatrixOfASmallLog(t *testing.T) {
 	testenv.Long(t)
 	w := newLog(t, 4096)
@@ -267,8 +267,8 @@ func TestDamageMatrixOfASmallLog(t *testing.T) {
 	m.requireOutcomes(whole, wholeRepair, stateLost, shortReported, refusedHead, refusedCRC, refusedShape, refusedWrongType)
 }
 
-// A large log of several segments. For every sector: it is lost, it has other content, the file
-// ends there, zeros begin there, and a bit of it is flipped.
+// TestDamageMatrixOfALargeLog damages every sector of a log with several segments. It zeroes the
+// sector, fills it with junk, flips one bit, zeroes the rest of the file, and truncates the file.
 func TestDamageMatrixOfALargeLog(t *testing.T) {
 	testenv.Long(t)
 	w := newLog(t, *damageSegment)

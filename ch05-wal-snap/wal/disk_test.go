@@ -9,12 +9,12 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// testDisk is a simulated disk that counts the calls of a log, can make some of them fail, and
-// can stop before the n-th one. Calls of the pipeline for its spare files are not counted.
+// testDisk is a simulated disk that records a log's calls. It can make some kinds of calls fail, and
+// can stop after a given number of calls. It does not count the calls that prepare spare files.
 type testDisk struct {
 	*simdisk.Disk
 	mu        sync.Mutex
-	callsLeft int // -1: no limit
+	callsLeft int // -1 means no limit
 	fail      map[simdisk.Op]error
 	calls     []simdisk.Call
 }
@@ -73,7 +73,7 @@ func (d *testDisk) ops() (all []simdisk.Op) {
 	return all
 }
 
-// noSyncFS is the file system of this machine without syncs, for tests of what is read.
+// noSyncFS is the real file system with syncing turned off, for tests that check only what is read.
 type noSyncFS struct{ fileutil.FS }
 
 type noSyncFile struct{ fileutil.File }

@@ -14,9 +14,9 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// etcdLog is the log of etcd 3.4.23 with --snapshot-count 10, after puts, a delete, a
-// transaction, a lease, a compaction and SIGKILL. testdata has it without the zeros at its end;
-// they are added here, as a hole in the file.
+// etcdLog sets up a log that etcd 3.4.23 wrote with --snapshot-count 10. That etcd ran puts, a delete,
+// a transaction, a lease grant and a compaction, and was then killed. The file in testdata omits the
+// trailing zeros, so etcdLog adds them back as a hole in the file.
 func etcdLog(t *testing.T) (dir string, recorded []byte) {
 	recorded = readFile(t, "testdata/etcd-3.4.23.wal")
 	dir = filepath.Join(t.TempDir(), "wal")
@@ -49,7 +49,7 @@ func TestEtcdsLogIsReadEntryByEntry(t *testing.T) {
 	require.NoError(t, Verify(quiet, dir, walpb.Snapshot{Index: 11, Term: 2}))
 }
 
-// What etcd has saved, saved again by this package, gives the same file.
+// Saving etcd's records again with this package must produce an identical file.
 func TestWriterProducesTheSameBytesAsEtcd(t *testing.T) {
 	theirs, recorded := etcdLog(t)
 	w, err := Open(quiet, theirs, walpb.Snapshot{})
@@ -61,7 +61,7 @@ func TestWriterProducesTheSameBytesAsEtcd(t *testing.T) {
 	ours, err := Create(quiet, filepath.Join(t.TempDir(), "wal"), c.metadata)
 	require.NoError(t, err)
 	ours.SetUnsafeNoFsync()
-	skip := 3 // crc, metadata, snapshot: Create has written them
+	skip := 3 // Create has already written the crc, metadata and snapshot records.
 	require.NoError(t, Scan(quiet, theirs, func(_ Location, rec walpb.Record) error {
 		if skip--; skip >= 0 {
 			return nil

@@ -25,14 +25,14 @@ func (s *faultRun) act() error {
 	case 3:
 		return s.overwrite()
 	case 4:
-		s.w.Prepare() // if it fails, the cut reports it
+		s.w.Prepare() // If this fails, the next cut reports the error.
 		return nil
 	default:
 		return s.save(s.hard, s.last+1)
 	}
 }
 
-// save appends entries from an index on, and a HardState that may be unchanged.
+// save appends random entries starting at index first. Sometimes it also moves to a new term.
 func (s *faultRun) save(hard raftpb.HardState, first uint64) error {
 	if s.IntN(4) == 0 {
 		hard.Term, hard.Vote = hard.Term+1, uint64(s.IntN(3)+1)
@@ -45,7 +45,8 @@ func (s *faultRun) save(hard raftpb.HardState, first uint64) error {
 	return s.do(hard, ents)
 }
 
-// do calls Save. If there are entries, they and everything before them are synced.
+// do calls Save and records what was written. If the save has to sync, all records so far become
+// durable.
 func (s *faultRun) do(hard raftpb.HardState, ents []raftpb.Entry) error {
 	mustSync := len(ents) > 0 || hard.Term != s.hard.Term || hard.Vote != s.hard.Vote
 	for _, e := range ents {
@@ -65,12 +66,13 @@ func (s *faultRun) do(hard raftpb.HardState, ents []raftpb.Entry) error {
 	return err
 }
 
+// promise records that everything written so far must survive any crash.
 func (s *faultRun) promise() {
 	s.total["promised records"] += len(s.written) - s.promised
 	s.promised = len(s.written)
 }
 
-// entry returns an entry of any size and with any bytes, including zeros.
+// entry returns an entry of random size and content, which may include long runs of zeros.
 func (s *faultRun) entry(index, term uint64) raftpb.Entry {
 	e := entry(index, term)
 	switch size := s.IntN(3000); s.IntN(8) {
@@ -138,7 +140,8 @@ func (s *faultRun) release() error {
 	return err
 }
 
-// crash ends the process after an error, and mostly the machine too.
+// crash ends the simulated process. Usually it cuts the power too, and sometimes it closes the log
+// first.
 func (s *faultRun) crash(err error) {
 	s.total["lives"]++
 	if err != nil && s.w != nil && !s.gone {

@@ -26,10 +26,10 @@ var (
 	faultLimit = flag.Duration("wal.for", 10*time.Minute, "stop after this time")
 )
 
-// TestRandomFaults saves entries and snapshots, cuts, releases and purges segments, crashes and
-// restarts, on simulated disks. A list has what was written, and how much of it was acknowledged:
-// after every restart the log has everything that was acknowledged, and nothing that was not
-// written.
+// TestRandomFaults saves entries and snapshots on a simulated disk, cuts, releases and purges segments,
+// and crashes and restarts at random. It keeps a list of the records written and of how many were
+// acknowledged. After every restart, the log must contain all acknowledged records and no record that
+// was never written.
 //
 //	go test ./ch05-wal-snap/wal -run RandomFaults -wal.from 4711 -wal.seeds 1 -v
 func TestRandomFaults(t *testing.T) {
@@ -62,7 +62,7 @@ type faultRun struct {
 	total map[string]int
 
 	w       *WAL
-	created bool  // Create has returned
+	created bool  // whether Create has succeeded
 	written []any // raftpb.Entry, raftpb.HardState and walpb.Snapshot, as they were saved
 	// promised is the number of elements of written that must be there after any crash.
 	promised int
@@ -70,11 +70,11 @@ type faultRun struct {
 	hard     raftpb.HardState
 
 	mu     sync.Mutex
-	calls  int  // number of calls until a fault; -1: no fault
-	broken bool // something that was not acknowledged was written since the last start
+	calls  int  // calls left before the fault, or -1 for no fault
+	broken bool // whether unacknowledged data has been written since the last start
 	fault  func() error
-	failed bool // a sync failed, which writes sectors in any order
-	gone   bool // the log refuses to open: the run ends
+	failed bool // whether a sync has failed, which leaves an arbitrary subset of sectors on disk
+	gone   bool // whether the log has refused to open, which ends the run
 }
 
 const faultRunDir = "/member/wal"
@@ -105,7 +105,7 @@ func (s *faultRun) run() {
 	}
 }
 
-// before makes calls fail that write something or make it durable.
+// before injects the chosen fault into calls that write or sync.
 func (s *faultRun) before(c simdisk.Call) error {
 	switch c.Op {
 	case simdisk.Write, simdisk.Sync, simdisk.Datasync, simdisk.Rename, simdisk.SyncDir:
@@ -137,7 +137,7 @@ func (s *faultRun) drawFault() {
 			s.failed = true
 			return errSync
 		}
-	case 2: // the disk has space for one or two segments
+	case 2: // the disk has space for only one to three segments
 		s.disk.SetCapacity(int64(1+s.IntN(3)) * s.on.SegmentBytes)
 	default:
 		s.fault = func() error {
@@ -153,7 +153,7 @@ func (s *faultRun) disarm() {
 	s.fault = nil
 }
 
-// start starts like a member, and compares what it finds.
+// start opens or creates the log as a member would, and compares its contents with what was written.
 func (s *faultRun) start() (err error) {
 	if !s.on.Exist(faultRunDir) {
 		require.False(s, s.created, "an acknowledged log is gone")
@@ -200,8 +200,8 @@ func (s *faultRun) read(from walpb.Snapshot) (c contents, err error) {
 	return c, err
 }
 
-// refused checks that a log that does not open had a fault, or lost sectors of an unacknowledged
-// write in any order.
+// refused checks that the log had a valid reason not to open. Either a fault was injected just now, or
+// the sectors of an unacknowledged write reached the disk out of order.
 func (s *faultRun) refused(err error) error {
 	var damage *DamageError
 	switch {
@@ -254,7 +254,8 @@ func sameEntry(a, b raftpb.Entry) bool {
 	return a.Index == b.Index && a.Term == b.Term && string(a.Data) == string(b.Data)
 }
 
-// replayed returns what a reader from a snapshot gets from a list of records.
+// replayed returns what ReadAll should return for these records, starting at the given snapshot. The
+// result ok reports whether the records include that snapshot.
 func replayed(records []any, from walpb.Snapshot) (hard raftpb.HardState, ents []raftpb.Entry, ok bool) {
 	for _, r := range records {
 		switch r := r.(type) {
@@ -263,7 +264,7 @@ func replayed(records []any, from walpb.Snapshot) (hard raftpb.HardState, ents [
 		case walpb.Snapshot:
 			ok = ok || r == from
 		case raftpb.Entry:
-			ents = append(ents[:r.Index-1], r) // and the entries after it are gone (Raft §5.3)
+			ents = append(ents[:r.Index-1], r) // This also drops all later entries (Raft §5.3).
 		}
 	}
 	return hard, ents[min(from.Index, uint64(len(ents))):], ok

@@ -34,12 +34,12 @@ func state(term, vote, commit uint64) raftpb.HardState {
 	return raftpb.HardState{Term: term, Vote: vote, Commit: commit}
 }
 
-// on returns the Config for a disk; nil is the file system of this machine.
+// on returns a Config for the given disk. A nil disk means the real file system.
 func on(disk fileutil.FS, segmentBytes int64) Config {
 	return Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
 }
 
-// fast is the file system of this machine without syncs.
+// fast uses the real file system, but does not sync.
 var fast = on(noSyncFS{fileutil.OS}, 4096)
 
 // newLog creates a log in a fresh directory. Its segments are full at segmentBytes.
@@ -51,8 +51,7 @@ func newLog(t testing.TB, segmentBytes int64) *WAL {
 	return w
 }
 
-// smallLog writes a log like a member: an entry, then a state, up to index n. It returns the
-// directory.
+// smallLog writes entries 1 to n, each followed by a HardState, and returns the log's directory.
 func smallLog(t testing.TB, n uint64) string {
 	t.Helper()
 	w := newLog(t, 4096)
@@ -101,7 +100,8 @@ func peek(dir string) (contents, error) {
 	return readAll(r)
 }
 
-// start does what a server does: open and read; if the log is torn, repair it once and try again.
+// start opens and reads the log as a server does. If the log is torn, it repairs it and tries once
+// more.
 func start(dir string) (c contents, repaired RepairReport, err error) {
 	return startOn(fast, dir)
 }
@@ -135,7 +135,7 @@ func lastSegment(t testing.TB, dir string) string {
 	return paths[len(paths)-1]
 }
 
-// locate returns the places of all records that can be read.
+// locate returns the locations of all readable records.
 func locate(t testing.TB, dir string) (all []Location) {
 	t.Helper()
 	require.NoError(t, Scan(quiet, dir, func(l Location, _ walpb.Record) error { all = append(all, l); return nil }))

@@ -16,8 +16,8 @@ import (
 
 const unprivilegedUID = 65534
 
-// asChild runs the calling test again in a process of its own, whose rights or limits restrict
-// reduces. In that process it returns true.
+// asChild runs the calling test again in a child process. In the child, it calls restrict to lower the
+// process's privileges or limits, and returns true. In the parent, it returns false.
 func asChild(t *testing.T, dir string, restrict func() error) bool {
 	if os.Getenv("WAL_TEST_DIR") != "" {
 		require.NoError(t, restrict())
@@ -35,7 +35,7 @@ func childDir(t *testing.T) string {
 	if dir := os.Getenv("WAL_TEST_DIR"); dir != "" {
 		return dir
 	}
-	// Not t.TempDir, which another user cannot enter.
+	// t.TempDir would not work here, because other users cannot enter that directory.
 	dir, err := os.MkdirTemp("", "wal-obstacle-")
 	require.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
@@ -57,7 +57,7 @@ func dropPrivileges() error {
 	return syscall.Setuid(unprivilegedUID)
 }
 
-// The log belongs to another user: the member was started by the wrong one.
+// The member was started as the wrong user and cannot access the log. Each error must name the path.
 func TestNoPermission(t *testing.T) {
 	dir := childDir(t)
 	if os.Getenv("WAL_TEST_DIR") == "" {
@@ -84,7 +84,7 @@ func TestNoPermission(t *testing.T) {
 	}
 }
 
-// The size of files is limited: the segment cannot be preallocated, and no log is created.
+// A limit on file sizes prevents the first segment from being preallocated, so no log may be created.
 func TestNoSpaceForASegment(t *testing.T) {
 	dir := childDir(t)
 	limit := func() error {

@@ -20,8 +20,8 @@ func segmentPaths(t *testing.T, dir string) []string {
 	return paths
 }
 
-// Files of a log directory are missing, renamed or replaced. Every way to read the log returns an
-// error that names the cause and the file.
+// Each case removes, renames or replaces files in a log directory. Every way of reading the log must
+// return an error that names the cause and the file.
 func TestErrorsNameTheCause(t *testing.T) {
 	for _, row := range []struct {
 		name    string
@@ -93,8 +93,8 @@ func otherMembersLog(t *testing.T) string {
 	return w.dir
 }
 
-// The metadata changes, but the checksums are right: this happens only if records were copied by
-// hand.
+// The metadata changes in the middle of the log although the checksums are correct. This can happen
+// only if someone has copied records by hand.
 func TestForeignMetadataIsRefused(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.encoder.data(MetadataType, bytesMessage("member 1 of cluster 8")))
@@ -106,7 +106,7 @@ func TestForeignMetadataIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, lastSegment(t, w.dir))
 }
 
-// There is a file instead of the directory, or the directory has no log.
+// The log's path is a regular file, or a directory that contains no log.
 func TestNoLog(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "wal")
 	require.NoError(t, os.WriteFile(file, []byte("notes"), 0o600))
@@ -122,8 +122,8 @@ func TestNoLog(t *testing.T) {
 	require.ErrorIs(t, err, ErrFileNotFound)
 }
 
-// The disk is full: Save returns an error, the log does not change, and a member that starts when
-// there is free space again has everything that was acknowledged.
+// When the disk is full, Save returns an error and so does every later Save. Once space has been freed,
+// a restarted member must find everything that was acknowledged.
 func TestFullDisk(t *testing.T) {
 	for capacity := int64(2000); capacity <= 20_000; capacity += 500 {
 		disk := steadyDisk()
@@ -154,9 +154,9 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// The next segment is reserved while the present one fills. If that fails, there is time to free
-// space: the cut tries again. A file that could not be reserved completely is removed, so that it
-// does not take the last free space.
+// The next segment is preallocated while the current one fills up. If that fails, the operator still
+// has time to free some space, because the cut tries again. A partly preallocated file is removed so
+// that it does not use up the remaining space.
 func TestFreedSpaceIsUsedByTheNextCut(t *testing.T) {
 	const segment = 4096
 	disk := simdisk.New(1)

@@ -19,7 +19,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Only one process uses a data directory, whether it is etcd or this program.
+// Only one process at a time may use a data directory, whether that process is etcd or this program.
 func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	dir := filepath.Join(data, "member", "wal")
@@ -90,7 +90,7 @@ func TestEtcdStartsOnALogThatWeExtended(t *testing.T) {
 	require.Greater(t, len(after.ents), len(c.ents)+40)
 }
 
-// putX is InternalRaftRequest{Header: {ID: 1}, Put: {key "x"}} in protobuf.
+// putX returns the protobuf encoding of an InternalRaftRequest with ID 1 that puts value under key "x".
 func putX(value []byte) []byte {
 	put := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), "x")
 	put = protowire.AppendBytes(protowire.AppendTag(put, 2, protowire.BytesType), value)

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// The example of the package comment.
+// This test checks the example in the package comment.
 func TestRecordOf31BytesTakesOneByteOfPadding(t *testing.T) {
 	field, pad := encodeFrameSize(31)
 	require.Equal(t, 1, pad)
@@ -49,7 +49,7 @@ func TestSplitLengthInvertsLengthField(t *testing.T) {
 	}
 }
 
-// The first records of every log of etcd, except the metadata.
+// The crc and snapshot records that begin every etcd log must have the same bytes as in etcd.
 func TestFramesHaveEtcdsBytes(t *testing.T) {
 	b := appendEmptyFrame(nil, 0, CrcType)
 	require.Equal(t, "0400000000000084"+"08041000"+"00000000", hex.EncodeToString(b))
@@ -78,7 +78,7 @@ func TestFrameHoldsTheRecord(t *testing.T) {
 	})
 }
 
-// Checksums below 2^28 make the record shorter than the reserved space.
+// A checksum below 2^28 needs fewer bytes than appendFrame reserves for it, so the data has to move.
 func TestShortChecksumMovesTheDataDown(t *testing.T) {
 	lengths := map[int]bool{}
 	for i := range 200_000 {

@@ -18,9 +18,9 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// damagedLog is a small log that is to be damaged, and the places of its records.
+// damagedLog holds a small log and the locations of its records. Tests make damaged copies of it.
 type damagedLog struct {
-	name    string // of its one segment
+	name    string // file name of the log's only segment
 	bytes   []byte // before the damage, with the zeros at its end
 	records []Location
 	root    string
@@ -44,8 +44,8 @@ func (v damagedLog) with(t *testing.T, damaged []byte) string {
 	return dir
 }
 
-// recordsBefore counts the records (only of these types, if any are given) that end in the first
-// at bytes. Padding does not belong to a record.
+// recordsBefore counts the records that end within the first at bytes, not counting their padding. If
+// any types are given, it counts only records of those types.
 func (v damagedLog) recordsBefore(at int, types ...int64) (n int) {
 	for _, l := range v.records {
 		frame := v.bytes[l.Offset : l.Offset+l.Bytes]
@@ -60,10 +60,11 @@ func (v damagedLog) recordsBefore(at int, types ...int64) (n int) {
 
 func (v damagedLog) entriesBefore(at int) int { return v.recordsBefore(at, EntryType) }
 
-const headRecords = 2 // crc and metadata: without them a segment is not one
+// headRecords is the number of records that every segment must begin with: crc and metadata.
+const headRecords = 2
 
-// J1 (PR #15069): a log that is cut off, or zero from some byte on, opens or is repaired, and has
-// every entry before that byte; it never needs the operator.
+// J1 (PR #15069): A log that is truncated at some byte, or zeroed from that byte on, must open without
+// an operator's help, after a repair if necessary. It must keep every entry before that byte.
 func TestRegression_J1_CutOrZeroAtEveryByte(t *testing.T) {
 	testenv.Long(t)
 	v := newDamagedLog(t, 6)
@@ -99,7 +100,7 @@ func TestRegression_J1_CutOrZeroAtEveryByte(t *testing.T) {
 	}
 }
 
-// requireWritable appends to a log after a repair.
+// requireWritable checks that an entry can be appended to the log and read back.
 func requireWritable(t *testing.T, dir string, entries int) {
 	w, err := fast.Open(dir, walpb.Snapshot{})
 	require.NoError(t, err)
@@ -112,8 +113,8 @@ func requireWritable(t *testing.T, dir string, entries int) {
 	require.Len(t, c.ents, entries+1)
 }
 
-// J1: a sector is lost. Either the log loses only the last record, which contains that sector and
-// cannot have been acknowledged, or it refuses to open.
+// J1: The test zeroes each sector in turn. The log may drop its tail if the sector reaches the last
+// record, which might not have been acknowledged. Otherwise it must refuse to open.
 func TestRegression_J1_LoseEverySector(t *testing.T) {
 	v := newDamagedLog(t, 30)
 	last := v.records[len(v.records)-1]
@@ -153,17 +154,18 @@ func TestRegression_J1_LastRecordLostASector(t *testing.T) {
 	require.Equal(t, []uint64{1}, indexes(c.ents))
 }
 
-// A flipped byte is not a torn write: nothing is dropped without an error, wherever the byte is.
+// A flipped byte is not a torn write. Wherever the byte is, no record may be dropped silently.
 func TestRegression_J1_FlippedByteRefuses(t *testing.T) {
 	v := newDamagedLog(t, 6)
 	for at := range v.end() + 64 {
 		damaged := bytes.Clone(v.bytes)
 		damaged[at] ^= 0x20
 		if rest := bytes.TrimLeft(damaged[at:], "\x00"); len(rest) == 0 {
-			continue // as if the end were lost; TestRegression_J1_CutOrZeroAtEveryByte
+			continue // This looks like a lost tail, which TestRegression_J1_CutOrZeroAtEveryByte covers.
 		}
 		c, report, err := start(v.with(t, damaged))
-		if err == nil { // in padding; or after the last record, where it looks like the beginning of one
+		// The byte is in padding, or it follows the last record and looks like the start of a torn one.
+		if err == nil {
 			require.True(t, !report.Repaired || at >= v.end(), "flipped byte %d cut the log off at %d", at, report.Offset)
 			require.Len(t, c.ents, 6, "flipped byte %d", at)
 			continue
@@ -171,13 +173,14 @@ func TestRegression_J1_FlippedByteRefuses(t *testing.T) {
 		var damage *DamageError
 		require.ErrorAs(t, err, &damage, "flipped byte %d", at)
 		require.False(t, damage.Torn)
-		if at >= int(v.records[1].Offset) { // the first checksum cannot be checked; the error is at the next one
+		// The first checksum cannot be verified, so damage there is reported at the next record.
+		if at >= int(v.records[1].Offset) {
 			require.LessOrEqual(t, int(damage.Offset), at)
 		}
 	}
 }
 
-// Only the last segment can have been written when the power failed.
+// Only the last segment can have been in use when the power failed, so no other segment can be torn.
 func TestRegression_J1_EarlierSegmentIsNeverRepaired(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.Close())
@@ -192,7 +195,7 @@ func TestRegression_J1_EarlierSegmentIsNeverRepaired(t *testing.T) {
 	require.Equal(t, path, damage.File)
 }
 
-// J2 (#14127): every record that can be written can be read; 3.4 reads no more than 10 MB.
+// J2 (#14127): Every record that can be written must be readable. etcd 3.4 reads at most 10 MB.
 func TestRegression_J2_RecordOfAnySizeIsReadAgain(t *testing.T) {
 	w := newLog(t, DefaultSegmentBytes)
 	huge := bigEntry(1, 1, 12_000_000)
@@ -203,14 +206,14 @@ func TestRegression_J2_RecordOfAnySizeIsReadAgain(t *testing.T) {
 	require.Equal(t, []raftpb.Entry{huge, entry(2, 1)}, c.ents)
 }
 
-// J2: a wrong length does not allocate as much memory as it says.
+// J2: A damaged length field must not make the decoder allocate as much memory as it claims.
 func TestRegression_J2_MemoryIsBoundedByTheFile(t *testing.T) {
 	const fileBytes = 1 << 20
 	good := appendEmptyFrame(nil, 0, CrcType)
 	good, _ = appendFrame(good, 0, MetadataType, bytesMessage(member))
 	for _, length := range []int64{1 << 50, 1 << 40, fileBytes, int64(fileBytes - len(good) - 8)} {
 		file := append(bytes.Clone(good), make([]byte, fileBytes-len(good))...)
-		field := uint64(length) // a multiple of 8: no padding
+		field := uint64(length) // The length is a multiple of 8, so there is no padding.
 		binary.LittleEndian.PutUint64(file[len(good):], field)
 		copy(file[len(good)+8:], "no record")
 
@@ -222,12 +225,14 @@ func TestRegression_J2_MemoryIsBoundedByTheFile(t *testing.T) {
 		var damage *DamageError
 		require.ErrorAs(t, err, &damage)
 		require.EqualValues(t, len(good), damage.Offset)
-		// First the record, then the rest of the file; the race detector needs more for both.
+		// The decoder reads the record and then the rest of the file. The limit leaves room for the
+		// race detector, which needs more memory for both.
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(10*fileBytes), "a length of %d", length)
 	}
 }
 
-// J3 (#11918, #15043): every way to check a log checks the checksums, and names the place.
+// J3 (#11918, #15043): Every way of reading a log verifies the checksums and reports where one is
+// wrong.
 func TestRegression_J3_ChecksumErrorNamesFileAndOffset(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.Close())
@@ -268,7 +273,8 @@ func TestRegression_J5_ATailLostAtARecordBoundaryIsReported(t *testing.T) {
 	require.ErrorContains(t, CheckComplete(5, 7, 0), "HardState.Commit is 7")
 }
 
-// Any bytes in a file give records, then the end or a *DamageError inside the file.
+// For any input, the decoder must return records followed by either io.EOF or a *DamageError whose
+// offset is inside the file.
 func FuzzDecoder(f *testing.F) {
 	b := appendEmptyFrame(nil, 0, CrcType)
 	b, crc := appendFrame(b, 0, MetadataType, bytesMessage(member))

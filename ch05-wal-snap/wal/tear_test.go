@@ -7,8 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// frameOf returns the frame of an entry whose data has no zeros, 8 bytes before the start of a
-// sector.
+// frameOf returns the frame of an entry whose data contains no zeros.
 func frameOf(dataBytes int) []byte {
 	frame, _ := appendFrame(nil, 77, EntryType, bytesMessage(bytes.Repeat([]byte{'x'}, dataBytes)))
 	return frame
@@ -19,9 +18,10 @@ func zeros(n int) []byte { return make([]byte, n) }
 func join(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 
 func TestTorn(t *testing.T) {
-	const offset = 1024 - 8 // the record begins at a sector, its length field is in the previous one
+	// The record begins at a sector boundary, so its length field is in the previous sector.
+	const offset = 1024 - 8
 	frame := frameOf(1600)
-	end := len(bytes.TrimRight(frame, "\x00")) // of the record; padding follows
+	end := len(bytes.TrimRight(frame, "\x00")) // where the record ends and its padding begins
 
 	flip := func(b []byte, at int) []byte { b = bytes.Clone(b); b[at] ^= 0x10; return b }
 	lose := func(b []byte, from, to int) []byte { b = bytes.Clone(b); clear(b[from:to]); return b }
@@ -60,7 +60,7 @@ func TestTorn(t *testing.T) {
 	}
 }
 
-// Cut off at any byte, or zero from any byte on, a record is torn.
+// A record counts as torn if it is truncated at any byte, or zeroed from any byte on.
 func TestRecordCutAnywhereIsTorn(t *testing.T) {
 	for _, size := range []int{0, 1, 13, 120, 130, 600, 17_000} {
 		frame := frameOf(size)
@@ -92,8 +92,8 @@ func TestFlippedBitIsNotATear(t *testing.T) {
 	}
 }
 
-// undecidable reports whether the flip made the record's last byte zero, like zeros up to the
-// end.
+// undecidable reports whether the flip has turned the record's last byte into zero. That cannot be
+// distinguished from a lost tail.
 func undecidable(frame []byte, at int) bool {
 	return frame[at] == 0 && len(bytes.Trim(frame[at:], "\x00")) == 0
 }

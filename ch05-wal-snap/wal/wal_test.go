@@ -36,7 +36,7 @@ func TestWhatWasSavedIsReadAgain(t *testing.T) {
 
 func TestWritingContinuesWhereReadingStopped(t *testing.T) {
 	w := newLog(t, 4096)
-	for i := uint64(1); i <= 20; i++ { // the checksum continues while the log is opened 20 times
+	for i := uint64(1); i <= 20; i++ { // The running checksum must continue across each reopening.
 		require.NoError(t, w.Save(state(i, 1, i-1), []raftpb.Entry{entry(i, i)}))
 		require.NoError(t, w.Close())
 		var err error
@@ -142,7 +142,7 @@ func TestReaderNeedsNoLockAndCannotWrite(t *testing.T) {
 	require.Equal(t, []uint64{1}, indexes(c.ents))
 	require.ErrorIs(t, r.Save(state(2, 2, 2), nil), ErrNotWritable)
 
-	// For a reader an incomplete record is the end.
+	// A reader treats an incomplete record as the end of the log.
 	path := lastSegment(t, w.dir)
 	last := locate(t, w.dir)[4]
 	require.NoError(t, w.Close())
@@ -165,8 +165,8 @@ func TestOneProcessAtATime(t *testing.T) {
 	require.ErrorIs(t, err, fileutil.ErrLocked)
 }
 
-// Between fork and exec a child process has all files of its parent with their locks, even files
-// that the parent is just closing. So Open waits a moment for the lock.
+// Between fork and exec, a child process shares its parent's files and their locks, even if the parent
+// closes them in the meantime. Open therefore waits briefly for a lock.
 func TestOpenWaitsForALockHeldByAChildProcess(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.Close())
@@ -178,8 +178,8 @@ func TestOpenWaitsForALockHeldByAChildProcess(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// The log has entries after a snapshot whose HardState was never written. The snapshot's record
-// is in a segment that a start from the snapshot would not read.
+// The log grows past a snapshot whose HardState was never written. The snapshot's record is then in a
+// segment that a start from that snapshot would not read, so the snapshot must not be offered.
 func TestAnUncommittedSnapshotIsNotOfferedOnceTheLogHasPassedIt(t *testing.T) {
 	w := newLog(t, 4096)
 	require.NoError(t, w.SaveSnapshot(walpb.Snapshot{Index: 20, Term: 1}))
@@ -200,8 +200,8 @@ func TestAnUncommittedSnapshotIsNotOfferedOnceTheLogHasPassedIt(t *testing.T) {
 	require.Equal(t, []walpb.Snapshot{{}}, offered)
 }
 
-// growing is a segment that is being written: the first read returns old bytes next to new ones,
-// which looks like a gap.
+// growing imitates a segment that another process is writing. The first read sees zeros before newer
+// bytes, which looks like a gap.
 type growing struct {
 	*bytes.Reader
 	hole [2]int64
@@ -229,8 +229,8 @@ func TestAGrowingLogIsNotReportedAsDamaged(t *testing.T) {
 	require.Equal(t, len(records), seen)
 }
 
-// Open takes the locks one by one. If it does not get all of them, it releases those that it has;
-// otherwise another process that waits for the log would wait until this one ends.
+// Open locks the segments one by one. If it cannot lock them all, it must release the locks that it
+// has. Otherwise another process that needs the log would have to wait until this one exits.
 func TestAFailedOpenReleasesAllLocks(t *testing.T) {
 	w := cutLog(t)
 	require.NoError(t, w.Close())
@@ -295,13 +295,14 @@ func TestMissingEntryIsRefused(t *testing.T) {
 func TestSegmentOfAnotherMemberIsRefused(t *testing.T) {
 	w := newLog(t, 4096)
 	w.metadata = []byte("member 2 of cluster 7")
-	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{bigEntry(1, 1, 4096)})) // cuts
+	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{bigEntry(1, 1, 4096)})) // This fills the segment.
 	require.NoError(t, w.Close())
 	_, err := reopen(w.dir)
 	require.ErrorIs(t, err, ErrMetadataConflict)
 }
 
-// book §5.1.4: what has to be on disk BEFORE the Ready's messages are sent, and what does not.
+// Save syncs once if the Ready has anything that must be on disk before its messages are sent, and
+// otherwise does not sync (book §5.1.4).
 func TestOneSaveSyncsOnce(t *testing.T) {
 	disk := steadyDisk()
 	w, err := on(disk, 0).Create(testDir, member)
@@ -343,7 +344,7 @@ func TestOneSaveSyncsOnce(t *testing.T) {
 	require.Equal(t, syncs+1, disk.count(simdisk.Datasync))
 }
 
-// E2: a write before a flush ends at a page.
+// E2: Every write of a large batch, except for the last, ends at a page boundary.
 func TestLargeBatchesAreWrittenInPages(t *testing.T) {
 	disk := steadyDisk()
 	w, err := on(disk, 0).Create(testDir, member)
@@ -364,7 +365,7 @@ func TestLargeBatchesAreWrittenInPages(t *testing.T) {
 	require.LessOrEqual(t, cap(w.encoder.buf), keepBytes)
 }
 
-// Invariant 2.
+// This test checks invariant 2.
 func TestAfterAFailedSyncEverySaveFails(t *testing.T) {
 	for _, call := range []simdisk.Op{simdisk.Datasync, simdisk.Write} {
 		t.Run(string(call), func(t *testing.T) {
@@ -398,13 +399,13 @@ func TestDamageErrorText(t *testing.T) {
 	require.ErrorContains(t, e, "wal/0.wal is damaged at byte 4711")
 }
 
-// The error says where the file ends, not how missing bytes were decoded.
+// The error for a truncated file must say where the file ends, instead of reporting a decoding error.
 func TestDamageSaysWhereTheFileEnds(t *testing.T) {
 	dir := smallLog(t, 2)
 	records := locate(t, dir)
 	last := records[len(records)-1]
 	for _, row := range []struct {
-		bytes int64 // of the last frame
+		bytes int64 // how much of the last frame is left
 		says  string
 	}{
 		{lengthFieldBytes + 5, "but the file ends after 5"},

@@ -89,7 +89,7 @@ func TestUnsafeRange(t *testing.T) {
 	}
 }
 
-// history is a backend, a map of what it should contain, and readers that are open.
+// history holds a backend, a map of what it should contain, and the readers that are open on it.
 type history struct {
 	b       *backend
 	cfg     Config
@@ -136,7 +136,7 @@ func (l *history) Write(t *rapid.T) {
 	})
 }
 
-// change puts or deletes a key: a new greatest one, or any key up to that.
+// change appends a key that is greater than all others, or puts or deletes a random key.
 func (l *history) change(t *rapid.T, tx BatchTx) {
 	val := rapid.StringN(0, 3, -1).Draw(t, "value")
 	key := fmt.Sprintf("%04d", rapid.IntRange(0, l.seq).Draw(t, "key"))
@@ -192,8 +192,8 @@ func (l *history) Check(t *rapid.T) {
 	}
 }
 
-// TestReadersSeeOneState does random writes, commits, defragmentations and restarts while readers
-// are open: until it ends, each reader sees the state at its beginning.
+// TestReadersSeeOneState runs random writes, commits, defragmentations and restarts while readers are
+// open. Each reader must keep seeing the state in which it began.
 func TestReadersSeeOneState(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
@@ -265,7 +265,7 @@ func TestConsistentIndexMustNotDecrease(t *testing.T) {
 	require.PanicsWithValue(t, falls, func() { setIndex(8) }, "the consistent index must not fall over a restart either")
 	setIndex(9)
 	require.NoError(t, b.Close())
-	requireUnchanged(t, path, image) // the index that is there is not written again
+	requireUnchanged(t, path, image) // An unchanged index is not written again.
 }
 
 func TestSeqPutKeysMustIncrease(t *testing.T) {
@@ -289,8 +289,8 @@ func TestARangeThatEndsBeforeItBeginsIsEmpty(t *testing.T) {
 	}
 }
 
-// TestMovingTheMemoryMap: a file exceeds its address space again and again while readers come and
-// go: there is no deadlock, and every reader sees whole batches.
+// TestMovingTheMemoryMap makes the file outgrow its memory map repeatedly while readers come and go.
+// There must be no deadlock, and no reader may see part of a batch.
 func TestMovingTheMemoryMap(t *testing.T) {
 	b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1})
 	b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey) })
@@ -326,8 +326,8 @@ func TestMovingTheMemoryMap(t *testing.T) {
 	require.NoError(t, b.Close())
 }
 
-// TestMaxGrowthIsAnUpperBound: the bound decides whether readers may stay open during a commit;
-// if it were too low, the commit would wait for them for ever.
+// The result of maxGrowth decides whether readers may stay open during a commit. If it were too low,
+// the commit would wait for them forever.
 func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 	const slack = 64 << 20
 	b := newTestBackend(t)
@@ -347,8 +347,7 @@ func TestMaxGrowthIsAnUpperBound(t *testing.T) {
 	}
 }
 
-// TestAddressSpaceSufficesForTheQuota: no commit waits for readers as long as the file is below
-// the quota.
+// As long as the file is below the quota, no commit has to wait for readers.
 func TestAddressSpaceSufficesForTheQuota(t *testing.T) {
 	for _, quota := range []int64{-1, 0, 10 << 20, 2 << 30, 8 << 30, 100 << 30} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: MmapSizeFor(quota)})
@@ -374,7 +373,7 @@ func TestOpenRefuses(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, bytes.Repeat([]byte("no database"), 10_000), 0o600))
 	_, err = Open(Config{Path: path})
 	require.ErrorContains(t, err, "cannot open "+path)
-	for _, size := range []int64{4096, 5000, 8191} { // bbolt alone calls that "file size too small"
+	for _, size := range []int64{4096, 5000, 8191} { // bbolt itself reports only "file size too small".
 		cut := filepath.Join(dir, fmt.Sprint(size))
 		b := openTest(t, Config{Path: cut})
 		b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey) })

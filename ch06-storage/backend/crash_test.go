@@ -35,11 +35,10 @@ var (
 
 const crashEntries = 40
 
-// TestRegression_S1_KilledAnywhere: a process applies a log to a store, with commits, compactions
-// and defragmentations, and is killed with SIGKILL: between two commits, within a compaction or a
-// defragmentation, or at any moment. Afterwards the consistent index of the file says which
-// entries were applied, and the file must contain exactly their result. A second process
-// continues, is killed too, and a third one finishes.
+// TestRegression_S1_KilledAnywhere starts a process that applies a log to a store, with commits,
+// compactions and defragmentations. The process is killed with SIGKILL at a chosen step. The file must
+// then contain exactly the result of the entries up to its consistent index. A second process continues
+// and is killed at a random moment, and a third one finishes the log.
 //
 //	go test ./ch06-storage/backend -run KilledAnywhere -v -crash.seeds 20 -crash.every 1
 func TestRegression_S1_KilledAnywhere(t *testing.T) {
@@ -81,7 +80,7 @@ type crashRun struct {
 	counts crashCounts
 }
 
-// steps applies the log without a kill and returns the number of steps at which one is possible.
+// steps applies the whole log and returns the number of steps at which the process could be killed.
 func (r *crashRun) steps() int {
 	path := filepath.Join(r.t.TempDir(), "db")
 	steps := r.process(path, 0, 0)
@@ -109,8 +108,9 @@ func (r *crashRun) killTwice(at int) {
 	require.EqualValues(r.t, crashEntries, r.check(path), "seed %d: the log was applied to its end", r.seed)
 }
 
-// process applies the rest of the log to the file. It kills itself at step at, if that is not 0,
-// or is killed after the time while, if that is not 0. It returns the steps.
+// process starts a process that applies the rest of the log to the file, and returns the names of the
+// steps that it reached. If at is not 0, the process kills itself at that step. If while is not 0, it
+// is killed that long after its first step.
 func (r *crashRun) process(path string, at int, while time.Duration) (steps string) {
 	order, err := json.Marshal(crashCommand{Path: path, Seed: r.seed, KillAt: at})
 	require.NoError(r.t, err)
@@ -127,7 +127,7 @@ func (r *crashRun) process(path string, at int, while time.Duration) (steps stri
 		n, err := out.Read(buf)
 		said.Write(buf[:n])
 		if n > 0 && while > 0 {
-			once.Do(func() { time.AfterFunc(while, func() { _ = cmd.Process.Kill() }) }) // it may have ended
+			once.Do(func() { time.AfterFunc(while, func() { _ = cmd.Process.Kill() }) }) // It may have exited already.
 		}
 		if err != nil {
 			break
@@ -140,7 +140,7 @@ func (r *crashRun) process(path string, at int, while time.Duration) (steps stri
 	return said.String()
 }
 
-// check compares a copy of the file with the log, and returns the last applied entry.
+// check compares a copy of the file with the log, and returns the index of the last applied entry.
 func (r *crashRun) check(path string) (index uint64) {
 	image := filepath.Join(r.t.TempDir(), "db")
 	data, err := os.ReadFile(path)
@@ -159,7 +159,8 @@ func (r *crashRun) check(path string) (index uint64) {
 		want.apply(i, log[i-1], true)
 	}
 	if after.FirstRev() > want.FirstRev() {
-		// The next entry is a compaction, which is on disk before the index.
+		// The next entry must be a compaction, because only a compaction reaches the disk before its
+		// index.
 		require.Equal(r.t, "compact", log[index].kind, "seed %d: compacted at %d, but entry %d is none", r.seed, after.FirstRev(), index+1)
 		want.compact(log[index], true)
 	}
@@ -186,7 +187,7 @@ func isHalfCompacted(t *testing.T, path string) (unfinished bool) {
 type crashEntry struct {
 	kind string // put, lease, compact, defrag, nothing
 	ops  []crashOp
-	back int64 // compact so far back
+	back int64 // how many revisions a compaction keeps
 }
 
 type crashOp struct {
@@ -216,7 +217,7 @@ type crashStore struct {
 	t require.TestingT
 	b backend.Backend
 	*mvcc.Store
-	defragments bool // there is a step before each entry
+	defragments bool // whether to run a defragmentation step before each entry
 }
 
 // mmapSize is small, so that the file exceeds it often.
@@ -240,8 +241,8 @@ func (s *crashStore) close() {
 	require.NoError(s.t, s.b.Close())
 }
 
-// apply applies entry number index. A compaction may continue while later entries are applied, and
-// so does a defragmentation.
+// apply applies the entry with the given index. Compactions and defragmentations may continue while
+// later entries are applied. If wait is set, apply waits for a compaction to finish.
 func (s *crashStore) apply(index uint64, e crashEntry, wait bool) {
 	if s.defragments {
 		done, err := s.b.DefragStep()
@@ -281,7 +282,7 @@ func (s *crashStore) apply(index uint64, e crashEntry, wait bool) {
 
 func (s *crashStore) compact(e crashEntry, wait bool) {
 	done, err := s.Compact(s.Rev() - e.back)
-	if !errors.Is(err, mvcc.ErrCompacted) { // done before the crash already
+	if !errors.Is(err, mvcc.ErrCompacted) { // ErrCompacted means that it ran before the crash.
 		require.NoError(s.t, err)
 	}
 	if wait {
@@ -298,7 +299,7 @@ func (s *crashStore) compacted() {
 
 // contents returns everything in the store, and its hashes.
 func (s *crashStore) contents() []string {
-	s.Commit() // which writes the consistent index
+	s.Commit() // This also writes the consistent index.
 	list := []string{fmt.Sprintf("revision %d, compacted at %d", s.Rev(), s.FirstRev())}
 	tx := s.b.ConcurrentReadTx()
 	defer tx.Unlock()
@@ -321,7 +322,8 @@ type crashCommand struct {
 	Path   string
 	Seed   uint64
 	KillAt int
-	// Largest size of files, from the beginning or in a defragmentation at the end; 0: no limit.
+	// Disk limits the size of files from the start. DefragIn limits it for a final defragmentation.
+	// Zero means no limit.
 	Disk, DefragIn int64
 }
 
@@ -344,7 +346,7 @@ func runCommand(text string) {
 	s := openCrashStore(t, order.Path)
 	if order.Disk > 0 {
 		limitFiles(order.Disk)
-		for range 4 { // others are about to write when the disk is full
+		for range 4 { // Make sure that other goroutines are about to commit when the disk fills up.
 			go func() {
 				for {
 					s.b.ForceCommit()
@@ -387,7 +389,7 @@ func killMyself() {
 	select {} // wait for the kill
 }
 
-// panicking is for the process that is not a test.
+// panicking stands in for *testing.T in the child process, and panics on a failure.
 type panicking struct{}
 
 func (panicking) Errorf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }

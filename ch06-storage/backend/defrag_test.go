@@ -16,7 +16,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// defragSteps does steps of a defragmentation that must not end it.
+// defragSteps runs n steps of a defragmentation, and checks that it has not finished.
 func (b *backend) defragSteps(t *testing.T, n int) {
 	t.Helper()
 	for range n {
@@ -26,7 +26,7 @@ func (b *backend) defragSteps(t *testing.T, n int) {
 	}
 }
 
-// withLeases returns a backend with a=1 b=1 c=1, whose slices have two pairs.
+// withLeases returns a backend that contains a=1, b=1 and c=1, and defragments two pairs per chunk.
 func withLeases(t *testing.T) *backend {
 	b := newTestBackend(t)
 	b.cfg.DefragChunk = 4
@@ -45,7 +45,7 @@ func (b *backend) isLocked() bool {
 	return true
 }
 
-// TestTheCopyCatchesUp is the example of type defrag, with the other kinds of changes.
+// TestTheCopyCatchesUp runs the example in the comment on type defrag, and adds other kinds of changes.
 func TestTheCopyCatchesUp(t *testing.T) {
 	for _, windows := range []bool{false, true} {
 		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), DefragChunk: 4, LockTimeout: time.Nanosecond})
@@ -78,9 +78,8 @@ func TestTheCopyCatchesUp(t *testing.T) {
 	}
 }
 
-// TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing copies the directory at every step of
-// a defragmentation while there are writes: the consistent index and the data on disk belong
-// together, and the index never falls.
+// This test simulates a crash at every step of a defragmentation while writes continue. The data on
+// disk must always match the consistent index, and the index must never decrease.
 func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) {
 	b := newTestBackend(t)
 	b.cfg.DefragChunk = 20
@@ -120,11 +119,11 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 	require.Equal(t, entry, onDisk)
 }
 
-// TestAWriterThatIsFasterThanTheCopy adds more between two steps than a step copies. The
-// defragmentation ends all the same, and the writer waits if it is far ahead.
+// The writer adds more data between two steps than one step copies. The defragmentation must still
+// finish, and the writer must wait if it gets too far ahead.
 func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 	for _, c := range []struct {
-		pairs int // between two steps; each is as large as a slice
+		pairs int // written between two steps; each pair is as large as a chunk
 		waits bool
 	}{{2, false}, {2 * maxBacklogChunks, true}} {
 		b := newTestBackend(t)
@@ -157,7 +156,8 @@ func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 	}
 }
 
-// TestLargeValuesLeaveFewHolesInTheCopy: a file that grows in a defragmentation may stay above the quota.
+// The copy must be compact even if values are large. Otherwise the file could still exceed the quota
+// after a defragmentation.
 func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
 	b := newTestBackend(t)
 	value := string(make([]byte, 100<<10))
@@ -168,7 +168,8 @@ func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
 	require.InEpsilon(t, 200*len(value), b.Size(), 0.1)
 }
 
-// A sync may take 10 ms, so the copy is not synced at every step. It is on disk at the switch.
+// A sync may take 10 ms, so the copy is not synced at every step. It must be on disk before it replaces
+// the old file.
 func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 	b := newTestBackend(t)
 	const steps = 12
@@ -196,7 +197,7 @@ func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 	require.False(t, b.db.NoSync)
 }
 
-// TestRequestsDoNotWaitForAReaderOfTheOldFile: only Defrag does.
+// While a reader still has the old file open, Defrag waits for it, but other requests must not.
 func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 	b := withLeases(t)
 	if b.closeToRename || initialMmap(b.cfg) == 0 {
@@ -253,7 +254,7 @@ func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
 	}
 }
 
-// TestRegression_S3_DefragWaitsForAnOpenTransaction, so that it never commits half a transaction.
+// A defragmentation waits for an open transaction, so that it never commits half of one.
 func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 	b := newTestBackend(t)
 	b.ForceCommit()
@@ -272,8 +273,8 @@ func TestRegression_S3_DefragWaitsForAnOpenTransaction(t *testing.T) {
 	})
 }
 
-// TestRegression_S5_LeftoverOfADefragIsNotUsed: a crash has left a copy; neither the next start
-// nor the next defragmentation writes to it.
+// A crash has left a partial copy behind. Neither the next start nor the next defragmentation may use
+// it.
 func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "with [a] *") // a name that a pattern would misread
 	require.NoError(t, os.Mkdir(dir, 0o700))
@@ -301,7 +302,7 @@ func TestRegression_S5_LeftoverOfADefragIsNotUsed(t *testing.T) {
 	require.NoError(t, again.Close())
 }
 
-// TestRegression_S5_DefragKeepsTheOptions compares the open database before and after.
+// The database must be open with the same options before and after a defragmentation.
 func TestRegression_S5_DefragKeepsTheOptions(t *testing.T) {
 	for _, cfg := range []Config{{}, {FreelistType: "map", UnsafeNoFsync: true, MmapSize: 1 << 30}} {
 		cfg.Path, cfg.Logger = filepath.Join(t.TempDir(), "db"), quiet
@@ -346,7 +347,7 @@ func TestDefragFreesSpace(t *testing.T) {
 	require.Equal(t, "1", b.now(t, BucketKey)["z"], "the backend can be written")
 }
 
-// TestFailedDefragLeavesEverythingInPlace: there is no space for the copy.
+// If the copy cannot be created, the backend must keep working with the old file.
 func TestFailedDefragLeavesEverythingInPlace(t *testing.T) {
 	b := newTestBackend(t)
 	b.put(BucketKey, "a", "1")
@@ -360,7 +361,7 @@ func TestFailedDefragLeavesEverythingInPlace(t *testing.T) {
 	b.afterCrash(t, func(again *backend) { require.Len(t, again.now(t, BucketKey), 2) })
 }
 
-// TestTheDiskFillsDuringADefragmentation, at a slice or at the switch.
+// The disk fills up while a chunk is copied, or in the final step. The old file must remain usable.
 func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 	for _, steps := range []int{2, 3} {
 		b := withLeases(t)
@@ -381,7 +382,7 @@ func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 	b.cfg.DiskReserve = 1000
 	require.Greater(t, freeBytes(b.cfg.Path), b.cfg.DiskReserve)
 	b.defragSteps(t, 2)
-	b.freeBytes = func(string) int64 { return b.cfg.DiskReserve + 1 } // the next slice has two bytes
+	b.freeBytes = func(string) int64 { return b.cfg.DiskReserve + 1 } // The next chunk needs two bytes.
 	require.ErrorIs(t, b.Defrag(), ErrNoSpaceForCopy)
 	requireOnlyFile(t, b.cfg.Path)
 

@@ -32,9 +32,9 @@ func limitFiles(size int64) {
 	}
 }
 
-// TestFullDiskCrashesTheProcess: the disk is full, so memory has changes that cannot be committed.
-// The process reports this and ends; the file has what was committed, and when there is space
-// again the log is applied further.
+// When the disk is full, the changes in memory cannot be committed, so the process must report the
+// problem and exit. The file keeps what was committed earlier. Once there is space again, a new process
+// applies the rest of the log.
 func TestFullDiskCrashesTheProcess(t *testing.T) {
 	run := crashRun{t: t, seed: 3, random: rand.New(rand.NewPCG(3, 1))}
 	path := filepath.Join(t.TempDir(), "db")
@@ -56,7 +56,7 @@ func TestFullDiskCrashesTheProcess(t *testing.T) {
 	require.EqualValues(t, crashEntries, run.check(path))
 }
 
-// TestNoSpaceForADefragmentation: the copy does not fit, the old file is still used.
+// If the copy does not fit on the disk, it is removed and the old file stays in use.
 func TestNoSpaceForADefragmentation(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	order, err := json.Marshal(crashCommand{Path: path, Seed: 3, DefragIn: 12 << 10})
@@ -84,7 +84,8 @@ func asUnprivilegedUser(t *testing.T, fn func()) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	setUser := func(id uintptr) {
-		_, _, errno := syscall.RawSyscall(syscall.SYS_SETFSUID, id, 0, 0) // of this thread only
+		// The system call affects only the current thread.
+		_, _, errno := syscall.RawSyscall(syscall.SYS_SETFSUID, id, 0, 0)
 		require.Zero(t, errno)
 	}
 	setUser(unprivilegedUID)
@@ -92,7 +93,7 @@ func asUnprivilegedUser(t *testing.T, fn func()) {
 	fn()
 }
 
-// TestAReadOnlyFileIsRefused with the reason, and is not changed.
+// Open refuses a file that it may not write, explains why, and leaves the file unchanged.
 func TestAReadOnlyFileIsRefused(t *testing.T) {
 	dir, err := os.MkdirTemp("", "backend") // a directory that others can enter
 	require.NoError(t, err)
@@ -140,7 +141,7 @@ func TestAReadOnlyFileIsRefused(t *testing.T) {
 	})
 }
 
-// TestThePathIsNotAFile but a directory.
+// If the path is a directory, Open says so in a one-line error.
 func TestThePathIsNotAFile(t *testing.T) {
 	_, err := backend.Open(backend.Config{Path: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	require.ErrorContains(t, err, "is a directory")

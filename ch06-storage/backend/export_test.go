@@ -1,8 +1,7 @@
 package backend
 
-// Instrument is for tests outside of this package: step is called between any two steps where a
-// crash may happen (after each Unlock, before and after each commit, between the steps of a
-// defragmentation).
+// Instrument lets tests outside this package observe the points at which a crash may happen. It calls
+// step after each Unlock, before and after each commit, and between the steps of a defragmentation.
 func Instrument(b Backend, step func(name string)) {
 	own := b.(*backend)
 	own.batch.Lock() // the committing goroutine may be running

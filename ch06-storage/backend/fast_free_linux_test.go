@@ -8,7 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAReplacedFileStaysIntactForItsOtherUsers, such as a backup.
+// Freeing a removed file must not truncate it while a hard link or an open handle, such as that of a
+// backup, still refers to it.
 func TestAReplacedFileStaysIntactForItsOtherUsers(t *testing.T) {
 	const size = 10 << 20
 	path := filepath.Join(t.TempDir(), "db")

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// mappedBytes returns how much memory of this process has pages of files.
+// mappedBytes returns how much of this process's resident memory is mapped from files.
 func mappedBytes(t *testing.T) (n int) {
 	t.Helper()
 	status, err := os.ReadFile("/proc/self/status")
@@ -21,8 +21,8 @@ func mappedBytes(t *testing.T) (n int) {
 	return n << 10
 }
 
-// TestReadingEverythingTakesNoMemory: a start reads all of a large bucket once. What was read is
-// valid until the transaction ends.
+// A starting member reads a large bucket once from beginning to end. The pages must not stay resident,
+// but the slices that were read must remain valid until the transaction ends.
 func TestReadingEverythingTakesNoMemory(t *testing.T) {
 	const pairs, size = 24 << 10, 3 << 10
 	b := newTestBackend(t)

@@ -12,7 +12,7 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// openTest opens a file that is not committed by a timer.
+// openTest opens a backend whose timer never triggers a commit.
 func openTest(t require.TestingT, cfg Config) *backend {
 	cfg.BatchInterval, cfg.UnsafeNoFsync, cfg.Logger = 1000*time.Hour, true, quiet
 	b, err := newBackend(cfg)
@@ -49,7 +49,7 @@ func (b *backend) del(bucket Bucket, key string) {
 	b.write(func(tx BatchTx) { tx.UnsafeDelete(bucket, []byte(key)) })
 }
 
-// all reads a bucket through tx, which is locked.
+// all reads a whole bucket through tx, which must be locked.
 func all(t require.TestingT, tx ReadTx, bucket Bucket) map[string]string {
 	found := map[string]string{}
 	last := ""

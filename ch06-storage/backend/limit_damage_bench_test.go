@@ -11,8 +11,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// BenchmarkOpenParts compares the check of a file with bbolt's own opening, which also reads all
-// pages, to find the free ones. The file has 300,000 records of 300 B.
+// BenchmarkOpenParts compares the time to check a file with the time that bbolt takes to open it. bbolt
+// also reads all pages, in order to find the free ones. The file has 300,000 records of 300 bytes.
 func BenchmarkOpenParts(b *testing.B) {
 	path := filepath.Join(b.TempDir(), "db")
 	backend := openTest(b, Config{Path: path})

@@ -28,8 +28,8 @@ func TestInitialImageIsWhatBboltWrites(t *testing.T) {
 	require.Equal(t, initialImage(os.Getpagesize()), written)
 }
 
-// grown creates a file with every kind of page: branches, leaves, values longer than a page,
-// buckets within the root's page, free pages and, if withFreelist is set, the list of them.
+// grown creates a file that has branch pages, leaf pages, inline buckets and free pages. If
+// withFreelist is set, the file also stores the list of free pages.
 func grown(t *testing.T, withFreelist bool) (path string) {
 	path = filepath.Join(t.TempDir(), "db")
 	db, err := bolt.Open(path, 0o600, &bolt.Options{NoFreelistSync: !withFreelist, NoSync: true, PageSize: 1024})
@@ -82,8 +82,8 @@ func (s sparse) ReadAt(b []byte, offset int64) (int, error) {
 	return len(b), nil
 }
 
-// TestALongFreelist: a number of free pages above 65,534 does not fit into the page's header, and
-// is stored before the list.
+// If there are more than 65,534 free pages, their number does not fit in the page header and is stored
+// at the start of the list instead.
 func TestALongFreelist(t *testing.T) {
 	const pageSize, free = 1024, 70_000
 	listPages := uint64(16+8+8*free)/pageSize + 1
@@ -124,8 +124,8 @@ func pageOf(t *testing.T, image []byte, kind uint16) []byte {
 	return nil
 }
 
-// TestDamageIsDescribed: each kind of damage is refused, the error names the place, and nothing is
-// written.
+// Open must refuse each kind of damage with an error that says where it is, and must not write to the
+// file.
 func TestDamageIsDescribed(t *testing.T) {
 	branch := func(t *testing.T, image []byte) []byte { return pageOf(t, image, branchPage) }
 	leaf := func(t *testing.T, image []byte) []byte { return pageOf(t, image, leafPage) }
@@ -230,10 +230,10 @@ func requireUnchanged(t *testing.T, path string, image []byte) {
 	requireOnlyFile(t, path)
 }
 
-// TestRandomDamageIsRefusedOrHarmless changes many places of a file: it sets sectors to zero,
-// flips bits, and cuts the file off. Either Open refuses the file and does not change it, or all
-// of it can be read and it can be written. The data may be wrong, because bbolt's pages have no
-// checksums; but nothing panics, and nothing outside of the file is read.
+// TestRandomDamageIsRefusedOrHarmless damages a file in many places by zeroing sectors, flipping bits
+// and truncating it. Open must either refuse the file and leave it unchanged, or return a backend that
+// can be read completely and written. The data may be wrong, because bbolt's pages have no checksums,
+// but nothing may panic or read outside the file.
 func TestRandomDamageIsRefusedOrHarmless(t *testing.T) {
 	testenv.Long(t)
 	start := time.Now()
@@ -293,7 +293,7 @@ func pairsOf(t *testing.T, path string, opened ...*backend) string {
 	return fmt.Sprintf("%08x", sum)
 }
 
-// TestATornNewFileIsCreatedAgain: the power fails while the file is created.
+// If the power fails while the file is first created, the next Open creates it again.
 func TestATornNewFileIsCreatedAgain(t *testing.T) {
 	image := initialImage(os.Getpagesize())
 	path := filepath.Join(t.TempDir(), "db")
@@ -302,7 +302,7 @@ func TestATornNewFileIsCreatedAgain(t *testing.T) {
 			torn := make([]byte, size)
 			copy(torn, image[:cut])
 			if size > 0 && cut > 0 {
-				clear(torn[:sector]) // the meta, too, is not there
+				clear(torn[:sector]) // The meta pages did not reach the disk either.
 				clear(torn[min(os.Getpagesize(), size):min(os.Getpagesize()+sector, size)])
 			}
 			require.NoError(t, os.WriteFile(path, torn, 0o600))
@@ -329,8 +329,8 @@ func TestATornNewFileIsCreatedAgain(t *testing.T) {
 	t.Run("nor if it is longer than the first write", refused(make([]byte, len(image)+sector)))
 }
 
-// TestLaterVersionsAreRefused: data of later versions would be wrong after a change by this
-// version.
+// Open refuses a file with data that only later versions of etcd maintain, because that data would
+// become stale as soon as this version wrote to the file.
 func TestLaterVersionsAreRefused(t *testing.T) {
 	for _, c := range []struct{ bucket, key, value, want string }{
 		{"meta", "term", "\x00\x00\x00\x00\x00\x00\x00\x02", ""},
@@ -369,8 +369,8 @@ func TestLaterVersionsAreRefused(t *testing.T) {
 	}
 }
 
-// The keys that 3.5 keeps for the consistent index are deleted when the index changes, and not
-// before.
+// etcd 3.5 stores a term and a confState that belong to the consistent index. They must be deleted when
+// the index changes, but not earlier.
 func TestTermAndConfStateAreDeletedWithTheOldIndex(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	b := openTest(t, Config{Path: path})
@@ -386,28 +386,29 @@ func TestTermAndConfStateAreDeletedWithTheOldIndex(t *testing.T) {
 		"a later version must not use the term of another index")
 }
 
-// TestOpeningAndClosingWritesNothing: if a process finds after Open that it must not use the
-// file, it has not changed it.
+// A process may find out only after Open that it must not use the file, so opening and closing it must
+// not change it.
 func TestOpeningAndClosingWritesNothing(t *testing.T) {
-	path := grown(t, true) // where the list is kept (bucket.go), bbolt adds one that is missing
+	// The file already has a freelist, so bbolt has no reason to add one.
+	path := grown(t, true)
 	image, err := os.ReadFile(path)
 	require.NoError(t, err)
 	b, err := Open(Config{Path: path, Logger: quiet})
 	require.NoError(t, err)
 	b.BatchTx().Lock()
-	b.BatchTx().UnsafeCreateBucket(BucketKey) // is there
+	b.BatchTx().UnsafeCreateBucket(BucketKey) // The bucket already exists.
 	b.BatchTx().Unlock()
 	b.ForceCommit()
 	require.NoError(t, b.Close())
 	requireUnchanged(t, path, image)
 }
 
-// TestAShortFreelistIsInTheFile, so that the next start does not have to read all pages. A long
-// one would make every commit expensive.
+// A short freelist is stored in the file, so that the next start does not have to read all pages. A
+// long one is not stored, because it would make every commit expensive.
 func TestAShortFreelistIsInTheFile(t *testing.T) {
 	b := newTestBackend(t)
 	listed := func() bool {
-		for range 2 { // the batch after a commit knows the pages that it has freed
+		for range 2 { // The pages that a commit frees are counted only by the next batch.
 			b.put(BucketMeta, "x", "")
 			b.ForceCommit()
 		}

@@ -13,10 +13,10 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// TestPowerCutsWithinACommit: after a power failure each page that a commit has written and not
-// synced may be on disk or not. With some of the pages, and the older meta or a torn new one, the
-// file must have the state before the commit. With all pages and the new meta it has the state
-// after it. No file is refused.
+// After a power failure, any subset of the pages that a commit has written but not synced may be on
+// disk. If the new meta page is missing or torn, the file must have the state from before the commit.
+// If all pages and the new meta page are there, it must have the state after the commit. In neither
+// case may the file be refused.
 func TestPowerCutsWithinACommit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	path := filepath.Join(t.TempDir(), "db")
@@ -51,13 +51,13 @@ func TestPowerCutsWithinACommit(t *testing.T) {
 	t.Logf("%d commits", len(cuts))
 }
 
-// powerCut has the content of a file before and after a commit.
+// powerCut holds the content of a file before and after a commit.
 type powerCut struct{ before, after []byte }
 
 var diskPage = os.Getpagesize()
 
-// some returns the file with some of the pages of the commit, without its meta. Its length may be
-// the old one.
+// some returns the file with a random subset of the commit's pages, but with the old meta pages. The
+// file may also still have its old length.
 func (c powerCut) some(random *rand.Rand) []byte {
 	image := bytes.Clone(c.after)
 	for at := 0; at < len(image); at += diskPage {

@@ -11,8 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestKeysInAnyOrder reads keys from disk and from the buffer, in ascending order and back, near
-// each other and far apart; some do not exist. The position of the cursor must not matter.
+// TestKeysInAnyOrder reads keys from the disk and from the buffer, forward and backward, with small and
+// large steps. Some of the keys do not exist. The result must not depend on where the previous read
+// left the cursor.
 func TestKeysInAnyOrder(t *testing.T) {
 	b := newTestBackend(t)
 	name := func(i int) string { return fmt.Sprintf("%05d", i) }

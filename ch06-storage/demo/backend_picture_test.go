@@ -13,7 +13,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// framesOf plays a scene, and returns its states by name, and what it prints with single spaces.
+// framesOf plays a scene. It returns the state of each frame by name, and the scene's output with all
+// white space reduced to single spaces.
 func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]State, string) {
 	var picture lang.Picture
 	var out strings.Builder

@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A frame is read from a snapshot of the store. It has to agree with what the store has responded.
+// Each frame is built from a snapshot of the store, and must agree with the store's response.
 func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 	aFile := regexp.MustCompile(`^/\S+=\S+ \(created \d+, modified \d+\)$`)
 	for _, play := range []func(lang.Story) error{playNode, playEvent, playHub, playStore} {

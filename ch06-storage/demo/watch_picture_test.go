@@ -13,12 +13,14 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// The lines are counted by the hub, and the frames have single watchers from their stream.
+// The printed lines show the hub's counts, while the frames show individual watchers as their stream
+// sees them. The two must agree.
 func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 	var out strings.Builder
 	var picture lang.Picture
 	require.NoError(t, playWatch(lang.Story{Out: &out, In: lang.English, Picture: &picture}))
-	frames := slices.DeleteFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == "compact" }) // it has no line
+	// The scene prints no line for the compaction.
+	frames := slices.DeleteFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == "compact" })
 	lines := regexp.MustCompile(`(?m)^ +(.+?) +(synced \d.*)$`).FindAllStringSubmatch(out.String(), -1)
 	require.Len(t, frames, len(lines))
 

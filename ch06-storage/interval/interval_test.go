@@ -45,10 +45,10 @@ func TestEndIsTheSmallestKeyAbove(t *testing.T) {
 	require.False(t, isBounded)
 }
 
-// onWire is a set of keys as in the API.
+// onWire is a set of keys in the form that the API uses: a key and a range end.
 type onWire struct{ key, end []byte }
 
-// has implements the three forms of the API without Interval.
+// has reports whether the set contains key. It implements the API's three forms without using Interval.
 func (w onWire) has(key string) bool {
 	begin, end := string(w.key), string(w.end)
 	switch end {

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The example of the type's comment, and other cases.
+// The first case is the example in the comment on type Set.
 func TestASetCoversTheUnionOfItsIntervals(t *testing.T) {
 	between := func(from, to string) Interval { return New([]byte(from), []byte(to)) }
 	from := func(key string) Interval { return New([]byte(key), []byte{0}) }
@@ -44,7 +44,7 @@ func TestASetCoversTheUnionOfItsIntervals(t *testing.T) {
 	}
 }
 
-// There are few keys of two letters, so each one can be checked.
+// The test uses so few distinct keys that it can check Covers against every one of them.
 func TestASetHoldsTheKeysOfItsIntervals(t *testing.T) {
 	letters := []byte{0, 1, 'a', 0xff}
 	keys := [][]byte{{}}
@@ -69,8 +69,8 @@ func TestASetHoldsTheKeysOfItsIntervals(t *testing.T) {
 			}
 			return false
 		}
-		// Between two keys that occur in an interval all keys are equivalent; the smallest
-		// of them is the successor of the lower one.
+		// All keys strictly between two neighboring bounds behave alike, so it is enough to probe the
+		// smallest of them, which is the successor of the lower bound.
 		for _, k := range keys {
 			for _, probe := range [][]byte{k, append(bytes.Clone(k), 0)} {
 				want = want && (!asked.Contains(probe) || has(probe))

@@ -36,7 +36,7 @@ func requireInvariants(t require.TestingT, n *node[int]) {
 
 func sign(i int) int { return min(max(i, -1), 1) }
 
-// TestTreeDocExample is the example in the type's comment.
+// TestTreeDocExample checks the example in the comment on type Tree.
 func TestTreeDocExample(t *testing.T) {
 	var tree Tree[string]
 	for name, ends := range map[string]string{"a": "12", "b": "29", "c": "34", "d": "46", "e": "56", "f": "67", "g": "78"} {
@@ -47,8 +47,8 @@ func TestTreeDocExample(t *testing.T) {
 	require.Empty(t, tree.AppendContaining(nil, []byte("9")))
 }
 
-// TestASearchSkipsSubtreesThatEndBeforeTheKey: c is changed so that it contains everything, but
-// the nodes above it do not know this. A search that visits c finds it.
+// The test widens node c without updating the nodes above it. A search that wrongly visits c then
+// returns it, which shows that the search did not skip the subtree.
 func TestASearchSkipsSubtreesThatEndBeforeTheKey(t *testing.T) {
 	var tree Tree[string]
 	for i, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {

@@ -12,7 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// sizes are the numbers of leases: operations in O(log n) hardly differ between them.
+// sizes lists the numbers of leases to benchmark. An O(log n) operation should take about as long for
+// each.
 var sizes = []int{1_000, 100_000}
 
 func benchPrimary(b *testing.B, n int) *core {
@@ -35,7 +36,7 @@ func forSizes(b *testing.B, bench func(b *testing.B, n int)) {
 	}
 }
 
-// A grant, and the revoke of an older lease.
+// BenchmarkCoreGrantRevoke measures a grant together with the revocation of an older lease.
 func BenchmarkCoreGrantRevoke(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		c := benchPrimary(b, n)
@@ -54,7 +55,7 @@ func BenchmarkCoreRenew(b *testing.B) {
 		now, i := start, 0
 		for b.Loop() {
 			now = now.Add(time.Microsecond)
-			i += 7919 // any lease, not the next one
+			i += 7919 // Jump around instead of renewing the leases in order.
 			if _, err := c.renew(ID(i%n+1), now, false); err != nil {
 				b.Fatal(err)
 			}
@@ -62,7 +63,7 @@ func BenchmarkCoreRenew(b *testing.B) {
 	})
 }
 
-// The next lease that expires, when there is one at every call.
+// BenchmarkCoreNextExpired measures finding the next expired lease when there always is one.
 func BenchmarkCoreNextExpired(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		c := benchPrimary(b, n)
@@ -76,7 +77,7 @@ func BenchmarkCoreNextExpired(b *testing.B) {
 	})
 }
 
-// A tick when nothing is due.
+// BenchmarkCoreNothingExpired measures a tick at which no lease has expired.
 func BenchmarkCoreNothingExpired(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		c := benchPrimary(b, n)
@@ -86,7 +87,7 @@ func BenchmarkCoreNothingExpired(b *testing.B) {
 	})
 }
 
-// A new leader, once in an election.
+// BenchmarkCorePromote measures the promotion of a new leader, which happens once per election.
 func BenchmarkCorePromote(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		c := benchPrimary(b, n)
@@ -113,7 +114,7 @@ func benchLessor(b *testing.B, n int) Lessor {
 	return le
 }
 
-// With the record, which is written to the open batch.
+// BenchmarkLessorGrant includes writing the lease's record to the open batch.
 func BenchmarkLessorGrant(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		le := benchLessor(b, n)
@@ -140,7 +141,7 @@ func BenchmarkLessorRenew(b *testing.B) {
 	})
 }
 
-// The cost for every put without a lease, if leases are in use.
+// BenchmarkLessorAssignNone measures the cost that leases add to a put that has no lease.
 func BenchmarkLessorAssignNone(b *testing.B) {
 	forSizes(b, func(b *testing.B, n int) {
 		le := benchLessor(b, n)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// modelLease and model are the simplest form of a lessor: a map that is searched for every call.
+// modelLease and model are the simplest possible lessor. It keeps a map, and searches it on every call.
 type modelLease struct {
 	ttl           int64
 	keys          map[string]bool
@@ -98,8 +98,8 @@ func (m *model) demote() {
 	}
 }
 
-// TestCoreDoesWhatTheModelDoes does random operations, and after each compares the results and
-// the leases, and checks the invariants.
+// TestCoreDoesWhatTheModelDoes runs random operations on a core and on the model. After each one, it
+// compares their results and leases, and checks the core's invariants.
 func TestCoreDoesWhatTheModelDoes(t *testing.T) {
 	for seed := range uint64(300) {
 		if err := randomLife(seed, 300); err != nil {
@@ -111,7 +111,7 @@ func TestCoreDoesWhatTheModelDoes(t *testing.T) {
 func randomLife(seed uint64, steps int) error {
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	c, m := newCore(2), &model{leases: map[ID]*modelLease{}}
-	c.setCheckpointInterval(3*time.Second, start) // scheduled, but never made
+	c.setCheckpointInterval(3*time.Second, start) // Checkpoints are scheduled, but never taken.
 	now := start
 	for step := range steps {
 		now = now.Add(time.Duration(rnd.Int64N(1000)) * time.Millisecond)
@@ -195,7 +195,7 @@ func randomStep(rnd *rand.Rand, c *core, m *model, now time.Time) (did string, e
 	return "offer", err
 }
 
-// agree compares the leases of the two.
+// agree returns an error if the core and the model have different leases.
 func agree(c *core, m *model) error {
 	if len(c.leases) != len(m.leases) {
 		return fmt.Errorf("keeps %d leases, expected %d", len(c.leases), len(m.leases))
@@ -212,8 +212,8 @@ func agree(c *core, m *model) error {
 	return nil
 }
 
-// The same entries give the same leases, on the primary and on others, with and without renewals
-// (invariant 2).
+// The same entries must produce the same leases on the primary and on a follower, although only the
+// primary sees renewals (invariant 2).
 func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 	leader, follower := newCore(2), newCore(2)
 	leader.promote(start, 0)
@@ -241,7 +241,7 @@ func TestLeasesAreEqualOnAllMembers(t *testing.T) {
 	}
 }
 
-// The results are those of etcd 3.4.23, with a minimum of 2 seconds.
+// The expected results are those of etcd 3.4.23 with a minimum TTL of 2 seconds.
 func TestGrantAnswersAs34(t *testing.T) {
 	for _, row := range []struct {
 		name    string

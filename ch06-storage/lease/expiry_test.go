@@ -60,7 +60,7 @@ func TestLeasesAreOfferedInTheOrderOfTheirExpiry(t *testing.T) {
 	require.Equal(t, []ID{5, 1}, ids(c.expired(after(14*time.Second), 2)))
 }
 
-// On a member that is not primary no lease expires, not even one that is granted there.
+// No lease expires on a member that is not the primary, not even one granted while it was a follower.
 func TestWithoutPromotionNothingExpires(t *testing.T) {
 	c := newCore(2)
 	grantMany(t, c, 3, 2)
@@ -85,15 +85,15 @@ func TestAPromotionRenewsEveryLease(t *testing.T) {
 	require.Empty(t, c.expired(after(21*time.Second-1), 10))
 	require.Len(t, c.expired(after(21*time.Second), 10), 1)
 
-	c.promote(after(22*time.Second), 2*time.Second) // an expired lease lives again
+	c.promote(after(22*time.Second), 2*time.Second) // This revives the expired lease.
 	require.False(t, c.isExpired(1, after(22*time.Second)))
 	require.Empty(t, c.expired(after(25*time.Second), 10))
 	_, err := c.renew(1, after(25*time.Second), false)
 	require.NoError(t, err)
 }
 
-// A promotion spreads leases that would expire together: at most 750 in any second, each delayed
-// as little as possible, none shortened.
+// A promotion spreads out leases that would otherwise expire together, so that at most 750 expire in
+// any second. It delays each lease as little as possible and never shortens one.
 func TestAPromotionSpreadsExpiries(t *testing.T) {
 	for _, row := range []struct {
 		name     string
@@ -130,10 +130,10 @@ func TestAPromotionSpreadsExpiries(t *testing.T) {
 	}
 }
 
-// The longest TTL, a long checkpoint of another member, and the time do not overflow.
+// Computing an expiry time must not overflow, even with the longest TTL or an extreme checkpoint.
 func TestTheLongestTTLDoesNotOverflow(t *testing.T) {
 	c := primaryWith(t, 1, MaxTTL)
-	now := time.Now() // with its monotonic part
+	now := time.Now() // Unlike start, this has a monotonic clock reading.
 	c.promote(now, time.Hour)
 	require.Empty(t, c.expired(now.Add(time.Duration(MaxTTL)*time.Second), 10))
 	require.Positive(t, c.all(now)[0].Remaining)
@@ -159,7 +159,7 @@ func due(t *testing.T, c *core, now time.Time) (list []checkpoint) {
 
 const minutes = time.Minute
 
-// withInterval returns a primary with one lease, and a checkpoint of it every five minutes.
+// withInterval returns a primary that has one lease and takes a checkpoint every five minutes.
 func withInterval(t *testing.T, ttl int64) *core {
 	c := primaryWith(t, 1, ttl)
 	c.setCheckpointInterval(5*minutes, start)
@@ -197,7 +197,7 @@ func TestCheckpoints(t *testing.T) {
 	})
 	t.Run("also one that was sent and never applied", func(t *testing.T) {
 		c := withInterval(t, 800)
-		c.dueCheckpoints(after(5*minutes), 1000) // the request may still be under way
+		c.dueCheckpoints(after(5*minutes), 1000) // The request may still be in flight.
 		_, err := c.renew(1, after(6*minutes), false)
 		require.ErrorIs(t, err, errCheckpointed)
 	})
@@ -255,8 +255,8 @@ func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 		_, err := c.renew(1, after(6*minutes), false)
 		require.NoError(t, err)
 	})
-	// Invariant 6. The request of an old primary is committed after the new one has renewed the
-	// lease: a third primary would end the lease too early.
+	// This case checks invariant 6. A former primary's checkpoint is committed after the new primary
+	// has renewed the lease. Without a correction, a third primary would expire the lease too early.
 	t.Run("one that is applied late and says too little is corrected", func(t *testing.T) {
 		c := withInterval(t, 800)
 		_, err := c.renew(1, after(minutes), false)
@@ -266,7 +266,8 @@ func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 		require.Equal(t, []checkpoint{{1, 740}}, due(t, c, after(2*minutes)))
 		require.Empty(t, due(t, c, after(2*minutes)), "once is enough")
 
-		c.promote(after(2*minutes), time.Hour) // has more than its TTL: clear it
+		// The lease now has more than its TTL left, so the correction must clear the checkpoint.
+		c.promote(after(2*minutes), time.Hour)
 		_, err = c.setRemaining(1, 3, after(2*minutes))
 		require.NoError(t, err)
 		require.Equal(t, []checkpoint{{1, 0}}, due(t, c, after(2*minutes)))
@@ -279,7 +280,7 @@ func TestMinTTL(t *testing.T) {
 		heartbeat     time.Duration
 		want          int64
 	}{
-		{10, 100 * time.Millisecond, 2}, // 1.5 s; the answer of 3.4.23
+		{10, 100 * time.Millisecond, 2}, // 1.5 s, rounded up as in etcd 3.4.23
 		{100, 100 * time.Millisecond, 15},
 		{3, 100 * time.Millisecond, 1}, // 4 ticks: 0.4 s
 		{10, time.Second, 15},
@@ -288,7 +289,7 @@ func TestMinTTL(t *testing.T) {
 	}
 }
 
-// A worked example of the queue: its head after each step.
+// TestQueue adds, moves and removes leases, and checks which one is first after each step.
 func TestQueue(t *testing.T) {
 	q := &queue{of: func(l *lease) *timer { return &l.offer }}
 	a, b, c := &lease{id: 1}, &lease{id: 2}, &lease{id: 3}

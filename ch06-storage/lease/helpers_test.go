@@ -24,8 +24,8 @@ var (
 	start = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// check checks the invariants of the core, as far as a single state shows them, and those of its
-// queues. It returns an error with the number of a broken one.
+// check verifies the invariants of the core and its queues, as far as they can be seen in a single
+// state. The error gives the number of the broken invariant.
 func (c *core) check(now time.Time) error {
 	for item, l := range c.items {
 		if !l.items.Has(item) || c.leases[l.id] != l {
@@ -79,8 +79,8 @@ func ids(list []*Lease) (all []ID) {
 	return all
 }
 
-// fakeStore replaces the store: its transactions hold the batch lock, and at their end assign the
-// keys to their leases.
+// fakeStore stands in for the mvcc store. Its transactions hold the batch lock, and detach the deleted
+// keys from their leases when they end.
 type fakeStore struct {
 	Lessor
 	b       backend.Backend
@@ -160,7 +160,7 @@ func (m *member) restart() *member {
 	return startMember(m.t, m.path, m.cfg)
 }
 
-// withCheckpoints makes m a cluster of one member that applies checkpoints at once.
+// withCheckpoints makes m behave like a single-member cluster, which applies checkpoints immediately.
 func (m *member) withCheckpoints() {
 	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error {
 		m.checkpoints = append(m.checkpoints, r)
@@ -184,7 +184,7 @@ func (m *member) attach(id ID, keys ...string) {
 	}
 }
 
-// records returns the bucket on disk.
+// records commits the backend and returns the lease records on disk, in hexadecimal.
 func (m *member) records() map[ID]string {
 	m.b.ForceCommit()
 	tx := m.b.ConcurrentReadTx()
@@ -218,7 +218,7 @@ func (m *member) offered() []ID {
 	}
 }
 
-// offeredWithin returns the leases that are offered in this time.
+// offeredWithin waits for d and returns the leases that were offered in the meantime.
 func (m *member) offeredWithin(d time.Duration) (all []ID) {
 	for end := time.After(d); ; {
 		select {
@@ -232,7 +232,8 @@ func (m *member) offeredWithin(d time.Duration) (all []ID) {
 
 type pbCheckpoints = pb.LeaseCheckpointRequest
 
-// withCheckpointsUnrecorded is withCheckpoints for several goroutines.
+// withCheckpointsUnrecorded is like withCheckpoints, but keeps no list and so is safe for concurrent
+// use.
 func (m *member) withCheckpointsUnrecorded() {
 	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error {
 		for _, c := range r.Checkpoints {

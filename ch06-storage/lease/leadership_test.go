@@ -12,12 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// quorum answers like a cluster that elects another leader at the time deposed: a confirmation
-// that began before is successful, after a round trip; a later one is not.
+// quorum imitates a cluster that elects another leader at the time deposed. A confirmation takes one
+// round trip, and succeeds only if it began before that time.
 type quorum struct {
 	mu        sync.Mutex
 	roundTrip time.Duration
-	deposed   time.Time // zero: never
+	deposed   time.Time // the zero time means never
 	asked     int
 }
 
@@ -125,7 +125,7 @@ type asked func(ctx context.Context) error
 
 func (f asked) ConfirmLeadership(ctx context.Context) error { return f(ctx) }
 
-// TestADemotionEndsAConfirmation at once, even if ConfirmLeadership does not return.
+// A demotion makes a waiting renewal fail immediately, even if no quorum responds to the confirmation.
 func TestADemotionEndsAConfirmation(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.SetLeadership(asked(func(ctx context.Context) error {
@@ -162,9 +162,9 @@ func TestAConfirmationIsValidForOneTerm(t *testing.T) {
 	})
 }
 
-// TestRegression_L2_TheNextLeaderKeepsRenewedLeases: another leader is elected, but the old one
-// was paused or cut off, does not know it, and renews leases for as long as it may. Each renewed
-// lease lives for its TTL on the next leader too, which does not know of the renewal.
+// Another leader is elected while the old one is paused or partitioned. The old leader does not know,
+// and keeps renewing a lease for as long as it is allowed to. Each renewal promises a full TTL. The new
+// leader must keep that promise even though it never hears of the renewal.
 func TestRegression_L2_TheNextLeaderKeepsRenewedLeases(t *testing.T) {
 	const ttl, extend = 10, time.Second
 	for _, roundTrip := range []time.Duration{0, 30 * time.Millisecond, 400 * time.Millisecond} {
@@ -223,8 +223,8 @@ func TestRegression_L1_AnOfferIsProposedOnlyByAConfirmedLeader(t *testing.T) {
 	})
 }
 
-// A client may reach the old leader after the new one. Until 1 s after the promotion the old one may
-// still promise 10 s.
+// A client may reach the old leader after it has reached the new one. For 1 s after the promotion, the
+// old leader may still promise 10 s, so a renewal at the new leader must not shorten the extension.
 func TestARenewalAtTheNextLeaderKeepsTheExtension(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)

@@ -113,9 +113,9 @@ func TestAtMostThousandASecondAreOffered(t *testing.T) {
 	})
 }
 
-// A service with 100,000 clients loses its network, and all their leases expire at the same
-// moment. The leader proposes to revoke a thousand a second, the other leases can still be used,
-// and in the end all keys are deleted, although some proposals fail.
+// A service with 100,000 clients loses its network, so all their leases expire at the same moment. The
+// leader proposes a thousand revocations per second, and other leases keep working meanwhile. In the
+// end all keys must be deleted, even though some proposals are lost.
 func TestAHundredThousandLeasesExpireGradually(t *testing.T) {
 	testenv.Long(t)
 	const n = 100_000
@@ -316,7 +316,8 @@ func TestCheckpointsAreAgreedOn(t *testing.T) {
 	}
 }
 
-// Otherwise the next primary would end the lease too early.
+// A renewal must fail if it cannot clear the lease's checkpoint. Otherwise the next primary would
+// expire the lease too early.
 func TestARenewalFailsIfItsCheckpointCannotBeCleared(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.withCheckpoints()

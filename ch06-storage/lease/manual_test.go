@@ -20,16 +20,16 @@ import (
 	"go.uber.org/goleak"
 )
 
-// TestManualStoresRunNoGoroutines: with Config.Manual a seed gives one history. Commits,
-// compactions, events for unsynced watchers, expiries, checkpoints and crashes happen only when
-// the test calls them; no goroutine can do them at another time.
+// With Config.Manual, the same seed must always produce the same history. Commits, compactions, events
+// for unsynced watchers, expiries and checkpoints happen only when the test asks for them, because no
+// goroutine runs in the background.
 func TestManualStoresRunNoGoroutines(t *testing.T) {
 	first := drive(t, 1)
 	require.Equal(t, first, drive(t, 1), "the same seed gives the same history")
 	require.NotEqual(t, first, drive(t, 2))
 }
 
-// driven is a member that does random operations from a seed, and a record of their results.
+// driven is a member that performs random operations and keeps a hash of their results.
 type driven struct {
 	*member
 	random  *rand.Rand
@@ -69,7 +69,7 @@ func (d *driven) note(step string, what ...any) {
 	fmt.Fprintln(d.record, step, what)
 }
 
-// open starts as the leader, with a watcher from the first revision.
+// open starts the member as the leader, with a watcher that begins at the oldest available revision.
 func (d *driven) open() {
 	now := d.now
 	d.member = startMember(d.t, d.path)
@@ -81,7 +81,7 @@ func (d *driven) open() {
 	require.NoError(d.t, err)
 }
 
-// crash loses what was not committed.
+// crash restarts the member, discarding everything that was not committed.
 func (d *driven) crash() {
 	d.watcher.Close()
 	d.lessor.Stop()

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// recorded unpacks the backend file that etcd 3.4.23 wrote, see testdata/record.sh.
+// recorded unpacks a backend file that etcd 3.4.23 wrote. See testdata/record.sh.
 func recorded(t *testing.T) (path string) {
 	packed, err := os.Open("testdata/leases.db.gz")
 	require.NoError(t, err)
@@ -27,7 +27,7 @@ func recorded(t *testing.T) (path string) {
 	return path
 }
 
-// The records of 3.4 are read, and written back unchanged.
+// Lease records from etcd 3.4 must be readable, and must be written back with the same bytes.
 func TestRecordsOf34(t *testing.T) {
 	m := startMember(t, recorded(t), Config{CheckpointPersist: true})
 	defer m.stop()

@@ -21,9 +21,9 @@ import (
 
 // These tests are named after the regressions in final/REGRESSIONS.md.
 
-// TestRegression_L1_AnOfferFromBeforeAPauseIsRecognised: the leader is paused after its server
-// has received an offer. In the meantime the lease has been renewed. The server finds out whether
-// it is still the leader, and the lessor whether the offer is still valid.
+// The leader is paused just after its server has received an offer to revoke a lease. Meanwhile,
+// another leader may renew the lease. When the server resumes and learns of the election, the lessor
+// must report that the offer is no longer valid.
 func TestRegression_L1_AnOfferFromBeforeAPauseIsRecognised(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.grant(1, 10)
@@ -41,9 +41,8 @@ func TestRegression_L1_AnOfferFromBeforeAPauseIsRecognised(t *testing.T) {
 	})
 }
 
-// TestRegression_L2_ARenewalThatSucceedsLeavesALease: clients renew a lease around its expiry
-// while the server revokes it. If a renewal succeeds, the lease has to live for its whole TTL
-// from then on.
+// Clients renew a lease at about the time it expires, while the server revokes expired leases. If a
+// renewal succeeds, the lease must live for its whole TTL from then on.
 func TestRegression_L2_ARenewalThatSucceedsLeavesALease(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		const ttl = 2
@@ -85,8 +84,8 @@ func TestRegression_L2_ARenewalThatSucceedsLeavesALease(t *testing.T) {
 	})
 }
 
-// TestRegression_L2_ALeaseRevokedDuringARenewal: the renewal has to clear a checkpoint first,
-// which takes a while; in the meantime the lease is revoked.
+// A renewal first has to clear a checkpoint, which takes a while. If the lease is revoked or the
+// primary is demoted in the meantime, the renewal must fail.
 func TestRegression_L2_ALeaseRevokedDuringARenewal(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
 		m.withCheckpoints()
@@ -106,8 +105,8 @@ func TestRegression_L2_ALeaseRevokedDuringARenewal(t *testing.T) {
 	})
 }
 
-// cluster has three members that apply everything at once. It has no log: after a restart a
-// member has only its records.
+// cluster has three members that apply every entry immediately. There is no log, so a restarted member
+// has only its lease records.
 type cluster struct {
 	t       *testing.T
 	persist bool
@@ -182,9 +181,9 @@ func (cl *cluster) live(ttl int64, every time.Duration) (life time.Duration, cha
 	return cl.now.Sub(start), changes
 }
 
-// TestRegression_L3_LeaderChangesDoNotKeepALeaseAlive: a lease that is not renewed lives at least
-// for its TTL, and at most for TTL + n·ε after n leader changes. ε is the cost of a change: the
-// time since the last checkpoint, the extension, a tick, rounding.
+// A lease that is not renewed must live for at least its TTL, and for at most TTL + n·ε after n leader
+// changes. ε is the most that one change can add: the time since the last checkpoint, the extension,
+// one tick and a second for rounding.
 func TestRegression_L3_LeaderChangesDoNotKeepALeaseAlive(t *testing.T) {
 	const ttl = 3600
 	extend := time.Second
@@ -207,8 +206,8 @@ func TestRegression_L3_LeaderChangesDoNotKeepALeaseAlive(t *testing.T) {
 	})
 }
 
-// TestRegression_L4_ConcurrentCalls is for the race detector. Afterwards memory and disk are
-// equal, and the invariants hold.
+// TestRegression_L4_ConcurrentCalls is for the race detector. After the calls, the leases in memory
+// must match those on disk, and the invariants must hold.
 func TestRegression_L4_ConcurrentCalls(t *testing.T) {
 	m := newMember(t, Config{CheckpointInterval: time.Nanosecond, CheckpointPersist: true})
 	m.withCheckpointsUnrecorded()
@@ -234,7 +233,7 @@ func TestRegression_L4_ConcurrentCalls(t *testing.T) {
 		repeat(func(i int) { _ = m.Detach(id(i), []LeaseItem{{fmt.Sprint(i % 5)}}) })
 		repeat(func(i int) {
 			if l := m.Lookup(id(i)); l != nil {
-				l.Remaining = 0 // it is ours
+				l.Remaining = 0 // The result is a copy, so changing it must not be a race.
 			}
 			m.Keys(id(i))
 			m.Leases()
@@ -248,7 +247,7 @@ func TestRegression_L4_ConcurrentCalls(t *testing.T) {
 		m.Promote(0)
 	})
 	endsWithin(t, 30*time.Second, "some call never returns: a deadlock?", others.Wait)
-	cancel() // ends renewals of expired leases: there is no primary that revokes them
+	cancel() // End the renewals of expired leases, which no server is going to revoke.
 	endsWithin(t, 30*time.Second, "a renewal continues although its context is done", renewals.Wait)
 	defer m.stop()
 	le := m.Lessor.(*lessor)
@@ -262,7 +261,7 @@ func TestRegression_L4_ConcurrentCalls(t *testing.T) {
 	}
 }
 
-// endsWithin fails the test at once if fn takes longer, in real time.
+// endsWithin runs fn and fails the test if it does not return within limit, measured in real time.
 func endsWithin(t *testing.T, limit time.Duration, why string, fn func()) {
 	t.Helper()
 	ended := make(chan struct{})
@@ -277,7 +276,7 @@ func endsWithin(t *testing.T, limit time.Duration, why string, fn func()) {
 	}
 }
 
-// TestRegression_L4_ATTLOfZero: such a lease lives for the minimum, also after a renewal.
+// A lease granted with a TTL of 0 gets the minimum TTL, and keeps it when it is renewed.
 func TestRegression_L4_ATTLOfZero(t *testing.T) {
 	inBubble(t, Config{MinTTL: 2}, func(t *testing.T, m *member) {
 		m.grant(1, 0)
@@ -296,14 +295,13 @@ func TestRegression_L4_ATTLOfZero(t *testing.T) {
 	})
 }
 
-// TestRegression_L5_AFailedRevokeIsTriedAgain: whatever fails in the server, in the end no key
-// belongs to an expired lease.
+// However the server's revocations fail, the keys of every expired lease must eventually be deleted.
 func TestRegression_L5_AFailedRevokeIsTriedAgain(t *testing.T) {
 	const n = 1500
 	for _, row := range []struct {
 		name  string
 		fails func(attempt int) bool
-		sleep time.Duration // before it takes an offer
+		sleep time.Duration // how long the server waits before it takes an offer
 	}{
 		{"all goes well", func(int) bool { return false }, 0},
 		{"every second proposal is lost", func(attempt int) bool { return attempt%2 == 0 }, 0},
@@ -339,8 +337,8 @@ func TestRegression_L5_AFailedRevokeIsTriedAgain(t *testing.T) {
 	}
 }
 
-// TestRegression_L6_EntriesAreAppliedAgain: the member crashes after any entry, and after any
-// earlier commit; entries that are already in the backend are applied again.
+// The member crashes after each entry in turn, and then replays the log from each earlier point.
+// Applying entries that the backend already contains must not change the final result.
 func TestRegression_L6_EntriesAreAppliedAgain(t *testing.T) {
 	grant := func(id ID, ttl int64) func(m *member) error {
 		return func(m *member) error { _, err := m.Grant(id, ttl); return err }
@@ -401,7 +399,7 @@ func crashImage(t *testing.T, path string) string {
 	return image
 }
 
-// The consistent index is in the same commit as the record: with OnWrite no grant or checkpoint
+// OnWrite puts the consistent index in the same commit as the lease's record, so no grant or checkpoint
 // is applied twice.
 func TestRegression_L6_TheIndexIsCommittedWithTheRecord(t *testing.T) {
 	index := uint64(0)

@@ -99,8 +99,9 @@ func (m *member) revoke(id lease.ID) {
 	m.apply(func() { require.NoError(m.t, m.lessor.Revoke(id)) })
 }
 
-// Two members got the keys in different orders, and one of them was restarted. They delete them
-// at the same sub revisions; otherwise their histories would differ.
+// Two members have the same lease and keys, but one of them has been restarted and so attached the keys
+// in a different order. Both must delete each key at the same sub revision, because their histories
+// would otherwise differ.
 func TestEveryMemberDeletesTheKeysInTheSameOrder(t *testing.T) {
 	live := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer func() { live.stop() }()
@@ -127,7 +128,7 @@ func TestEveryMemberDeletesTheKeysInTheSameOrder(t *testing.T) {
 	}
 }
 
-// After a crash at any moment both the keys and the lease exist, or neither.
+// Revoking a lease deletes the lease and its keys in one transaction, so a restart finds neither.
 func TestKeysAndLeaseGoInOneTransaction(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer func() { m.stop() }()

@@ -32,7 +32,7 @@ func benchStore(b *testing.B, keys, valueBytes int) *Store {
 
 func benchKey(i int) []byte { return fmt.Appendf(nil, "key%08d", i) }
 
-// BenchmarkPut is one put in each transaction, including commits.
+// BenchmarkPut measures transactions with one put each, including the time for commits.
 func BenchmarkPut(b *testing.B) {
 	s := benchStore(b, 0, 0)
 	value := make([]byte, 256)

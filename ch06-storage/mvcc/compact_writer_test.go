@@ -28,8 +28,8 @@ func (t watchedTx) UnsafeDelete(bucket backend.Bucket, key []byte) {
 	t.BatchTx.UnsafeDelete(bucket, key)
 }
 
-// TestAWriterDoesNotWaitForAWholeCompactionChunk: a writer that comes while records are removed
-// waits for one of them, not for all.
+// A writer that arrives during a compaction must get its turn without waiting for the whole chunk of
+// records to be removed.
 func TestAWriterDoesNotWaitForAWholeCompactionChunk(t *testing.T) {
 	const records = 5000
 	m := startMember(t, t.TempDir()+"/db", Config{CompactionBatchLimit: 2 * records})
@@ -44,7 +44,7 @@ func TestAWriterDoesNotWaitForAWholeCompactionChunk(t *testing.T) {
 		}
 		go func() {
 			txn := m.Write()
-			before <- removed // under the lock under which it is counted
+			before <- removed // The write lock protects removed.
 			txn.End()
 		}()
 		for m.writers.Load() == 0 {

@@ -15,9 +15,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// diskModel is the store as a list of all changes, in the terms of the backend: revisions with
-// sub revisions, records, what a compaction leaves on disk, hashes. (The meaning of requests is
-// in ch01-intro/model; see model_test.go.)
+// diskModel models the store as a list of all changes. It covers what the backend sees: revisions and
+// sub revisions, records, what a compaction leaves on disk, and hashes. The meaning of requests is
+// modeled in ch01-intro/model instead. See model_test.go.
 type diskModel struct {
 	rev     int64
 	compact int64
@@ -173,9 +173,9 @@ func (m *diskModel) requireSame(t require.TestingT, s *member) {
 	require.Equal(t, m.hashKV(m.rev), hash, "HashKV now")
 }
 
-// requireHistoryOnDisk: a compaction keeps every change from the compact revision on, including
-// that revision, because a watch may begin there (regression S7); of the earlier changes it keeps
-// only what reads return.
+// requireHistoryOnDisk checks what a compaction has left on disk. It must keep every change at or after
+// the compact revision, because a watch may begin there (regression S7). Of the earlier changes, it
+// keeps only those that a read can return.
 func (m *diskModel) requireHistoryOnDisk(t require.TestingT, s *member) {
 	want := []string{}
 	for _, c := range m.log {
@@ -276,7 +276,7 @@ func (h *history) Range(t *rapid.T) {
 	h.model.requireSameRange(t, h.Store, drawInterval.Draw(t, "interval"), rev, rapid.Int64Range(0, 3).Draw(t, "limit"))
 }
 
-// Compact compacts at any revision, even if that must be refused.
+// Compact compacts at a random revision, which may be one that the store has to refuse.
 func (h *history) Compact(t *rapid.T) {
 	rev := rapid.Int64Range(max(0, h.model.compact), h.model.rev+1).Draw(t, "revision")
 	done, err := h.Store.Compact(rev)
@@ -293,7 +293,7 @@ func (h *history) Compact(t *rapid.T) {
 	}
 }
 
-// Commit writes the batch to disk; without it reads go through the buffer.
+// Commit writes the batch to disk. Until then, reads find the changes in the buffer.
 func (h *history) Commit(*rapid.T) { h.Store.Commit() }
 
 // Restart stops the member and starts it again.
@@ -303,7 +303,8 @@ func (h *history) Restart(t *rapid.T) {
 	h.start(t, path)
 }
 
-// start starts the member with small blocks of keys, some with leases and some without.
+// start starts the member with small index blocks, so that some blocks have leased keys and some do
+// not.
 func (h *history) start(t *rapid.T, path string) {
 	h.member = startMember(t, path, Config{CompactionBatchLimit: 3})
 	h.Store.kvindex.blockLimit = 4

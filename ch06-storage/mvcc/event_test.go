@@ -10,8 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestEventsAreEncodedAsGenerated: events have the same bytes as with the generated encoding, in
-// whatever way they are made.
+// However an event is built, it must have the same bytes as the generated protobuf code would produce.
 func TestEventsAreEncodedAsGenerated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func(what string, least int) []byte { return rapid.SliceOfN(rapid.Byte(), least, 300).Draw(t, what) }
@@ -52,7 +51,7 @@ func requireEncodes(t require.TestingT, want *mvccpb.Event, got Event) {
 	require.True(t, want.EqualVT(decoded))
 }
 
-// TestEventDocExample is the example in the type's comment.
+// TestEventDocExample checks the example in the comment on type Event.
 func TestEventDocExample(t *testing.T) {
 	put := encodePut(Revision{Main: 2}, generation{2, 1}, []byte("k"), []byte("v"), 0)
 	require.Equal(t, "\x12\x0c\x0a\x01k\x10\x02\x18\x02\x20\x01\x2a\x01v", string(put.event))

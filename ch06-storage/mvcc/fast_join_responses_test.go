@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWaitingEventsAreJoinedIntoOneResponse: a slow receiver gets several commits in one
-// response, and watchers of the same events share the joined list.
+// A slow receiver gets the events of several commits in one response. Watchers that receive the same
+// events share the joined list.
 func TestWaitingEventsAreJoinedIntoOneResponse(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -41,8 +41,7 @@ func TestWaitingEventsAreJoinedIntoOneResponse(t *testing.T) {
 	}
 }
 
-// TestEventsDoNotOvertakeProgress: progress must not follow an event that is newer than its
-// revision.
+// A progress response must not come after an event that is newer than its revision.
 func TestEventsDoNotOvertakeProgress(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -59,7 +58,7 @@ func TestEventsDoNotOvertakeProgress(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestJoinedResponsesAreBounded in number and in bytes of their events.
+// A joined response is limited both in the number of its events and in their total size.
 func TestJoinedResponsesAreBounded(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -81,8 +80,8 @@ func TestJoinedResponsesAreBounded(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestCancelingAWatcherKeepsTheResponsesOfOthers, which have other places on the stream
-// afterwards.
+// Canceling a watcher removes its waiting responses, which moves those of other watchers within the
+// stream. Later events must still be joined to the right responses.
 func TestCancelingAWatcherKeepsTheResponsesOfOthers(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()

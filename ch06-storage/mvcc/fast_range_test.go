@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// TestAListIsTheSameInEveryForm: framed or not, with values or without, from the backend or
-// within a transaction. The keys were not put in their order.
+// Range must return the same records with and without framing or values, and both inside and outside a
+// write transaction. The keys are put in random order.
 func TestAListIsTheSameInEveryForm(t *testing.T) {
 	m := newMember(t)
 	random := rand.New(rand.NewPCG(3, 4))
@@ -68,7 +68,7 @@ func TestAListIsTheSameInEveryForm(t *testing.T) {
 	require.Equal(t, RangeResult{Rev: none.Rev}, none)
 }
 
-// A list needs only as much memory as its length.
+// Copying the result of a range takes a fixed number of allocations, however many records it has.
 func TestAListIsCopiedOnce(t *testing.T) {
 	records := make([]mvccpb.RawKeyValue, 1000)
 	revs := make([]Revision, len(records))

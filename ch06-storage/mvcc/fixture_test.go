@@ -19,7 +19,7 @@ import (
 
 // The files in testdata were written by etcd 3.4.23, see testdata/record.sh.
 
-// stages has the fixtures, in the order of their recording, with their compact revisions.
+// stages lists the fixtures in the order in which they were recorded, with their compact revisions.
 var stages = []struct {
 	name    string
 	compact int64
@@ -33,7 +33,7 @@ var stages = []struct {
 	{"again", 17, "the revision continues"},
 }
 
-// hashKV is one recorded answer of `endpoint hashkv`.
+// hashKV is one recorded response to `etcdctl endpoint hashkv`.
 type hashKV struct {
 	rev, currentRev int64
 	hash            uint32
@@ -76,7 +76,8 @@ func (m *member) requireRecordedHashes(hashes []hashKV) {
 	}
 }
 
-// TestFilesFromEtcd34 opens files of 3.4.23 and gets the same HashKV.
+// TestFilesFromEtcd34 opens files that etcd 3.4.23 wrote, and checks that HashKV matches what that etcd
+// reported.
 func TestFilesFromEtcd34(t *testing.T) {
 	for _, stage := range stages {
 		t.Run(stage.name, func(t *testing.T) {
@@ -104,9 +105,9 @@ func TestFileFromEtcd34ReadsAsItWasWritten(t *testing.T) {
 	require.NotZero(t, res.KVs[0].Lease())
 }
 
-// TestSameHistorySameHashes repeats the recorded history in a new store, compacts it at the same
-// revisions as 3.4.23, and gets the same hashes. Records are copied field by field, so that all
-// of them are encoded here.
+// TestSameHistorySameHashes replays the recorded history in a new store and compacts it at the same
+// revisions as etcd 3.4.23 did. The hashes must be the same. Records are copied field by field, so that
+// this package encodes all of them.
 func TestSameHistorySameHashes(t *testing.T) {
 	m := newMember(t)
 	for _, stage := range stages {
@@ -122,8 +123,8 @@ func TestSameHistorySameHashes(t *testing.T) {
 	}
 }
 
-// TestHashKVCoversKeysLiveAtTheRequestedRevision, not those live at the compact revision: a
-// record that was replaced since is not included, although it is still on disk.
+// Below the compact revision, HashKV covers the records that are live at the requested revision. A
+// record that has been replaced since the compaction is left out, although it is still on disk.
 func TestHashKVCoversKeysLiveAtTheRequestedRevision(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "1")

@@ -17,7 +17,7 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// member is a store on a file, as one etcd member has it.
+// member is a store and its backend, as one etcd member has them.
 type member struct {
 	t    require.TestingT
 	path string
@@ -25,7 +25,8 @@ type member struct {
 	*Store
 }
 
-// startMember opens path. The backend is not committed by a timer: the test decides when.
+// startMember opens the store at path. No timer commits the backend, so the test decides when to
+// commit.
 func startMember(t require.TestingT, path string, cfg Config) *member {
 	return startMemberWith(t, backend.Config{Path: path}, cfg)
 }

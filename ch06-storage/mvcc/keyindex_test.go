@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// example is the history in the comment of keyIndex.
+// example builds the history shown in the comment on type keyIndex.
 func example(t *testing.T) *treeIndex {
 	t.Helper()
 	x := newTreeIndex()

@@ -21,7 +21,7 @@ var (
 	modelSteps     = flag.Int("model.steps", 400, "steps of a history")
 )
 
-// TestStoreAgreesWithModel: the multi-version store behaves like the model in ch01-intro/model.
+// The multi-version store must behave like the model in ch01-intro/model.
 func TestStoreAgreesWithModel(t *testing.T) {
 	o := compare.Options{StoreOnly: true, Skip: func(s *model.Store, request any) bool {
 		_, err := s.Clone().Do(request)
@@ -55,9 +55,9 @@ func runOnStore(t *testing.T, steps []compare.Step, o compare.Options) (compare.
 	return report, diverged
 }
 
-// stored is a watchable store that is compared with the model. It answers like a server, as far
-// as the store alone can: leases are numbers, and a transaction has no compares. From time to
-// time the store is replaced by a copy from disk, as after a snapshot.
+// stored adapts a watchable store for comparison with the model. It responds like a server as far as a
+// store alone can, so leases are only numbers and transactions have no comparisons. From time to time
+// the store is replaced with a copy from disk, as it is after a snapshot.
 type stored struct {
 	watched  *watched
 	stream   *receivers
@@ -102,7 +102,7 @@ func (s *stored) Do(request any) (any, error) {
 		s.watched.restoreFrom(func(KV) {})
 	}
 	response, err := s.execute(request)
-	switch { // the error of a server
+	switch { // Translate the error into the one that a server would return.
 	case errors.Is(err, ErrCompacted):
 		return nil, model.ErrCompacted
 	case errors.Is(err, ErrFutureRev):
@@ -140,7 +140,7 @@ func (s *stored) execute(request any) (any, error) {
 	return nil, fmt.Errorf("%T is no request to a store", request)
 }
 
-// write does each change twice: the first time it aborts, which must have no effect.
+// write makes each change twice. It aborts the first attempt, which must have no effect.
 func (s *stored) write(do func(TxnWrite) (any, error)) (any, error) {
 	tried := s.watched.Write()
 	_, err := do(tried)
@@ -181,8 +181,8 @@ func readFrom(view ReadView, r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	return resp, nil
 }
 
-// executeTxn checks the revisions BEFORE the first change, as callers of the store must: within a
-// transaction its own revision could also be read.
+// executeTxn checks the revisions of all reads before it makes the first change, as callers of the
+// store must. After a change, the store would also accept a read at the transaction's own revision.
 func executeTxn(txn TxnWrite, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	for _, op := range r.Success {
 		switch rev := op.GetRequestRange().GetRevision(); {

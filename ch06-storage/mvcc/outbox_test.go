@@ -51,8 +51,7 @@ func TestOutboxRefusesWhatDoesNotFit(t *testing.T) {
 	require.True(t, offerTo(o, WatchResponse{Events: eventsOfSize(300)}))
 }
 
-// TestSharedEventsCountOnce: a thousand watchers of one stream that share an event need little
-// memory.
+// When a thousand watchers on one stream share an event, its size counts only once toward the limit.
 func TestSharedEventsCountOnce(t *testing.T) {
 	o, shared := newOutbox(1000+1000*responseBytes), eventsOfSize(1000)
 	for id := range WatchID(1000) {
@@ -83,8 +82,7 @@ func TestOutboxDropsAWatcher(t *testing.T) {
 	require.Nil(t, got)
 }
 
-// TestOutboxReusesItsMemory: two buffers are used in turn; after a burst the large one is
-// released.
+// An outbox alternates between two buffers. After a burst, it releases the large ones.
 func TestOutboxReusesItsMemory(t *testing.T) {
 	o, shared := newOutbox(outboxBytes), eventsOfSize(1)
 	cycle := func(n int) {

@@ -75,8 +75,8 @@ func TestParseRevisionRefusesEverythingElse(t *testing.T) {
 	}
 }
 
-// TestAppendingToARecordDoesNotChangeItsEvent: in memory the event of a deletion continues after
-// its record.
+// A change's record and event share memory, and the event of a deletion continues past the end of its
+// record. Appending to the record must not overwrite it.
 func TestAppendingToARecordDoesNotChangeItsEvent(t *testing.T) {
 	rev := Revision{Main: 7}
 	tombstone := Revision{Main: 7, Tombstone: true}

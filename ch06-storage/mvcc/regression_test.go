@@ -19,7 +19,7 @@ import (
 // On disk the consistent index says which entries were applied, and the data must be exactly
 // their result.
 func TestRegression_S1_IndexAndDataAreCommittedTogether(t *testing.T) {
-	for limit := 1; limit <= 5; limit++ { // commits fall on different places
+	for limit := 1; limit <= 5; limit++ { // Each limit puts the commits in different places.
 		t.Run(fmt.Sprintf("commit every %d changes", limit), func(t *testing.T) {
 			m := startMemberWith(t, backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchLimit: limit}, Config{CompactionBatchLimit: 2})
 			defer m.stop()
@@ -41,7 +41,7 @@ func TestRegression_S1_IndexAndDataAreCommittedTogether(t *testing.T) {
 	}
 }
 
-// applyEntry applies one raft entry with several changes; between calls between them.
+// applyEntry applies one Raft entry that makes several changes, and calls between after each change.
 func (m *member) applyEntry(entry uint64, between func()) {
 	txn := m.Write()
 	defer txn.Abort()
@@ -66,6 +66,8 @@ func (m *member) state() []string {
 	return append(list, fmt.Sprint("revision ", res.Rev))
 }
 
+// requireImageIsOneOf simulates a crash, and checks that the restarted store has the state that
+// replayed lists for its consistent index.
 func (m *member) requireImageIsOneOf(replayed map[uint64][]string) {
 	m.afterCrash(func(again *member) {
 		index := again.ConsistentIndex()
@@ -79,8 +81,7 @@ func (m *member) requireImageIsOneOf(replayed map[uint64][]string) {
 	})
 }
 
-// TestRegression_S6_RevisionNeverDecreasesAcrossARestart crashes at each slice of a compaction, with
-// and without a commit.
+// This test simulates a crash after each chunk of a compaction, both before and after a commit.
 func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := startMember(t, filepath.Join(t.TempDir(), "db"), Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour})
@@ -118,9 +119,8 @@ func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 	})
 }
 
-// TestRegression_S6_InterruptedCompactionOfOlderEtcd: 3.4.23 removes the tombstone of the compact
-// revision too. If that was the newest record, only scheduledCompactRev says what the current
-// revision was.
+// etcd 3.4.23 also removes a tombstone at the compact revision. If that tombstone was the newest
+// record, only scheduledCompactRev shows what the current revision was.
 func TestRegression_S6_InterruptedCompactionOfOlderEtcd(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
@@ -139,8 +139,8 @@ func TestRegression_S6_InterruptedCompactionOfOlderEtcd(t *testing.T) {
 	})
 }
 
-// TestRegression_S7_TombstoneAtTheCompactRevisionStays: a watch from that revision must get the
-// deletion.
+// A compaction keeps a tombstone at the compact revision, because a watch from that revision must see
+// the deletion.
 func TestRegression_S7_TombstoneAtTheCompactRevisionStays(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
@@ -151,8 +151,8 @@ func TestRegression_S7_TombstoneAtTheCompactRevisionStays(t *testing.T) {
 	require.Equal(t, []string{"4.0 b=x"}, m.onDisk(), "an older tombstone is removed")
 }
 
-// TestRegression_S8_TombstoneFirstIsRestored: after the compaction of S7 the first remaining
-// record of a key is its deletion.
+// After a compaction like the one in S7, the first remaining record of a key is its tombstone. A
+// restart must still rebuild the same index.
 func TestRegression_S8_TombstoneFirstIsRestored(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
@@ -273,8 +273,8 @@ func TestRegression_S11_PanicInATransactionLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestRegression_S11_AnAbandonedTransactionIsNeverCommitted: without Abort the lock stays held,
-// and nothing of the transaction reaches the disk.
+// A transaction that is neither ended nor aborted keeps its lock, so none of its changes reach the
+// disk.
 func TestRegression_S11_AnAbandonedTransactionIsNeverCommitted(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"), Config{})
 	m.put("a", "1")

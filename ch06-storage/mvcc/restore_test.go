@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestABatchKeepsTheOrderOfAKey: a batch is sorted by key, but the records of one key stay in
-// their order; also if keys have the same first bytes, or one is a prefix of another.
+// A batch is sorted by key, but the records of each key must stay in order. This must also hold for
+// keys that share their first bytes, and for a key that is a prefix of another.
 func TestABatchKeepsTheOrderOfAKey(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	keys := []string{"k", "k\x00", "k\x00\x00", "k12345678", "k123456789", "k12345678\x00", "k\xff", "ka"}

@@ -109,7 +109,7 @@ func TestResultsBelongToTheCaller(t *testing.T) {
 
 func TestLimitAndCount(t *testing.T) {
 	m := newMember(t)
-	for i := range 2*chunkSteps + 1 { // more than one slice of the walk
+	for i := range 2*chunkSteps + 1 { // enough keys for several chunks
 		m.put(fmt.Sprintf("k%04d", i), "x")
 	}
 	for _, limit := range []int64{0, 1, chunkSteps, chunkSteps + 1, 5000} {
@@ -149,8 +149,8 @@ func TestCompactResults(t *testing.T) {
 	require.ErrorIs(t, err, ErrFutureRev)
 }
 
-// TestCompactionWaitsForOlderReaders: a reader that began before can still read old revisions, a
-// later one cannot, and only the goroutine that removes records waits.
+// A reader that began before a compaction can still read the old revisions, but a later reader cannot.
+// Only the goroutine that removes the records waits for the earlier reader.
 func TestCompactionWaitsForOlderReaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := startMember(t, filepath.Join(t.TempDir(), "db"), Config{})
@@ -192,7 +192,7 @@ func TestCompactionInChunksWithPauses(t *testing.T) {
 	})
 }
 
-// TestCloseStopsACompaction that has removed at most one record, of two.
+// Close stops a compaction that has removed at most one of its two records. The next start finishes it.
 func TestCloseStopsACompaction(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	m := startMember(t, path, Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour})
@@ -233,7 +233,7 @@ func TestOnCommitGetsChangesInOrder(t *testing.T) {
 	require.Equal(t, told, m.onDisk())
 }
 
-// TestDamagedFileIsRefused, and is not changed.
+// NewStore refuses a file with damaged records and leaves it unchanged.
 func TestDamagedFileIsRefused(t *testing.T) {
 	at := func(rev Revision, record []byte) func(tx *bolt.Tx) error {
 		return func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put(rev.AppendTo(nil), record) }
@@ -291,7 +291,8 @@ func TestDamagedFileIsRefused(t *testing.T) {
 	}
 }
 
-// TestKeysAndValuesOfEveryByte can be read from memory, from disk and after a compaction.
+// Keys and values may contain any byte. They must be readable from memory, from disk and after a
+// compaction.
 func TestKeysAndValuesOfEveryByte(t *testing.T) {
 	m := newMember(t)
 	want := map[string]string{}
@@ -381,7 +382,8 @@ func readUntil(t *testing.T, s *Store, stop chan struct{}) {
 	}
 }
 
-// hashUntil checks that there is one hash for each revision and compact revision.
+// hashUntil hashes the store until stop is closed. The same revision and compact revision must always
+// give the same hash.
 func hashUntil(t *testing.T, s *Store, stop chan struct{}) {
 	seen := map[[2]int64]uint32{}
 	for {

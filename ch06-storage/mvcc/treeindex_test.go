@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestWorkedExampleOfABlock is the block in the comment of block.
+// TestWorkedExampleOfABlock builds the block shown in the comment on type block.
 func TestWorkedExampleOfABlock(t *testing.T) {
 	x := newTreeIndex()
 	x.put([]byte("banana"), Revision{Main: 2}, false)
@@ -37,7 +37,7 @@ func TestWorkedExampleOfABlock(t *testing.T) {
 	require.Equal(t, [2]int64{1, 2}, [2]int64{n, int64(looked)}, "a part of a block is looked at")
 }
 
-// TestAKeyPutOnceIsSmall: with a million keys each byte is a megabyte.
+// The size of keyIndex matters, because with a million keys every byte costs a megabyte.
 func TestAKeyPutOnceIsSmall(t *testing.T) {
 	require.LessOrEqual(t, unsafe.Sizeof(keyIndex{}), uintptr(24))
 	var ki keyIndex
@@ -52,8 +52,8 @@ func TestAKeyPutOnceIsSmall(t *testing.T) {
 	require.NotNil(t, ki.past)
 }
 
-// TestRecordsThatMayHaveALeaseAreRead for a list without values, the others are not; also after
-// blocks were divided and joined (invariant 4 of block).
+// A keys-only range has to read the records of blocks in which a key may have a lease, but no others.
+// This must still hold after blocks are split and merged (invariant 4 of block).
 func TestRecordsThatMayHaveALeaseAreRead(t *testing.T) {
 	x := newTreeIndex()
 	x.blockLimit = 4
@@ -76,8 +76,8 @@ func TestRecordsThatMayHaveALeaseAreRead(t *testing.T) {
 	require.Equal(t, []int{0, 1}, read(), "invariant 4 of block: d is in that block now")
 }
 
-// TestCountingLooksIntoFewBlocks: a count at the present revision, or at an older one since which
-// few keys have changed, looks at blocks and not at keys.
+// Counting keys should use the totals of whole blocks. It may examine individual keys only in blocks
+// that have changed since the requested revision.
 func TestCountingLooksIntoFewBlocks(t *testing.T) {
 	x := newTreeIndex()
 	const keys = 10_000
@@ -119,14 +119,14 @@ func TestARangeSkipsBlocksOfDeletedKeys(t *testing.T) {
 	require.Equal(t, []Revision{{Main: 2, Sub: maxBlockKeys}}, after)
 }
 
-// plainHistory is what a key index should have: all changes of each key, in a list.
+// plainHistory is a simple model of the key index. It keeps a list of all changes to each key.
 type plainHistory struct {
 	x       *treeIndex
 	changes map[string][]Revision
 	open    map[string]generation
 	main    int64
 	last    []undoable // the newest transaction
-	floor   int64      // compacted below
+	floor   int64      // the compact revision
 }
 
 type undoable struct {
@@ -235,7 +235,7 @@ func (c *plainHistory) Compact(t *rapid.T) {
 	}
 }
 
-// Reload builds the key index again like a restart: from the changes in the order of revisions.
+// Reload rebuilds the key index as a restart does, from the changes in revision order.
 func (c *plainHistory) Reload(t *rapid.T) {
 	fresh := newTreeIndex()
 	fresh.blockLimit = c.x.blockLimit
@@ -249,7 +249,8 @@ func (c *plainHistory) Reload(t *rapid.T) {
 	var batch []restoredChange
 	for _, change := range all {
 		open := generation{}
-		if !change.rev.Tombstone { // as its record says; only that of the newest is used later
+		// A real record would supply the generation. Only that of a key's newest record matters.
+		if !change.rev.Tombstone {
 			if open = c.open[string(change.key)]; open.ver == 0 {
 				open = generation{1, 1}
 			}
@@ -318,8 +319,8 @@ func requireBlocks(t require.TestingT, x *treeIndex) {
 	require.Equal(t, total, x.len(), "every key is found")
 }
 
-// TestIndexAgreesWithAPlainHistory does random transactions, some undone, compactions and
-// restarts, with blocks so small that they are often divided and joined.
+// TestIndexAgreesWithAPlainHistory runs random transactions, undos, compactions and restarts. It uses
+// blocks so small that they are often split and merged.
 func TestIndexAgreesWithAPlainHistory(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := &plainHistory{x: newTreeIndex(), changes: map[string][]Revision{}, open: map[string]generation{}, main: 1}
@@ -330,7 +331,7 @@ func TestIndexAgreesWithAPlainHistory(t *testing.T) {
 	})
 }
 
-// TestSmallBlocksAreJoined: of 10,000 keys only every hundredth is left.
+// When only every hundredth of 10,000 keys is left, the nearly empty blocks must be merged.
 func TestSmallBlocksAreJoined(t *testing.T) {
 	x := newTreeIndex()
 	for i := range 10_000 {
@@ -347,9 +348,8 @@ func TestSmallBlocksAreJoined(t *testing.T) {
 	require.LessOrEqual(t, x.tree.Len(), 4)
 }
 
-// TestCompactingAKeyWithALongHistory: removing a revision does not move the others; otherwise a
-// million revisions of one key would take a million times a million steps. The memory of removed
-// revisions is released.
+// Removing a key's oldest revision must not move all the others, because compacting a million revisions
+// would then take quadratic time. The memory of removed revisions must still be released.
 func TestCompactingAKeyWithALongHistory(t *testing.T) {
 	const revisions = 1000
 	var ki keyIndex

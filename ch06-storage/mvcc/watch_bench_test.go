@@ -33,9 +33,9 @@ func takeCount(st WatchStream) (events int) {
 	return events
 }
 
-// BenchmarkOnePrefix is a put that is sent to 1,000 watchers of one prefix, on several streams.
-// The time for each event is reported too, without the time of the put itself (see
-// BenchmarkPutUnwatched).
+// BenchmarkOnePrefix measures a put that is delivered to 1,000 watchers of one prefix, on varying
+// numbers of streams. It also reports the time per delivery. For the cost of the put alone, see
+// BenchmarkPutUnwatched.
 func BenchmarkOnePrefix(b *testing.B) {
 	const watchers = 1000
 	for _, streams := range []int{1, 10, 100, 1000} {
@@ -69,8 +69,8 @@ func BenchmarkOnePrefix(b *testing.B) {
 	}
 }
 
-// BenchmarkTenCommitsBehind has 1,000 watchers of one prefix whose receivers take responses only
-// at every tenth commit, and get ten events at once.
+// BenchmarkTenCommitsBehind has 1,000 watchers of one prefix. Their receivers take responses only after
+// every tenth commit, so each response holds ten events.
 func BenchmarkTenCommitsBehind(b *testing.B) {
 	const watchers, streams, commits = 1000, 10, 10
 	s := benchWatched(b)

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// watched is a watchable store with a record of all changes. The test calls the rounds of the
-// sync loop, unless it has started the loop.
+// watched is a watchable store that records all its changes. The test runs the rounds of the sync loop
+// itself, unless it has called running.
 type watched struct {
 	t require.TestingT
 	*WatchableStore
@@ -53,8 +53,8 @@ func (s *watched) running() *watched {
 	return s
 }
 
-// stopAll stops the store and all its streams, even if rapid has ended a history early, because
-// all tests of the process share the gauges.
+// stopAll closes the store and all its streams. This is necessary even if rapid ends a history early,
+// because all tests in the process share the same gauges.
 func (s *watched) stopAll() {
 	s.closeAll()
 	require.NoError(s.t, s.Close())
@@ -99,7 +99,7 @@ func (s *watched) compact(rev int64) {
 	s.removeUntil(done)
 }
 
-// removeUntil removes slices of compactions, after older readers have ended.
+// removeUntil runs compaction steps until done is closed. The steps may have to wait for older readers.
 func (s *watched) removeUntil(done <-chan struct{}) {
 	for {
 		select {
@@ -119,7 +119,8 @@ func (s *watched) syncAll() {
 	}
 }
 
-// restoreFrom continues with a copy of the file, after change was called on it.
+// restoreFrom imitates a snapshot from the leader. It copies the file, lets change modify the copy, and
+// restores the store from it.
 func (s *watched) restoreFrom(change func(KV)) {
 	s.WatchableStore.Commit()
 	path := copyFile(s.t, s.path)
@@ -145,7 +146,7 @@ type receivers struct {
 // recordedWatch is a watch, and the part of the recorded responses that may belong to it.
 type recordedWatch struct {
 	mvcctest.Watch
-	from, to int // to is -1 as long as it is not over
+	from, to int // indexes into receivers.taken; to is -1 while the watch is active
 }
 
 func (s *watched) stream() *receivers {
@@ -182,7 +183,7 @@ func (a *receivers) cancel(id WatchID) {
 	a.over(id)
 }
 
-// over says that later responses with this ID belong to another watch.
+// over records that a watch has ended, so that later responses with its ID belong to another watch.
 func (a *receivers) over(id WatchID) {
 	for _, w := range a.watches {
 		if w.ID == int64(id) && w.to < 0 {
@@ -217,8 +218,8 @@ func (a *receivers) settle() {
 	}
 }
 
-// requireGuarantees checks every watch of the stream with mvcctest. If isSettled is set, open
-// watches must have got everything.
+// requireGuarantees checks every watch of the stream with mvcctest. If isSettled is set, active watches
+// must also have received all events.
 func (a *receivers) requireGuarantees(isSettled bool) {
 	for _, w := range a.watches {
 		judged, part := w.Watch, a.taken[w.from:]
@@ -231,8 +232,8 @@ func (a *receivers) requireGuarantees(isSettled bool) {
 	}
 }
 
-// revisions returns the mod revisions of the watch's events, and a compaction as a negative
-// revision; progress is left out.
+// revisions returns the mod revisions of the watch's events. A compaction appears as a negative
+// revision, and progress responses are left out.
 func (a *receivers) revisions(id WatchID) []int64 {
 	list := []int64{}
 	for _, r := range a.taken {

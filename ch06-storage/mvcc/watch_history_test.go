@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// watchHistory does random operations on a store, its streams and watchers. There are no
-// goroutines: the rounds of the sync loop are random too, so a seed gives one history.
+// watchHistory performs random operations on a store and its streams and watchers. The rounds of the
+// sync loop are among those operations and no goroutines run, so a seed always gives the same history.
 type watchHistory struct {
 	*watched
 	streams []*receivers
@@ -39,7 +39,7 @@ func (h *watchHistory) stream(t *rapid.T) *receivers {
 	return h.streams[rapid.IntRange(0, len(h.streams)-1).Draw(t, "stream")]
 }
 
-// Watch begins at any revision: now, in the past, compacted or not, in the future.
+// Watch starts a watch at a random revision, which may be current, past, compacted or in the future.
 func (h *watchHistory) Watch(t *rapid.T) {
 	a := h.stream(t)
 	key, end := drawKey.Draw(t, "key"), ""
@@ -110,8 +110,7 @@ func (h *watchHistory) Check(*rapid.T) {
 	}
 }
 
-// TestRandomWatchHistories: all watches keep the seven guarantees, and in the end they have
-// everything.
+// In any random history, all watches must keep the seven guarantees and eventually receive every event.
 func TestRandomWatchHistories(t *testing.T) {
 	streams, watchers, slow, pending := watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()
 	rapid.Check(t, func(rt *rapid.T) {

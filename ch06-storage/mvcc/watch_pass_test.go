@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAPassReadsEachRevisionOnce: watchers that need few revisions are served too, while new ones
-// that need many are added continuously.
+// A watcher that is only a little behind must be served even while new watchers that are far behind
+// keep arriving.
 func TestAPassReadsEachRevisionOnce(t *testing.T) {
 	s := newWatched(t)
 	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
@@ -25,8 +25,8 @@ func TestAPassReadsEachRevisionOnce(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestNewWatchersDoNotProlongAPass: a watcher that begins before the pass is served in the next
-// one, even if watchers that need fewer revisions are added continuously.
+// A watcher that needs revisions that the current pass has already read must be served in the next
+// pass, even while new watchers with recent start revisions keep arriving.
 func TestNewWatchersDoNotProlongAPass(t *testing.T) {
 	s := newWatched(t)
 	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These tests are named after the regressions in final/REGRESSIONS.md. They call the rounds of the
-// sync loop themselves.
+// These tests are named after the regressions in final/REGRESSIONS.md. They run the rounds of the sync
+// loop themselves.
 
 // TestRegression_W1_ProgressFollowsTheEventsItCovers requests progress while events do not fit on
 // the stream, for one watcher and for all.
@@ -53,8 +53,8 @@ func TestRegression_W1_ProgressFollowsTheEventsItCovers(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W1_ProgressDoesNotCoverALaterWatcher: a progress response for all watchers that
-// is not taken yet would tell the client of a new watcher that it has everything.
+// A progress response for all watchers is still waiting when a new watcher is added. It must be held
+// back, because it would tell the client that the new watcher has received everything.
 func TestRegression_W1_ProgressDoesNotCoverALaterWatcher(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "1")
@@ -71,7 +71,7 @@ func TestRegression_W1_ProgressDoesNotCoverALaterWatcher(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W2_RestoreSendsNothingAgain: a synced watcher continues where it was.
+// After a restore, a synced watcher continues where it left off.
 func TestRegression_W2_RestoreSendsNothingAgain(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -92,8 +92,8 @@ func TestRegression_W2_RestoreSendsNothingAgain(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W3_AFutureStartIsNeverLowered: a watch from revision 7 stays one, whatever
-// changes the state of watchers.
+// A watch that starts at the future revision 7 must never receive earlier events or progress, even
+// after restores and a full stream have changed the state of the watchers.
 func TestRegression_W3_AFutureStartIsNeverLowered(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -122,8 +122,8 @@ func TestRegression_W3_AFutureStartIsNeverLowered(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W4_ACompactedWatcherGetsAResponse: the response that ends it does not fit for a
-// long time, while the store is written.
+// A compacted watcher must get the response that ends it, even if the stream is full for a long time
+// while writes continue.
 func TestRegression_W4_ACompactedWatcherGetsAResponse(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream().roomFor(0)
@@ -148,8 +148,8 @@ func TestRegression_W4_ACompactedWatcherGetsAResponse(t *testing.T) {
 	require.ErrorIs(t, a.Cancel(slow), ErrWatcherNotExist, "its end has been taken")
 }
 
-// TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse until its receiver has the response;
-// otherwise the client could take it for the end of the next watcher.
+// The ID of a compacted watcher stays in use until the receiver has taken its last response. Otherwise
+// the client could mistake that response for the end of a new watcher with the same ID.
 func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "2")
@@ -169,8 +169,8 @@ func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W5_RestoreWithWatchersInEveryState: synced, unsynced, victims, with a start in
-// the near or far future, and with a revision that the snapshot has compacted.
+// The store is restored while it has watchers of every kind: synced, unsynced, a victim, two that start
+// in the future, and one that needs a revision that the snapshot has compacted.
 func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 	s := newWatched(t)
 	for range 4 {
@@ -210,8 +210,8 @@ func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 	narrow.requireGuarantees(true)
 }
 
-// TestRegression_W5_RestoreOfAnOlderStore does not happen to a member that keeps its log. If it
-// happens, no watcher gets a revision twice, and nothing panics.
+// A member that keeps its log never restores an older store. If it happens anyway, no watcher may get a
+// revision twice, and nothing may panic.
 func TestRegression_W5_RestoreOfAnOlderStore(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "2")
@@ -230,8 +230,8 @@ func TestRegression_W5_RestoreOfAnOlderStore(t *testing.T) {
 	require.Equal(t, []watchState{synced, synced}, []watchState{a.state(id), a.state(lagging)})
 }
 
-// TestRegression_W6_NoEventComesTwice: there are reads and transactions without changes between
-// the puts, and watchers that share intervals and streams, synced and not.
+// No event may be delivered twice. The test mixes puts with reads and empty transactions, and has both
+// synced and unsynced watchers that share intervals and streams.
 func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 	s := newWatched(t)
 	streams := []*receivers{s.stream(), s.stream().roomFor(0)}
@@ -261,7 +261,7 @@ func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 	}
 }
 
-// TestRegression_W7_ExtremeRevisions begins at every special revision.
+// TestRegression_W7_ExtremeRevisions starts a watch at each boundary revision.
 func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	before := []int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()}
 	s := newWatched(t)
@@ -301,7 +301,7 @@ func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	require.Equal(t, before, []int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()})
 }
 
-// TestRegression_W7_IDs: a returned ID may be 0; a client may choose any free ID.
+// The store may assign the watch ID 0, and a client may choose any ID that is not in use.
 func TestRegression_W7_IDs(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -334,7 +334,7 @@ func TestRegression_W7_IDs(t *testing.T) {
 	require.Nil(t, a.Take())
 }
 
-// TestRegression_W7_AnIdleWatchGetsProgress: it never had an event, and began now or in the past.
+// A watch that has never had an event still gets progress, whether it began now or in the past.
 func TestRegression_W7_AnIdleWatchGetsProgress(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "1")
@@ -353,7 +353,7 @@ func TestRegression_W7_AnIdleWatchGetsProgress(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W7_ACanceledWatcherGetsNothing, even if responses were already on the stream.
+// A canceled watcher gets nothing more, not even the responses that were already waiting on the stream.
 func TestRegression_W7_ACanceledWatcherGetsNothing(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -369,9 +369,9 @@ func TestRegression_W7_ACanceledWatcherGetsNothing(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestRegression_W8_ATransactionIsNeverSplit: a transaction exceeds the limits many times, and
-// is still one response, for synced watchers and from the history. So a receiver that joins
-// fragments gets whole revisions.
+// A transaction that is many times larger than the limits must still arrive in one response, both for
+// synced watchers and for those that are catching up. A receiver that joins fragments therefore gets
+// whole revisions.
 func TestRegression_W8_ATransactionIsNeverSplit(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 100, deliveries: 3}, chunkLimit{bytes: 100, deliveries: 3}
@@ -404,8 +404,8 @@ func TestRegression_W8_ATransactionIsNeverSplit(t *testing.T) {
 	require.Equal(t, map[int]int{10: 1, 15: 5}, perResponse, "each of six transactions is a slice by itself")
 }
 
-// TestWatchersShareTheBytesOfAnEvent: all watchers in all states get the same bytes; those with
-// prev_kv share others.
+// Watchers that are served together share one copy of an event's bytes, whether they are synced or
+// catching up. Watchers with prev_kv share a second copy.
 func TestWatchersShareTheBytesOfAnEvent(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "1")
@@ -421,7 +421,8 @@ func TestWatchersShareTheBytesOfAnEvent(t *testing.T) {
 	for _, a := range []*receivers{live, late} {
 		got := a.Take()
 		require.Len(t, got, 4)
-		slices.SortFunc(got, func(a, b WatchResponse) int { return int(a.WatchID - b.WatchID) }) // watchers have no order
+		// The order of responses for different watchers is unspecified.
+		slices.SortFunc(got, func(a, b WatchResponse) int { return int(a.WatchID - b.WatchID) })
 		require.Same(t, &got[0].Events[0][0], &got[2].Events[0][0])
 		require.Same(t, &got[1].Events[0][0], &got[3].Events[0][0])
 		require.Nil(t, got[0].Events[0].PrevKV())

@@ -29,9 +29,9 @@ func inBubble(t *testing.T, fn func(t *testing.T, s *watched)) {
 	})
 }
 
-// TestASlowReceiver takes responses once a second, while there are ten puts a second. Its watcher
-// becomes a victim, unsynced and synced again; another stream is not affected; and at the end the
-// slow one has everything too.
+// The receiver takes responses once a second while there are ten puts a second, so its watcher becomes
+// a victim, then unsynced, and finally synced again. Another stream must not be affected, and in the
+// end the slow receiver must have every event too.
 func TestASlowReceiver(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		s.limits.far, s.limits.near = chunkLimit{bytes: 1000, deliveries: 100}, chunkLimit{bytes: 1000, deliveries: 100}
@@ -64,7 +64,7 @@ func TestASlowReceiver(t *testing.T) {
 	})
 }
 
-// TestAReceiverThatNeverReads uses no more memory than its stream.
+// A receiver that never takes responses must use no more memory than its stream's limit.
 func TestAReceiverThatNeverReads(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		stuck, other := s.stream().roomFor(10_000), s.stream()
@@ -86,7 +86,7 @@ func TestAReceiverThatNeverReads(t *testing.T) {
 	})
 }
 
-// TestChanSignalsOnceForManyResponses: a receiver that only waits for Chan misses nothing.
+// A receiver that takes responses only when Chan signals must not miss any.
 func TestChanSignalsOnceForManyResponses(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		a := s.stream().roomFor(200)
@@ -116,7 +116,8 @@ func TestChanSignalsOnceForManyResponses(t *testing.T) {
 	})
 }
 
-// TestProgressIsAnsweredWhenCaughtUp: it is requested once, while the watcher is not synced.
+// Progress is requested once while the watcher is behind. Exactly one response must follow when it has
+// caught up.
 func TestProgressIsAnsweredWhenCaughtUp(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		for range 10 {
@@ -139,7 +140,7 @@ func TestProgressIsAnsweredWhenCaughtUp(t *testing.T) {
 	})
 }
 
-// TestPrevKVOfSyncedWatchersIsNeverMissing, even if it is compacted at once.
+// A synced watcher always gets prev_kv, even if the previous value is compacted immediately.
 func TestPrevKVOfSyncedWatchersIsNeverMissing(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream()
@@ -161,7 +162,8 @@ func TestPrevKVOfSyncedWatchersIsNeverMissing(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestDeleteAndPutInOneTransaction: the watcher gets both events, and the put creates the key.
+// If a transaction deletes a key and puts it again, the watcher gets both events, and the put counts as
+// creating the key.
 func TestDeleteAndPutInOneTransaction(t *testing.T) {
 	s := newWatched(t)
 	s.put("k", "1")
@@ -178,8 +180,8 @@ func TestDeleteAndPutInOneTransaction(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestAWatcherCatchesUpWithAContinuousWriter: the last slice is read while the writer waits,
-// so the writer cannot be faster than the sync loop.
+// A watcher must catch up even if writes never stop. The last chunk is read while the writer waits, so
+// the writer cannot outrun the sync loop.
 func TestAWatcherCatchesUpWithAContinuousWriter(t *testing.T) {
 	s := newWatched(t).running()
 	for range 5000 {
@@ -209,8 +211,8 @@ func TestAWatcherCatchesUpWithAContinuousWriter(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestAWatcherWithASmallLagIsServedUnderTheLock, so that a writer cannot be faster than the sync
-// loop. In all other rounds the store may change between reading and sending.
+// A watcher that is only slightly behind is served under the lock, so that a writer cannot outrun the
+// sync loop. In all other rounds, the store may change between reading and sending.
 func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	s := newWatched(t)
 	for range int(s.limits.nearLag) + 5 {
@@ -233,7 +235,8 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestAChunkServesAllWatchersInItsRange: the second watcher begins after the end of the slice.
+// A chunk advances only the watchers in its range. Here the second watcher begins after the chunk's
+// end.
 func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
 	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
@@ -250,8 +253,8 @@ func TestAChunkServesAllWatchersInItsRange(t *testing.T) {
 	a.requireGuarantees(true)
 }
 
-// TestManyConcurrentWatchers has writers, watchers that come and go, receivers of all speeds, compactions and
-// progress at the same time, for the race detector and mvcctest.
+// TestManyConcurrentWatchers runs a writer, compactions, progress requests, watchers that come and go,
+// and receivers of all speeds concurrently. The race detector and mvcctest check the result.
 func TestManyConcurrentWatchers(t *testing.T) {
 	s := newWatched(t).running()
 	streams := []*receivers{s.stream(), s.stream().roomFor(500), s.stream().roomFor(0), s.stream()}
@@ -325,7 +328,7 @@ func (a *receivers) inUse(id WatchID) bool {
 	return a.inside().watchers[id] != nil
 }
 
-// TestProgressDoesNotWaitForACanceledWatcher that was the only unsynced one.
+// A request for progress must be answered when the only watcher that was behind is canceled.
 func TestProgressDoesNotWaitForACanceledWatcher(t *testing.T) {
 	s := newWatched(t)
 	a := s.stream().roomFor(1)
@@ -338,7 +341,7 @@ func TestProgressDoesNotWaitForACanceledWatcher(t *testing.T) {
 	require.Equal(t, []WatchResponse{{WatchID: InvalidWatchID, Revision: 3}}, a.Take(), "progress does not wait for a canceled watcher")
 }
 
-// TestTheKeysOfAWatchAreCopied: the caller uses their memory again for the next request.
+// Watch must copy its keys, because the caller reuses their memory for the next request.
 func TestTheKeysOfAWatchAreCopied(t *testing.T) {
 	s := newWatched(t)
 	for _, end := range []string{"", "l", "\x00"} {
@@ -356,8 +359,8 @@ func TestTheKeysOfAWatchAreCopied(t *testing.T) {
 	}
 }
 
-// TestARestoreWakesTheSyncLoop, because nothing else may happen for a long time, and ends the
-// background work of the old store.
+// Restore must wake the sync loop, because nothing else might wake it for a long time. It must also
+// stop the old store's background work.
 func TestARestoreWakesTheSyncLoop(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
 		s.put("k", "1")
@@ -388,7 +391,7 @@ func TestOpenWatchableRefusesWhatOpenRefuses(t *testing.T) {
 	require.EqualValues(t, 1, s.Rev(), "a failed restore does not change the store")
 }
 
-// TestHubRefusesAGap: a commit that does not follow the previous one breaks an invariant.
+// A commit that skips a revision breaks an invariant of the hub, which must panic.
 func TestHubRefusesAGap(t *testing.T) {
 	h := newWatchHub(5)
 	require.PanicsWithValue(t, "mvcc: commit of revision 7 reaches the watchers after revision 5 (invariant 2)",
@@ -439,7 +442,7 @@ func TestGroupAgainstAList(t *testing.T) {
 	})
 }
 
-// TestWatchableStoreIsAStore: the methods of KV are those of the store.
+// A WatchableStore forwards the methods of KV to its underlying store.
 func TestWatchableStoreIsAStore(t *testing.T) {
 	s := newWatched(t)
 	require.EqualValues(t, 2, s.put("k", "1"))
@@ -461,7 +464,7 @@ func TestWatchableStoreIsAStore(t *testing.T) {
 	require.EqualValues(t, -1, s.FirstRev())
 }
 
-// A stream never has more than its limit, however many watchers it has.
+// A stream never holds more than its limit, however many watchers it has.
 func TestTheMemoryOfAStreamIsBounded(t *testing.T) {
 	s := newWatched(t)
 	st := s.stream()
@@ -481,8 +484,8 @@ func TestTheMemoryOfAStreamIsBounded(t *testing.T) {
 	require.Less(t, held, outboxBytes+2*len(large), "a receiver that takes nothing uses no more than the limit of a stream")
 }
 
-// A read that began BEFORE Restore uses the old backend until its end, and closing that backend
-// waits for it.
+// A read that began before Restore keeps using the old backend, and closing that backend waits for the
+// read to end.
 func TestAReadContinuesAfterARestore(t *testing.T) {
 	s := newWatched(t)
 	s.put("a", "1")
@@ -501,8 +504,8 @@ func TestAReadContinuesAfterARestore(t *testing.T) {
 	require.NoError(t, <-closed)
 }
 
-// After the end of a watcher was taken, and before it is handled, another goroutine may cancel
-// the watcher and use its ID again.
+// Take removes the response that ends a watcher, and only then cleans up after the watcher. Between
+// those steps, another goroutine may cancel the watcher and reuse its ID. The new watcher must survive.
 func TestTheEndOfAWatcherDoesNotAffectOthers(t *testing.T) {
 	s := newWatched(t)
 	for range 3 {

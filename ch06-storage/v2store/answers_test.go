@@ -17,10 +17,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The files in testdata were recorded from Debian's etcd 3.4.23. requests.jsonl has requests to
-// /v2/keys and their answers, one in each line; requests.json is the data of a Raft snapshot that
-// the same etcd made in between. record_test.go repeats the requests with the installed etcd.
-// members.json is the data of a snapshot of another cluster, whose members have changed.
+// The files in testdata were recorded from Debian's etcd 3.4.23. requests.jsonl holds requests to
+// /v2/keys and their responses, one per line. requests.json is the data of a Raft snapshot that the
+// same etcd took partway through. record_test.go repeats the requests with the installed etcd.
+// members.json is the data of a snapshot from another cluster, whose membership has changed.
 const (
 	conversationFile = "testdata/requests.jsonl"
 	savedFile        = "testdata/requests.json"
@@ -29,19 +29,19 @@ const (
 // step is one line of requests.jsonl: a request, or the next event of an earlier watch.
 type step struct {
 	Why   string            `json:"why,omitempty"`
-	Do    string            `json:"do,omitempty"` // a method of HTTP, or SNAPSHOT
+	Do    string            `json:"do,omitempty"` // an HTTP method, or SNAPSHOT
 	Key   string            `json:"key,omitempty"`
 	Form  map[string]string `json:"form,omitempty"`
-	Times int               `json:"times,omitempty"` // repeat it; only the last answer is compared
-	As    string            `json:"as,omitempty"`    // name of the watch that it begins
-	Hear  string            `json:"hear,omitempty"`  // the next event of a watch
-	End   string            `json:"end,omitempty"`   // a watch gets no more events
+	Times int               `json:"times,omitempty"` // how often to send it; only the last response is compared
+	As    string            `json:"as,omitempty"`    // name for the watch that the request starts
+	Hear  string            `json:"hear,omitempty"`  // name of a watch whose next event is expected
+	End   string            `json:"end,omitempty"`   // name of a watch that is expected to have ended
 	// Differs says why this store behaves differently from etcd 3.4.
 	Differs string  `json:"differs,omitempty"`
 	Answer  *answer `json:"answer,omitempty"`
 }
 
-// answer is an answer of etcd.
+// answer is a response from etcd.
 type answer struct {
 	Status int             `json:"status,omitempty"`
 	Index  uint64          `json:"index,omitempty"` // X-Etcd-Index
@@ -66,9 +66,9 @@ func readConversation(t *testing.T) (steps []step) {
 	}
 }
 
-// TestResponsesAndHistoryMatchEtcd sends the recorded requests to this store: every answer is
-// the same, including error texts and indexes, every event of a watch, and the tree and the
-// history in between.
+// TestResponsesAndHistoryMatchEtcd sends the recorded requests to this store. Every response must be
+// the same as etcd's, including error texts and indexes. So must every watch event, and the tree and
+// history at the time of the snapshot.
 func TestResponsesAndHistoryMatchEtcd(t *testing.T) {
 	saved, err := os.ReadFile(savedFile)
 	require.NoError(t, err)
@@ -100,7 +100,7 @@ func TestResponsesAndHistoryMatchEtcd(t *testing.T) {
 	}
 }
 
-// replay is a store that gets the requests at the recorded times.
+// replay is a store that receives the requests at the times when they were recorded.
 type replay struct {
 	*testing.T
 	store   *store
@@ -108,7 +108,7 @@ type replay struct {
 	watches map[string]Watcher
 }
 
-// recorded is the part of an answer that shows when it was given.
+// recorded holds the parts of a response that the replay needs: its error and its nodes.
 type recorded struct {
 	ErrorCode int         `json:"errorCode"`
 	Cause     string      `json:"cause"`
@@ -116,7 +116,8 @@ type recorded struct {
 	PrevNode  *NodeExtern `json:"prevNode"`
 }
 
-// setClock sets the clock by a node in the answer that has its expiry and its remaining time.
+// setClock sets the clock to the time of the response, which it derives from a node's expiry time and
+// remaining TTL.
 func (r *replay) setClock(was recorded) {
 	for _, n := range []*NodeExtern{was.Node, was.PrevNode} {
 		if n != nil && n.Expiration != nil {
@@ -135,7 +136,8 @@ func (r *replay) request(s step, place string) {
 	var e *Event
 	var err error
 	switch {
-	case was.ErrorCode >= 200 && was.ErrorCode != EcodeEventIndexCleared: // refused by HTTP: the store is not called
+	// The HTTP layer reports these errors without calling the store.
+	case was.ErrorCode >= 200 && was.ErrorCode != EcodeEventIndexCleared:
 		err = NewError(was.ErrorCode, was.Cause, 0)
 	case s.Form["wait"] == "true":
 		var w Watcher
@@ -156,8 +158,8 @@ func (r *replay) request(s step, place string) {
 	r.compare(s, e, err, place)
 }
 
-// hear takes the next event of a watch. If there is none, a node has to expire first: that of the
-// answer.
+// hear compares the next event of a watch with the recorded one. If there is no event yet, it first
+// expires the node that the recorded event is about.
 func (r *replay) hear(s step, place string) {
 	var was recorded
 	require.NoError(r, json.Unmarshal(s.Answer.Body, &was), place)
@@ -189,8 +191,8 @@ func (r *replay) compare(s step, e *Event, err error, place string) {
 	require.Equal(r, s.Answer.Status, status, place)
 }
 
-// sorted returns the JSON of an answer with sorted listings; etcd sorts them only if a request
-// asks for it.
+// sorted returns the JSON of a response with its directory listings sorted. etcd sorts them only if the
+// request asks for it.
 func sorted(body json.RawMessage) string {
 	var e Event
 	if err := json.Unmarshal(body, &e); err != nil || e.Node == nil {
@@ -234,8 +236,8 @@ func do(s *store, r step, expires time.Time) (*Event, error) {
 	}
 }
 
-// replayInternalWrites repeats the writes of the server before the first request: its member, the
-// member's attributes, the cluster version.
+// replayInternalWrites repeats the three writes that the server made before the first request. They
+// store its member, the member's attributes and the cluster version.
 func replayInternalWrites(t *testing.T, s *store, saved []byte) {
 	var was store
 	require.NoError(t, json.Unmarshal(saved, &was))
@@ -251,8 +253,8 @@ func replayInternalWrites(t *testing.T, s *store, saved []byte) {
 	}
 }
 
-// beforeStats returns a saved store without its counts, because the recorded ones include reads
-// of the HTTP layer.
+// beforeStats returns a saved store without its statistics, because the recorded statistics include
+// reads made by the HTTP layer.
 func beforeStats(saved []byte) []byte {
 	i := bytes.LastIndex(saved, []byte(`"Stats":`))
 	if i < 0 {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// filled is a store with n files of 100 bytes, 100 in a directory.
+// filled returns a store with n files of 100 bytes each, in directories of 100 files.
 func filled(b *testing.B, n int) *store {
 	s := New("/0", "/1").(*store)
 	for i := range n {
@@ -97,8 +97,8 @@ func BenchmarkListDirectoryOf100(b *testing.B) {
 	}
 }
 
-// BenchmarkSetWhileOthersWatch: the cost of a write does not depend on the number of watchers of
-// other paths.
+// BenchmarkSetWhileOthersWatch shows that the cost of a write does not depend on how many watchers
+// other paths have.
 func BenchmarkSetWhileOthersWatch(b *testing.B) {
 	for _, watchers := range []int{0, 1, 1000, many} {
 		b.Run(strconv.Itoa(watchers), func(b *testing.B) {
@@ -116,8 +116,8 @@ func BenchmarkSetWhileOthersWatch(b *testing.B) {
 	}
 }
 
-// BenchmarkSetWatchedBy is a write that many watchers get; each is a stream whose receiver is
-// fast enough.
+// BenchmarkSetWatchedBy measures a write that is delivered to many streaming watchers, all of which
+// keep up.
 func BenchmarkSetWatchedBy(b *testing.B) {
 	for _, watchers := range []int{1, 100, 1000} {
 		b.Run(strconv.Itoa(watchers), func(b *testing.B) {
@@ -140,7 +140,7 @@ func BenchmarkSetWatchedBy(b *testing.B) {
 	}
 }
 
-// BenchmarkWatch begins and ends a watch; if it begins in the past, it searches the whole
+// BenchmarkWatch starts and removes a watch. A watch that starts in the past searches the whole
 // history.
 func BenchmarkWatch(b *testing.B) {
 	for _, since := range []uint64{0, 1001} {

@@ -27,8 +27,8 @@ func spelled(random *rand.Rand, p string) string {
 	return p
 }
 
-// drawRequest returns a random request. Many expire soon, and there are refreshes that a client
-// may not send.
+// drawRequest returns a random request. Many of its nodes expire soon, and some requests are refreshes
+// that a real client would not be allowed to send.
 func drawRequest(random *rand.Rand, tree *v2.Tree, now time.Time) pb.Request {
 	expires := now.Add(time.Duration(random.IntN(9000)) * time.Millisecond).Truncate(time.Second / 4)
 	r := draw.V2(random, tree, expires)
@@ -39,7 +39,7 @@ func drawRequest(random *rand.Rand, tree *v2.Tree, now time.Time) pb.Request {
 	return r
 }
 
-// execute does with a tree what v2.Tree.Do does with the model. The keys are below /1.
+// execute applies a request to the store as v2.Tree.Do applies it to the model. The keys are under /1.
 func execute(s *store, r pb.Request) (*Event, error) {
 	p, opts := "/1"+r.Path, TTLOptionSet{Refresh: r.Refresh != nil && *r.Refresh}
 	if r.Expiration != 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestStatusCodesMatchEtcd: clients match on code and status.
+// Error codes must have the same HTTP status as in etcd, because clients depend on both.
 func TestStatusCodesMatchEtcd(t *testing.T) {
 	other := map[int]int{100: 404, 101: 412, 102: 403, 105: 412, 108: 403, 110: 401, 300: 500, 301: 500}
 	for code := range codes {
@@ -23,7 +23,7 @@ func TestStatusCodesMatchEtcd(t *testing.T) {
 	require.Len(t, codes, 32)
 }
 
-// TestAnErrorEncodesAsItsResponse: its JSON is the body of the answer, without a cause if there is none.
+// An error's JSON is the body of the HTTP response. An empty cause is omitted.
 func TestAnErrorEncodesAsItsResponse(t *testing.T) {
 	body, err := json.Marshal(NewError(EcodeNotFile, "", 7))
 	require.NoError(t, err)
@@ -34,7 +34,7 @@ func TestAnErrorEncodesAsItsResponse(t *testing.T) {
 	require.False(t, IsKeyNotFound(fmt.Errorf("other")))
 }
 
-// TestACloneOfAnEventIsACopy, in which HTTP may remove the namespace from the keys.
+// Clone makes a deep copy of an event, so that the HTTP layer can remove the namespace from its keys.
 func TestACloneOfAnEventIsACopy(t *testing.T) {
 	s := New("/1")
 	_, err := s.Set("/1/d/a", false, "v", until(5))

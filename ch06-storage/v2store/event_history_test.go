@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRingExample is the worked example of eventQueue's comment.
+// TestRingExample checks the example in the comment on type eventQueue.
 func TestRingExample(t *testing.T) {
 	h := newEventHistory(3)
 	for i, key := range []string{"a", "b", "c", "d", "e"} {

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// noon is the time of the examples: a store gets its clock as an argument.
+// noon is the current time in all examples. The store takes its clock as an argument.
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
 func begin() v2store.Store {
@@ -28,8 +28,8 @@ func show(e *v2store.Event, err error) {
 	fmt.Println(string(text))
 }
 
-// A write creates the missing directories, increases the index, and returns the previous node. Set
-// creates a new node each time, update changes the existing one.
+// A write creates any missing directories, increases the index, and returns the previous node. Set
+// always creates a new node, whereas Update changes the existing one.
 func Example() {
 	s := begin()
 	show(s.Set("/1/app/port", false, "80", v2store.TTLOptionSet{}))
@@ -67,7 +67,8 @@ func ExampleStore_watch() {
 	// 5 delete /1/app
 }
 
-// Nodes expire only when a log entry has the time, which is the same on all members.
+// Nodes expire only when DeleteExpiredKeys is called. Its time comes from a log entry, so it is the
+// same on all members.
 func ExampleStore_deleteExpiredKeys() {
 	s := begin()
 	s.Set("/1/later", false, "", in(20))

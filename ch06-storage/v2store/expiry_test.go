@@ -14,7 +14,7 @@ import (
 
 var morning = time.Date(2026, 1, 1, 8, 0, 0, 0, time.UTC)
 
-// at returns a number of seconds after morning.
+// at returns the time that is the given number of seconds after morning.
 func at(seconds int) time.Time { return morning.Add(time.Duration(seconds) * time.Second) }
 
 func until(seconds int) TTLOptionSet { return TTLOptionSet{ExpireTime: at(seconds)} }
@@ -35,7 +35,7 @@ func requireHeap(t *testing.T, s *store) {
 	}
 }
 
-// ended returns the paths of the expired nodes, in their order.
+// ended returns the paths of the expired nodes, in the order in which they expired.
 func ended(s *store) (paths []string) {
 	q := &s.WatcherHub.EventHistory.Queue
 	for i := range q.Size {
@@ -46,8 +46,8 @@ func ended(s *store) (paths []string) {
 	return paths
 }
 
-// TestNodesExpireInTheOrderOfTheirTimes: the earliest first; at the same time in the order of
-// their paths; a directory with everything in it, in one event.
+// Nodes expire in order of their expiry times, and in order of their paths if the times are equal. A
+// directory and everything in it expire in a single event.
 func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	for _, n := range []struct {
@@ -78,7 +78,8 @@ func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 	require.Equal(t, before+5, s.Index(), "no node has an expiry")
 }
 
-// TestAnExpiryBeforeTheYear2000MeansNever: a request without a time has such an expiry.
+// A request without a TTL carries an expiry time before the year 2000, which means that it never
+// expires.
 func TestAnExpiryBeforeTheYear2000MeansNever(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	end := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -94,7 +95,8 @@ func TestAnExpiryBeforeTheYear2000MeansNever(t *testing.T) {
 	require.Equal(t, []string{"/1/over"}, ended(s))
 }
 
-// TestEqualExpiriesAreOrderedByPath, however the nodes and the store were changed before.
+// Nodes with equal expiry times expire in order of their paths, regardless of earlier updates or a
+// recovery.
 func TestEqualExpiriesAreOrderedByPath(t *testing.T) {
 	s := New("/1").(*store)
 	var want []string
@@ -115,7 +117,7 @@ func TestEqualExpiriesAreOrderedByPath(t *testing.T) {
 	}
 }
 
-// TestWhatChangesAnExpiry: the heap has the right expiry after every change of a node.
+// The heap must hold the right expiry times after every kind of change to a node.
 func TestWhatChangesAnExpiry(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	do := func(e *Event, err error) {
@@ -145,7 +147,7 @@ func TestWhatChangesAnExpiry(t *testing.T) {
 	require.Empty(t, ended(s))
 }
 
-// TestARecoveredStoreKnowsTheExpiries from the saved nodes.
+// A recovered or cloned store rebuilds its heap of expiry times from the nodes.
 func TestARecoveredStoreKnowsTheExpiries(t *testing.T) {
 	s := New("/1").(*store)
 	for i := range 20 {
@@ -169,9 +171,9 @@ func TestARecoveredStoreKnowsTheExpiries(t *testing.T) {
 	require.Equal(t, ended(s), ended(clone))
 }
 
-// TestMembersAgree: members apply the same log. Their clocks differ, and some are recovered from
-// the state of another. They still have the same tree and the same history, except for the
-// remaining seconds in events.
+// Three members apply the same log. Their clocks differ, and now and then one is recovered from
+// another's state. They must still have the same tree and history, apart from the remaining TTLs in
+// events.
 func TestMembersAgree(t *testing.T) {
 	for seed := range uint64(6) {
 		random := rand.New(rand.NewPCG(seed, 3))
@@ -221,8 +223,7 @@ func clockless(t *testing.T, s *store) string {
 	return secondsLeft.ReplaceAllString(withoutFreeSlots(beforeStats(saved)), "")
 }
 
-// TestManyNodesExpireAtOnce: two entries remove twenty thousand expired nodes, far more than the
-// history has.
+// Two calls to DeleteExpiredKeys remove twenty thousand nodes, far more than the history can hold.
 func TestManyNodesExpireAtOnce(t *testing.T) {
 	s := New("/1").(*store)
 	const n = 20_000

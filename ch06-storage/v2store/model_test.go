@@ -22,10 +22,10 @@ var (
 	firstSeed  = flag.Uint64("v2.seed", 0, "seed of the first history")
 )
 
-// TestTreeAgreesWithModel runs random histories on a tree and on the model of the v2 API: every
-// operation, time that passes, restarts from the saved state, watches of all kinds from the past,
-// from now on and from the future. After every operation the events, the errors, the index and
-// the responses of all watchers are the same. The keys are below /1, as in a server.
+// TestTreeAgreesWithModel runs random histories on a store and on the model of the v2 API. A history
+// includes every kind of request, the passing of time, restarts from saved state, and watches that
+// start in the past, present or future. After each step, both must have the same events, errors, index
+// and watch responses. The keys are under /1, as in a server.
 func TestTreeAgreesWithModel(t *testing.T) {
 	var all tally
 	for i := range *histories {
@@ -40,7 +40,7 @@ func TestTreeAgreesWithModel(t *testing.T) {
 	}
 	t.Logf("%d histories, divergences 0: %+v", *histories, all)
 	if *histories < 40 {
-		return // a replay
+		return // There are too few histories for the statistics below.
 	}
 	require.Greater(t, all.Refused, all.Operations/10, "many operations are refused")
 	require.Less(t, all.Refused, all.Operations/2)
@@ -49,7 +49,7 @@ func TestTreeAgreesWithModel(t *testing.T) {
 	require.Positive(t, all.Expired)
 }
 
-// tally counts what the histories had.
+// tally counts what happened in the histories.
 type tally struct{ Operations, Refused, Expired, Watches, Cleared, Events, Restarts int }
 
 func (a *tally) add(b tally) {
@@ -75,12 +75,12 @@ type history struct {
 	tally   tally
 }
 
-// trace is joined only if a failure shows it.
+// trace lists the operations so far. They are joined into one string only if a failure prints them.
 type trace []string
 
 func (t trace) String() string { return strings.Join(t, "\n") }
 
-// openWatch is a watcher, and its request to the model.
+// openWatch is a watcher on the store, together with the equivalent request to the model.
 type openWatch struct {
 	watcher Watcher
 	request v2.Watch
@@ -228,7 +228,7 @@ func receive(w Watcher) (e *Event, open bool) {
 	}
 }
 
-// answered returns the result of an operation on the tree, as in an HTTP answer.
+// answered returns the result of an operation on the store as it would appear in an HTTP response.
 func answered(e *Event, err error) string {
 	if own := (*Error)(nil); errors.As(err, &own) { // its JSON fields do not matter here
 		err = &v2.Error{Code: own.ErrorCode, Message: own.Message, Cause: strings.TrimPrefix(own.Cause, "/1"), Index: own.Index}

@@ -26,8 +26,8 @@ func TestAStoreSavedByEtcdSurvivesRecovery(t *testing.T) {
 	}
 }
 
-// TestARecoveredStoreCanBeWritten: the index continues, nodes can be removed from their parents,
-// the history gets new events.
+// A recovered store must accept writes. Its index continues, nodes can be removed from their parents,
+// and new events are added to the history.
 func TestARecoveredStoreCanBeWritten(t *testing.T) {
 	saved, err := os.ReadFile("testdata/members.json")
 	require.NoError(t, err)
@@ -125,7 +125,7 @@ func TestACloneDoesNotChange(t *testing.T) {
 // withoutFreeSlots shortens a saved store for comparison.
 func withoutFreeSlots(saved []byte) string { return strings.ReplaceAll(string(saved), ",null", "") }
 
-// TestTextSurvives: any UTF-8 text can be recovered, in names and in values.
+// Any UTF-8 text in names and values must survive saving and recovery.
 func TestTextSurvives(t *testing.T) {
 	s := New("/1")
 	for _, text := range []string{"\x00\x01\x7f", "\t\r\n", `"\'`, "<&>", "\u2028\u2029", "日本", "😀", "\ufffd", " ", "%2F", "..."} {
@@ -142,7 +142,8 @@ func TestTextSurvives(t *testing.T) {
 	require.Equal(t, before, after)
 }
 
-// TestWhatIsNotSavable shows why CheckSavable is needed: a recovered store would differ.
+// TestWhatIsNotSavable shows why CheckSavable is needed. Without it, a recovered store could differ
+// from the original.
 func TestWhatIsNotSavable(t *testing.T) {
 	s := New("/1")
 	for _, text := range []string{"\xff", "a\xc3"} {
@@ -167,8 +168,8 @@ func TestWhatIsNotSavable(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestATreeTooDeepToReadIsNotSaved: the deepest tree that is saved can be read. With one more
-// level there would be a snapshot from which no member can start.
+// The deepest tree that Save accepts must be recoverable. Save must refuse a deeper one, because no
+// member could start from that snapshot.
 func TestATreeTooDeepToReadIsNotSaved(t *testing.T) {
 	s, recovered := New("/1"), New("/1")
 	deepest := "/1" + strings.Repeat("/d", maxSavedDepth-1)
@@ -184,8 +185,8 @@ func TestATreeTooDeepToReadIsNotSaved(t *testing.T) {
 	require.ErrorIs(t, err, ErrTooDeep, "a tree that cannot be read back is not saved")
 }
 
-// TestALongPathUsesLinearMemory: an entry of another member may have a path of a megabyte, with as
-// many directories; they must not have copies of it.
+// An entry from another member may have a path that is a megabyte long and has a huge number of
+// directories. The directories must share the path's memory instead of each having a copy.
 func TestALongPathUsesLinearMemory(t *testing.T) {
 	const levels = 20_000
 	s, long := New("/1"), "/1"+strings.Repeat("/d", levels)
@@ -203,7 +204,7 @@ func TestALongPathUsesLinearMemory(t *testing.T) {
 	}
 }
 
-// FuzzRecovery: any bytes give a store that works, or an error and no change.
+// For any input, Recovery must either fail or succeed, and must leave a working store in both cases.
 func FuzzRecovery(f *testing.F) {
 	for _, file := range []string{"testdata/members.json", "testdata/requests.json"} {
 		saved, err := os.ReadFile(file)

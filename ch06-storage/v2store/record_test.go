@@ -26,9 +26,9 @@ import (
 
 var record = flag.Bool("v2.record", false, "write the answers of the installed etcd to testdata, instead of comparing them")
 
-// TestTheInstalledEtcdGivesTheRecordedResponses sends the requests of requests.jsonl to the
-// installed etcd: the answers are the recorded ones, except for the times. With -v2.record its
-// answers are written to the file; a new step is a line without an answer.
+// TestTheInstalledEtcdGivesTheRecordedResponses sends the requests in requests.jsonl to the installed
+// etcd. Apart from times, its responses must be the recorded ones. With -v2.record, the test writes the
+// responses to the file instead. To add a step, add a line without an answer and record again.
 func TestTheInstalledEtcdGivesTheRecordedResponses(t *testing.T) {
 	testenv.Long(t)
 	testenv.Reference(t, "curl")
@@ -52,8 +52,8 @@ func TestTheInstalledEtcdGivesTheRecordedResponses(t *testing.T) {
 	require.NotEmpty(t, r.saved, "the requests include a snapshot")
 }
 
-// timeless returns an answer without what differs from one run to the next: times, remaining
-// times, and the order of unsorted listings.
+// timeless formats a response without the parts that differ between runs: expiry times, remaining TTLs,
+// and the order of unsorted listings.
 func timeless(a *answer) string {
 	if a == nil {
 		return "nothing"
@@ -79,8 +79,8 @@ type recorder struct {
 	ctx     context.Context
 	client  string // its URL
 	snapDir string
-	watches map[string]*json.Decoder // the bodies of answers that do not end
-	index   uint64                   // the newest index in an answer
+	watches map[string]*json.Decoder // response bodies of the open watches
+	index   uint64                   // the highest index in any response
 	saved   []byte
 }
 
@@ -100,7 +100,7 @@ func (r *recorder) do(s step) *answer {
 	return &answer{Body: body}
 }
 
-// request sends a request with curl. If the answer does not end, it returns only its header.
+// request sends a request with curl. For a watch, it returns only the response's header.
 func (r *recorder) request(s step) *answer {
 	args := []string{"-sN", "--raw", "-D", "-", "-X", s.Do}
 	if s.Do == http.MethodGet || s.Do == http.MethodDelete {
@@ -138,8 +138,8 @@ func (r *recorder) request(s step) *answer {
 	return a
 }
 
-// snapshot makes etcd write a snapshot by reads through the log, which change nothing, and waits
-// until it has the newest index.
+// snapshot makes etcd take a snapshot by sending quorum reads, which add log entries but change
+// nothing. It waits until a snapshot has the newest index.
 func (r *recorder) snapshot() {
 	var saved struct{ CurrentIndex uint64 }
 	require.Eventually(r, func() bool {
@@ -160,7 +160,7 @@ func (r *recorder) snapshot() {
 	}, 20*time.Second, 50*time.Millisecond, "a snapshot of the newest index")
 }
 
-// field returns the bytes of a field of a protobuf message; nil if it has none.
+// field returns the bytes of a field in a protobuf message, or nil if the field is missing.
 func field(message []byte, wanted protowire.Number) []byte {
 	for len(message) > 0 {
 		number, kind, n := protowire.ConsumeTag(message)

@@ -63,14 +63,14 @@ func randomWrite(s *store, rnd *rand.Rand) (what string, e *Event, err error) {
 	}
 }
 
-// snapshot is the saved store without its counts, which count refusals too.
+// snapshot returns the saved store without its statistics, because those count refused writes too.
 func snapshot(t *testing.T, s *store) string {
 	saved, err := s.Save()
 	require.NoError(t, err)
 	return withoutFreeSlots(beforeStats(saved))
 }
 
-// TestOperationsAreCounted: each operation is counted once, by its result.
+// Each operation is counted exactly once, as either a success or a failure.
 func TestOperationsAreCounted(t *testing.T) {
 	s := New("/0", "/1")
 	do := func(_ *Event, _ error) {}
@@ -138,7 +138,7 @@ func TestConcurrentReadersAndWriter(t *testing.T) {
 	require.EqualValues(t, 60, s.Index())
 }
 
-// TestAnExpiryBeforeTheYear2000IsPermanent: a request without a time to live carries time 0.
+// A request without a TTL carries the expiry time 0, and its node must be permanent.
 func TestAnExpiryBeforeTheYear2000IsPermanent(t *testing.T) {
 	s := New("/0", "/1")
 	for _, at := range []time.Time{{}, time.Unix(0, 0), minExpireTime.Add(-1)} {
@@ -151,7 +151,7 @@ func TestAnExpiryBeforeTheYear2000IsPermanent(t *testing.T) {
 	require.Equal(t, minExpireTime, *e.Node.Expiration)
 }
 
-// TestAPathIsCleanedOnce: one node has many spellings.
+// Different spellings of a path must refer to the same node.
 func TestAPathIsCleanedOnce(t *testing.T) {
 	s := New("/1")
 	e, err := s.Set("1//a/./x/../b/", false, "v", TTLOptionSet{})

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// set writes a file; it must not fail.
+// set writes a file, and fails the test on an error.
 func set(t testing.TB, s Store, nodePath string) *Event {
 	t.Helper()
 	e, err := s.Set(nodePath, false, "v", TTLOptionSet{})
@@ -44,8 +44,8 @@ func requireReceived(t *testing.T, w Watcher, wantOpen bool, want ...string) {
 	require.Equal(t, wantOpen, open, "does the watcher wait for more?")
 }
 
-// TestASlowWatcherIsDropped: 100 events wait for the receiver. The next one does not fit: the
-// writer continues, and the receiver gets 100 events and then the end, without a gap.
+// A watcher's buffer holds 100 events. When the next one does not fit, the writer must not block. The
+// receiver gets those 100 events without a gap, and then its channel is closed.
 func TestASlowWatcherIsDropped(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1", true, true, 0)
@@ -59,13 +59,13 @@ func TestASlowWatcherIsDropped(t *testing.T) {
 	require.False(t, open, "a slow watcher is dropped: its channel is closed")
 	w.Remove() // an ended watcher may be removed
 
-	next := watch(t, s, "/1", true, true, watchBuffer+1) // where it was dropped
+	next := watch(t, s, "/1", true, true, watchBuffer+1) // Resume where the first watcher was dropped.
 	events, open = received(next)
 	require.Len(t, events, 50)
 	require.True(t, open)
 }
 
-// TestAStreamStartsWithPastEvents: it gets all events since its start, and then new ones.
+// A streaming watcher gets all past events from its start index on, and then the new ones.
 func TestAStreamStartsWithPastEvents(t *testing.T) {
 	s := New("/1")
 	for range historyCapacity + 10 {
@@ -82,8 +82,8 @@ func TestAStreamStartsWithPastEvents(t *testing.T) {
 	require.Equal(t, "set /1/a at 1011", events[historyCapacity])
 }
 
-// TestAPastEventHasTheCurrentEtcdIndex: a client continues from X-Etcd-Index, which HTTP takes
-// from the event.
+// A past event must carry the store's current index, because the HTTP layer sends it as X-Etcd-Index
+// and the client continues from there.
 func TestAPastEventHasTheCurrentEtcdIndex(t *testing.T) {
 	s := New("/1")
 	set(t, s, "/1/a")
@@ -98,7 +98,7 @@ func TestAPastEventHasTheCurrentEtcdIndex(t *testing.T) {
 	require.EqualValues(t, 1, s.(*store).WatcherHub.EventHistory.Queue.at(0).EtcdIndex)
 }
 
-// TestWatchersOfTheRootGetEveryEvent once.
+// A recursive watcher of the root gets each event once, except for those of hidden nodes.
 func TestWatchersOfTheRootGetEveryEvent(t *testing.T) {
 	s := New("/1")
 	all, itself := watch(t, s, "/", true, true, 0), watch(t, s, "/", false, true, 0)
@@ -111,7 +111,7 @@ func TestWatchersOfTheRootGetEveryEvent(t *testing.T) {
 	requireReceived(t, itself, true)
 }
 
-// TestRemove ends a watcher at once, in any state, and can be repeated.
+// Remove ends a watcher immediately, whatever its state, and may be called more than once.
 func TestRemove(t *testing.T) {
 	s := New("/1")
 	waiting := []Watcher{watch(t, s, "/1/a", false, true, 0), watch(t, s, "/1/a", false, false, 0), watch(t, s, "/1", true, true, 0)}
@@ -131,7 +131,8 @@ func TestRemove(t *testing.T) {
 	require.Empty(t, s.(*store).WatcherHub.watchers, "paths without watchers are removed")
 }
 
-// TestRemovingADirectoryNotifiesWatchersBelow once, and those of the directory and above it.
+// Removing a directory sends one event to each watcher of the directory or of a node in it, and to each
+// recursive watcher above it.
 func TestRemovingADirectoryNotifiesWatchersBelow(t *testing.T) {
 	s := New("/1")
 	set(t, s, "/1/d/sub/a")
@@ -145,14 +146,14 @@ func TestRemovingADirectoryNotifiesWatchersBelow(t *testing.T) {
 	for _, w := range []Watcher{around, at, recursive, inside, deep} {
 		requireReceived(t, w, true, "delete /1/d at 3")
 	}
-	besideSince := watch(t, s, "/1/da", false, true, 3) // 3.4 takes it for a part of /1/d
+	besideSince := watch(t, s, "/1/da", false, true, 3) // etcd 3.4 mistakes /1/da for a part of /1/d.
 	for _, w := range []Watcher{later, above, beside, besideSince, nothing} {
 		requireReceived(t, w, true)
 	}
 }
 
-// TestRecoverySendsSkippedEvents: a member that is behind gets the state of another. Its watchers
-// get the events in between; if the history no longer has them, the watcher ends.
+// A member that is behind recovers from another member's state. Its watchers get the events that it
+// skipped. If the history no longer has those events, the watchers end.
 func TestRecoverySendsSkippedEvents(t *testing.T) {
 	ahead, behind := New("/1"), New("/1")
 	for _, s := range []Store{ahead, behind} {
@@ -175,7 +176,7 @@ func TestRecoverySendsSkippedEvents(t *testing.T) {
 	for range historyCapacity + 1 {
 		set(t, ahead, "/1/b")
 	}
-	late := watch(t, behind, "/1", true, true, ahead.Index()) // what it waits for is still there
+	late := watch(t, behind, "/1", true, true, ahead.Index()) // Its start index is still in the history.
 	recoverFrom(t, behind, ahead)
 	requireReceived(t, stream, false)
 	requireReceived(t, other, false)
@@ -191,7 +192,7 @@ func recoverFrom(t *testing.T, s, from Store) {
 	require.NoError(t, s.Recovery(saved))
 }
 
-// TestACloneHasNoWatchers: watchers are not copied, and do not get events of the copy.
+// Clone does not copy watchers, so the original's watchers get no events from the clone.
 func TestACloneHasNoWatchers(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1", true, true, 0)
@@ -232,7 +233,7 @@ func TestConcurrentWatchersAndWriter(t *testing.T) {
 	require.Contains(t, string(s.JsonStats()), `"watchers":1`)
 }
 
-// TestAWatchWaits: the receiver sleeps until an event happens.
+// A receiver that is blocked on a watcher's channel wakes up when an event happens.
 func TestAWatchWaits(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1/a", false, false, 0)

@@ -18,10 +18,11 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// These tests show faults of Debian's etcd that REFERENCE.md of this chapter lists: etcd and this
-// project read the same files. If one of them fails, that etcd no longer has the fault.
+// These tests demonstrate bugs in Debian's etcd that this chapter's REFERENCE.md lists. Each test lets
+// etcd and this project read the same files. If a test fails, the installed etcd no longer has that
+// bug.
 
-// etcdFiles has the content of etcd's member directory up to its newest snapshot.
+// etcdFiles holds the contents of etcd's member directory, up to its newest snapshot.
 type etcdFiles struct {
 	dir      string
 	metadata []byte
@@ -53,7 +54,7 @@ func (w etcdFiles) from() walpb.Snapshot {
 	return walpb.Snapshot{Index: w.snapshot.Metadata.Index, Term: w.snapshot.Metadata.Term}
 }
 
-// rewrite replaces etcd's log, and the term of its newest snapshot.
+// rewrite replaces etcd's log with the one that fill writes, and sets the term of the newest snapshot.
 func (w *etcdFiles) rewrite(t *testing.T, term uint64, fill func(*wal.WAL)) {
 	require.NoError(t, os.RemoveAll(w.walDir()))
 	old, err := filepath.Glob(filepath.Join(w.snapDir(), "*.snap"))
@@ -75,9 +76,9 @@ func replacedEntry(index, term uint64) raftpb.Entry {
 	return raftpb.Entry{Index: index, Term: term, Data: r.AppendTo(nil)}
 }
 
-// The log has the last two entries before a snapshot twice: first from a former leader, with two
-// more after them; then from its successor, which replaced all four. A reader from the snapshot
-// must not get the two.
+// The log holds two versions of the last two entries before a snapshot. A former leader wrote the first
+// version, followed by two more entries, and its successor replaced all four. A reader that starts at
+// the snapshot must not return the two extra entries, but etcd does.
 func TestEtcdRestoresEntriesThatASnapshotReplaced(t *testing.T) {
 	w := runEtcdUntilSnapshot(t)
 	at, term := w.snapshot.Metadata.Index, w.state.Term
@@ -100,9 +101,9 @@ func TestEtcdRestoresEntriesThatASnapshotReplaced(t *testing.T) {
 	require.Contains(t, e.contents(), "/ghost", "etcd restores them, and commits them")
 }
 
-// A Ready had the leader's snapshot and an entry after it. The entry reached the disk, but not
-// the HardState that makes the snapshot valid. 3.4 writes them in this order; package durable
-// writes the HardState first.
+// A Ready contains a snapshot from the leader and an entry that follows it. The entry reaches the disk,
+// but the HardState that makes the snapshot valid does not, which leaves a gap in the log. This can
+// happen because etcd 3.4 writes the entry first. Package durable writes the HardState first.
 func TestEtcdWritesAGapThatItCannotRead(t *testing.T) {
 	w := runEtcdUntilSnapshot(t)
 	at, term := w.snapshot.Metadata.Index, w.snapshot.Metadata.Term
@@ -117,9 +118,9 @@ func TestEtcdWritesAGapThatItCannotRead(t *testing.T) {
 	require.ErrorContains(t, err, "slice bounds out of range", "the cause that etcd gives")
 }
 
-// A checksum may be 0 like any other number. 3.4 reads 0 as a missing checksum and sets the file
-// aside, even if it wrote the file itself. This project reads the file, and writes such a
-// snapshot so that its checksum is not 0: see encode in package snap.
+// Zero is a valid checksum, but etcd 3.4 takes it to mean that the checksum is missing. It sets the
+// file aside even if it wrote the file itself. This project reads such a file, and it encodes its own
+// snapshots so that their checksum is never 0. See encode in package snap.
 func TestEtcdRejectsASnapshotWithChecksumZero(t *testing.T) {
 	w := runEtcdUntilSnapshot(t)
 	e := startEtcd(t, w.dir)
@@ -148,9 +149,9 @@ func TestEtcdRejectsASnapshotWithChecksumZero(t *testing.T) {
 	require.Equal(t, w.snapshot, read)
 }
 
-// toChecksumZero appends white space to the snapshot's JSON so that the checksum of the whole is
-// 0. Changing a blank to a line feed changes certain bits of the checksum, independently of the
-// other blanks; with 64 blanks, Gaussian elimination finds a combination for every checksum.
+// toChecksumZero appends white space to the snapshot's JSON so that the checksum of the encoded
+// snapshot is 0. Changing one space to a newline flips certain bits of the checksum, regardless of the
+// other spaces. With 64 spaces, Gaussian elimination finds a combination for any checksum.
 func toChecksumZero(t *testing.T, s raftpb.Snapshot) []byte {
 	type change struct {
 		bits   uint32

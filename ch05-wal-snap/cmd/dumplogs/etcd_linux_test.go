@@ -30,17 +30,17 @@ import (
 
 var etcdMegabytes = flag.Int("etcd.megabytes", 0, "MB of large values that Debian's etcd stores in addition: 64 fill a segment")
 
-// etcd is Debian's, running on a directory.
+// etcd is a process of Debian's etcd, together with the requests that the test has sent to it.
 type etcd struct {
 	*testenv.Server
 	t      *testing.T
 	client string   // URL
-	wrote  []string // the requests, as describeEntry describes them
+	wrote  []string // the requests so far, in the format of describeEntry
 }
 
 func newEtcd(t *testing.T, data string, flags ...string) *etcd {
 	p := testenv.NewReference(t, data, append([]string{"--enable-v2", "--max-wals", "0", "--max-snapshots", "0",
-		"--unsafe-no-fsync"}, flags...)...) // a flag of 3.4; there are no power failures here
+		"--unsafe-no-fsync"}, flags...)...) // safe because these tests do not cut the power
 	return &etcd{Server: p, t: t, client: "http://" + p.ClientAddr}
 }
 
@@ -60,7 +60,8 @@ func (e *etcd) ask(request *http.Request) []byte {
 	return b
 }
 
-// v3 sends a request to the JSON gateway; want is the description of its entry.
+// v3 sends a request to the JSON gateway and returns the response. The argument want describes the log
+// entry that the request should create, and is empty if there should be none.
 func (e *etcd) v3(want, path string, body map[string]any) map[string]any {
 	b, err := json.Marshal(body)
 	require.NoError(e.t, err)
@@ -124,12 +125,12 @@ func (e *etcd) waitForClusterVersion() {
 	require.Eventually(e.t, decided, time.Minute, 10*time.Millisecond, "etcd has no cluster version")
 }
 
-// waitForSnapshots waits until the log names n snapshots: etcd saves them in the background, on a
-// busy disk long after the requests were answered.
+// waitForSnapshots waits until the log records n snapshots. etcd saves snapshots in the background, and
+// on a busy disk that can be long after it has responded to the requests.
 func (e *etcd) waitForSnapshots(n int) {
 	require.Eventually(e.t, func() bool {
 		named, err := wal.ValidSnapshotEntries(quiet, filepath.Join(e.Dir, "member", "wal"))
-		return err == nil && len(named) > n // and the one at 0
+		return err == nil && len(named) > n // The log also records the empty snapshot at index 0.
 	}, time.Minute, 20*time.Millisecond, "etcd names no %d snapshots", n)
 }
 
@@ -151,8 +152,8 @@ func (e *etcd) applied() uint64 {
 	return index
 }
 
-// etcdRun is a directory that Debian's etcd has used, with v2 and v3 requests, snapshots, and on
-// demand several segments. etcd is stopped.
+// etcdRun is the data directory of an etcd that has served v2 and v3 requests, taken snapshots, and
+// stopped. With -etcd.megabytes, its log can have several segments.
 type etcdRun struct {
 	dir      string
 	wrote    []string
@@ -197,8 +198,8 @@ func requests(ents []raftpb.Entry) (all []string) {
 	return all
 }
 
-// Everything that Debian's etcd was asked to write is in its log: all entries in order from the
-// beginning, and from each of its snapshots on.
+// Every write that was sent to Debian's etcd must be found in its log, in order. The test reads the log
+// from its beginning and then from each of its snapshots.
 func TestDebianEtcdsLogIsReadCompletely(t *testing.T) {
 	w := runEtcd(t)
 	walDir, snapDir := filepath.Join(w.dir, "member", "wal"), filepath.Join(w.dir, "member", "snap")
@@ -243,9 +244,9 @@ func readLog(t *testing.T, dir string, from walpb.Snapshot) ([]byte, raftpb.Hard
 	return metadata, st, ents
 }
 
-// The content of etcd's directory, written again by packages wal and snap in segments of 1 KB, is
-// a directory on which etcd starts, with the same keys and revision in both stores. It can
-// continue to use it.
+// The test rewrites etcd's data directory with packages wal and snap, using segments of 1 KB. etcd must
+// start on the result with the same keys and revision in both stores, and must be able to keep writing
+// to it.
 func TestEtcdStartsOnALogThatWeRewrote(t *testing.T) {
 	theirs := runEtcd(t)
 	ours := filepath.Join(t.TempDir(), "data")
@@ -300,8 +301,8 @@ func copyWithOurWriters(t *testing.T, from, to string) {
 	}))
 }
 
-// Only package wal has written this log, in many segments. etcd reads the member and all keys
-// from it.
+// Package wal writes a log of many segments from scratch. etcd must find the member's identity and all
+// keys in it.
 func TestEtcdStartsOnOurLog(t *testing.T) {
 	const node, cluster = 0xa11ce, 0xc1
 	data := filepath.Join(t.TempDir(), "data")

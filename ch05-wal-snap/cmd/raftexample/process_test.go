@@ -32,7 +32,8 @@ var (
 	seed  = flag.Uint64("seed", 1, "seed for the kills and the requests")
 )
 
-const runMember = "RAFTEXAMPLE_TEST_MEMBER" // environment variable: run as a member, not as a test
+// runMember is the environment variable that makes the test binary run as a member.
+const runMember = "RAFTEXAMPLE_TEST_MEMBER"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(runMember) != "" {
@@ -42,7 +43,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// cluster is three processes.
+// cluster runs three members as separate processes and records the requests sent to them.
 type cluster struct {
 	t         *testing.T
 	dir       string
@@ -53,7 +54,7 @@ type cluster struct {
 	mu       sync.Mutex
 	history  []sim.Op
 	event    int64
-	answered chan struct{} // one for each answer
+	answered chan struct{} // receives one value for each response
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -86,12 +87,12 @@ func (c *cluster) start(id int) {
 
 func (c *cluster) traceFile(id int) string { return filepath.Join(c.dir, fmt.Sprint(id, ".trace")) }
 
-// kill is SIGKILL: the process has no chance to finish anything.
+// kill sends SIGKILL to a member, so that it has no chance to finish anything.
 func (c *cluster) kill(id int) {
 	c.processes[id].Kill()
 }
 
-// serves waits until a member answers reads, so that it has caught up.
+// serves waits until a member responds to reads, which shows that it has caught up.
 func (c *cluster) serves(id int) {
 	require.NoError(c.t, c.processes[id].Await(func(context.Context) error {
 		code, _ := c.send(id, http.MethodGet, "/kv/a", "")
@@ -102,7 +103,7 @@ func (c *cluster) serves(id int) {
 	}))
 }
 
-// send returns the status, 0 if there is none.
+// send makes an HTTP request and returns the status and body. The status is 0 if there was no response.
 func (c *cluster) send(id int, method, path, body string) (int, string) {
 	req, err := http.NewRequest(method, "http://"+c.addresses[id]+path, strings.NewReader(body))
 	require.NoError(c.t, err)
@@ -153,7 +154,7 @@ func (c *cluster) ask(id int, op sim.Op) string {
 	return text
 }
 
-// run is one client. It uses one member as long as that answers.
+// run acts as one client. It sends random requests to random members until ctx is done.
 func (c *cluster) run(ctx context.Context, name int) {
 	rng := rand.New(rand.NewPCG(*seed, uint64(name)))
 	seen := map[string]string{}
@@ -167,9 +168,8 @@ func (c *cluster) run(ctx context.Context, name int) {
 	}
 }
 
-// TestKilledMembersKeepAcknowledgedWrites: there are three processes and four clients; again and
-// again a member is killed and started again. There is one order of all requests that explains
-// every answer.
+// TestKilledMembersKeepAcknowledgedWrites runs three members and four clients, and repeatedly kills and
+// restarts a member. The resulting history must be linearizable.
 func TestKilledMembersKeepAcknowledgedWrites(t *testing.T) {
 	testenv.Long(t)
 	c := newCluster(t)
@@ -224,7 +224,7 @@ func (c *cluster) checkHistory() {
 		*kills, len(c.history), answered, status.Applied, status.Snapshot, status.Term)
 }
 
-// readTraces checks that a member continues its file after it was killed.
+// readTraces checks that each member appends to its trace file after it is killed and restarted.
 func (c *cluster) readTraces() {
 	runs := 0
 	for id := range c.addresses {
@@ -246,7 +246,7 @@ func (c *cluster) readTraces() {
 	require.Equal(c.t, len(c.addresses)+*kills, runs)
 }
 
-// All members lose power at the same time.
+// Writes that were acknowledged must survive even if all members are killed at the same time.
 func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	c := newCluster(t)
 	c.serves(1)
@@ -289,7 +289,8 @@ func TestErrorsSayHowToSolveThem(t *testing.T) {
 		"-cluster " + free + " -dir " + filepath.Join("process_test.go", "x"): "choose another with -dir",
 		"-id 2 -cluster 2=http://" + address + " -dir " + oneMembersLog(t):    "name the right directory with -dir",
 	} {
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // ends the command if the arguments are not refused
+		// The timeout stops the command if it wrongly accepts the arguments.
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		err := run(ctx, strings.Fields(args), io.Discard, io.Discard)
 		cancel()
 		require.ErrorContains(t, err, want, args)

@@ -23,7 +23,7 @@ type bench struct {
 
 const path = "/d/f"
 
-// newBench makes the file and its names durable.
+// newBench returns a disk with one empty file. The file and its directory already survive a power cut.
 func newBench(t *testing.T, seed uint64) *bench {
 	b := &bench{T: t, Disk: New(seed)}
 	require.NoError(t, b.MkdirAll("/d"))
@@ -60,7 +60,8 @@ func (b *bench) names() (names []string) {
 	return names
 }
 
-// outcomes does the same with many seeds, then simulates a power failure, and counts the results.
+// outcomes runs story with many seeds and cuts the power after each run. It counts how often look
+// returns each result.
 func outcomes(t *testing.T, loss Loss, story func(*bench), look func(*bench) string) map[string]int {
 	counts := map[string]int{}
 	for seed := range uint64(200) {
@@ -87,7 +88,8 @@ func TestWhatWasSyncedSurvives(t *testing.T) { // invariant 1
 	}
 }
 
-// A write of three sectors: in order, the first ones survive; in any order, any of them.
+// The power fails during a write of three sectors. With InOrder, only a prefix of the sectors can
+// survive. With AnyOrder, any subset can.
 func TestSectorsSurviveIndependently(t *testing.T) {
 	story := func(b *bench) {
 		require.NoError(b, b.f.Preallocate(3*sectorBytes))
@@ -123,7 +125,7 @@ func TestSectorsSurviveIndependently(t *testing.T) {
 	}
 }
 
-// A sector holds one of the things that were written to it.
+// After a power cut, a sector holds one of the versions that it had since the last sync.
 func TestASectorHoldsOneOfItsVersions(t *testing.T) {
 	got := outcomes(t, AnyOrder, func(b *bench) {
 		b.write("aa", 0)
@@ -182,7 +184,7 @@ func TestAKilledProcessLosesNothingButItsLocks(t *testing.T) {
 	require.ErrorIs(t, err, ErrStopped)
 }
 
-// A failed sync drops pages; the next one succeeds and writes nothing.
+// A failed sync drops the dirty pages, so the next sync succeeds without writing anything.
 func TestASyncAfterAFailedSyncSavesNothing(t *testing.T) {
 	kept := 0
 	for seed := range uint64(50) {
@@ -220,7 +222,8 @@ func TestAFullDisk(t *testing.T) {
 func TestTheSameSeedGivesTheSameDisk(t *testing.T) {
 	run := func(extra bool) string {
 		b := newBench(t, 7)
-		if extra { // of another goroutine, at any moment
+		// Another goroutine may create a file at any moment. That must not change the result.
+		if extra {
 			_, err := b.OpenFile("/d/0.tmp", os.O_CREATE|os.O_RDWR, 0)
 			require.NoError(t, err)
 		}
@@ -264,8 +267,8 @@ func TestBehavesAsAFileSystem(t *testing.T) {
 	require.Empty(t, entries)
 }
 
-// The cache cannot be trusted either: when another process reads, a page may have been evicted,
-// and the old content returns.
+// After a failed sync, the cache cannot be trusted either. A page may be evicted before the next
+// process reads it, and that process then sees the old content.
 func TestAfterAFailedSyncTheOldContentMayReturn(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(50) {

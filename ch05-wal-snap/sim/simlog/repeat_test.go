@@ -17,8 +17,8 @@ import (
 
 var repeatedSeeds = flag.Int("wal.again", 4, "how many seeds of each simulator to repeat on a busy processor")
 
-// A seed that fails has to fail again, on any machine and at any time. So a run must not depend
-// on when a goroutine gets a processor: here all processors are busy.
+// A seed that fails must fail again on any machine and at any time, so a run must not depend on how
+// goroutines are scheduled. This test repeats some runs while all processors are busy.
 //
 //	go test ./ch05-wal-snap/sim/simlog -run Busy -wal.again 1000
 func TestTheSameSeedGivesTheSameRunOnABusyProcessor(t *testing.T) {

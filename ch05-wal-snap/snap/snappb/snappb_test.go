@@ -24,8 +24,8 @@ func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	wiretest.CheckWriting(t, s, "snapshot", 1, snappb.Snapshot{}, snappb.Snapshot{Data: []byte{}})
 }
 
-// A snapshot file of etcd is written back unchanged; its checksum is right, and it contains a
-// snapshot of raft.
+// A snapshot file from etcd must encode back to the same bytes, have a correct checksum, and contain a
+// Raft snapshot.
 func TestRecordedFile(t *testing.T) {
 	b, err := os.ReadFile("testdata/etcd-3.4.23.snap")
 	require.NoError(t, err)

@@ -30,7 +30,7 @@ func TestEncodingMatchesTheProtobufLibrary(t *testing.T) {
 	wiretest.CheckWriting(t, s, "Snapshot", 2, walpb.Snapshot{})
 }
 
-// The log of etcd is written back unchanged, and its checksums continue from record to record.
+// Records from etcd's log must encode back to the same bytes, and have the expected types and checksum.
 func TestRecordedLog(t *testing.T) {
 	recorded := wiretest.Recorded(t, recordedPath)
 	types := map[string]int64{"metadata": 1, "entry": 2, "state": 3, "crc": 4, "snapshot": 5}
@@ -51,7 +51,7 @@ func TestRecordedLog(t *testing.T) {
 	require.Equal(t, []walpb.Snapshot{{}, {Index: 11, Term: 2}}, marks)
 }
 
-// 3.5 adds a conf_state; it is skipped.
+// etcd 3.5 adds a conf_state field to the snapshot record. Unmarshal skips it.
 func TestSnapshotOfALaterVersion(t *testing.T) {
 	var s walpb.Snapshot
 	require.NoError(t, s.Unmarshal([]byte{0x08, 11, 0x10, 2, 0x1a, 4, 0x08, 7, 0x28, 0}))

@@ -24,7 +24,7 @@ func withPrev(e, prev *mvccpb.Event) *mvccpb.Event {
 	return &mvccpb.Event{Type: e.Type, Kv: e.Kv, PrevKv: prev.Kv}
 }
 
-// The history of all examples:
+// All examples use this history:
 //
 //	2: put a=1, put b=1    3: put a=2    4: delete a, put c=1    5: put b=2
 var (
@@ -89,7 +89,7 @@ func TestCompactionExcusesMissingEvents(t *testing.T) {
 // TestEachGuaranteeCanBeBroken checks streams that each break one guarantee.
 func TestEachGuaranteeCanBeBroken(t *testing.T) {
 	keyA := Watch{Key: []byte("a"), StartRev: 2}
-	keyZ := Watch{Key: []byte("z"), StartRev: 2} // without a response
+	keyZ := Watch{Key: []byte("z"), StartRev: 2} // This key has no events.
 	prevA := Watch{Key: []byte("a"), StartRev: 2, PrevKV: true}
 	other := put("a", "other", 2, 3, 2)
 	for _, c := range []struct {
@@ -141,7 +141,7 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 	}
 }
 
-// TestProgressIsBrokenTwice: once by the progress response, and again when the event comes later.
+// Premature progress is reported twice: at the progress response, and again when the event arrives.
 func TestProgressIsBrokenTwice(t *testing.T) {
 	violations := Check(history(t), Watch{Key: []byte("a"), StartRev: 2}, []Response{events(2, a2), progress(3), events(3, a3)})
 	require.Len(t, violations, 2, "%v", violations)
@@ -149,7 +149,7 @@ func TestProgressIsBrokenTwice(t *testing.T) {
 	require.Equal(t, []any{Bookmarkable, 2}, []any{violations[1].Guarantee, violations[1].At})
 }
 
-// TestACreatedKeyHasNoPrevKV, even if the same transaction deleted it first.
+// An event that creates a key has no prev_kv, even if the same transaction deleted the key first.
 func TestACreatedKeyHasNoPrevKV(t *testing.T) {
 	again := put("a", "3", 4, 4, 1)
 	h, err := HistoryOf([]*mvccpb.Event{a2, a3, a4, again})
