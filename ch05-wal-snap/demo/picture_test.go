@@ -36,7 +36,8 @@ func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 	require.Len(t, frames, 208-64+208)
 	for name, f := range frames {
 		damaged := slices.Clone(intact)
-		if damaged[f.At] ^= 1; f.Damage == "cut" {
+		damaged[f.At] ^= 1
+		if f.Damage == "cut" {
 			clear(damaged[f.At:])
 		}
 		err := memberOn(damaged).wal.Verify(walDir, walpb.Snapshot{})
@@ -49,7 +50,8 @@ func TestDrawnVerdictsMatchVerifyAtEveryByte(t *testing.T) {
 		}
 		if err == nil && f.Damage == "flip" {
 			records := frames["flip 0"].Records
-			require.True(t, slices.ContainsFunc(records, func(r logRecord) bool { return r.At+r.Ends[2] <= f.At && f.At < r.At+r.Size }), "%s is no padding", name)
+			isPadding := func(r logRecord) bool { return r.At+r.Ends[2] <= f.At && f.At < r.At+r.Size }
+			require.True(t, slices.ContainsFunc(records, isPadding), "%s should be in padding", name)
 		}
 	}
 }
@@ -69,7 +71,9 @@ func TestRestartIsUncertainOnlyWhenDrawnAsUnsynced(t *testing.T) {
 	frames := statesOf[directory](t, playCreate)
 	require.Len(t, frames["rename wal.tmp"].Found, 2)
 	for name, d := range frames {
-		inDoubt := slices.ContainsFunc(d.Files, func(f file) bool { return strings.HasPrefix(f.Path, "wal/") && (f.Unnamed || f.Unsynced) })
+		inDoubt := slices.ContainsFunc(d.Files, func(f file) bool {
+			return strings.HasPrefix(f.Path, "wal/") && (f.Unnamed || f.Unsynced)
+		})
 		require.Equal(t, inDoubt, len(d.Found) > 1, name)
 	}
 }

@@ -16,9 +16,9 @@ import (
 // valid. If it crashes between the two, its log has a gap and the member does not start.
 func TestACrashWhileASnapshotAndEntriesAreSaved(t *testing.T) {
 	received := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
-	var behind []raftpb.Entry
+	var newEntries []raftpb.Entry
 	for i := uint64(101); i <= 103; i++ {
-		behind = append(behind, raftpb.Entry{Term: 5, Index: i, Data: make([]byte, 300)})
+		newEntries = append(newEntries, raftpb.Entry{Term: 5, Index: i, Data: make([]byte, 300)})
 	}
 	outcomes := map[string]int{}
 	for calls := range 12 {
@@ -30,19 +30,22 @@ func TestACrashWhileASnapshotAndEntriesAreSaved(t *testing.T) {
 				return l, found
 			}
 			l, _ := load()
-			require.NoError(t, l.Save(raftpb.HardState{Term: 2, Commit: 2}, []raftpb.Entry{{Term: 2, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}}))
+			oldEntries := []raftpb.Entry{{Term: 2, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}}
+			require.NoError(t, l.Save(raftpb.HardState{Term: 2, Commit: 2}, oldEntries))
 			left := calls
 			disk.SetBefore(func(c simdisk.Call) error {
 				switch c.Op {
 				case simdisk.Write, simdisk.Sync, simdisk.Datasync, simdisk.Rename, simdisk.SyncDir:
-					if left--; left < 0 {
+					left--
+					if left < 0 {
 						disk.Stop()
 						return simdisk.ErrStopped
 					}
 				}
 				return nil
 			})
-			saved := l.SaveSnapshot(received) == nil && l.Save(raftpb.HardState{Term: 5, Commit: 102}, behind) == nil
+			saved := l.SaveSnapshot(received) == nil &&
+				l.Save(raftpb.HardState{Term: 5, Commit: 102}, newEntries) == nil
 			disk.Stop()
 			l.Close()
 			disk.SetBefore(nil)
@@ -51,13 +54,15 @@ func TestACrashWhileASnapshotAndEntriesAreSaved(t *testing.T) {
 			require.NoError(t, l.Close())
 			outcome := fmt.Sprintf("snapshot %d, %d entries", found.Snapshot.Metadata.Index, len(found.Entries))
 			if saved {
-				require.Equal(t, "snapshot 100, 3 entries", outcome, "D1: what was saved is there")
+				require.Equal(t, "snapshot 100, 3 entries", outcome, "D1: a successful save should survive")
 			}
 			outcomes[outcome]++
 		}
 	}
 	t.Log(outcomes)
-	for _, outcome := range []string{"snapshot 0, 3 entries", "snapshot 100, 0 entries", "snapshot 100, 1 entries", "snapshot 100, 3 entries"} {
+	for _, outcome := range []string{
+		"snapshot 0, 3 entries", "snapshot 100, 0 entries", "snapshot 100, 1 entries", "snapshot 100, 3 entries",
+	} {
 		require.NotZero(t, outcomes[outcome], "no power cut led to %s: %v", outcome, outcomes)
 	}
 }

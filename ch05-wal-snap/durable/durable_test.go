@@ -97,7 +97,7 @@ func TestSaveThenLoad(t *testing.T) {
 	require.Len(t, saved.Entries, 3)
 	d.save(3, 3, 3, 4)
 	saved = d.restart()
-	require.EqualValues(t, 3, saved.Entries[2].Term, "the later entry 3 is valid")
+	require.EqualValues(t, 3, saved.Entries[2].Term, "the later entry 3 should replace the earlier one")
 	require.Len(t, saved.Entries, 4)
 }
 
@@ -110,18 +110,18 @@ func TestRegression_S13_ASnapshotIsValidOnceItsIndexIsCommitted(t *testing.T) {
 
 	received := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
 	require.NoError(t, d.log.snapshotter.SaveSnap(received))
-	require.Zero(t, d.restart().Snapshot.Metadata.Index, "S13: the log does not name the file yet")
+	require.Zero(t, d.restart().Snapshot.Metadata.Index, "S13: the log does not record the snapshot yet")
 	d.saveSnapshot(5, 100)
 	require.False(t, d.released(), "S13: older segments stay until the snapshot is committed")
 	saved := d.restart()
 	require.Zero(t, saved.Snapshot.Metadata.Index, "S13: the snapshot is not committed yet")
-	require.Len(t, saved.Entries, 3, "S13: so the entries must still be there")
+	require.Len(t, saved.Entries, 3, "S13: the entries are still needed until the snapshot is committed")
 
 	d.saveSnapshot(5, 100)
 	d.save(5, 100)
 	require.True(t, d.released())
 	saved = d.restart()
-	require.EqualValues(t, 100, saved.Snapshot.Metadata.Index, "S13: now it is valid")
+	require.EqualValues(t, 100, saved.Snapshot.Metadata.Index, "S13: the committed snapshot should be loaded")
 	require.Equal(t, "pairs", string(saved.Snapshot.Data))
 	require.Empty(t, saved.Entries)
 	d.save(5, 101, 101)
@@ -140,11 +140,13 @@ func TestAnUncommittedSnapshotIsIgnoredOnceTheLogHasPassedIt(t *testing.T) {
 	}
 	l, _ := load()
 	require.NoError(t, l.Save(raftpb.HardState{Term: 5, Commit: 1}, []raftpb.Entry{{Term: 5, Index: 1}}))
-	require.NoError(t, l.SaveSnapshot(raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}))
+	snapshot := raftpb.Snapshot{Data: []byte("pairs"), Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5}}
+	require.NoError(t, l.SaveSnapshot(snapshot))
 	l.Close()
 	l, _ = load()
 	for i := uint64(2); i <= 150; i++ { // A new leader still has these entries, and sends them instead.
-		require.NoError(t, l.Save(raftpb.HardState{Term: 5, Commit: i}, []raftpb.Entry{{Term: 5, Index: i, Data: make([]byte, 100)}}))
+		entries := []raftpb.Entry{{Term: 5, Index: i, Data: make([]byte, 100)}}
+		require.NoError(t, l.Save(raftpb.HardState{Term: 5, Commit: i}, entries))
 	}
 	l.Close()
 	l, found := load()
@@ -203,7 +205,7 @@ func TestSegmentsStayUntilTheSnapshotIsCommitted(t *testing.T) {
 		require.False(t, d.released(), "D1: a commit index of %d does not make a snapshot at 100 valid", commit)
 	}
 	d.save(5, 100)
-	require.True(t, d.released(), "D1: now it does")
+	require.True(t, d.released(), "D1: a commit index of 100 should make the snapshot valid")
 }
 
 // The commit index may have been saved before the snapshot, even by an earlier process.
@@ -290,7 +292,7 @@ func TestTheDatabaseShowsThatEntriesAreMissing(t *testing.T) {
 
 	last := d.lastRecord()
 	require.NoError(t, os.Truncate(last.File, last.Offset+12))
-	require.ErrorIs(t, load(2), wal.ErrLostEntries, "D2: entry 2 was synced, so this was no crash")
+	require.ErrorIs(t, load(2), wal.ErrLostEntries, "D2: entry 2 was synced, so a crash cannot have torn it")
 	d.notRepaired()
 	require.NoError(t, load(1))
 }

@@ -38,7 +38,7 @@ func TestSavesContinueWhileASnapshotIsWritten(t *testing.T) {
 	require.NoError(t, err)
 	d.save(2, 4, 4)
 	found := d.restart()
-	require.Zero(t, found.Snapshot.Metadata.Index, "D1: the log does not name it yet")
+	require.Zero(t, found.Snapshot.Metadata.Index, "D1: the log does not record the snapshot yet")
 	require.Len(t, found.Entries, 4)
 
 	file, err := d.log.SaveSnapshotFile(at(2, 3))
@@ -60,20 +60,23 @@ func TestASnapshotIsRecordedLate(t *testing.T) {
 			cfg := Config{Logger: quiet, FS: disk, Dir: "/member", SegmentBytes: 1 << 16}
 			l, _, err := start(cfg)
 			require.NoError(t, err)
-			require.NoError(t, l.Save(raftpb.HardState{Term: 2, Commit: 3}, []raftpb.Entry{{Term: 2, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}}))
+			oldEntries := []raftpb.Entry{{Term: 2, Index: 1}, {Term: 2, Index: 2}, {Term: 2, Index: 3}}
+			require.NoError(t, l.Save(raftpb.HardState{Term: 2, Commit: 3}, oldEntries))
 			own, err := l.SaveSnapshotFile(at(2, 3))
 			require.NoError(t, err)
 			require.NoError(t, l.SaveSnapshot(at(5, 100)))
 			require.NoError(t, l.RecordSnapshot(own))
 			left := calls
 			disk.SetBefore(func(simdisk.Call) error {
-				if left--; left < 0 {
+				left--
+				if left < 0 {
 					disk.Stop()
 					return simdisk.ErrStopped
 				}
 				return nil
 			})
-			err = l.Save(raftpb.HardState{Term: 5, Commit: 101}, []raftpb.Entry{{Term: 5, Index: 101, Data: make([]byte, 9000)}})
+			newEntries := []raftpb.Entry{{Term: 5, Index: 101, Data: make([]byte, 9000)}}
+			err = l.Save(raftpb.HardState{Term: 5, Commit: 101}, newEntries)
 			disk.Stop()
 			l.Close()
 			disk.SetBefore(nil)
@@ -97,7 +100,8 @@ func TestOldSnapshotsArePurged(t *testing.T) {
 	}
 	require.Len(t, d.snapshots(), 5, "a save does not wait for a purge")
 	require.NoError(t, d.log.Purge())
-	require.Equal(t, []string{snap.FileName(2, 4), snap.FileName(2, 5)}, d.snapshots(), "old snapshots are purged, and the newest stay")
+	require.Equal(t, []string{snap.FileName(2, 4), snap.FileName(2, 5)}, d.snapshots(),
+		"old snapshots are purged, and the newest stay")
 }
 
 // A restart needs the newest valid snapshot. The purge must keep it even if there are newer snapshots
@@ -113,7 +117,7 @@ func TestThePurgeKeepsTheValidSnapshot(t *testing.T) {
 	d.saveSnapshot(5, 100)
 	require.NoError(t, d.log.Purge())
 	require.Equal(t, []string{snap.FileName(2, 2), snap.FileName(2, 3), snap.FileName(5, 100)}, d.snapshots(), "D4")
-	require.EqualValues(t, 2, d.restart().Snapshot.Metadata.Index, "D4: a restart needs it")
+	require.EqualValues(t, 2, d.restart().Snapshot.Metadata.Index, "D4: a restart needs the snapshot at index 2")
 	d.saveSnapshot(5, 100)
 	d.save(5, 100)
 	require.NoError(t, d.log.Purge())
@@ -138,7 +142,8 @@ func TestThePurgeKeepsNewerDatabases(t *testing.T) {
 	d.save(5, 200)
 	require.NoError(t, d.log.Purge())
 	_, err = d.log.HoldDB(100)
-	require.ErrorIs(t, err, snap.ErrNoDBSnapshot, "a restart begins with the second one")
+	require.ErrorIs(t, err, snap.ErrNoDBSnapshot,
+		"the first database is obsolete, because a restart would use the second")
 }
 
 func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
@@ -153,7 +158,7 @@ func TestThePurgeRunsEveryThirtySeconds(t *testing.T) {
 			require.Len(t, d.snapshots(), min(int(i), 2), fmt.Sprint("snapshot ", i))
 			time.Sleep(PurgeInterval - time.Second)
 			synctest.Wait()
-			require.Len(t, d.snapshots(), min(int(i), 2), "not yet")
+			require.Len(t, d.snapshots(), min(int(i), 2), "the purge should not have run yet")
 			time.Sleep(time.Second)
 			synctest.Wait()
 			require.Len(t, d.snapshots(), 1)
@@ -184,7 +189,7 @@ func TestConcurrentSavesPanic(t *testing.T) {
 	require.Panics(t, func() { save() })
 	_, err = l.SaveSnapshotFile(at(1, 1))
 	require.NoError(t, err, "the file of a snapshot may be written during a save")
-	require.NoError(t, l.Prepare(), "and the next segment may be prepared")
+	require.NoError(t, l.Prepare(), "the next segment may be prepared during a save")
 	close(resume)
 	require.NoError(t, <-saved)
 	disk.SetBefore(nil)

@@ -39,7 +39,7 @@ func TestLockBelongsToTheOpenFile(t *testing.T) {
 	first, err := TryLockFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	require.NoError(t, err)
 	_, err = TryLockFile(path, os.O_RDONLY, 0)
-	require.ErrorIs(t, err, ErrLocked, "also within one process")
+	require.ErrorIs(t, err, ErrLocked, "the lock should also exclude the same process")
 	require.ErrorContains(t, err, path)
 
 	// Closing another handle to the same file must not release the lock. A POSIX record lock would be
@@ -70,9 +70,9 @@ func TestALockedFileIsRenamed(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "new", string(b))
 	f, err = OS.TryLockFile(to, os.O_RDWR, 0)
-	require.NoError(t, err, "the lock ends with the renaming")
+	require.NoError(t, err, "renaming should release the lock")
 	require.Error(t, RenameLocked(OS, f, to, filepath.Join(dir, "none", "to")))
-	require.NoError(t, RemoveUnlocked(OS, to), "also if the renaming fails")
+	require.NoError(t, RemoveUnlocked(OS, to), "a failed rename should release the lock too")
 	require.ErrorIs(t, RemoveUnlocked(OS, to), os.ErrNotExist)
 }
 
@@ -136,12 +136,16 @@ func TestPreallocate(t *testing.T) {
 	defer f.Close()
 	_, err = f.WriteString("content")
 	require.NoError(t, err)
-	size := func() int64 { info, err := f.Stat(); require.NoError(t, err); return info.Size() }
+	size := func() int64 {
+		info, err := f.Stat()
+		require.NoError(t, err)
+		return info.Size()
+	}
 
 	require.NoError(t, Preallocate(f, 100_000))
 	require.EqualValues(t, 100_000, size())
 	require.NoError(t, Preallocate(f, 10))
-	require.EqualValues(t, 100_000, size(), "never shorter")
+	require.EqualValues(t, 100_000, size(), "the file should not shrink")
 	require.NoError(t, Preallocate(f, 0))
 	b, err := os.ReadFile(f.Name())
 	require.NoError(t, err)
@@ -156,8 +160,8 @@ func TestPreallocate(t *testing.T) {
 func TestTouchDirAll(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	require.NoError(t, TouchDirAll(dir))
-	require.NoError(t, TouchDirAll(dir), "again")
-	require.Empty(t, ls(t, dir), ".touch is gone")
+	require.NoError(t, TouchDirAll(dir), "the directory may already exist")
+	require.Empty(t, ls(t, dir), "the .touch file should have been removed")
 	if runtime.GOOS != "windows" {
 		info, err := os.Stat(dir)
 		require.NoError(t, err)
@@ -194,7 +198,8 @@ func TestPurgeRemovesTheOldest(t *testing.T) {
 	removed, err := PurgeOnce(OS, dir, "wal", 1)
 	require.NoError(t, err)
 	require.Equal(t, []string{filepath.Join(dir, "1.wal")}, removed)
-	require.Equal(t, "0.snap 0.wal 1.wal.broken 2.wal 3.wal 4.wal", ls(t, dir), "a locked file ends the pass, though 3 is not locked")
+	require.Equal(t, "0.snap 0.wal 1.wal.broken 2.wal 3.wal 4.wal", ls(t, dir),
+		"the purge should stop at the locked file 2.wal, although 3.wal is not locked")
 
 	require.NoError(t, held.Close())
 	_, err = PurgeOnce(OS, dir, "wal", 1)

@@ -15,7 +15,7 @@ func TestCreatedDirectoriesSurviveAPowerCut(t *testing.T) {
 	for seed := uint64(1); seed <= 50; seed++ {
 		disk := simdisk.New(seed)
 		require.NoError(t, fileutil.TouchDirAllIn(disk, "/var/lib/etcd/member/snap"))
-		require.NoError(t, fileutil.TouchDirAllIn(disk, "/var/lib/etcd/member/snap"), "again")
+		require.NoError(t, fileutil.TouchDirAllIn(disk, "/var/lib/etcd/member/snap"), "the directory may already exist")
 		require.NoError(t, fileutil.TouchDirAllIn(disk, "/var/lib/etcd/member/wal"))
 		disk.PowerCut(simdisk.AnyOrder)
 		for _, dir := range []string{"/var/lib/etcd/member/snap", "/var/lib/etcd/member/wal"} {

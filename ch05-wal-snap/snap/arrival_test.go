@@ -88,7 +88,9 @@ var arrival = []struct {
 	{"nothing", func(m *member) error { return nil }, reached{0, 5, 5}},
 	{"database saved", func(m *member) error { return m.receive(10) }, reached{0, 5, 5}},
 	{"file saved", func(m *member) error { return m.snap.SaveSnap(at(10, 1)) }, reached{0, 5, 5}},
-	{"log names it", func(m *member) error { return m.wal.SaveSnapshot(walpb.Snapshot{Index: 10, Term: 1}) }, reached{0, 5, 5}},
+	{"recorded in the log", func(m *member) error {
+		return m.wal.SaveSnapshot(walpb.Snapshot{Index: 10, Term: 1})
+	}, reached{0, 5, 5}},
 	{"commit index saved", func(m *member) error {
 		return errors.Join(m.wal.Save(raftpb.HardState{Term: 1, Commit: 10}, nil), m.wal.Sync())
 	}, reached{10, 10, 10}},
@@ -229,7 +231,7 @@ func TestAFailedTransferLeavesNoFile(t *testing.T) {
 	err = s.SaveSnap(big)
 	require.ErrorIs(t, err, syscall.ENOSPC)
 	require.ErrorContains(t, err, FileName(1, 7))
-	require.Empty(t, left(), "nothing is left of either")
+	require.Empty(t, left(), "neither failed save should leave a file")
 	require.NoError(t, s.SaveSnap(at(7, 1)), "there is free space again")
 
 	broken := errors.New("I/O error")
@@ -242,7 +244,7 @@ func TestAFailedTransferLeavesNoFile(t *testing.T) {
 	_, err = s.SaveDBFrom(strings.NewReader("database"), 8)
 	require.ErrorIs(t, err, broken)
 	require.ErrorIs(t, s.SaveSnap(at(8, 1)), broken)
-	require.Equal(t, []string{FileName(1, 7)}, left(), "what was not synced has no name")
+	require.Equal(t, []string{FileName(1, 7)}, left(), "a file that was not synced should not get its final name")
 }
 
 // When SaveDBFrom has returned nil, the file survives a power failure at any later moment.
@@ -285,5 +287,5 @@ func TestADiskErrorDoesNotSetAFileAside(t *testing.T) {
 	m.disk.SetBefore(nil)
 	got, err := m.snap.Load()
 	require.NoError(t, err)
-	require.EqualValues(t, 4, got.Metadata.Index, "it keeps its name")
+	require.EqualValues(t, 4, got.Metadata.Index, "the file should not have been renamed")
 }

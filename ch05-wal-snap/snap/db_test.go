@@ -61,19 +61,19 @@ func TestAReceivedDatabaseIsFoundByItsIndex(t *testing.T) {
 	n, err := s.SaveDBFrom(strings.NewReader("sent again"), 255)
 	require.NoError(t, err)
 	require.EqualValues(t, 10, n)
-	require.Equal(t, "database up to 255", content(t, path), "the first one may be in use")
+	require.Equal(t, "database up to 255", content(t, path), "the first file may be in use and must not be replaced")
 	require.Equal(t, "00000000000000ff.snap.db", ls(t, dir))
 
 	require.NoError(t, os.Mkdir(filepath.Join(dir, DBFileName(256)), 0o700))
 	_, err = s.DBFilePath(256)
-	require.ErrorIs(t, err, ErrNoDBSnapshot, "a directory is no database")
+	require.ErrorIs(t, err, ErrNoDBSnapshot, "a directory is not a database")
 }
 
 func TestABrokenStreamLeavesNoFile(t *testing.T) {
 	cut := errors.New("connection reset")
 	for name, r := range map[string]io.Reader{
-		"at once":      iotest.ErrReader(cut),
-		"in the midst": io.MultiReader(strings.NewReader("half of"), iotest.ErrReader(cut)),
+		"at the start":  iotest.ErrReader(cut),
+		"in the middle": io.MultiReader(strings.NewReader("half of"), iotest.ErrReader(cut)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -156,7 +156,7 @@ func TestRegression_S14_ASecondSnapshotDoesNotRemoveTheFirstInUse(t *testing.T) 
 	second, err := s.HoldDB(20)
 	require.NoError(t, err)
 	require.NoError(t, first.Install("db"))
-	require.NoError(t, first.Close(), "as a deferred call does")
+	require.NoError(t, first.Close(), "a deferred Close after Install should succeed")
 	require.Equal(t, "database up to 10", content(t, db))
 	require.NoError(t, second.Install("db"))
 	require.Equal(t, "database up to 20", content(t, db))
@@ -178,7 +178,8 @@ func TestADatabaseIsRemovedOnceItIsReleased(t *testing.T) {
 	require.NoError(t, s.ReleaseSnapDBs(10))
 	require.Equal(t, before, ls(t, dir), "10 is not older than 10")
 	require.NoError(t, s.ReleaseSnapDBs(11))
-	require.Equal(t, strings.Replace(before, DBFileName(10)+" ", "", 1), ls(t, dir), "files with other names are not removed")
+	require.Equal(t, strings.Replace(before, DBFileName(10)+" ", "", 1), ls(t, dir),
+		"files with other names are not removed")
 	require.ErrorIs(t, New(quiet, filepath.Join(dir, "none")).ReleaseSnapDBs(1), os.ErrNotExist)
 	_, err = s.HoldDB(10)
 	require.ErrorIs(t, err, ErrNoDBSnapshot)
@@ -192,8 +193,8 @@ func TestAMissingDatabaseIsReported(t *testing.T) {
 	require.False(t, replaced)
 	_, err = s.RecoverDB(at(10, 1), 9, "db")
 	require.ErrorIs(t, err, ErrNoDBSnapshot)
-	for _, told := range []string{"index 9", "snapshot at 10", DBFileName(10), "backup"} {
-		require.ErrorContains(t, err, told)
+	for _, want := range []string{"index 9", "snapshot at 10", DBFileName(10), "backup"} {
+		require.ErrorContains(t, err, want)
 	}
 	receive(t, s, 10)
 	replaced, err = s.RecoverDB(at(10, 1), 9, "db")

@@ -20,8 +20,10 @@ var quiet = slog.New(slog.DiscardHandler)
 
 func at(index, term uint64) raftpb.Snapshot {
 	return raftpb.Snapshot{
-		Data:     []byte(`{"Root":{}}`),
-		Metadata: raftpb.SnapshotMetadata{Index: index, Term: term, ConfState: raftpb.ConfState{Voters: []uint64{1, 2, 3}}},
+		Data: []byte(`{"Root":{}}`),
+		Metadata: raftpb.SnapshotMetadata{
+			Index: index, Term: term, ConfState: raftpb.ConfState{Voters: []uint64{1, 2, 3}},
+		},
 	}
 }
 
@@ -61,7 +63,7 @@ func TestADirectoryIsNotASnapshot(t *testing.T) {
 	s, dir := saved(t)
 	require.NoError(t, os.Mkdir(filepath.Join(dir, FileName(9, 99)), 0o700))
 	got, err := s.Load()
-	require.NoError(t, err, "a directory is no snapshot, whatever its name")
+	require.NoError(t, err, "a directory is not a snapshot, whatever its name")
 	require.EqualValues(t, 30, got.Metadata.Index)
 }
 
@@ -83,10 +85,12 @@ func TestOnlySnapshotsRecordedInTheLogAreLoaded(t *testing.T) {
 		want uint64
 		why  string
 	}{
-		{[]walpb.Snapshot{{}, {Index: 10, Term: 1}, {Index: 20, Term: 1}, {Index: 30, Term: 1}}, 30, "all are named"},
-		{[]walpb.Snapshot{{}, {Index: 10, Term: 1}, {Index: 20, Term: 1}}, 20, "the log does not name 30"},
-		{[]walpb.Snapshot{{}, {Index: 10, Term: 1}, {Index: 30, Term: 2}}, 10, "another term is another snapshot"},
-		{[]walpb.Snapshot{{}}, 0, "none"},
+		{[]walpb.Snapshot{{}, {Index: 10, Term: 1}, {Index: 20, Term: 1}, {Index: 30, Term: 1}}, 30,
+			"the log records all snapshots"},
+		{[]walpb.Snapshot{{}, {Index: 10, Term: 1}, {Index: 20, Term: 1}}, 20, "the log does not record 30"},
+		{[]walpb.Snapshot{{}, {Index: 10, Term: 1}, {Index: 30, Term: 2}}, 10,
+			"a snapshot with a different term does not match"},
+		{[]walpb.Snapshot{{}}, 0, "the log records no snapshot"},
 	} {
 		got, err := s.LoadNewestAvailable(row.log)
 		if row.want == 0 {
@@ -164,7 +168,7 @@ func TestAChecksumOfZeroIsValid(t *testing.T) {
 	require.NotZero(t, outer.Crc, "a checksum of zero is not written: 3.4 would refuse the file")
 	got, err = decode(encode(rare))
 	require.NoError(t, err)
-	require.Equal(t, rare, *got, "and nothing else is read from it")
+	require.Equal(t, rare, *got, "avoiding the zero checksum should not change the snapshot")
 }
 
 // The partial file that a crash in SaveSnap leaves behind must not be loaded as a snapshot.
@@ -191,12 +195,15 @@ func TestReadsEtcdsSnapshot(t *testing.T) {
 	path := filepath.Join("testdata", FileName(2, 11))
 	got, err := Read(path)
 	require.NoError(t, err)
-	require.Equal(t, raftpb.SnapshotMetadata{Index: 11, Term: 2, ConfState: raftpb.ConfState{Voters: []uint64{13668033151171901709}}}, got.Metadata)
+	want := raftpb.SnapshotMetadata{
+		Index: 11, Term: 2, ConfState: raftpb.ConfState{Voters: []uint64{13668033151171901709}},
+	}
+	require.Equal(t, want, got.Metadata)
 	var tree struct {
 		Root struct{ Children map[string]any }
 	}
 	require.NoError(t, json.Unmarshal(got.Data, &tree))
-	require.Contains(t, tree.Root.Children, "0", "the v2 store, where the members are")
+	require.Contains(t, tree.Root.Children, "0", "the v2 store keeps the members under /0")
 
 	recorded, err := os.ReadFile(path)
 	require.NoError(t, err)

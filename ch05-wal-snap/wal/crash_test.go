@@ -27,34 +27,34 @@ type savedState struct {
 
 // runLog does what a member does with a log: it creates it, then saves entries, votes and
 // snapshots over several segments, until the power fails or everything is done.
-func runLog(disk fileutil.FS) (is savedState) {
+func runLog(disk fileutil.FS) (saved savedState) {
 	w, err := on(disk, 2048).Create(testDir, member)
 	if err != nil {
-		return is
+		return saved
 	}
 	defer w.Close()
-	is.created = true
+	saved.created = true
 	for i := uint64(1); i <= 6; i++ {
 		st, ents := state(i, i%3+1, i-1), []raftpb.Entry{bigEntry(i, i, 900), entry(i+1, i)}
 		if w.Save(st, ents) != nil {
-			return is
+			return saved
 		}
-		is.ents = append(is.ents[:i-1], ents...)
-		is.state = st
+		saved.ents = append(saved.ents[:i-1], ents...)
+		saved.state = st
 		if s := (walpb.Snapshot{Index: i - 1, Term: i}); i%2 == 0 {
 			if w.SaveSnapshot(s) != nil {
-				return is
+				return saved
 			}
-			is.snaps = append(is.snaps, s)
+			saved.snaps = append(saved.snaps, s)
 		}
 	}
-	return is
+	return saved
 }
 
 // check compares what a member finds after the crash with what was acknowledged.
-func (is savedState) check(t *testing.T, where Config, refusalAllowed bool) (outcome string) {
+func (saved savedState) check(t *testing.T, where Config, refusalAllowed bool) (outcome string) {
 	if !where.Exist(testDir) {
-		require.False(t, is.created, "a log that was created is gone")
+		require.False(t, saved.created, "a log that was created is gone")
 		w, err := where.Create(testDir, member)
 		require.NoError(t, err, "creating again")
 		require.NoError(t, w.Close())
@@ -67,22 +67,23 @@ func (is savedState) check(t *testing.T, where Config, refusalAllowed bool) (out
 		return "refused"
 	}
 	require.Equal(t, member, c.metadata)
-	require.GreaterOrEqual(t, len(c.ents), len(is.ents))
-	for i, e := range is.ents {
+	require.GreaterOrEqual(t, len(c.ents), len(saved.ents))
+	for i, e := range saved.ents {
 		// A later, unacknowledged entry may have replaced the last one (Raft §5.3).
 		if c.ents[i].Term == e.Term {
 			require.Equal(t, e, c.ents[i])
 		} else {
-			require.Greater(t, c.ents[i].Term, e.Term, "entry %d went back", e.Index)
+			require.Greater(t, c.ents[i].Term, e.Term,
+				"entry %d must not be replaced by one from an older term", e.Index)
 		}
 	}
-	require.GreaterOrEqual(t, c.state.Term, is.state.Term, "the term went back")
-	if c.state.Term == is.state.Term {
-		require.Equal(t, is.state.Vote, c.state.Vote, "the vote is forgotten")
+	require.GreaterOrEqual(t, c.state.Term, saved.state.Term, "the term must not decrease")
+	if c.state.Term == saved.state.Term {
+		require.Equal(t, saved.state.Vote, c.state.Vote, "the vote must survive the crash")
 	}
 	snaps, err := where.ValidSnapshotEntries(testDir)
 	require.NoError(t, err)
-	for _, s := range is.snaps {
+	for _, s := range saved.snaps {
 		require.Contains(t, snaps, s)
 	}
 	if repaired.Repaired {
@@ -114,12 +115,12 @@ func everyCall(t *testing.T, loss simdisk.Loss) {
 	for calls := range len(whole.calls) + 1 {
 		for seed := range uint64(16) {
 			disk := newTestDisk(seed<<32|uint64(calls), calls)
-			is := runLog(disk)
+			saved := runLog(disk)
 			disk.Stop()
 			disk.callsLeft = -1
 			disk.PowerCut(loss)
 			ok := t.Run(fmt.Sprintf("call %d seed %d", calls, seed), func(t *testing.T) {
-				outcomes[is.check(t, on(disk, 4096), loss == simdisk.AnyOrder)]++
+				outcomes[saved.check(t, on(disk, 4096), loss == simdisk.AnyOrder)]++
 			})
 			if !ok {
 				t.Fatalf("power cut before call %d of %v", calls, whole.calls[:min(calls+1, len(whole.calls))])
@@ -143,7 +144,8 @@ func TestPowerCutWhileCreatingInAnExistingDirectory(t *testing.T) {
 			require.NoError(t, disk.SyncDir(filepath.Dir(testDir)))
 			disk.callsLeft = calls
 			w, err := on(disk, 2048).Create(testDir, member)
-			if created = err == nil; created {
+			created = err == nil
+			if created {
 				w.Close()
 			}
 			disk.Stop()
@@ -152,7 +154,8 @@ func TestPowerCutWhileCreatingInAnExistingDirectory(t *testing.T) {
 			savedState{created: created}.check(t, on(disk, 2048), false)
 		}
 		if created {
-			require.Greater(t, calls, 4, "write, sync, name, sync, open")
+			require.Greater(t, calls, 4,
+				"Create should need at least a write, a sync, a rename, another sync and an open")
 			return
 		}
 	}
@@ -245,14 +248,18 @@ func TestNamesAreSyncedBeforeAnythingDependsOnThem(t *testing.T) {
 	ops := disk.ops()
 	for i, op := range ops {
 		if op == simdisk.Rename {
-			require.Contains(t, []simdisk.Op{simdisk.Sync, simdisk.SyncDir}, ops[i-1], "the content comes before the name")
-			require.Equal(t, simdisk.SyncDir, ops[i+1], "and the name before the first write")
+			require.Contains(t, []simdisk.Op{simdisk.Sync, simdisk.SyncDir}, ops[i-1],
+				"a file should be synced before it is renamed")
+			require.Equal(t, simdisk.SyncDir, ops[i+1], "the directory should be synced right after a rename")
 		}
 		if op == simdisk.Truncate {
-			require.Equal(t, simdisk.Sync, ops[i+1], "a segment that has a successor is complete")
+			require.Equal(t, simdisk.Sync, ops[i+1], "a full segment should be synced right after it is truncated")
 		}
 	}
-	require.Equal(t, []simdisk.Op{simdisk.Create, simdisk.Write, simdisk.Sync, simdisk.SyncDir, simdisk.Rename, simdisk.SyncDir, simdisk.Open}, ops[:7])
+	createOps := []simdisk.Op{
+		simdisk.Create, simdisk.Write, simdisk.Sync, simdisk.SyncDir, simdisk.Rename, simdisk.SyncDir, simdisk.Open,
+	}
+	require.Equal(t, createOps, ops[:7])
 	require.True(t, slices.Contains(ops, simdisk.Truncate))
 }
 
@@ -309,7 +316,8 @@ func TestPowerCutDuringRepairLeavesACopyOrTheOriginal(t *testing.T) {
 			require.Len(t, again, 4096, "invariant 3: the segment ends in zeros again: %s", when)
 		}
 		if done {
-			require.Greater(t, calls, 5, "copy, sync, name, truncate, sync")
+			require.Greater(t, calls, 5,
+				"Repair should need at least a copy, a sync, a rename, a truncation and another sync")
 			return
 		}
 	}

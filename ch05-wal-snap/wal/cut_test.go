@@ -97,11 +97,12 @@ func TestPurgeRemovesOnlyReleasedSegments(t *testing.T) {
 	require.NoError(t, w.ReleaseLockTo(0))
 	require.Len(t, left(), 6)
 	require.NoError(t, w.ReleaseLockTo(6))
-	require.Equal(t, []segmentName{{2, 5}, {3, 7}, {4, 9}, {5, 11}}, left(), "reading from 6 needs the segment that begins at 5")
+	require.Equal(t, []segmentName{{2, 5}, {3, 7}, {4, 9}, {5, 11}}, left(),
+		"reading from 6 needs the segment that begins at 5")
 	require.NoError(t, w.ReleaseLockTo(7))
 	require.Len(t, left(), 4, "one more than needed is kept")
 	require.NoError(t, w.ReleaseLockTo(1000))
-	require.Equal(t, []segmentName{{5, 11}}, left(), "never the segment that is written")
+	require.Equal(t, []segmentName{{5, 11}}, left(), "the segment that is being written is never released")
 	require.NoError(t, w.Save(state(1, 1, 10), []raftpb.Entry{entry(11, 1)}))
 }
 
@@ -141,7 +142,8 @@ func TestCutAfterAReopenKnowsStateAndIndex(t *testing.T) {
 	for range 100 { // Each save writes 48 bytes.
 		require.NoError(t, w.Save(state(4, 7, 3), nil))
 	}
-	require.Equal(t, segmentName{1, 4}, w.locks[1].name, "no entry since the reopening")
+	require.Equal(t, segmentName{1, 4}, w.locks[1].name,
+		"the name should follow the last entry from before the reopening")
 
 	w = reopened()
 	require.NoError(t, w.Save(raftpb.HardState{}, []raftpb.Entry{bigEntry(4, 4, 2048)}))
@@ -201,7 +203,7 @@ func TestACutFindsTheNextSegmentPrepared(t *testing.T) {
 			prepared := spare()
 			require.NotNil(t, prepared.File, "the next segment is prepared")
 			require.NoError(t, w.Save(state(1, 1, i-1), []raftpb.Entry{bigEntry(i, 1, 950)}))
-			require.Equal(t, i%2 == 0, prepared != spare(), "the cut takes it")
+			require.Equal(t, i%2 == 0, prepared != spare(), "only a cut should use up the prepared file")
 		}
 		cancel()
 		<-ended
@@ -214,7 +216,9 @@ func TestSegmentNames(t *testing.T) {
 	n, err := parseWalName("000000000000000a-00000000000186a1.wal")
 	require.NoError(t, err)
 	require.Equal(t, segmentName{10, 100001}, n)
-	for _, bad := range []string{"", "a.wal", "a-1.wal", "000000000000000A-0000000000000001.wal", "000000000000000a-00000000000186a1.wal.broken"} {
+	for _, bad := range []string{
+		"", "a.wal", "a-1.wal", "000000000000000A-0000000000000001.wal", "000000000000000a-00000000000186a1.wal.broken",
+	} {
 		_, err := parseWalName(bad)
 		require.Error(t, err, bad)
 	}

@@ -93,7 +93,10 @@ const (
 
 const headMissing = "before its crc and metadata"
 
-var outcomes = []string{whole, wholeRepair, stateLost, shortReported, refusedHead, refusedCRC, refusedShape, refusedWrongType, refusedOther}
+var outcomes = []string{
+	whole, wholeRepair, stateLost, shortReported,
+	refusedHead, refusedCRC, refusedShape, refusedWrongType, refusedOther,
+}
 
 // matrix damages a log in many ways and counts the outcomes.
 type matrix struct {
@@ -188,18 +191,19 @@ func (m *matrix) refusal(d damage, err error) string {
 	}
 	var damage *DamageError
 	require.ErrorAs(t, err, &damage, "%v", d)
-	require.False(t, damage.Torn, "%v: what is torn is repaired: %v", d, err)
+	require.False(t, damage.Torn, "%v: a torn log should have been repaired: %v", d, err)
 	require.Contains(t, err.Error(), fmt.Sprintf("byte %d", damage.Offset))
 	at := slices.Index(m.s.names, filepath.Base(damage.File))
 	// If the end of a file is missing, the error is at the beginning of the next file.
 	require.True(t, at == d.segment || at == d.segment+1, "%v: blamed on %s", d, damage.File)
-	laterNoticed := errors.Is(err, ErrWrongType) || errors.Is(err, ErrMetadataConflict) || strings.Contains(err.Error(), headMissing)
+	laterNoticed := errors.Is(err, ErrWrongType) || errors.Is(err, ErrMetadataConflict) ||
+		strings.Contains(err.Error(), headMissing)
 	if at == d.segment && damage.Offset > 0 && !laterNoticed { // Those errors are noticed only at a later record.
 		// The first checksum cannot be checked; the error is at the next one.
 		latest := max(d.to, int(m.s.records[1].Offset))
 		require.LessOrEqual(t, int(damage.Offset), latest, "%v: blamed on byte %d", d, damage.Offset)
 	}
-	require.Error(t, m.where.Verify(testDir, walpb.Snapshot{}), "%v: Verify says the same", d)
+	require.Error(t, m.where.Verify(testDir, walpb.Snapshot{}), "%v: Verify should fail too", d)
 	switch {
 	case strings.Contains(err.Error(), headMissing):
 		return refusedHead
@@ -264,7 +268,8 @@ func TestDamageMatrixOfASmallLog(t *testing.T) {
 		}
 	}
 	t.Logf("the small log\n%s", m.table())
-	m.requireOutcomes(whole, wholeRepair, stateLost, shortReported, refusedHead, refusedCRC, refusedShape, refusedWrongType)
+	m.requireOutcomes(whole, wholeRepair, stateLost, shortReported,
+		refusedHead, refusedCRC, refusedShape, refusedWrongType)
 }
 
 // TestDamageMatrixOfALargeLog damages every sector of a log with several segments. It zeroes the
@@ -282,10 +287,18 @@ func TestDamageMatrixOfALargeLog(t *testing.T) {
 	for segment, file := range m.s.bytes {
 		for at := 0; at < m.s.end(segment); at += sectorBytes {
 			to := min(at+sectorBytes, len(file))
-			m.try(damage{"a sector is lost", segment, at, to, m.s.withChange(segment, func(b []byte) { clear(b[at:to]) })})
-			m.try(damage{"a sector holds something else", segment, at, to, m.s.withChange(segment, func(b []byte) { copy(b[at:to], junk) })})
-			m.try(damage{"a bit of a sector flipped", segment, at, to, m.s.withChange(segment, func(b []byte) { b[(at+to)/2] ^= 0x10 })})
-			m.try(damage{"zeros from a sector on", segment, at, len(file), m.s.withChange(segment, func(b []byte) { clear(b[at:]) })})
+			lost := m.s.withChange(segment, func(b []byte) { clear(b[at:to]) })
+			m.try(damage{"a sector is lost", segment, at, to, lost})
+
+			overwritten := m.s.withChange(segment, func(b []byte) { copy(b[at:to], junk) })
+			m.try(damage{"a sector holds something else", segment, at, to, overwritten})
+
+			flipped := m.s.withChange(segment, func(b []byte) { b[(at+to)/2] ^= 0x10 })
+			m.try(damage{"a bit of a sector flipped", segment, at, to, flipped})
+
+			zeroTail := m.s.withChange(segment, func(b []byte) { clear(b[at:]) })
+			m.try(damage{"zeros from a sector on", segment, at, len(file), zeroTail})
+
 			m.try(damage{"file cut off at a sector", segment, at, len(file), file[:at]})
 		}
 	}

@@ -63,7 +63,8 @@ func TestWriterProducesTheSameBytesAsEtcd(t *testing.T) {
 	ours.SetUnsafeNoFsync()
 	skip := 3 // Create has already written the crc, metadata and snapshot records.
 	require.NoError(t, Scan(quiet, theirs, func(_ Location, rec walpb.Record) error {
-		if skip--; skip >= 0 {
+		skip--
+		if skip >= 0 {
 			return nil
 		}
 		return saveAgain(ours, rec)

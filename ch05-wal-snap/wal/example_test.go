@@ -31,7 +31,8 @@ func must(err error) {
 // save saves the entries with indexes from through to, one at a time.
 func save(w *wal.WAL, term, commit, from, to uint64) {
 	for i := from; i <= to; i++ {
-		must(w.Save(raftpb.HardState{Term: term, Commit: commit}, []raftpb.Entry{{Index: i, Term: term, Data: []byte("put")}}))
+		entry := raftpb.Entry{Index: i, Term: term, Data: []byte("put")}
+		must(w.Save(raftpb.HardState{Term: term, Commit: commit}, []raftpb.Entry{entry}))
 	}
 }
 

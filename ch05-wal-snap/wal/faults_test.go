@@ -33,20 +33,23 @@ var (
 //
 //	go test ./ch05-wal-snap/wal -run RandomFaults -wal.from 4711 -wal.seeds 1 -v
 func TestRandomFaults(t *testing.T) {
-	begun, told := time.Now(), time.Now()
+	begun, lastReport := time.Now(), time.Now()
 	total, seed := map[string]int{}, *faultFrom
 	for ; seed < *faultFrom+*faultSeeds && time.Since(begun) < *faultLimit; seed++ {
 		if !t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { newFaultRun(t, seed, total).run() }) {
 			t.Fatalf("again: go test ./ch05-wal-snap/wal -run RandomFaults -wal.from %d -wal.seeds 1 -v", seed)
 		}
-		if time.Since(told) > 10*time.Second {
-			told = time.Now()
+		if time.Since(lastReport) > 10*time.Second {
+			lastReport = time.Now()
 			fmt.Printf("%d seeds, %d crashes, lost 0\n", seed-*faultFrom+1, total["power cuts"]+total["kills"])
 		}
 	}
 	t.Logf("%d seeds: %v; promised records lost: 0", seed-*faultFrom, total)
 	if *faultSeeds >= 300 {
-		for _, what := range []string{"power cuts", "kills", "failed syncs", "full disks", "repaired", "refused", "created again", "segments purged"} {
+		for _, what := range []string{
+			"power cuts", "kills", "failed syncs", "full disks",
+			"repaired", "refused", "created again", "segments purged",
+		} {
 			require.NotZero(t, total[what], "no run had %q: the test does not cover it", what)
 		}
 	}
@@ -80,7 +83,10 @@ type faultRun struct {
 const faultRunDir = "/member/wal"
 
 func newFaultRun(t *testing.T, seed uint64, total map[string]int) *faultRun {
-	s := &faultRun{T: t, Rand: rand.New(rand.NewPCG(seed, 5)), disk: simdisk.New(seed), loss: simdisk.Loss(seed % 2), total: total, calls: -1}
+	s := &faultRun{
+		T: t, Rand: rand.New(rand.NewPCG(seed, 5)), disk: simdisk.New(seed),
+		loss: simdisk.Loss(seed % 2), total: total, calls: -1,
+	}
 	s.on = on(s.disk, 1<<(10+s.IntN(5)))
 	require.NoError(t, s.disk.MkdirAll(filepath.Dir(faultRunDir)))
 	require.NoError(t, s.disk.SyncDir("/"))
@@ -207,7 +213,8 @@ func (s *faultRun) refused(err error) error {
 	switch {
 	case errors.Is(err, simdisk.ErrStopped), errors.Is(err, errSync), errors.Is(err, syscall.ENOSPC):
 		return err
-	case (s.loss == simdisk.AnyOrder || s.failed) && errors.As(err, &damage) && !damage.Torn && (!s.created || s.broken):
+	case (s.loss == simdisk.AnyOrder || s.failed) && errors.As(err, &damage) &&
+		!damage.Torn && (!s.created || s.broken):
 		s.total["refused"]++
 		s.gone = true
 		return err
@@ -232,7 +239,8 @@ func (s *faultRun) compare(from walpb.Snapshot, c contents) {
 		}
 	}
 	require.Fail(s, "the log holds something else than was written", "from snapshot %d/%d it reads%s and%s\nwas written:%s\nnot promised:%s",
-		from.Index, from.Term, describe(c.ents), describe([]raftpb.HardState{c.state}), describe(s.written[:s.promised]), describe(s.written[s.promised:]))
+		from.Index, from.Term, describe(c.ents), describe([]raftpb.HardState{c.state}),
+		describe(s.written[:s.promised]), describe(s.written[s.promised:]))
 }
 
 // describe lists records, an entry as index/term and the length of its data.

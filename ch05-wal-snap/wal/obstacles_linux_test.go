@@ -27,7 +27,7 @@ func asChild(t *testing.T, dir string, restrict func() error) bool {
 	cmd.Env = append(os.Environ(), "WAL_TEST_DIR="+dir)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
-	require.Contains(t, string(out), "--- PASS: "+t.Name(), "run in the child process")
+	require.Contains(t, string(out), "--- PASS: "+t.Name(), "the test should pass in the child process")
 	return false
 }
 
@@ -78,7 +78,9 @@ func TestNoPermission(t *testing.T) {
 	_, repaired := Repair(quiet, dir)
 	_, read := OpenForRead(quiet, dir, walpb.Snapshot{})
 	_, created := Create(quiet, filepath.Join(filepath.Dir(dir), "other"), member)
-	for what, err := range map[string]error{"Open": opened, "Repair": repaired, "OpenForRead": read, "Create": created} {
+	for what, err := range map[string]error{
+		"Open": opened, "Repair": repaired, "OpenForRead": read, "Create": created,
+	} {
 		require.ErrorIs(t, err, os.ErrPermission, what)
 		require.ErrorContains(t, err, filepath.Dir(dir), what)
 	}
@@ -101,10 +103,10 @@ func TestNoSpaceForASegment(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{entry(1, 1)}))
 	err = w.Save(raftpb.HardState{}, []raftpb.Entry{bigEntry(2, 1, 2<<20)})
-	require.ErrorIs(t, err, syscall.EFBIG, "a Save that does not fit")
+	require.ErrorIs(t, err, syscall.EFBIG, "a Save that exceeds the limit should fail")
 	w.Close()
 	c, repaired, err := start(dir)
 	require.NoError(t, err)
-	require.True(t, repaired.Repaired, "the part that was written is half a record")
+	require.True(t, repaired.Repaired, "the partly written record should have been repaired")
 	require.Equal(t, []uint64{1}, indexes(c.ents))
 }

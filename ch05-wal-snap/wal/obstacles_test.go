@@ -68,7 +68,9 @@ func TestErrorsNameTheCause(t *testing.T) {
 			row.prepare(t, w.dir, segmentPaths(t, w.dir))
 			_, _, opened := start(w.dir)
 			_, peeked := peek(w.dir)
-			for how, err := range map[string]error{"Open": opened, "OpenForRead": peeked, "Verify": Verify(quiet, w.dir, walpb.Snapshot{})} {
+			for how, err := range map[string]error{
+				"Open": opened, "OpenForRead": peeked, "Verify": Verify(quiet, w.dir, walpb.Snapshot{}),
+			} {
 				require.Error(t, err, how)
 				require.NotErrorIs(t, err, ErrTorn, how)
 				if row.is != nil {
@@ -116,8 +118,8 @@ func TestNoLog(t *testing.T) {
 	if err == nil {
 		made.Close()
 	}
-	require.ErrorContains(t, err, file, "a file is not ours to delete")
-	require.Equal(t, "notes", string(readFile(t, file)), "it is not ours to delete")
+	require.ErrorContains(t, err, file, "Create should refuse to replace a regular file")
+	require.Equal(t, "notes", string(readFile(t, file)), "the file should be unchanged")
 	_, err = Open(quiet, t.TempDir(), walpb.Snapshot{})
 	require.ErrorIs(t, err, ErrFileNotFound)
 }
@@ -138,13 +140,14 @@ func TestFullDisk(t *testing.T) {
 		require.ErrorIs(t, err, syscall.ENOSPC)
 		require.ErrorContains(t, err, testDir)
 		if w != nil {
-			require.ErrorIs(t, w.Save(raftpb.HardState{}, []raftpb.Entry{entry(99, 1)}), syscall.ENOSPC, "invariant 2: the sync is not repeated")
+			require.ErrorIs(t, w.Save(raftpb.HardState{}, []raftpb.Entry{entry(99, 1)}), syscall.ENOSPC,
+				"invariant 2: the sync is not repeated")
 			w.Close()
 		}
 		disk.SetCapacity(0)
 		if w == nil {
 			w, err := on(disk, 2048).Create(testDir, member)
-			require.NoError(t, err, "it works when there is free space again")
+			require.NoError(t, err, "Create should succeed once space has been freed")
 			require.NoError(t, w.Close())
 			continue
 		}
@@ -167,10 +170,11 @@ func TestFreedSpaceIsUsedByTheNextCut(t *testing.T) {
 	require.ErrorIs(t, w.Prepare(), syscall.ENOSPC)
 	left, err := disk.ReadDir(testDir)
 	require.NoError(t, err)
-	require.Len(t, left, 1, "the last free space is not taken")
+	require.Len(t, left, 1, "the partly preallocated file should have been removed")
 	disk.SetCapacity(0)
 	for i := uint64(1); i <= 8; i++ {
-		require.NoError(t, w.Save(state(1, 1, i-1), []raftpb.Entry{bigEntry(i, 1, 1000)}), "it works when there is free space again")
+		require.NoError(t, w.Save(state(1, 1, i-1), []raftpb.Entry{bigEntry(i, 1, 1000)}),
+			"Save should succeed once space has been freed")
 	}
 	require.Greater(t, len(w.locks), 1)
 	require.NoError(t, w.Close())

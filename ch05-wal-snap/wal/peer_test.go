@@ -34,10 +34,13 @@ func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 	}, 20*time.Second, 20*time.Millisecond)
 	require.ErrorIs(t, err, fileutil.ErrLocked)
 	_, err = Open(quiet, dir, walpb.Snapshot{})
-	require.ErrorIs(t, err, fileutil.ErrLocked, "etcd has the log")
+	require.ErrorIs(t, err, fileutil.ErrLocked, "etcd should hold the lock")
 	require.ErrorContains(t, err, lastSegment(t, dir))
 	// Its first HardState is synced when it becomes a candidate.
-	require.Eventually(t, func() bool { c, err := peek(dir); return err == nil && c.state.Term >= 2 }, 20*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool {
+		c, err := peek(dir)
+		return err == nil && c.state.Term >= 2
+	}, 20*time.Second, 20*time.Millisecond)
 	etcd.Kill()
 
 	w, err := Open(quiet, dir, walpb.Snapshot{})
@@ -48,8 +51,9 @@ func TestEtcdAndThisPackageLockEachOtherOut(t *testing.T) {
 	require.NotEmpty(t, c.ents)
 
 	require.NoError(t, etcd.Launch())
-	require.Eventually(t, func() bool { return etcd.ExitStatus() != "" }, 20*time.Second, 20*time.Millisecond, "etcd runs on a log that we have locked")
-	require.Contains(t, etcd.Log(), "file already locked", "we have the log")
+	require.Eventually(t, func() bool { return etcd.ExitStatus() != "" }, 20*time.Second, 20*time.Millisecond,
+		"etcd should exit because the test has locked its log")
+	require.Contains(t, etcd.Log(), "file already locked", "etcd should report the lock")
 }
 
 // The log that etcd wrote is read and extended here, and etcd starts on the result.
@@ -61,7 +65,11 @@ func TestEtcdStartsOnALogThatWeExtended(t *testing.T) {
 	require.NoError(t, etcd.Launch())
 	require.Eventually(t, func() bool {
 		c, err := peek(dir)
-		return err == nil && len(c.ents) > 0 && c.state.Commit == c.ents[len(c.ents)-1].Index && strings.Contains(string(c.ents[len(c.ents)-1].Data), "/0/version")
+		if err != nil || len(c.ents) == 0 {
+			return false
+		}
+		last := c.ents[len(c.ents)-1]
+		return c.state.Commit == last.Index && strings.Contains(string(last.Data), "/0/version")
 	}, 20*time.Second, 20*time.Millisecond)
 	etcd.Kill()
 
@@ -72,7 +80,8 @@ func TestEtcdStartsOnALogThatWeExtended(t *testing.T) {
 	last := c.ents[len(c.ents)-1]
 	// Forty puts of 1.7 MB fill a segment and begin the next.
 	for i := range uint64(40) {
-		put := raftpb.Entry{Index: last.Index + 1 + i, Term: last.Term, Data: putX(bytes.Repeat([]byte{'v'}, 1_700_000))}
+		data := putX(bytes.Repeat([]byte{'v'}, 1_700_000))
+		put := raftpb.Entry{Index: last.Index + 1 + i, Term: last.Term, Data: data}
 		c.state.Commit = put.Index
 		require.NoError(t, w.Save(c.state, []raftpb.Entry{put}))
 	}

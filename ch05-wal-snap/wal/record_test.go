@@ -38,10 +38,10 @@ func TestSplitLengthInvertsLengthField(t *testing.T) {
 		field uint64
 		why   string
 	}{
-		{31, "no padding, though 31 is no multiple of 8"},
-		{0x80<<56 | 32, "the mark of padding, but none"},
+		{31, "no padding, although 31 is not a multiple of 8"},
+		{0x80<<56 | 32, "the padding flag is set, but there is no padding"},
 		{0x88<<56 | 32, "eight bytes of padding"},
-		{0x01<<56 | 31, "padding without its mark"},
+		{0x01<<56 | 31, "there is padding, but the padding flag is not set"},
 		{0x82<<56 | 31, "padding to 33"},
 	} {
 		_, _, ok := decodeFrameSize(row.field)

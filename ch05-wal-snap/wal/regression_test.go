@@ -33,7 +33,10 @@ func newDamagedLog(t *testing.T, n uint64) damagedLog {
 }
 
 // end returns the offset after the last record.
-func (v damagedLog) end() int { l := v.records[len(v.records)-1]; return int(l.Offset + l.Bytes) }
+func (v damagedLog) end() int {
+	last := v.records[len(v.records)-1]
+	return int(last.Offset + last.Bytes)
+}
 
 // with writes a damaged copy of the log to a new directory.
 func (v damagedLog) with(t *testing.T, damaged []byte) string {
@@ -79,7 +82,8 @@ func TestRegression_J1_CutOrZeroAtEveryByte(t *testing.T) {
 			c, report, err := start(dir)
 			if at < headEnd {
 				var damage *DamageError
-				require.ErrorAs(t, err, &damage, "%s at %d: the head was synced before the segment had its name", kind, at)
+				require.ErrorAs(t, err, &damage,
+					"%s at %d: a crash cannot damage the head, which is synced before the rename", kind, at)
 				continue
 			}
 			if errors.Is(err, ErrSnapshotNotFound) {
@@ -166,7 +170,8 @@ func TestRegression_J1_FlippedByteRefuses(t *testing.T) {
 		c, report, err := start(v.with(t, damaged))
 		// The byte is in padding, or it follows the last record and looks like the start of a torn one.
 		if err == nil {
-			require.True(t, !report.Repaired || at >= v.end(), "flipped byte %d cut the log off at %d", at, report.Offset)
+			require.True(t, !report.Repaired || at >= v.end(),
+				"flipped byte %d cut the log off at %d", at, report.Offset)
 			require.Len(t, c.ents, 6, "flipped byte %d", at)
 			continue
 		}

@@ -33,26 +33,27 @@ func TestTorn(t *testing.T) {
 		why  string
 	}{
 		{"cut in the length field", frame[:5], true, "T1: the file ends in it"},
-		{"cut behind the length field", frame[:8], true, "T1"},
+		{"cut after the length field", frame[:8], true, "T1"},
 		{"cut in the data", frame[:100], true, "T1"},
 		{"zeros from within the length field", join(frame[:1], zeros(5000)), true, "T1: zeros up to the end"},
 		{"zeros from within the head", join(frame[:17], zeros(5000)), true, "T1"},
 		{"zeros from within the data", join(frame[:700], zeros(5000)), true, "T1"},
 		{"zeros in the last byte only", join(frame[:end-1], zeros(5000)), true, "T1"},
 		{"a sector in the middle is lost", join(lose(frame, 8+512, 8+1024), zeros(5000)), true, "T1: sectors arrive in any order"},
-		{"the first sector of the record is lost", join(lose(frame, 8, 8+512), zeros(5000)), true, "T1: its head too, so there is no contradiction"},
+		{"the first sector of the record is lost", join(lose(frame, 8, 8+512), zeros(5000)), true,
+			"T1: the record's head is lost too, so nothing contradicts the length"},
 		{"a sector is lost, at the end of the file", lose(frame, 8+512, 8+1024), true, "T1"},
 
 		{"a flipped byte", join(flip(frame, 700), zeros(5000)), false, "not T1: nothing is missing"},
 		{"a flipped byte, at the end of the file", flip(frame, 700), false, "not T1"},
 		{"half a sector is zero", join(lose(frame, 8+512, 8+768), zeros(5000)), false, "not T1: disks write whole sectors"},
-		{"512 zeros that are no sector", join(lose(frame, 8+100, 8+612), zeros(5000)), false, "not T1"},
+		{"512 zeros that are not aligned to a sector", join(lose(frame, 8+100, 8+612), zeros(5000)), false, "not T1"},
 		{"a lost sector, and another record after it", join(lose(frame, 8+512, 8+1024), frameOf(20)), false, "not T2"},
 		{"a lost end, and something far after it", join(frame[:700], zeros(5000), []byte{1}), false, "not T2"},
 		{"the sector of the length field is lost", lose(frame, 0, 8), false, "not T2: where it ends is unknown"},
 		{"a length field that is never written", join([]byte{0xff}, frame[1:700], zeros(5000)), false, "T3: altered, not cut"},
 		{"a length far beyond the file", join(frame[:4], []byte{1}, frame[5:], frameOf(20)), false, "T3: the inner length says 1600"},
-		{"a length beyond the record, zeros behind", join(flip(frame, 1), zeros(50000)), false, "T3"},
+		{"a length beyond the record, followed by zeros", join(flip(frame, 1), zeros(50000)), false, "T3"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			require.Equal(t, row.torn, isTornEntry(row.tail, offset), row.why)

@@ -115,10 +115,10 @@ func TestOpenNamesWhatIsMissing(t *testing.T) {
 func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {
 	w := newLog(t, 4096)
 	_, _, _, err := w.ReadAll()
-	require.ErrorIs(t, err, ErrNotReadable, "just created")
+	require.ErrorIs(t, err, ErrNotReadable, "a log that was just created cannot be read")
 	require.NoError(t, w.Close())
 	require.ErrorIs(t, w.Save(state(1, 1, 1), nil), ErrClosed)
-	require.NoError(t, w.Close(), "closing twice")
+	require.NoError(t, w.Close(), "closing twice should succeed")
 
 	w, err = Open(quiet, w.dir, walpb.Snapshot{})
 	require.NoError(t, err)
@@ -128,7 +128,7 @@ func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, w.Save(state(1, 1, 1), nil))
 	_, _, _, err = w.ReadAll()
-	require.ErrorIs(t, err, ErrNotReadable, "read already")
+	require.ErrorIs(t, err, ErrNotReadable, "a log can be read only once")
 }
 
 func TestReaderNeedsNoLockAndCannotWrite(t *testing.T) {
@@ -174,7 +174,7 @@ func TestOpenWaitsForALockHeldByAChildProcess(t *testing.T) {
 	require.NoError(t, err)
 	time.AfterFunc(20*time.Millisecond, func() { held.Close() })
 	again, err := Open(quiet, w.dir, walpb.Snapshot{})
-	require.NoError(t, err, "a lock that is released in a moment")
+	require.NoError(t, err, "Open should wait for a lock that is about to be released")
 	require.NoError(t, again.Close())
 }
 
@@ -325,7 +325,8 @@ func TestOneSaveSyncsOnce(t *testing.T) {
 		{state(2, 1, 100), nil, 1, 1, "a new term"},
 		{state(2, 3, 100), nil, 1, 1, "a vote"},
 		{raftpb.HardState{}, []raftpb.Entry{entry(101, 2)}, 1, 1, "an entry"},
-		{state(2, 3, 101), []raftpb.Entry{bigEntry(102, 2, spillBytes+5000)}, 2, 1, "a large entry: full pages first, then the rest"},
+		{state(2, 3, 101), []raftpb.Entry{bigEntry(102, 2, spillBytes+5000)}, 2, 1,
+			"a large entry: full pages first, then the rest"},
 	} {
 		writes, syncs := disk.count(simdisk.Write), disk.count(simdisk.Datasync)
 		require.NoError(t, w.Save(row.st, row.ents))

@@ -23,7 +23,7 @@ func TestAReaderSeesChangesUnlockedBeforeItBegan(t *testing.T) {
 	b.put(BucketLease, "a", "1")
 	b.batch.Lock()
 	b.batch.UnsafePut(BucketLease, []byte("a"), []byte("2"))
-	require.Equal(t, "2", string(b.batch.UnsafeGet(BucketLease, []byte("a"))), "the batch sees itself")
+	require.Equal(t, "2", string(b.batch.UnsafeGet(BucketLease, []byte("a"))), "the batch should see its own writes")
 	before := b.ConcurrentReadTx()
 	defer before.Unlock()
 	b.batch.Unlock()
@@ -198,7 +198,8 @@ func TestReadersSeeOneState(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		require.NoError(rt, err)
-		cfg := Config{Path: filepath.Join(dir, "db"), BatchLimit: rapid.IntRange(1, 20).Draw(rt, "limit"), DefragChunk: 30}
+		limit := rapid.IntRange(1, 20).Draw(rt, "limit")
+		cfg := Config{Path: filepath.Join(dir, "db"), BatchLimit: limit, DefragChunk: 30}
 		if rapid.Bool().Draw(rt, "small map") {
 			cfg.MmapSize = 1 // every commit may move the map, so it waits for readers
 		}
@@ -239,7 +240,10 @@ func TestCommitByInterval(t *testing.T) {
 
 		time.Sleep(DefaultBatchInterval - 1)
 		synctest.Wait()
-		b.afterCrash(t, func(again *backend) { require.Zero(t, again.ConsistentIndex(), "not yet") })
+		b.afterCrash(t, func(again *backend) {
+			require.Zero(t, again.ConsistentIndex(),
+				"nothing should be committed before the interval has passed")
+		})
 		time.Sleep(time.Nanosecond)
 		synctest.Wait()
 		b.afterCrash(t, func(again *backend) {
@@ -447,7 +451,7 @@ func TestCloseKeepsEverything(t *testing.T) {
 	b := newTestBackend(t)
 	b.put(BucketAlarm, "a", "")
 	require.NoError(t, b.Close())
-	require.NoError(t, b.Close(), "a second time does nothing")
+	require.NoError(t, b.Close(), "closing twice should succeed")
 	again := openTest(t, b.cfg)
 	require.Equal(t, map[string]string{"a": ""}, again.now(t, BucketAlarm))
 	require.NoError(t, again.Close())
@@ -455,7 +459,10 @@ func TestCloseKeepsEverything(t *testing.T) {
 
 // TestConcurrentReadersAndWriter is for the race detector.
 func TestConcurrentReadersAndWriter(t *testing.T) {
-	b, err := newBackend(Config{Path: filepath.Join(t.TempDir(), "db"), BatchLimit: 50, BatchInterval: time.Millisecond, UnsafeNoFsync: true, Logger: quiet})
+	b, err := newBackend(Config{
+		Path: filepath.Join(t.TempDir(), "db"), BatchLimit: 50,
+		BatchInterval: time.Millisecond, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey); tx.UnsafeCreateBucket(BucketLease) })
 	stop := make(chan struct{})

@@ -28,8 +28,8 @@ import (
 
 var (
 	crashSeeds = flag.Int("crash.seeds", 1, "how many logs the crash test applies")
-	crashSeed  = flag.Uint64("crash.seed", 1, "the first of them")
-	crashEvery = flag.Int("crash.every", testenv.Size(47, 9), "kill at each n-th step; 1 is at all")
+	crashSeed  = flag.Uint64("crash.seed", 1, "the seed of the first log")
+	crashEvery = flag.Int("crash.every", testenv.Size(47, 9), "kill at every nth step; 1 means at every step")
 	crashLimit = flag.Duration("crash.limit", 10*time.Minute, "stop after this time, between two kills")
 )
 
@@ -109,35 +109,36 @@ func (r *crashRun) killTwice(at int) {
 }
 
 // process starts a process that applies the rest of the log to the file, and returns the names of the
-// steps that it reached. If at is not 0, the process kills itself at that step. If while is not 0, it
+// steps that it reached. If at is not 0, the process kills itself at that step. If delay is not 0, it
 // is killed that long after its first step.
-func (r *crashRun) process(path string, at int, while time.Duration) (steps string) {
-	order, err := json.Marshal(crashCommand{Path: path, Seed: r.seed, KillAt: at})
+func (r *crashRun) process(path string, at int, delay time.Duration) (steps string) {
+	command, err := json.Marshal(crashCommand{Path: path, Seed: r.seed, KillAt: at})
 	require.NoError(r.t, err)
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(order))
+	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(command))
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	require.NoError(r.t, err)
 	require.NoError(r.t, cmd.Start())
-	var said strings.Builder
+	var output strings.Builder
 	buf := make([]byte, 1<<16)
 	var once sync.Once
 	for {
 		n, err := out.Read(buf)
-		said.Write(buf[:n])
-		if n > 0 && while > 0 {
-			once.Do(func() { time.AfterFunc(while, func() { _ = cmd.Process.Kill() }) }) // It may have exited already.
+		output.Write(buf[:n])
+		if n > 0 && delay > 0 {
+			once.Do(func() { time.AfterFunc(delay, func() { _ = cmd.Process.Kill() }) }) // It may have exited already.
 		}
 		if err != nil {
 			break
 		}
 	}
 	err = cmd.Wait()
-	if killed := while > 0 || (at > 0 && len(strings.Fields(said.String())) == at); !killed {
-		require.NoError(r.t, err, "seed %d: the process ended by itself; its output: %s", r.seed, said.String())
+	if killed := delay > 0 || (at > 0 && len(strings.Fields(output.String())) == at); !killed {
+		require.NoError(r.t, err,
+			"seed %d: the process failed without being killed; its output: %s", r.seed, output.String())
 	}
-	return said.String()
+	return output.String()
 }
 
 // check compares a copy of the file with the log, and returns the index of the last applied entry.
@@ -161,7 +162,8 @@ func (r *crashRun) check(path string) (index uint64) {
 	if after.FirstRev() > want.FirstRev() {
 		// The next entry must be a compaction, because only a compaction reaches the disk before its
 		// index.
-		require.Equal(r.t, "compact", log[index].kind, "seed %d: compacted at %d, but entry %d is none", r.seed, after.FirstRev(), index+1)
+		require.Equal(r.t, "compact", log[index].kind,
+			"seed %d: compacted at %d, but entry %d is not a compaction", r.seed, after.FirstRev(), index+1)
 		want.compact(log[index], true)
 	}
 	after.compacted()
@@ -176,7 +178,9 @@ func isHalfCompacted(t *testing.T, path string) (unfinished bool) {
 	defer func() { require.NoError(t, f.Close()) }()
 	require.NoError(t, f.View(func(tx *bolt.Tx) error {
 		if meta := tx.Bucket(backend.BucketMeta.Name()); meta != nil {
-			unfinished = !bytes.Equal(meta.Get(backend.MetaScheduledCompactRev), meta.Get(backend.MetaFinishedCompactRev))
+			scheduled := meta.Get(backend.MetaScheduledCompactRev)
+			finished := meta.Get(backend.MetaFinishedCompactRev)
+			unfinished = !bytes.Equal(scheduled, finished)
 		}
 		return nil
 	}))
@@ -200,12 +204,15 @@ type crashOp struct {
 func crashLog(seed uint64) []crashEntry {
 	random := rand.New(rand.NewPCG(seed, 0))
 	log := make([]crashEntry, crashEntries)
+	kinds := []string{"put", "put", "put", "put", "put", "lease", "compact", "compact", "defrag", "nothing"}
 	for i := range log {
-		log[i].kind = []string{"put", "put", "put", "put", "put", "lease", "compact", "compact", "defrag", "nothing"}[random.IntN(10)]
+		log[i].kind = kinds[random.IntN(10)]
 		log[i].back = random.Int64N(4)
 		for range 1 + random.IntN(4) {
 			log[i].ops = append(log[i].ops, crashOp{
-				key: string(rune('a' + random.IntN(6))), value: strings.Repeat("x", random.IntN(300)), delete: random.IntN(3) == 0,
+				key:    string(rune('a' + random.IntN(6))),
+				value:  strings.Repeat("x", random.IntN(300)),
+				delete: random.IntN(3) == 0,
 			})
 		}
 	}
@@ -225,7 +232,10 @@ const mmapSize = 1
 
 func openCrashStore(t require.TestingT, path string) *crashStore {
 	quiet := slog.New(slog.DiscardHandler)
-	b, err := backend.Open(backend.Config{Path: path, BatchLimit: 6, BatchInterval: time.Millisecond, DefragChunk: 600, MmapSize: mmapSize, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{
+		Path: path, BatchLimit: 6, BatchInterval: time.Millisecond, DefragChunk: 600,
+		MmapSize: mmapSize, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	tx := b.BatchTx()
 	tx.Lock()
@@ -330,22 +340,22 @@ type crashCommand struct {
 const crashCommandVariable = "INSIDEETCD_CRASH"
 
 func TestMain(m *testing.M) {
-	if order, ok := os.LookupEnv(crashCommandVariable); ok {
-		runCommand(order)
+	if command, ok := os.LookupEnv(crashCommandVariable); ok {
+		runCommand(command)
 	}
 	os.Exit(m.Run())
 }
 
 // runCommand runs in the process that is killed.
 func runCommand(text string) {
-	var order crashCommand
-	if err := json.Unmarshal([]byte(text), &order); err != nil {
+	var command crashCommand
+	if err := json.Unmarshal([]byte(text), &command); err != nil {
 		panic(err)
 	}
 	t := panicking{}
-	s := openCrashStore(t, order.Path)
-	if order.Disk > 0 {
-		limitFiles(order.Disk)
+	s := openCrashStore(t, command.Path)
+	if command.Disk > 0 {
+		limitFiles(command.Disk)
 		for range 4 { // Make sure that other goroutines are about to commit when the disk fills up.
 			go func() {
 				for {
@@ -360,18 +370,19 @@ func runCommand(text string) {
 		mu.Lock()
 		defer mu.Unlock()
 		fmt.Print(name, " ") // not buffered
-		if steps++; steps == order.KillAt {
+		steps++
+		if steps == command.KillAt {
 			killMyself()
 		}
 	})
-	log := crashLog(order.Seed)
+	log := crashLog(command.Seed)
 	for i := s.ConsistentIndex() + 1; i <= crashEntries; i++ {
 		s.apply(i, log[i-1], false)
 	}
 	s.compacted()
-	if order.DefragIn > 0 {
+	if command.DefragIn > 0 {
 		s.Commit()
-		limitFiles(order.DefragIn)
+		limitFiles(command.DefragIn)
 		fmt.Println(s.b.Defrag())
 	}
 	s.close()

@@ -100,7 +100,7 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 		if step == "unlock" {
 			return
 		}
-		assert.True(t, step == "chunk" || b.isLocked(), "at %q a writer could come in between", step)
+		assert.True(t, step == "chunk" || b.isLocked(), "writers should be locked out at step %q", step)
 		steps = append(steps, step)
 		b.afterCrash(t, func(again *backend) {
 			assert.GreaterOrEqual(t, again.ConsistentIndex(), onDisk, "crash at %q", step)
@@ -115,7 +115,8 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 		done, err = b.DefragStep()
 		require.NoError(t, err)
 	}
-	require.Equal(t, []string{"commit", "committed", "chunk", "chunk", "chunk", "commit", "committed", "copied", "renamed"}, steps)
+	wantSteps := []string{"commit", "committed", "chunk", "chunk", "chunk", "commit", "committed", "copied", "renamed"}
+	require.Equal(t, wantSteps, steps)
 	require.Equal(t, entry, onDisk)
 }
 
@@ -201,7 +202,7 @@ func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 	b := withLeases(t)
 	if b.closeToRename || initialMmap(b.cfg) == 0 {
-		t.Skip("here the switch waits for readers")
+		t.Skip("on this system, replacing the file waits for readers")
 	}
 	old := b.ConcurrentReadTx()
 	renamed, done := make(chan struct{}), make(chan error)
@@ -315,7 +316,10 @@ func TestRegression_S5_DefragKeepsTheOptions(t *testing.T) {
 		}
 		read := func() options {
 			db := b.db
-			return options{db.NoSync, db.NoGrowSync, db.NoFreelistSync, db.FreelistType, db.MmapFlags, db.AllocSize, db.Info().PageSize}
+			return options{
+				db.NoSync, db.NoGrowSync, db.NoFreelistSync, db.FreelistType,
+				db.MmapFlags, db.AllocSize, db.Info().PageSize,
+			}
 		}
 		before := read()
 		require.NoError(t, b.Defrag())
@@ -417,7 +421,7 @@ func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 	for _, stepsBefore := range []int{0, 1, 3} {
 		b := withLeases(t)
 		if b.closeToRename || initialMmap(b.cfg) == 0 {
-			t.Skip("here the switch waits for readers")
+			t.Skip("on this system, replacing the file waits for readers")
 		}
 		b.oldFileTimeout = time.Millisecond
 		large := string(make([]byte, 3<<20)) // more than keepBlocks frees at a time
@@ -448,7 +452,7 @@ func TestASnapshotOutlivesADefragmentation(t *testing.T) {
 func TestStopDefragDoesNotWaitForABackup(t *testing.T) {
 	b := withLeases(t)
 	if b.closeToRename || initialMmap(b.cfg) == 0 {
-		t.Skip("here the switch waits for readers")
+		t.Skip("on this system, replacing the file waits for readers")
 	}
 	b.oldFileTimeout = time.Hour
 	renamed := make(chan struct{})

@@ -38,17 +38,17 @@ func limitFiles(size int64) {
 func TestFullDiskCrashesTheProcess(t *testing.T) {
 	run := crashRun{t: t, seed: 3, random: rand.New(rand.NewPCG(3, 1))}
 	path := filepath.Join(t.TempDir(), "db")
-	order, err := json.Marshal(crashCommand{Path: path, Seed: run.seed, Disk: 24 << 10})
+	command, err := json.Marshal(crashCommand{Path: path, Seed: run.seed, Disk: 24 << 10})
 	require.NoError(t, err)
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(order))
-	var said bytes.Buffer
-	cmd.Stderr = &said
+	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(command))
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	require.Error(t, cmd.Run())
-	require.Regexp(t, "^panic: backend: commit of ", said.String(), "the panic names the disk")
-	require.NotContains(t, said.String(), "tx closed", "the panic names the disk, not later errors")
-	require.Contains(t, said.String(), "file too large")
-	require.Contains(t, said.String(), "free some space or repair the disk and restart")
+	require.Regexp(t, "^panic: backend: commit of ", stderr.String(), "the panic names the disk")
+	require.NotContains(t, stderr.String(), "tx closed", "the panic names the disk, not later errors")
+	require.Contains(t, stderr.String(), "file too large")
+	require.Contains(t, stderr.String(), "free some space or repair the disk and restart")
 	index := run.check(path)
 	require.Less(t, index, uint64(crashEntries))
 	require.Positive(t, index)
@@ -59,10 +59,10 @@ func TestFullDiskCrashesTheProcess(t *testing.T) {
 // If the copy does not fit on the disk, it is removed and the old file stays in use.
 func TestNoSpaceForADefragmentation(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
-	order, err := json.Marshal(crashCommand{Path: path, Seed: 3, DefragIn: 12 << 10})
+	command, err := json.Marshal(crashCommand{Path: path, Seed: 3, DefragIn: 12 << 10})
 	require.NoError(t, err)
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(order))
+	cmd.Env = append(os.Environ(), crashCommandVariable+"="+string(command))
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
 	require.Contains(t, string(out), "failed, the file is unchanged")
@@ -111,9 +111,9 @@ func TestAReadOnlyFileIsRefused(t *testing.T) {
 		mode os.FileMode
 		want string
 	}{
-		{"may be read only", path, 0o444, "open " + path + ": permission denied; run as the owner of the data directory"},
-		{"may not be read", path, 0, "open " + path + ": permission denied; run as the owner of the data directory"},
-		{"cannot be made", filepath.Join(dir, "new"), 0o444, "permission denied; run as the owner of the data directory"},
+		{"read-only file", path, 0o444, "open " + path + ": permission denied; run as the owner of the data directory"},
+		{"unreadable file", path, 0, "open " + path + ": permission denied; run as the owner of the data directory"},
+		{"file cannot be created", filepath.Join(dir, "new"), 0o444, "permission denied; run as the owner of the data directory"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			require.NoError(t, os.Chmod(path, c.mode))

@@ -41,6 +41,6 @@ func TestReadingEverythingTakesNoMemory(t *testing.T) {
 		read = append(read[:0], v...)
 		return nil
 	}))
-	require.Less(t, mappedBytes(t)-before, pairs*size/2, "of %d bytes", pairs*size)
+	require.Less(t, mappedBytes(t)-before, pairs*size/2, "most of the %d bytes should have been unmapped", pairs*size)
 	require.Equal(t, "000000", string(first))
 }

@@ -21,7 +21,8 @@ func BenchmarkOpenParts(b *testing.B) {
 	for i := range 30 {
 		backend.write(func(tx BatchTx) {
 			for j := range 10_000 {
-				tx.UnsafeSeqPut(BucketKey, binary.BigEndian.AppendUint64([]byte("12345678_"), uint64(i*10_000+j)), value)
+				key := binary.BigEndian.AppendUint64([]byte("12345678_"), uint64(i*10_000+j))
+				tx.UnsafeSeqPut(BucketKey, key, value)
 			}
 		})
 	}

@@ -134,7 +134,7 @@ func TestDamageIsDescribed(t *testing.T) {
 		damage func(t *testing.T, image []byte) []byte
 		want   string
 	}{
-		{"no database", func(*testing.T, []byte) []byte { return bytes.Repeat([]byte("no database"), 10_000) }, "invalid database"},
+		{"not a database", func(*testing.T, []byte) []byte { return bytes.Repeat([]byte("no database"), 10_000) }, "invalid database"},
 		{"a few bytes", func(_ *testing.T, image []byte) []byte { return []byte("etcd") }, "invalid database"},
 		{"both metas", func(_ *testing.T, image []byte) []byte { image[20]++; image[1024+20]++; return image }, "version mismatch"},
 		{"checksums", func(_ *testing.T, image []byte) []byte { image[60]++; image[1024+60]++; return image }, "checksum error"},
@@ -206,7 +206,8 @@ func TestADamagedFreelistIsRebuilt(t *testing.T) {
 			requireUnchanged(t, path, image)
 
 			var log bytes.Buffer
-			b, err := newBackend(Config{Path: path, UnsafeNoFsync: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+			logger := slog.New(slog.NewTextHandler(&log, nil))
+			b, err := newBackend(Config{Path: path, UnsafeNoFsync: true, Logger: logger})
 			require.NoError(t, err)
 			require.Contains(t, log.String(), `level=WARN msg="rebuilding the damaged list of free pages`)
 			require.Equal(t, want, pairsOf(t, path, b))
@@ -245,7 +246,9 @@ func TestRandomDamageIsRefusedOrHarmless(t *testing.T) {
 		want := pairsOf(t, path)
 		try := func(what string, damaged []byte) {
 			require.NoError(t, os.WriteFile(path, damaged, 0o600))
-			b, err := newBackend(Config{Path: path, UnsafeNoFsync: true, Logger: quiet, BatchInterval: time.Hour, MmapSize: 1})
+			b, err := newBackend(Config{
+				Path: path, UnsafeNoFsync: true, Logger: quiet, BatchInterval: time.Hour, MmapSize: 1,
+			})
 			if err != nil {
 				refused++
 				require.ErrorIs(t, err, ErrDamaged, what)
@@ -257,7 +260,10 @@ func TestRandomDamageIsRefusedOrHarmless(t *testing.T) {
 			} else {
 				different++
 			}
-			b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketAlarm); tx.UnsafePut(BucketAlarm, []byte("a"), nil) })
+			b.write(func(tx BatchTx) {
+				tx.UnsafeCreateBucket(BucketAlarm)
+				tx.UnsafePut(BucketAlarm, []byte("a"), nil)
+			})
 			require.NoError(t, b.Close(), what)
 		}
 		for at := 0; at < len(sound); at += *damageStep {
@@ -382,7 +388,8 @@ func TestTermAndConfStateAreDeletedWithTheOldIndex(t *testing.T) {
 	require.Len(t, b.now(t, BucketMeta), 2)
 	b.write(func(tx BatchTx) { tx.UnsafeSetConsistentIndex(7) })
 	b.ForceCommit()
-	require.Equal(t, map[string]string{string(MetaConsistentIndex): "\x00\x00\x00\x00\x00\x00\x00\x07"}, b.now(t, BucketMeta),
+	want := map[string]string{string(MetaConsistentIndex): "\x00\x00\x00\x00\x00\x00\x00\x07"}
+	require.Equal(t, want, b.now(t, BucketMeta),
 		"a later version must not use the term of another index")
 }
 

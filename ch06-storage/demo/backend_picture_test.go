@@ -50,7 +50,8 @@ func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 				line += " -"
 				continue
 			}
-			if line += " " + strings.ToUpper(page.Kind[:1]); page.Written {
+			line += " " + strings.ToUpper(page.Kind[:1])
+			if page.Written {
 				line += "*"
 			}
 			inLeaves += len(page.Records)
@@ -58,7 +59,8 @@ func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 		require.Contains(t, printed, line+" ")
 		require.Equal(t, records, inLeaves)
 	}
-	require.Equal(t, []bboltTree{{Meta: 1, Tx: 5, Root: 13, Current: true}, {Meta: 0, Tx: 6, Torn: true}}, frames["power cut"].Trees)
+	wantTrees := []bboltTree{{Meta: 1, Tx: 5, Root: 13, Current: true}, {Meta: 0, Tx: 6, Torn: true}}
+	require.Equal(t, wantTrees, frames["power cut"].Trees)
 }
 
 func TestTheStripsHaveThePrintedSizes(t *testing.T) {
@@ -72,6 +74,7 @@ func TestTheStripsHaveThePrintedSizes(t *testing.T) {
 		for _, run := range f.Ink {
 			ink += run[1] - run[0]
 		}
-		require.Contains(t, printed, fmt.Sprintf("size %.0f MiB in use %.0f MiB", float64(f.Pages)/perMiB, float64(ink)/perMiB), name)
+		sizes := fmt.Sprintf("size %.0f MiB in use %.0f MiB", float64(f.Pages)/perMiB, float64(ink)/perMiB)
+		require.Contains(t, printed, sizes, name)
 	}
 }

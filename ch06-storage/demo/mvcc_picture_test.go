@@ -13,7 +13,8 @@ func TestTheKeyIndexAndItsRecordsAreDrawnAsPrinted(t *testing.T) {
 	frames, printed := framesOf[history](t, playMVCC)
 	for _, name := range []string{"write 5", "restarted", "replayed", "compact 4", "compact 5"} {
 		keys := frames[name].Keys
-		_, rest, found := strings.Cut(printed, fmt.Sprintf("key index: color %v, size %v ", keys["color"], keys["size"]))
+		line := fmt.Sprintf("key index: color %v, size %v ", keys["color"], keys["size"])
+		_, rest, found := strings.Cut(printed, line)
 		require.True(t, found, "%s: %v", name, keys)
 		printed = rest
 	}

@@ -27,7 +27,8 @@ func TestTheV2PictureMatchesTheResponses(t *testing.T) {
 			s := f.Stores[len(f.Stores)-1]
 			var nodes []string
 			for _, n := range s.Nodes {
-				nodes = append(nodes, fmt.Sprintf("%s=%s (created %d, modified %d)", n.Path, n.Value, n.Created, n.Modified))
+				node := fmt.Sprintf("%s=%s (created %d, modified %d)", n.Path, n.Value, n.Created, n.Modified)
+				nodes = append(nodes, node)
 			}
 			if aFile.MatchString(f.Response) {
 				require.Contains(t, nodes, f.Response, frame.Name)

@@ -30,7 +30,8 @@ func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 		require.NoError(t, json.Unmarshal(frame.State, &f))
 		require.NotContains(t, frame.Sentence.EN+frame.Sentence.ZH, "%!")
 		if taken, isTake := strings.CutPrefix(lines[i][1], "client takes"); isTake {
-			require.Equal(t, taken, strings.ReplaceAll(waited, " @", " CompactRevision "), "the client takes what was drawn as waiting")
+			require.Equal(t, taken, strings.ReplaceAll(waited, " @", " CompactRevision "),
+				"the client takes what was drawn as waiting")
 		}
 		count := map[string]int{}
 		waited = ""
@@ -42,6 +43,7 @@ func TestTheWatchersDrawnAreThoseCounted(t *testing.T) {
 				waited += " " + e.String()
 			}
 		}
-		require.Equal(t, lines[i][2], fmt.Sprintf("synced %d  unsynced %d  victims %d", count["synced"], count["unsynced"], count["victim"]), frame.Name)
+		drawn := fmt.Sprintf("synced %d  unsynced %d  victims %d", count["synced"], count["unsynced"], count["victim"])
+		require.Equal(t, lines[i][2], drawn, frame.Name)
 	}
 }

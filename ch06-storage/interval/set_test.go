@@ -21,24 +21,24 @@ func TestASetCoversTheUnionOfItsIntervals(t *testing.T) {
 		iv      Interval
 		covered bool
 	}{
-		{"neither does alone", []Interval{between("c", "e"), between("a", "c")}, between("b", "d"), true},
-		{"a key between them", []Interval{between("a", "c"), between("c\x00", "e")}, between("b", "d"), false},
-		{"that key by itself", []Interval{between("a", "c"), key("c"), between("c\x00", "e")}, between("b", "d"), true},
+		{"two intervals together", []Interval{between("c", "e"), between("a", "c")}, between("b", "d"), true},
+		{"a gap of one key", []Interval{between("a", "c"), between("c\x00", "e")}, between("b", "d"), false},
+		{"a filled gap", []Interval{between("a", "c"), key("c"), between("c\x00", "e")}, between("b", "d"), true},
 		{"beyond the end", []Interval{between("a", "c")}, between("b", "c\x00"), false},
-		{"exactly", []Interval{between("a", "c")}, between("a", "c"), true},
+		{"the same interval", []Interval{between("a", "c")}, between("a", "c"), true},
 		{"before the beginning", []Interval{between("b", "c")}, between("a", "c"), false},
 		{"a key", []Interval{key("k")}, key("k"), true},
-		{"only that key", []Interval{key("k")}, between("k", "l"), false},
-		{"not all from that key on", []Interval{key("k")}, from("k"), false},
+		{"a key does not cover a range", []Interval{key("k")}, between("k", "l"), false},
+		{"a key does not cover an open range", []Interval{key("k")}, from("k"), false},
 		{"two keys next to each other", []Interval{key("k"), key("k\x00")}, between("k", "k\x00\x00"), true},
-		{"an open end needs one", []Interval{between("a", "\xff\xff\xff")}, from("b"), false},
-		{"an open end has all", []Interval{from("b")}, from("b"), true},
-		{"an open end has each", []Interval{from("b")}, key("z"), true},
-		{"but not before", []Interval{from("b")}, key("a"), false},
+		{"a bounded range does not cover an open one", []Interval{between("a", "\xff\xff\xff")}, from("b"), false},
+		{"an open range covers itself", []Interval{from("b")}, from("b"), true},
+		{"an open range covers a later key", []Interval{from("b")}, key("z"), true},
+		{"an open range does not cover an earlier key", []Interval{from("b")}, key("a"), false},
 		{"bounded meets open", []Interval{between("a", "c"), from("c")}, from("b"), true},
 		{"the shorter one comes later", []Interval{from("a"), between("b", "c")}, from("b"), true},
-		{"no key is always covered", nil, between("b", "a"), true},
-		{"nothing covers nothing else", []Interval{between("b", "a")}, key("b"), false},
+		{"an empty interval is always covered", nil, between("b", "a"), true},
+		{"an empty interval covers no key", []Interval{between("b", "a")}, key("b"), false},
 	} {
 		require.Equal(t, row.covered, NewSet(row.set...).Covers(row.iv), row.name)
 	}

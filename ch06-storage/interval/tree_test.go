@@ -39,7 +39,9 @@ func sign(i int) int { return min(max(i, -1), 1) }
 // TestTreeDocExample checks the example in the comment on type Tree.
 func TestTreeDocExample(t *testing.T) {
 	var tree Tree[string]
-	for name, ends := range map[string]string{"a": "12", "b": "29", "c": "34", "d": "46", "e": "56", "f": "67", "g": "78"} {
+	for name, ends := range map[string]string{
+		"a": "12", "b": "29", "c": "34", "d": "46", "e": "56", "f": "67", "g": "78",
+	} {
 		tree.Set(New([]byte(ends[:1]), []byte(ends[1:])), name)
 	}
 	require.Equal(t, []string{"b", "f"}, tree.AppendContaining(nil, []byte("6")))
@@ -68,7 +70,7 @@ func TestTreeFindsEquivalentIntervals(t *testing.T) {
 	tree.Set(New([]byte("b"), []byte("a")), 9) // empty
 	require.Equal(t, 1, tree.Len())
 	value, found := tree.Get(Point([]byte("a")))
-	require.True(t, found, "two spellings of one set of keys")
+	require.True(t, found, "both intervals describe the same set of keys")
 	require.Equal(t, 1, value)
 	tree.Set(Point([]byte("a")), 2)
 	require.Equal(t, 1, tree.Len())

@@ -206,7 +206,8 @@ func agree(c *core, m *model) error {
 			return fmt.Errorf("lease %d has keys %v (%v), expected %v", id, got, err, want.keys)
 		}
 		if l := c.leases[id]; l.ttl != want.ttl || !l.expiry.Equal(want.expiry) {
-			return fmt.Errorf("lease %d: TTL %d, expiry %v; expected %d, %v", id, l.ttl, l.expiry, want.ttl, want.expiry)
+			return fmt.Errorf("lease %d: TTL %d, expiry %v; expected %d, %v",
+				id, l.ttl, l.expiry, want.ttl, want.expiry)
 		}
 	}
 	return nil
@@ -256,9 +257,9 @@ func TestGrantAnswersAs34(t *testing.T) {
 		{"below the minimum", 4, 1, 2, nil},
 		{"the minimum", 5, 2, 2, nil},
 		{"the maximum", 6, 9_000_000_000, 9_000_000_000, nil},
-		{"above it", 7, 9_000_000_001, 0, ErrLeaseTTLTooLarge},
-		{"above it, ID in use: too large comes first", 1, 9_000_000_001, 0, ErrLeaseTTLTooLarge},
-		{"in use", 1, 100, 0, ErrLeaseExists},
+		{"above the maximum", 7, 9_000_000_001, 0, ErrLeaseTTLTooLarge},
+		{"the TTL is checked before the ID", 1, 9_000_000_001, 0, ErrLeaseTTLTooLarge},
+		{"ID in use", 1, 100, 0, ErrLeaseExists},
 		{"a negative ID", -3, 100, 100, nil},
 		{"no ID: the server chooses one before it proposes", 0, 100, 0, ErrLeaseNotFound},
 	} {
@@ -292,5 +293,5 @@ func TestABrokenInvariantPanicsWithItsNumbers(t *testing.T) {
 	require.Panics(t, func() { c.restore(7, 10, 0) })
 	c.promote(start, 0)
 	c.offers.set(l, start)
-	require.Panics(t, func() { c.expired(start, 1) }, "an offer before the expiry")
+	require.Panics(t, func() { c.expired(start, 1) }, "offering a lease before it expires should panic")
 }

@@ -101,11 +101,11 @@ func TestAPromotionSpreadsExpiries(t *testing.T) {
 		ttls     func(i int) int64
 		wantLast time.Duration // time from the promotion to the last expiry
 	}{
-		{"one second holds 750", 750, func(int) int64 { return 10 }, 10 * time.Second},
-		{"and not one more", 751, func(int) int64 { return 10 }, 11 * time.Second},
+		{"750 leases fit in one second", 750, func(int) int64 { return 10 }, 10 * time.Second},
+		{"751 leases need another second", 751, func(int) int64 { return 10 }, 11 * time.Second},
 		{"100,000 need 133 seconds", 100_000, func(int) int64 { return 60 }, (60 + 133) * time.Second},
-		{"those that end later need no delay", 2000, func(i int) int64 { return int64(10 + i) }, 2009 * time.Second},
-		{"nor if they were granted last", 2000, func(i int) int64 { return int64(3000 - i) }, 3000 * time.Second},
+		{"leases that are already spread out are not delayed", 2000, func(i int) int64 { return int64(10 + i) }, 2009 * time.Second},
+		{"grant order does not matter", 2000, func(i int) int64 { return int64(3000 - i) }, 3000 * time.Second},
 		{"one group is delayed into the next", 3000, func(i int) int64 { return int64(10 + i/1500) }, 13 * time.Second},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -178,7 +178,7 @@ func TestCheckpoints(t *testing.T) {
 		c := withInterval(t, 300)
 		require.Zero(t, c.checkpoints.Len())
 	})
-	t.Run("a second that has begun counts", func(t *testing.T) {
+	t.Run("the remaining time is rounded up", func(t *testing.T) {
 		require.Equal(t, []checkpoint{{1, 500}}, due(t, withInterval(t, 800), after(5*minutes+999*time.Millisecond)))
 	})
 	t.Run("a renewal clears it first and restarts the interval", func(t *testing.T) {
@@ -191,11 +191,11 @@ func TestCheckpoints(t *testing.T) {
 		_, err = c.renew(1, after(6*minutes), true)
 		require.NoError(t, err)
 		_, err = c.renew(1, after(7*minutes), false)
-		require.NoError(t, err, "nothing to clear")
+		require.NoError(t, err, "there should be no checkpoint left to clear")
 		require.Empty(t, due(t, c, after(11*minutes)))
 		require.Equal(t, []checkpoint{{1, 500}}, due(t, c, after(12*minutes)))
 	})
-	t.Run("also one that was sent and never applied", func(t *testing.T) {
+	t.Run("a renewal also clears one that was sent but not applied", func(t *testing.T) {
 		c := withInterval(t, 800)
 		c.dueCheckpoints(after(5*minutes), 1000) // The request may still be in flight.
 		_, err := c.renew(1, after(6*minutes), false)
@@ -237,7 +237,7 @@ func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 		require.ErrorIs(t, err, errCheckpointed)
 		require.Len(t, c.expired(after(8*minutes+500*time.Second), 10), 1)
 	})
-	t.Run("unless checkpoints are off: it could not be cleared", func(t *testing.T) {
+	t.Run("it is ignored if checkpoints are off, because it could not be cleared", func(t *testing.T) {
 		c := withInterval(t, 800)
 		due(t, c, after(5*minutes))
 		c.setCheckpointInterval(0, after(6*minutes))
@@ -257,14 +257,14 @@ func TestCheckpointsAndTheNextPrimary(t *testing.T) {
 	})
 	// This case checks invariant 6. A former primary's checkpoint is committed after the new primary
 	// has renewed the lease. Without a correction, a third primary would expire the lease too early.
-	t.Run("one that is applied late and says too little is corrected", func(t *testing.T) {
+	t.Run("a late checkpoint that understates the remaining time is corrected", func(t *testing.T) {
 		c := withInterval(t, 800)
 		_, err := c.renew(1, after(minutes), false)
 		require.NoError(t, err)
 		_, err = c.setRemaining(1, 3, after(2*minutes))
 		require.NoError(t, err)
 		require.Equal(t, []checkpoint{{1, 740}}, due(t, c, after(2*minutes)))
-		require.Empty(t, due(t, c, after(2*minutes)), "once is enough")
+		require.Empty(t, due(t, c, after(2*minutes)), "the correction should be sent only once")
 
 		// The lease now has more than its TTL left, so the correction must clear the checkpoint.
 		c.promote(after(2*minutes), time.Hour)

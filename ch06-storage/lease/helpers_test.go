@@ -40,7 +40,8 @@ func (c *core) check(now time.Time) error {
 			return fmt.Errorf("lease %d is kept as %d", l.id, id)
 		case c.primary && (l.expiry.IsZero() || l.offer.position == 0 || l.offer.at.Before(l.expiry)):
 			return fmt.Errorf("invariant 3: primary, lease %d expires %v, is offered %v (place %d)", id, l.expiry, l.offer.at, l.offer.position)
-		case !c.primary && (!l.expiry.IsZero() || l.offer.position != 0 || l.checkpoint.position != 0 || l.checkpointSent):
+		case !c.primary && (!l.expiry.IsZero() || l.offer.position != 0 ||
+			l.checkpoint.position != 0 || l.checkpointSent):
 			return fmt.Errorf("invariant 3: not primary, lease %d has an expiry or is in a queue", id)
 		case l.expired(now) && l.offer.at.After(now.Add(retryInterval)):
 			return fmt.Errorf("invariant 5: lease %d has expired and is offered only at %v, now is %v", id, l.offer.at, now)
@@ -137,7 +138,9 @@ type member struct {
 }
 
 func startMember(t *testing.T, path string, cfg Config) *member {
-	b, err := backend.Open(backend.Config{Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{
+		Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	le, err := NewLessor(quiet, b, cfg)
 	require.NoError(t, err)

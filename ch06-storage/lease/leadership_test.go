@@ -69,7 +69,8 @@ func TestLeadershipIsConfirmedOncePerExtend(t *testing.T) {
 		m.Demote()
 		m.Promote(time.Second)
 		require.NoError(t, m.renew(1))
-		require.Equal(t, asked+1, q.asked, "elected again: leases granted by others in the meantime must be applied first")
+		require.Equal(t, asked+1, q.asked,
+			"after a new election, leases granted by other leaders must be applied first")
 	})
 }
 
@@ -98,7 +99,8 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 		q.deposed = time.Now()
 		sleep(30 * time.Second)
 		require.ErrorIs(t, m.renew(1), errDeposed)
-		require.ErrorIs(t, m.renew(2), errDeposed, "the next leader may have granted it: not found would be wrong")
+		require.ErrorIs(t, m.renew(2), errDeposed,
+			"a deposed leader must not report a lease as missing, because its successor may have granted it")
 		require.Equal(t, 30*time.Second, m.Lookup(1).Remaining)
 
 		q.deposed = time.Time{}
@@ -116,19 +118,19 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 		require.ErrorIs(t, m.renew(1), ErrNotPrimary, "demoted during the confirmation")
 		m.SetLeadership(nil)
 		m.Promote(time.Second)
-		require.NoError(t, m.renew(1), "the caller has confirmed it")
+		require.NoError(t, m.renew(1), "without a Leadership, confirming is up to the caller")
 	})
 }
 
-// asked is a function that implements Leadership.
-type asked func(ctx context.Context) error
+// leadershipFunc is a function that implements Leadership.
+type leadershipFunc func(ctx context.Context) error
 
-func (f asked) ConfirmLeadership(ctx context.Context) error { return f(ctx) }
+func (f leadershipFunc) ConfirmLeadership(ctx context.Context) error { return f(ctx) }
 
 // A demotion makes a waiting renewal fail immediately, even if no quorum responds to the confirmation.
 func TestADemotionEndsAConfirmation(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
-		m.SetLeadership(asked(func(ctx context.Context) error {
+		m.SetLeadership(leadershipFunc(func(ctx context.Context) error {
 			<-ctx.Done()
 			return errors.New("broken off")
 		}))
@@ -137,15 +139,16 @@ func TestADemotionEndsAConfirmation(t *testing.T) {
 		began := time.Now()
 		time.AfterFunc(100*time.Millisecond, m.Demote)
 		require.ErrorIs(t, m.renew(1), ErrNotPrimary, "a demotion ends a confirmation: the renewal fails")
-		require.Equal(t, 100*time.Millisecond, time.Since(began), "a demotion ends a confirmation at once")
+		require.Equal(t, 100*time.Millisecond, time.Since(began), "a demotion should end a confirmation immediately")
 	})
 }
 
 func TestAConfirmationIsValidForOneTerm(t *testing.T) {
 	inBubble(t, Config{}, func(t *testing.T, m *member) {
-		questions := 0
-		m.SetLeadership(asked(func(context.Context) error {
-			if questions++; questions == 1 {
+		confirmations := 0
+		m.SetLeadership(leadershipFunc(func(context.Context) error {
+			confirmations++
+			if confirmations == 1 {
 				m.Demote()
 				m.Promote(time.Second)
 			}
@@ -154,11 +157,11 @@ func TestAConfirmationIsValidForOneTerm(t *testing.T) {
 		m.Promote(time.Second)
 		m.grant(1, 60)
 		require.NoError(t, m.renew(1))
-		require.Equal(t, 2, questions, "a confirmation is valid for one term, not for the next")
+		require.Equal(t, 2, confirmations, "a confirmation is valid for one term, not for the next")
 		q := &quorum{}
 		m.SetLeadership(q)
 		require.NoError(t, m.renew(1))
-		require.Equal(t, 1, q.asked, "nor is that of another Leadership")
+		require.Equal(t, 1, q.asked, "a new Leadership should be asked for its own confirmation")
 	})
 }
 
@@ -186,11 +189,12 @@ func TestRegression_L2_TheNextLeaderKeepsRenewedLeases(t *testing.T) {
 							refused++
 						} else if !time.Now().Before(q.deposed) {
 							kept++
-							require.GreaterOrEqual(t, next.Lookup(1).Remaining, ttl*time.Second, "%v after the election", time.Since(q.deposed))
+							require.GreaterOrEqual(t, next.Lookup(1).Remaining, ttl*time.Second,
+								"%v after the election", time.Since(q.deposed))
 						}
 						sleep(50 * time.Millisecond)
 					}
-					require.NotZero(t, refused, "after an election timeout at the latest")
+					require.NotZero(t, refused, "the old leader should refuse renewals within one election timeout")
 					t.Log(kept, "renewals after the election,", refused, "refused")
 				})
 			})
@@ -212,7 +216,7 @@ func TestRegression_L1_AnOfferIsProposedOnlyByAConfirmedLeader(t *testing.T) {
 		asked := q.asked
 		q.deposed = time.Now()
 		_, err = m.ConfirmExpired(context.Background(), 1)
-		require.ErrorIs(t, err, errDeposed, "even if it was confirmed just before: a revoke cannot be undone")
+		require.ErrorIs(t, err, errDeposed, "a revocation cannot be undone, so it needs a fresh confirmation")
 		require.Equal(t, asked+1, q.asked)
 
 		q.deposed = time.Time{}

@@ -82,7 +82,7 @@ func TestUnknownLeases(t *testing.T) {
 		require.NoError(t, m.Attach(2, item))
 		require.Empty(t, m.Keys(1), "a key belongs to one lease only")
 		require.ErrorIs(t, m.Assign([]byte("k"), 3), ErrLeaseNotFound)
-		require.Empty(t, m.Keys(2), "its new lease does not exist: it belongs to none")
+		require.Empty(t, m.Keys(2), "a key that is assigned to a missing lease should belong to no lease")
 	})
 }
 
@@ -104,7 +104,8 @@ func TestAtMostThousandASecondAreOffered(t *testing.T) {
 		}
 		sleep(2*time.Second - tickInterval/2)
 		for second, want := range []int{1000, 1000, 600, 1000} {
-			require.Equal(t, want, len(m.offeredWithin(time.Second)), "second %d; in the last one they are offered again", second)
+			require.Equal(t, want, len(m.offeredWithin(time.Second)),
+				"second %d (the last second repeats earlier offers)", second)
 		}
 		for id := range ID(2600) {
 			require.NoError(t, m.Revoke(id+1))
@@ -130,13 +131,15 @@ func TestAHundredThousandLeasesExpireGradually(t *testing.T) {
 		inSecond := map[int]int{} // offers, by second since the leases ended
 		attempts, left := 0, n
 		for left > 0 {
-			require.Less(t, time.Since(began), 130*time.Second, "%d leases are left; 111 s, and 3 for each repetition, are enough", left)
+			require.Less(t, time.Since(began), 130*time.Second,
+				"%d leases are left, but 111 s plus 3 s for each retry should be enough", left)
 			require.NoError(t, m.renew(n+1))
 			select {
 			case expired := <-m.ExpiredLeasesC():
 				inSecond[int(time.Since(began)/time.Second)] += len(expired)
 				for _, l := range expired {
-					if attempts++; attempts%10 != 0 { // every tenth is lost
+					attempts++
+					if attempts%10 != 0 { // every tenth is lost
 						require.NoError(t, m.Revoke(l.ID))
 						left--
 					}
@@ -156,16 +159,18 @@ func TestAHundredThousandLeasesExpireGradually(t *testing.T) {
 
 func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 	for _, row := range []struct {
-		name    string
-		fate    func(m *member, cancel context.CancelFunc)
-		wantErr error
-		wantTTL int64
+		name      string
+		interrupt func(m *member, cancel context.CancelFunc)
+		wantErr   error
+		wantTTL   int64
 	}{
 		{"revoked", func(m *member, _ context.CancelFunc) { _ = m.Revoke(1) }, ErrLeaseNotFound, 0},
 		{"demoted", func(m *member, _ context.CancelFunc) { m.Demote() }, ErrNotPrimary, 0},
-		{"promoted again: it lives", func(m *member, _ context.CancelFunc) { m.Promote(0) }, nil, 2},
+		{"revived by a promotion", func(m *member, _ context.CancelFunc) { m.Promote(0) }, nil, 2},
 		{"stopped", func(m *member, _ context.CancelFunc) { m.Stop() }, ErrNotPrimary, 0},
-		{"recovered from a snapshot", func(m *member, _ context.CancelFunc) { _ = m.Recover(m.b, nil) }, ErrNotPrimary, 0},
+		{"recovered from a snapshot", func(m *member, _ context.CancelFunc) {
+			_ = m.Recover(m.b, nil)
+		}, ErrNotPrimary, 0},
 		{"the client has disconnected", func(_ *member, cancel context.CancelFunc) { cancel() }, context.Canceled, 0},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -186,8 +191,8 @@ func TestARenewalOfAnExpiredLeaseWaitsForTheRevoke(t *testing.T) {
 					}()
 				}
 				sleep(time.Minute)
-				require.Empty(t, answers, "until it is revoked")
-				row.fate(m, cancel)
+				require.Empty(t, answers, "the renewals should wait until the lease is revoked")
+				row.interrupt(m, cancel)
 				for range cap(answers) {
 					got := <-answers
 					require.ErrorIs(t, got.err, row.wantErr)
@@ -223,7 +228,7 @@ func TestARestartKeepsLeasesButNotExpiries(t *testing.T) {
 		m = m.restart()
 		defer func() { m.stop() }()
 		require.Equal(t, []ID{1}, ids(m.Leases()))
-		require.Empty(t, m.Keys(1), "the store attaches them again")
+		require.Empty(t, m.Keys(1), "keys are attached by the store, not restored by the lessor")
 		require.Equal(t, Forever, m.Lookup(1).Remaining)
 		m.Promote(0)
 		require.Equal(t, 10*time.Second, m.Lookup(1).Remaining)
@@ -262,7 +267,7 @@ func TestAnAbortedRevokeLeavesTheLeaseAsItWas(t *testing.T) {
 		m.fail = nil
 		require.Equal(t, []string{"a", "b"}, m.Keys(1))
 		require.Len(t, m.records(), 1)
-		require.NoError(t, m.Revoke(1), "and nothing is locked")
+		require.NoError(t, m.Revoke(1), "the aborted revocation should have released its locks")
 	})
 }
 
@@ -351,7 +356,8 @@ func TestCheckpointsAreSentInBatches(t *testing.T) {
 func TestADemotionEndsACheckpointUnderWay(t *testing.T) {
 	var logged strings.Builder
 	synctest.Test(t, func(t *testing.T) {
-		b, err := backend.Open(backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet})
+		path := filepath.Join(t.TempDir(), "db")
+		b, err := backend.Open(backend.Config{Path: path, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet})
 		require.NoError(t, err)
 		defer func() { require.NoError(t, b.Close()) }()
 		le, err := NewLessor(slog.New(slog.NewTextHandler(&logged, nil)), b, Config{})

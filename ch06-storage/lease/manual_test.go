@@ -45,7 +45,10 @@ func drive(t *testing.T, seed uint64) string {
 		random: rand.New(rand.NewPCG(seed, 1)), record: sha256.New(), counts: map[string]int{},
 	}
 	d.open()
-	steps := []func(){d.write, d.write, d.write, d.grant, d.pass, d.expire, d.checkpoint, d.compact, d.removeSlice, d.removeSlice, d.sync, d.commit}
+	steps := []func(){
+		d.write, d.write, d.write, d.grant, d.pass, d.expire, d.checkpoint,
+		d.compact, d.compactStep, d.compactStep, d.sync, d.commit,
+	}
 	for i := range 3000 {
 		if i%300 == 299 {
 			d.crash()
@@ -132,7 +135,7 @@ func (d *driven) compact() {
 	}
 }
 
-func (d *driven) removeSlice() {
+func (d *driven) compactStep() {
 	if d.kv.CompactStep() {
 		d.note("slice", d.b.SizeInUse())
 	}

@@ -62,12 +62,13 @@ func TestAShortTTLOnDiskIsRaisedToTheMinimum(t *testing.T) {
 func TestADamagedRecordIsRefusedByName(t *testing.T) {
 	for _, row := range []struct{ name, key, value, want string }{
 		{"short key", "\x00\x07", "", "lease 0007 is damaged (its key has 2 bytes, want 8)"},
-		{"no protobuf", "\x00\x00\x00\x00\x00\x00\x00\x07", "\x08", "lease 0000000000000007 is damaged (unexpected EOF)"},
-		{"of another lease", "\x00\x00\x00\x00\x00\x00\x00\x07", "\x08\x09\x10\x0a", "it names lease 9"},
+		{"invalid protobuf", "\x00\x00\x00\x00\x00\x00\x00\x07", "\x08", "lease 0000000000000007 is damaged (unexpected EOF)"},
+		{"record of another lease", "\x00\x00\x00\x00\x00\x00\x00\x07", "\x08\x09\x10\x0a", "it names lease 9"},
 		{"no ID", "\x00\x00\x00\x00\x00\x00\x00\x00", "\x10\x0a", "it names lease 0"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			b, err := backend.Open(backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchInterval: time.Hour, Logger: quiet})
+			path := filepath.Join(t.TempDir(), "db")
+			b, err := backend.Open(backend.Config{Path: path, BatchInterval: time.Hour, Logger: quiet})
 			require.NoError(t, err)
 			defer b.Close()
 			tx := b.BatchTx()

@@ -33,7 +33,7 @@ func TestRegression_L1_AnOfferFromBeforeAPauseIsRecognised(t *testing.T) {
 		require.True(t, m.IsExpired(1), "now the server may propose to revoke it")
 
 		m.Demote() // it learns that there was an election
-		require.False(t, m.IsExpired(1), "another member decides about it")
+		require.False(t, m.IsExpired(1), "after a demotion, only the new leader may expire the lease")
 		m.Promote(time.Second) // and is elected again
 		require.False(t, m.IsExpired(1), "the old offer is invalid")
 		_, err := m.Renew(context.Background(), 1)
@@ -64,7 +64,8 @@ func TestRegression_L2_ARenewalThatSucceedsLeavesALease(t *testing.T) {
 						return
 					}
 					renewals.Add(1)
-					assert.Equal(t, ttl*time.Second, m.Lookup(id).Remaining, "renewed")
+					assert.Equal(t, ttl*time.Second, m.Lookup(id).Remaining,
+						"a successful renewal should restore the whole TTL")
 				})
 			}
 			go func() { // the server
@@ -79,8 +80,8 @@ func TestRegression_L2_ARenewalThatSucceedsLeavesALease(t *testing.T) {
 				require.True(t, time.Now().Before(deadline), "lease %d is never revoked", id)
 			}
 		}
-		require.Greater(t, renewals.Load(), int64(20), "some renewals come in time,")
-		require.Less(t, renewals.Load(), int64(140), "some too late")
+		require.Greater(t, renewals.Load(), int64(20), "some renewals should arrive in time")
+		require.Less(t, renewals.Load(), int64(140), "some renewals should arrive too late")
 	})
 }
 
@@ -188,7 +189,9 @@ func TestRegression_L3_LeaderChangesDoNotKeepALeaseAlive(t *testing.T) {
 	const ttl = 3600
 	extend := time.Second
 	epsilon := DefaultCheckpointInterval + extend + tickInterval + time.Second
-	for _, every := range []time.Duration{time.Minute, 6 * time.Minute, 10 * time.Minute, 50 * time.Minute, 10 * time.Hour} {
+	for _, every := range []time.Duration{
+		time.Minute, 6 * time.Minute, 10 * time.Minute, 50 * time.Minute, 10 * time.Hour,
+	} {
 		t.Run(fmt.Sprint("a change every ", every), func(t *testing.T) {
 			if every <= DefaultCheckpointInterval {
 				t.Log("no leader stays until a checkpoint: n increases with time, and so does the limit")
@@ -196,13 +199,14 @@ func TestRegression_L3_LeaderChangesDoNotKeepALeaseAlive(t *testing.T) {
 			cl := &cluster{t: t, persist: true, extend: extend}
 			life, changes := cl.live(ttl, every)
 			require.GreaterOrEqual(t, life, ttl*time.Second, "a TTL is a minimum")
-			require.LessOrEqual(t, life, ttl*time.Second+time.Duration(changes)*epsilon+tickInterval, "after %d changes", changes)
+			limit := ttl*time.Second + time.Duration(changes)*epsilon + tickInterval
+			require.LessOrEqual(t, life, limit, "after %d changes", changes)
 		})
 	}
-	t.Run("not persisted, it lives as long as leaders change", func(t *testing.T) {
+	t.Run("without persisted checkpoints, leader changes keep it alive", func(t *testing.T) {
 		cl := &cluster{t: t, persist: false, extend: extend}
 		life, changes := cl.live(ttl, 10*time.Minute)
-		require.Greater(t, life, 100*ttl*time.Second, "the fault, after %d changes", changes)
+		require.Greater(t, life, 100*ttl*time.Second, "the lease should still be alive after %d changes", changes)
 	})
 }
 
@@ -321,7 +325,7 @@ func TestRegression_L5_AFailedRevokeIsTriedAgain(t *testing.T) {
 					select {
 					case expired = <-m.ExpiredLeasesC():
 					case <-deadline:
-						require.Fail(t, "keys stay for ever", "%d leases have expired and are not offered any more", len(m.Leases()))
+						require.Fail(t, "the keys are never deleted", "%d leases have expired and are not offered any more", len(m.Leases()))
 					}
 					for _, l := range expired {
 						attempts++
@@ -351,7 +355,8 @@ func TestRegression_L6_EntriesAreAppliedAgain(t *testing.T) {
 	}
 	entries := []func(m *member) error{
 		grant(1, 10), grant(2, 20), grant(1, 99), revoke(1), revoke(1), grant(1, 30), checkpoint(1, 7),
-		revoke(2), checkpoint(2, 5), grant(3, 0), revoke(3), grant(3, MaxTTL+1), grant(2, 40), checkpoint(1, 0), checkpoint(2, 3),
+		revoke(2), checkpoint(2, 5), grant(3, 0), revoke(3), grant(3, MaxTTL+1),
+		grant(2, 40), checkpoint(1, 0), checkpoint(2, 3),
 	}
 	synctest.Test(t, func(t *testing.T) {
 		expected := newMember(t, Config{CheckpointPersist: true})
@@ -381,7 +386,8 @@ func TestRegression_L6_EntriesAreAppliedAgain(t *testing.T) {
 
 // mayFail accepts the errors that an entry may return to a client.
 func mayFail(t *testing.T, err error) {
-	if err != nil && !errors.Is(err, ErrLeaseExists) && !errors.Is(err, ErrLeaseNotFound) && !errors.Is(err, ErrLeaseTTLTooLarge) {
+	if err != nil && !errors.Is(err, ErrLeaseExists) && !errors.Is(err, ErrLeaseNotFound) &&
+		!errors.Is(err, ErrLeaseTTLTooLarge) {
 		require.NoError(t, err)
 	}
 }

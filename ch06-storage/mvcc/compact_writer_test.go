@@ -39,7 +39,8 @@ func TestAWriterDoesNotWaitForAWholeCompactionChunk(t *testing.T) {
 	}
 	removed, before := 0, make(chan int, 1)
 	m.Store.b = &watchedBackend{m.b, func() {
-		if removed++; removed > 1 {
+		removed++
+		if removed > 1 {
 			return
 		}
 		go func() {

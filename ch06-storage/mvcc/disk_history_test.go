@@ -83,7 +83,10 @@ func (t *modelTxn) add(kv *mvccpb.KeyValue, tombstone bool) {
 }
 
 func (t *modelTxn) put(key, value []byte, lease int64) {
-	kv := &mvccpb.KeyValue{Key: key, Value: value, Lease: lease, CreateRevision: t.m.rev + 1, ModRevision: t.m.rev + 1, Version: 1}
+	kv := &mvccpb.KeyValue{
+		Key: key, Value: value, Lease: lease,
+		CreateRevision: t.m.rev + 1, ModRevision: t.m.rev + 1, Version: 1,
+	}
 	if old := t.m.at(t.m.rev + 1)[string(key)]; old != nil {
 		kv.CreateRevision, kv.Version = old.CreateRevision, old.Version+1
 	}

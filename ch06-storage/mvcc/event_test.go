@@ -14,9 +14,14 @@ import (
 func TestEventsAreEncodedAsGenerated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func(what string, least int) []byte { return rapid.SliceOfN(rapid.Byte(), least, 300).Draw(t, what) }
-		rev := Revision{Main: rapid.Int64Range(2, math.MaxInt64).Draw(t, "revision"), Tombstone: rapid.Bool().Draw(t, "deletion")}
+		rev := Revision{
+			Main:      rapid.Int64Range(2, math.MaxInt64).Draw(t, "revision"),
+			Tombstone: rapid.Bool().Draw(t, "deletion"),
+		}
 		key, value, lease := draw("key", 1), draw("value", 0), rapid.Int64().Draw(t, "lease")
-		want := &mvccpb.Event{Kv: &mvccpb.KeyValue{Key: key, Value: value, Lease: lease, CreateRevision: 1, ModRevision: rev.Main, Version: 3}}
+		want := &mvccpb.Event{Kv: &mvccpb.KeyValue{
+			Key: key, Value: value, Lease: lease, CreateRevision: 1, ModRevision: rev.Main, Version: 3,
+		}}
 		encoded := encodePut(rev, generation{1, 3}, key, value, lease)
 		if rev.Tombstone {
 			want = &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: key, ModRevision: rev.Main}}
@@ -28,7 +33,9 @@ func TestEventsAreEncodedAsGenerated(t *testing.T) {
 		require.Equal(t, encoded.event, again)
 		require.Equal(t, cap(again), len(again), "the size was computed exactly")
 
-		want.PrevKv = &mvccpb.KeyValue{Key: key, Value: draw("previous value", 0), ModRevision: 2, CreateRevision: 2, Version: 1}
+		want.PrevKv = &mvccpb.KeyValue{
+			Key: key, Value: draw("previous value", 0), ModRevision: 2, CreateRevision: 2, Version: 1,
+		}
 		previous, err := want.PrevKv.MarshalVT()
 		require.NoError(t, err)
 		withPrev := encoded.event.withPrevKV(previous)

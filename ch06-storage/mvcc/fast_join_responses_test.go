@@ -27,7 +27,7 @@ func TestWaitingEventsAreJoinedIntoOneResponse(t *testing.T) {
 	require.Len(t, got, 3, "a response for each watcher")
 	require.Len(t, got[0].Events, 5)
 	require.EqualValues(t, 5, got[0].Revision)
-	require.Same(t, &got[0].Events[4], &got[1].Events[4], "one list for both")
+	require.Same(t, &got[0].Events[4], &got[1].Events[4], "both watchers should share one list")
 	require.Len(t, got[2].Events, 2)
 
 	s.put("k", "3")
@@ -93,7 +93,7 @@ func TestCancelingAWatcherKeepsTheResponsesOfOthers(t *testing.T) {
 	s.put("k", "4")
 	s.del("k") // 5
 	a.take()
-	require.Equal(t, []int64{2, 4}, a.revisions(b), "each has its own")
-	require.Equal(t, []int64{3, 5}, a.revisions(c), "each has its own")
+	require.Equal(t, []int64{2, 4}, a.revisions(b), "the watcher should get only its puts")
+	require.Equal(t, []int64{3, 5}, a.revisions(c), "the watcher should get only its deletions")
 	a.requireGuarantees(true)
 }

@@ -73,11 +73,13 @@ func TestAListIsCopiedOnce(t *testing.T) {
 	records := make([]mvccpb.RawKeyValue, 1000)
 	revs := make([]Revision, len(records))
 	for i := range records {
-		records[i] = encodePut(Revision{Main: 2}, generation{created: 2, ver: 1}, []byte("key"), make([]byte, 100), 0).record
+		change := encodePut(Revision{Main: 2}, generation{created: 2, ver: 1}, []byte("key"), make([]byte, 100), 0)
+		records[i] = change.record
 		revs[i] = Revision{Main: int64(2 + (i*7)%1000)} // in no order
 	}
 	allocs := testing.AllocsPerRun(10, func() {
-		copyRecords(lookUp(revs, func(rev Revision) []byte { return records[rev.Main-2] }), RangeOptions{FrameTag: 0x12})
+		found := lookUp(revs, func(rev Revision) []byte { return records[rev.Main-2] })
+		copyRecords(found, RangeOptions{FrameTag: 0x12})
 	})
-	require.LessOrEqual(t, allocs, 3.0, "the slice, the arena and the order")
+	require.LessOrEqual(t, allocs, 3.0, "only the slice, the arena and the sort order should be allocated")
 }

@@ -27,9 +27,9 @@ var stages = []struct {
 }{
 	{"history", -1, "two generations of a key, a transaction of three changes, an empty value, a lease"},
 	{"tombstone", 13, "compacted at a revision that is a deletion"},
-	{"later", 13, "and written again"},
+	{"later", 13, "written to after the compaction"},
 	{"deleted", 13, "no key exists any more: 3.4 then filters nothing"},
-	{"nothing", 17, "and all of it compacted away"},
+	{"nothing", 17, "all keys deleted and compacted away"},
 	{"again", 17, "the revision continues"},
 }
 

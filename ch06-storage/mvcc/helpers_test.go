@@ -149,5 +149,6 @@ func (m *member) requireIndexMatchesDisk() {
 	r := restorer{s: rebuilt, limit: 3}
 	require.NoError(m.t, tx.UnsafeForEach(backend.BucketKey, r.add))
 	r.flush()
-	require.Equal(m.t, contents(m.kvindex), contents(rebuilt.kvindex), "live index, index rebuilt from disk (invariant 2)")
+	require.Equal(m.t, contents(m.kvindex), contents(rebuilt.kvindex),
+		"the live index should match one rebuilt from disk (invariant 2)")
 }

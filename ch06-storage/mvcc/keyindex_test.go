@@ -46,7 +46,9 @@ func TestWorkedExample(t *testing.T) {
 	}
 	require.Equal(t, []string{"2.0 4.0 5.0†", "8.0 9.0†", "9.1 11.0†"}, generations)
 
-	for at, want := range map[int64]string{1: "", 2: "2.0", 3: "2.0", 4: "4.0", 5: "", 7: "", 8: "8.0", 9: "9.1", 10: "9.1", 11: "", 20: ""} {
+	for at, want := range map[int64]string{
+		1: "", 2: "2.0", 3: "2.0", 4: "4.0", 5: "", 7: "", 8: "8.0", 9: "9.1", 10: "9.1", 11: "", 20: "",
+	} {
 		revs, total := x.Revisions(interval.Point([]byte("k")), at, 0)
 		require.Equal(t, want, show(revs), "read at %d", at)
 		require.EqualValues(t, len(revs), total)

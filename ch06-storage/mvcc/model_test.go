@@ -42,7 +42,8 @@ func TestStoreAgreesWithModel(t *testing.T) {
 				len(steps), seed, diverged, t.Name(), seed, *modelSteps)
 		}
 	}
-	t.Logf("%d histories, %d requests, %d watches, %d events", *modelHistories, total.Requests, total.Watches, total.Events)
+	t.Logf("%d histories, %d requests, %d watches, %d events",
+		*modelHistories, total.Requests, total.Watches, total.Events)
 	require.Greater(t, total.Requests, *modelHistories**modelSteps/2, "too little was compared")
 }
 
@@ -98,7 +99,8 @@ func (s *stored) Watched(id int64) compare.Watched {
 }
 
 func (s *stored) Do(request any) (any, error) {
-	if s.requests++; s.requests%50 == 0 {
+	s.requests++
+	if s.requests%50 == 0 {
 		s.watched.restoreFrom(func(KV) {})
 	}
 	response, err := s.execute(request)
@@ -137,7 +139,7 @@ func (s *stored) execute(request any) (any, error) {
 	case *pb.TxnRequest:
 		return s.write(func(txn TxnWrite) (any, error) { return executeTxn(txn, r) })
 	}
-	return nil, fmt.Errorf("%T is no request to a store", request)
+	return nil, fmt.Errorf("%T is not a request for a store", request)
 }
 
 // write makes each change twice. It aborts the first attempt, which must have no effect.
@@ -165,7 +167,8 @@ func deleteFrom(txn TxnWrite, r *pb.DeleteRangeRequest) *pb.DeleteRangeResponse 
 }
 
 func readFrom(view ReadView, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-	res, err := view.Range(interval.New(r.Key, r.RangeEnd), RangeOptions{Limit: r.Limit, Rev: r.Revision, Count: r.CountOnly})
+	opts := RangeOptions{Limit: r.Limit, Rev: r.Revision, Count: r.CountOnly}
+	res, err := view.Range(interval.New(r.Key, r.RangeEnd), opts)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +208,8 @@ func executeTxn(txn TxnWrite, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 		case op.GetRequestPut() != nil:
 			out.Response = &pb.ResponseOp_ResponsePut{ResponsePut: put(txn, op.GetRequestPut())}
 		default:
-			out.Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: deleteFrom(txn, op.GetRequestDeleteRange())}
+			deleted := deleteFrom(txn, op.GetRequestDeleteRange())
+			out.Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: deleted}
 		}
 		resp.Responses = append(resp.Responses, out)
 	}

@@ -80,7 +80,10 @@ func TestParseRevisionRefusesEverythingElse(t *testing.T) {
 func TestAppendingToARecordDoesNotChangeItsEvent(t *testing.T) {
 	rev := Revision{Main: 7}
 	tombstone := Revision{Main: 7, Tombstone: true}
-	for _, c := range []encodedChange{encodePut(rev, generation{7, 1}, []byte("k"), []byte("v"), 0), encodeTombstone(tombstone, []byte("k"))} {
+	for _, c := range []encodedChange{
+		encodePut(rev, generation{7, 1}, []byte("k"), []byte("v"), 0),
+		encodeTombstone(tombstone, []byte("k")),
+	} {
 		before := bytes.Clone(c.event)
 		_ = append(c.record, 0xff, 0xff)
 		require.Equal(t, before, []byte(c.event), "a record may be appended to")

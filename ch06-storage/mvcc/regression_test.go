@@ -21,7 +21,8 @@ import (
 func TestRegression_S1_IndexAndDataAreCommittedTogether(t *testing.T) {
 	for limit := 1; limit <= 5; limit++ { // Each limit puts the commits in different places.
 		t.Run(fmt.Sprintf("commit every %d changes", limit), func(t *testing.T) {
-			m := startMemberWith(t, backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchLimit: limit}, Config{CompactionBatchLimit: 2})
+			bcfg := backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchLimit: limit}
+			m := startMemberWith(t, bcfg, Config{CompactionBatchLimit: 2})
 			defer m.stop()
 			replayed := map[uint64][]string{0: {}} // entry → state after it
 			for entry := uint64(1); entry <= 12; entry++ {
@@ -84,7 +85,8 @@ func (m *member) requireImageIsOneOf(replayed map[uint64][]string) {
 // This test simulates a crash after each chunk of a compaction, both before and after a commit.
 func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := startMember(t, filepath.Join(t.TempDir(), "db"), Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour})
+		cfg := Config{CompactionBatchLimit: 1, CompactionSleepInterval: time.Hour}
+		m := startMember(t, filepath.Join(t.TempDir(), "db"), cfg)
 		defer m.stop()
 		for range 4 {
 			m.put("a", "x")
@@ -102,7 +104,7 @@ func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 				require.Equal(t, []string{"9.0† a="}, again.onDisk())
 			})
 		}
-		for slices := 0; ; slices++ {
+		for chunks := 0; ; chunks++ {
 			synctest.Wait() // the compaction pauses, or is done
 			m.requireIndexMatchesDisk()
 			crash()
@@ -110,7 +112,7 @@ func TestRegression_S6_RevisionNeverDecreasesAcrossARestart(t *testing.T) {
 			crash()
 			select {
 			case <-done:
-				require.Equal(t, 8, slices, "records up to revision 9, one a slice")
+				require.Equal(t, 8, chunks, "there should be one chunk for each record up to revision 9")
 				return
 			default:
 			}
@@ -135,7 +137,7 @@ func TestRegression_S6_InterruptedCompactionOfOlderEtcd(t *testing.T) {
 	m.Commit()
 	m.afterCrash(func(again *member) {
 		require.Equal(t, last, again.Rev())
-		require.Equal(t, last+1, again.put("b", "x"), "no revision is given twice")
+		require.Equal(t, last+1, again.put("b", "x"), "a revision must not be used twice")
 	})
 }
 
@@ -161,7 +163,7 @@ func TestRegression_S8_TombstoneFirstIsRestored(t *testing.T) {
 	m.Commit()
 	live := contents(m.kvindex)
 	m.afterCrash(func(again *member) {
-		require.Equal(t, live, contents(again.kvindex), "index rebuilt, live index")
+		require.Equal(t, live, contents(again.kvindex), "the rebuilt index should match the live one")
 		require.Equal(t, "-", again.get("a", 0))
 		again.put("a", "y")
 		require.Equal(t, "y", again.get("a", 0))

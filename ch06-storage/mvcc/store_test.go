@@ -37,7 +37,8 @@ func TestEmptyStore(t *testing.T) {
 	require.ErrorIs(t, err, ErrFutureRev)
 	hash, rev, compactRev, err := m.HashByRev(0)
 	require.NoError(t, err)
-	require.Equal(t, []any{uint32(1084519789), int64(1), int64(-1)}, []any{hash, rev, compactRev}, "of the three bytes key")
+	require.Equal(t, []any{uint32(1084519789), int64(1), int64(-1)}, []any{hash, rev, compactRev},
+		"an empty store should hash only the bucket name, \"key\"")
 }
 
 func TestOnlyTheTransactionSeesItsChanges(t *testing.T) {
@@ -47,7 +48,7 @@ func TestOnlyTheTransactionSeesItsChanges(t *testing.T) {
 	defer before.End()
 
 	txn := m.Write()
-	require.EqualValues(t, 2, txn.Rev(), "until the first change: the revision at its beginning")
+	require.EqualValues(t, 2, txn.Rev(), "before its first change, a transaction is at the revision where it began")
 	require.EqualValues(t, 3, txn.Put([]byte("b"), []byte("1"), 7))
 	require.EqualValues(t, 3, txn.Rev())
 	n, rev := txn.DeleteRange(interval.Point([]byte("a")))
@@ -72,7 +73,7 @@ func TestOnlyTheTransactionSeesItsChanges(t *testing.T) {
 	res, err = before.Range(interval.All(), RangeOptions{})
 	require.NoError(t, err)
 	require.EqualValues(t, 2, res.Rev)
-	require.Equal(t, "a", string(res.KVs[0].Key()), "nor does the view of a reader")
+	require.Equal(t, "a", string(res.KVs[0].Key()), "an earlier reader should not see the changes")
 }
 
 func TestTransactionWithoutChangesKeepsTheRevision(t *testing.T) {
@@ -142,7 +143,7 @@ func TestCompactResults(t *testing.T) {
 	require.ErrorIs(t, err, ErrCompacted)
 	require.Equal(t, "2", m.get("a", 3), "the compact revision itself can be read")
 	_, _, _, err = m.HashByRev(3)
-	require.NoError(t, err, "and hashed")
+	require.NoError(t, err, "the compact revision itself can be hashed")
 	_, _, _, err = m.HashByRev(2)
 	require.ErrorIs(t, err, ErrCompacted)
 	_, _, _, err = m.HashByRev(9)
@@ -165,7 +166,7 @@ func TestCompactionWaitsForOlderReaders(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-done:
-			t.Fatal("removed under a reader")
+			t.Fatal("the compaction finished while an older reader was still open")
 		default:
 		}
 		res, err := older.Range(interval.All(), RangeOptions{Rev: 2})
@@ -188,7 +189,8 @@ func TestCompactionInChunksWithPauses(t *testing.T) {
 		}
 		begin := time.Now()
 		m.compact(m.Rev())
-		require.Equal(t, 3*DefaultCompactionSleepInterval, time.Since(begin), "35 records in slices of 10")
+		require.Equal(t, 3*DefaultCompactionSleepInterval, time.Since(begin),
+			"35 records in chunks of 10 should need three pauses")
 	})
 }
 
@@ -214,12 +216,12 @@ func TestCloseStopsACompaction(t *testing.T) {
 }
 
 func TestOnCommitGetsChangesInOrder(t *testing.T) {
-	var told []string
+	var reported []string
 	var m *member
 	m = startMember(t, filepath.Join(t.TempDir(), "db"), Config{OnCommit: func(rev int64, changes []Change) {
-		require.Equal(t, rev, m.Rev(), "readers are there already")
+		require.Equal(t, rev, m.Rev(), "the revision should already be visible to readers")
 		for _, c := range changes {
-			told = append(told, fmt.Sprintf("%v %s=%s", c.Rev, c.Record.Key(), c.Record.Value()))
+			reported = append(reported, fmt.Sprintf("%v %s=%s", c.Rev, c.Record.Key(), c.Record.Value()))
 		}
 	}})
 	defer m.stop()
@@ -229,8 +231,8 @@ func TestOnCommitGetsChangesInOrder(t *testing.T) {
 	txn.Abort()
 	m.Write().End()
 	m.delThenPut("a", "2")
-	require.Equal(t, []string{"2.0 a=1", "3.0† a=", "3.1 a=2"}, told)
-	require.Equal(t, told, m.onDisk())
+	require.Equal(t, []string{"2.0 a=1", "3.0† a=", "3.1 a=2"}, reported)
+	require.Equal(t, reported, m.onDisk())
 }
 
 // NewStore refuses a file with damaged records and leaves it unchanged.
@@ -246,20 +248,21 @@ func TestDamagedFileIsRefused(t *testing.T) {
 		damage func(tx *bolt.Tx) error
 		want   string
 	}{
-		"a key that is no revision":    {func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put([]byte("x"), nil) }, "78 is not a revision"},
-		"a record of another revision": {at(nine, put(Revision{Main: 8})), "record 9.0: create revision 1, mod revision 8, version 1"},
-		"a record that is no message":  {at(nine, []byte{0xff, 0xff}), "record 9.0 is not a key-value: ffff"},
-		"a record that is cut":         {at(nine, put(nine)[:12]), "record 9.0 is not a key-value"},
-		"a record without a key":       {at(nine, put(nine)[3:]), "record 9.0 is not a key-value"},
-		"a tombstone without a key":    {at(Revision{Main: 9, Tombstone: true}, nil), "record 9.0† is not a key-value"},
-		"an impossible revision":       {at(Revision{Tombstone: true}, []byte("\x0a\x01k")), "record 0.0†: revisions begin at 1"},
+		"a key that is not a revision":  {func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put([]byte("x"), nil) }, "78 is not a revision"},
+		"a record of another revision":  {at(nine, put(Revision{Main: 8})), "record 9.0: create revision 1, mod revision 8, version 1"},
+		"a record that is not protobuf": {at(nine, []byte{0xff, 0xff}), "record 9.0 is not a key-value: ffff"},
+		"a record that is cut":          {at(nine, put(nine)[:12]), "record 9.0 is not a key-value"},
+		"a record without a key":        {at(nine, put(nine)[3:]), "record 9.0 is not a key-value"},
+		"a tombstone without a key":     {at(Revision{Main: 9, Tombstone: true}, nil), "record 9.0† is not a key-value"},
+		"an impossible revision": {at(Revision{Tombstone: true}, []byte("\x0a\x01k")),
+			"record 0.0†: revisions begin at 1"},
 		"a put that is also a deletion": {func(tx *bolt.Tx) error {
 			if err := at(nine, put(nine))(tx); err != nil {
 				return err
 			}
 			return at(Revision{Main: 9, Tombstone: true}, []byte("\x0a\x01k"))(tx)
 		}, "is a put and a deletion"},
-		"a compact revision that is none": {func(tx *bolt.Tx) error {
+		"an invalid compact revision": {func(tx *bolt.Tx) error {
 			return tx.Bucket([]byte("meta")).Put(backend.MetaFinishedCompactRev, []byte("9"))
 		}, "meta/finishedCompactRev"},
 		"no bucket key":  {func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("key")) }, "a bucket meta and no bucket key"},
@@ -297,7 +300,8 @@ func TestKeysAndValuesOfEveryByte(t *testing.T) {
 	m := newMember(t)
 	want := map[string]string{}
 	for i := range 256 {
-		for _, key := range []string{string([]byte{byte(i)}), string([]byte{0, byte(i)}), string([]byte{byte(i), 0xff})} {
+		keys := []string{string([]byte{byte(i)}), string([]byte{0, byte(i)}), string([]byte{byte(i), 0xff})}
+		for _, key := range keys {
 			m.put(key, "old")
 			want[key] = string([]byte{byte(255 - i), 0, byte(i)})
 			m.put(key, want[key])
@@ -323,7 +327,10 @@ func TestKeysAndValuesOfEveryByte(t *testing.T) {
 // TestConcurrentReadersAndWriter is for the race detector: each transaction writes one value to
 // all keys, so a reader that gets two values has seen half a transaction.
 func TestConcurrentReadersAndWriter(t *testing.T) {
-	b, err := backend.Open(backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchLimit: 50, BatchInterval: time.Millisecond, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{
+		Path: filepath.Join(t.TempDir(), "db"), BatchLimit: 50,
+		BatchInterval: time.Millisecond, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	s, err := NewStore(quiet, b, Config{CompactionBatchLimit: 10, CompactionSleepInterval: time.Microsecond})
 	require.NoError(t, err)
@@ -375,7 +382,8 @@ func readUntil(t *testing.T, s *Store, stop chan struct{}) {
 		last = res.Rev
 		for _, kv := range res.KVs {
 			if kv.ModRevision() != res.Rev || !bytes.Equal(kv.Value(), res.KVs[0].Value()) {
-				t.Errorf("half a transaction at %d: %s of %d next to %s", res.Rev, kv.Value(), kv.ModRevision(), res.KVs[0].Value())
+				t.Errorf("half a transaction at %d: %s of %d next to %s",
+					res.Rev, kv.Value(), kv.ModRevision(), res.KVs[0].Value())
 				return
 			}
 		}

@@ -34,7 +34,8 @@ func TestWorkedExampleOfABlock(t *testing.T) {
 		require.Equal(t, want, [2]int64{n, int64(looked)}, "worked example of a block: counted at %d", at)
 	}
 	n, looked := b.countLive(1, 3, 9)
-	require.Equal(t, [2]int64{1, 2}, [2]int64{n, int64(looked)}, "a part of a block is looked at")
+	require.Equal(t, [2]int64{1, 2}, [2]int64{n, int64(looked)},
+		"counting part of a block should examine each key in that part")
 }
 
 // The size of keyIndex matters, because with a million keys every byte costs a megabyte.
@@ -45,10 +46,10 @@ func TestAKeyPutOnceIsSmall(t *testing.T) {
 	require.Nil(t, ki.past)
 	ki.put(Revision{Main: 8})
 	ki.undo(generation{created: 7, ver: 1})
-	require.Nil(t, ki.past, "as small as before")
+	require.Nil(t, ki.past, "undoing the second put should free the history again")
 	ki.put(Revision{Main: 9})
 	ki.forget(Revision{Main: 7})
-	require.Equal(t, generation{7, 2}, ki.open(), "newest does not say everything")
+	require.Equal(t, generation{7, 2}, ki.open(), "the generation should survive although its first revision is gone")
 	require.NotNil(t, ki.past)
 }
 
@@ -145,7 +146,8 @@ func (c *plainHistory) key(t *rapid.T) string {
 func (c *plainHistory) interval(t *rapid.T) interval.Interval {
 	from, to := c.key(t), c.key(t)
 	return rapid.SampledFrom([]interval.Interval{
-		interval.All(), interval.Point([]byte(from)), interval.New([]byte(from), []byte(to)), interval.New([]byte(from), []byte{0}),
+		interval.All(), interval.Point([]byte(from)),
+		interval.New([]byte(from), []byte(to)), interval.New([]byte(from), []byte{0}),
 	}).Draw(t, "interval")
 }
 
@@ -206,10 +208,12 @@ func (c *plainHistory) Undo(t *rapid.T) {
 	for _, u := range slices.Backward(c.last) {
 		c.x.undo([]byte(u.key), u.before)
 		changes := c.changes[u.key]
-		if c.changes[u.key] = changes[:len(changes)-1]; len(changes) == 1 {
+		c.changes[u.key] = changes[:len(changes)-1]
+		if len(changes) == 1 {
 			delete(c.changes, u.key)
 		}
-		if c.open[u.key] = u.before; u.before.ver == 0 {
+		c.open[u.key] = u.before
+		if u.before.ver == 0 {
 			delete(c.open, u.key)
 		}
 	}
@@ -229,7 +233,8 @@ func (c *plainHistory) Compact(t *rapid.T) {
 		if n > 0 && !changes[n-1].Tombstone && (n == len(changes) || changes[n].Main > c.floor) {
 			n--
 		}
-		if c.changes[key] = slices.Clone(changes[n:]); n == len(changes) {
+		c.changes[key] = slices.Clone(changes[n:])
+		if n == len(changes) {
 			delete(c.changes, key)
 		}
 	}
@@ -251,7 +256,8 @@ func (c *plainHistory) Reload(t *rapid.T) {
 		open := generation{}
 		// A real record would supply the generation. Only that of a key's newest record matters.
 		if !change.rev.Tombstone {
-			if open = c.open[string(change.key)]; open.ver == 0 {
+			open = c.open[string(change.key)]
+			if open.ver == 0 {
 				open = generation{1, 1}
 			}
 		}
@@ -297,14 +303,16 @@ func requireBlocks(t require.TestingT, x *treeIndex) {
 		require.True(t, len(b.keys) > 0 || b.from == nil, "an empty block at %q (invariant 1 of block)", b.from)
 		require.True(t, before == nil || bytes.Compare(before, b.from) < 0, "%q is before its place", before)
 		require.LessOrEqual(t, len(b.keys), x.blockLimit)
-		require.True(t, len(b.names) <= maxBlockBytes || len(b.keys) == 1, "%d bytes of names of %d keys", len(b.names), len(b.keys))
+		require.True(t, len(b.names) <= maxBlockBytes || len(b.keys) == 1,
+			"%d bytes of names of %d keys", len(b.names), len(b.keys))
 		require.Len(t, b.ends, len(b.keys))
 		if len(b.keys) > 0 {
 			require.LessOrEqual(t, string(b.from), string(b.name(0)), "a key before its place")
 		}
 		live := 0
 		for i := range b.keys {
-			require.True(t, i == 0 && before == nil || bytes.Compare(before, b.name(i)) < 0, "%q after %q (invariant 1 of block)", b.name(i), before)
+			require.True(t, i == 0 && before == nil || bytes.Compare(before, b.name(i)) < 0,
+				"%q after %q (invariant 1 of block)", b.name(i), before)
 			before = b.name(i)
 			require.NotZero(t, b.keys[i].newest.Main, "%q without history (invariant 1 of block)", before)
 			require.LessOrEqual(t, b.keys[i].newest.Main, b.newest, "invariant 3 of block")
@@ -364,7 +372,7 @@ func TestCompactingAKeyWithALongHistory(t *testing.T) {
 			moves++
 		}
 	}
-	require.InDelta(t, 9, moves, 2, "once at every halving")
+	require.InDelta(t, 9, moves, 2, "the revisions should be copied only when their number has halved")
 	ki.forget(Revision{Main: revisions})
 	require.Equal(t, generation{2, revisions}, ki.open())
 	require.Equal(t, "1001.0", show(ki.revs()))

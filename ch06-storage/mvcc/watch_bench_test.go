@@ -175,7 +175,8 @@ func BenchmarkCatchUp(b *testing.B) {
 					go func() {
 						n := 0
 						for range st.Chan() {
-							if n += takeCount(st); n == events {
+							n += takeCount(st)
+							if n == events {
 								break
 							}
 						}

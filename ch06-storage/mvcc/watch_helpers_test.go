@@ -27,7 +27,9 @@ type watched struct {
 }
 
 func openBackend(t require.TestingT, path string) backend.Backend {
-	b, err := backend.Open(backend.Config{Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{
+		Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	return b
 }
@@ -36,7 +38,8 @@ func startWatched(t require.TestingT, dir string) *watched {
 	path := filepath.Join(dir, "db")
 	s := &watched{t: t, path: path, b: openBackend(t, path), history: mvcctest.NewHistory()}
 	var err error
-	s.WatchableStore, err = NewWatchableStore(quiet, s.b, Config{OnCommit: s.record, CompactionBatchLimit: 3, Manual: true})
+	cfg := Config{OnCommit: s.record, CompactionBatchLimit: 3, Manual: true}
+	s.WatchableStore, err = NewWatchableStore(quiet, s.b, cfg)
 	require.NoError(t, err)
 	return s
 }
@@ -299,7 +302,8 @@ func (s *watched) requireHubInvariants(streams ...*receivers) {
 			require.LessOrEqual(s.t, st.box.bytes, st.box.limit, "outbox invariant 2")
 		}
 	}
-	require.Equal(s.t, []int{counts[synced], counts[unsynced], counts[victim]}, []int{h.synced.size, h.unsynced.Len(), h.victims}, "hub invariant 1")
+	want := []int{counts[synced], counts[unsynced], counts[victim]}
+	require.Equal(s.t, want, []int{h.synced.size, h.unsynced.Len(), h.victims}, "hub invariant 1")
 	require.Empty(s.t, h.matched)
 	require.Empty(s.t, slices.DeleteFunc(slices.Clone(h.held), func(st *watchStream) bool { return st == nil }))
 }

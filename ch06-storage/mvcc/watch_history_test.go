@@ -112,7 +112,7 @@ func (h *watchHistory) Check(*rapid.T) {
 
 // In any random history, all watches must keep the seven guarantees and eventually receive every event.
 func TestRandomWatchHistories(t *testing.T) {
-	streams, watchers, slow, pending := watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()
+	before := watchGauges()
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		require.NoError(rt, err)
@@ -127,7 +127,8 @@ func TestRandomWatchHistories(t *testing.T) {
 		}
 		rt.Repeat(map[string]func(*rapid.T){
 			"Txn": h.Txn, "Txn2": h.Txn, "Watch": h.Watch, "Cancel": h.Cancel, "Take": h.Take, "Take2": h.Take,
-			"Sync": h.Sync, "Sync2": h.Sync, "Progress": h.Progress, "Compact": h.Compact, "Restore": h.Restore, "": h.Check,
+			"Sync": h.Sync, "Sync2": h.Sync, "Progress": h.Progress,
+			"Compact": h.Compact, "Restore": h.Restore, "": h.Check,
 		})
 		for _, a := range h.streams {
 			a.settle()
@@ -136,6 +137,10 @@ func TestRandomWatchHistories(t *testing.T) {
 		h.closeAll()
 		h.requireCounts(0, 0, 0)
 	})
-	require.Equal(t, []int64{streams, watchers, slow, pending},
-		[]int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()}, "W7: the gauges return to their values")
+	require.Equal(t, before, watchGauges(), "W7: the gauges should return to their earlier values")
+}
+
+// watchGauges returns the numbers of streams, watchers, slow watchers and pending events in the process.
+func watchGauges() []int64 {
+	return []int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()}
 }

@@ -102,7 +102,7 @@ func TestRegression_W3_AFutureStartIsNeverLowered(t *testing.T) {
 	s.put("k", "2")
 	a.RequestProgress(future)
 	a.RequestProgressAll()
-	require.Len(t, a.take(), 1, "progress below its start would make the client begin there")
+	require.Len(t, a.take(), 1, "progress below the start revision would make the client resume too early")
 	s.restoreFrom(func(leader KV) { putTo(leader, "k", "3") })
 	a.settle()
 	s.restoreFrom(func(KV) {})
@@ -118,7 +118,7 @@ func TestRegression_W3_AFutureStartIsNeverLowered(t *testing.T) {
 	require.Equal(t, []int64{7, 8}, a.revisions(future))
 	require.Equal(t, []int64{2, 3, 4, 5, 6, 7, 8}, a.revisions(all))
 	a.RequestProgressAll()
-	require.Len(t, a.take(), 1, "now it is not in the future any more")
+	require.Len(t, a.take(), 1, "progress should be sent once the start revision has been reached")
 	a.requireGuarantees(true)
 }
 
@@ -145,7 +145,8 @@ func TestRegression_W4_ACompactedWatcherGetsAResponse(t *testing.T) {
 	require.Equal(t, []int64{-4}, a.revisions(late))
 	s.requireCounts(0, 0, 0)
 	a.requireGuarantees(true)
-	require.ErrorIs(t, a.Cancel(slow), ErrWatcherNotExist, "its end has been taken")
+	require.ErrorIs(t, a.Cancel(slow), ErrWatcherNotExist,
+		"the watcher should be gone once its last response has been taken")
 }
 
 // The ID of a compacted watcher stays in use until the receiver has taken its last response. Otherwise
@@ -165,7 +166,7 @@ func TestRegression_W4_TheIDOfAnEndedWatcherStaysInUse(t *testing.T) {
 	a.watch("k", "", WatchOptions{ID: id, StartRev: 1})
 	s.syncAll()
 	a.cancel(id)
-	require.Empty(t, a.take(), "a canceled watcher does not get an end")
+	require.Empty(t, a.take(), "a canceled watcher should not get a compaction response")
 	a.requireGuarantees(true)
 }
 
@@ -177,14 +178,18 @@ func TestRegression_W5_RestoreWithWatchersInEveryState(t *testing.T) {
 		s.put("k", strings.Repeat("x", 100)) // 2 to 5
 	}
 	a, narrow := s.stream(), s.stream().roomFor(0)
-	inSync, near, far := a.watch("k", "", WatchOptions{}), a.watch("k", "", WatchOptions{StartRev: 8}), a.watch("k", "", WatchOptions{StartRev: 1000})
+	inSync := a.watch("k", "", WatchOptions{})
+	near := a.watch("k", "", WatchOptions{StartRev: 8})
+	far := a.watch("k", "", WatchOptions{StartRev: 1000})
 	slow := narrow.watch("k", "", WatchOptions{})
 	s.put("k", "6")
 	s.put("k", "7")
 	a.take()
 	lagging, compacted := a.watch("k", "", WatchOptions{StartRev: 7}), a.watch("k", "", WatchOptions{StartRev: 3})
-	require.Equal(t, []watchState{synced, synced, synced, victim, unsynced, unsynced},
-		[]watchState{a.state(inSync), a.state(near), a.state(far), narrow.state(slow), a.state(lagging), a.state(compacted)})
+	states := []watchState{
+		a.state(inSync), a.state(near), a.state(far), narrow.state(slow), a.state(lagging), a.state(compacted),
+	}
+	require.Equal(t, []watchState{synced, synced, synced, victim, unsynced, unsynced}, states)
 
 	s.restoreFrom(func(leader KV) {
 		putTo(leader, "k", "8")
@@ -263,7 +268,7 @@ func TestRegression_W6_NoEventComesTwice(t *testing.T) {
 
 // TestRegression_W7_ExtremeRevisions starts a watch at each boundary revision.
 func TestRegression_W7_ExtremeRevisions(t *testing.T) {
-	before := []int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()}
+	before := watchGauges()
 	s := newWatched(t)
 	for range 4 {
 		s.put("k", "v") // 2 to 5
@@ -298,7 +303,7 @@ func TestRegression_W7_ExtremeRevisions(t *testing.T) {
 	a.requireGuarantees(true)
 	a.Close()
 	a.Close()
-	require.Equal(t, before, []int64{watchStreamTotal.Load(), watcherTotal.Load(), slowWatcherTotal.Load(), pendingEvents.Load()})
+	require.Equal(t, before, watchGauges())
 }
 
 // The store may assign the watch ID 0, and a client may choose any ID that is not in use.
@@ -401,7 +406,8 @@ func TestRegression_W8_ATransactionIsNeverSplit(t *testing.T) {
 			perResponse[len(r.Events)]++
 		}
 	}
-	require.Equal(t, map[int]int{10: 1, 15: 5}, perResponse, "each of six transactions is a slice by itself")
+	require.Equal(t, map[int]int{10: 1, 15: 5}, perResponse,
+		"each of the six transactions should be a chunk of its own")
 }
 
 // Watchers that are served together share one copy of an event's bytes, whether they are synced or
@@ -430,7 +436,7 @@ func TestWatchersShareTheBytesOfAnEvent(t *testing.T) {
 	}
 	res, err := s.Range(interval.Point([]byte("k")), RangeOptions{})
 	require.NoError(t, err)
-	require.Equal(t, mvccpb.RawKeyValue(res.KVs[0]), late.s.lastRecord(), "and they are the stored bytes")
+	require.Equal(t, mvccpb.RawKeyValue(res.KVs[0]), late.s.lastRecord(), "the event should contain the stored record")
 }
 
 // lastRecord returns the stored record of the newest event.

@@ -43,7 +43,7 @@ func TestASlowReceiver(t *testing.T) {
 			synctest.Wait()
 			wasVictim = wasVictim || slow.state(id) == victim
 			require.Equal(t, synced, quick.state(quickID))
-			require.Len(t, quick.take(), 1, "at once")
+			require.Len(t, quick.take(), 1, "the quick receiver should get each event immediately")
 			require.LessOrEqual(t, slow.inside().box.bytes, 3000, "the responses of a slow receiver do not accumulate")
 			if i%10 == 9 {
 				slow.take()
@@ -79,7 +79,8 @@ func TestAReceiverThatNeverReads(t *testing.T) {
 		}
 		require.LessOrEqual(t, stuck.inside().box.bytes, 10_000)
 		s.requireCounts(1, 0, 100)
-		require.Equal(t, 100, s.WatcherMoves().Victims, "each once: there is no new attempt before the receiver takes responses")
+		require.Equal(t, 100, s.WatcherMoves().Victims,
+			"each watcher should become a victim only once, because there is no retry until responses are taken")
 		s.requireHubInvariants(stuck, other)
 		stuck.Close()
 		s.requireCounts(1, 0, 0)
@@ -222,10 +223,10 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	far := a.watch("k", "", WatchOptions{StartRev: 2})
 	watchers, target, isServed := s.planRound()
 	require.False(t, isServed)
-	slice := s.store.Load().readChunk(watchers, target, s.limits.far)
+	chunk := s.store.Load().readChunk(watchers, target, s.limits.far)
 	s.put("k", "meanwhile")
 	s.mu.Lock()
-	s.hub.advance(watchers, slice)
+	s.hub.advance(watchers, chunk)
 	s.mu.Unlock()
 	require.Equal(t, unsynced, a.state(far))
 	_, _, isServed = s.planRound()
@@ -338,7 +339,8 @@ func TestProgressDoesNotWaitForACanceledWatcher(t *testing.T) {
 	require.Equal(t, victim, a.state(id))
 	a.RequestProgressAll()
 	a.cancel(id)
-	require.Equal(t, []WatchResponse{{WatchID: InvalidWatchID, Revision: 3}}, a.Take(), "progress does not wait for a canceled watcher")
+	require.Equal(t, []WatchResponse{{WatchID: InvalidWatchID, Revision: 3}}, a.Take(),
+		"progress does not wait for a canceled watcher")
 }
 
 // Watch must copy its keys, because the caller reuses their memory for the next request.
@@ -405,7 +407,8 @@ func TestGroupAgainstAList(t *testing.T) {
 		g, list := newWatcherGroup(), []*watcher{}
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				w := &watcher{iv: drawInterval.Filter(func(iv interval.Interval) bool { return !iv.IsEmpty() }).Draw(t, "interval")}
+				nonEmpty := drawInterval.Filter(func(iv interval.Interval) bool { return !iv.IsEmpty() })
+				w := &watcher{iv: nonEmpty.Draw(t, "interval")}
 				g.add(w)
 				list = append(list, w)
 			},

@@ -92,7 +92,7 @@ func TestResponsesAndHistoryMatchEtcd(t *testing.T) {
 			}
 			r.request(s, place)
 		case s.Hear != "":
-			r.hear(s, place)
+			r.compareEvent(s, place)
 		case s.End != "":
 			_, open := receive(r.watches[s.End])
 			require.False(t, open, "%s: %s still waits", place, s.End)
@@ -158,9 +158,9 @@ func (r *replay) request(s step, place string) {
 	r.compare(s, e, err, place)
 }
 
-// hear compares the next event of a watch with the recorded one. If there is no event yet, it first
+// compareEvent compares the next event of a watch with the recorded one. If there is no event yet, it first
 // expires the node that the recorded event is about.
-func (r *replay) hear(s step, place string) {
+func (r *replay) compareEvent(s step, place string) {
 	var was recorded
 	require.NoError(r, json.Unmarshal(s.Answer.Body, &was), place)
 	e, _ := receive(r.watches[s.Hear])

@@ -52,7 +52,7 @@ func TestACloneOfAnEventIsACopy(t *testing.T) {
 	e := s.(*store).WatcherHub.EventHistory.Queue.at(1)
 	require.True(t, e.Refresh)
 	c := e.Clone()
-	require.False(t, c.Refresh, "answers do not show it")
+	require.False(t, c.Refresh, "responses do not include the refresh flag")
 	*c.Node.Value, *c.PrevNode.Expiration = "changed", at(0)
 	require.Equal(t, "v", *e.Node.Value)
 	require.Equal(t, at(5), *e.PrevNode.Expiration)

@@ -22,21 +22,21 @@ func until(seconds int) TTLOptionSet { return TTLOptionSet{ExpireTime: at(second
 // requireHeap checks invariant 4 of store and those of the heap.
 func requireHeap(t *testing.T, s *store) {
 	t.Helper()
-	var mortal []*node
+	var expiring []*node
 	s.Root.walk(func(n *node) {
 		if !n.isPermanent() {
-			mortal = append(mortal, n)
+			expiring = append(expiring, n)
 		}
 	})
-	require.ElementsMatch(t, mortal, s.ttlKeyHeap.array, "invariant 4: the heap has exactly the nodes with an expiry")
+	require.ElementsMatch(t, expiring, s.ttlKeyHeap.array, "invariant 4: the heap has exactly the nodes with an expiry")
 	for i, n := range s.ttlKeyHeap.array {
 		require.Equal(t, i, n.heapIndex, "invariant 1 of the heap: %s", n.Path)
 		require.False(t, i > 0 && s.ttlKeyHeap.Less(i, (i-1)/2), "invariant 2 of the heap: %s", n.Path)
 	}
 }
 
-// ended returns the paths of the expired nodes, in the order in which they expired.
-func ended(s *store) (paths []string) {
+// expiredPaths returns the paths of the expired nodes, in the order in which they expired.
+func expiredPaths(s *store) (paths []string) {
 	q := &s.WatcherHub.EventHistory.Queue
 	for i := range q.Size {
 		if e := q.at(i); e.Action == Expire {
@@ -62,12 +62,12 @@ func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 	require.True(t, s.HasTTLKeys())
 
 	s.DeleteExpiredKeys(morning)
-	require.Empty(t, ended(s))
+	require.Empty(t, expiredPaths(s))
 	s.DeleteExpiredKeys(at(1)) // it has expired at exactly this time
-	require.Equal(t, []string{"/1/soon"}, ended(s))
+	require.Equal(t, []string{"/1/soon"}, expiredPaths(s))
 	before := s.Index()
 	s.DeleteExpiredKeys(at(9))
-	require.Equal(t, []string{"/1/soon", "/1/a", "/1/b", "/1/dir", "/1/late"}, ended(s))
+	require.Equal(t, []string{"/1/soon", "/1/a", "/1/b", "/1/dir", "/1/late"}, expiredPaths(s))
 	require.Equal(t, before+4, s.Index(), "each expired node increases the index, those in a directory do not")
 	requireHeap(t, s)
 	require.Contains(t, string(s.JsonStats()), `"expireCount":5`)
@@ -83,7 +83,9 @@ func TestNodesExpireInTheOrderOfTheirTimes(t *testing.T) {
 func TestAnExpiryBeforeTheYear2000MeansNever(t *testing.T) {
 	s := newStore(func() time.Time { return morning }, "/1")
 	end := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-	for name, expire := range map[string]time.Time{"/1/never": end.Add(-1), "/1/zero": {}, "/1/epoch": time.Unix(0, 0)} {
+	for name, expire := range map[string]time.Time{
+		"/1/never": end.Add(-1), "/1/zero": {}, "/1/epoch": time.Unix(0, 0),
+	} {
 		e, err := s.Set(name, false, "v", TTLOptionSet{ExpireTime: expire})
 		require.NoError(t, err)
 		require.Nil(t, e.Node.Expiration, "an expiry before the year 2000 means never: %s", name)
@@ -92,7 +94,7 @@ func TestAnExpiryBeforeTheYear2000MeansNever(t *testing.T) {
 	_, err := s.Set("/1/over", false, "v", TTLOptionSet{ExpireTime: end})
 	require.NoError(t, err)
 	s.DeleteExpiredKeys(morning)
-	require.Equal(t, []string{"/1/over"}, ended(s))
+	require.Equal(t, []string{"/1/over"}, expiredPaths(s))
 }
 
 // Nodes with equal expiry times expire in order of their paths, regardless of earlier updates or a
@@ -113,7 +115,7 @@ func TestEqualExpiriesAreOrderedByPath(t *testing.T) {
 	recoverFrom(t, recovered, s)
 	for _, member := range []*store{s, recovered} {
 		member.DeleteExpiredKeys(at(9))
-		require.Equal(t, want, ended(member))
+		require.Equal(t, want, expiredPaths(member))
 	}
 }
 
@@ -144,7 +146,7 @@ func TestWhatChangesAnExpiry(t *testing.T) {
 	do(s.CompareAndSwap("/1/a", "w", 0, "x", TTLOptionSet{}))
 	require.False(t, s.HasTTLKeys())
 	s.DeleteExpiredKeys(at(100))
-	require.Empty(t, ended(s))
+	require.Empty(t, expiredPaths(s))
 }
 
 // A recovered or cloned store rebuilds its heap of expiry times from the nodes.
@@ -161,14 +163,14 @@ func TestARecoveredStoreKnowsTheExpiries(t *testing.T) {
 	requireHeap(t, clone)
 	for _, other := range []*store{recovered, clone} {
 		other.DeleteExpiredKeys(at(3))
-		require.Len(t, ended(other), 12, "i%%7 <= 3")
+		require.Len(t, expiredPaths(other), 12, "i%%7 <= 3")
 		requireHeap(t, other)
 	}
-	require.Empty(t, ended(s), "the original has not changed")
+	require.Empty(t, expiredPaths(s), "the original has not changed")
 	requireHeap(t, s)
 	s.DeleteExpiredKeys(at(3))
-	require.Equal(t, ended(s), ended(recovered))
-	require.Equal(t, ended(s), ended(clone))
+	require.Equal(t, expiredPaths(s), expiredPaths(recovered))
+	require.Equal(t, expiredPaths(s), expiredPaths(clone))
 }
 
 // Three members apply the same log. Their clocks differ, and now and then one is recovered from
@@ -237,6 +239,6 @@ func TestManyNodesExpireAtOnce(t *testing.T) {
 	s.DeleteExpiredKeys(at(1000))
 	require.False(t, s.HasTTLKeys())
 	require.EqualValues(t, 2*n, s.Index())
-	require.Len(t, ended(s), historyCapacity)
+	require.Len(t, expiredPaths(s), historyCapacity)
 	require.Contains(t, string(s.JsonStats()), fmt.Sprintf(`"expireCount":%d,`, n))
 }

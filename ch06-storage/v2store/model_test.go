@@ -88,7 +88,10 @@ type openWatch struct {
 }
 
 func newHistory(t *testing.T, seed uint64) *history {
-	h := &history{T: t, seed: seed, random: rand.New(rand.NewPCG(seed, 1)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	h := &history{
+		T: t, seed: seed, random: rand.New(rand.NewPCG(seed, 1)),
+		now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
+	}
 	h.tree = newStore(func() time.Time { return h.now }, "/0", "/1")
 	for range seed % 3 { // writes of the server itself increase the index too
 		_, err := h.tree.Set("/0/version", false, "3.4.0", TTLOptionSet{})
@@ -130,7 +133,7 @@ func (h *history) step() {
 	}
 	require.NoError(h, h.tree.check(h.tree.readonlySet))
 	require.Equal(h, h.model.Index(), h.tree.Index(), "seed %d:\n%s", h.seed, h.trace)
-	h.hear()
+	h.compareEvents()
 }
 
 // pass lets time pass; then the leader sends a SYNC.
@@ -157,7 +160,7 @@ func (h *history) burst() {
 		want := outcome(h.model.Set("/busy", v2.Write{}))
 		h.agree(want, answered(h.tree.Set("/1/busy", false, "", TTLOptionSet{})))
 		if i%(watchBuffer-10) == 0 {
-			h.hear()
+			h.compareEvents()
 		}
 	}
 }
@@ -187,9 +190,9 @@ func (h *history) watch() {
 	h.watches = append(h.watches, w)
 }
 
-// hear compares the events of every watcher. A watcher that is not a stream ends after its first
+// compareEvents compares the events of every watcher. A watcher that is not a stream ends after its first
 // event.
-func (h *history) hear() {
+func (h *history) compareEvents() {
 	var waiting []*openWatch
 	for _, w := range h.watches {
 		for {
@@ -231,7 +234,10 @@ func receive(w Watcher) (e *Event, open bool) {
 // answered returns the result of an operation on the store as it would appear in an HTTP response.
 func answered(e *Event, err error) string {
 	if own := (*Error)(nil); errors.As(err, &own) { // its JSON fields do not matter here
-		err = &v2.Error{Code: own.ErrorCode, Message: own.Message, Cause: strings.TrimPrefix(own.Cause, "/1"), Index: own.Index}
+		err = &v2.Error{
+			Code: own.ErrorCode, Message: own.Message,
+			Cause: strings.TrimPrefix(own.Cause, "/1"), Index: own.Index,
+		}
 	}
 	if e != nil {
 		e = e.Clone()

@@ -78,7 +78,8 @@ func TestDamagedStateIsRefused(t *testing.T) {
 		{"size beyond the ring", `"Size":7`, `"Size":1001`, "event queue"},
 		{"missing slots", `,null,null]`, `]`, "event queue"},
 		{"an event is null", `"Events":[`, `"Events":[null,`, "event queue"},
-		{"an event without a node", `"Events":[{"action":"create","node":`, `"Events":[{"action":"create","gone":`, "event queue"},
+		{"an event without a node", `"Events":[{"action":"create","node":`,
+			`"Events":[{"action":"create","gone":`, "event queue"},
 	}
 	for _, d := range damage {
 		t.Run(d.name, func(t *testing.T) {
@@ -119,7 +120,7 @@ func TestACloneDoesNotChange(t *testing.T) {
 	_, err = c.Delete("/1/dir", true, true)
 	require.NoError(t, err)
 	_, err = s.Get("/1/dir/b", false)
-	require.NoError(t, err, "nor does the clone change the original")
+	require.NoError(t, err, "changing the clone should not change the original")
 }
 
 // withoutFreeSlots shortens a saved store for comparison.
@@ -128,7 +129,9 @@ func withoutFreeSlots(saved []byte) string { return strings.ReplaceAll(string(sa
 // Any UTF-8 text in names and values must survive saving and recovery.
 func TestTextSurvives(t *testing.T) {
 	s := New("/1")
-	for _, text := range []string{"\x00\x01\x7f", "\t\r\n", `"\'`, "<&>", "\u2028\u2029", "日本", "😀", "\ufffd", " ", "%2F", "..."} {
+	for _, text := range []string{
+		"\x00\x01\x7f", "\t\r\n", `"\'`, "<&>", "\u2028\u2029", "日本", "😀", "\ufffd", " ", "%2F", "...",
+	} {
 		require.NoError(t, CheckSavable("/1/"+text, text))
 		_, err := s.Set("/1/"+text, false, text, TTLOptionSet{})
 		require.NoError(t, err)
@@ -196,7 +199,7 @@ func TestALongPathUsesLinearMemory(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	require.NoError(t, err)
 	kibEach := (after.TotalAlloc - before.TotalAlloc) / levels / 1024
-	require.Zero(t, kibEach, "a long path costs its length: KiB for each node and its map")
+	require.Zero(t, kibEach, "each node and its map should take less than 1 KiB")
 	for n := s.(*store).Root.Children["1"]; n != nil; n = n.Children["d"] {
 		require.True(t, strings.HasPrefix(long, n.Path), n.Path)
 		levelsBelow := (len(long) - len(n.Path)) / len("/d")

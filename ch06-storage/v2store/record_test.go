@@ -43,7 +43,8 @@ func TestTheInstalledEtcdGivesTheRecordedResponses(t *testing.T) {
 			steps[i].Answer = got
 			continue
 		}
-		require.Equal(t, timeless(steps[i].Answer), timeless(got), "line %d of %s: %+v", i+1, conversationFile, steps[i])
+		require.Equal(t, timeless(steps[i].Answer), timeless(got),
+			"line %d of %s: %+v", i+1, conversationFile, steps[i])
 	}
 	if *record {
 		writeConversation(t, steps)
@@ -172,7 +173,8 @@ func field(message []byte, wanted protowire.Number) []byte {
 			content, _ := protowire.ConsumeBytes(message)
 			return content
 		}
-		if n = protowire.ConsumeFieldValue(number, kind, message); n < 0 {
+		n = protowire.ConsumeFieldValue(number, kind, message)
+		if n < 0 {
 			return nil
 		}
 		message = message[n:]

@@ -41,7 +41,7 @@ func requireReceived(t *testing.T, w Watcher, wantOpen bool, want ...string) {
 	t.Helper()
 	got, open := received(w)
 	require.Equal(t, want, got)
-	require.Equal(t, wantOpen, open, "does the watcher wait for more?")
+	require.Equal(t, wantOpen, open, "whether the watcher should still be open")
 }
 
 // A watcher's buffer holds 100 events. When the next one does not fit, the writer must not block. The
@@ -114,7 +114,11 @@ func TestWatchersOfTheRootGetEveryEvent(t *testing.T) {
 // Remove ends a watcher immediately, whatever its state, and may be called more than once.
 func TestRemove(t *testing.T) {
 	s := New("/1")
-	waiting := []Watcher{watch(t, s, "/1/a", false, true, 0), watch(t, s, "/1/a", false, false, 0), watch(t, s, "/1", true, true, 0)}
+	waiting := []Watcher{
+		watch(t, s, "/1/a", false, true, 0),
+		watch(t, s, "/1/a", false, false, 0),
+		watch(t, s, "/1", true, true, 0),
+	}
 	require.Contains(t, string(s.JsonStats()), `"watchers":3`)
 	waiting[0].Remove()
 	waiting[0].Remove()
@@ -137,17 +141,21 @@ func TestRemovingADirectoryNotifiesWatchersBelow(t *testing.T) {
 	s := New("/1")
 	set(t, s, "/1/d/sub/a")
 	set(t, s, "/1/da")
-	around, at, recursive := watch(t, s, "/1", true, true, 0), watch(t, s, "/1/d", false, true, 0), watch(t, s, "/1/d", true, true, 0)
+	around := watch(t, s, "/1", true, true, 0)
+	at := watch(t, s, "/1/d", false, true, 0)
+	recursive := watch(t, s, "/1/d", true, true, 0)
 	inside, deep := watch(t, s, "/1/d/sub", true, true, 0), watch(t, s, "/1/d/sub/a", false, true, 0)
 	later := watch(t, s, "/1/d/sub/a", false, true, 4)
-	above, beside, nothing := watch(t, s, "/1", false, true, 0), watch(t, s, "/1/da", true, true, 0), watch(t, s, "/1/d/none", true, true, 0)
+	above := watch(t, s, "/1", false, true, 0)
+	sibling := watch(t, s, "/1/da", true, true, 0)
+	nothing := watch(t, s, "/1/d/none", true, true, 0)
 	_, err := s.Delete("/1/d", true, true)
 	require.NoError(t, err)
 	for _, w := range []Watcher{around, at, recursive, inside, deep} {
 		requireReceived(t, w, true, "delete /1/d at 3")
 	}
-	besideSince := watch(t, s, "/1/da", false, true, 3) // etcd 3.4 mistakes /1/da for a part of /1/d.
-	for _, w := range []Watcher{later, above, beside, besideSince, nothing} {
+	siblingSince := watch(t, s, "/1/da", false, true, 3) // etcd 3.4 mistakes /1/da for a part of /1/d.
+	for _, w := range []Watcher{later, above, sibling, siblingSince, nothing} {
 		requireReceived(t, w, true)
 	}
 }
@@ -237,11 +245,11 @@ func TestConcurrentWatchersAndWriter(t *testing.T) {
 func TestAWatchWaits(t *testing.T) {
 	s := New("/1")
 	w := watch(t, s, "/1/a", false, false, 0)
-	heard := make(chan *Event)
-	go func() { heard <- <-w.EventChan() }()
+	events := make(chan *Event)
+	go func() { events <- <-w.EventChan() }()
 	set(t, s, "/1/a")
 	select {
-	case e := <-heard:
+	case e := <-events:
 		require.Equal(t, "/1/a", e.Node.Key)
 	case <-time.After(10 * time.Second):
 		t.Fatal("the receiver was not woken")

@@ -93,7 +93,9 @@ func TestSecretsAreNeverPrinted(t *testing.T) {
 	userV2 := pb.Request{Method: "PUT", Path: "/2/users/ann", Val: secret, PrevValue: secret}.AppendTo(nil)
 	for _, r := range []*pb.InternalRaftRequest{
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "ann", Password: secret, HashedPassword: secret}},
-		{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "ann", Password: secret, HashedPassword: secret}},
+		{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{
+			Name: "ann", Password: secret, HashedPassword: secret,
+		}},
 		{Authenticate: &pb.InternalAuthenticateRequest{Name: "ann", Password: secret, SimpleToken: secret}},
 		{V2: userV2},
 	} {

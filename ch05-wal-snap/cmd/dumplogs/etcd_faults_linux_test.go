@@ -87,18 +87,19 @@ func TestEtcdRestoresEntriesThatASnapshotReplaced(t *testing.T) {
 			require.NoError(t, log.Save(raftpb.HardState{Term: term, Vote: w.state.Vote, Commit: commit}, ents))
 		}
 		save(term, at-2, w.ents[:at-2]...)
-		save(term, at-2, replacedEntry(at-1, term), replacedEntry(at, term), replacedEntry(at+1, term), replacedEntry(at+2, term))
+		save(term, at-2, replacedEntry(at-1, term), replacedEntry(at, term),
+			replacedEntry(at+1, term), replacedEntry(at+2, term))
 		for _, e := range w.ents[at-2:] {
 			e.Term = term + 1
 			save(term+1, e.Index, e)
 		}
 		require.NoError(t, log.SaveSnapshot(w.from()))
 	})
-	_, _, behind := readLog(t, w.walDir(), w.from())
-	require.Empty(t, behind, "here, nothing follows the snapshot")
+	_, _, after := readLog(t, w.walDir(), w.from())
+	require.Empty(t, after, "package wal should find no entries after the snapshot")
 
 	e := startEtcd(t, w.dir)
-	require.Contains(t, e.contents(), "/ghost", "etcd restores them, and commits them")
+	require.Contains(t, e.contents(), "/ghost", "etcd is known to restore and commit the replaced entries")
 }
 
 // A Ready contains a snapshot from the leader and an entry that follows it. The entry reaches the disk,
@@ -115,7 +116,7 @@ func TestEtcdWritesAGapThatItCannotRead(t *testing.T) {
 	require.ErrorIs(t, wal.Verify(quiet, w.walDir(), walpb.Snapshot{}), wal.ErrSliceOutOfRange)
 
 	err := newEtcd(t, w.dir).Start()
-	require.ErrorContains(t, err, "slice bounds out of range", "the cause that etcd gives")
+	require.ErrorContains(t, err, "slice bounds out of range", "etcd should refuse to start because of the gap")
 }
 
 // Zero is a valid checksum, but etcd 3.4 takes it to mean that the checksum is missing. It sets the
@@ -128,14 +129,14 @@ func TestEtcdRejectsASnapshotWithChecksumZero(t *testing.T) {
 	e.Kill()
 	path := filepath.Join(w.snapDir(), snap.FileName(w.from().Term, w.from().Index))
 	w.snapshot.Data = toChecksumZero(t, *w.snapshot)
-	asTheyWrite := snappb.Snapshot{Data: w.snapshot.AppendTo(nil)}
-	require.NoError(t, os.WriteFile(path, asTheyWrite.AppendTo(nil), 0o600))
+	etcdEncoding := snappb.Snapshot{Data: w.snapshot.AppendTo(nil)}
+	require.NoError(t, os.WriteFile(path, etcdEncoding.AppendTo(nil), 0o600))
 	read, err := snap.Read(path)
-	require.NoError(t, err, "here, the file is valid")
+	require.NoError(t, err, "package snap should accept the file")
 	require.Equal(t, w.snapshot, read)
 
 	e = startEtcd(t, w.dir)
-	require.Equal(t, want, e.contents(), "it starts from the log's beginning")
+	require.Equal(t, want, e.contents(), "etcd should recover by replaying the log from its beginning")
 	e.Kill()
 	require.FileExists(t, path+".broken")
 

@@ -50,7 +50,7 @@ func startEtcd(t *testing.T, data string, flags ...string) *etcd {
 	return e
 }
 
-func (e *etcd) ask(request *http.Request) []byte {
+func (e *etcd) send(request *http.Request) []byte {
 	response, err := http.DefaultClient.Do(request)
 	require.NoError(e.t, err)
 	defer response.Body.Close()
@@ -68,7 +68,7 @@ func (e *etcd) v3(want, path string, body map[string]any) map[string]any {
 	request, err := http.NewRequest("POST", e.client+"/v3/"+path, bytes.NewReader(b))
 	require.NoError(e.t, err)
 	var answer map[string]any
-	require.NoError(e.t, json.Unmarshal(e.ask(request), &answer))
+	require.NoError(e.t, json.Unmarshal(e.send(request), &answer))
 	if want != "" {
 		e.wrote = append(e.wrote, want)
 	}
@@ -80,7 +80,7 @@ func (e *etcd) v2(want, method, path string, form url.Values) {
 	request, err := http.NewRequest(method, e.client+"/v2/keys"+path, strings.NewReader(form.Encode()))
 	require.NoError(e.t, err)
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	e.ask(request)
+	e.send(request)
 	e.wrote = append(e.wrote, want)
 }
 
@@ -89,8 +89,10 @@ func text(s string) string { return base64.StdEncoding.EncodeToString([]byte(s))
 // round sends a request of every kind.
 func (e *etcd) round(i int) {
 	key, value := fmt.Sprintf("key-%03d", i), fmt.Sprintf("value %d\x00\xff", i)
-	e.v3(fmt.Sprintf(`put:{key:%q value:%q}`, key, value), "kv/put", map[string]any{"key": text(key), "value": text(value)})
-	e.v2(fmt.Sprintf("v2 PUT \"/1/dir/%d\" value=`v2 value %d`", i, i), "PUT", fmt.Sprintf("/dir/%d", i), url.Values{"value": {fmt.Sprintf("v2 value %d", i)}})
+	e.v3(fmt.Sprintf(`put:{key:%q value:%q}`, key, value), "kv/put",
+		map[string]any{"key": text(key), "value": text(value)})
+	e.v2(fmt.Sprintf("v2 PUT \"/1/dir/%d\" value=`v2 value %d`", i, i), "PUT", fmt.Sprintf("/dir/%d", i),
+		url.Values{"value": {fmt.Sprintf("v2 value %d", i)}})
 	txn := fmt.Sprintf(`txn:{compare:{result:GREATER key:%q version:0} `, key) +
 		`success:{request_put:{key:"t" value:"yes"}} success:{request_delete_range:{key:"u"}} ` +
 		`failure:{request_put:{key:"u" value:"no"}}}`
@@ -105,9 +107,11 @@ func (e *etcd) round(i int) {
 	e.v2(fmt.Sprintf("v2 POST \"/1/queue\" value=`%d`", i), "POST", "/queue", url.Values{"value": {strconv.Itoa(i)}})
 	id := int64(1000 + i)
 	e.v3(fmt.Sprintf("lease_grant:{TTL:6000 ID:%d}", id), "lease/grant", map[string]any{"ID": id, "TTL": 6000})
-	e.v3(fmt.Sprintf(`put:{key:"leased" value:"%d" lease:%d}`, i, id), "kv/put", map[string]any{"key": text("leased"), "value": text(strconv.Itoa(i)), "lease": id})
+	e.v3(fmt.Sprintf(`put:{key:"leased" value:"%d" lease:%d}`, i, id), "kv/put",
+		map[string]any{"key": text("leased"), "value": text(strconv.Itoa(i)), "lease": id})
 	if i%3 == 0 {
-		e.v3(fmt.Sprintf(`delete_range:{key:"key-" range_end:%q}`, key), "kv/deleterange", map[string]any{"key": text("key-"), "range_end": text(key)})
+		e.v3(fmt.Sprintf(`delete_range:{key:"key-" range_end:%q}`, key), "kv/deleterange",
+			map[string]any{"key": text("key-"), "range_end": text(key)})
 		e.v2(fmt.Sprintf(`v2 DELETE "/1/dir/%d"`, i), "DELETE", fmt.Sprintf("/dir/%d", i), nil)
 		e.v3(fmt.Sprintf("lease_revoke:{ID:%d}", id), "kv/lease/revoke", map[string]any{"ID": id})
 	}
@@ -121,7 +125,7 @@ func (e *etcd) round(i int) {
 func (e *etcd) waitForClusterVersion() {
 	request, err := http.NewRequest("GET", e.client+"/version", nil)
 	require.NoError(e.t, err)
-	decided := func() bool { return bytes.Contains(e.ask(request), []byte(`"etcdcluster":"3.4.0"`)) }
+	decided := func() bool { return bytes.Contains(e.send(request), []byte(`"etcdcluster":"3.4.0"`)) }
 	require.Eventually(e.t, decided, time.Minute, 10*time.Millisecond, "etcd has no cluster version")
 }
 
@@ -131,7 +135,7 @@ func (e *etcd) waitForSnapshots(n int) {
 	require.Eventually(e.t, func() bool {
 		named, err := wal.ValidSnapshotEntries(quiet, filepath.Join(e.Dir, "member", "wal"))
 		return err == nil && len(named) > n // The log also records the empty snapshot at index 0.
-	}, time.Minute, 20*time.Millisecond, "etcd names no %d snapshots", n)
+	}, time.Minute, 20*time.Millisecond, "etcd should have recorded %d snapshots", n)
 }
 
 // contents returns everything that clients can see of both stores.
@@ -141,7 +145,7 @@ func (e *etcd) contents() string {
 	require.NoError(e.t, err)
 	request, err := http.NewRequest("GET", e.client+"/v2/keys/?recursive=true&sorted=true", nil)
 	require.NoError(e.t, err)
-	return fmt.Sprintf("%s\n%s\nrevision %v\n", kvs, e.ask(request), all["header"].(map[string]any)["revision"])
+	return fmt.Sprintf("%s\n%s\nrevision %v\n", kvs, e.send(request), all["header"].(map[string]any)["revision"])
 }
 
 // applied returns the index of the last entry that the server has applied.
@@ -171,7 +175,8 @@ func runEtcd(t *testing.T) etcdRun {
 	megabyte := strings.Repeat("0123456789abcde\n", 1<<16)
 	for i := range *etcdMegabytes {
 		value := fmt.Sprint(i, " ", megabyte)
-		e.v3(fmt.Sprintf(`put:{key:"big" value:%q}`, value), "kv/put", map[string]any{"key": text("big"), "value": text(value)})
+		e.v3(fmt.Sprintf(`put:{key:"big" value:%q}`, value), "kv/put",
+			map[string]any{"key": text("big"), "value": text(value)})
 		if i%16 == 15 {
 			t.Logf("%d of %d MB", i+1, *etcdMegabytes)
 		}
@@ -190,9 +195,9 @@ var (
 // requests describes the entries, except those that the server writes itself.
 func requests(ents []raftpb.Entry) (all []string) {
 	for _, e := range ents {
-		said := singleSpaced(describeEntry(e))
-		if e.Type == raftpb.EntryNormal && !ownEntry.MatchString(said) {
-			all = append(all, requestHeader.ReplaceAllString(said, ""))
+		description := singleSpaced(describeEntry(e))
+		if e.Type == raftpb.EntryNormal && !ownEntry.MatchString(description) {
+			all = append(all, requestHeader.ReplaceAllString(description, ""))
 		}
 	}
 	return all
@@ -209,14 +214,14 @@ func TestDebianEtcdsLogIsReadCompletely(t *testing.T) {
 	named, err := wal.ValidSnapshotEntries(quiet, walDir)
 	require.NoError(t, err)
 	named = named[1:] // The first record is that of the empty log.
-	require.GreaterOrEqual(t, len(named), 4, "several snapshots, all complete")
+	require.GreaterOrEqual(t, len(named), 4, "etcd should have saved several snapshots")
 	for _, s := range named {
 		file, err := snap.Read(filepath.Join(snapDir, snap.FileName(s.Term, s.Index)))
 		require.NoError(t, err)
 		require.Len(t, file.Metadata.ConfState.Voters, 1)
 		require.Contains(t, string(file.Data), `"Value":"3.4.0"`, "the cluster version")
-		_, _, behind := readLog(t, walDir, s)
-		require.Equal(t, ents[s.Index:], behind, "from the snapshot of index %d", s.Index)
+		_, _, after := readLog(t, walDir, s)
+		require.Equal(t, ents[s.Index:], after, "from the snapshot of index %d", s.Index)
 	}
 	newest, err := snap.New(quiet, snapDir).LoadNewestAvailable(named)
 	require.NoError(t, err)
@@ -251,7 +256,7 @@ func TestEtcdStartsOnALogThatWeRewrote(t *testing.T) {
 	theirs := runEtcd(t)
 	ours := filepath.Join(t.TempDir(), "data")
 	copyWithOurWriters(t, filepath.Join(theirs.dir, "member"), filepath.Join(ours, "member"))
-	require.Greater(t, countSegments(t, ours), 5, "many cuts")
+	require.Greater(t, countSegments(t, ours), 5, "the log should have many segments")
 
 	e := startEtcd(t, ours, "--snapshot-count", "15")
 	require.Equal(t, theirs.contents, e.contents())
@@ -306,12 +311,16 @@ func copyWithOurWriters(t *testing.T, from, to string) {
 func TestEtcdStartsOnOurLog(t *testing.T) {
 	const node, cluster = 0xa11ce, 0xc1
 	data := filepath.Join(t.TempDir(), "data")
-	w, err := wal.Config{Logger: quiet, SegmentBytes: 1024}.Create(filepath.Join(data, "member", "wal"), pb.Metadata{NodeID: node, ClusterID: cluster}.AppendTo(nil))
+	metadata := pb.Metadata{NodeID: node, ClusterID: cluster}.AppendTo(nil)
+	w, err := wal.Config{Logger: quiet, SegmentBytes: 1024}.Create(filepath.Join(data, "member", "wal"), metadata)
 	require.NoError(t, err)
 	join := raftpb.ConfChange{NodeID: node, Context: fmt.Appendf(nil, `{"id":%d,"peerURLs":["http://127.0.0.1:1"],"name":"default"}`, node)}
 	ents := []raftpb.Entry{{Type: raftpb.EntryConfChange, Term: 1, Index: 1, Data: join.AppendTo(nil)}}
 	for i := uint64(2); i <= 200; i++ {
-		r := pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: i}, Put: &pb.PutRequest{Key: fmt.Appendf(nil, "k%03d", i), Value: bytes.Repeat([]byte{'v'}, 200)}}
+		r := pb.InternalRaftRequest{
+			Header: &pb.RequestHeader{ID: i},
+			Put:    &pb.PutRequest{Key: fmt.Appendf(nil, "k%03d", i), Value: bytes.Repeat([]byte{'v'}, 200)},
+		}
 		b, err := r.MarshalVTStrict()
 		require.NoError(t, err)
 		ents = append(ents, raftpb.Entry{Term: 1, Index: i, Data: b})

@@ -50,6 +50,6 @@ func TestAnotherMembersLogIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, dir)
 	require.Empty(t, saved)
 	saved, err = load(1)
-	require.NoError(t, err, "its owner can open it")
+	require.NoError(t, err, "the member that wrote the log should still be able to open it")
 	require.Len(t, saved.Entries, 1)
 }

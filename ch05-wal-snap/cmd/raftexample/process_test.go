@@ -92,8 +92,8 @@ func (c *cluster) kill(id int) {
 	c.processes[id].Kill()
 }
 
-// serves waits until a member responds to reads, which shows that it has caught up.
-func (c *cluster) serves(id int) {
+// waitUntilServing waits until a member responds to reads, which shows that it has caught up.
+func (c *cluster) waitUntilServing(id int) {
 	require.NoError(c.t, c.processes[id].Await(func(context.Context) error {
 		code, _ := c.send(id, http.MethodGet, "/kv/a", "")
 		if code != http.StatusOK && code != http.StatusNotFound {
@@ -174,7 +174,7 @@ func TestKilledMembersKeepAcknowledgedWrites(t *testing.T) {
 	testenv.Long(t)
 	c := newCluster(t)
 	for id := 1; id <= 3; id++ {
-		c.serves(id)
+		c.waitUntilServing(id)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
@@ -188,7 +188,7 @@ func TestKilledMembersKeepAcknowledgedWrites(t *testing.T) {
 		c.kill(id)
 		c.waitForAnswers(20)
 		c.start(id)
-		c.serves(id)
+		c.waitUntilServing(id)
 	}
 	c.waitForAnswers(50)
 	cancel()
@@ -197,12 +197,12 @@ func TestKilledMembersKeepAcknowledgedWrites(t *testing.T) {
 }
 
 func (c *cluster) waitForAnswers(n int) {
-	late := time.After(time.Minute)
+	timeout := time.After(time.Minute)
 	for range n {
 		select {
 		case <-c.answered:
-		case <-late:
-			require.Fail(c.t, "two of three members are up and clients get no answers")
+		case <-timeout:
+			require.Fail(c.t, "clients should get responses while two of the three members are up")
 		}
 	}
 }
@@ -218,7 +218,7 @@ func (c *cluster) checkHistory() {
 	var status raftexample.Status
 	_, text := c.send(1, http.MethodGet, "/status", "")
 	require.NoError(c.t, json.Unmarshal([]byte(text), &status))
-	require.Positive(c.t, status.Snapshot, "snapshots were part of it")
+	require.Positive(c.t, status.Snapshot, "the run should include a snapshot")
 	c.readTraces()
 	c.t.Logf("%d kills, %d requests, %d answered, applied up to %d, snapshot at %d, term %d",
 		*kills, len(c.history), answered, status.Applied, status.Snapshot, status.Term)
@@ -239,7 +239,10 @@ func (c *cluster) readTraces() {
 			require.EqualValues(c.t, id, e.Node)
 		}
 		runs += kinds[trace.Run]
-		for _, kind := range []trace.Kind{trace.Role, trace.Save, trace.Saved, trace.Commit, trace.Call, trace.Apply, trace.Return} {
+		wantKinds := []trace.Kind{
+			trace.Role, trace.Save, trace.Saved, trace.Commit, trace.Call, trace.Apply, trace.Return,
+		}
+		for _, kind := range wantKinds {
 			require.Positive(c.t, kinds[kind], "%s at member %d", kind, id)
 		}
 	}
@@ -249,7 +252,7 @@ func (c *cluster) readTraces() {
 // Writes that were acknowledged must survive even if all members are killed at the same time.
 func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	c := newCluster(t)
-	c.serves(1)
+	c.waitUntilServing(1)
 	c.ask(2, sim.Op{Kind: "put", Key: "a", New: "1"})
 	c.ask(3, sim.Op{Kind: "put", Key: "b", New: "2"})
 	for id := 1; id <= 3; id++ {
@@ -258,7 +261,7 @@ func TestAllMembersKilledAtOnceKeepAcknowledgedWrites(t *testing.T) {
 	for id := 1; id <= 3; id++ {
 		c.start(id)
 	}
-	c.serves(1)
+	c.waitUntilServing(1)
 	for id := 1; id <= 3; id++ {
 		c.ask(id, sim.Op{Kind: "get", Key: "a"})
 		c.ask(id, sim.Op{Kind: "get", Key: "b"})

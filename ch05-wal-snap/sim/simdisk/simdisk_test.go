@@ -84,7 +84,7 @@ func TestWhatWasSyncedSurvives(t *testing.T) { // invariant 1
 		for content := range got {
 			require.Equal(t, "synced", content[:6], "invariant 1")
 		}
-		require.Greater(t, len(got), 1, "of the rest some survives and some does not: %v", got)
+		require.Greater(t, len(got), 1, "the unsynced bytes should survive only sometimes: %v", got)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestSectorsSurviveIndependently(t *testing.T) {
 		delete(inOrder, s)
 	}
 	for s := range inOrder {
-		require.Contains(t, []string{"~--", "+~-", "++~"}, s, "the end is torn, and nothing follows it")
+		require.Contains(t, []string{"~--", "+~-", "++~"}, s, "nothing should survive after a torn sector")
 	}
 	require.NotEmpty(t, inOrder)
 	any := outcomes(t, AnyOrder, story, look)
@@ -134,7 +134,7 @@ func TestASectorHoldsOneOfItsVersions(t *testing.T) {
 		b.write("c", 1)
 	}, (*bench).content)
 	delete(got, "ba") // torn
-	require.NotContains(t, got, "ac", "the second write is not there without the first")
+	require.NotContains(t, got, "ac", "the second write must not survive without the first")
 	require.Len(t, got, 3, "%v", got)
 }
 
@@ -145,7 +145,8 @@ func TestTruncatedDataDoesNotReturn(t *testing.T) {
 		require.NoError(b, b.f.Truncate(3))
 		require.NoError(b, b.f.Preallocate(6))
 	}, (*bench).content)
-	require.Equal(t, map[string]int{"abcdef": got["abcdef"], "abc": got["abc"], "abc\x00\x00\x00": got["abc\x00\x00\x00"]}, got)
+	want := map[string]int{"abcdef": got["abcdef"], "abc": got["abc"], "abc\x00\x00\x00": got["abc\x00\x00\x00"]}
+	require.Equal(t, want, got)
 	require.Len(t, got, 3)
 }
 
@@ -159,7 +160,7 @@ func TestNamesNeedTheirDirectorySynced(t *testing.T) {
 	}
 	look := func(b *bench) string { return fmt.Sprint(b.names()) }
 	got := outcomes(t, InOrder, story, look)
-	require.Len(t, got, 4, "a rename survives or does not, independently of others: %v", got)
+	require.Len(t, got, 4, "each change to the directory should survive independently: %v", got)
 	for _, names := range []string{"[f]", "[g]", "[f new]", "[g new]"} {
 		require.NotZero(t, got[names], names)
 	}
@@ -195,7 +196,7 @@ func TestASyncAfterAFailedSyncSavesNothing(t *testing.T) {
 		require.ErrorIs(t, b.f.Datasync(), broken)
 		b.SetBefore(nil)
 		require.NoError(t, b.f.Datasync())
-		require.Equal(t, "data", b.content(), "the cache still has it")
+		require.Equal(t, "data", b.content(), "the data should still be in the cache")
 		b.PowerCut(InOrder)
 		if b.content() == "data" {
 			kept++
@@ -211,7 +212,7 @@ func TestAFullDisk(t *testing.T) {
 	require.NoError(t, b.f.Preallocate(60))
 	n, err := b.f.WriteAt(make([]byte, 90), 30)
 	require.ErrorIs(t, err, syscall.ENOSPC)
-	require.Equal(t, 70, n, "what fits is written")
+	require.Equal(t, 70, n, "the part that fits should be written")
 	other, err := b.OpenFile("/d/other", os.O_RDWR|os.O_CREATE, 0o600)
 	require.NoError(t, err)
 	require.ErrorIs(t, other.Preallocate(1), syscall.ENOSPC)
@@ -246,7 +247,7 @@ func TestBehavesAsAFileSystem(t *testing.T) {
 	_, err = b.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0)
 	require.ErrorIs(t, err, os.ErrExist)
 	require.Error(t, b.MkdirAll(path+"/below"))
-	require.Error(t, b.Remove("/d"), "it is not empty")
+	require.Error(t, b.Remove("/d"), "a directory that is not empty cannot be removed")
 	require.ErrorIs(t, b.Remove("/d/none"), os.ErrNotExist)
 	require.NoError(t, b.RemoveAll("/none/at/all"))
 	require.Error(t, b.Rename(path, "/f"))

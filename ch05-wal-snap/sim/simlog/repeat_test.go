@@ -24,17 +24,18 @@ var repeatedSeeds = flag.Int("wal.again", 4, "how many seeds of each simulator t
 func TestTheSameSeedGivesTheSameRunOnABusyProcessor(t *testing.T) {
 	testenv.Long(t)
 	production := raftengine.Engine{Tune: raftengine.DrawLimits}
-	runs := func() (told []string) {
+	runs := func() (results []string) {
 		for seed := 90; seed < 90+*repeatedSeeds; seed++ {
 			var counts Counts
 			for _, engine := range []sim.Engine{paperengine.Engine{}, production, On(production, &counts)} {
 				r, err := sim.Run(engine, sim.DrawFor(engine, 3+seed%3, uint64(seed)))
 				require.NoError(t, err)
 				require.Nil(t, r.Failure)
-				told = append(told, fmt.Sprintf("%s, seed %d: trace %016x, disks %016x", engine.Name(), seed, r.Hash, counts.Sum().Calls))
+				results = append(results, fmt.Sprintf("%s, seed %d: trace %016x, disks %016x",
+					engine.Name(), seed, r.Hash, counts.Sum().Calls))
 			}
 		}
-		return told
+		return results
 	}
 	calm := runs()
 	stop := loadProcessor()

@@ -26,7 +26,7 @@ func TestSeeds(t *testing.T) {
 	var counts Counts
 	engine := On(raftengine.Engine{Tune: raftengine.DrawLimits}, &counts)
 	var total sim.Stats
-	begun, told, seed := time.Now(), time.Now(), *from
+	begun, lastReport, seed := time.Now(), time.Now(), *from
 	for ; seed < *from+*seeds && time.Since(begun) < *limit; seed++ {
 		nodes := 3 + int(seed%3)
 		r, err := sim.Run(engine, sim.DrawFor(engine, nodes, seed))
@@ -35,17 +35,26 @@ func TestSeeds(t *testing.T) {
 			t.Fatalf("%v\n%d members; again: go test ./ch05-wal-snap/sim/simlog -run Seeds -wal.from %d -wal.seeds 1\n%+v", r.Failure, nodes, seed, r.Case.Rates)
 		}
 		total.Add(r.Stats)
-		if time.Since(told) > 10*time.Second {
-			told = time.Now()
+		if time.Since(lastReport) > 10*time.Second {
+			lastReport = time.Now()
 			fmt.Printf("%d seeds, %d crashes, no violation\n", seed-*from+1, counts.Sum().Crashes)
 		}
 	}
 	t.Logf("%d seeds, no violation, acknowledged entries lost: 0; disks: %+v; runs: %+v", seed-*from, counts.Sum(), total)
 	if *seeds >= 200 {
 		counts := counts.Sum()
-		for what, n := range map[string]int64{"power cuts": counts.PowerCuts, "kills": counts.Kills, "failed syncs": counts.FailedSyncs,
-			"interrupted writes": counts.Interrupted, "repairs": counts.Repaired, "snapshots": counts.Snapshots,
-			"saves between the steps of a snapshot": counts.Late, "crashes between them": counts.BetweenSteps, "crashes in a restart": counts.Restarts, "installed snapshots": total.Snapshots} {
+		for what, n := range map[string]int64{
+			"power cuts":                            counts.PowerCuts,
+			"kills":                                 counts.Kills,
+			"failed syncs":                          counts.FailedSyncs,
+			"interrupted writes":                    counts.Interrupted,
+			"repairs":                               counts.Repaired,
+			"snapshots":                             counts.Snapshots,
+			"saves between the steps of a snapshot": counts.Late,
+			"crashes between the steps of a snapshot": counts.BetweenSteps,
+			"crashes in a restart":                    counts.Restarts,
+			"installed snapshots":                     total.Snapshots,
+		} {
 			require.Positive(t, n, "no run had %s: the test does not cover it", what)
 		}
 		for i, op := range moments {

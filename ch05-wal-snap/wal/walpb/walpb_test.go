@@ -68,7 +68,8 @@ func TestUnmarshalAliasedPointsIntoTheInput(t *testing.T) {
 }
 
 func FuzzRecord(f *testing.F) {
-	wiretest.FuzzReading[walpb.Record](f, wiretest.Compile(f, layout), "Record", wiretest.Recorded(f, recordedPath)["entry"]...)
+	wiretest.FuzzReading[walpb.Record](f, wiretest.Compile(f, layout), "Record",
+		wiretest.Recorded(f, recordedPath)["entry"]...)
 }
 
 func FuzzSnapshot(f *testing.F) {

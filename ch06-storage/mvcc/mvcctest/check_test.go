@@ -46,24 +46,36 @@ func progress(rev int64) Response                      { return Response{Revisio
 var everything = Watch{Key: []byte{0}, RangeEnd: []byte{0}, StartRev: 2}
 
 func TestGoodStreams(t *testing.T) {
-	from := func(rev int64) Watch { w := everything; w.StartRev = rev; return w }
+	from := func(rev int64) Watch {
+		w := everything
+		w.StartRev = rev
+		return w
+	}
 	for _, c := range []struct {
 		name   string
 		watch  Watch
 		stream []Response
 	}{
-		{"one transaction a response", everything, []Response{events(2, a2, b2), events(3, a3), events(4, a4, c4), events(5, b5)}},
+		{"one transaction per response", everything,
+			[]Response{events(2, a2, b2), events(3, a3), events(4, a4, c4), events(5, b5)}},
 		{"all in one", everything, []Response{events(5, a2, b2, a3, a4, c4, b5)}},
-		{"progress in between and for all watches", everything, []Response{progress(1), events(3, a2, b2, a3), progress(3), {WatchID: AllWatches, Revision: 3}, events(5, a4, c4, b5), progress(5)}},
+		{"progress in between and for all watches", everything, []Response{
+			progress(1), events(3, a2, b2, a3), progress(3),
+			{WatchID: AllWatches, Revision: 3}, events(5, a4, c4, b5), progress(5),
+		}},
 		{"nothing yet", everything, nil},
 		{"resumed", from(4), []Response{progress(3), events(4, a4, c4)}},
 		{"from the future", from(9), []Response{}},
 		{"one key", Watch{Key: []byte("b"), StartRev: 2, Through: 5}, []Response{events(5, b2, b5)}},
-		{"a range", Watch{Key: []byte("b"), RangeEnd: []byte("d"), StartRev: 2, Through: 5}, []Response{events(2, b2), events(4, c4), events(5, b5)}},
+		{"a range", Watch{Key: []byte("b"), RangeEnd: []byte("d"), StartRev: 2, Through: 5},
+			[]Response{events(2, b2), events(4, c4), events(5, b5)}},
 		{"without puts", Watch{Key: []byte("a"), NoPut: true, StartRev: 2, Through: 5}, []Response{events(4, a4)}},
-		{"without deletions", Watch{Key: []byte("a"), NoDelete: true, StartRev: 2, Through: 5}, []Response{events(2, a2), events(3, a3), progress(5)}},
-		{"with prev_kv", Watch{Key: []byte("a"), PrevKV: true, StartRev: 2, Through: 5}, []Response{events(2, a2), events(3, withPrev(a3, a2)), events(4, withPrev(a4, a3))}},
-		{"another watch is not judged", everything, []Response{{WatchID: 7, Revision: 1, Events: []*mvccpb.Event{b5, a2}}}},
+		{"without deletions", Watch{Key: []byte("a"), NoDelete: true, StartRev: 2, Through: 5},
+			[]Response{events(2, a2), events(3, a3), progress(5)}},
+		{"with prev_kv", Watch{Key: []byte("a"), PrevKV: true, StartRev: 2, Through: 5},
+			[]Response{events(2, a2), events(3, withPrev(a3, a2)), events(4, withPrev(a4, a3))}},
+		{"responses for another watch are ignored", everything,
+			[]Response{{WatchID: 7, Revision: 1, Events: []*mvccpb.Event{b5, a2}}}},
 	} {
 		require.Empty(t, Check(history(t), c.watch, c.stream), c.name)
 	}
@@ -77,12 +89,13 @@ func TestCompactionExcusesMissingEvents(t *testing.T) {
 	require.Empty(t, Check(h, everything, []Response{events(2, a2, b2), ended}))
 	require.Empty(t, Check(h, Watch{Key: []byte("a"), PrevKV: true, StartRev: 4, Through: 5}, []Response{events(4, a4)}), "what was before 4 is compacted")
 	forAll := Response{WatchID: AllWatches, Revision: 5}
-	require.Empty(t, Check(h, everything, []Response{events(2, a2, b2), ended, forAll}), "which speaks for the others")
+	require.Empty(t, Check(h, everything, []Response{events(2, a2, b2), ended, forAll}),
+		"progress for all watches does not apply to one that has ended")
 
 	prevB := Watch{Key: []byte("b"), PrevKV: true, StartRev: 5, Through: 5}
 	require.Empty(t, Check(h, prevB, []Response{events(5, withPrev(b5, b2))}))
 	violations := Check(h, prevB, []Response{events(5, b5)})
-	require.Len(t, violations, 1, "what was at 4 is not compacted")
+	require.Len(t, violations, 1, "the value at revision 4 is not compacted, so prev_kv is required")
 	require.Equal(t, Faithful, violations[0].Guarantee)
 }
 
@@ -108,29 +121,34 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 		{Unique, "twice in one response", keyA, []Response{events(3, a2, a3, a3)}},
 		{Reliable, "a gap", everything, []Response{events(2, a2, b2), events(4, a4, c4)}},
 		{Reliable, "half a transaction", everything, []Response{events(2, a2), events(3, a3)}},
-		{Reliable, "the end is missing although there was time", Watch{Key: []byte("a"), StartRev: 2, Through: 4}, []Response{events(3, a2, a3)}},
+		{Reliable, "the end is missing although there was time", Watch{Key: []byte("a"), StartRev: 2, Through: 4},
+			[]Response{events(3, a2, a3)}},
 		{Reliable, "silence", Watch{Key: []byte("a"), StartRev: 2, Through: 4}, nil},
 		{Atomic, "a transaction in two responses", everything, []Response{events(2, a2), events(2, b2)}},
 		{Resumable, "the beginning is missing", everything, []Response{events(3, a3)}},
 		{Resumable, "begins too early", Watch{Key: []byte("a"), StartRev: 3}, []Response{events(3, a2, a3)}},
 		{Resumable, "ended although what it needs is there", keyA, []Response{events(3, a2, a3), {CompactRevision: 4}}},
-		{Resumable, "ended although progress was behind the compaction", keyZ, []Response{progress(4), {CompactRevision: 4}}},
+		{Resumable, "ended although progress was behind the compaction", keyZ,
+			[]Response{progress(4), {CompactRevision: 4}}},
 		{Resumable, "ended by a later compaction than there was", keyA, []Response{{CompactRevision: 5}}},
 		{Resumable, "ended by a compaction that never was", keyA, []Response{{CompactRevision: 5}}},
 		{Bookmarkable, "progress before the events", keyA, []Response{events(2, a2), progress(4), events(4, a3, a4)}},
-		{Bookmarkable, "progress of the stream, events never", keyA, []Response{events(2, a2), {WatchID: AllWatches, Revision: 3}}},
+		{Bookmarkable, "progress for the stream skips an event", keyA,
+			[]Response{events(2, a2), {WatchID: AllWatches, Revision: 3}}},
 		{Bookmarkable, "events after progress", keyA, []Response{progress(3), events(3, a2, a3)}},
 		{Faithful, "another value", keyA, []Response{events(3, a2, other)}},
 		{Faithful, "it never happened", keyA, []Response{events(3, a2, del("a", 3))}},
 		{Faithful, "another key", keyA, []Response{events(2, a2, b2)}},
-		{Faithful, "a filter was overlooked", Watch{Key: []byte("a"), StartRev: 2, NoDelete: true}, []Response{events(4, a2, a3, a4)}},
+		{Faithful, "a filter was overlooked", Watch{Key: []byte("a"), StartRev: 2, NoDelete: true},
+			[]Response{events(4, a2, a3, a4)}},
 		{Faithful, "prev_kv that was not requested", keyA, []Response{events(3, a2, withPrev(a3, a2))}},
 		{Faithful, "no prev_kv", prevA, []Response{events(3, a2, a3)}},
 		{Faithful, "prev_kv of a created key", prevA, []Response{events(2, withPrev(a2, b2))}},
 		{Faithful, "prev_kv of another time", prevA, []Response{events(4, a2, withPrev(a3, a2), withPrev(a4, a2))}},
 	} {
 		h := history(t)
-		if c.name == "more after the end" || c.guarantee == Resumable && c.name != "ended by a compaction that never was" {
+		if c.name == "more after the end" ||
+			c.guarantee == Resumable && c.name != "ended by a compaction that never was" {
 			h.Compacted(4)
 		}
 		violations := Check(h, c.watch, c.stream)
@@ -143,7 +161,8 @@ func TestEachGuaranteeCanBeBroken(t *testing.T) {
 
 // Premature progress is reported twice: at the progress response, and again when the event arrives.
 func TestProgressIsBrokenTwice(t *testing.T) {
-	violations := Check(history(t), Watch{Key: []byte("a"), StartRev: 2}, []Response{events(2, a2), progress(3), events(3, a3)})
+	stream := []Response{events(2, a2), progress(3), events(3, a3)}
+	violations := Check(history(t), Watch{Key: []byte("a"), StartRev: 2}, stream)
 	require.Len(t, violations, 2, "%v", violations)
 	require.Equal(t, []any{Bookmarkable, 1}, []any{violations[0].Guarantee, violations[0].At})
 	require.Equal(t, []any{Bookmarkable, 2}, []any{violations[1].Guarantee, violations[1].At})
