@@ -21,17 +21,17 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// raftLog is the log of a cluster without a network: proposals are committed at once, and a member
+// raftLog is the log of a cluster that has no network. Proposals are committed immediately, and a member
 // applies them when the test calls catchUp.
 type raftLog struct{ entries []raftpb.Entry }
 
-// member is a state machine with the Control of its requests.
+// member is a state machine together with the Control that admits its requests.
 type member struct {
 	*Control
 	t        testing.TB
 	log      *raftLog
-	results  map[uint64]apply.Result // of applied requests, by ID
-	backlog  uint64                  // further entries that are committed and not applied
+	results  map[uint64]apply.Result // the results of applied requests, keyed by request ID
+	backlog  uint64                  // how many extra entries count as committed but not applied
 	catchUps int                     // how often a request has made the member catch up
 }
 
@@ -65,7 +65,7 @@ func (l *raftLog) start(t testing.TB, quotaBytes int64) *member {
 	return m
 }
 
-// catchUp applies what is committed.
+// catchUp applies all committed entries.
 func (m *member) catchUp() {
 	m.t.Helper()
 	for int(m.AppliedIndex()) < len(m.log.entries) {
@@ -75,7 +75,7 @@ func (m *member) catchUp() {
 	}
 }
 
-// commit commits a request of root at another member.
+// commit commits and applies r as if root had sent it to another member.
 func (m *member) commit(r *pb.InternalRaftRequest) {
 	m.t.Helper()
 	m.catchUp()
@@ -87,7 +87,7 @@ func (m *member) commit(r *pb.InternalRaftRequest) {
 	require.NoError(m.t, m.results[r.Header.ID].Err)
 }
 
-// Changes during a call, named as an operator would.
+// The following methods change the auth store, as an operator might while a call is in progress.
 
 func (m *member) addUser(name string) {
 	m.t.Helper()
@@ -111,7 +111,7 @@ func (m *member) forbid(key string) {
 	m.commit(&pb.InternalRaftRequest{AuthRoleRevokePermission: &pb.AuthRoleRevokePermissionRequest{Role: "writer", Key: []byte(key)}})
 }
 
-// makeAccounts: root may do everything, u may read and write k.
+// makeAccounts creates two users: root, who may do everything, and u, who may read and write the key k.
 func (m *member) makeAccounts() {
 	m.t.Helper()
 	m.addUser(auth.Root)
@@ -166,7 +166,7 @@ func (m *member) signIn(user string) (token string) {
 	return token
 }
 
-// An outcome is what became of a request.
+// An outcome records what a request proposed and what it returned.
 type outcome struct {
 	proposed []*pb.InternalRaftRequest
 	response any
@@ -202,7 +202,7 @@ func put(key, value string) *pb.InternalRaftRequest {
 	return &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}
 }
 
-// oneLagsBehind returns two members. The second has not applied yet that u may write the key new.
+// oneLagsBehind returns two members. The second has not yet applied the entry that lets u write the key "new".
 func oneLagsBehind(t testing.TB) (m, lagging *member) {
 	log := new(raftLog)
 	m, lagging = log.start(t, 0), log.start(t, 0)

@@ -13,8 +13,8 @@ import (
 
 const unknownText = "a field of no version"
 
-// addUnknownFields gives m an unknown field, and fills it with messages that have one too, down to
-// a depth. A list gets one element for each field of its type, so that it has each case of a oneof.
+// addUnknownFields adds an unknown field to m and to the messages nested in it, down to the given depth. A
+// list gets one element for each field of its element type, so that every case of a oneof is covered.
 func addUnknownFields(m protoreflect.Message, depth int) {
 	m.SetUnknown(protowire.AppendString(protowire.AppendTag(nil, 500, protowire.BytesType), unknownText))
 	fields := m.Descriptor().Fields()
@@ -37,9 +37,12 @@ func addUnknownFields(m protoreflect.Message, depth int) {
 
 func TestUnknownFieldsAreNotProposed(t *testing.T) {
 	notFromClients := []protoreflect.Name{
-		"header", "lease_checkpoint", "authenticate", // the server makes them
-		"range", "auth_status", "auth_user_get", "auth_user_list", "auth_role_get", "auth_role_list", // reads
-		"cluster_version_set", "cluster_member_attr_set", "downgrade_info_set", "downgrade_version_test", // of later versions
+		// The server creates these itself.
+		"header", "lease_checkpoint", "authenticate",
+		// These are reads.
+		"range", "auth_status", "auth_user_get", "auth_user_list", "auth_role_get", "auth_role_list",
+		// These belong to later versions of etcd.
+		"cluster_version_set", "cluster_member_attr_set", "downgrade_info_set", "downgrade_version_test",
 	}
 	m := started(t)
 	kinds := new(pb.InternalRaftRequest).ProtoReflect().Descriptor().Fields()

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// read has user u read a key, and returns the value of each attempt. It calls the functions in meanwhile after
-// reading.
+// read reads a key as user u, and returns the value that each attempt found. After each attempt, it calls
+// the functions in meanwhile.
 func (m *member) read(key string, needs Freshness, meanwhile ...func()) (values []string, err error) {
 	permitted := func(who *auth.Info) error { return m.State.Accounts().MayRead(who, interval.Point([]byte(key))) }
 	err = m.Read(m.as("u"), needs, permitted, func() error {
@@ -31,7 +31,7 @@ func TestAReadFailsIfItsPermissionIsRevokedMidway(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrPermissionDenied)
 }
 
-// A long read ends even while an operator changes permissions all the time.
+// A long read must finish even if an operator keeps changing permissions.
 func TestARequestReadsOnceWhileTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()

@@ -43,8 +43,9 @@ func TestAMemberThatLagsBehindCatchesUpBeforeItRefuses(t *testing.T) {
 	}
 }
 
-// A signed token has the auth revision of the member that created it. Another member may have
-// older accounts: the entry has the revision at which its permission was checked.
+// A signed token carries the auth revision of the member that created it, which can be newer than the auth
+// store of the member that receives it. The entry must carry the revision at which the permission was
+// actually checked.
 func TestATokenCanBeNewerThanALaggingMembersAuthStore(t *testing.T) {
 	log := new(raftLog)
 	m, lagging := log.start(t, 0), log.start(t, 0)
@@ -60,13 +61,14 @@ func TestATokenCanBeNewerThanALaggingMembersAuthStore(t *testing.T) {
 	checkedAt := lagging.State.Accounts().Revision()
 	o := lagging.write(caller, &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
 		{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("k")}}},
-		{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{secret}}}}, // apply does not check it
+		// Nested transactions are not checked when the entry is applied.
+		{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{secret}}}},
 	}}})
 	require.Equal(t, checkedAt, o.proposed[0].Header.AuthRevision, "an entry has the revision at which it was checked")
 	require.ErrorIs(t, o.err, auth.ErrPermissionDenied)
 }
 
-// The member may not know yet that authentication is on.
+// The member that receives a write may not know yet that authentication has been enabled.
 func TestAuthenticationIsEnabledDuringAWrite(t *testing.T) {
 	for user, want := range map[string]error{"u": nil, "": auth.ErrUserEmpty} {
 		m := started(t)
@@ -75,7 +77,8 @@ func TestAuthenticationIsEnabledDuringAWrite(t *testing.T) {
 	}
 }
 
-// The client would take "user not found" for the user that its request names.
+// User u deletes x, but is itself deleted before the entry is applied. The error must not be "user not
+// found", because the client would think that it refers to x.
 func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -92,8 +95,8 @@ func TestADeletedUserIsIdentifiedAgain(t *testing.T) {
 	require.ErrorIs(t, o.err, auth.ErrAuthOldRevision, "the token is refused because u was deleted, not x")
 }
 
-// Where accounts change faster than a password is checked, users sign in all the same. Only a
-// change of their own password matters. An old token does not matter when a user signs in.
+// Users must be able to sign in even if the auth store changes faster than a password can be checked. Only
+// a change to the user's own password matters. Any old token is ignored when a user signs in.
 func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	m := started(t)
 	m.makeAccounts()
@@ -164,7 +167,8 @@ func TestAFullDatabaseRaisesTheAlarmOnce(t *testing.T) {
 	require.NoError(t, m.write(m.as(""), deletion).err, "Q2: deletions free space")
 }
 
-// A member of etcd 3.4 would panic at such an entry, or store fields that it does not know.
+// An etcd 3.4 member would panic when it applied the first group of requests, so they must not be proposed.
+// The second group has a field that etcd 3.4 does not know, which must be removed.
 func TestEtcd34CanApplyEveryEntry(t *testing.T) {
 	m := started(t)
 	long := strings.Repeat("n", 1<<16)

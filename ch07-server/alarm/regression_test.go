@@ -11,10 +11,10 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// Each test here is named after a row of final/REGRESSIONS.md.
+// Each test in this file is named after a row in final/REGRESSIONS.md.
 
-// everyState is each set of alarms that members 1 and 2 can have, an unknown type
-// included.
+// everyState returns every combination of alarms that members 1 and 2 can have, including alarms of an
+// unknown type.
 func everyState() (states [][]*pb.AlarmMember) {
 	var single []*pb.AlarmMember
 	for _, id := range []uint64{1, 2} {
@@ -34,9 +34,9 @@ func everyState() (states [][]*pb.AlarmMember) {
 	return states
 }
 
-// TestRegression_M5_RestartInEveryAlarmState takes one member through all 256 states.
-// In each it starts again, after a clean stop and after a crash, and the alarms are
-// those of before; all of them can be deactivated.
+// TestRegression_M5_RestartInEveryAlarmState takes one member through all 256 combinations of alarms. In
+// each of them, the member must have the same alarms after a crash and after a clean stop, and it must be
+// possible to deactivate them all.
 func TestRegression_M5_RestartInEveryAlarmState(t *testing.T) {
 	m := startMember(t, filepath.Join(t.TempDir(), "db"))
 	defer func() { m.stop() }()
@@ -61,8 +61,7 @@ func TestRegression_M5_RestartInEveryAlarmState(t *testing.T) {
 	require.Empty(t, m.onDisk())
 }
 
-// eager is a backend that commits each time its batch is unlocked, and then calls
-// the function then.
+// eager is a backend that commits every time its batch is unlocked, and then calls afterCommit.
 type eager struct {
 	backend.Backend
 	then func()
@@ -81,9 +80,9 @@ func (e eagerTx) Unlock() {
 	e.then()
 }
 
-// TestRegression_M5_PowerOffWhileAlarmsChange cuts the power after each commit that can
-// happen. The file holds the alarms after exactly the entries that its consistent index
-// covers; applying the rest of the log again leads to where the member was.
+// TestRegression_M5_PowerOffWhileAlarmsChange simulates a power failure after every possible commit. The
+// file must reflect exactly the entries up to its consistent index, and applying the rest of the log must
+// bring the member back to where it was.
 func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 	activate, deactivate := pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE
 	log := []*pb.AlarmRequest{
@@ -92,12 +91,12 @@ func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 		{Action: activate, MemberID: 2, Alarm: nospace}, // changes nothing
 		{Action: deactivate, MemberID: 1, Alarm: nospace},
 		{Action: activate, MemberID: 1, Alarm: corrupt},
-		{Action: activate}, // names nothing
+		{Action: activate}, // has neither a member nor a type
 		{Action: deactivate, MemberID: 2, Alarm: nospace},
 		{Action: activate, MemberID: 1, Alarm: nospace},
 		{Action: deactivate, MemberID: 1, Alarm: corrupt},
 	}
-	after := [][]string{{}} // alarms after the first n entries
+	after := [][]string{{}} // after[n] lists the alarms after the first n entries
 	rehearsal := newMember(t)
 	for i, r := range log {
 		rehearsal.Apply(uint64(i+1), r)

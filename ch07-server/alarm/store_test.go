@@ -20,7 +20,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// member is an AlarmStore on a file, as one etcd member has it.
+// member is an AlarmStore with its own database file, as in an etcd member.
 type member struct {
 	t    *testing.T
 	path string
@@ -30,7 +30,7 @@ type member struct {
 
 func (m *member) Backend() backend.Backend { return m.be }
 
-// startMember opens path. The backend commits on request.
+// startMember opens the database at path. The backend commits only when it is told to.
 func startMember(t *testing.T, path string) *member {
 	be, err := backend.Open(backend.Config{Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet})
 	require.NoError(t, err)
@@ -48,13 +48,13 @@ func newMember(t *testing.T) *member {
 
 func (m *member) stop() { require.NoError(m.t, m.be.Close()) }
 
-// restarted is the member after a clean stop.
+// restarted stops the member cleanly and starts it again.
 func (m *member) restarted() *member {
 	m.stop()
 	return startMember(m.t, m.path)
 }
 
-// diskImage is a copy of the file, as a crash at this moment would leave it.
+// diskImage returns a copy of the file, as a crash at this moment would leave it.
 func (m *member) diskImage() []byte {
 	image, err := os.ReadFile(m.path)
 	require.NoError(m.t, err)
@@ -84,7 +84,7 @@ func (m *member) onDisk() (keys [][]byte) {
 	return keys
 }
 
-// plant writes a key into the bucket without the store.
+// plant writes a key directly into the bucket, bypassing the store.
 func (m *member) plant(key []byte) {
 	tx := m.be.BatchTx()
 	tx.Lock()
@@ -96,7 +96,7 @@ func alarmOf(id uint64, at pb.AlarmType) *pb.AlarmMember {
 	return &pb.AlarmMember{MemberID: id, Alarm: at}
 }
 
-// show turns alarms into what a failing test can print.
+// show formats alarms as strings, which are easier to read when a test fails.
 func show(alarms []*pb.AlarmMember) []string {
 	list := []string{}
 	for _, m := range alarms {
@@ -146,8 +146,8 @@ func TestTheListIsSortedAndACopy(t *testing.T) {
 	require.Equal(t, want, show(m.Get(none)), "a change of the returned list has no effect on others")
 }
 
-// TestAlarmResponsesMatchEtcd34 replays a conversation with etcd 3.4.23 over its
-// gateway. Its lists are not ordered; ours are.
+// TestAlarmResponsesMatchEtcd34 replays requests that were recorded through the gateway of etcd 3.4.23.
+// That server lists alarms in no particular order, whereas ours sorts them.
 func TestAlarmResponsesMatchEtcd34(t *testing.T) {
 	m := newMember(t)
 	get, activate, deactivate := pb.AlarmRequest_GET, pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE
@@ -181,8 +181,8 @@ func TestAlarmResponsesMatchEtcd34(t *testing.T) {
 	}
 }
 
-// TestRequestsThatPanicEtcd34ChangeNothing: 3.4.23 panics at both requests; at the second one,
-// which is in its log, again at each start.
+// Both of these requests make etcd 3.4.23 panic. The second one ends up in its log, so it panics again on
+// every restart.
 func TestRequestsThatPanicEtcd34ChangeNothing(t *testing.T) {
 	m := newMember(t)
 	for _, c := range []struct {
@@ -200,7 +200,7 @@ func TestRequestsThatPanicEtcd34ChangeNothing(t *testing.T) {
 	}
 }
 
-// TestTheBucketHasTheFormatOfEtcd34: keys as 3.4.23 wrote them for the same alarms, in its order.
+// The recorded keys are those that etcd 3.4.23 wrote for the same alarms, in the same order.
 func TestTheBucketHasTheFormatOfEtcd34(t *testing.T) {
 	recorded := [][]byte{
 		{0x08, 0x01, 0x10, 0x01}, // NOSPACE of 1
@@ -264,7 +264,7 @@ func TestMetricsFollowTheAlarms(t *testing.T) {
 
 	m.Activate(0, 0xabc, corrupt)
 	own := m.be
-	m.be = newMember(t).be // as a snapshot from a member without alarms does
+	m.be = newMember(t).be // like installing a snapshot from a member without alarms
 	require.NoError(t, m.Restore())
 	require.Equal(t, 0.0, gauge("abc", "CORRUPT"))
 	require.Empty(t, m.Get(none))

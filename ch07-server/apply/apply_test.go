@@ -19,7 +19,7 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// member is a store with an applier, and the raft index of its next entry.
+// member holds the stores and the applier of one member, and the Raft index of the last entry that it applied.
 type member struct {
 	t         *testing.T
 	kv        mvcc.KV
@@ -121,7 +121,7 @@ func TestATransactionReadsItsOwnWritesButComparesTheStateBefore(t *testing.T) {
 		Success: []*pb.RequestOp{
 			opPut(kvPut("k", "new")),
 			opGet(&pb.RangeRequest{Key: []byte("k")}),
-			opTxn(&pb.TxnRequest{ // compared before the put above
+			opTxn(&pb.TxnRequest{ // its comparison is evaluated before the put above
 				Compare: []*pb.Compare{ifVersion("k", 1)},
 				Success: []*pb.RequestOp{opDelete("k"), opGet(&pb.RangeRequest{Key: []byte("k")})},
 			}),
@@ -226,7 +226,7 @@ func TestRangeOrdersFiltersAndCuts(t *testing.T) {
 	require.EqualValues(t, 5, resp.Kvs[0].ModRevision())
 }
 
-// As etcd 3.4 does: with a target but no order, the limit comes before sorting.
+// If a request has a sort target but no sort order, the limit is applied before sorting, as in etcd 3.4.
 func TestATargetWithoutAnOrderSortsTheFirstKeys(t *testing.T) {
 	m := newMember(t)
 	for _, key := range []string{"d", "c", "b", "a"} {
@@ -250,17 +250,17 @@ func TestAnEntryThatCannotBeExecutedIsNeverSkipped(t *testing.T) {
 	require.True(t, Supported(&pb.InternalRaftRequest{AuthUserList: &pb.AuthUserListRequest{}}), "a query changes nothing")
 }
 
-// Regression S10: applying is a function of state and entry. Two members apply
-// the same entries, and a client waits at one of them, and reads in between;
-// after each entry both have the same answer and the same hash.
+// Regression S10: the result of applying an entry must depend only on the state and the entry. Two members
+// apply the same entries, and one of them also serves reads in between. After each entry, both must have
+// returned the same error and have the same hash.
 func TestRegression_S10_MembersAgreeAfterEveryEntry(t *testing.T) {
 	quiet, serving := newMember(t), newMember(t)
 	require.Equal(t, -1, firstDisagreement(t, quiet, serving))
 }
 
-// The fault itself, as in etcd: a member at which no client waits for the
-// answer skips the ranges of a transaction. One of them fails, and so does the
-// transaction, but not on that member. The scenario above has to detect it.
+// This test reproduces etcd's bug, to show that the scenario above would detect it. A member on which no
+// client is waiting skips the ranges in a transaction. When one of those ranges fails, the transaction
+// fails on every member except that one.
 func TestRegression_S10_SkippedRangesAreDetected(t *testing.T) {
 	quiet, serving := newMember(t), newMember(t)
 	quiet.a = withoutRanges{quiet.a}
@@ -278,8 +278,8 @@ func (a withoutRanges) Apply(index uint64, r *pb.InternalRaftRequest) Result {
 	return a.ApplierV3.Apply(index, r)
 }
 
-// firstDisagreement applies the same entries on both members, and returns the
-// position of the first one that they do not agree about, -1 if there is none.
+// firstDisagreement applies the same entries on both members. It returns the position of the first entry on
+// which they disagree, or -1 if there is none.
 func firstDisagreement(t *testing.T, quiet, serving *member) int {
 	t.Helper()
 	for i, e := range []*pb.InternalRaftRequest{

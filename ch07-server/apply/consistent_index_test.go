@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// hookedKV calls functions of the test at the moments that matter for a crash,
-// and can make an operation of a transaction panic.
+// hookedKV calls the test's hooks at the moments when a crash would matter. It can also make an operation
+// in a transaction panic.
 type hookedKV struct {
 	mvcc.KV
 	afterEnd      func()
@@ -35,7 +35,7 @@ func (k *hookedKV) Compact(rev int64) (<-chan struct{}, error) {
 	return k.KV.Compact(rev)
 }
 
-// count panics AFTER the operation: then there is most to roll back.
+// count is called after each operation, so that a panic leaves as much as possible to roll back.
 func (k *hookedKV) count() {
 	if k.ops++; k.ops == k.panicIn {
 		panic(fmt.Sprintf("injected in operation %d", k.ops))
@@ -69,8 +69,8 @@ func newHookedKV(t *testing.T) (*member, *hookedKV) {
 	return m, kv
 }
 
-// changes are the requests that change keys: each does so in a transaction,
-// with the number of operations beside it.
+// changes lists the requests that change keys. Each runs in one store transaction, and ops is the number of
+// operations that it performs.
 var changes = []struct {
 	name string
 	ops  int
@@ -85,9 +85,8 @@ var changes = []struct {
 	}}}},
 }
 
-// Regression S1: the moment a transaction has ended, it may be committed. A
-// crash then must find the consistent index at the entry: without it the entry
-// would be applied a second time.
+// Regression S1: a transaction can be committed as soon as it has ended. By then, the consistent index must
+// already be that of the entry. Otherwise the entry would be applied a second time after a crash.
 func TestRegression_S1_AChangeCarriesItsConsistentIndex(t *testing.T) {
 	for _, change := range changes {
 		t.Run(change.name, func(t *testing.T) {
@@ -116,8 +115,7 @@ func TestACompactionIsOnDiskBeforeItsConsistentIndex(t *testing.T) {
 	require.EqualValues(t, 2, m.kv.FirstRev())
 }
 
-// Regression S11: a panic in any operation of a change leaves nothing, and
-// no lock either.
+// Regression S11: a panic in any operation must roll back the whole change and release all locks.
 func TestRegression_S11_APanicLeavesNothingOfTheChange(t *testing.T) {
 	for _, change := range changes {
 		for op := 1; op <= change.ops; op++ {

@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// A long list is sent from its memory without a copy; the bytes are the same as those of the
-// encoder.
+// A long list of key-value pairs is sent straight from the buffer that it was read into. The bytes must be
+// the same as those that the generated encoder produces.
 func TestPiecesAreTheEncoding(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {
@@ -54,7 +54,7 @@ func TestPiecesAreTheEncoding(t *testing.T) {
 	}
 }
 
-// If the list of an answer is changed, the encoding has the changed list.
+// Once the list in a response has been changed, the original buffer is out of date and Pieces must not return it.
 func TestPiecesOfAChangedList(t *testing.T) {
 	m := newMember(t)
 	for i := range 40 {

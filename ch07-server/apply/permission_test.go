@@ -14,11 +14,11 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// newGuardedMember has authentication on. User "u" may read r, write w, and do both with b; lease
-// 1 has a key of u, lease 2 one of root.
+// newGuardedMember returns a member with authentication enabled. User u may read the key r, write w, and
+// both read and write b. Lease 1 has a key that u may write, and lease 2 has one that only root may write.
 func newGuardedMember(t *testing.T) *member {
 	m := newMember(t)
-	// The index of the lease's keys is the server's business; here it is done by hand.
+	// The server normally attaches keys to their leases. This test has no server, so it does that itself.
 	for id, key := range map[lease.ID]string{1: "w", 2: "secret"} {
 		_, err := m.lessor.Grant(id, 1000)
 		require.NoError(t, err)
@@ -51,7 +51,7 @@ func (m *member) as(user string, r *pb.InternalRaftRequest) error {
 	return m.apply(r).Err
 }
 
-// strictly returns the error of the check before the proposal of r.
+// strictly runs the stricter permission check that comes before r is proposed.
 func (m *member) strictly(user string, r *pb.InternalRaftRequest) error {
 	return Permitted(m.authStore, m.lessor, &auth.Info{Username: user, Revision: m.authStore.Revision()}, r)
 }
@@ -80,8 +80,9 @@ func compareOf(key string) *pb.InternalRaftRequest {
 	return &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Compare: []*pb.Compare{{Key: []byte(key)}}}}
 }
 
-// The checks before a proposal and at apply. Where they differ, etcd 3.4 does not check a
-// permission. Our server must check it before the proposal, but not at apply.
+// Permissions are checked twice: before a request is proposed, and when it is applied. The two results
+// differ where etcd 3.4 omits a check. Our server must make that check before the proposal, but must skip
+// it when applying the entry, so that all members agree.
 func TestPermissionsThatRequestsNeed(t *testing.T) {
 	key := func(k string) []byte { return []byte(k) }
 	for _, row := range []struct {
@@ -139,8 +140,8 @@ func TestPermissionsThatRequestsNeed(t *testing.T) {
 
 var denied = auth.ErrPermissionDenied
 
-// Entries without a valid user: proposed while authentication was off, or by a user whose
-// permission was revoked since the check.
+// An entry is rejected if it has no user, because it was proposed while authentication was off, or if the
+// auth store has changed since its permissions were checked.
 func TestAnEntryIsBoundToTheAuthRevision(t *testing.T) {
 	m := newGuardedMember(t)
 	put := &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("w"), Value: []byte("v")}}
@@ -159,8 +160,9 @@ func TestAnEntryIsBoundToTheAuthRevision(t *testing.T) {
 	require.NoError(t, m.apply(put).Err, "nothing is checked any more")
 }
 
-// Regression A2: a transaction is permitted if each operation in it is, however deep, and each
-// thing that an operation shows or touches. The test checks each of them separately.
+// Regression A2: a transaction is permitted only if the user has permission for every key that its
+// operations return or modify, however deeply they are nested. The test generates transactions, and
+// computes the expected result by checking each of those permissions separately.
 func TestRegression_A2_APermittedTxnConsistsOfPermittedOperations(t *testing.T) {
 	m := newGuardedMember(t)
 	who := &auth.Info{Username: "u", Revision: m.authStore.Revision()}
@@ -259,7 +261,7 @@ func (d *txnDrawing) op(depth int) *pb.RequestOp {
 	return putOp(put)
 }
 
-// The price of a check at apply: no memory.
+// Every entry is checked when it is applied, so the check has to be cheap.
 func TestCheckingAnEntryAllocatesNothing(t *testing.T) {
 	m := newGuardedMember(t)
 	p := permission{authStore: m.authStore, lessor: m.lessor}
@@ -272,8 +274,8 @@ func TestCheckingAnEntryAllocatesNothing(t *testing.T) {
 	}))
 }
 
-// The entry of a transaction that changes keys, even deep inside nested ones, is refused at apply
-// after any change of the accounts, and only then. Etcd 3.4 does the same.
+// A transaction that changes keys, even deep inside nested transactions, must be refused when it is applied if and
+// only if the auth store has changed since the proposal. That is what etcd 3.4 does with the bound transaction.
 func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 	m := newGuardedMember(t)
 	p := permission{authStore: m.authStore, lessor: m.lessor}

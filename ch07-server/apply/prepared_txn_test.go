@@ -8,7 +8,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The answer is the same as without preparation, including its revisions.
+// A transaction that went through PrepareTxn must have the same response as one that did not, including the
+// revisions in its headers.
 func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 	settled, whole := newMember(t), newMember(t)
 	for _, m := range []*member{settled, whole} {
@@ -21,7 +22,7 @@ func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 		{opRev("k", 2), opPut(kvPut("a", "1")), opRev("k", 3)},
 		{gone, opRev("k", 3), opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{opPut(kvPut("b", "1"))}}), opRev("k", 2), gone},
 		{opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{opRev("k", 2), opPut(kvPut("c", "1"))}}), opDelete("c"), opRev("k", 2)},
-		{opPut(kvPut("d", "1")), opRev("d", -1), opRev("k", 2)}, // a negative revision is none
+		{opPut(kvPut("d", "1")), opRev("d", -1), opRev("k", 2)}, // a negative revision means the current one
 		{opPut(kvPut("d", "2")), opRev("d", -1)},
 	} {
 		r := &pb.TxnRequest{Success: ops, Failure: []*pb.RequestOp{opRev("k", 1000)}}

@@ -100,8 +100,8 @@ func TestADeleteReturnsTheDeletedKeys(t *testing.T) {
 	require.Empty(t, last.PrevKvs, "they were not requested")
 }
 
-// Where a put is wrong in two ways, etcd 3.4.23 answers a plain put with the
-// lease and one in a transaction with the key.
+// If a put refers to both a missing lease and a missing key, etcd 3.4.23 reports the lease for a plain put,
+// but the key for a put inside a transaction.
 func TestTheOrderOfThePutChecks(t *testing.T) {
 	both := &pb.PutRequest{Key: []byte("none"), Lease: 7, IgnoreValue: true}
 	leased := &pb.PutRequest{Key: []byte("k"), Value: []byte("v"), Lease: 7}

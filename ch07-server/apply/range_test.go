@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// keysOf is the answer in one word: its keys, and a plus if there are more.
+// keysOf concatenates the keys in a response, and adds a plus sign if More is set.
 func keysOf(resp *RangeResponse) (out string) {
 	for _, kv := range resp.Kvs {
 		out += string(kv.Key())
@@ -21,7 +21,7 @@ func keysOf(resp *RangeResponse) (out string) {
 	return out
 }
 
-// The limit counts what is left after filtering, in the order asked for.
+// The limit is applied after the keys have been filtered and sorted.
 func TestTheLimitComesLast(t *testing.T) {
 	m := newMember(t)
 	for _, kv := range [][2]string{{"c", "1"}, {"a", "3"}, {"b", "2"}, {"d", "0"}} { // revisions 2 to 5

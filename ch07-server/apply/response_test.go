@@ -18,8 +18,8 @@ func stored(t testing.TB, key, value string, rev int64) mvccpb.RawKeyValue {
 	return b
 }
 
-// A client receives an answer as a message of etcdserverpb: its bytes must be
-// those of the generated encoder.
+// A client decodes each response as an etcdserverpb message, so our encoding must match that of the
+// generated code.
 func TestResponsesMatchTheGeneratedEncoding(t *testing.T) {
 	header := &pb.ResponseHeader{ClusterId: 1 << 63, MemberId: 7, Revision: 12, RaftTerm: 3}
 	a, b := stored(t, "a", "", 4), stored(t, "b", "value", 5)

@@ -47,8 +47,8 @@ func TestTheComparesChooseTheBranch(t *testing.T) {
 	}
 }
 
-// One key whose five properties are all different, each compared in all four
-// ways with one less, with the same and with one more.
+// The five properties of the key all have different values. Each property is compared, using all four
+// operators, with its own value and with the values just below and above it.
 func TestEveryTargetAndResultOfACompare(t *testing.T) {
 	m := newMember(t)
 	m.put("x", "v") // revision 2
@@ -75,7 +75,8 @@ func TestEveryTargetAndResultOfACompare(t *testing.T) {
 		number(pb.Compare_LEASE, 8, func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_Lease{Lease: v} }),
 		number(pb.Compare_VALUE, 'm', func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_Value{Value: []byte{byte(v)}} }),
 	}
-	holds := map[pb.Compare_CompareResult]map[int64]bool{ // by the operand's distance from what is stored
+	// The inner map's key is the operand minus the stored value.
+	holds := map[pb.Compare_CompareResult]map[int64]bool{
 		pb.Compare_EQUAL:     {-1: false, 0: true, 1: false},
 		pb.Compare_NOT_EQUAL: {-1: true, 0: false, 1: true},
 		pb.Compare_GREATER:   {-1: true, 0: false, 1: false},
@@ -94,9 +95,8 @@ func TestEveryTargetAndResultOfACompare(t *testing.T) {
 	}
 }
 
-// As etcd 3.4.23 answers: the first wrong put on the chosen path, at any
-// position, comes before the first wrong range; what is not chosen is not
-// checked.
+// These are the errors that etcd 3.4.23 returns. An invalid put anywhere in the chosen branches takes
+// precedence over an invalid range. Branches that are not chosen are not checked.
 func TestTheOrderOfTheTransactionChecks(t *testing.T) {
 	badPut := opPut(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true})
 	badRange := opRev("k", 99)
@@ -131,8 +131,8 @@ func TestTheOrderOfTheTransactionChecks(t *testing.T) {
 	}
 }
 
-// The compact revision can be read, and so can the present one. A transaction
-// that writes cannot read the revision it makes.
+// A transaction can read any revision from the compact revision to the current one. It cannot read the
+// revision that its own writes create.
 func TestTheRevisionsThatATransactionCanRead(t *testing.T) {
 	m := newMember(t)
 	for _, v := range []string{"2", "3", "4", "5"} { // the value is the revision
@@ -194,8 +194,7 @@ func TestWhichTransactionsOnlyRead(t *testing.T) {
 	}
 }
 
-// A transaction that arrives through the log and chose the branch that writes
-// must write, also when the other branch only reads.
+// If the comparisons choose the branch that writes, the write must happen even though the other branch only reads.
 func TestATransactionThatWritesInItsFailureBranchWrites(t *testing.T) {
 	m := newMember(t)
 	res := m.txn(&pb.TxnRequest{

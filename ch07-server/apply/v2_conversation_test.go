@@ -18,8 +18,8 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// Chapter 6 keeps a conversation with Debian's etcd 3.4.23 by curl, one step and its
-// answer a line, and the tree that the same etcd had in the middle of it.
+// Chapter 6 has a recording of curl requests to Debian's etcd 3.4.23. This file holds the tree that etcd
+// saved partway through. The .jsonl file next to it has one step and its response on each line.
 const recordedV2 = "../../ch06-storage/v2store/testdata/requests.json"
 
 // v2Step is a request over HTTP, or an event that a watch receives.
@@ -34,15 +34,15 @@ type v2Step struct {
 	}
 }
 
-// v2Said has the index of an answer.
+// v2Response is the body of a recorded response, which is either an event or an error.
 type v2Said struct {
 	v2store.Event
 	ErrorCode int
 }
 
-// TestV2EntriesDoWhatRecordedEtcdDid makes entries of the recorded requests, as the
-// HTTP layer of etcd 3.4 does, and applies them: every answer, every refusal, every
-// index and the tree in the middle are the recorded ones.
+// TestV2EntriesDoWhatRecordedEtcdDid turns the recorded requests into entries, as the HTTP layer of etcd
+// 3.4 does, and applies them. Every response, error and index must match the recording, and so must the
+// tree that was saved partway through.
 func TestV2EntriesDoWhatRecordedEtcdDid(t *testing.T) {
 	saved, err := os.ReadFile(recordedV2)
 	require.NoError(t, err)
@@ -69,8 +69,7 @@ func TestV2EntriesDoWhatRecordedEtcdDid(t *testing.T) {
 			m.do(&pb.Request{Method: "SYNC", Time: said.PrevNode.Expiration.UnixNano()})
 			require.Equal(t, said.Index(), m.tree.Index(), place)
 		case s.Do == "" || s.Form["wait"] == "true" || said.ErrorCode >= 200:
-			// A watch has no entry, and neither has a request that the HTTP layer
-			// refuses.
+			// Neither a watch nor a request that the HTTP layer refuses produces an entry.
 		default:
 			requests++
 			m.repeats(s, said, place)
@@ -99,7 +98,8 @@ func (m *v2Member) begin(saved []byte) {
 	require.EqualValues(m.t, 3, m.tree.Index())
 }
 
-// setClock looks for a node in the answer that says how long it will be there.
+// setClock sets the member's clock to the time of a response, if the response has a node with both an
+// expiration time and a TTL to compute it from.
 func (m *v2Member) setClock(said v2Said) {
 	for _, n := range []*v2store.NodeExtern{said.Node, said.PrevNode} {
 		if n != nil && n.Expiration != nil {
@@ -109,6 +109,7 @@ func (m *v2Member) setClock(said v2Said) {
 	}
 }
 
+// replay applies a recorded request, and checks that the response matches the recorded one.
 func (m *v2Member) repeats(s v2Step, said v2Said, place string) {
 	r := entryOf(s, said)
 	for range s.Times - 1 {
@@ -135,8 +136,8 @@ func (m *v2Member) repeats(s v2Step, said v2Said, place string) {
 	require.Equal(m.t, s.Answer.Status, status, place)
 }
 
-// entryOf is the entry that a request over HTTP becomes. The time at which a key expires is not in
-// the request, but in the answer.
+// entryOf returns the entry that an HTTP request turns into. A key's expiration time is taken from the
+// recorded response, because the request has only a TTL.
 func entryOf(s v2Step, said v2Said) *pb.Request {
 	r := &pb.Request{
 		Method: s.Do, Path: "/1" + s.Key, Val: s.Form["value"], PrevValue: s.Form["prevValue"],
@@ -157,8 +158,8 @@ func entryOf(s v2Step, said v2Said) *pb.Request {
 	return r
 }
 
-// inOrder is a recorded answer with its listings in order, which they have only if a
-// request asks for it.
+// inOrder returns a recorded response with its directory listings sorted. The recorded server sorted them
+// only if the request asked for that.
 func inOrder(body json.RawMessage, said v2Said) string {
 	if said.Node == nil {
 		return string(body)
@@ -178,15 +179,15 @@ func inOrder(body json.RawMessage, said v2Said) string {
 	return string(out)
 }
 
-// withoutPrefix takes the namespace off the paths of an answer, as HTTP does.
+// withoutPrefix removes the /1 prefix from the paths in a response, as the HTTP layer does.
 func withoutPrefix(answer string) string {
 	return strings.NewReplacer(
 		`"key":"/1",`, ``, `"cause":"/1",`, ``, // the root has no name
 		`"key":"/1`, `"key":"`, `"cause":"/1`, `"cause":"`).Replace(answer)
 }
 
-// withoutCounts returns a saved tree without its counts: the recorded ones include reads that were
-// no entries.
+// withoutCounts returns a saved tree without its statistics, because the recorded statistics include reads
+// that did not go through the log.
 func withoutCounts(saved []byte) string {
 	tree, _, found := strings.Cut(string(saved), `"Stats":`)
 	if !found {

@@ -19,14 +19,14 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// v2Member is a v2 tree with the cluster in it, and their applier.
+// v2Member is a v2 tree, the cluster membership that is stored in it, and their applier.
 type v2Member struct {
 	t       *testing.T
 	now     time.Time
 	tree    v2store.Store
 	cluster *membership.RaftCluster
 	a       ApplierV2
-	heard   []string // cluster versions
+	heard   []string // the cluster versions that the applier has reported
 }
 
 func newV2Member(t *testing.T) *v2Member {
@@ -39,7 +39,7 @@ func newV2Member(t *testing.T) *v2Member {
 	return m
 }
 
-// addMember is the conf change that made a node of raftAttributes.
+// addMember repeats the conf change that created n, which is the raftAttributes node of a member.
 func (m *v2Member) addMember(n *v2store.NodeExtern) {
 	id, err := ids.Parse(path.Base(path.Dir(n.Key)))
 	require.NoError(m.t, err)
@@ -55,7 +55,7 @@ func (m *v2Member) do(r *pb.Request) Result {
 	return res
 }
 
-// event is the result of a request that is not refused.
+// event applies a request that must succeed, and returns its event.
 func (m *v2Member) event(r *pb.Request) *v2store.Event {
 	m.t.Helper()
 	res := m.do(r)
@@ -63,13 +63,13 @@ func (m *v2Member) event(r *pb.Request) *v2store.Event {
 	return res.Resp.(*v2store.Event)
 }
 
-// Each row is one request of etcd 3.4's table: which operation its method and its
-// conditions mean.
+// The method and the conditions of a request determine which store operation it runs, in the same way as in
+// etcd 3.4.
 func TestTheFieldsOfAV2RequestChooseTheOperation(t *testing.T) {
 	yes, no := new(true), new(false)
 	for _, row := range []struct {
 		r    pb.Request
-		want string // the action, or the code of the refusal
+		want string // the action, or the error code
 	}{
 		{pb.Request{Method: "PUT"}, v2store.Set},
 		{pb.Request{Method: "PUT", Refresh: no}, v2store.Set},
@@ -119,8 +119,7 @@ func TestAnUnknownV2MethodIsRefused(t *testing.T) {
 	require.Zero(t, m.tree.Index())
 }
 
-// A key expires by the entry that has the time, and by nothing else: the clock of this member is
-// not used.
+// A key expires only when a SYNC entry carries a late enough time. The member's own clock is not used.
 func TestV2KeysExpireByTheTimeOfTheEntry(t *testing.T) {
 	m := newV2Member(t)
 	end := m.now.Add(5 * time.Second)
@@ -152,8 +151,8 @@ func TestARefreshChangesTheExpirationOnly(t *testing.T) {
 
 const someMember = ids.ID(0x8e9e05c52164694d)
 
-// Paths at which a PUT is for a member and not for a key. The paths in the rows with a name were
-// tried on etcd 3.4.23: `member list` shows the new name.
+// A PUT to certain paths sets the attributes of a member instead of a key. The paths that publish a member
+// were tried on etcd 3.4.23, where `member list` then shows the new name.
 func TestWhichPathsPublishAMember(t *testing.T) {
 	for _, row := range []struct {
 		path      string
@@ -178,13 +177,13 @@ func TestWhichPathsPublishAMember(t *testing.T) {
 		require.EqualValues(t, 2, m.tree.Index(), row.path)
 		_, err := m.tree.Get(row.path, false)
 		require.Equal(t, row.publishes && row.path != membership.MemberAttributesStorePath(someMember), v2store.IsKeyNotFound(err), row.path)
-		// With a condition it is a key like any other.
+		// A conditional PUT treats the path as an ordinary key.
 		m.event(&pb.Request{Method: "PUT", Path: "/1/0/members/8e9e05c52164694d/attributes", Val: `{"name":"again"}`, PrevExist: new(false)})
 		require.NotEqual(t, "again", m.cluster.Member(someMember).Name)
 	}
 }
 
-// A member of etcd 3.4 panics at each of these, and again whenever it reads its log. This server
+// An etcd 3.4 member panics on each of these entries, and again whenever it replays its log. Our server
 // returns an error, changes nothing and continues.
 func TestAttributesThatPanicEtcdAreRefused(t *testing.T) {
 	for name, r := range map[string]pb.Request{
@@ -206,7 +205,7 @@ func TestAttributesThatPanicEtcdAreRefused(t *testing.T) {
 	}
 }
 
-// The cluster version is valid for all members: a member that does not support it must stop.
+// The cluster version applies to all members, so a member that does not support it must stop.
 func TestAnUnsupportedClusterVersionIsAnError(t *testing.T) {
 	m := newV2Member(t)
 	put := func(value string) error {
@@ -220,7 +219,7 @@ func TestAnUnsupportedClusterVersionIsAnError(t *testing.T) {
 	require.Equal(t, v2store.Set, m.event(&pb.Request{Method: "PUT", Path: "/1/version", Val: "three"}).Action, "a key of a client")
 }
 
-// A recovered tree and one that has applied all entries then behave the same.
+// A tree that was recovered from a snapshot must behave just like one that has applied every entry.
 func TestV2EntriesContinueAfterARecovery(t *testing.T) {
 	lived, recovered := newV2Member(t), newV2Member(t)
 	for i := range 200 {

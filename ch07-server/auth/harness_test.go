@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// member is a store with its own file. index is that of the last applied entry.
+// member is a Store with its own database file. Its index field is the index of the last applied entry.
 type member struct {
 	*Store
 	t      testing.TB
@@ -47,7 +47,7 @@ func startMember(t testing.TB, path string) *member {
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
-// plainTokens are their users' names.
+// plainTokens is a token provider that accepts a user's name as the token.
 type plainTokens struct {
 	noTokens
 	enabled bool
@@ -115,7 +115,7 @@ func (m *member) must(requests ...any) {
 	}
 }
 
-// onDisk is what the three buckets hold, as hex.
+// onDisk returns the contents of the three auth buckets, with the values in hex.
 func (m *member) onDisk() map[string]string {
 	tx := m.be.BatchTx()
 	tx.Lock()
@@ -130,7 +130,7 @@ func (m *member) onDisk() map[string]string {
 	return pairs
 }
 
-// image is the file as a crash at this moment would leave it.
+// image returns the database file as a crash at this moment would leave it.
 func (m *member) image() []byte {
 	image, err := os.ReadFile(m.path)
 	require.NoError(m.t, err)
@@ -143,7 +143,7 @@ func startOn(t testing.TB, image []byte) *member {
 	return startMember(t, path)
 }
 
-// Requests, in the words of etcdctl.
+// The following functions build requests, and are named after the commands of etcdctl.
 
 func userAdd(name, password string) any {
 	return &pb.AuthUserAddRequest{Name: name, Password: password}

@@ -9,8 +9,7 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// eager is a backend that commits each time its batch is unlocked, and then calls
-// the function then.
+// eager is a backend that commits every time its batch is unlocked, and then calls afterCommit.
 type eager struct {
 	backend.Backend
 	then func()
@@ -29,15 +28,15 @@ func (e eagerTx) Unlock() {
 	e.then()
 }
 
-// Regression S16: the power fails after each commit that can happen. The file holds the
-// accounts after exactly the entries that its consistent index covers, so applying the rest of
-// the log leads every member to the same accounts and the same revision.
+// Regression S16: the test simulates a power failure after every possible commit. The file must reflect
+// exactly the entries up to its consistent index, so that applying the rest of the log gives every member
+// the same users, roles and auth revision.
 func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	log := append(withRoot(), roleAdd("a"), grant("a", reading, "k", "l"), userAdd("u", "p"), enable,
 		grantRole("u", "a"), grantRole("u", "a"), userAdd("u", "again"), passwd("u", "q"),
 		&pb.InternalAuthenticateRequest{Name: "u"}, revoke("a", "k", "l"), roleDelete("a"), disable, userDelete("u"))
 	rehearsal := newMember(t)
-	after := []map[string]string{rehearsal.onDisk()} // after the first n entries
+	after := []map[string]string{rehearsal.onDisk()} // after[n] is the state after the first n entries
 	for _, r := range log {
 		_ = rehearsal.apply(r)
 		after = append(after, rehearsal.onDisk())
@@ -60,8 +59,8 @@ func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	}
 }
 
-// Regression S17: the permissions are computed again after a snapshot has replaced the database.
-// Etcd continued with the old ones.
+// Regression S17: the permissions must be recomputed after a snapshot has replaced the database. In etcd,
+// the member kept using the old ones.
 func TestRegression_S17_PermissionsComeWithTheSnapshot(t *testing.T) {
 	leader, follower := newMember(t), newMember(t)
 	first := append(withRoot(), roleAdd("a"), grant("a", anything, "k", ""), userAdd("u", "p"), userAdd("v", "p"),

@@ -17,12 +17,12 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// The records of an etcd 3.4.23 after the same requests, but for the hash of the password.
+// The expected records are those that etcd 3.4.23 stored for the same requests, except for the password hash.
 func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 	m := newMember(t)
 	require.Equal(t, map[string]string{"auth/authRevision": "0000000000000001"}, m.onDisk())
 	m.must(roleAdd("b"), roleAdd("a"),
-		grant("a", anything, "k", ""), grant("a", reading, "k", ""), // one permission, changed
+		grant("a", anything, "k", ""), grant("a", reading, "k", ""), // the second grant replaces the first
 		grant("a", writing, "c", "d"), grant("a", writing, "k", "\x00"),
 		userAddWithout("np"), grantRole("np", "b"), grantRole("np", "a"), grantRole("np", "a"))
 	require.Equal(t, map[string]string{
@@ -48,8 +48,8 @@ func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 	require.EqualValues(t, 16, m.Revision(), "disabled already")
 }
 
-// 3.4 looks only at the first permission that begins with a key, and its sorting moves equal ones from the
-// 13th on. A later grant changes the one that comes first then, so the order matters.
+// A grant in etcd 3.4 looks only at the first permission that starts with the same key, so the order of
+// such permissions matters. Its sort is not stable, and reorders them once there are more than 12.
 func TestManyPermissionsWithOneKeyAreOrderedAsTheModelOrdersThem(t *testing.T) {
 	m, state := newMember(t), model.New()
 	m.must(roleAdd("r"))
@@ -111,8 +111,8 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 	require.Equal(t, []string{"a"}, m.Roles())
 }
 
-// The rights of a user are the union of those of all roles, and are checked for exactly the
-// requested keys.
+// A user has the union of the permissions of all of the user's roles, and that union must cover every
+// requested key.
 func TestPermissionsOfAUser(t *testing.T) {
 	m := newMember(t)
 	m.must(withRoot()...)
@@ -265,7 +265,8 @@ func TestPasswords(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoPasswordUser, "3.4 stores a password and then ignores it")
 }
 
-// Each member applies the entry and stores the same hash; any bcrypt can verify it.
+// Every member that applies an entry must store the same hash, and a standard bcrypt implementation must be
+// able to verify it.
 func TestABcryptHashDependsOnItsEntryAlone(t *testing.T) {
 	one, other := newMember(t), newMember(t)
 	for _, m := range []*member{one, other} {
@@ -340,7 +341,7 @@ func TestACheckAllocatesNothing(t *testing.T) {
 	m.must(withRoot()...)
 	m.must(roleAdd("a"), grant("a", reading, "b", "d"), userAdd("u", "p"), grantRole("u", "a"))
 	key, end := []byte("c"), []byte("d")
-	for range 2 { // off, then on
+	for range 2 { // first with authentication off, and then with it on
 		who := m.as("u")
 		require.Zero(t, testing.AllocsPerRun(100, func() {
 			if m.MayRead(who, Keys(key, end)) != nil {

@@ -86,7 +86,7 @@ func TestSignedTokensCarryNameAndRevision(t *testing.T) {
 		for i := range len(token) {
 			broken := token[:i] + string(token[i]^1) + token[i+1:]
 			if who, ok := p.Info(context.Background(), broken, 99); ok {
-				// The last letter of a signature has bits that mean nothing.
+				// The last character of a signature has unused bits.
 				require.Equal(t, len(token)-1, i, "%s: changed at %d and still valid for %v", spec, i, who)
 			}
 		}
@@ -187,7 +187,7 @@ func TestForgedTokens(t *testing.T) {
 	}
 }
 
-// FuzzSignedTokens: no text makes Info panic, or is accepted without our signature.
+// FuzzSignedTokens checks that no input makes Info panic, and that no token is accepted without our signature.
 func FuzzSignedTokens(f *testing.F) {
 	p := &signedTokens{ttl: time.Hour, method: jwt.SigningMethodHS256, keys: keyPair{sign: []byte("k"), verify: []byte("k")},
 		parser: jwt.NewParser(jwt.WithValidMethods([]string{"HS256"}))}

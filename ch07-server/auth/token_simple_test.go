@@ -36,7 +36,7 @@ func enabledTokens(ttl time.Duration) *simpleTokens {
 	return s
 }
 
-// sign makes the token of a user as the entry at index does, with a fresh secret.
+// sign creates a token for user with a fresh secret, as applying the entry at index would.
 func sign(t *testing.T, p TokenProvider, user string, index uint64) string {
 	t.Helper()
 	token, err := p.Assign(Entry{Index: index, Secret: p.NewSecret()}, user, 7)
@@ -78,8 +78,8 @@ func TestATokenHasItsUserAndTheCurrentRevision(t *testing.T) {
 	}
 }
 
-// TestATokenLivesAsLongAsItIsUsed: it is valid for 300 s after its last use; expired tokens do not
-// stay in memory (invariants 2 and 3).
+// A token is valid for 300 seconds after its last use, and expired tokens do not stay in memory (invariants
+// 2 and 3).
 func TestATokenLivesAsLongAsItIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := enabledTokens(DefaultTokenTTL)
@@ -115,8 +115,7 @@ func TestChangesThatInvalidateTokens(t *testing.T) {
 	require.Equal(t, "", owner(s, bo), "enabling brings no old token back")
 }
 
-// TestATokenIssuedByAnotherMember: the user signed in at another member; the entry is not applied here
-// yet.
+// The user has signed in at another member, and this member has not applied that entry yet.
 func TestATokenIssuedByAnotherMember(t *testing.T) {
 	s := enabledTokens(0)
 	behind := &laggingMember{applied: 9}
@@ -186,8 +185,8 @@ func BenchmarkSimpleInfo(b *testing.B) {
 	}
 }
 
-// A client that does not sign in again would otherwise be locked out of every member that has caught
-// up through a snapshot.
+// If every snapshot invalidated all tokens, a client that does not sign in again would be locked out of
+// every member that has caught up through a snapshot.
 func TestATokenOutlivesASnapshotWithTheSameAuthRevision(t *testing.T) {
 	m := newMember(t)
 	tokens := newSimpleTokens(0)

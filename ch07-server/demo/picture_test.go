@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-// lastFrame plays a scene, and returns what it prints.
+// lastFrame plays a scene, decodes the state of its last frame into state, and returns what the scene printed.
 func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 	var out strings.Builder
 	var picture lang.Picture

@@ -20,8 +20,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Every kind of entry moves the consistent index: otherwise entries whose
-// changes are in the database would be applied again after a crash.
+// Every kind of entry must advance the consistent index. Otherwise, entries whose changes are already in
+// the database would be applied again after a crash.
 func TestEveryKindOfEntryMovesTheConsistentIndex(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	for i, e := range []struct {
@@ -71,8 +71,7 @@ func TestEntriesAreAppliedOnceAndWithoutAGap(t *testing.T) {
 	require.EqualValues(t, 5, m.AppliedIndex(), "a batch may overlap the one before")
 }
 
-// If a member skipped an entry that it cannot execute, its data would differ
-// from those of the others.
+// If a member skipped an entry that it cannot execute, its data would diverge from that of the other members.
 func TestAnEntryThatCannotBeExecutedStopsTheMember(t *testing.T) {
 	for name, e := range map[string]raftpb.Entry{
 		"a joint configuration": {Type: raftpb.EntryConfChangeV2},
@@ -91,8 +90,8 @@ func TestAnEntryThatCannotBeExecutedStopsTheMember(t *testing.T) {
 	}
 }
 
-// When a caller gets a result, its entry is applied. The closed channel makes
-// sending the result panic, which shows the state BEFORE it.
+// By the time a caller gets a result, the entry must count as applied. The test closes the caller's channel
+// so that sending the result panics, which freezes the state as it was just before the send.
 func TestAResponseIsSentOnlyAfterItsEntryIsApplied(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
@@ -117,8 +116,8 @@ func TestAConfChangeDeterminesTheVotersInTheNextSnapshot(t *testing.T) {
 	require.Equal(t, voters, m.machine.Applied().ConfState.Voters, "and nothing has changed")
 }
 
-// recordingHandler replaces the server of a raft loop: it records the entries for the apply loop when
-// the raft loop waits for them.
+// recordingHandler stands in for the server behind a Raft loop. Whenever the Raft loop waits for entries to
+// be applied, it records what has been passed on to the apply loop.
 type recordingHandler struct {
 	r      *raftNode
 	waited []string
@@ -131,8 +130,8 @@ func (h *recordingHandler) waitApplied(index uint64) error {
 	return ErrStopped
 }
 
-// Regression R4: raft may not campaign between the commit of a conf change and
-// its application, so the raft loop waits before it continues.
+// Regression R4: a node must not campaign while a conf change is committed but not yet applied, so the Raft
+// loop waits for the apply loop before it continues.
 func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	entries := m.save(m.join(), raftpb.Entry{}, m.publish())
@@ -155,7 +154,7 @@ func TestTheCommittedIndexIsAheadOfTheAppliedOne(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for range 10 {
 		put(t, s, "k", "v")
-		applied := s.AppliedIndex() // read first: neither ever decreases
+		applied := s.AppliedIndex() // read this first, because both indexes can grow in the meantime
 		require.GreaterOrEqual(t, s.CommittedIndex(), applied)
 	}
 	committed := s.CommittedIndex()
@@ -172,7 +171,7 @@ func TestASlowEntryIsLogged(t *testing.T) {
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			s := started(t, cfg)
 			put(t, s, "a", "1")
-			s.Stop() // BEFORE the log is read
+			s.Stop() // so that nothing writes to the log while the test reads it
 			require.Equal(t, limit == time.Nanosecond, strings.Contains(log.String(), "apply request took too long"))
 		})
 	}
@@ -197,7 +196,7 @@ func withStallingApply(t *testing.T, fn func(t *testing.T, leader *EtcdServer, f
 		time.Sleep(5 * time.Second)
 		leader, followers := leaderOf(members)
 		resume := func() {}
-		defer func() { resume() }() // also after a failure: Stop waits for the apply loop
+		defer func() { resume() }() // resume even after a failure, because Stop waits for the apply loop
 		fn(t, leader, followers, func(s *EtcdServer) func() {
 			s.r.applyq.mu.Lock()
 			s.r.applyq.maxBytes = 5 * len(large)
@@ -251,7 +250,8 @@ func TestALeaderWhoseDatabaseStallsTransfersLeadership(t *testing.T) {
 	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) func()) {
 		stall(leader)
 		for range 30 {
-			_, _ = followers[0].Put(t.Context(), &pb.PutRequest{Key: []byte("k"), Value: []byte(large)}) // some time out
+			// Some of these puts time out.
+			_, _ = followers[0].Put(t.Context(), &pb.PutRequest{Key: []byte("k"), Value: []byte(large)})
 			time.Sleep(time.Second)
 		}
 		require.Less(t, backlog(leader), 10, "a member that does not apply accepts no more entries")

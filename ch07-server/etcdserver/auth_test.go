@@ -191,8 +191,8 @@ func TestUsersAndRolesAreListed(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrPermissionNotGiven)
 }
 
-// A token with a revision is refused after any change of the accounts; with a token without one,
-// the user is identified again, and the request succeeds.
+// A token that carries an auth revision is refused after any change to the auth store. If the token has no
+// revision, the user is identified again and the request succeeds.
 func TestARequestIsBoundToTheAuthRevision(t *testing.T) {
 	s := started(t, withAuth(config(t.TempDir())))
 	makeAccounts(t, s)
@@ -206,9 +206,9 @@ func TestARequestIsBoundToTheAuthRevision(t *testing.T) {
 	require.NoError(t, putAs(t, s, "u", "x"))
 }
 
-// changeDuringSignIn changes the accounts before each Authenticate entry is applied.
+// changeDuringSignIn changes the auth store before each Authenticate entry is applied.
 type changeDuringSignIn struct {
-	change func(n int) // n counts them from 1
+	change func(n int) // n is the number of the entry, starting at 1
 	n      int
 }
 
@@ -219,8 +219,8 @@ func (b *changeDuringSignIn) before(r *pb.InternalRaftRequest) {
 	}
 }
 
-// Where accounts change faster than a password is checked, users sign in all the same. Only a
-// change of their own password matters.
+// Users must be able to sign in even if the auth store changes faster than a password can be checked. Only
+// a change to the user's own password matters.
 func TestUsersCanSignInWhileTheAuthStoreChanges(t *testing.T) {
 	s, err := NewServer(withAuth(config(t.TempDir())))
 	require.NoError(t, err)
@@ -230,7 +230,7 @@ func TestUsersCanSignInWhileTheAuthStoreChanges(t *testing.T) {
 	t.Cleanup(s.Stop)
 	<-s.ReadyNotify()
 	makeAccounts(t, s)
-	const enough = 10 // more attempts: it would never end
+	const enough = 10 // stop changing after this many attempts, so that a failing test ends
 	busy.change = func(n int) {
 		if n < enough {
 			require.NoError(t, s.AuthStore().UserAdd(auth.At{}, &pb.AuthUserAddRequest{Name: fmt.Sprint("x", n)}))
@@ -246,7 +246,7 @@ func TestUsersCanSignInWhileTheAuthStoreChanges(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrAuthFailed, "the password was changed before the token was created")
 }
 
-// changeBeforePut changes the accounts between the check of a put and its apply.
+// changeBeforePut changes the auth store after a put has been checked, but before it is applied.
 type changeBeforePut struct{ change func() }
 
 func (o *changeBeforePut) before(r *pb.InternalRaftRequest) {
@@ -359,8 +359,9 @@ func TestRegression_A4_LeasesShowKeysToUsersWhoMayReadThem(t *testing.T) {
 	require.NoError(t, list(as(t, "u")))
 }
 
-// In a cluster: a change at one member is valid at all; a lease expires without a signed-in user;
-// and a member that was cut off has all permissions after a snapshot (regression S17).
+// This test checks three things in a cluster. A change made through one member takes effect on all of them.
+// A lease expires even though no user is signed in to revoke it. A member that was cut off has the current
+// permissions after it installs a snapshot (regression S17).
 func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 	inClusterOf(t, 3, withAuth, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -411,7 +412,7 @@ func TestAFollowerCatchesUpBeforeItRefuses(t *testing.T) {
 	inClusterOf(t, 3, withAuth, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		_, followers := leaderOf(members)
 		makeAccounts(t, followers[0])
-		time.Sleep(time.Second) // the member does not wait for these tokens
+		time.Sleep(time.Second) // let the tokens reach all members, because nameTokens does not wait for them
 		for i := range 20 {
 			key := fmt.Sprint("x", i)
 			permit(t, followers[0], as(t, "root"), key, "")
@@ -420,7 +421,7 @@ func TestAFollowerCatchesUpBeforeItRefuses(t *testing.T) {
 	})
 }
 
-// The log is replayed after a crash: the accounts are the same as before, byte for byte.
+// After a crash, replaying the log must reproduce the auth store byte for byte.
 func TestRegression_S16_AuthChangesAreReplayedAfterACrash(t *testing.T) {
 	cfg := withAuth(quietConfig(t))
 	m := newManualServer(t, cfg)
@@ -431,7 +432,7 @@ func TestRegression_S16_AuthChangesAreReplayedAfterACrash(t *testing.T) {
 	}
 	entry(&pb.InternalRaftRequest{AuthUserAdd: &pb.AuthUserAddRequest{Name: "root", Password: "r"}})
 	entry(&pb.InternalRaftRequest{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}})
-	m.KV().Commit() // this is in the database, the rest only in the log
+	m.KV().Commit() // the entries so far reach the database, and the rest only the log
 	entry(&pb.InternalRaftRequest{AuthEnable: &pb.AuthEnableRequest{}})
 	entry(&pb.InternalRaftRequest{AuthUserAdd: &pb.AuthUserAddRequest{Name: "u", Password: "p"}})
 	entry(&pb.InternalRaftRequest{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: "u", Role: "root"}})
@@ -459,7 +460,7 @@ func TestRegression_S16_AuthChangesAreReplayedAfterACrash(t *testing.T) {
 	require.Equal(t, m.last, again.Backend().ConsistentIndex())
 }
 
-// The entry of a new password invalidates tokens. So does a snapshot that replaces this entry.
+// An entry that changes a password invalidates the user's tokens, and so must a snapshot that covers that entry.
 func TestASnapshotWithANewPasswordInvalidatesTokens(t *testing.T) {
 	simple := func(cfg ServerConfig) ServerConfig {
 		p, err := auth.NewTokenProvider("simple", 5*time.Minute)

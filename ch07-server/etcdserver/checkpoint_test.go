@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Regression L3: after a restart there is a new leader, and it gives every lease its whole TTL
-// again. With persistent checkpoints it continues from the last one: each change of the leader
-// extends a lease only by the time since the last checkpoint and an election timeout.
+// Regression L3: after a restart, the new leader gives every lease its full TTL again. With persistent
+// checkpoints, it continues from the last checkpoint instead. Each leader change then extends a lease only
+// by the time since that checkpoint, plus an election timeout.
 func TestL3ACheckpointOutlivesARestart(t *testing.T) {
 	const ttl, changes = 1000, 3
 	for _, persist := range []bool{false, true} {
@@ -38,14 +38,14 @@ func TestL3ACheckpointOutlivesARestart(t *testing.T) {
 	}
 }
 
-// Without the flag there are no entries for an unused lease.
+// Unless checkpoints are enabled, an idle lease adds no entries to the log.
 func TestWithoutTheFlagThereAreNoCheckpoints(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.LeaseCheckpointInterval = 20 * time.Second
 	synctest.Test(t, func(t *testing.T) {
 		s := started(t, cfg)
 		grant(t, s, 7, 1000)
-		time.Sleep(5 * time.Second) // what follows the start is over
+		time.Sleep(5 * time.Second) // wait for the entries that follow the start
 		before := s.AppliedIndex()
 		time.Sleep(90 * time.Second)
 		require.Equal(t, before, s.AppliedIndex())

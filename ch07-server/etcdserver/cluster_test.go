@@ -20,8 +20,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// InProcess is servertest.Cluster. The tests here look inside their members, so they cannot import
-// that package, which imports this one: servertest_test.go sets NewInProcess.
+// InProcess is the interface of servertest.Cluster. The tests in this package cannot import servertest, because
+// that would be an import cycle. Instead, the external test file servertest_test.go sets NewInProcess.
 type InProcess interface {
 	Network() *memnet.Network
 	Config(dir, name string, all ...string) ServerConfig
@@ -43,7 +43,7 @@ type testCluster struct {
 
 func host(i int) string { return fmt.Sprintf("m%d", i) }
 
-// memberConfig is the configuration of member i of n, with an empty data directory.
+// memberConfig returns the configuration of member i in a cluster of n, with an empty data directory.
 func (c *testCluster) memberConfig(i, n int) ServerConfig {
 	var all []string
 	for j := range n {
@@ -77,12 +77,12 @@ func inCluster(t *testing.T, n int, fn func(t *testing.T, c *testCluster, member
 	inClusterOf(t, n, func(cfg ServerConfig) ServerConfig { return cfg }, fn)
 }
 
-// inClusterOf is inCluster with members that are configured further.
+// inClusterOf is like inCluster, but passes each member's configuration through configure first.
 func inClusterOf(t *testing.T, n int, further func(ServerConfig) ServerConfig, fn func(t *testing.T, c *testCluster, members []*EtcdServer)) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := NewInProcess()
 		c := &testCluster{cluster, t, cluster.Network()}
-		defer time.Sleep(5 * time.Second) // see Close
+		defer time.Sleep(5 * time.Second) // see servertest.Cluster.Close
 		defer c.Close()
 		var members []*EtcdServer
 		for i := range n {
@@ -125,7 +125,7 @@ func requireSameHash(t testing.TB, members ...*EtcdServer) {
 	}
 }
 
-// leaderOf returns the leader that the first member knows.
+// leaderOf splits members into the leader and the followers, according to the first member.
 func leaderOf(members []*EtcdServer) (leader *EtcdServer, followers []*EtcdServer) {
 	for _, s := range members {
 		if s.ID() == members[0].Leader() {
@@ -137,8 +137,8 @@ func leaderOf(members []*EtcdServer) (leader *EtcdServer, followers []*EtcdServe
 	return leader, followers
 }
 
-// putUntilLogIsCut puts k0, k1, … until the logs of these members do not reach back to index: at least
-// 40 times, with a pause after each, so that snapshots are saved.
+// putUntilLogIsCut puts k0, k1 and so on until each of the members has discarded its log past index. It
+// does at least 40 puts, and pauses after each one so that snapshots can be saved.
 func putUntilLogIsCut(t testing.TB, index uint64, members ...*EtcdServer) {
 	t.Helper()
 	for i := 0; ; i++ {
@@ -161,7 +161,7 @@ func TestAFollowerThatFellFarBehindGetsASnapshot(t *testing.T) {
 		leader, followers := leaderOf(members)
 		lagging := followers[0]
 		c.cut(lagging)
-		time.Sleep(20 * time.Second) // by now all members know
+		time.Sleep(20 * time.Second) // all members notice the partition
 		behind := lagging.AppliedIndex()
 		putUntilLogIsCut(t, behind, leader, followers[1])
 		c.heal(lagging)
@@ -217,8 +217,7 @@ func TestADemotedLessorReportsNoTimeToLive(t *testing.T) {
 	})
 }
 
-// The leader measures how long a lease lives; every member accepts lease
-// requests.
+// Only the leader keeps track of a lease's remaining time, but every member accepts lease requests.
 func TestAFollowerAsksTheLeaderAboutLeases(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -259,9 +258,9 @@ func TestRegression_L1_ADeposedLeaderRenewsNothing(t *testing.T) {
 	})
 }
 
-// A leader may be deposed after a quorum has confirmed it, and before it proposes to revoke a
-// lease. Its proposal is then appended to no log: not to that of the new leader, which may have
-// renewed the lease, and not to its own when it leads again.
+// A leader can be deposed after a quorum has confirmed it, but before it proposes to revoke a lease. That
+// proposal must be dropped, because the new leader may have renewed the lease. It must be dropped even if
+// the old leader has been elected again in the meantime.
 func TestRegression_L1_ADeposedLeaderRevokesNothing(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -298,8 +297,7 @@ func TestLeadershipIsTransferred(t *testing.T) {
 	})
 }
 
-// A leader that was deposed, and does not know it, answers no linearizable read:
-// its data are old.
+// A leader that has been deposed without knowing it must not serve linearizable reads, because its data is stale.
 func TestADeposedLeaderServesNoLinearizableRead(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		old, followers := leaderOf(members)
@@ -375,13 +373,14 @@ func TestASnapshotWithoutItsDatabaseIsRefused(t *testing.T) {
 // A member that is the only voter does not wait for an election timeout: there is no other leader.
 func TestASoleVoterBecomesLeaderImmediately(t *testing.T) {
 	inClusterOf(t, 1, func(cfg ServerConfig) ServerConfig { return cfg }, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
-		since := time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)) // the virtual time at which a test begins
+		// Virtual time starts at the beginning of the year 2000.
+		since := time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
 		require.Less(t, since, members[0].Cfg.ElectionTimeout()/2)
 	})
 }
 
-// Members that start together need not wait for a whole election timeout, unless they are
-// configured to. Votes can split, so the fastest of several starts counts.
+// Members that start together need not wait for a whole election timeout, unless they are configured to. A
+// split vote can delay any one election, so the test takes the fastest of several starts.
 func TestMembersThatStartTogetherElectEarly(t *testing.T) {
 	quickest := func(advance bool, starts int) time.Duration {
 		took := time.Hour
@@ -391,7 +390,8 @@ func TestMembersThatStartTogetherElectEarly(t *testing.T) {
 				return cfg
 			}
 			inClusterOf(t, 3, further, func(_ *testing.T, _ *testCluster, members []*EtcdServer) {
-				took = min(took, time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))) // the virtual time at which a test begins
+				// Virtual time starts at the beginning of the year 2000.
+				took = min(took, time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)))
 			})
 		}
 		return took

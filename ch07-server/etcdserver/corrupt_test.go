@@ -15,9 +15,9 @@ import (
 	"insideetcd/ch07-server/api/peerhttp"
 )
 
-// A member whose database was changed while it was stopped does not serve clients with
-// InitialCorruptCheck. With CorruptCheckTime the leader raises an alarm for it, and no member
-// accepts writes any more.
+// The test changes a member's database while the member is stopped. With InitialCorruptCheck, the member
+// refuses to serve clients. With only CorruptCheckTime, the leader raises an alarm for it, and then no
+// member accepts writes.
 func TestAMemberWithChangedDataIsFound(t *testing.T) {
 	regularly := func(cfg ServerConfig) ServerConfig {
 		cfg.CorruptCheckTime = time.Minute
@@ -80,7 +80,8 @@ func TestRegression_S19_AMemberWithChangedDataTakesNoPartInElections(t *testing.
 	})
 }
 
-// Compactions compute hashes of the same state, even during writes, and the leader compares them.
+// Each compaction computes a hash of the same history on every member, even while writes continue. The
+// leader compares those hashes.
 func TestHashesOfCompactionsShowWhichMemberDiffers(t *testing.T) {
 	inClusterOf(t, 3, func(cfg ServerConfig) ServerConfig {
 		cfg.CompactHashCheckEnabled = true
@@ -115,14 +116,15 @@ func TestHashesOfCompactionsShowWhichMemberDiffers(t *testing.T) {
 	})
 }
 
-// The hashes are those of etcd 3.5.21 after the same commands, so members of both can compare
-// them.
+// The expected hashes are those that etcd 3.5.21 reports after the same commands. They must match so that
+// our members and etcd's can check each other.
 func TestCompactionHashesMatchEtcd35(t *testing.T) {
 	inClusterOf(t, 1, func(cfg ServerConfig) ServerConfig {
 		cfg.CompactHashCheckEnabled = true
 		return cfg
 	}, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		s := members[0]
+		// A command is a put (key=value), a delete (-key) or a compaction (@revision).
 		for _, command := range strings.Split("a1=x1 a1=y1 a2=x2 a2=y2 a3=x3 a3=y3 -a2 a3=z @5 a1=q -a3 a4=r -a1 @12 a5=5 a5=6 @13", " ") {
 			var err error
 			switch key, value, isPut := strings.Cut(command, "="); {
@@ -141,7 +143,7 @@ func TestCompactionHashesMatchEtcd35(t *testing.T) {
 			5:  {Sum: 4235900631, Revision: 15, CompactRevision: -1},
 			12: {Sum: 538669055, Revision: 15, CompactRevision: 5},
 			13: {Sum: 3117998500, Revision: 15, CompactRevision: 12},
-			14: {Sum: 1450228971, Revision: 15, CompactRevision: 13}, // while every member answers
+			14: {Sum: 1450228971, Revision: 15, CompactRevision: 13}, // not a compact revision
 		} {
 			got, err := s.HashHere(revision)
 			require.NoError(t, err, "revision %d", revision)
@@ -150,7 +152,8 @@ func TestCompactionHashesMatchEtcd35(t *testing.T) {
 	})
 }
 
-// A member that does not answer counts as unknown: there is no alarm, and other members can start.
+// The state of a member that does not respond is unknown. It causes no alarm, and does not keep other
+// members from starting.
 func TestAnUnresponsiveMemberIsNotReportedAsCorrupt(t *testing.T) {
 	inClusterOf(t, 3, func(cfg ServerConfig) ServerConfig {
 		cfg.CorruptCheckTime, cfg.InitialCorruptCheck = time.Minute, true

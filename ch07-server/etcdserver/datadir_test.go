@@ -13,7 +13,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal"
 )
 
-// A --data-dir one level below the data is refused; one level above them there is a warning.
+// If --data-dir points inside a member's data directory, the server refuses to start. If it points to the
+// parent of one, the server logs a warning.
 func TestADataDirectoryThatIsOneLevelOff(t *testing.T) {
 	above := t.TempDir()
 	whole := filepath.Join(above, "m1")

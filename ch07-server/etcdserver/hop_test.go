@@ -41,7 +41,7 @@ func TestAPutIsFollowedFromItsCallToItsResult(t *testing.T) {
 	}
 }
 
-// The hops of the members are joined by the entry, or the heartbeat, of the request.
+// The hops on different members are linked by the request's entry, or by its heartbeat in the case of a read.
 func TestARequestIsFollowedThroughAllMembers(t *testing.T) {
 	var recorders []*trail.Recorder
 	further := func(cfg ServerConfig) ServerConfig {
@@ -74,7 +74,7 @@ func TestARequestIsFollowedThroughAllMembers(t *testing.T) {
 		} {
 			hops, err := trail.Record(func() error {
 				err := request.do(hop.With(t.Context(), 1))
-				synctest.Wait() // a follower may be later than the answer
+				synctest.Wait() // a follower may finish after the response has been sent
 				return err
 			}, recorders...)
 			require.NoError(t, err)
@@ -91,8 +91,8 @@ func TestARequestIsFollowedThroughAllMembers(t *testing.T) {
 	})
 }
 
-// followed returns the hops of the request in do, while there are other
-// requests.
+// followed calls do twice and returns the hops of the second call, which must not be confused with those of
+// the first.
 func followed(t *testing.T, recorder *trail.Recorder, do func(context.Context) error) []hop.Hop {
 	const call, another = 1, 2
 	hops, err := trail.Record(func() error {
@@ -105,7 +105,7 @@ func followed(t *testing.T, recorder *trail.Recorder, do func(context.Context) e
 	return trail.Follow(hops, call)
 }
 
-// byGoroutine has a line for each time that the request goes to another goroutine.
+// byGoroutine summarizes hops, starting a new line whenever the request moves to another goroutine.
 func byGoroutine(hops []hop.Hop) (lines []string) {
 	last := ""
 	for _, h := range hops {
@@ -119,7 +119,7 @@ func byGoroutine(hops []hop.Hop) (lines []string) {
 	return lines
 }
 
-// functionAt is the function that the source has at the place of a hop, as "(*T).F" or "F".
+// functionAt returns the name of the function that contains a hop's source line, in the form "(*T).F" or "F".
 func functionAt(t *testing.T, h hop.Hop) string {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, filepath.Join("..", "..", filepath.FromSlash(h.File)), nil, parser.SkipObjectResolution)

@@ -42,7 +42,7 @@ func TestNewMemberFindsItselfByItsURLs(t *testing.T) {
 	}
 }
 
-// peerServer answers like a member.
+// peerServer starts a fake peer that serves /members and /version, and returns its URL.
 func peerServer(t *testing.T, cluster string, members []*membership.Member, serverVersion, clusterVersion string) string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/members", func(w http.ResponseWriter, _ *http.Request) {
@@ -63,7 +63,7 @@ func asking() *ServerConfig {
 	return &cfg
 }
 
-// The server at a peer URL may be any program, and its answer is in our log.
+// Any program could be listening at a peer URL, so its response must not crash the member or flood the log.
 func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
 	cfg := asking()
 	ask := func(members []*membership.Member) error {
@@ -84,7 +84,7 @@ func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
 	require.ErrorContains(t, errors.New(describe(many)), "and 9990 more")
 }
 
-// The first peer may not have applied yet what the others have.
+// The first peer may not have applied the entry that adds the new member yet, even though the others have.
 func TestNewMemberAsksTheNextPeerIfOneDoesNotKnowIt(t *testing.T) {
 	cfg := asking()
 	own := "http://127.0.0.1:3"
@@ -140,6 +140,6 @@ func TestAMemberIsNotBootstrappedTwice(t *testing.T) {
 		}
 		require.ErrorContains(t, err, "has already been bootstrapped", "a member that has lost its votes starts again")
 	}
-	cfg.InitialPeerURLsMap["other"] = []string{"http://127.0.0.1:1"} // no server is there
+	cfg.InitialPeerURLsMap["other"] = []string{"http://127.0.0.1:1"} // nothing is listening there
 	require.NoError(t, checkNotBootstrapped(cfg, self))
 }

@@ -59,8 +59,8 @@ func TestRevokingALeaseDeletesItsKeys(t *testing.T) {
 	require.ErrorIs(t, err, ErrLeaseNotFound)
 }
 
-// A put without the lease, or a delete and a put, take a key off its lease; a
-// restart must not attach it again.
+// A put without a lease, or with a different one, detaches a key from its lease. A restart must not attach
+// it again.
 func TestLeasesAndTheirKeysOutliveARestart(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)

@@ -26,8 +26,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Member 3 has no entry of a leader in its log, and receives a message of
-// member 2.
+// Member 3 has no entry from a leader in its log, and receives a message from member 2. It uses the
+// responses of its peers to decide whether it has run before.
 func TestPeersShowWhetherAMemberHasRun(t *testing.T) {
 	const at1, at2 = "http://m1:2380", "http://m2:2380"
 	knows := func(clientURLs ...string) *peerCluster {
@@ -59,8 +59,8 @@ func TestPeersShowWhetherAMemberHasRun(t *testing.T) {
 	require.Empty(t, unaskedURLs(2, map[string]*peerCluster{at1: knows(), at2: nil}))
 }
 
-// The example of lost_log.go, in virtual time: m1 and m3 acknowledge a write while m2 is stopped, then
-// m3's disk is emptied, and m3 and m2 start without m1.
+// This is the example from lost_log.go, with the members numbered from zero. While m1 is stopped, m0 and m2
+// acknowledge a write. Then m2's disk is wiped, and m2 and m1 start without m0.
 func TestAWipedMemberDoesNotVote(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
@@ -72,9 +72,9 @@ func TestAWipedMemberDoesNotVote(t *testing.T) {
 			c.stop("m2")
 			stale, emptied := members[1].Cfg, members[2].Cfg
 			require.NoError(t, os.RemoveAll(emptied.DataDir))
-			s := c.start(emptied) // there is no member to ask
+			s := c.start(emptied) // no other member is running, so it cannot ask anyone
 			time.Sleep(5 * time.Second)
-			if restarted { // then its log holds the initial configuration, and is not empty
+			if restarted { // its log is then no longer empty, because it holds the initial configuration
 				c.stop("m2")
 				s = c.start(emptied)
 			}
@@ -91,7 +91,7 @@ func TestAWipedMemberDoesNotVote(t *testing.T) {
 	}
 }
 
-// An operator can force it to take part, if the other members have all entries.
+// An operator can force a wiped member to rejoin, which is safe if the other members have all the entries.
 func TestAWipedMemberCanBeForcedToTakePart(t *testing.T) {
 	for _, isNew := range []bool{true, false} {
 		inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
@@ -120,8 +120,8 @@ func TestAWipedMemberCanBeForcedToTakePart(t *testing.T) {
 	}
 }
 
-// A member that has lost only a part of its log: its leader detects it, and the member stops with
-// one line.
+// If a member has lost only the end of its log, a message from the leader reveals that. The member then
+// stops with an error that explains the problem.
 func TestAMemberThatLostEntriesStopsWithTheReason(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		_, followers := leaderOf(members)
@@ -137,8 +137,9 @@ func TestAMemberThatLostEntriesStopsWithTheReason(t *testing.T) {
 	})
 }
 
-// A member that has just restarted, or whose leader has just died, does not know how much of its
-// log is committed. A member that has announced itself there has run in any case.
+// A member that has just restarted, or whose leader has just died, does not know how much of its log is
+// committed. Even so, an entry in which a member announces its client URLs proves that the member has run,
+// so peers must be told about it.
 func TestPeersSeeAnnouncementsThatAreNotApplied(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
@@ -150,9 +151,9 @@ func TestPeersSeeAnnouncementsThatAreNotApplied(t *testing.T) {
 	require.Equal(t, m.Cluster().Members(), m.ForPeers().Members())
 }
 
-// A snapshot from the leader includes announcements that are no longer in the log, and not in the
-// member list before it is applied. Until then this member would take one that has run for a new
-// member.
+// A snapshot from the leader can cover announcements. Until the snapshot is applied, they are neither in
+// the log nor in the member list. A response in that interval would make a member that has run look new, so
+// the response must wait.
 func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))
@@ -169,8 +170,8 @@ func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 	})
 }
 
-// The entries that --force-new-cluster keeps, and the changes that remove the
-// others.
+// This test checks which entries --force-new-cluster keeps, and which conf changes it appends in order to
+// remove the other members. In the expected changes, + adds a voter, - removes a member, and ~ updates one.
 func TestAForcedClusterHasOneMember(t *testing.T) {
 	change := func(index uint64, kind raftpb.ConfChangeType, id uint64) raftpb.Entry {
 		e := confChange(t, raftpb.ConfChange{Type: kind, NodeID: id})
@@ -208,13 +209,13 @@ func TestAForcedClusterHasOneMember(t *testing.T) {
 	}
 }
 
-// A leader and one of two followers are lost right after they have acknowledged a write. The other one
-// has it, but does not know that it is committed.
+// The leader and one of its two followers are lost right after a write has been acknowledged. The surviving
+// follower has the entry, but does not know that it is committed.
 func TestAForcedClusterKeepsAcknowledgedEntries(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		time.Sleep(time.Second)
-		c.network.Cut(leader.Cfg.Name, followers[1].Cfg.Name) // so the first follower has acknowledged it
+		c.network.Cut(leader.Cfg.Name, followers[1].Cfg.Name) // so that the put needs the first follower
 		put(t, leader, "k", "acknowledged")
 		survivor := crashImage(t, followers[0].Cfg)
 		for _, s := range members {
@@ -227,7 +228,8 @@ func TestAForcedClusterKeepsAcknowledgedEntries(t *testing.T) {
 	})
 }
 
-// After a crash the log may not have the commit index of entries that are already in the database.
+// After a crash, the commit index in the log can be lower than the index of entries that are already in the
+// database.
 func TestAForcedClusterKeepsTheEntriesInItsDatabase(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join(), m.publish())
@@ -245,7 +247,7 @@ func TestAForcedClusterKeepsTheEntriesInItsDatabase(t *testing.T) {
 	require.Equal(t, "v", valueOf(t, s, "after"))
 }
 
-// slowConn is a connection on which a message waits before it is sent.
+// slowConn is a connection that delays every write.
 type slowConn struct{ net.Conn }
 
 func (c slowConn) Write(b []byte) (int, error) {
@@ -253,8 +255,9 @@ func (c slowConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// A new member announces itself while it learns who its peers are. The transport replaces its
-// connections then, and drops the messages that wait for them.
+// A new member announces itself while it is still learning who its peers are. At that point the transport
+// replaces its connections, and drops the messages that are queued for them. The member must not wait for a
+// request timeout before it tries again.
 func TestANewMemberIsReadyWithoutATimeout(t *testing.T) {
 	for name, keptEntries := range map[string]uint64{"it receives the log": 1000, "it receives a snapshot": 5} {
 		keeping := func(cfg ServerConfig) ServerConfig {
@@ -310,8 +313,8 @@ func TestAnAnnouncementThatComesInsideASnapshotIsRepeated(t *testing.T) {
 	})
 }
 
-// Any process that reaches the peer port can post messages in the name of the leader, if no
-// certificate is required. None of them stops a member by contradicting its log.
+// Unless the peer port requires certificates, any process that can reach it can post messages in the
+// leader's name. A message that contradicts the member's log must be rejected without stopping the member.
 func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -348,7 +351,7 @@ func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
 	})
 }
 
-// The warning comes when authentication is switched on, and once at each start.
+// The server warns if authentication is enabled but the peer port does not require client certificates.
 func TestTheServerWarnsOfAnOpenPeerPort(t *testing.T) {
 	for name, tls := range map[string]transport.TLSInfo{"open": {}, "asks": {TrustedCAFile: "ca.pem"}} {
 		var said bytes.Buffer

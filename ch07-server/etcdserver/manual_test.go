@@ -21,16 +21,15 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// manualServer is a member whose goroutines do not run. The test writes entries to its log and
-// applies them, one step after the other: there is nothing to wait for, and the test can simulate
-// a crash between any two steps.
+// manualServer is a member whose goroutines do not run. The test itself writes entries to the log and applies them,
+// one step at a time. It therefore never has to wait, and can simulate a crash between any two steps.
 type manualServer struct {
 	*EtcdServer
 	t    testing.TB
 	last uint64 // index of the last entry in the log
 }
 
-// quietConfig is a configuration whose database commits only on request.
+// quietConfig returns a configuration whose database commits only when it is told to.
 func quietConfig(t testing.TB) ServerConfig {
 	cfg := config(t.TempDir())
 	cfg.UnsafeNoFsync = true
@@ -48,19 +47,18 @@ func newManualServer(t testing.TB, cfg ServerConfig) *manualServer {
 	return &manualServer{EtcdServer: s, t: t, last: s.AppliedIndex()}
 }
 
-// idleNode replaces the raft node of such a member: it has no goroutine that
-// could use the log at the same time. It always considers applied what the
-// member has applied, as if Advance were called at once.
+// idleNode replaces the Raft node of a manualServer, so that no goroutine uses the log concurrently with
+// the test. It reports the member's applied index as its own, as if Advance were always called immediately.
 type idleNode struct {
-	raft.Node // stopped
+	raft.Node // the original node, which has been stopped
 	member    *EtcdServer
 	voters    []uint64
-	snapshots map[uint64]raft.SnapshotStatus // what was reported, by receiver
-	progress  map[uint64]tracker.Progress    // of a leader
+	snapshots map[uint64]raft.SnapshotStatus // the last reported status, keyed by recipient
+	progress  map[uint64]tracker.Progress    // what Status reports, as on a leader
 	commit    uint64
 }
 
-// ReportSnapshot is called by one goroutine at a time: the tests wait for it.
+// ReportSnapshot needs no lock, because the tests wait for the goroutine that calls it.
 func (n *idleNode) ReportSnapshot(to uint64, status raft.SnapshotStatus) {
 	n.snapshots = map[uint64]raft.SnapshotStatus{to: status}
 }
@@ -79,7 +77,7 @@ func (n *idleNode) Status() (status raft.Status) {
 
 const manualTerm = 2
 
-// save writes entries to the log, committed, and numbers them.
+// save assigns indexes to entries and writes them to the log as committed.
 func (m *manualServer) save(entries ...raftpb.Entry) []raftpb.Entry {
 	m.t.Helper()
 	for i := range entries {
@@ -105,7 +103,7 @@ func (m *manualServer) commit(entries ...raftpb.Entry) {
 	m.wg.Wait()
 }
 
-// join is the first entry of every log: the member becomes the voter.
+// join returns the first entry of every log, which makes the member a voter.
 func (m *manualServer) join() raftpb.Entry {
 	m.t.Helper()
 	planned, err := membership.NewClusterFromURLsMap(m.lg, m.Cfg.InitialClusterToken, m.Cfg.InitialPeerURLsMap)
@@ -143,7 +141,7 @@ func entryV3(t testing.TB, r *pb.InternalRaftRequest) raftpb.Entry {
 	return raftpb.Entry{Data: data}
 }
 
-// entryPut is a put with request ID id; 0 for one without a caller.
+// entryPut returns an entry for a put with the given request ID. The ID is 0 if no caller is waiting.
 func entryPut(t testing.TB, id uint64, key, value string) raftpb.Entry {
 	return entryV3(t, &pb.InternalRaftRequest{
 		Header: &pb.RequestHeader{ID: id},
@@ -158,7 +156,7 @@ func entryV2(t testing.TB, r pb.Request) raftpb.Entry {
 	return raftpb.Entry{Data: data}
 }
 
-// publish is the entry in which the member publishes its name.
+// publish returns the entry in which the member publishes its name and client URLs.
 func (m *manualServer) publish() raftpb.Entry {
 	m.t.Helper()
 	attributes, err := json.Marshal(m.attributes)
@@ -166,7 +164,7 @@ func (m *manualServer) publish() raftpb.Entry {
 	return entryV2(m.t, pb.Request{Method: "PUT", Path: membership.MemberAttributesStorePath(m.id), Val: string(attributes)})
 }
 
-// puts are n entries that change something.
+// puts returns n entries that each put the key k.
 func puts(t testing.TB, n int) (entries []raftpb.Entry) {
 	for range n {
 		entries = append(entries, entryPut(t, 0, "k", "v"))
@@ -174,7 +172,7 @@ func puts(t testing.TB, n int) (entries []raftpb.Entry) {
 	return entries
 }
 
-// valueOf reads this member's own state.
+// valueOf returns the value of key in the member's own store, using a serializable read.
 func valueOf(t testing.TB, s *EtcdServer, key string) string {
 	t.Helper()
 	resp, err := s.Range(t.Context(), &pb.RangeRequest{Key: []byte(key), Serializable: true})

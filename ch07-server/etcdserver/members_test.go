@@ -24,8 +24,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// recordingTransport is a transport that sends nothing: it records the changes of its peers, and
-// returns since when they are connected.
+// recordingTransport is a transport that sends nothing. It records changes to its peers, and reports the
+// connection times that the test has put in active.
 type recordingTransport struct {
 	rafthttp.Transporter
 	calls  []string
@@ -76,7 +76,7 @@ func TestTheTransportFollowsTheMembers(t *testing.T) {
 		"the transport follows the members")
 }
 
-// slowAdvance is a raft node whose server needs some time between a conf change and Advance.
+// slowAdvance is a Raft node that delays every call to Advance.
 type slowAdvance struct{ raft.Node }
 
 func (n slowAdvance) Advance() {
@@ -84,8 +84,8 @@ func (n slowAdvance) Advance() {
 	n.Node.Advance()
 }
 
-// Raft drops a conf change while it considers another one not applied. A client that knows of the
-// success of the first must not wait in vain for the second.
+// Raft drops a conf change if it believes that the previous one has not been applied yet. Once a client has
+// been told that one change succeeded, its next change must not be dropped.
 func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -98,8 +98,8 @@ func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 	})
 }
 
-// A member that applies its own removal keeps running for a moment: the others may need its
-// acknowledgement to commit that entry.
+// A member that applies its own removal keeps running for a moment, because the others may need its
+// acknowledgment in order to commit that entry.
 func TestARemovedMemberStillAcknowledges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, _ := newMemberAmong(t, voter(2, "second"))
@@ -115,12 +115,12 @@ func TestARemovedMemberStillAcknowledges(t *testing.T) {
 // Regression M4: a majority must be connected after the change, not all members.
 func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 	for _, c := range []struct {
-		voters, connected  int // this member included
+		voters, connected  int // both counts include this member
 		add, learn, remove error
 	}{
 		{1, 1, nil, nil, ErrNotEnoughStartedMembers},
 		{2, 2, nil, nil, nil},
-		{2, 1, ErrUnhealthy, ErrUnhealthy, nil}, // of two members only this one remains
+		{2, 1, ErrUnhealthy, ErrUnhealthy, nil}, // removing the other member leaves only this one
 		{3, 3, nil, nil, nil},
 		{3, 2, ErrUnhealthy, nil, nil},
 		{3, 1, ErrUnhealthy, ErrUnhealthy, ErrUnhealthy},
@@ -140,11 +140,11 @@ func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 			switch {
 			case i <= c.connected:
 				transport.active[o.ID] = time.Now().Add(-time.Minute)
-			case i%2 == 0: // the others are not connected, or only for a moment
+			case i%2 == 0: // the remaining members are disconnected, or have only just connected
 				transport.active[o.ID] = time.Now()
 			}
 		}
-		dead := ids.ID(c.voters) // or alive, if all are
+		dead := ids.ID(c.voters) // this member is alive only if all of them are
 		if c.voters == 1 {
 			dead = m.ID()
 		}
@@ -165,7 +165,7 @@ func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 	}
 }
 
-// instantTransfer is a raft node whose transfers of the leadership succeed at once.
+// instantTransfer is a Raft node whose leadership transfers succeed immediately.
 type instantTransfer struct {
 	raft.Node
 	member *EtcdServer
@@ -198,7 +198,7 @@ func TestTheClusterVersionOnlyRises(t *testing.T) {
 		return &parsed
 	}
 	for _, c := range []struct{ now, common, next string }{
-		{"", "", "3.0.0"}, // undecided, and one member does not answer
+		{"", "", "3.0.0"}, // there is no version yet, and one member does not respond
 		{"", "3.4.0", "3.4.0"},
 		{"3.0.0", "", ""},
 		{"3.0.0", "3.4.0", "3.4.0"},
@@ -224,7 +224,7 @@ func TestTheCommonVersionIsTheLowest(t *testing.T) {
 	require.Nil(t, m.duties.commonVersion(t.Context()), "a member that does not answer may have any version")
 }
 
-// A follower finds the present leader, and repeats its request.
+// A follower tries each of the leader's URLs, and retries a request that fails.
 func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 	asked := 0
 	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -252,7 +252,7 @@ func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoLeader, "no member asks itself over the network")
 }
 
-// The answer to a lease request includes what was committed before it.
+// The response to a lease request must reflect every entry that was committed before the request.
 func TestALeaseRequestWaitsForApply(t *testing.T) {
 	m, _ := newMemberAmong(t)
 	m.r.lead.Store(uint64(m.ID()))
@@ -266,7 +266,7 @@ func TestALeaseRequestWaitsForApply(t *testing.T) {
 	require.NotErrorIs(t, err, context.Canceled)
 }
 
-// A member also adds its ID to its single HTTP requests.
+// A member sends its ID not only on Raft streams, but also with individual HTTP requests.
 func TestRequestsToPeersNameTheirSender(t *testing.T) {
 	from := make(chan string, 1)
 	other := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { from <- r.Header.Get("X-Server-From") }))
@@ -289,8 +289,8 @@ func TestRedirectsOfPeersAreNotFollowed(t *testing.T) {
 	require.ErrorContains(t, err, "307")
 }
 
-// While a snapshot is on its way, and for a while after, the log stays as it is; and a snapshot
-// contains more than keys.
+// A snapshot carries leases, alarms and members as well as keys. The sender does not cut its log while the
+// snapshot is in transit, or for a while afterward.
 func TestASnapshotBringsTheWholeState(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
@@ -311,7 +311,8 @@ func TestASnapshotBringsTheWholeState(t *testing.T) {
 		require.Equal(t, []string{"leased"}, lagging.machine.Lessor().Keys(lease.ID(7)), "a lease comes with its keys")
 		require.Len(t, lagging.Alarms(), 1, "alarms come with a snapshot")
 		require.NotEqual(t, rafthttp.ChannelNone, lagging.transport.(*rafthttp.Transport).Channel(0x99, raftpb.MsgHeartbeat), "members come with a snapshot")
-		onTheWay := func() int64 { return leader.snapshots.sending.Load() + followers[1].snapshots.sending.Load() } // whichever member leads now
+		// Either of these two members may be the leader by now.
+		onTheWay := func() int64 { return leader.snapshots.sending.Load() + followers[1].snapshots.sending.Load() }
 		require.Positive(t, onTheWay(), "the log is kept until the member has caught up from it")
 		time.Sleep(keepLogAfterSnapshot)
 		require.Zero(t, onTheWay())
@@ -374,7 +375,7 @@ func TestRegression_L1_NothingIsRevokedWithoutAQuorum(t *testing.T) {
 	})
 }
 
-// A member that stops does not learn of a new leader, and would continue to believe that it leads.
+// A member that is stopping no longer hears about new leaders, so it could wrongly believe that it still leads.
 func TestAStoppingMemberDoesNotReportLeasesAsMissing(t *testing.T) {
 	m, _ := newMemberAmong(t)
 	m.r.lead.Store(uint64(m.ID()))

@@ -61,15 +61,14 @@ func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 	}
 }
 
-// A message with a promise is sent only when the promise is durable. The entries
-// of a leader promise nothing, so they are sent while its disk is still writing,
-// unless its term or vote is new.
+// A message that makes a promise may be sent only when that promise is durable. A leader's entries promise
+// nothing, so the leader sends them while it is still writing them, unless its term or vote has changed.
 func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		leads bool
 		state raftpb.HardState
-		sent  bool // although nothing could be saved
+		sent  bool // whether the message is sent even though saving fails
 	}{
 		{"a follower", false, raftpb.HardState{}, false},
 		{"a leader", true, raftpb.HardState{}, true},
@@ -101,7 +100,8 @@ func TestPromisesAreDurableBeforeTheyAreSent(t *testing.T) {
 	}
 }
 
-// Entries that were saved before are applied while the rest is written, and no others.
+// Committed entries that are already on disk can be applied while the rest are being written. An entry that
+// fails to be written must not be applied.
 func TestEntriesThatCannotBeSavedAreNotApplied(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())

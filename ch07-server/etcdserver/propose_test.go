@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// putOf returns a put request.
+// putOf returns a function that puts the key k through s.
 func putOf(s *EtcdServer, ctx context.Context) func() error {
 	return func() error {
 		_, err := s.Put(ctx, &pb.PutRequest{Key: []byte("k")})
@@ -37,9 +37,8 @@ func waitingCallers(s *EtcdServer) int {
 	return len(s.callers.waiting)
 }
 
-// A proposal can end without a result. Then the caller gets the reason, and
-// nothing is left in memory: neither the ID nor a late result, which the next
-// caller would take for its own.
+// A proposal can end without a result. In that case the caller gets an error that gives the reason, and nothing
+// stays in memory: neither the request ID nor a late result, which the next caller could mistake for its own.
 func TestACanceledCallLeavesNothingBehind(t *testing.T) {
 	for _, tc := range []struct {
 		name string
@@ -92,7 +91,7 @@ func TestTimeoutErrorsNameTheReason(t *testing.T) {
 	for _, tc := range []struct {
 		name     string
 		elected  time.Duration // when this member becomes the leader, after the call; 0 for never
-		deadline time.Duration // of the caller; 0 for none
+		deadline time.Duration // the caller's timeout; 0 for none
 		want     error
 	}{
 		{"no change of leaders", 0, 0, ErrTimeout},
@@ -151,8 +150,8 @@ func TestProposalsAreRefusedWhenApplyLagsBehind(t *testing.T) {
 	})
 }
 
-// commits returns a function that reports whether the database was committed since: then its file
-// has changed.
+// commits returns a function that reports whether the database has been committed since the call to
+// commits. It finds out by checking whether the file has changed.
 func commits(t *testing.T, s *EtcdServer) (since func() bool) {
 	file := func() string {
 		data, err := os.ReadFile(s.Cfg.BackendPath())
@@ -164,8 +163,8 @@ func commits(t *testing.T, s *EtcdServer) (since func() bool) {
 	return func() bool { return file() != before }
 }
 
-// compacting applies a compaction whose revisions are still on disk; the
-// channel is closed when they are removed.
+// compacting starts a call to Compact, and responds as if the entry had been applied but the old revisions
+// were still on disk. The test closes gone to signal that they have been removed.
 func compacting(t *testing.T, physical bool, ctx context.Context) (s *EtcdServer, call runningCall, gone chan struct{}, committed func() bool) {
 	s, node := silent(t)
 	gone, committed = make(chan struct{}), commits(t, s)
@@ -183,8 +182,8 @@ func compacting(t *testing.T, physical bool, ctx context.Context) (s *EtcdServer
 	return s, call, gone, committed
 }
 
-// A physical compaction returns when the revisions are removed from disk. Any
-// other compaction returns at once.
+// A physical compaction returns only when the revisions have been removed from disk. Any other compaction
+// returns immediately.
 func TestAPhysicalCompactionWaitsForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, call, gone, committed := compacting(t, true, t.Context())
@@ -226,7 +225,8 @@ func TestRequestIDsAreNotUsedAgainAfterARestart(t *testing.T) {
 	m := newManualServer(t, cfg)
 	m.commit(m.join())
 	var last uint64
-	for range 10 { // of one millisecond; no member restarts faster than that
+	// A generator has 256 IDs for each millisecond, and no member restarts in less time than that.
+	for range 10 {
 		last = m.callers.ids.Next()
 	}
 	m.Stop()

@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
-// The only warning is that of a running member about one that has stopped.
+// The only warning allowed is the one that a running member logs when a peer stops.
 func TestAHealthyStartAndStopLogNoWarnings(t *testing.T) {
 	for _, names := range [][]string{{"m1"}, {"m1", "m2", "m3"}} {
 		dir := t.TempDir()

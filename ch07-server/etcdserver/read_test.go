@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// silentNode is a raft node that never answers by itself: the test receives
-// the requests and proposals of the server, and answers them.
+// silentNode is a Raft node that never responds by itself. The test receives the server's read requests and
+// proposals, and responds to them.
 type silentNode struct {
 	raft.Node
 	asked    chan []byte // ReadIndex
@@ -39,8 +39,8 @@ func (n *silentNode) Propose(_ context.Context, data []byte) error {
 	return nil
 }
 
-// silent returns a member with a silentNode. Of its goroutines only the read
-// loop runs. In a synctest bubble time passes when all goroutines wait.
+// silent returns a member with a silentNode. The only one of its goroutines that runs is the read loop.
+// Tests use it in a synctest bubble, where time passes only when all goroutines are blocked.
 func silent(t *testing.T) (*EtcdServer, *silentNode) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
@@ -50,8 +50,7 @@ func silent(t *testing.T) (*EtcdServer, *silentNode) {
 	return m.EtcdServer, node
 }
 
-// runningCall is a call in another goroutine. It receives the error of the
-// call.
+// runningCall represents a call that is running in another goroutine. The channel receives the call's error.
 type runningCall chan error
 
 func startCall(f func() error) runningCall {
@@ -60,8 +59,7 @@ func startCall(f func() error) runningCall {
 	return c
 }
 
-// waits asserts that the call has not returned, after everything that can
-// happen without time passing.
+// waits checks that the call has not returned by the time that all goroutines are blocked.
 func (c runningCall) waits(t *testing.T, why string) {
 	t.Helper()
 	synctest.Wait()
@@ -72,7 +70,7 @@ func (c runningCall) waits(t *testing.T, why string) {
 	}
 }
 
-// returned asserts that the call has returned by now, and with what.
+// returned checks that the call has returned, and returns its error.
 func (c runningCall) returned(t *testing.T, why string) error {
 	t.Helper()
 	synctest.Wait()
@@ -85,7 +83,7 @@ func (c runningCall) returned(t *testing.T, why string) error {
 	}
 }
 
-// confirm answers a ReadIndex.
+// confirm responds to the ReadIndex request with the given context.
 func confirm(s *EtcdServer, question []byte, index uint64) {
 	s.r.offerReadState(raft.ReadState{RequestCtx: question, Index: index})
 }
@@ -99,9 +97,8 @@ func reportLeader(s *EtcdServer, lead uint64) {
 	s.r.report(raft.Ready{SoftState: &raft.SoftState{Lead: lead}}, s)
 }
 
-// Regression R1: each ReadIndex request has its own ID. An answer to an
-// earlier round is not valid for this one, because other writes may have been
-// acknowledged since then.
+// Regression R1: each ReadIndex request has its own ID. A response to an earlier round is not valid for the
+// current one, because other writes may have been acknowledged since then.
 func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, node := silent(t)
@@ -219,8 +216,8 @@ func TestAReadWithoutAResponseTimesOut(t *testing.T) {
 	})
 }
 
-// Of two unread answers the newer one is kept: it is also valid for earlier
-// requests, and the older one may be too old.
+// If two read states are waiting, the newer one is kept. It is valid for earlier requests too, whereas the
+// older one may be stale.
 func TestTheNewestReadStateIsKept(t *testing.T) {
 	r := &raftNode{readStateC: make(chan raft.ReadState, 1)}
 	for index := range uint64(3) {

@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// A vote counts for every majority, so only a learner that has the log gets one.
+// A new voter counts toward every majority, so a learner may be promoted only when it has nearly the whole log.
 func TestWhichLearnersCanBePromoted(t *testing.T) {
 	unheard, pupil := learner(5), learner(6)
 	unheard.Name = ""
@@ -49,7 +49,8 @@ func TestWhichLearnersCanBePromoted(t *testing.T) {
 	require.Equal(t, ErrNotLeader, err)
 }
 
-// A learner counts as started when it is promoted, but two others that never started do not.
+// After the promotion, a majority of the voters must have started. Here only two of five would have: this
+// member and the learner.
 func TestAPromotionChecksTheMajorityAfterIt(t *testing.T) {
 	m, _ := newMemberAmong(t, voter(2, ""), voter(3, ""), voter(4, ""), learner(6))
 	m.r.Node.(*idleNode).progress = map[uint64]tracker.Progress{uint64(m.ID()): {Match: 10}, 6: {Match: 10}}

@@ -125,8 +125,8 @@ func TestAMemberStartsFromItsSnapshot(t *testing.T) {
 	require.Equal(t, "m", s.Cluster().Member(s.ID()).Name, "membership comes from the snapshot")
 }
 
-// Regression S2: acknowledged writes are in the log. The database of the
-// member is deleted at every step, and must be restored from the log alone.
+// Regression S2: an acknowledged write must be in the log. After each put, the test starts another member
+// from a copy of the log alone, without the database, and expects to find the write.
 func TestRegression_S2_AcknowledgedMeansInTheLog(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
@@ -269,8 +269,8 @@ func TestADatabaseWithoutItsLogIsRefused(t *testing.T) {
 	require.NoDirExists(t, cfg.WALDir())
 }
 
-// A member can be stopped between the replay of a conf change and a snapshot.
-// All its snapshots must have the voter.
+// A member can be stopped at any moment while it replays its log. Any snapshot that it has saved by then
+// must list the member as a voter.
 func TestAStopDuringReplayLeavesNoSnapshotWithoutVoters(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
@@ -316,8 +316,8 @@ func TestAProposalWithoutALeaderCanBeCanceled(t *testing.T) {
 	require.ErrorIs(t, ctx.Err(), context.DeadlineExceeded)
 }
 
-// Regression J5: a log that lost its last synced entries looks whole. The
-// database shows that they are missing.
+// Regression J5: a log that has lost its last synced entries looks intact. Only the database's consistent
+// index reveals that they are missing.
 func TestRegression_J5_LostTailIsNoticed(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)
@@ -396,8 +396,8 @@ func endOfRecords(t testing.TB, dir string) (end int64) {
 	return end
 }
 
-// If a damaged permission were ignored, it would be lost, or valid for all
-// users.
+// Ignoring a damaged record could drop a permission or open the data to all users, so the member must
+// refuse to start.
 func TestADamagedAuthStoreIsRejectedAtStartup(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := started(t, cfg)

@@ -5,5 +5,5 @@ import (
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
-// See InProcess.
+// The comment on InProcess explains why this is necessary.
 func init() { etcdserver.NewInProcess = func() etcdserver.InProcess { return servertest.New() } }

@@ -26,11 +26,11 @@ import (
 
 const ms = time.Millisecond
 
-// syncs is how long the syncs of a disk take: each one between least and most.
+// syncs describes the speed of a disk. Each sync takes a random time between least and most.
 type syncs struct{ least, most time.Duration }
 
-// slowDisk is the disk of a member. The log syncs through servertest.Disk. The database does not,
-// so its commits are imitated: they take two syncs, during which nothing is applied.
+// slowDisk is the disk of one member. The log's syncs go through servertest.Disk, but the database's do
+// not, so its commits are simulated. Each commit takes two syncs, during which nothing is applied.
 type slowDisk struct {
 	syncs                    atomic.Pointer[syncs]
 	commitBegins, commitEnds time.Time // only the apply loop uses them
@@ -72,13 +72,13 @@ func inSlowCluster(t *testing.T, roundTrip time.Duration, fn func(c *slowCluster
 	synctest.Test(t, func(t *testing.T) {
 		c := &slowCluster{servertest.New(), t, max(roundTrip, 100*ms)}
 		c.Network().RoundTrip = roundTrip
-		defer time.Sleep(time.Minute) // see Close
+		defer time.Sleep(time.Minute) // see servertest.Cluster.Close
 		defer c.Close()
 		fn(c)
 	})
 }
 
-// start starts a member of the cluster m1, m2, m3, or m4, which joins them.
+// start starts one of the initial members m1, m2 and m3, or else m4, which joins their cluster.
 func (c *slowCluster) start(name string, speed syncs) (m slowMember, err error) {
 	cfg := c.Config(c.t.TempDir(), name, "m1", "m2", "m3", name)
 	cfg.NewCluster, cfg.TickMs, cfg.InitialElectionTickAdvance = name != "m4", uint(c.heartbeat/ms), true
@@ -90,7 +90,8 @@ func (c *slowCluster) start(name string, speed syncs) (m slowMember, err error) 
 	return m, err
 }
 
-// startThree starts three members at the same time; the first ones have these disks.
+// startThree starts three members concurrently. The first ones get disks with the given speeds, and the
+// rest get fast disks.
 func (c *slowCluster) startThree(slow ...syncs) []slowMember {
 	members, errs, speeds := make([]slowMember, 3), make([]error, 3), append(slow, make([]syncs, 3)...)
 	var all sync.WaitGroup
@@ -102,7 +103,7 @@ func (c *slowCluster) startThree(slow ...syncs) []slowMember {
 	return members
 }
 
-// running returns three members that work, on fast disks. The leader is the first.
+// running returns three members that have fast disks and accept writes. The first one is the leader.
 func (c *slowCluster) running() []slowMember {
 	members := c.startThree()
 	c.requireWrites(members)
@@ -122,8 +123,8 @@ func (m slowMember) put(ctx context.Context) error {
 	return err
 }
 
-// patience is far more than any cell needs, because elections are random. What does not work
-// takes for ever.
+// retryTimeout is far longer than any case needs, because elections are random. A cluster that is really
+// stuck never recovers, so a generous limit hides nothing.
 const patience = 10 * time.Minute
 
 // insist calls try, as a client would, until it succeeds.
@@ -151,8 +152,8 @@ func (c *slowCluster) requireWrites(members []slowMember) {
 	}
 }
 
-// events are what a cluster has to get through, with that many slow disks. Each returns the members
-// that must accept writes afterwards, and when the event began.
+// events lists the situations that a cluster must get through while slow of its members have slow disks. Each play
+// function returns the members that must accept writes afterward, and the time at which the event began.
 var events = []struct {
 	name string
 	play func(c *slowCluster, speed syncs, slow int) ([]slowMember, time.Time)
@@ -163,7 +164,7 @@ var events = []struct {
 	}},
 	{"a lost leader", func(c *slowCluster, speed syncs, slow int) ([]slowMember, time.Time) {
 		members := c.running()
-		slowDown(speed, members[3-slow:]...) // the followers first: both are needed now
+		slowDown(speed, members[3-slow:]...) // the followers first, because both are needed now
 		c.Cut(members[0].Cfg.Name)
 		return members[1:], time.Now()
 	}},
@@ -183,8 +184,8 @@ var events = []struct {
 	}},
 }
 
-// Every combination of disks, links and events ends with members that accept writes. With -v it
-// prints how long that took.
+// In every combination of disks, links and events, the members must eventually accept writes. With -v, the
+// test prints how long that took.
 func TestSlowDisksAndLinks(t *testing.T) {
 	type disks struct {
 		speed syncs
@@ -216,7 +217,8 @@ func TestSlowDisksAndLinks(t *testing.T) {
 	}
 }
 
-// A vote takes longer than any election timeout: that of the candidate, and then that of the voter.
+// A vote needs two syncs, first the candidate's and then the voter's. Together they take longer than any
+// election timeout.
 func TestALeaderIsElectedAlthoughEverySyncIsSlow(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		members := c.running()
@@ -228,7 +230,8 @@ func TestALeaderIsElectedAlthoughEverySyncIsSlow(t *testing.T) {
 	})
 }
 
-// Now and then the leader's disk is an election timeout behind the others, and it hands over.
+// From time to time, the leader's disk falls an election timeout behind the others, and the leader
+// transfers its leadership.
 func TestALeadershipTransferCompletesAlthoughEverySyncIsSlow(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		members := c.running()
@@ -240,8 +243,8 @@ func TestALeadershipTransferCompletesAlthoughEverySyncIsSlow(t *testing.T) {
 	})
 }
 
-// The leader hands over while it writes the entry of a put. The put does not wait for a second
-// sync, that of the new term.
+// The leader transfers its leadership while it is writing the entry for a put. The put must not have to
+// wait for a second sync, the one that saves the new term.
 func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 	inSlowCluster(t, 0, func(c *slowCluster) {
 		leader := c.running()[0]
@@ -257,7 +260,8 @@ func TestMembersThatAreFarApartFormACluster(t *testing.T) {
 	inSlowCluster(t, 1100*ms, func(c *slowCluster) { c.requireWrites(c.startThree()) })
 }
 
-// A probe may take as long as any request, so it outlasts a pause of the leader, and a new leader.
+// A readiness probe may take as long as any other request, so it survives both a brief loss of contact with
+// the leader and a change of leader.
 func TestAMemberIsReadyAlthoughTheLeaderPauses(t *testing.T) {
 	inSlowCluster(t, 600*ms, func(c *slowCluster) {
 		members := c.running()

@@ -12,12 +12,12 @@ import (
 // stuckDisk is a disk whose syncs do not return before heal is called.
 type stuckDisk struct{ heal func() }
 
-// onSync is servertest.Disk.OnSync for the disk of a member.
+// onSync makes the member's disk call f on every sync. See servertest.Disk.OnSync.
 func onSync(s *EtcdServer, f func() error) {
 	s.Cfg.LogFS.(interface{ OnSync(func() error) }).OnSync(f)
 }
 
-// withDisks runs fn with three members whose disks it can make stuck.
+// withDisks runs fn with three members. Calling stick blocks the syncs of one member's disk.
 func withDisks(t *testing.T, fn func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk)) {
 	further := func(cfg ServerConfig) ServerConfig {
 		cfg.UnsafeNoFsync = false
@@ -37,7 +37,7 @@ func withDisks(t *testing.T, fn func(t *testing.T, members []*EtcdServer, stick 
 	})
 }
 
-// A snapshot waits for the log while a sync holds it, and virtual time goes on.
+// Saving a snapshot has to wait while a sync holds the log. That wait must not stop virtual time from advancing.
 func TestASnapshotWaitsForASlowSync(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
@@ -110,29 +110,29 @@ func TestFollowersContinueWhileTheLeadersDiskIsSlow(t *testing.T) {
 	})
 }
 
-// While the disks of the others are slow, nothing is committed, and the lessor returns an expired
-// lease again and again. There must be only one entry for it: a client can grant another lease with
-// that ID at any moment, and a further entry would revoke it.
+// While the followers' disks are stuck, nothing is committed, and the lessor keeps offering the same
+// expired lease. The leader must propose only one entry to revoke it. A client can grant a new lease with
+// the same ID at any moment, and a second entry would revoke that one.
 func TestAnExpiredLeaseIsRevokedByExactlyOneEntry(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
 		grant(t, leader, 7, 2)
-		time.Sleep(time.Second) // the entries of the start are committed
+		time.Sleep(time.Second) // wait for the entries that follow the start
 		before := leader.CommittedIndex()
 		disks := []*stuckDisk{stick(others[0]), stick(others[1])}
 		time.Sleep(20 * time.Second)
 		for _, disk := range disks {
 			disk.heal()
 		}
-		put(t, leader, "k", "v") // after all entries that wait in the log
+		put(t, leader, "k", "v") // this is committed after all the entries that were waiting
 		require.Nil(t, leader.machine.Lessor().Lookup(7))
 		require.EqualValues(t, 1, leader.CommittedIndex()-before-1, "entries that end the lease")
 	})
 }
 
-// The others have committed the grant of a lease and answered the client, while the leader is still
-// writing that entry. When the leader then receives a request for the lease, it must not answer that
-// there is none.
+// The followers have committed the grant of a lease and responded to the client, while the leader is still
+// writing that entry. If the leader now receives a request for the lease, it must not report that the lease
+// does not exist.
 func TestALeaderWithASlowDiskKnowsEveryLease(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)
@@ -161,8 +161,8 @@ func TestAMemberWithAStuckDiskForwardsLeaseRequests(t *testing.T) {
 	})
 }
 
-// The others have committed a conf change and answered the client, while the leader is still writing
-// that entry. The next change is not dropped.
+// The followers have committed a conf change and responded to the client, while the leader is still writing
+// that entry. The leader must not drop the next change.
 func TestALeaderWithASlowDiskAcceptsConsecutiveConfChanges(t *testing.T) {
 	withDisks(t, func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk) {
 		leader, others := leaderOf(members)

@@ -76,7 +76,7 @@ func TestASnapshotEverySoManyBytes(t *testing.T) {
 	}
 }
 
-// The entries that are kept for slow followers are weighed, not only counted.
+// The entries that are kept for slow followers are limited by their size as well as their number.
 func TestFewLargeEntriesAreKeptAfterASnapshot(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	large := make([]byte, catchUpBytes/8) // all entries share it
@@ -90,7 +90,7 @@ func TestFewLargeEntriesAreKeptAfterASnapshot(t *testing.T) {
 	require.EqualValues(t, 11, first, "entries 11 to 18 are as many bytes as are kept")
 }
 
-// A new member receives the log only while it is short: otherwise it receives a snapshot.
+// The first snapshot is saved early, so that a new member receives the whole log only while the log is short.
 func TestTheFirstSnapshotComesEarly(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = 20, 5
@@ -202,9 +202,8 @@ func TestTheRaftLogIsNotCutAheadOfRaft(t *testing.T) {
 	require.EqualValues(t, 1, first)
 }
 
-// A segment of the log is full at 64 MB. The snapshot releases the segments
-// before it, and only those: the log must still be readable from the snapshot
-// on. Released segments are purged, and old snapshots as well.
+// A segment of the log is full at 64 MB. A snapshot releases only the segments that come before it, because the log
+// must remain readable from the snapshot onward. The released segments are purged, and so are old snapshots.
 func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount, cfg.MaxWALFiles, cfg.MaxSnapFiles = 3, 1, 1
@@ -233,7 +232,7 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	require.Empty(t, databases, "they are older than a valid snapshot")
 }
 
-// The purge runs at once when the member starts.
+// A member purges old files as soon as it starts.
 func TestAMemberPurgesOldFilesAtStartup(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.UnsafeNoFsync, cfg.MaxSnapFiles, cfg.SnapshotCount = true, 1, 3
@@ -276,8 +275,8 @@ func segments(t testing.TB, cfg ServerConfig) []string {
 	return files
 }
 
-// A crash between the file of a snapshot and its record in the log: the record
-// comes second, so there is never one without a file.
+// A member writes a snapshot's file first and its record in the log second. A crash can therefore leave a
+// file without a record, but never a record without a file.
 func TestACrashBetweenASnapshotAndItsRecord(t *testing.T) {
 	// The file cannot be written, for example because the disk is full.
 	t.Run("the file is missing", func(t *testing.T) {
@@ -315,8 +314,8 @@ func TestACrashBetweenASnapshotAndItsRecord(t *testing.T) {
 	})
 }
 
-// The voters are in the snapshot: the conf change that added them is before it
-// and is not applied again.
+// A snapshot must list the voters, because the conf change that added them comes before the snapshot and is
+// not applied again.
 func TestSnapshotsAndRestartsKeepTheVoter(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.SnapshotCount, cfg.UnsafeNoFsync = 10, true
@@ -336,8 +335,8 @@ func TestSnapshotsAndRestartsKeepTheVoter(t *testing.T) {
 	}
 }
 
-// A purge may have removed the database of a received snapshot before the raft loop handles it.
-// Then the snapshot must not be recorded in the log: no start could use it.
+// A purge can remove the database of a received snapshot before the Raft loop handles the snapshot. In that
+// case the snapshot must not be recorded in the log, because the member could never start from it.
 func TestASnapshotWhoseDatabaseIsGoneIsNotSaved(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)
@@ -351,9 +350,9 @@ func TestASnapshotWhoseDatabaseIsGoneIsNotSaved(t *testing.T) {
 	require.Equal(t, "v", valueOf(t, started(t, cfg), "k"), "the member starts with its old data")
 }
 
-// After a restart the database of a leader is newer than the entries that it has applied again. A
-// member that received both would have changes of entries that are not in its log yet; after a
-// restart at that moment it would consider its log damaged, and refuse to start.
+// While a leader replays its log after a restart, its database is ahead of its applied index. A follower
+// that received a snapshot then would have changes from entries that are not in its log yet. If the
+// follower restarted at that moment, it would consider its log damaged and refuse to start.
 func TestAMemberThatReplaysItsLogSendsNoSnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)

@@ -16,8 +16,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// An old copy of the database beside a newer log: the entries between are no
-// longer in the log, so nothing could bring them back.
+// The test combines an old copy of the database with a newer log. The member does not replay the entries
+// before its snapshot, so the changes that the database lacks cannot be recovered.
 func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 10
@@ -38,7 +38,7 @@ func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "snapshot at 11;", "the index of the snapshot")
 }
 
-// Servers of etcd 3.4 change one member at a time, and know no other way.
+// An etcd 3.4 server changes one member at a time, and does not support joint configurations.
 func TestASnapshotOfAJointConfigurationIsRefused(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 10
@@ -71,7 +71,7 @@ func TestALogThatCannotBeExecutedIsRefused(t *testing.T) {
 			m.save(tc.entry)
 			m.save(puts(t, 2)...)
 			m.Stop()
-			for range 2 { // a refusal changes nothing, so it is repeated
+			for range 2 { // a refusal changes nothing, so the second start fails in the same way
 				_, err := NewServer(cfg)
 				require.ErrorContains(t, err, tc.want)
 				require.ErrorContains(t, err, cfg.DataDir)
@@ -108,8 +108,8 @@ func TestFilesHalfWrittenAtACrashAreRemoved(t *testing.T) {
 	}
 }
 
-// A member starts where its snapshot ends and executes the rest of its log,
-// also when the database is further than the snapshot.
+// A member restarts from its snapshot and replays the rest of its log, even if the database is ahead of the
+// snapshot.
 func TestARestartAppliesTheEntriesAfterTheSnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 10

@@ -10,8 +10,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Stop closes the stores only when no goroutine of the server uses them any
-// more. In virtual time an hour of work takes no time.
+// Stop closes the stores only after all of the server's goroutines have finished with them. The hour of
+// work in this test passes in virtual time.
 func TestStopWaitsForTheServersGoroutines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newManualServer(t, quietConfig(t))
@@ -47,8 +47,8 @@ func TestStopWaitsForTheEntryThatIsBeingApplied(t *testing.T) {
 	})
 }
 
-// The channel of StopNotify is closed at the end of the stop, not at its
-// beginning; a second Stop returns as well.
+// The channel that StopNotify returns is closed when the server has finished stopping, not when it begins
+// to. A second call to Stop returns too.
 func TestStopNotifyIsClosedAfterTheStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newManualServer(t, quietConfig(t))

@@ -12,13 +12,15 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// Between the check and apply the store can change: a compaction can come, or the other branch is
-// taken. Even then members of 3.4 must not execute an entry only partly.
+// The store can change between the time when a transaction is checked and the time when it is applied. A
+// compaction can happen, or the comparison can choose the other branch. Even then, the entry must not be
+// one that etcd 3.4 members would execute only in part.
 func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))
 		m.commit(m.join())
-		m.commit(entryPut(t, 0, "k", "old"), entryPut(t, 0, "k", "new"), entryPut(t, 0, "k", "last")) // revisions 2, 3, 4
+		// These puts create revisions 2, 3 and 4.
+		m.commit(entryPut(t, 0, "k", "old"), entryPut(t, 0, "k", "new"), entryPut(t, 0, "k", "last"))
 		node := &silentNode{Node: m.r.Node, asked: make(chan []byte, 100), proposed: make(chan []byte, 100)}
 		m.r.Node = node
 		m.r.lead.Store(uint64(m.ID()))
@@ -104,7 +106,7 @@ func TestRegression_S10_ACompactedRevisionIsRefusedBeforeTheProposal(t *testing.
 	}
 	require.Equal(t, before+2, s.CommittedIndex())
 
-	// If a put fails, its error comes first, on all members.
+	// If both a put and a range would fail, the put's error takes precedence, as it does on all members.
 	keeps := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("none"), IgnoreValue: true}}}
 	_, err = s.Txn(t.Context(), &pb.TxnRequest{Success: []*pb.RequestOp{readAt(99), keeps}})
 	require.ErrorIs(t, err, ErrKeyNotFound)

@@ -28,7 +28,7 @@ func putV2(key, value string, ttl time.Duration) pb.Request {
 	return r
 }
 
-// proposed proposes r at a member as the v2 API does.
+// proposed proposes r through s, as the v2 API does, and expects it to succeed.
 func proposed(t testing.TB, s *EtcdServer, r pb.Request) {
 	t.Helper()
 	_, err := s.DoV2(t.Context(), &r)
@@ -92,8 +92,8 @@ func TestV2KeysExpireOnAllMembers(t *testing.T) {
 	})
 }
 
-// The time is written into the log twice a second while there are keys with a TTL, and then no
-// more: an idle cluster writes nothing.
+// The leader writes the time into the log twice a second, but only while there are keys with a TTL. An idle
+// cluster writes nothing.
 func TestSyncIsProposedOnlyWhileV2KeysWillExpire(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		time.Sleep(10 * time.Second) // the cluster version is decided by now
@@ -161,9 +161,8 @@ func TestV2KeysExpireAfterASnapshotFromTheLeader(t *testing.T) {
 	})
 }
 
-// TestAReplayExpiresTheSameV2Keys: keys expire by entries. So a member that replays its log a year
-// later has the same tree, with the same indexes and history, from the log alone as from a
-// snapshot and the rest of the log.
+// Keys expire only through entries in the log. A member that replays its log a year later must therefore
+// end up with the same tree, indexes and history, whether or not it starts from a snapshot.
 func TestAReplayExpiresTheSameV2Keys(t *testing.T) {
 	for _, snapshotCount := range []uint64{1000, 10} {
 		t.Run(fmt.Sprint("a snapshot every ", snapshotCount), func(t *testing.T) {
@@ -182,7 +181,7 @@ func TestAReplayExpiresTheSameV2Keys(t *testing.T) {
 			}
 			require.True(t, m.machine.Tree().HasTTLKeys(), "some have expired not expired")
 			require.NotContains(t, string(m.machine.Tree().JsonStats()), `"expireCount":0`, "some have expired")
-			m.KV().Commit() // the database has all entries, the tree on disk none or some
+			m.KV().Commit() // the database now has all entries, but the saved tree has only some or none
 			again := newManualServer(t, crashImage(t, cfg))
 			require.Equal(t, snapshotCount == 10, again.snapshots.last > 0)
 			rest, err := again.r.raftStorage.Entries(again.last+1, m.last+1, 1<<30)
@@ -193,8 +192,8 @@ func TestAReplayExpiresTheSameV2Keys(t *testing.T) {
 	}
 }
 
-// Keys that should have expired while no member ran expire when there is a leader again, not
-// before: a start of a member removes nothing.
+// Keys that became due while no member was running expire once there is a leader again. Merely starting a
+// member removes nothing.
 func TestV2KeysExpireAfterARestart(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 2
@@ -215,8 +214,8 @@ func TestV2KeysExpireAfterARestart(t *testing.T) {
 	})
 }
 
-// Names and values that a snapshot could not restore are not proposed. Such an entry of another
-// member is applied, as on the other members.
+// Names and values that could not be restored from a snapshot are not proposed. If another member proposes
+// such an entry, however, it is applied, so that all members agree.
 func TestV2RequestsThatASnapshotWouldLoseAreNotProposed(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	for _, r := range []pb.Request{
@@ -232,8 +231,8 @@ func TestV2RequestsThatASnapshotWouldLoseAreNotProposed(t *testing.T) {
 	require.Equal(t, "/k=\xff", keysV2(t, m.EtcdServer))
 }
 
-// After a request of more than 10 MiB no member of etcd 3.4 would start again: it cannot read that
-// record of its log ("wal: max entry size limit exceeded").
+// After a request of more than 10 MiB, no etcd 3.4 member could restart, because it cannot read such a
+// record from its log ("wal: max entry size limit exceeded").
 func TestAV2RequestTooLargeForEtcd34IsNotProposed(t *testing.T) {
 	s := started(t, config(t.TempDir()))
 	r := putV2("/k", strings.Repeat("x", maxV2Bytes), 0)
@@ -248,7 +247,7 @@ func TestAV2RequestTooLargeForEtcd34IsNotProposed(t *testing.T) {
 	require.Less(t, len(record)+7, 10<<20, "with the padding")
 }
 
-// A v2 request inside an InternalRaftRequest, as the protocol allows it, is the same.
+// The protocol allows a v2 request to be wrapped in an InternalRaftRequest, and it then has the same effect.
 func TestAV2RequestCanBeInsideAV3Entry(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
@@ -259,7 +258,7 @@ func TestAV2RequestCanBeInsideAV3Entry(t *testing.T) {
 	require.Equal(t, "/k=v", keysV2(t, m.EtcdServer))
 }
 
-// A wrong request does not stop the member; the error is the answer.
+// An invalid request does not stop the member. Its error is returned to the caller.
 func TestARejectedV2EntryReturnsItsError(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
@@ -271,8 +270,8 @@ func TestARejectedV2EntryReturnsItsError(t *testing.T) {
 	require.Equal(t, "/k=v", keysV2(t, m.EtcdServer))
 }
 
-// No snapshot is made of a tree that no member could read: the log still has everything, and the
-// member continues. A member of etcd 3.4 writes the snapshot, and cannot start again.
+// A member does not save a snapshot of a tree that no member could read back. It keeps its log and
+// continues instead. An etcd 3.4 member writes the snapshot, and then cannot restart.
 func TestATreeTooDeepForASnapshotStaysInTheLog(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 3

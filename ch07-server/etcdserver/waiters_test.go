@@ -56,16 +56,16 @@ func TestWaitingForTheAppliedIndex(t *testing.T) {
 	require.True(t, closed(seven))
 }
 
-// How long, and how often, a test polls.
+// These constants set how long and how often a test polls for a condition.
 const (
 	waitLimit = 10 * time.Second
 	waitStep  = time.Millisecond
 )
 
-// Each member executes a transaction, and one of them answers. The others must release the results
-// of its reads, because they need the memory for the answers to their own clients.
+// Every member executes a transaction, but only one of them responds. The others must release the results
+// of its reads, because they need that memory for the responses to their own clients.
 func TestAResultWithoutACallerTakesNoMemory(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a large heap is collected seldom
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a large heap is rarely collected
 	synctest.Test(t, func(t *testing.T) {
 		m := newManualServer(t, quietConfig(t))
 		m.commit(m.join())

@@ -56,7 +56,7 @@ func (c *testCluster) commit(cc raftpb.ConfChange) error {
 	return nil
 }
 
-// bootstrap is the start of a one-member cluster, up to its version.
+// bootstrap applies the first entries of a one-member cluster, up to the one that sets its version.
 func (c *testCluster) bootstrap(port, clientPort string) *Member {
 	first := NewMember("m1", []string{local + port}, "tok1", nil)
 	require.NoError(c.t, c.commit(AddConfChange(first)))
@@ -84,9 +84,9 @@ func requireSameJSONBytes(t *testing.T, want, got []byte) {
 	t.Fatalf("same JSON, other bytes; want %d bytes, got %d:\n%s", len(want), len(got), got)
 }
 
-// TestChangesProduceTheSameTreeAsEtcd repeats a recorded run with accepted and refused changes. The
-// saved tree is the same to the byte: nodes, events, indexes, and even the counts, which show that
-// each change is validated by the same reads.
+// TestChangesProduceTheSameTreeAsEtcd repeats a recorded series of accepted and refused changes. The saved
+// tree must match byte for byte, including its nodes, events, indexes and statistics. The statistics show
+// that validating each change takes the same reads as in etcd.
 func TestChangesProduceTheSameTreeAsEtcd(t *testing.T) {
 	want, err := os.ReadFile("testdata/changes.json")
 	require.NoError(t, err)
@@ -100,7 +100,7 @@ func TestChangesProduceTheSameTreeAsEtcd(t *testing.T) {
 	require.ErrorIs(t, c.commit(AddConfChange(NewLearner("", []string{local + "23997"}, "", &added))), ErrTooManyLearners)
 	require.ErrorIs(t, c.commit(AddConfChange(NewMember("", []string{local + "23998"}, "", &added))), ErrIDExists)
 
-	// As etcd 3.4 proposes it: without the learner flag (M2).
+	// The update lacks the learner flag, as it does when etcd 3.4 proposes it (regression M2).
 	update := Member{ID: learner.ID, RaftAttributes: RaftAttributes{PeerURLs: []string{local + "23996"}}}
 	require.NoError(t, c.commit(raftpb.ConfChange{
 		Type: raftpb.ConfChangeUpdateNode, NodeID: uint64(learner.ID), Context: []byte(encode(update)),
@@ -117,8 +117,8 @@ func TestChangesProduceTheSameTreeAsEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// TestAPromotionProducesTheSameTreeAsEtcd repeats another: a learner joins, starts and is
-// promoted.
+// TestAPromotionProducesTheSameTreeAsEtcd repeats another recording, in which a learner joins, starts and
+// is promoted.
 func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	want, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)
@@ -132,7 +132,7 @@ func TestAPromotionProducesTheSameTreeAsEtcd(t *testing.T) {
 	requireSameJSONBytes(t, want, c.saved())
 }
 
-// TestAMemberStartsFromTheTree recovers from recorded snapshots and answers.
+// TestAMemberStartsFromTheTree recovers a cluster from a recorded snapshot, and then queries it.
 func TestAMemberStartsFromTheTree(t *testing.T) {
 	saved, err := os.ReadFile("testdata/promotion.json")
 	require.NoError(t, err)
@@ -170,8 +170,7 @@ func idsOf(members []*Member) []ids.ID {
 	return out
 }
 
-// TestMembersAreCopies: a change of a returned member does not change the
-// cluster.
+// Modifying a returned member must not change the cluster.
 func TestMembersAreCopies(t *testing.T) {
 	c := newTestCluster(t)
 	first := c.bootstrap("1", "2")

@@ -57,8 +57,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// TestMalformedChangesAreRefused: every member refuses an invalid entry,
-// although it should not have been proposed.
+// An invalid entry should never be proposed. If one is, every member must refuse it.
 func TestMalformedChangesAreRefused(t *testing.T) {
 	rows := []struct {
 		name   string

@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// TestIDsMatchEtcd computes IDs that a running etcd 3.4.23 gave.
+// TestIDsMatchEtcd compares our IDs with those that etcd 3.4.23 assigned.
 func TestIDsMatchEtcd(t *testing.T) {
 	const local = "http://127.0.0.1:"
 	clusters := []struct {
@@ -41,10 +41,10 @@ func TestIDsMatchEtcd(t *testing.T) {
 	}
 }
 
-// TestTheIDOfAnAddedMemberDependsOnTheTime: the address alone would give the ID of an earlier member at
-// that address, which may have been removed.
+// If the ID depended only on the address, a new member would get the ID of an earlier member at that
+// address, which may have been removed.
 func TestTheIDOfAnAddedMemberDependsOnTheTime(t *testing.T) {
-	added := time.Unix(1795370111, 0) // recorded with the ID
+	added := time.Unix(1795370111, 0) // the time at which etcd assigned this ID
 	m := NewLearner("", []string{"http://127.0.0.1:23931"}, "", &added)
 	require.Equal(t, "f939d3477884935c", m.ID.String())
 	later := added.Add(time.Second)
@@ -56,7 +56,7 @@ func TestSamePeerURLsAreRefused(t *testing.T) {
 	require.ErrorContains(t, err, `members "a" and "b" have the same peer URLs`)
 }
 
-// TestMemberJSON shows when a field is there: peerURLs always, the others if set.
+// The JSON form of a member always includes peerURLs. The other attributes appear only if they are set.
 func TestMemberJSON(t *testing.T) {
 	members := []struct {
 		m    Member

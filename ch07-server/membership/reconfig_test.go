@@ -8,15 +8,15 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// TestAMajorityHasToHaveStarted checks changes of clusters with s started and n
-// unstarted voters; the learner, if there is one, has started.
+// TestAMajorityHasToHaveStarted checks which changes are allowed. In the voters column, s is a voter that
+// has started and n is one that has not. Each cluster also has a learner that has started.
 func TestAMajorityHasToHaveStarted(t *testing.T) {
 	rows := []struct {
 		voters                         string
 		add, promote, removeS, removeN bool
 	}{
-		// add: one more that has not started; remove: a started one, one that has not.
-		{"s", true, true, false, false}, // the last voter stays; there is no n
+		// The columns say whether one may add a voter, promote the learner, remove an s, and remove an n.
+		{"s", true, true, false, false}, // the last voter cannot be removed, and there is no n
 		{"n", false, false, false, false},
 		{"ss", true, true, true, false},
 		{"sn", false, true, false, true},

@@ -20,14 +20,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// member is a machine with the voters as raft knows them, and a log that was cut at a snapshot.
+// member is a Machine together with what a server would keep for it: Raft's list of voters, and the
+// snapshot at which the log was last cut.
 type member struct {
 	*Machine
 	t      testing.TB
 	dir    string
 	voters []uint64
-	saved  *raftpb.Snapshot // nil: the log is whole
-	inside bool             // Apply has not returned; if it panics, it leaves locks behind
+	saved  *raftpb.Snapshot // nil if the log has not been cut
+	inside bool             // true while Apply runs; it stays true after a panic, which leaves locks held
 }
 
 func newMember(t testing.TB) *member {
@@ -99,7 +100,7 @@ func (m *member) save() {
 	m.saved = &raftpb.Snapshot{Metadata: state.SnapshotMetadata, Data: data}
 }
 
-// crash loses what was not committed; the log is not lost.
+// crash discards the database's uncommitted changes, reopens the machine and replays log.
 func (m *member) crash(log []raftpb.Entry) {
 	m.t.Helper()
 	require.NoError(m.t, m.closeStores(len(stores)))

@@ -16,12 +16,12 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// author writes a log with entries of every kind, drawn from a seed. Some are refused.
+// author writes a random log with entries of every kind. Some of them will be refused when they are applied.
 type author struct {
 	t      testing.TB
 	random *rand.Rand
 	log    []raftpb.Entry
-	now    time.Time // of v2 keys
+	now    time.Time // the clock by which v2 keys expire
 }
 
 func historyOf(t testing.TB, seed uint64, entries int) []raftpb.Entry {
@@ -38,7 +38,7 @@ func (a *author) write(kind raftpb.EntryType, data []byte) {
 	a.log = append(a.log, raftpb.Entry{Type: kind, Data: data, Term: 1, Index: uint64(len(a.log)) + 1})
 }
 
-// v3 is signed by root: while authentication is on, others may do nothing.
+// v3 writes a request on behalf of root, because other users may do nothing while authentication is on.
 func (a *author) v3(r *pb.InternalRaftRequest) {
 	r.Header = &pb.RequestHeader{ID: uint64(len(a.log)) + 1, Username: "root", AuthRevision: 1 << 40}
 	data, err := r.MarshalVTStrict()
@@ -84,7 +84,7 @@ func (a *author) term() { a.write(raftpb.EntryNormal, nil) }
 func (a *author) put() {
 	r := &pb.PutRequest{Key: a.key(), Value: fmt.Append(nil, len(a.log))}
 	if a.random.IntN(3) == 0 {
-		r.Lease = a.leaseID() // there may be none
+		r.Lease = a.leaseID() // the lease may not exist
 	}
 	a.v3(&pb.InternalRaftRequest{Put: r})
 }
@@ -115,7 +115,7 @@ func (a *author) alarm() {
 	if a.random.IntN(2) == 0 {
 		r.Action = pb.AlarmRequest_DEACTIVATE
 	}
-	if r.MemberID == 1 { // the others' forbid nothing
+	if r.MemberID == 1 { // the other members get alarms of type NONE, which block nothing
 		r.Alarm = pb.AlarmType_NOSPACE
 	}
 	a.v3(&pb.InternalRaftRequest{Alarm: r})
@@ -153,7 +153,7 @@ func (a *author) sync() {
 	a.v2(pb.Request{Method: "SYNC", Time: a.now.UnixNano()})
 }
 
-// member has others join, move and leave.
+// member writes a conf change that adds, updates or removes another member.
 func (a *author) member() {
 	m := &membership.Member{ID: ids.ID(2 + a.random.IntN(20)), RaftAttributes: membership.RaftAttributes{
 		PeerURLs: []string{fmt.Sprint("http://m:", a.random.IntN(5))}, IsLearner: a.random.IntN(2) == 0,

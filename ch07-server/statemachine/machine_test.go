@@ -17,12 +17,12 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// TestMembersAgreeAfterEveryEntry: after restarts, crashes and snapshots a member has the same
-// data as one that has only applied the entries.
+// After any number of restarts, crashes and snapshots, a member must have the same data as one that has
+// simply applied every entry.
 func TestMembersAgreeAfterEveryEntry(t *testing.T) {
 	for _, life := range []struct {
 		name string
-		// meanwhile happens after entry i, which other has applied too.
+		// meanwhile is called each time that both m and other have applied an entry.
 		meanwhile func(m, other *member, random *rand.Rand, log []raftpb.Entry)
 	}{
 		{"another one", func(m, _ *member, _ *rand.Rand, _ []raftpb.Entry) {}},
@@ -47,14 +47,14 @@ func TestMembersAgreeAfterEveryEntry(t *testing.T) {
 		}},
 		{"receives snapshots", func(m, other *member, random *rand.Rand, log []raftpb.Entry) {
 			if random.IntN(40) == 0 {
-				require.NoError(t, m.Close()) // it missed some entries, perhaps all
+				require.NoError(t, m.Close()) // start over, having missed some or all of the entries
 				m.dir, m.saved = t.TempDir(), nil
 				m.open()
 				m.apply(log[:random.IntN(len(log))]...)
 				m.receive(other)
 			}
 		}},
-		// A leader may just have started: its database is ahead of its tree.
+		// The leader may have just restarted, in which case its database is ahead of its v2 tree.
 		{"receives snapshots of a member that replays its log", func(m, other *member, random *rand.Rand, log []raftpb.Entry) {
 			if random.IntN(40) == 0 {
 				require.NoError(t, other.Close())
@@ -85,7 +85,7 @@ func TestMembersAgreeAfterEveryEntry(t *testing.T) {
 	}
 }
 
-// witness looks at the machine right after each request, when its transaction has ended.
+// witness checks the consistent index right after each request, as soon as its transaction has ended.
 type witness struct {
 	apply.ApplierV3
 	m       *member
@@ -110,8 +110,8 @@ func TestAChangeCarriesItsConsistentIndex(t *testing.T) {
 	require.Greater(t, w.changes, 50)
 }
 
-// While a snapshot is encoded, entries are applied. Their changes are not in it, and are applied
-// again after a start from this snapshot.
+// Entries continue to be applied while a snapshot is being encoded. Their changes must not be in the
+// snapshot, because they are applied again after a restart from it.
 func TestASnapshotHoldsTheTreeOfItsOwnIndex(t *testing.T) {
 	log := historyOf(t, 1, 100)
 	m, other := newMember(t), newMember(t)
@@ -129,7 +129,8 @@ func TestASnapshotHoldsTheTreeOfItsOwnIndex(t *testing.T) {
 	require.NotEqual(t, m.Tree().Hash(), saved.Hash())
 }
 
-// Raft may not have applied a change of the members that is in this snapshot.
+// After a conf change, the machine does not know the voters until SetConfState is called. Taking a snapshot
+// before then is a bug.
 func TestASnapshotNamesItsVoters(t *testing.T) {
 	m := newMember(t)
 	_, err := m.Apply(&historyOf(t, 1, 10)[0])
@@ -137,7 +138,8 @@ func TestASnapshotNamesItsVoters(t *testing.T) {
 	require.PanicsWithValue(t, "statemachine: invariant 4: snapshot 1 before its ConfState is known", func() { m.Snapshot() })
 }
 
-// TestRegression_S4_ASnapshotEndsADefragmentation, whose copy has the old content.
+// Regression S4: installing a snapshot must stop a defragmentation, because the copy that it is building
+// has the old content.
 func TestRegression_S4_ASnapshotEndsADefragmentation(t *testing.T) {
 	log := historyOf(t, 1, 60)
 	m, leader := newMember(t), newMember(t)

@@ -17,7 +17,7 @@ func serve(h http.Handler, method, target, body string) *httptest.ResponseRecord
 	return w
 }
 
-// The statuses and texts are those that curl got from etcd 3.4.23.
+// The status codes and bodies were recorded with curl from etcd 3.4.23.
 func TestTheLogLevelChanges(t *testing.T) {
 	var level slog.LevelVar
 	h := LogLevelHandler(slog.New(slog.DiscardHandler), &level, func(*http.Request) bool { return true })

@@ -15,14 +15,14 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// member is a Server whose state a test sets.
+// member is a fake Server whose state the test sets.
 type member struct {
 	cluster *version.Version
 	leader  ids.ID
 	learner bool
 	alarms  []*pb.AlarmMember
-	readErr error // of a linearizable read
-	hereErr error // of a read of its own store
+	readErr error // returned by a linearizable read
+	hereErr error // returned by a read of the member's own store
 }
 
 func (m *member) EmulatedVersion() version.Version     { return version.MustParse(version.Compatible) }
@@ -41,7 +41,7 @@ func ask(t *testing.T, m *member, method, target string) *httptest.ResponseRecor
 	return w
 }
 
-// The texts are those that curl got from etcd 3.4.23.
+// The response bodies were recorded with curl from etcd 3.4.23.
 func TestResponsesMatchEtcd34(t *testing.T) {
 	v := version.MustParse(version.Cluster)
 	healthy := member{cluster: &v, leader: 1}
@@ -67,7 +67,7 @@ func TestResponsesMatchEtcd34(t *testing.T) {
 		{"two excluded", nospace, "GET", "/health?exclude=CORRUPT&exclude=NOSPACE", 200, `{"health":"true"}`, text},
 		{"no leader", leaderless, "GET", "/health", 503, `{"health":"false"}` + "\n", text},
 		{"no quorum within a second", slow, "GET", "/health", 503, `{"health":"false"}` + "\n", text},
-		// Requests with the parameter serializable get the reason of 3.5, too.
+		// The serializable parameter comes from etcd 3.5.
 		{"a probe of 3.5", healthy, "GET", "/health?serializable=false", 200, `{"health":"true"}`, text},
 		{"no quorum, and the probe needs it", leaderless, "GET", "/health?serializable=false", 503, `{"health":"false"}` + "\n", text},
 		{"no quorum, but the probe checks only this member", leaderless, "GET", "/health?exclude=NOSPACE&serializable=true", 200, `{"health":"true"}`, text},

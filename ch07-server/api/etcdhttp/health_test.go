@@ -10,7 +10,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The texts are those that curl got from etcd 3.5.21, which lists the checks in any order.
+// The response bodies were recorded with curl from etcd 3.5.21, which lists the checks in no particular order.
 func TestProbeResponsesMatchEtcd35(t *testing.T) {
 	healthy := member{leader: 1}
 	alone, corrupt, full, learner, broken := healthy, healthy, healthy, healthy, healthy
@@ -53,7 +53,7 @@ func TestProbeResponsesMatchEtcd35(t *testing.T) {
 	require.Equal(t, 405, ask(t, &healthy, "POST", "/readyz").Code)
 }
 
-// --listen-metrics-urls serve what monitoring needs, and nothing else.
+// The addresses in --listen-metrics-urls serve what monitoring needs, and nothing else.
 func TestTheMonitoringPortServesOnlyProbes(t *testing.T) {
 	for target, status := range map[string]int{
 		"/health": 200, "/livez": 200, "/readyz/data_corruption": 200, "/metrics": 200,

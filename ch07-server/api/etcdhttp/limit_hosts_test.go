@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Requests with and without allowed hosts; the statuses are those of etcd 3.4.
+// The status codes are those that etcd 3.4 returns for hosts that are and are not on the list.
 func TestAllowedHosts(t *testing.T) {
 	served := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusOK) })
 	for _, c := range []struct {

@@ -20,7 +20,7 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// testPort is a listener whose Limiter allows few connections, and a network to connect to it.
+// testPort is a listener whose Limiter allows only a few connections, along with a network to reach it.
 type testPort struct {
 	t       *testing.T
 	net     *memnet.Network
@@ -63,12 +63,12 @@ func callOn(server *Conn) context.Context {
 	return context.WithValue(context.Background(), http.LocalAddrContextKey, server.LocalAddr())
 }
 
-// begin records the header of a request.
+// begin tells the limiter that the header of a request has arrived.
 func begin(server *Conn) *Request {
 	return NewRequest(callOn(server))
 }
 
-// request records a complete request and its end.
+// request tells the limiter that a request has arrived, been served and ended.
 func (c *testPort) request(server *Conn) {
 	r := begin(server)
 	r.Serve()
@@ -134,7 +134,8 @@ func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 	})
 }
 
-// A client may read its response as slowly as it likes, until its place is needed.
+// A client may read its response as slowly as it likes. A client that stops reading altogether is
+// disconnected, but only when another client needs the room.
 func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 2)
@@ -166,8 +167,8 @@ func TestAClientThatDoesNotReadItsResponseIsClosed(t *testing.T) {
 	})
 }
 
-// A client that sends a long request slowly is not disconnected like one that never completes a
-// request.
+// A client that sends a long request slowly is making progress, so it must not be disconnected like a
+// client that never completes a request.
 func TestALongFirstRequestArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 1)
@@ -193,7 +194,7 @@ func TestALongFirstRequestArrives(t *testing.T) {
 	})
 }
 
-// A client that sends a handshake or header byte by byte does not keep others out.
+// A client that sends its handshake or header one byte at a time must not keep other clients out.
 func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 1)
@@ -223,7 +224,7 @@ func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 	})
 }
 
-// A closed listener does not wait for a place.
+// Closing the listener must interrupt an Accept that is waiting for a connection to become free.
 func TestCloseInterruptsAnAcceptThatIsWaitingForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 1)
@@ -242,8 +243,8 @@ func TestCloseInterruptsAnAcceptThatIsWaitingForRoom(t *testing.T) {
 	})
 }
 
-// A normal handshake succeeds, however many other clients connect again and again and are silent,
-// or never complete their handshakes.
+// A normal TLS handshake must succeed even while many other clients keep connecting, and then either stay
+// silent or never complete their handshakes.
 func TestSilentClientsDoNotPreventAHandshake(t *testing.T) {
 	t.Run("silent", func(t *testing.T) { handshakeWhile(t, func(net.Conn) {}) })
 	t.Run("talking", func(t *testing.T) {
@@ -258,14 +259,14 @@ func TestSilentClientsDoNotPreventAHandshake(t *testing.T) {
 	})
 }
 
-// handshakeWhile makes a handshake while 100 other clients connect each second. There are as few
-// places as for peers.
+// handshakeWhile performs a TLS handshake while 100 attackers connect every second. The connection limit is
+// as low as that of the peer port.
 func handshakeWhile(t *testing.T, attack func(net.Conn)) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "server", Hosts: []string{"server"}})
 	clientConfig, err := transport.TLSInfo{TrustedCAFile: ca.File, ServerName: "server"}.ClientConfig()
 	require.NoError(t, err)
-	issued := time.Now() // a bubble's clock begins in the year 2000
+	issued := time.Now() // the clock in a synctest bubble starts in the year 2000
 	clientConfig.Time = func() time.Time { return issued }
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestPort(t, 64)

@@ -27,7 +27,7 @@ func (f fixed) Version() *version.Version     { return f.version }
 
 var _ Cluster = (*membership.RaftCluster)(nil)
 
-// recorded is the cluster that the answers below came from.
+// recorded is the cluster from which the responses below were recorded.
 var recorded = fixed{
 	id: 0x257ba440f5157e3,
 	members: []*membership.Member{{
@@ -38,8 +38,8 @@ var recorded = fixed{
 	version: &version.Version{Major: 3, Minor: 4},
 }
 
-// TestResponsesMatchEtcd compares with answers that were recorded with curl from
-// Debian's etcd 3.4.23; only its own version is another.
+// TestResponsesMatchEtcd compares our responses with those recorded with curl from Debian's etcd 3.4.23.
+// Only the server's own version differs.
 func TestResponsesMatchEtcd(t *testing.T) {
 	const (
 		json    = "application/json"
@@ -83,7 +83,7 @@ func TestResponsesMatchEtcd(t *testing.T) {
 	}
 }
 
-// TestRaftPathsAreUnknown: there is no rafthttp behind this handler.
+// This handler is created without a Raft handler, so it does not serve the paths of rafthttp.
 func TestRaftPathsAreUnknown(t *testing.T) {
 	server := httptest.NewServer(NewPeerHandler(nil, recorded, nil, nil))
 	defer server.Close()
@@ -95,7 +95,7 @@ func TestRaftPathsAreUnknown(t *testing.T) {
 	}
 }
 
-// TestAClusterWithoutMembers has no member yet, and no version.
+// A cluster that has just been created has no members and no version yet.
 func TestAClusterWithoutMembers(t *testing.T) {
 	server := httptest.NewServer(NewPeerHandler(nil, fixed{id: 1}, nil, nil))
 	defer server.Close()

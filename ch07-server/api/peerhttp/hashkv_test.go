@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// hashed is a member with the hashes that a test gives it.
+// hashed is a fake member that reports the hashes that the test gives it.
 type hashed struct {
 	Lessor
 	Promoter
@@ -26,7 +26,7 @@ func (h hashed) HashHere(revision int64) (Hash, error) {
 	return Hash{}, h.err
 }
 
-// The answers are those of etcd 3.4.23, and their statuses where it is started with --logger=zap.
+// The responses were recorded from etcd 3.4.23. The status codes are those that it returns with --logger=zap.
 func TestHashesOfPeers(t *testing.T) {
 	member := hashed{hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev}
 	h := NewPeerHandler(nil, recorded, member, nil)

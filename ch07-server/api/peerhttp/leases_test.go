@@ -11,7 +11,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// A lease can have more keys than fit into a common answer: none is left out.
+// The keys of a lease can exceed the usual size limit of a response, and yet all of them must arrive.
 func TestAllKeysOfALeaseArrive(t *testing.T) {
 	told := &pb.LeaseTimeToLiveResponse{ID: 7}
 	for range 100 {

@@ -19,15 +19,15 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// leaderOfNothing knows no lease.
+// leaderOfNothing is a fake leader that has no leases.
 type leaderOfNothing struct{ *decided }
 
 func (leaderOfNothing) RenewHere(context.Context, lease.ID) (int64, error) {
 	return 0, lease.ErrLeaseNotFound
 }
 
-// A member of etcd 3.4 opens a connection for each request that it forwards at the same time, and
-// keeps up to 1,024 of them.
+// An etcd 3.4 member opens a connection for each request that it forwards concurrently, and keeps up to
+// 1,024 of them open. Those must not use up the connections that Raft needs.
 func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const places = 8
@@ -43,7 +43,7 @@ func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 			client := &http.Client{Transport: &http.Transport{DialContext: network.Host("follower").DialContext}}
 			resp, err := client.Post("http://leader:2380"+path, "", nil)
 			require.NoError(t, err)
-			_, err = io.Copy(io.Discard, resp.Body) // only then is the connection kept
+			_, err = io.Copy(io.Discard, resp.Body) // the connection is reused only if the body has been read
 			require.NoError(t, errors.Join(err, resp.Body.Close()))
 			synctest.Wait()
 			return !resp.Close

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// decided is a leader that answers all promotions in the same way.
+// decided is a fake leader that responds to every promotion in the same way.
 type decided struct {
 	Lessor
 	Hasher
@@ -27,7 +27,8 @@ func (d *decided) PromoteHere(_ context.Context, id ids.ID) ([]*membership.Membe
 	return d.members, d.err
 }
 
-// The caller gets the error of the leader; other answers are not taken for it.
+// If the leader refuses a promotion with one of the membership errors, the caller gets that same error. Any
+// other failure is reported as an HTTP error.
 func TestPromotionsAreRequestedFromTheLeader(t *testing.T) {
 	voter := &membership.Member{ID: 7, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://m7:2380"}}}
 	for _, c := range []struct {

@@ -24,7 +24,7 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// tlsPort returns a listener that requires certificates, and the settings of its client joe.
+// tlsPort returns a listener that requires client certificates, and the TLS configuration of a client named joe.
 func tlsPort(t *testing.T) (net.Listener, *tls.Config) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "joe"})
@@ -39,8 +39,8 @@ func tlsPort(t *testing.T) (net.Listener, *tls.Config) {
 	return secured, config
 }
 
-// reportRoute returns a Server whose gRPC calls fail with the name of their client and of their
-// transport.
+// reportRoute returns a Server whose gRPC calls all fail, with an error that names the client and the
+// transport (grpc-go or net/http) that served the call.
 func reportRoute(t *testing.T) *Server {
 	g := grpc.NewServer(grpc.Creds(Credentials()), grpc.UnknownServiceHandler(func(_ any, call grpc.ServerStream) error {
 		p, _ := peer.FromContext(call.Context())
@@ -59,7 +59,7 @@ func reportRoute(t *testing.T) *Server {
 	return s
 }
 
-// likeAProxy returns one connection of HTTP/2.
+// likeAProxy opens a single HTTP/2 connection, as a proxy would.
 //
 //nolint:staticcheck // the test sends both kinds of requests on one connection that it has dialed
 func likeAProxy(t *testing.T, l net.Listener, config *tls.Config, alpn ...string) *http2.ClientConn {
@@ -121,8 +121,8 @@ func TestAGRPCClientOverTLSGetsTheGRPCTransport(t *testing.T) {
 	}
 }
 
-// A proxy keeps more watches open on a connection than net/http allows by default. They do not
-// prevent the end of the server.
+// A proxy keeps more watches open on one connection than net/http allows by default. The server must accept
+// them all, and they must not prevent it from stopping.
 func TestManyStreamsOfAProxy(t *testing.T) {
 	l, config := tlsPort(t)
 	s := reportRoute(t)
@@ -167,7 +167,7 @@ func TestWhichClientsSendOnlyGRPC(t *testing.T) {
 		accepted, err := l.Accept()
 		require.NoError(t, err)
 		defer accepted.Close()
-		for _, b := range sent.Bytes() { // each byte arrives alone
+		for _, b := range sent.Bytes() { // send one byte at a time
 			_, err = client.Write([]byte{b})
 			require.NoError(t, err)
 		}

@@ -77,8 +77,8 @@ func TestOnePortServesBoth(t *testing.T) {
 	require.Equal(t, "hello world", string(body))
 }
 
-// The handler also knows the certificate of a client after the splitter, and on a separate port for
-// HTTP: the certificate may be that of a user.
+// A client certificate can identify a user, so the HTTP handler must see it, both behind the splitter and
+// on a port that serves only HTTP.
 func TestAHandlerKnowsTheCertificate(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "joe"})
@@ -105,7 +105,7 @@ func TestAHandlerKnowsTheCertificate(t *testing.T) {
 	}
 }
 
-// One port for clients with TLS and without, for gRPC and HTTP.
+// A single port serves gRPC and HTTP to clients with and without TLS.
 func TestOnePortWithTLSAndWithout(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "server"})
@@ -128,7 +128,7 @@ func TestOnePortWithTLSAndWithout(t *testing.T) {
 	}
 }
 
-// A request arrives byte by byte, and begins with the same letters as the preface.
+// The request arrives one byte at a time, and begins with the same letters as the HTTP/2 preface.
 func TestSlowBytesAreNotLost(t *testing.T) {
 	_, l := serving(t)
 	c := connect(t, l)
@@ -141,7 +141,7 @@ func TestSlowBytesAreNotLost(t *testing.T) {
 	require.Contains(t, string(answer), "hello hi")
 }
 
-// Invariant 3 of splitter: a silent connection does not delay others, or the end.
+// A silent connection must delay neither other connections nor the shutdown (invariant 3 of splitter).
 func TestSilentConnections(t *testing.T) {
 	s, l := serving(t)
 	var silent []net.Conn

@@ -11,8 +11,8 @@ func TestPatterns(t *testing.T) {
 		why      string
 		patterns []string
 		key      string
-		itself   bool // the key may be used
-		below    bool // and all that can be below it
+		itself   bool // whether the key itself is permitted
+		below    bool // whether the key and everything below it are permitted
 	}{
 		{"a name is that key", []string{"/a"}, "/a", true, false},
 		{"and not one that begins so", []string{"/a"}, "/ab", false, false},

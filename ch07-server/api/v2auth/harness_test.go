@@ -18,13 +18,13 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// member is a Server whose log applies each request at once.
+// member is a fake Server that applies each request immediately.
 type member struct {
 	v2store.Store
 	mu      sync.Mutex
 	applier apply.ApplierV2
-	log     []string            // what went through the log
-	before  func(r *pb.Request) // nil or called before r is applied
+	log     []string            // the path and value of each proposed request
+	before  func(r *pb.Request) // if not nil, it is called before r is applied
 }
 
 func newMember() *member {
@@ -71,8 +71,8 @@ func newAPI(t *testing.T) *api {
 	return a
 }
 
-// request returns a request with the credentials "name:password", or without if
-// that is "".
+// request returns a request with the credentials in who, which has the form "name:password". If who is
+// empty, the request has no credentials.
 func request(who, method, target, body string) *http.Request {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	if name, password, ok := strings.Cut(who, ":"); ok {
@@ -81,7 +81,7 @@ func request(who, method, target, body string) *http.Request {
 	return r
 }
 
-// ask sends a request for users or roles; it must be answered with status.
+// ask sends a request to /v2/auth, checks the status code, and returns the body of the response.
 func (a *api) ask(who string, status int, method, path, body string) string {
 	a.t.Helper()
 	w := httptest.NewRecorder()
@@ -90,8 +90,8 @@ func (a *api) ask(who string, status int, method, path, body string) string {
 	return strings.TrimSuffix(w.Body.String(), "\n")
 }
 
-// enabled switches authentication on, with a root with the password "rp", a reader of /a/* named
-// joe, and no permissions for guests.
+// enabled turns authentication on. Root has the password "rp", joe has the password "jp" and may read /a/*,
+// and guests have no permissions.
 func (a *api) enabled() *api {
 	a.t.Helper()
 	a.ask("", 201, "PUT", "/users/root", `{"user":"root","password":"rp"}`)

@@ -15,7 +15,7 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// The answers are those that curl got from etcd 3.4.23; final/e2e compares many more.
+// The responses were recorded with curl from etcd 3.4.23. The tests in final/e2e compare many more.
 func TestTheLifeOfAUser(t *testing.T) {
 	a := newAPI(t)
 	require.Equal(t, `{"message":"auth: No root user available, please create one"}`, a.ask("", 409, "PUT", "/enable", ""))
@@ -60,8 +60,8 @@ func TestPasswordsAreNeitherLoggedNorProposed(t *testing.T) {
 	require.Contains(t, a.logged.String(), "wrong password")
 }
 
-// A client that may write a single key writes a user record there, and uses a name whose path
-// leads to that key. Etcd 3.4.23 accepts it as root.
+// A client that may write just one key stores a user record in it, and then signs in with a name whose path
+// leads to that key. That makes the client root on etcd 3.4.23, and must not work here.
 func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 	a := newAPI(t).enabled()
 	forged := encode(User{User: "x", Password: auth.HashPassword("p", 4), Roles: []string{Root}})
@@ -76,8 +76,8 @@ func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 	require.Error(t, err)
 }
 
-// When a directory expires, everything in it is removed too. That is not so for a job in a queue,
-// or for a file.
+// When a directory expires, everything in it is removed too, so setting its TTL needs permission for all of
+// its contents. A TTL on a file, or on a job that is posted to a queue, needs no extra permission.
 func TestADirectoryTTLNeedsPermissionForAllItsContents(t *testing.T) {
 	a := newAPI(t).enabled()
 	a.ask("root:rp", 201, "PUT", "/roles/writer", `{"role":"writer","permissions":{"kv":{"write":["/dir","/file","/all","/all/*"]}}}`)
@@ -118,7 +118,7 @@ func TestAClientCertificateNamesAUser(t *testing.T) {
 	require.False(t, a.store.MayManage(certified("root", "ca")))
 }
 
-// Two concurrent changes of one user: neither removes what the other one has added.
+// When two changes to the same user race, neither may undo what the other has added.
 func TestConcurrentChangesAreAllKept(t *testing.T) {
 	a := newAPI(t).enabled()
 	a.member.before = func(*pb.Request) {
@@ -153,7 +153,7 @@ func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 	require.LessOrEqual(t, len(a.store.passwords.proven), maxProven)
 }
 
-// The tree may be damaged, by a client of another version or by hand.
+// The tree may have been damaged by a client of another version, or by someone editing it by hand.
 func TestADamagedTreePermitsNothing(t *testing.T) {
 	a := newAPI(t).enabled()
 	for path, value := range map[string]string{"/2/enabled": "{", "/2/users/joe": "[]", "/2/roles/guest": "3"} {

@@ -42,8 +42,8 @@ func BenchmarkRequest(b *testing.B) {
 	}
 }
 
-// BenchmarkWatchers has 1,000 clients, each on a connection of its own, get every event. One
-// operation is one event for all of them.
+// BenchmarkWatchers delivers events to 1,000 clients, each on its own connection. One operation is the
+// delivery of one event to all of them.
 func BenchmarkWatchers(b *testing.B) {
 	const watchers = 1000
 	m := newTestMember(b)

@@ -23,8 +23,8 @@ func fullEvent(text string) *v2store.Event {
 	}
 }
 
-// The encoder by hand writes what encoding/json writes, but for two characters for which Go
-// has found shorter names since etcd 3.4.
+// The handwritten encoder produces the same output as encoding/json, except that it strips the key prefix
+// and writes \b and \f as \u0008 and \u000c. That is how Go escaped them when etcd 3.4 was built.
 func TestEventEncodingMatchesTheStructTags(t *testing.T) {
 	var all strings.Builder
 	for c := range rune(0x300) {

@@ -25,8 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// testMember is a Server without a log: requests are applied at once, by the real applier to a
-// real tree.
+// testMember is a Server that has no log. It applies requests immediately, using the real applier and a real tree.
 type testMember struct {
 	t       testing.TB
 	tree    v2store.Store
@@ -35,9 +34,9 @@ type testMember struct {
 
 	mu      sync.Mutex
 	leader  ids.ID
-	refuses error // of every proposal
+	refuses error // if not nil, every proposal fails with this error
 	index   uint64
-	last    pb.Request // that was applied
+	last    pb.Request // the request that was applied most recently
 }
 
 const localID = ids.ID(0xa1)
@@ -133,15 +132,15 @@ func (m *testMember) SelfStats() []byte   { return []byte(`{"self":1}`) }
 func (m *testMember) LeaderStats() []byte { return []byte(`{"leader":1}`) }
 func (m *testMember) StoreStats() []byte  { return m.tree.JsonStats() }
 
-// answer is the status, headers and body of an answer.
+// response holds the status code, headers and body of an HTTP response.
 type answer struct {
 	status int
 	header http.Header
 	body   string
 }
 
-// ask sends a request without a connection. form is the body of a PUT or POST, and the query of
-// any other method.
+// ask calls the handler directly, without a connection. It sends form as the body of a PUT or POST, and as
+// the query string of any other request.
 func (m *testMember) ask(method, path, form string) answer {
 	m.t.Helper()
 	return askHandler(NewHandler(nil, m, nil, nil, nil), method, path, form)
@@ -163,8 +162,7 @@ func askHandler(h http.Handler, method, path, form string) answer {
 	return answer{w.Code, w.Result().Header, w.Body.String()}
 }
 
-// serve serves the member at a port. Its watches end with the test, or when stop
-// is called.
+// serve serves the member on a real port. Its watches end when the test does, or when stop is called.
 func (m *testMember) serve() (at *url.URL, stop func()) {
 	serving, stop := context.WithCancel(context.Background())
 	s := httptest.NewServer(NewHandler(nil, m, nil, nil, serving))
@@ -174,7 +172,7 @@ func (m *testMember) serve() (at *url.URL, stop func()) {
 	return u, stop
 }
 
-// eventually polls until is holds.
+// eventually polls until cond returns true.
 func eventually(t testing.TB, is func() bool, what string) {
 	t.Helper()
 	require.Eventually(t, is, 10*time.Second, time.Millisecond, what)

@@ -12,8 +12,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// One conversation with one member; it begins at index 2, since the member is published by
-// then. The answers are those of etcd 3.4.23.
+// The requests are sent to one member in order, and the responses are those of etcd 3.4.23. The index
+// starts at 2 because the member has already been added and published.
 func TestKeysConversation(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct {
@@ -51,7 +51,7 @@ func TestKeysConversation(t *testing.T) {
 	}
 }
 
-// The first wrong parameter is the error, and nothing is proposed.
+// The error describes the first invalid parameter, and nothing is proposed.
 func TestBadParameters(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct{ method, form, want string }{
@@ -104,7 +104,7 @@ func TestTimeToLiveAtItsBounds(t *testing.T) {
 	require.Zero(t, expiration(now, 4))
 }
 
-// The request in the log is the one that etcd 3.4 proposes: other members apply it.
+// The request in the log must be the one that etcd 3.4 would propose, because etcd 3.4 members may apply it.
 func TestTheRequestInTheLog(t *testing.T) {
 	m := newTestMember(t)
 	yes, no := true, false
@@ -128,7 +128,8 @@ func TestErrorsOfTheServer(t *testing.T) {
 	require.Equal(t, `{"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":0}`+"\n", got.body)
 }
 
-// Members would interpret such a key as the attributes of a member, and panic if there is none.
+// Members would interpret such a key as the attributes of a member, and etcd 3.4 panics if that member does
+// not exist.
 func TestKeysOfMembersAreReserved(t *testing.T) {
 	m := newTestMember(t)
 	for _, id := range []string{"a1", "b2"} {

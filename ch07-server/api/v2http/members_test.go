@@ -71,7 +71,7 @@ func TestMembersBadBodies(t *testing.T) {
 	require.Len(t, m.cluster.Members(), 1)
 }
 
-// denied lets clients read what is not below /secret.
+// denied is a guard that only lets clients read keys outside /secret.
 type denied struct{}
 
 func (denied) Enabled() bool { return true }

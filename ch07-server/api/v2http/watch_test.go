@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// watching is a request with wait=true whose headers have come.
+// watching is a request with wait=true whose response headers have arrived.
 type watching struct {
 	t      testing.TB
 	cancel context.CancelFunc
@@ -40,7 +40,7 @@ func (w *watching) leave() {
 	http.DefaultClient.CloseIdleConnections()
 }
 
-// next is the next event, as "action key"; "end" is the end of the answer.
+// next returns the next event in the form "action key", or "end" at the end of the response.
 func (w *watching) next() string {
 	w.t.Helper()
 	line, err := w.lines.ReadString('\n')
@@ -104,8 +104,8 @@ func TestAWatchOfRemovedHistoryIsRefused(t *testing.T) {
 	require.Equal(t, "1003", got.header.Get("X-Etcd-Index"))
 }
 
-// It is also detected that a client has disconnected after it has sent a body, which a watch does
-// not need. Of a short one net/http itself would read what is left.
+// The server must notice that a client has disconnected even if the client sent a body, which a watch does
+// not need. The body is large because net/http would drain a small one by itself.
 func TestWatchersAreRemoved(t *testing.T) {
 	m := newTestMember(t)
 	at, _ := m.serve()

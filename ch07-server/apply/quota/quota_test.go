@@ -94,8 +94,9 @@ func TestTheCostOfARequest(t *testing.T) {
 	require.Equal(t, int64(256+3), Cost(ofPut(keepValue("big")), nil), "without a function for the value")
 }
 
-// TestTheLimitItselfIsNotReached, as recorded from 3.4.23: a file of 20,480 bytes, a
-// put of key "a" (257 bytes and the value), a quota of 20,747.
+// A request is refused if it would bring the database exactly to the quota. The numbers were recorded from
+// etcd 3.4.23: the file has 20,480 bytes, a put of the key "a" costs 257 bytes plus the value, and the
+// quota is 20,747 bytes.
 func TestTheLimitItselfIsNotReached(t *testing.T) {
 	q := New(quiet, 20_480+257+10, func() int64 { return 20_480 }, nil)
 	for name, available := range map[string]func(*pb.InternalRaftRequest) bool{

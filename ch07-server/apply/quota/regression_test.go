@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// Each test here is named after a row of final/REGRESSIONS.md.
+// Each test in this file is named after a row in final/REGRESSIONS.md.
 
 // store is the key store of a member, with the applier that writes to it.
 type store struct {
@@ -39,7 +39,7 @@ func (s *store) close(t require.TestingT) {
 	require.NoError(t, s.be.Close())
 }
 
-// apply executes r and returns the bytes of the records that it wrote, tombstones apart.
+// apply executes r and returns the total size of the records that it wrote, not counting tombstones.
 func (s *store) apply(t require.TestingT, r *pb.InternalRaftRequest) (written int64) {
 	before := s.kv.Rev()
 	s.index++
@@ -60,15 +60,15 @@ func (s *store) apply(t require.TestingT, r *pb.InternalRaftRequest) (written in
 	return written
 }
 
-// TestRegression_Q1_CostIsAtLeastWhatIsWritten executes generated transactions, nested
-// ones included, on a real store: no put of theirs writes a byte that was not charged.
+// TestRegression_Q1_CostIsAtLeastWhatIsWritten executes random transactions, including nested ones, on a
+// real store. Their puts must never write more bytes than Cost has charged for.
 func TestRegression_Q1_CostIsAtLeastWhatIsWritten(t *testing.T) {
 	s := newStore(t, filepath.Join(t.TempDir(), "db"))
 	defer s.close(t)
 	lengths := rapid.SampledFrom([]int{0, 1, 127, 128, 300, 5000, 20_000})
 	wrote := false
 	rapid.Check(t, func(t *rapid.T) {
-		for _, key := range "abcdefgh" { // what ignore_value keeps
+		for _, key := range "abcdefgh" { // store the values that ignore_value will keep
 			s.apply(t, ofPut(put(string(key), strings.Repeat("x", lengths.Draw(t, "kept")))))
 		}
 		r := ofTxn(genTxn(t, &keyring{}, 3))
@@ -86,14 +86,14 @@ type keyring struct{ used int }
 func (k *keyring) next() string {
 	k.used++
 	if k.used <= 8 {
-		return string(rune('a' + k.used - 1)) // there
+		return string(rune('a' + k.used - 1)) // an existing key
 	}
-	return fmt.Sprint("new", k.used) // not there
+	return fmt.Sprint("new", k.used) // a new key
 }
 
 func genTxn(t *rapid.T, keys *keyring, depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{Success: genOps(t, keys, depth), Failure: genOps(t, keys, depth)}
-	if rapid.Bool().Draw(t, "fails") { // this key is never there, so its version is not 1
+	if rapid.Bool().Draw(t, "fails") { // this key never exists, so its version is not 1
 		r.Compare = []*pb.Compare{{Key: []byte("never"), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 1}}}
 	}
 	return r
@@ -106,7 +106,7 @@ func genOps(t *rapid.T, keys *keyring, depth int) (ops []*pb.RequestOp) {
 			r := put(keys.next(), strings.Repeat("y", rapid.IntRange(0, 300).Draw(t, "value")))
 			ops = append(ops, putOp(r))
 		case 2:
-			if keys.used < 8 { // one that is there
+			if keys.used < 8 { // the next key must exist
 				ops = append(ops, putOp(keepValue(keys.next())))
 			}
 		case 3:
@@ -118,8 +118,7 @@ func genOps(t *rapid.T, keys *keyring, depth int) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// TestRegression_Q1_NestedPutsCannotPassAFullQuota: 3.4.23 lets this one through, any number of
-// times.
+// A nested put bypasses the quota in etcd 3.4.23, as often as the client likes. Our server refuses to propose it.
 func TestRegression_Q1_NestedPutsCannotPassAFullQuota(t *testing.T) {
 	q := New(quiet, 1<<20, func() int64 { return 1<<20 - 200 }, nil)
 	nested := ofTxn(then(txnOp(then(putOp(put("k", "v"))))))
@@ -128,8 +127,8 @@ func TestRegression_Q1_NestedPutsCannotPassAFullQuota(t *testing.T) {
 	require.Zero(t, ApplyCost(nested), "and executed under the alarm, as 3.4 does")
 }
 
-// TestRegression_Q2_RequestsWithoutCostAreNeverRefused checks requests above the quota and under the
-// alarm. 3.4.23 gives the same answers.
+// TestRegression_Q2_RequestsWithoutCostAreNeverRefused checks which requests are allowed when the quota is
+// exceeded and when the alarm is active. The results are the same as in etcd 3.4.23.
 func TestRegression_Q2_RequestsWithoutCostAreNeverRefused(t *testing.T) {
 	q := New(quiet, 1, func() int64 { return 1 << 40 }, nil)
 	for name, r := range freeRequests {

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// cluster is the cluster that a compactor uses: a revision that depends on the time since the
-// start, and compactions, which it records as "time: revision".
+// cluster is a fake cluster for a compactor. Its revision is a function of the time since the start, and it
+// records each compaction in the form "time: revision".
 type cluster struct {
 	start time.Time
 
@@ -46,17 +46,17 @@ func (c *cluster) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.Com
 	return &pb.CompactionResponse{}, answer(ctx)
 }
 
-// writes sets the function of the revision from now on.
+// writes sets the function that computes the revision from now on.
 func (c *cluster) writes(rev func(age time.Duration) int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rev = rev
 }
 
-// stays stops the writes.
+// stays keeps the revision at rev, as if all writes had stopped.
 func (c *cluster) stays(rev int64) { c.writes(func(time.Duration) int64 { return rev }) }
 
-// fails sets the error of compactions from now on; nil is success.
+// fails makes all later compactions return err, which may be nil.
 func (c *cluster) fails(err error) { c.answers(func(context.Context) error { return err }) }
 
 func (c *cluster) answers(answer func(ctx context.Context) error) {
@@ -76,10 +76,10 @@ func (c *cluster) after(d time.Duration) []string {
 	return recorded
 }
 
-// perMinute is one put a minute, so that a revision shows the time at which it was current.
+// perMinute simulates one put per minute, so that a revision shows the time at which it was current.
 func perMinute(age time.Duration) int64 { return 1 + int64(age/time.Minute) }
 
-// scenario runs a compactor beside a cluster, in virtual time.
+// scenario starts a compactor on a fake cluster in virtual time, and then calls fn.
 func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, story func(*testing.T, *cluster, *Compactor)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{start: time.Now(), rev: rev}
@@ -92,7 +92,7 @@ func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, story 
 	})
 }
 
-// TestTheExampleInThePackageComment is the table in the package's comment.
+// TestTheExampleInThePackageComment checks the table in the package comment.
 func TestTheExampleInThePackageComment(t *testing.T) {
 	table := map[time.Duration]int64{0: 1, 6: 20, 12: 35, 54: 170, 60: 200, 66: 210, 120: 400}
 	rev := func(age time.Duration) (rev int64) {
@@ -116,7 +116,7 @@ func TestALongHistoryIsShortenedEveryHour(t *testing.T) {
 	})
 }
 
-// TestHistoryIsKeptForAtLeastTheRetention, and not much more either.
+// A compaction keeps at least the retention period's worth of history, and not much more.
 func TestHistoryIsKeptForAtLeastTheRetention(t *testing.T) {
 	for _, retention := range []time.Duration{2 * time.Second, time.Minute, 50 * time.Minute, time.Hour, 61 * time.Minute, 90 * time.Minute, 24 * time.Hour} {
 		step := min(retention, time.Hour) / 10
@@ -175,7 +175,8 @@ func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
 	})
 }
 
-// TestNewLeaderCompactsImmediately, as recorded from three members of 3.4.23.
+// A new leader compacts right away, using the revisions that it recorded as a follower. This behavior was
+// observed in a cluster of three etcd 3.4.23 members.
 func TestNewLeaderCompactsImmediately(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
 		k.Pause()
@@ -244,7 +245,7 @@ func TestACompactorWithoutAPolicyDoesNothing(t *testing.T) {
 	})
 }
 
-// TestATinyRetentionDoesNotSpin: 3.4.23 compacts without a pause there.
+// With such a short retention period, etcd 3.4.23 compacts in a tight loop.
 func TestATinyRetentionDoesNotSpin(t *testing.T) {
 	everyTime := func(age time.Duration) int64 { return 1 + int64(age) }
 	scenario(t, Policy{Period: time.Nanosecond}, everyTime, func(t *testing.T, c *cluster, _ *Compactor) {

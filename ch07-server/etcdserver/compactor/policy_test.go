@@ -8,12 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestPolicies: comments show what 3.4.23 does with the same texts, where it differs.
+// Where etcd 3.4.23 treats the same flags differently, a comment says what it does.
 func TestPolicies(t *testing.T) {
 	for _, c := range []struct {
 		name, mode, retention string
 		want                  Policy
-		refused               string // part of the reason
+		refused               string // a substring of the error, if one is expected
 	}{
 		{"hours", "periodic", "8", Policy{Period: 8 * time.Hour}, ""},
 		{"a duration", "periodic", "1h30m", Policy{Period: 90 * time.Minute}, ""},

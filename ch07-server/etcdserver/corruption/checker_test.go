@@ -16,8 +16,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// others are the other members of a cluster, and the alarms that were raised. Their hash depends on
-// the time since the first request.
+// others plays the other members of a cluster, and records the alarms that are raised. The hash that it
+// reports depends on the time since the check began.
 type others struct {
 	peerhttp.Member
 	cluster *membership.RaftCluster

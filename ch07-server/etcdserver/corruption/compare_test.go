@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// A hash is written as a letter, in upper case if the member has compacted at another revision; "-"
-// is a member without a hash. The first member is the one that compares.
+// Each letter stands for one member's hash. It is in upper case if the member has compacted at a different
+// revision, and "-" is a member that reported no hash. The first member is the one that does the comparison.
 func TestHashesShowWhichMembersDiffer(t *testing.T) {
 	for _, c := range []struct {
 		name, hashes     string

@@ -47,7 +47,7 @@ func (p peersByHost) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// ownStore is a store whose hash is same.
+// ownStore is a fake store that always reports the hash in the variable same.
 type ownStore struct {
 	mvcc.KV
 	keys int64
