@@ -46,7 +46,9 @@ func (l *raftLog) start(t testing.TB, quotaBytes int64) *member {
 	quiet := slog.New(slog.DiscardHandler)
 	cfg := statemachine.Config{
 		Logger: quiet, Member: 1, Cluster: 2, QuotaBytes: quotaBytes, BcryptCost: auth.MinBcryptCost,
-		Database: backend.Config{Path: filepath.Join(t.TempDir(), "db"), BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet},
+		Database: backend.Config{
+			Path: filepath.Join(t.TempDir(), "db"), BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet,
+		},
 	}
 	var err error
 	key := filepath.Join(t.TempDir(), "key")
@@ -79,7 +81,9 @@ func (m *member) catchUp() {
 func (m *member) commit(r *pb.InternalRaftRequest) {
 	m.t.Helper()
 	m.catchUp()
-	r.Header = &pb.RequestHeader{ID: uint64(len(m.log.entries)) + 1, Username: auth.Root, AuthRevision: m.State.Accounts().Revision()}
+	r.Header = &pb.RequestHeader{
+		ID: uint64(len(m.log.entries)) + 1, Username: auth.Root, AuthRevision: m.State.Accounts().Revision(),
+	}
 	data, err := r.MarshalVTStrict()
 	require.NoError(m.t, err)
 	m.log.entries = append(m.log.entries, raftpb.Entry{Index: uint64(len(m.log.entries)) + 1, Term: 1, Data: data})
@@ -108,7 +112,9 @@ func (m *member) permit(key string) {
 
 func (m *member) forbid(key string) {
 	m.t.Helper()
-	m.commit(&pb.InternalRaftRequest{AuthRoleRevokePermission: &pb.AuthRoleRevokePermissionRequest{Role: "writer", Key: []byte(key)}})
+	m.commit(&pb.InternalRaftRequest{
+		AuthRoleRevokePermission: &pb.AuthRoleRevokePermissionRequest{Role: "writer", Key: []byte(key)},
+	})
 }
 
 // makeAccounts creates two users: root, who may do everything, and u, who may read and write the key k.

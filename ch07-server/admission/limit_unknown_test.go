@@ -56,7 +56,8 @@ func TestUnknownFieldsAreNotProposed(t *testing.T) {
 		_ = m.complete(r) // this changes r even if it refuses the empty arguments
 		data, err := r.MarshalVT()
 		require.NoError(t, err)
-		require.NotContains(t, string(data), unknownText, "unknown fields of %s are not copied into the log", kind.Name())
+		require.NotContains(t, string(data), unknownText,
+			"unknown fields of %s are not copied into the log", kind.Name())
 	}
 
 	m.makeAccounts()
@@ -65,5 +66,5 @@ func TestUnknownFieldsAreNotProposed(t *testing.T) {
 	addUnknownFields(list.ProtoReflect(), 0)
 	o := m.write(m.as(""), &pb.InternalRaftRequest{Alarm: list})
 	require.NotContains(t, string(m.log.entries[0].Data), unknownText)
-	require.NoError(t, o.err, "the request is served: it may come from a newer client")
+	require.NoError(t, o.err, "the request must be served, because it may come from a newer client")
 }

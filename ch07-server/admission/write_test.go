@@ -113,7 +113,9 @@ func TestAUserSignsInWhileTheAuthStoreChanges(t *testing.T) {
 	require.Empty(t, o.proposed[0].Authenticate.Password)
 
 	o = m.run(signIn, func() {
-		m.commit(&pb.InternalRaftRequest{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"}})
+		m.commit(&pb.InternalRaftRequest{
+			AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"},
+		})
 	})
 	require.ErrorIs(t, o.err, auth.ErrAuthFailed, "the password was changed before the token was created")
 }
@@ -124,7 +126,9 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 	for _, value := range []string{"old", "new"} { // revisions 2 and 3
 		m.commit(put("k", value))
 	}
-	past := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Revision: 2}}}
+	past := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Revision: 2}},
+	}
 	write := func(key string) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key)}}}
 	}
@@ -139,7 +143,7 @@ func TestRegression_S10_OldRevisionsAreReadBeforeTheProposal(t *testing.T) {
 
 	o := m.write(m.as(""), txn(), func() { m.commit(put("k2", "v")) }, compact)
 	require.False(t, apply.ReadsAtRevision(o.proposed[0].Txn), "invariant 4: no entry reads an old revision")
-	require.NoError(t, o.err, "it was readable when it was read")
+	require.NoError(t, o.err, "the revision had not been compacted yet when it was read")
 	require.Equal(t, "old", string(o.response.(*apply.TxnResponse).Responses[0].Range.Kvs[0].Value()))
 
 	past.GetRequestRange().Revision = m.State.KV().Rev()

@@ -64,20 +64,20 @@ func TestRegression_M5_RestartInEveryAlarmState(t *testing.T) {
 // eager is a backend that commits every time its batch is unlocked, and then calls afterCommit.
 type eager struct {
 	backend.Backend
-	then func()
+	afterCommit func()
 }
 
 type eagerTx struct {
 	backend.BatchTx
-	then func()
+	afterCommit func()
 }
 
-func (e eager) BatchTx() backend.BatchTx { return eagerTx{e.Backend.BatchTx(), e.then} }
+func (e eager) BatchTx() backend.BatchTx { return eagerTx{e.Backend.BatchTx(), e.afterCommit} }
 
 func (e eagerTx) Unlock() {
 	e.BatchTx.Unlock()
 	e.Commit()
-	e.then()
+	e.afterCommit()
 }
 
 // TestRegression_M5_PowerOffWhileAlarmsChange simulates a power failure after every possible commit. The
@@ -97,10 +97,10 @@ func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 		{Action: deactivate, MemberID: 1, Alarm: corrupt},
 	}
 	after := [][]string{{}} // after[n] lists the alarms after the first n entries
-	rehearsal := newMember(t)
+	reference := newMember(t)
 	for i, r := range log {
-		rehearsal.Apply(uint64(i+1), r)
-		after = append(after, show(rehearsal.Get(none)))
+		reference.Apply(uint64(i+1), r)
+		after = append(after, show(reference.Get(none)))
 	}
 
 	m := newMember(t)
@@ -114,11 +114,12 @@ func TestRegression_M5_PowerOffWhileAlarmsChange(t *testing.T) {
 		startOn(t, image, func(again *member) {
 			index := again.be.ConsistentIndex()
 			require.Equal(t, after[index], show(again.Get(none)),
-				"power off after commit %d: the alarms on disk = those after entries 1..%d", n+1, index)
+				"power off after commit %d: the alarms on disk must be those after entries 1..%d", n+1, index)
 			for i := index; i < uint64(len(log)); i++ {
 				again.Apply(i+1, log[i])
 			}
-			require.Equal(t, after[len(log)], show(again.Get(none)), "after the log was applied again from entry %d", index+1)
+			require.Equal(t, after[len(log)], show(again.Get(none)),
+				"after the log was applied again from entry %d", index+1)
 		})
 	}
 }

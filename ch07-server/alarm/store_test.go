@@ -32,7 +32,9 @@ func (m *member) Backend() backend.Backend { return m.be }
 
 // startMember opens the database at path. The backend commits only when it is told to.
 func startMember(t *testing.T, path string) *member {
-	be, err := backend.Open(backend.Config{Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet})
+	be, err := backend.Open(backend.Config{
+		Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	m := &member{t: t, path: path, be: be}
 	m.AlarmStore, err = NewAlarmStore(quiet, m)
@@ -115,7 +117,7 @@ func TestAnAlarmLastsUntilItIsDeactivated(t *testing.T) {
 	m := newMember(t)
 	require.False(t, m.Active(nospace))
 	require.Equal(t, alarmOf(7, nospace), m.Activate(1, 7, nospace))
-	require.Equal(t, alarmOf(7, nospace), m.Activate(2, 7, nospace), "again: the answer is the same")
+	require.Equal(t, alarmOf(7, nospace), m.Activate(2, 7, nospace), "activating it again must give the same response")
 	m.Activate(3, 8, nospace)
 	require.True(t, m.Active(nospace))
 
@@ -143,7 +145,7 @@ func TestTheListIsSortedAndACopy(t *testing.T) {
 	require.Equal(t, want, show(m.Get(none)), "NONE asks for all")
 	require.Equal(t, want[1:5], show(m.Get(nospace)))
 	m.Get(none)[0].MemberID = 99
-	require.Equal(t, want, show(m.Get(none)), "a change of the returned list has no effect on others")
+	require.Equal(t, want, show(m.Get(none)), "changing the returned list must not affect the store")
 }
 
 // TestAlarmResponsesMatchEtcd34 replays requests that were recorded through the gateway of etcd 3.4.23.
@@ -159,20 +161,20 @@ func TestAlarmResponsesMatchEtcd34(t *testing.T) {
 		want   []string
 	}{
 		{"a member need not exist", activate, 1, corrupt, []string{"CORRUPT of 1"}},
-		{"again is answered alike", activate, 1, corrupt, []string{"CORRUPT of 1"}},
+		{"activating twice gives the same response", activate, 1, corrupt, []string{"CORRUPT of 1"}},
 		{"another type", activate, 2, nospace, []string{"NOSPACE of 2"}},
 		{"NONE lists all", get, 0, none, []string{"NOSPACE of 2", "CORRUPT of 1"}},
-		{"a type lists its own", get, 0, nospace, []string{"NOSPACE of 2"}},
+		{"GET with a type lists only that type", get, 0, nospace, []string{"NOSPACE of 2"}},
 		{"GET ignores the member", get, 1, nospace, []string{"NOSPACE of 2"}},
-		{"deactivated", deactivate, 2, nospace, []string{"NOSPACE of 2"}},
-		{"twice", deactivate, 2, nospace, []string{}},
-		{"never active", deactivate, 9, corrupt, []string{}},
+		{"deactivating returns the alarm", deactivate, 2, nospace, []string{"NOSPACE of 2"}},
+		{"deactivating twice returns nothing", deactivate, 2, nospace, []string{}},
+		{"deactivating an alarm that was never active", deactivate, 9, corrupt, []string{}},
 		{"NONE can be active", activate, 7, none, []string{"NONE of 7"}},
-		{"so can an unknown type", activate, 7, 9, []string{"9 of 7"}},
-		{"they are listed", get, 0, none, []string{"NONE of 7", "CORRUPT of 1", "9 of 7"}},
+		{"an unknown type can be active", activate, 7, 9, []string{"9 of 7"}},
+		{"NONE and unknown types are listed", get, 0, none, []string{"NONE of 7", "CORRUPT of 1", "9 of 7"}},
 		{"NONE deactivates only itself", deactivate, 7, none, []string{"NONE of 7"}},
 		{"member 0 counts as a member", activate, 0, nospace, []string{"NOSPACE of 0"}},
-		{"and is listed so", get, 0, nospace, []string{"NOSPACE of 0"}},
+		{"the alarm of member 0 is listed", get, 0, nospace, []string{"NOSPACE of 0"}},
 		{"without member and type", deactivate, 0, none, []string{}},
 	} {
 		r := &pb.AlarmRequest{Action: step.action, MemberID: step.id, Alarm: step.alarm}
@@ -196,18 +198,24 @@ func TestRequestsThatPanicEtcd34ChangeNothing(t *testing.T) {
 		require.ErrorIs(t, Check(c.r), c.want, c.name)
 		require.Empty(t, m.Apply(5, c.r).Alarms, c.name)
 		require.Empty(t, m.Get(none), c.name)
-		require.Zero(t, m.be.ConsistentIndex(), "%s: a request without effect does not move the consistent index", c.name)
+		require.Zero(t, m.be.ConsistentIndex(),
+			"%s: a request without effect does not move the consistent index", c.name)
 	}
 }
 
 // The recorded keys are those that etcd 3.4.23 wrote for the same alarms, in the same order.
 func TestTheBucketHasTheFormatOfEtcd34(t *testing.T) {
 	recorded := [][]byte{
-		{0x08, 0x01, 0x10, 0x01}, // NOSPACE of 1
-		{0x08, 0x07},             // NONE of 7
-		{0x08, 0xd2, 0x95, 0xfc, 0xd8, 0xce, 0xb1, 0xaa, 0xaa, 0xab, 0x01, 0x10, 0x01}, // NOSPACE of 12345678901234567890
-		{0x08, 0xff, 0x01, 0x10, 0x02}, // CORRUPT of 255
-		{0x10, 0x01},                   // NOSPACE of 0
+		// NOSPACE of 1
+		{0x08, 0x01, 0x10, 0x01},
+		// NONE of 7
+		{0x08, 0x07},
+		// NOSPACE of 12345678901234567890
+		{0x08, 0xd2, 0x95, 0xfc, 0xd8, 0xce, 0xb1, 0xaa, 0xaa, 0xab, 0x01, 0x10, 0x01},
+		// CORRUPT of 255
+		{0x08, 0xff, 0x01, 0x10, 0x02},
+		// NOSPACE of 0
+		{0x10, 0x01},
 	}
 	written := newMember(t)
 	written.Activate(0, 255, corrupt)
@@ -226,16 +234,16 @@ func TestTheBucketHasTheFormatOfEtcd34(t *testing.T) {
 	for _, m := range read.Get(none) {
 		require.NotNil(t, read.Deactivate(0, ids.ID(m.MemberID), m.Alarm))
 	}
-	require.Empty(t, read.onDisk(), "what 3.4 wrote can be deactivated for good")
+	require.Empty(t, read.onDisk(), "deactivating an alarm that etcd 3.4 wrote must delete its key")
 }
 
 func TestADamagedBucketIsRefused(t *testing.T) {
 	for name, key := range map[string][]byte{
-		"no protobuf":              {0xff, 0xff},
-		"cut short":                {0x08},
-		"fields in another order":  {0x10, 0x01, 0x08, 0x01},
-		"a zero that is written":   {0x08, 0x01, 0x10, 0x00},
-		"a field that 3.4 has not": {0x08, 0x01, 0x10, 0x01, 0x18, 0x01},
+		"not a protobuf message":  {0xff, 0xff},
+		"cut short":               {0x08},
+		"fields in another order": {0x10, 0x01, 0x08, 0x01},
+		"an explicit zero":        {0x08, 0x01, 0x10, 0x00},
+		"a field unknown to 3.4":  {0x08, 0x01, 0x10, 0x01, 0x18, 0x01},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMember(t)

@@ -98,7 +98,9 @@ func opGet(r *pb.RangeRequest) *pb.RequestOp {
 }
 
 func opDelete(key string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}}}
+	return &pb.RequestOp{
+		Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}},
+	}
 }
 
 func opTxn(r *pb.TxnRequest) *pb.RequestOp {
@@ -144,11 +146,17 @@ func TestATransactionWithAWrongOperationChangesNothing(t *testing.T) {
 		op  *pb.RequestOp
 		err error
 	}{
-		"keeps the value of a missing key": {opPut(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true}), ErrKeyNotFound},
-		"keeps the lease of a missing key": {opPut(&pb.PutRequest{Key: []byte("none"), IgnoreLease: true}), ErrKeyNotFound},
-		"names a missing lease":            {opPut(&pb.PutRequest{Key: []byte("k"), Lease: 7}), lease.ErrLeaseNotFound},
-		"reads a future revision":          {opGet(&pb.RangeRequest{Key: []byte("k"), Revision: 99}), mvcc.ErrFutureRev},
-		"reads a compacted revision":       {opGet(&pb.RangeRequest{Key: []byte("k"), Revision: 1}), mvcc.ErrCompacted},
+		"keeps the value of a missing key": {
+			opPut(&pb.PutRequest{Key: []byte("none"), IgnoreValue: true}), ErrKeyNotFound,
+		},
+		"keeps the lease of a missing key": {
+			opPut(&pb.PutRequest{Key: []byte("none"), IgnoreLease: true}), ErrKeyNotFound,
+		},
+		"names a missing lease": {opPut(&pb.PutRequest{Key: []byte("k"), Lease: 7}), lease.ErrLeaseNotFound},
+		"reads a future revision": {
+			opGet(&pb.RangeRequest{Key: []byte("k"), Revision: 99}), mvcc.ErrFutureRev,
+		},
+		"reads a compacted revision": {opGet(&pb.RangeRequest{Key: []byte("k"), Revision: 1}), mvcc.ErrCompacted},
 		"in a nested transaction": {opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{
 			opGet(&pb.RangeRequest{Key: []byte("k"), Revision: 99})}}), mvcc.ErrFutureRev},
 	} {
@@ -182,7 +190,12 @@ func TestACompareOfARangeMustHoldForEveryKey(t *testing.T) {
 	m := newMember(t)
 	m.put("a", "x")
 	m.put("b", "x")
-	all := &pb.Compare{Key: []byte("a"), RangeEnd: []byte("c"), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte("x")}}
+	all := &pb.Compare{
+		Key:         []byte("a"),
+		RangeEnd:    []byte("c"),
+		Target:      pb.Compare_VALUE,
+		TargetUnion: &pb.Compare_Value{Value: []byte("x")},
+	}
 	require.True(t, applyCompare(m.kv, all))
 	m.put("b", "y")
 	require.False(t, applyCompare(m.kv, all))
@@ -196,7 +209,7 @@ func TestRangeOrdersFiltersAndCuts(t *testing.T) {
 	keys := func(r *pb.RangeRequest) (out string) {
 		r.Key, r.RangeEnd = []byte("a"), []byte("z")
 		resp := m.get(r)
-		require.EqualValues(t, 3, resp.Count, "count is that of the interval")
+		require.EqualValues(t, 3, resp.Count, "Count must ignore the limit and the filters")
 		for _, kv := range resp.Kvs {
 			out += string(kv.Key())
 		}
@@ -211,7 +224,7 @@ func TestRangeOrdersFiltersAndCuts(t *testing.T) {
 	require.Equal(t, "abc", keys(&pb.RangeRequest{Limit: 3}))
 	require.Equal(t, "cba", keys(&pb.RangeRequest{SortOrder: desc}))
 	require.Equal(t, "cb+", keys(&pb.RangeRequest{SortOrder: desc, Limit: 2}))
-	require.Equal(t, "bac", keys(&pb.RangeRequest{SortTarget: pb.RangeRequest_VALUE}), "another target means ascending")
+	require.Equal(t, "bac", keys(&pb.RangeRequest{SortTarget: pb.RangeRequest_VALUE}), "the default order is ascending")
 	require.Equal(t, "bca", keys(&pb.RangeRequest{SortTarget: pb.RangeRequest_MOD, SortOrder: asc}))
 	require.Equal(t, "cba", keys(&pb.RangeRequest{SortTarget: pb.RangeRequest_CREATE, SortOrder: desc}))
 	require.Equal(t, "abc", keys(&pb.RangeRequest{SortTarget: pb.RangeRequest_VERSION, SortOrder: desc}))
@@ -241,13 +254,17 @@ func TestATargetWithoutAnOrderSortsTheFirstKeys(t *testing.T) {
 
 func TestAnEntryThatCannotBeExecutedIsNeverSkipped(t *testing.T) {
 	m := newMember(t)
-	later := &pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}, DowngradeInfoSet: &membershippb.DowngradeInfoSetRequest{}}
+	later := &pb.InternalRaftRequest{
+		Header: &pb.RequestHeader{ID: 1}, DowngradeInfoSet: &membershippb.DowngradeInfoSetRequest{},
+	}
 	require.False(t, Supported(later), "a request of etcd 3.5")
 	require.Panics(t, func() { m.apply(later) })
 	require.Zero(t, m.kv.ConsistentIndex())
 
-	require.True(t, Supported(&pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}}), "nothing to do is supported")
-	require.True(t, Supported(&pb.InternalRaftRequest{AuthUserList: &pb.AuthUserListRequest{}}), "a query changes nothing")
+	require.True(t, Supported(&pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}}),
+		"an empty request is supported")
+	require.True(t, Supported(&pb.InternalRaftRequest{AuthUserList: &pb.AuthUserListRequest{}}),
+		"a query changes nothing")
 }
 
 // Regression S10: the result of applying an entry must depend only on the state and the entry. Two members
@@ -273,7 +290,8 @@ type withoutRanges struct{ ApplierV3 }
 func (a withoutRanges) Apply(index uint64, r *pb.InternalRaftRequest) Result {
 	if r.Txn != nil {
 		r = r.CloneVT()
-		r.Txn.Success = slices.DeleteFunc(r.Txn.Success, func(op *pb.RequestOp) bool { return op.GetRequestRange() != nil })
+		r.Txn.Success = slices.DeleteFunc(r.Txn.Success,
+			func(op *pb.RequestOp) bool { return op.GetRequestRange() != nil })
 	}
 	return a.ApplierV3.Apply(index, r)
 }
@@ -286,7 +304,9 @@ func firstDisagreement(t *testing.T, quiet, serving *member) int {
 		{Put: kvPut("a", "1")},
 		{Put: kvPut("b", "1")},
 		{Compaction: &pb.CompactionRequest{Revision: 2}},
-		{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{opPut(kvPut("a", "2")), opGet(&pb.RangeRequest{Key: []byte("a"), Revision: 1})}}},
+		{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
+			opPut(kvPut("a", "2")), opGet(&pb.RangeRequest{Key: []byte("a"), Revision: 1}),
+		}}},
 		{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{opGet(&pb.RangeRequest{Key: []byte("a")}), opDelete("b")}}},
 		{DeleteRange: &pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte{0}, PrevKv: true}},
 	} {

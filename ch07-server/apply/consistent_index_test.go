@@ -37,7 +37,8 @@ func (k *hookedKV) Compact(rev int64) (<-chan struct{}, error) {
 
 // count is called after each operation, so that a panic leaves as much as possible to roll back.
 func (k *hookedKV) count() {
-	if k.ops++; k.ops == k.panicIn {
+	k.ops++
+	if k.ops == k.panicIn {
 		panic(fmt.Sprintf("injected in operation %d", k.ops))
 	}
 }
@@ -77,7 +78,9 @@ var changes = []struct {
 	r    *pb.InternalRaftRequest
 }{
 	{"put", 1, &pb.InternalRaftRequest{Put: kvPut("k", "changed")}},
-	{"delete", 1, &pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: []byte("k"), RangeEnd: []byte{0}, PrevKv: true}}},
+	{"delete", 1, &pb.InternalRaftRequest{
+		DeleteRange: &pb.DeleteRangeRequest{Key: []byte("k"), RangeEnd: []byte{0}, PrevKv: true},
+	}},
 	{"transaction", 4, &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
 		opPut(kvPut("k", "changed")),
 		opDelete("other"),
@@ -99,7 +102,7 @@ func TestRegression_S1_AChangeCarriesItsConsistentIndex(t *testing.T) {
 				require.Equal(t, m.index, m.kv.ConsistentIndex(), "a crash here applies the entry twice")
 			}
 			require.NoError(t, m.apply(change.r).Err)
-			require.NotZero(t, ends, "the change ended no transaction")
+			require.NotZero(t, ends, "the change must end a transaction")
 		})
 	}
 }
@@ -154,6 +157,6 @@ func TestARefusedPutChangesNothing(t *testing.T) {
 	require.ErrorIs(t, res.Err, ErrKeyNotFound)
 	require.Nil(t, res.Resp)
 	require.EqualValues(t, 2, m.kv.Rev())
-	require.Equal(t, index, m.kv.ConsistentIndex(), "moving it is left to the caller, AFTER Apply")
+	require.Equal(t, index, m.kv.ConsistentIndex(), "the caller advances the index after Apply has returned")
 	require.EqualValues(t, 3, m.put("k", "next").Header.Revision)
 }

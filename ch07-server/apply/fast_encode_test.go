@@ -26,8 +26,8 @@ func TestPiecesAreTheEncoding(t *testing.T) {
 	}{
 		{"all", &pb.RangeRequest{}, true},
 		{"a limit", &pb.RangeRequest{Limit: 30}, true},
-		{"a limit that cuts nothing", &pb.RangeRequest{Limit: 40}, true},
-		{"few", &pb.RangeRequest{Limit: 2}, false},
+		{"a limit that is not exceeded", &pb.RangeRequest{Limit: 40}, true},
+		{"a short list", &pb.RangeRequest{Limit: 2}, false},
 		{"keys only", &pb.RangeRequest{KeysOnly: true}, false},
 		{"backwards", &pb.RangeRequest{SortOrder: pb.RangeRequest_DESCEND}, false},
 		{"by value", &pb.RangeRequest{SortTarget: pb.RangeRequest_VALUE, SortOrder: pb.RangeRequest_DESCEND}, false},
@@ -39,11 +39,11 @@ func TestPiecesAreTheEncoding(t *testing.T) {
 			tc.r.Key, tc.r.RangeEnd = []byte("k"), []byte("l")
 			resp := m.get(tc.r)
 			resp.Header.ClusterId, resp.Header.RaftTerm = 1<<63, 4
-			before, list, behind := resp.Pieces()
+			before, list, after := resp.Pieces()
 			require.Equal(t, tc.inPlace, list != nil)
 			if tc.inPlace {
-				require.Same(t, &resp.framed[0], &list[0], "not copied")
-				require.Equal(t, resp.AppendTo(nil), slices.Concat(before, list, behind))
+				require.Same(t, &resp.framed[0], &list[0], "the list must not be copied")
+				require.Equal(t, resp.AppendTo(nil), slices.Concat(before, list, after))
 			}
 			message, err := resp.Proto()
 			require.NoError(t, err)
@@ -61,17 +61,17 @@ func TestPiecesOfAChangedList(t *testing.T) {
 		m.put(fmt.Sprintf("k%02d", i), string(make([]byte, 1000)))
 	}
 	for name, change := range map[string]func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue{
-		"the first is gone": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue { return kvs[1:] },
-		"one is gone":       func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue { return slices.Delete(kvs, 7, 8) },
-		"one is another": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue {
+		"the first removed": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue { return kvs[1:] },
+		"one removed":       func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue { return slices.Delete(kvs, 7, 8) },
+		"one replaced": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue {
 			kvs[7] = bytes.Clone(kvs[7])
 			return kvs
 		},
-		"two are exchanged": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue {
+		"two swapped": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue {
 			kvs[7], kvs[8] = kvs[8], kvs[7]
 			return kvs
 		},
-		"one more": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue { return append(kvs, kvs[0]) },
+		"one appended": func(kvs []mvccpb.RawKeyValue) []mvccpb.RawKeyValue { return append(kvs, kvs[0]) },
 	} {
 		resp := m.get(&pb.RangeRequest{Key: []byte("k"), RangeEnd: []byte("l")})
 		resp.Kvs = change(resp.Kvs)

@@ -18,7 +18,8 @@ func TestATransactionThatReadsTooMuchStillWrites(t *testing.T) {
 	defer txn.Abort()
 	reads := &boundedReads{TxnWrite: txn, bytes: maxReadBytes}
 	get := opGet(&pb.RangeRequest{Key: []byte("a")})
-	resp, err := execute(reads, &branch{ops: []*pb.RequestOp{get, get, opPut(&pb.PutRequest{Key: []byte("a"), IgnoreValue: true})}})
+	keepValue := opPut(&pb.PutRequest{Key: []byte("a"), IgnoreValue: true})
+	resp, err := execute(reads, &branch{ops: []*pb.RequestOp{get, get, keepValue}})
 	require.NoError(t, err)
 	txn.End()
 	require.Len(t, resp.Responses[0].Range.Kvs, 1)

@@ -30,7 +30,9 @@ func newGuardedMember(t *testing.T) *member {
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "u", Options: &authpb.UserAddOptions{NoPassword: true}}},
 		{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: "a"}},
 		{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: "u", Role: "a"}},
-		grantKey(authpb.Permission_READ, "r"), grantKey(authpb.Permission_WRITE, "w"), grantKey(authpb.Permission_READWRITE, "b"),
+		grantKey(authpb.Permission_READ, "r"),
+		grantKey(authpb.Permission_WRITE, "w"),
+		grantKey(authpb.Permission_READWRITE, "b"),
 		{AuthEnable: &pb.AuthEnableRequest{}},
 	} {
 		require.NoError(t, m.apply(r).Err, "%v", r)
@@ -57,7 +59,9 @@ func (m *member) strictly(user string, r *pb.InternalRaftRequest) error {
 }
 
 func rangeOp(key, end string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)}}}
+	return &pb.RequestOp{
+		Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)}},
+	}
 }
 
 func putOp(r *pb.PutRequest) *pb.RequestOp {
@@ -92,27 +96,36 @@ func TestPermissionsThatRequestsNeed(t *testing.T) {
 	}{
 		{"put", &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("w")}}, nil, nil},
 		{"put a key that u may only read", &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("r")}}, denied, denied},
-		{"put, and see the old value", &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("w"), PrevKv: true}}, denied, denied},
+		{"put, and see the old value",
+			&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("w"), PrevKv: true}}, denied, denied},
 		{"put with the lease of u", &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("w"), Lease: 1}}, nil, nil},
-		{"put with root's lease", &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("w"), Lease: 2}}, denied, denied},
+		{"put with root's lease",
+			&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: key("w"), Lease: 2}}, denied, denied},
 		{"range", &pb.InternalRaftRequest{Range: &pb.RangeRequest{Key: key("r")}}, nil, nil},
-		{"range too far", &pb.InternalRaftRequest{Range: &pb.RangeRequest{Key: key("r"), RangeEnd: key("s")}}, denied, denied},
+		{"range too far",
+			&pb.InternalRaftRequest{Range: &pb.RangeRequest{Key: key("r"), RangeEnd: key("s")}}, denied, denied},
 		{"delete", &pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: key("w")}}, nil, nil},
-		{"delete from there on", &pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: key("w"), RangeEnd: []byte{0}}}, denied, denied},
-		{"delete, and see the old value", &pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: key("w"), PrevKv: true}}, denied, denied},
+		{"delete an open-ended range",
+			&pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: key("w"), RangeEnd: []byte{0}}},
+			denied, denied},
+		{"delete, and see the old value",
+			&pb.InternalRaftRequest{DeleteRange: &pb.DeleteRangeRequest{Key: key("w"), PrevKv: true}}, denied, denied},
 		{"txn", txnOf(rangeOp("r", ""), putOp(&pb.PutRequest{Key: key("w")})), nil, nil},
 		{"txn that ranges", txnOf(rangeOp("w", "")), denied, denied},
 		{"txn that puts", txnOf(putOp(&pb.PutRequest{Key: key("r")})), denied, denied},
 		{"txn that deletes", txnOf(deleteOp(&pb.DeleteRangeRequest{Key: key("r")})), denied, denied},
-		{"txn that deletes nothing", txnOf(deleteOp(&pb.DeleteRangeRequest{Key: key("r"), RangeEnd: key("q")})), denied, denied},
-		{"txn that shows what it deletes", txnOf(deleteOp(&pb.DeleteRangeRequest{Key: key("w"), PrevKv: true})), denied, denied},
+		{"txn that deletes nothing",
+			txnOf(deleteOp(&pb.DeleteRangeRequest{Key: key("r"), RangeEnd: key("q")})), denied, denied},
+		{"txn that returns what it deletes",
+			txnOf(deleteOp(&pb.DeleteRangeRequest{Key: key("w"), PrevKv: true})), denied, denied},
 		{"txn that compares", compareOf("r"), nil, nil},
 		{"txn that compares a key that u may not read", compareOf("w"), denied, denied},
-		{"the branch that does not run", &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Failure: []*pb.RequestOp{rangeOp("w", "")}}}, denied, denied},
+		{"the branch that does not run",
+			&pb.InternalRaftRequest{Txn: &pb.TxnRequest{Failure: []*pb.RequestOp{rangeOp("w", "")}}}, denied, denied},
 
 		{"A2: txn in a txn", txnOf(txnOp(txnOf(putOp(&pb.PutRequest{Key: key("secret")})).Txn)), nil, denied},
 		{"A2: compare in a txn in a txn", txnOf(txnOp(compareOf("secret").Txn)), nil, denied},
-		{"A2: txn that shows the old value", txnOf(putOp(&pb.PutRequest{Key: key("w"), PrevKv: true})), nil, denied},
+		{"A2: txn that returns the old value", txnOf(putOp(&pb.PutRequest{Key: key("w"), PrevKv: true})), nil, denied},
 		{"A2: txn with root's lease", txnOf(putOp(&pb.PutRequest{Key: key("w"), Lease: 2})), nil, denied},
 
 		{"grants a lease", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 3, TTL: 100}}, nil, nil},
@@ -122,7 +135,8 @@ func TestPermissionsThatRequestsNeed(t *testing.T) {
 		{"asks about u", &pb.InternalRaftRequest{AuthUserGet: &pb.AuthUserGetRequest{Name: "u"}}, nil, nil},
 		{"asks about root", &pb.InternalRaftRequest{AuthUserGet: &pb.AuthUserGetRequest{Name: "root"}}, denied, denied},
 		{"asks about the role of u", &pb.InternalRaftRequest{AuthRoleGet: &pb.AuthRoleGetRequest{Role: "a"}}, nil, nil},
-		{"asks about another role", &pb.InternalRaftRequest{AuthRoleGet: &pb.AuthRoleGetRequest{Role: "root"}}, denied, denied},
+		{"asks about another role",
+			&pb.InternalRaftRequest{AuthRoleGet: &pb.AuthRoleGetRequest{Role: "root"}}, denied, denied},
 		{"asks about all", &pb.InternalRaftRequest{AuthUserList: &pb.AuthUserListRequest{}}, denied, denied},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -132,7 +146,7 @@ func TestPermissionsThatRequestsNeed(t *testing.T) {
 			rev := m.kv.Rev()
 			require.Equal(t, row.apply, m.as("u", row.r), "at apply")
 			if row.apply != nil {
-				require.Equal(t, rev, m.kv.Rev(), "refused, and yet something changed")
+				require.Equal(t, rev, m.kv.Rev(), "a refused request must change nothing")
 			}
 		})
 	}
@@ -168,7 +182,7 @@ func TestRegression_A2_APermittedTxnConsistsOfPermittedOperations(t *testing.T) 
 	who := &auth.Info{Username: "u", Revision: m.authStore.Revision()}
 	permitted, refused := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
-		d := &txnDrawing{t: rt}
+		d := &txnGenerator{t: rt}
 		r := d.txn(3)
 		want := error(nil)
 		for _, n := range d.needs {
@@ -199,28 +213,29 @@ type need struct {
 	key, end []byte
 }
 
-// txnDrawing generates a transaction, and records the permissions that it
+// txnGenerator generates a transaction, and records the permissions that it
 // needs.
-type txnDrawing struct {
+type txnGenerator struct {
 	t     *rapid.T
 	needs []need
 }
 
 // key prefers keys that user u may use, because otherwise hardly any transaction would be
 // permitted.
-func (d *txnDrawing) key(write bool) (key, end []byte) {
+func (d *txnGenerator) key(write bool) (key, end []byte) {
 	good := "rb"
 	if write {
 		good = "wb"
 	}
 	key = []byte{rapid.SampledFrom([]byte(good+good+good+good+good+good+good+"rws")).Draw(d.t, "key")}
-	end = rapid.SampledFrom([][]byte{nil, nil, nil, nil, nil, nil, nil, append(key[:1:1], 0), {0}, []byte("z")}).Draw(d.t, "end")
+	ends := [][]byte{nil, nil, nil, nil, nil, nil, nil, append(key[:1:1], 0), {0}, []byte("z")}
+	end = rapid.SampledFrom(ends).Draw(d.t, "end")
 	return key, end
 }
 
-func (d *txnDrawing) sometimes(what string) bool { return rapid.IntRange(0, 9).Draw(d.t, what) == 0 }
+func (d *txnGenerator) sometimes(what string) bool { return rapid.IntRange(0, 9).Draw(d.t, what) == 0 }
 
-func (d *txnDrawing) txn(depth int) *pb.TxnRequest {
+func (d *txnGenerator) txn(depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{}
 	for range rapid.IntRange(0, 1).Draw(d.t, "compares") {
 		key, end := d.key(false)
@@ -235,7 +250,7 @@ func (d *txnDrawing) txn(depth int) *pb.TxnRequest {
 	return r
 }
 
-func (d *txnDrawing) op(depth int) *pb.RequestOp {
+func (d *txnGenerator) op(depth int) *pb.RequestOp {
 	switch rapid.IntRange(0, 3).Draw(d.t, "operation") {
 	case 0:
 		key, end := d.key(false)
@@ -284,20 +299,21 @@ func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 	check := func(t rapid.TB, r *pb.TxnRequest) {
 		entry := &pb.InternalRaftRequest{Txn: BindToAuthRevision(r)}
 		if err := p.request(now, entry); err != nil {
-			t.Fatalf("a bound txn is refused after a change of rights, not before: %v became %v: %v", r, entry.Txn, err)
+			t.Fatalf("a bound txn must be accepted at the current auth revision: %v became %v: %v", r, entry.Txn, err)
 		}
 		if err := p.request(before, entry); err != auth.ErrAuthOldRevision {
-			t.Fatalf("a bound txn is refused after a change of rights: %v became %v: %v", r, entry.Txn, err)
+			t.Fatalf("a bound txn must be refused at an old auth revision: %v became %v: %v", r, entry.Txn, err)
 		}
 		if entry.Txn != r && len(r.Compare) > 0 {
-			t.Fatalf("%v: with a compare, the other branch may run", r)
+			t.Fatalf("%v has a comparison, so its failure branch may run and must not be changed", r)
 		}
 		require.Equal(t, r.Success, entry.Txn.Success)
 	}
 	check(t, hiddenPut())
 	rapid.Check(t, func(t *rapid.T) {
-		d := &txnDrawing{t: t}
-		if r := d.txn(3); !IsTxnReadonly(r) && Permitted(m.authStore, m.lessor, now, &pb.InternalRaftRequest{Txn: r}) == nil {
+		d := &txnGenerator{t: t}
+		r := d.txn(3)
+		if !IsTxnReadonly(r) && Permitted(m.authStore, m.lessor, now, &pb.InternalRaftRequest{Txn: r}) == nil {
 			check(t, r)
 		}
 	})
@@ -305,7 +321,9 @@ func TestATxnIsRefusedIfItsAuthRevisionIsOld(t *testing.T) {
 
 // hiddenPut is a put inside a nested transaction, for which 3.4 checks no permission.
 func hiddenPut() *pb.TxnRequest {
-	return &pb.TxnRequest{Success: []*pb.RequestOp{txnOp(&pb.TxnRequest{Success: []*pb.RequestOp{putOp(&pb.PutRequest{Key: []byte("w"), Value: []byte("v")})}})}}
+	put := putOp(&pb.PutRequest{Key: []byte("w"), Value: []byte("v")})
+	nested := txnOp(&pb.TxnRequest{Success: []*pb.RequestOp{put}})
+	return &pb.TxnRequest{Success: []*pb.RequestOp{nested}}
 }
 
 func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
@@ -313,7 +331,7 @@ func TestATxnBoundToAnAuthRevisionHasTheSameResponse(t *testing.T) {
 	r := hiddenPut()
 	bound := BindToAuthRevision(r)
 	require.Len(t, bound.Failure, 1)
-	require.Empty(t, r.Failure, "the request of the client stays as it is")
+	require.Empty(t, r.Failure, "the client's request must not be modified")
 	res := m.txn(bound)
 	require.NoError(t, res.Err)
 	resp := res.Resp.(*TxnResponse)
@@ -338,7 +356,13 @@ func TestRevokingALeaseNeedsWritePermissionForEachKey(t *testing.T) {
 		{name: "a forbidden key comes last", keys: []string{"b", "w", "w\x00"}, user: "u", want: denied},
 		{name: "root", keys: []string{"a", "z"}, user: "root"},
 		{name: "an unknown user", keys: []string{"b"}, user: "x", want: denied},
-		{name: "an old auth revision", keys: []string{"b"}, user: "root", oldRevision: true, want: auth.ErrAuthOldRevision},
+		{
+			name:        "an old auth revision",
+			keys:        []string{"b"},
+			user:        "root",
+			oldRevision: true,
+			want:        auth.ErrAuthOldRevision,
+		},
 		{name: "no keys and an unknown user", user: "x"},
 		{name: "no keys and an old auth revision", user: "u", oldRevision: true},
 	} {

@@ -11,8 +11,8 @@ import (
 // A transaction that went through PrepareTxn must have the same response as one that did not, including the
 // revisions in its headers.
 func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
-	settled, whole := newMember(t), newMember(t)
-	for _, m := range []*member{settled, whole} {
+	prepared, plain := newMember(t), newMember(t)
+	for _, m := range []*member{prepared, plain} {
 		m.put("k", "1") // revision 2
 		m.put("k", "2") // revision 3
 	}
@@ -20,19 +20,22 @@ func TestAPreparedTransactionHasTheSameResponse(t *testing.T) {
 	for _, ops := range [][]*pb.RequestOp{
 		{opRev("k", 2)},
 		{opRev("k", 2), opPut(kvPut("a", "1")), opRev("k", 3)},
-		{gone, opRev("k", 3), opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{opPut(kvPut("b", "1"))}}), opRev("k", 2), gone},
-		{opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{opRev("k", 2), opPut(kvPut("c", "1"))}}), opDelete("c"), opRev("k", 2)},
+		{gone, opRev("k", 3),
+			opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{opPut(kvPut("b", "1"))}}), opRev("k", 2), gone},
+		{opTxn(&pb.TxnRequest{Success: []*pb.RequestOp{opRev("k", 2), opPut(kvPut("c", "1"))}}),
+			opDelete("c"), opRev("k", 2)},
 		{opPut(kvPut("d", "1")), opRev("d", -1), opRev("k", 2)}, // a negative revision means the current one
 		{opPut(kvPut("d", "2")), opRev("d", -1)},
 	} {
 		r := &pb.TxnRequest{Success: ops, Failure: []*pb.RequestOp{opRev("k", 1000)}}
-		s, err := PrepareTxn(settled.kv, settled.lessor, r)
+		s, err := PrepareTxn(prepared.kv, prepared.lessor, r)
 		require.NoError(t, err)
-		got := settled.txn(s.Proposal)
+		got := prepared.txn(s.Proposal)
 		require.NoError(t, got.Err)
 		require.True(t, s.Complete(got.Resp.(*TxnResponse)))
-		want := whole.txn(r)
+		want := plain.txn(r)
 		require.NoError(t, want.Err)
-		require.Equal(t, want.Resp.(*TxnResponse).AppendTo(nil), got.Resp.(*TxnResponse).AppendTo(nil), "the answer of a prepared transaction")
+		require.Equal(t, want.Resp.(*TxnResponse).AppendTo(nil), got.Resp.(*TxnResponse).AppendTo(nil),
+			"preparing a transaction must not change its response")
 	}
 }

@@ -50,7 +50,7 @@ func TestAPutCanKeepTheValueOrTheLease(t *testing.T) {
 				kv := m.stored("k")
 				require.Equal(t, tc.value, string(kv.Value()))
 				require.Equal(t, tc.lease, kv.Lease())
-				require.EqualValues(t, 2, kv.Version(), "it is a new version whatever was kept")
+				require.EqualValues(t, 2, kv.Version(), "a put creates a new version, whatever it keeps")
 			})
 		}
 	}
@@ -64,7 +64,7 @@ func TestAPutShowsThePreviousKeyValueOnlyWhenAsked(t *testing.T) {
 		require.NoError(t, res.Err)
 		return res.Resp.(*PutResponse)
 	}
-	require.Nil(t, put(&pb.PutRequest{Value: []byte("1"), PrevKv: true}).PrevKv, "there was none")
+	require.Nil(t, put(&pb.PutRequest{Value: []byte("1"), PrevKv: true}).PrevKv, "the key did not exist")
 	require.Nil(t, put(&pb.PutRequest{Value: []byte("2")}).PrevKv)
 	require.Nil(t, put(&pb.PutRequest{IgnoreValue: true}).PrevKv, "it was read, but not asked for")
 	shown := put(&pb.PutRequest{Value: []byte("3"), PrevKv: true}).PrevKv
@@ -84,7 +84,7 @@ func TestADeleteReturnsTheDeletedKeys(t *testing.T) {
 	}
 	two := del(&pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: []byte("c"), PrevKv: true})
 	require.EqualValues(t, 2, two.Deleted)
-	require.EqualValues(t, 5, two.Header.Revision, "a delete takes a revision")
+	require.EqualValues(t, 5, two.Header.Revision, "a delete creates a revision")
 	require.Len(t, two.PrevKvs, 2)
 	require.Equal(t, "va", string(two.PrevKvs[0].Value()))
 	require.Equal(t, "vb", string(two.PrevKvs[1].Value()))
@@ -92,7 +92,7 @@ func TestADeleteReturnsTheDeletedKeys(t *testing.T) {
 	none := del(&pb.DeleteRangeRequest{Key: []byte("a"), PrevKv: true})
 	require.Zero(t, none.Deleted)
 	require.Empty(t, none.PrevKvs)
-	require.EqualValues(t, 5, none.Header.Revision, "one that deletes nothing takes none")
+	require.EqualValues(t, 5, none.Header.Revision, "a delete that deletes nothing must not create a revision")
 
 	last := del(&pb.DeleteRangeRequest{Key: []byte("c")})
 	require.EqualValues(t, 1, last.Deleted)
@@ -110,10 +110,13 @@ func TestTheOrderOfThePutChecks(t *testing.T) {
 		r    *pb.InternalRaftRequest
 		want error
 	}{
-		{"a put names no lease that is missing", &pb.InternalRaftRequest{Put: leased}, lease.ErrLeaseNotFound},
-		{"a put: lease first", &pb.InternalRaftRequest{Put: both}, lease.ErrLeaseNotFound},
-		{"a transaction names none either", &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{opPut(leased)}}}, lease.ErrLeaseNotFound},
-		{"a transaction: key first", &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{opPut(both)}}}, ErrKeyNotFound},
+		{"a put with a missing lease", &pb.InternalRaftRequest{Put: leased}, lease.ErrLeaseNotFound},
+		{"a put checks the lease first", &pb.InternalRaftRequest{Put: both}, lease.ErrLeaseNotFound},
+		{"a transaction with a missing lease",
+			&pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{opPut(leased)}}},
+			lease.ErrLeaseNotFound},
+		{"a transaction checks the key first",
+			&pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{opPut(both)}}}, ErrKeyNotFound},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			m := newMember(t)

@@ -35,13 +35,14 @@ func TestTheLimitComesLast(t *testing.T) {
 		{"no order", &pb.RangeRequest{}, "a+"},
 		{"ascending keys", &pb.RangeRequest{SortOrder: pb.RangeRequest_ASCEND}, "a+"},
 		{"descending keys", &pb.RangeRequest{SortOrder: pb.RangeRequest_DESCEND}, "d+"},
-		{"ascending values", &pb.RangeRequest{SortOrder: pb.RangeRequest_ASCEND, SortTarget: pb.RangeRequest_VALUE}, "d+"},
+		{"ascending values",
+			&pb.RangeRequest{SortOrder: pb.RangeRequest_ASCEND, SortTarget: pb.RangeRequest_VALUE}, "d+"},
 		{"newest first", &pb.RangeRequest{SortOrder: pb.RangeRequest_DESCEND, SortTarget: pb.RangeRequest_MOD}, "d+"},
 		{"oldest first", &pb.RangeRequest{SortOrder: pb.RangeRequest_ASCEND, SortTarget: pb.RangeRequest_CREATE}, "c+"},
-		{"at least modified", &pb.RangeRequest{MinModRevision: 5}, "d"},
-		{"at most modified", &pb.RangeRequest{MaxModRevision: 2}, "c"},
-		{"at least created", &pb.RangeRequest{MinCreateRevision: 5}, "d"},
-		{"at most created", &pb.RangeRequest{MaxCreateRevision: 2}, "c"},
+		{"minimum mod revision", &pb.RangeRequest{MinModRevision: 5}, "d"},
+		{"maximum mod revision", &pb.RangeRequest{MaxModRevision: 2}, "c"},
+		{"minimum create revision", &pb.RangeRequest{MinCreateRevision: 5}, "d"},
+		{"maximum create revision", &pb.RangeRequest{MaxCreateRevision: 2}, "c"},
 		{"a filter leaves two", &pb.RangeRequest{MinModRevision: 4}, "b+"},
 		{"a filter and an order", &pb.RangeRequest{MinModRevision: 4, SortOrder: pb.RangeRequest_DESCEND}, "d+"},
 	} {
@@ -92,7 +93,7 @@ func TestARangeReadsTheRevisionItNames(t *testing.T) {
 	require.Equal(t, "a", keysOf(past))
 	require.Equal(t, "2", string(past.Kvs[0].Value()))
 	require.EqualValues(t, 1, past.Count)
-	require.EqualValues(t, 4, past.Header.Revision, "the header has the present revision")
+	require.EqualValues(t, 4, past.Header.Revision, "the header must have the current revision")
 	require.Equal(t, "ab", keysOf(m.get(all(3))))
 	require.Equal(t, "4", string(m.get(all(0)).Kvs[0].Value()))
 

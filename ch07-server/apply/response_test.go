@@ -12,7 +12,9 @@ import (
 
 func stored(t testing.TB, key, value string, rev int64) mvccpb.RawKeyValue {
 	t.Helper()
-	kv := &mvccpb.KeyValue{Key: []byte(key), Value: []byte(value), CreateRevision: rev, ModRevision: rev + 1, Version: 2}
+	kv := &mvccpb.KeyValue{
+		Key: []byte(key), Value: []byte(value), CreateRevision: rev, ModRevision: rev + 1, Version: 2,
+	}
 	b, err := kv.MarshalVTStrict()
 	require.NoError(t, err)
 	return b
@@ -26,11 +28,14 @@ func TestResponsesMatchTheGeneratedEncoding(t *testing.T) {
 	rng := &RangeResponse{Header: header, Kvs: []mvccpb.RawKeyValue{a, b}, More: true, Count: 17}
 	put := &PutResponse{Header: header, PrevKv: a}
 	del := &DeleteRangeResponse{Header: header, Deleted: 2, PrevKvs: []mvccpb.RawKeyValue{b, a}}
-	nested := &TxnResponse{Header: &pb.ResponseHeader{}, Responses: []ResponseOp{{Put: &PutResponse{Header: &pb.ResponseHeader{Revision: 5}}}}}
+	nested := &TxnResponse{
+		Header:    &pb.ResponseHeader{},
+		Responses: []ResponseOp{{Put: &PutResponse{Header: &pb.ResponseHeader{Revision: 5}}}},
+	}
 	txn := &TxnResponse{Header: header, Succeeded: true, Responses: []ResponseOp{
 		{Range: rng}, {Put: put}, {DeleteRange: del}, {Txn: nested}, {},
 	}}
-	for name, answer := range map[string]interface {
+	for name, response := range map[string]interface {
 		Size() int
 		AppendTo([]byte) []byte
 	}{
@@ -43,7 +48,7 @@ func TestResponsesMatchTheGeneratedEncoding(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var message proto.Message
 			var err error
-			switch r := answer.(type) {
+			switch r := response.(type) {
 			case *RangeResponse:
 				message, err = r.Proto()
 			case *PutResponse:
@@ -57,10 +62,10 @@ func TestResponsesMatchTheGeneratedEncoding(t *testing.T) {
 			want, err := proto.MarshalOptions{Deterministic: true}.Marshal(message)
 			require.NoError(t, err)
 
-			got := answer.AppendTo([]byte("before"))
+			got := response.AppendTo([]byte("before"))
 			require.Equal(t, "before", string(got[:6]))
 			require.Equal(t, want, got[6:])
-			require.Equal(t, len(want), answer.Size())
+			require.Equal(t, len(want), response.Size())
 		})
 	}
 }

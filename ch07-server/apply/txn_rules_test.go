@@ -70,10 +70,16 @@ func TestEveryTargetAndResultOfACompare(t *testing.T) {
 	}
 	targets := []operand{
 		number(pb.Compare_VERSION, 2, func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_Version{Version: v} }),
-		number(pb.Compare_CREATE, 4, func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_CreateRevision{CreateRevision: v} }),
-		number(pb.Compare_MOD, 6, func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_ModRevision{ModRevision: v} }),
+		number(pb.Compare_CREATE, 4, func(c *pb.Compare, v int64) {
+			c.TargetUnion = &pb.Compare_CreateRevision{CreateRevision: v}
+		}),
+		number(pb.Compare_MOD, 6, func(c *pb.Compare, v int64) {
+			c.TargetUnion = &pb.Compare_ModRevision{ModRevision: v}
+		}),
 		number(pb.Compare_LEASE, 8, func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_Lease{Lease: v} }),
-		number(pb.Compare_VALUE, 'm', func(c *pb.Compare, v int64) { c.TargetUnion = &pb.Compare_Value{Value: []byte{byte(v)}} }),
+		number(pb.Compare_VALUE, 'm', func(c *pb.Compare, v int64) {
+			c.TargetUnion = &pb.Compare_Value{Value: []byte{byte(v)}}
+		}),
 	}
 	// The inner map's key is the operand minus the stored value.
 	holds := map[pb.Compare_CompareResult]map[int64]bool{
@@ -110,10 +116,14 @@ func TestTheOrderOfTheTransactionChecks(t *testing.T) {
 		{"put before range", &pb.TxnRequest{Success: []*pb.RequestOp{badRange, badPut}}, ErrKeyNotFound},
 		{"put before nested range", &pb.TxnRequest{Success: []*pb.RequestOp{nested(badRange), badPut}}, ErrKeyNotFound},
 		{"nested put before range", &pb.TxnRequest{Success: []*pb.RequestOp{badRange, nested(badPut)}}, ErrKeyNotFound},
-		{"put behind a good nested one", &pb.TxnRequest{Success: []*pb.RequestOp{nested(good), badPut}}, ErrKeyNotFound},
-		{"range behind a good nested one", &pb.TxnRequest{Success: []*pb.RequestOp{nested(good), badRange}}, mvcc.ErrFutureRev},
-		{"second of two nested ones", &pb.TxnRequest{Success: []*pb.RequestOp{nested(good), nested(badPut)}}, ErrKeyNotFound},
-		{"in the branch that was not chosen", &pb.TxnRequest{Success: []*pb.RequestOp{good}, Failure: []*pb.RequestOp{badPut, badRange}}, nil},
+		{"put after a valid nested txn",
+			&pb.TxnRequest{Success: []*pb.RequestOp{nested(good), badPut}}, ErrKeyNotFound},
+		{"range after a valid nested txn",
+			&pb.TxnRequest{Success: []*pb.RequestOp{nested(good), badRange}}, mvcc.ErrFutureRev},
+		{"second of two nested txns",
+			&pb.TxnRequest{Success: []*pb.RequestOp{nested(good), nested(badPut)}}, ErrKeyNotFound},
+		{"in the branch that was not chosen",
+			&pb.TxnRequest{Success: []*pb.RequestOp{good}, Failure: []*pb.RequestOp{badPut, badRange}}, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			m := newMember(t)
@@ -178,16 +188,19 @@ func TestWhichTransactionsOnlyRead(t *testing.T) {
 		{"a read", &pb.TxnRequest{Success: ops(read)}, true, false},
 		{"a serializable read", &pb.TxnRequest{Success: ops(local)}, true, true},
 		{"a serializable read in the failure branch", &pb.TxnRequest{Failure: ops(local)}, true, true},
-		{"one of two reads demands more", &pb.TxnRequest{Success: ops(local, read)}, true, false},
-		{"a read in the failure branch demands more", &pb.TxnRequest{Success: ops(local), Failure: ops(read)}, true, false},
-		{"a nested read demands more", &pb.TxnRequest{Success: append(nested(nil, ops(read)), local)}, true, false},
+		{"one of two reads is linearizable", &pb.TxnRequest{Success: ops(local, read)}, true, false},
+		{"a linearizable read in the failure branch",
+			&pb.TxnRequest{Success: ops(local), Failure: ops(read)}, true, false},
+		{"a nested linearizable read", &pb.TxnRequest{Success: append(nested(nil, ops(read)), local)}, true, false},
 		{"nested serializable reads", &pb.TxnRequest{Success: nested(ops(local), ops(local))}, true, true},
 		{"a put", &pb.TxnRequest{Success: ops(local, opPut(kvPut("k", "v")))}, false, false},
 		{"a delete", &pb.TxnRequest{Success: ops(local, opDelete("k"))}, false, false},
-		{"a put in the failure branch", &pb.TxnRequest{Success: ops(local), Failure: ops(opPut(kvPut("k", "v")))}, false, false},
+		{"a put in the failure branch",
+			&pb.TxnRequest{Success: ops(local), Failure: ops(opPut(kvPut("k", "v")))}, false, false},
 		{"a nested put", &pb.TxnRequest{Success: nested(ops(opPut(kvPut("k", "v"))), nil)}, false, false},
 		{"a nested delete in a failure branch", &pb.TxnRequest{Failure: nested(nil, ops(opDelete("k")))}, false, false},
-		{"a put behind a nested read", &pb.TxnRequest{Success: append(nested(ops(local), nil), opPut(kvPut("k", "v")))}, false, false},
+		{"a put after a nested read",
+			&pb.TxnRequest{Success: append(nested(ops(local), nil), opPut(kvPut("k", "v")))}, false, false},
 	} {
 		require.Equal(t, tc.readOnly, IsTxnReadonly(tc.txn), "%s: read-only", tc.name)
 		require.Equal(t, tc.serializable, IsTxnSerializable(tc.txn), "%s: serializable", tc.name)

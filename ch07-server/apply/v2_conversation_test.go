@@ -35,7 +35,7 @@ type v2Step struct {
 }
 
 // v2Response is the body of a recorded response, which is either an event or an error.
-type v2Said struct {
+type v2Response struct {
 	v2store.Event
 	ErrorCode int
 }
@@ -55,24 +55,24 @@ func TestV2EntriesDoWhatRecordedEtcdDid(t *testing.T) {
 		var s v2Step
 		require.NoError(t, json.Unmarshal(line, &s))
 		place := "line " + strconv.Itoa(i+1)
-		var said v2Said
+		var recorded v2Response
 		if len(s.Answer.Body) > 0 {
-			require.NoError(t, json.Unmarshal(s.Answer.Body, &said), place)
+			require.NoError(t, json.Unmarshal(s.Answer.Body, &recorded), place)
 		}
-		m.setClock(said)
+		m.setClock(recorded)
 		switch {
 		case s.Do == "SNAPSHOT":
 			got, err := m.tree.Save()
 			require.NoError(t, err)
 			require.Equal(t, withoutCounts(saved), withoutCounts(got), place)
-		case s.Hear != "" && said.Action == v2store.Expire && said.Index() > m.tree.Index():
-			m.do(&pb.Request{Method: "SYNC", Time: said.PrevNode.Expiration.UnixNano()})
-			require.Equal(t, said.Index(), m.tree.Index(), place)
-		case s.Do == "" || s.Form["wait"] == "true" || said.ErrorCode >= 200:
+		case s.Hear != "" && recorded.Action == v2store.Expire && recorded.Index() > m.tree.Index():
+			m.do(&pb.Request{Method: "SYNC", Time: recorded.PrevNode.Expiration.UnixNano()})
+			require.Equal(t, recorded.Index(), m.tree.Index(), place)
+		case s.Do == "" || s.Form["wait"] == "true" || recorded.ErrorCode >= 200:
 			// Neither a watch nor a request that the HTTP layer refuses produces an entry.
 		default:
 			requests++
-			m.repeats(s, said, place)
+			m.replay(s, recorded, place)
 		}
 	}
 	require.Greater(t, requests, 100)
@@ -100,8 +100,8 @@ func (m *v2Member) begin(saved []byte) {
 
 // setClock sets the member's clock to the time of a response, if the response has a node with both an
 // expiration time and a TTL to compute it from.
-func (m *v2Member) setClock(said v2Said) {
-	for _, n := range []*v2store.NodeExtern{said.Node, said.PrevNode} {
+func (m *v2Member) setClock(recorded v2Response) {
+	for _, n := range []*v2store.NodeExtern{recorded.Node, recorded.PrevNode} {
 		if n != nil && n.Expiration != nil {
 			m.now = n.Expiration.Add(-time.Duration(n.TTL) * time.Second)
 			return
@@ -110,8 +110,8 @@ func (m *v2Member) setClock(said v2Said) {
 }
 
 // replay applies a recorded request, and checks that the response matches the recorded one.
-func (m *v2Member) repeats(s v2Step, said v2Said, place string) {
-	r := entryOf(s, said)
+func (m *v2Member) replay(s v2Step, recorded v2Response, place string) {
+	r := entryOf(s, recorded)
 	for range s.Times - 1 {
 		require.NoError(m.t, m.do(r).Err, place)
 	}
@@ -131,14 +131,14 @@ func (m *v2Member) repeats(s v2Step, said v2Said, place string) {
 	}
 	got, err := json.Marshal(answer)
 	require.NoError(m.t, err)
-	require.JSONEq(m.t, inOrder(s.Answer.Body, said), withoutPrefix(string(got)), place)
+	require.JSONEq(m.t, inOrder(s.Answer.Body, recorded), withoutPrefix(string(got)), place)
 	require.Equal(m.t, s.Answer.Index, index, place)
 	require.Equal(m.t, s.Answer.Status, status, place)
 }
 
 // entryOf returns the entry that an HTTP request turns into. A key's expiration time is taken from the
 // recorded response, because the request has only a TTL.
-func entryOf(s v2Step, said v2Said) *pb.Request {
+func entryOf(s v2Step, recorded v2Response) *pb.Request {
 	r := &pb.Request{
 		Method: s.Do, Path: "/1" + s.Key, Val: s.Form["value"], PrevValue: s.Form["prevValue"],
 		Dir: s.Form["dir"] == "true", Recursive: s.Form["recursive"] == "true",
@@ -152,16 +152,16 @@ func entryOf(s v2Step, said v2Said) *pb.Request {
 			*field = new(word == "true")
 		}
 	}
-	if s.Form["ttl"] != "" && said.Node != nil && said.Node.Expiration != nil {
-		r.Expiration = said.Node.Expiration.UnixNano()
+	if s.Form["ttl"] != "" && recorded.Node != nil && recorded.Node.Expiration != nil {
+		r.Expiration = recorded.Node.Expiration.UnixNano()
 	}
 	return r
 }
 
 // inOrder returns a recorded response with its directory listings sorted. The recorded server sorted them
 // only if the request asked for that.
-func inOrder(body json.RawMessage, said v2Said) string {
-	if said.Node == nil {
+func inOrder(body json.RawMessage, recorded v2Response) string {
+	if recorded.Node == nil {
 		return string(body)
 	}
 	var order func(n *v2store.NodeExtern)
@@ -171,8 +171,8 @@ func inOrder(body json.RawMessage, said v2Said) string {
 			order(child)
 		}
 	}
-	order(said.Node)
-	out, err := json.Marshal(said.Event)
+	order(recorded.Node)
+	out, err := json.Marshal(recorded.Event)
 	if err != nil {
 		return err.Error()
 	}

@@ -32,7 +32,8 @@ type v2Member struct {
 func newV2Member(t *testing.T) *v2Member {
 	lg := slog.New(slog.NewTextHandler(io.Discard, nil))
 	m := &v2Member{t: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
-	m.tree = v2store.NewWithClock(func() time.Time { return m.now }, membership.StoreClusterPrefix, membership.StoreKeysPrefix)
+	m.tree = v2store.NewWithClock(func() time.Time { return m.now },
+		membership.StoreClusterPrefix, membership.StoreKeysPrefix)
 	m.cluster = membership.NewCluster(lg, "test")
 	m.cluster.SetStore(m.tree)
 	m.a = NewApplierV2(lg, m.tree, m.cluster, func(v version.Version) { m.heard = append(m.heard, v.String()) })
@@ -92,9 +93,9 @@ func TestTheFieldsOfAV2RequestChooseTheOperation(t *testing.T) {
 		row.r.Path, row.r.Val = "/1/k", "new"
 		res := m.do(&row.r)
 		got := ""
-		switch answer := res.Resp.(type) {
+		switch response := res.Resp.(type) {
 		case *v2store.Event:
-			got = answer.Action
+			got = response.Action
 		case nil:
 			var refusal *v2store.Error
 			require.ErrorAs(t, res.Err, &refusal)
@@ -102,7 +103,7 @@ func TestTheFieldsOfAV2RequestChooseTheOperation(t *testing.T) {
 		}
 		what, err := json.Marshal(row.r)
 		require.NoError(t, err)
-		require.Equal(t, row.want, got, "the operation that a v2 request means: %s", what)
+		require.Equal(t, row.want, got, "wrong operation for the v2 request %s", what)
 	}
 	m := newV2Member(t)
 	require.Equal(t, v2store.Create, m.event(&pb.Request{Method: "PUT", Path: "/1/d", Dir: true, PrevExist: no}).Action)
@@ -141,7 +142,13 @@ func TestARefreshChangesTheExpirationOnly(t *testing.T) {
 	m := newV2Member(t)
 	end := m.now.Add(5 * time.Second)
 	m.event(&pb.Request{Method: "PUT", Path: "/1/k", Val: "v", Expiration: end.UnixNano()})
-	later := m.event(&pb.Request{Method: "PUT", Path: "/1/k", PrevExist: new(true), Refresh: new(true), Expiration: end.Add(time.Hour).UnixNano()})
+	later := m.event(&pb.Request{
+		Method:     "PUT",
+		Path:       "/1/k",
+		PrevExist:  new(true),
+		Refresh:    new(true),
+		Expiration: end.Add(time.Hour).UnixNano(),
+	})
 	require.Equal(t, "v", *later.Node.Value)
 	m.do(&pb.Request{Method: "SYNC", Time: end.UnixNano()})
 	require.Equal(t, end.Add(time.Hour), *m.event(&pb.Request{Method: "QGET", Path: "/1/k"}).Node.Expiration)
@@ -169,16 +176,24 @@ func TestWhichPathsPublishAMember(t *testing.T) {
 		{"/1/0/members/someone/attributes", false},
 	} {
 		m := newV2Member(t)
-		m.cluster.AddMember(&membership.Member{ID: someMember, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:1"}}})
+		attributes := membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:1"}}
+		m.cluster.AddMember(&membership.Member{ID: someMember, RaftAttributes: attributes})
 		res := m.do(&pb.Request{Method: "PUT", Path: row.path, Val: `{"name":"renamed"}`})
 		require.NoError(t, res.Err, row.path)
-		require.Equal(t, row.publishes, m.cluster.Member(someMember).Name == "renamed", "where etcd 3.4 sees a member: %s", row.path)
+		require.Equal(t, row.publishes, m.cluster.Member(someMember).Name == "renamed",
+			"%s must publish a member if and only if it does in etcd 3.4", row.path)
 		require.Equal(t, row.publishes, res.Resp == nil, row.path)
 		require.EqualValues(t, 2, m.tree.Index(), row.path)
 		_, err := m.tree.Get(row.path, false)
-		require.Equal(t, row.publishes && row.path != membership.MemberAttributesStorePath(someMember), v2store.IsKeyNotFound(err), row.path)
+		require.Equal(t, row.publishes && row.path != membership.MemberAttributesStorePath(someMember),
+			v2store.IsKeyNotFound(err), row.path)
 		// A conditional PUT treats the path as an ordinary key.
-		m.event(&pb.Request{Method: "PUT", Path: "/1/0/members/8e9e05c52164694d/attributes", Val: `{"name":"again"}`, PrevExist: new(false)})
+		m.event(&pb.Request{
+			Method:    "PUT",
+			Path:      "/1/0/members/8e9e05c52164694d/attributes",
+			Val:       `{"name":"again"}`,
+			PrevExist: new(false),
+		})
 		require.NotEqual(t, "again", m.cluster.Member(someMember).Name)
 	}
 }
@@ -187,12 +202,12 @@ func TestWhichPathsPublishAMember(t *testing.T) {
 // returns an error, changes nothing and continues.
 func TestAttributesThatPanicEtcdAreRefused(t *testing.T) {
 	for name, r := range map[string]pb.Request{
-		"no member has that ID":     {Path: "/1/0/members/abc/attributes", Val: `{"name":"x"}`},
-		"no ID before the last":     {Path: "/1/0/members/8e9e05c52164694d/attributes/k", Val: `{"name":"x"}`},
-		"a value that is not JSON":  {Path: "/0/members/8e9e05c52164694d/attributes", Val: "x"},
-		"a value of another type":   {Path: "/0/members/8e9e05c52164694d/attributes", Val: `{"name":1}`},
-		"a directory has no value":  {Path: "/0/members/8e9e05c52164694d/attributes", Dir: true},
-		"JSON with something after": {Path: "/0/members/8e9e05c52164694d/attributes", Val: `{} {}`},
+		"no member has that ID":    {Path: "/1/0/members/abc/attributes", Val: `{"name":"x"}`},
+		"no ID in the parent path": {Path: "/1/0/members/8e9e05c52164694d/attributes/k", Val: `{"name":"x"}`},
+		"a value that is not JSON": {Path: "/0/members/8e9e05c52164694d/attributes", Val: "x"},
+		"a value of another type":  {Path: "/0/members/8e9e05c52164694d/attributes", Val: `{"name":1}`},
+		"a directory has no value": {Path: "/0/members/8e9e05c52164694d/attributes", Dir: true},
+		"JSON with trailing data":  {Path: "/0/members/8e9e05c52164694d/attributes", Val: `{} {}`},
 	} {
 		m := newV2Member(t)
 		m.cluster.AddMember(&membership.Member{ID: someMember, Attributes: membership.Attributes{Name: "same"}})
@@ -216,7 +231,8 @@ func TestAnUnsupportedClusterVersionIsAnError(t *testing.T) {
 	require.Equal(t, []string{"3.4.0"}, m.heard)
 	require.Error(t, put("three"))
 	require.ErrorIs(t, put("3.5.0"), membership.ErrClusterVersionTooHigh)
-	require.Equal(t, v2store.Set, m.event(&pb.Request{Method: "PUT", Path: "/1/version", Val: "three"}).Action, "a key of a client")
+	require.Equal(t, v2store.Set, m.event(&pb.Request{Method: "PUT", Path: "/1/version", Val: "three"}).Action,
+		"this is an ordinary client key")
 }
 
 // A tree that was recovered from a snapshot must behave just like one that has applied every entry.

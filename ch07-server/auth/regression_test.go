@@ -12,20 +12,20 @@ import (
 // eager is a backend that commits every time its batch is unlocked, and then calls afterCommit.
 type eager struct {
 	backend.Backend
-	then func()
+	afterCommit func()
 }
 
 type eagerTx struct {
 	backend.BatchTx
-	then func()
+	afterCommit func()
 }
 
-func (e eager) BatchTx() backend.BatchTx { return eagerTx{e.Backend.BatchTx(), e.then} }
+func (e eager) BatchTx() backend.BatchTx { return eagerTx{e.Backend.BatchTx(), e.afterCommit} }
 
 func (e eagerTx) Unlock() {
 	e.BatchTx.Unlock()
 	e.Commit()
-	e.then()
+	e.afterCommit()
 }
 
 // Regression S16: the test simulates a power failure after every possible commit. The file must reflect
@@ -35,11 +35,11 @@ func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	log := append(withRoot(), roleAdd("a"), grant("a", reading, "k", "l"), userAdd("u", "p"), enable,
 		grantRole("u", "a"), grantRole("u", "a"), userAdd("u", "again"), passwd("u", "q"),
 		&pb.InternalAuthenticateRequest{Name: "u"}, revoke("a", "k", "l"), roleDelete("a"), disable, userDelete("u"))
-	rehearsal := newMember(t)
-	after := []map[string]string{rehearsal.onDisk()} // after[n] is the state after the first n entries
+	reference := newMember(t)
+	after := []map[string]string{reference.onDisk()} // after[n] is the state after the first n entries
 	for _, r := range log {
-		_ = rehearsal.apply(r)
-		after = append(after, rehearsal.onDisk())
+		_ = reference.apply(r)
+		after = append(after, reference.onDisk())
 	}
 	m := newMember(t)
 	var images [][]byte
@@ -51,7 +51,8 @@ func TestRegression_S16_PowerFailureDuringAuthChanges(t *testing.T) {
 	for n, image := range images {
 		again := startOn(t, image)
 		require.NotZero(t, again.index, "commit %d carries no index", n+1)
-		require.Equal(t, after[again.index], again.onDisk(), "power off after commit %d: entries 1..%d", n+1, again.index)
+		require.Equal(t, after[again.index], again.onDisk(),
+			"power off after commit %d: entries 1..%d", n+1, again.index)
 		for _, r := range log[again.index:] {
 			_ = again.apply(r)
 		}
@@ -84,6 +85,6 @@ func TestRegression_S17_PermissionsComeWithTheSnapshot(t *testing.T) {
 	follower.be = off.be
 	require.NoError(t, follower.Restore())
 	require.False(t, follower.Enabled())
-	require.False(t, follower.tokens.enabled, "its tokens went with the accounts")
+	require.False(t, follower.tokens.enabled, "tokens must be disabled along with authentication")
 	require.EqualValues(t, 1, follower.Revision())
 }

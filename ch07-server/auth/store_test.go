@@ -27,25 +27,28 @@ func TestUsersAndRolesAreStoredAsInEtcd(t *testing.T) {
 		userAddWithout("np"), grantRole("np", "b"), grantRole("np", "a"), grantRole("np", "a"))
 	require.Equal(t, map[string]string{
 		"auth/authRevision": "000000000000000a", // 9 changes; np had role a already
-		"authRoles/a":       "0a0161" + "1208" + "0801" + "120163" + "1a0164" + "1203" + "12016b" + "1208" + "0801" + "12016b" + "1a0100",
-		"authRoles/b":       "0a0162",
-		"authUsers/np":      "0a026e70" + "1a0161" + "1a0162" + "22020801",
+		"authRoles/a": "0a0161" +
+			"1208" + "0801" + "120163" + "1a0164" +
+			"1203" + "12016b" +
+			"1208" + "0801" + "12016b" + "1a0100",
+		"authRoles/b":  "0a0162",
+		"authUsers/np": "0a026e70" + "1a0161" + "1a0162" + "22020801",
 	}, m.onDisk())
 
 	m.must(userAdd("u", "p"), grantRole("u", "b"))
 	u := m.onDisk()["authUsers/u"]
-	require.Regexp(t, "^0a0175123c243261243034[0-9a-f]+1a01622200$", u, "no options are written as none")
+	require.Regexp(t, "^0a0175123c243261243034[0-9a-f]+1a01622200$", u, "missing options must be stored as empty ones")
 	require.Len(t, u, 2*(3+62+3+2))
 	m.must(roleDelete("b"))
 	require.Equal(t, strings.TrimSuffix(u, "1a01622200")+"2200", m.onDisk()["authUsers/u"])
 	m.must(append(withRoot(), enable)...)
 	require.Equal(t, "01", m.onDisk()["auth/authEnabled"])
-	require.Equal(t, "000000000000000f", m.onDisk()["auth/authRevision"], "enabling is not counted")
+	require.Equal(t, "000000000000000f", m.onDisk()["auth/authRevision"], "enabling must not increment the revision")
 	m.must(enable, disable)
 	require.Equal(t, "00", m.onDisk()["auth/authEnabled"])
-	require.Equal(t, "0000000000000010", m.onDisk()["auth/authRevision"], "disabling is")
+	require.Equal(t, "0000000000000010", m.onDisk()["auth/authRevision"], "disabling must increment the revision")
 	m.must(disable)
-	require.EqualValues(t, 16, m.Revision(), "disabled already")
+	require.EqualValues(t, 16, m.Revision(), "disabling again must change nothing")
 }
 
 // A grant in etcd 3.4 looks only at the first permission that starts with the same key, so the order of
@@ -88,26 +91,26 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		{"deletes an unknown user", userDelete("x"), ErrUserNotFound},
 		{"a password for an unknown user", passwd("x", "p"), ErrUserNotFound},
 		{"grants a role to an unknown user", grantRole("x", "a"), ErrUserNotFound},
-		{"grants no role", grantRole("u", "x"), ErrRoleNotFound},
-		{"takes root's rights", revokeRole("root", "root"), ErrInvalidAuthMgmt},
-		{"takes a role from an unknown user", revokeRole("x", "a"), ErrUserNotFound},
-		{"takes a role that the user does not have", revokeRole("u", "a"), ErrRoleNotGranted},
+		{"grants an unknown role", grantRole("u", "x"), ErrRoleNotFound},
+		{"revokes the root role from root", revokeRole("root", "root"), ErrInvalidAuthMgmt},
+		{"revokes a role from an unknown user", revokeRole("x", "a"), ErrUserNotFound},
+		{"revokes a role that the user does not have", revokeRole("u", "a"), ErrRoleNotGranted},
 		{"a role without a name", roleAdd(""), ErrRoleEmpty},
 		{"a role that exists", roleAdd("a"), ErrRoleAlreadyExist},
 		{"deletes the role root", roleDelete("root"), ErrInvalidAuthMgmt},
-		{"deletes no role", roleDelete("x"), ErrRoleNotFound},
-		{"a permission for no role", grant("x", reading, "k", ""), ErrRoleNotFound},
+		{"deletes an unknown role", roleDelete("x"), ErrRoleNotFound},
+		{"a permission for an unknown role", grant("x", reading, "k", ""), ErrRoleNotFound},
 		{"no permission", &pb.AuthRoleGrantPermissionRequest{Name: "a"}, ErrPermissionNotGiven},
-		{"takes a part of a permission", revoke("a", "k", ""), ErrPermissionNotGranted},
-		{"takes a permission from no role", revoke("x", "k", "l"), ErrRoleNotFound},
+		{"revokes part of a permission", revoke("a", "k", ""), ErrPermissionNotGranted},
+		{"revokes a permission from an unknown role", revoke("x", "k", "l"), ErrRoleNotFound},
 		{"a token for an unknown user", &pb.InternalAuthenticateRequest{Name: "x"}, ErrAuthFailed},
-		{"a token without a password", &pb.InternalAuthenticateRequest{Name: "np"}, ErrAuthFailed},
+		{"a token for a user without a password", &pb.InternalAuthenticateRequest{Name: "np"}, ErrAuthFailed},
 	} {
 		require.ErrorIs(t, m.apply(row.request), row.want, row.name)
 		require.Equal(t, before, m.onDisk(), row.name)
 	}
 	m.must(disable, userDelete("root"), roleDelete("root"))
-	require.Equal(t, []string{"np", "u"}, m.Users(), "root may go while authentication is off")
+	require.Equal(t, []string{"np", "u"}, m.Users(), "root may be deleted while authentication is off")
 	require.Equal(t, []string{"a"}, m.Roles())
 }
 
@@ -128,19 +131,19 @@ func TestPermissionsOfAUser(t *testing.T) {
 		want           error
 	}{
 		{"a key", "c", "", nil},
-		{"of the other role", "d", "", nil},
-		{"over the border of two roles", "c", "e", nil},
-		{"all of both", "b", "f", nil},
-		{"one key more", "b", "f\x00", ErrPermissionDenied},
-		{"one key less is another key", "a", "f", ErrPermissionDenied},
+		{"a key of the other role", "d", "", nil},
+		{"a range that spans two roles", "c", "e", nil},
+		{"the whole ranges of both roles", "b", "f", nil},
+		{"one key past the end", "b", "f\x00", ErrPermissionDenied},
+		{"a range that starts too early", "a", "f", ErrPermissionDenied},
 		{"to the end of all keys", "c", "\x00", ErrPermissionDenied},
-		{"from x on", "y", "\x00", nil},
-		{"from before x on", "w", "\x00", ErrPermissionDenied},
-		{"a permission from n to m is none", "n", "", ErrPermissionDenied},
-		{"a permission from nowhere is none", "m", "", ErrPermissionDenied},
-		{"written, not read", "w", "", ErrPermissionDenied},
-		{"no key, and the first one is permitted", "d", "a", nil},
-		{"no key, and the first one is not", "g", "a", ErrPermissionDenied},
+		{"an open range after x", "y", "\x00", nil},
+		{"an open range that starts before x", "w", "\x00", ErrPermissionDenied},
+		{"a reversed permission grants nothing", "n", "", ErrPermissionDenied},
+		{"a permission with an empty key grants nothing", "m", "", ErrPermissionDenied},
+		{"a write-only key", "w", "", ErrPermissionDenied},
+		{"an empty range whose start is permitted", "d", "a", nil},
+		{"an empty range whose start is not permitted", "g", "a", ErrPermissionDenied},
 	} {
 		require.Equal(t, row.want, m.reads("u", row.key, row.end), row.name)
 		require.NoError(t, m.reads("root", row.key, row.end), row.name)
@@ -148,7 +151,7 @@ func TestPermissionsOfAUser(t *testing.T) {
 	}
 	require.NoError(t, m.writes("u", "w"))
 	require.NoError(t, m.writes("u", "z"))
-	require.ErrorIs(t, m.writes("u", "c"), ErrPermissionDenied, "read, not written")
+	require.ErrorIs(t, m.writes("u", "c"), ErrPermissionDenied, "the key is read-only")
 	require.ErrorIs(t, m.reads("x", "c", ""), ErrPermissionDenied, "an unknown user")
 
 	require.ErrorIs(t, m.MayRead(nil, interval.Point(nil)), ErrUserEmpty)
@@ -200,18 +203,18 @@ func TestTokensReflectChangesToUsers(t *testing.T) {
 	ctx := WithCredentials(context.Background(), Credentials{Token: "u", CommonName: "root"})
 	who, err := m.Identify(ctx, true)
 	require.NoError(t, err)
-	require.Equal(t, m.as("u"), who, "the token counts, not the certificate")
+	require.Equal(t, m.as("u"), who, "the token must take precedence over the certificate")
 
 	m.must(&pb.InternalAuthenticateRequest{Name: "v"}, grantRole("u", "root"), revokeRole("u", "root"))
 	_, err = m.Identify(ctx, true)
-	require.NoError(t, err, "a role more or less does not end a token")
+	require.NoError(t, err, "granting or revoking a role must not invalidate a token")
 	m.must(passwd("u", "q"))
 	_, err = m.Identify(ctx, true)
-	require.ErrorIs(t, err, ErrInvalidAuthToken, "another password does")
-	require.True(t, m.tokens.alive["v"], "of that user only")
+	require.ErrorIs(t, err, ErrInvalidAuthToken, "changing the password must invalidate the token")
+	require.True(t, m.tokens.alive["v"], "the tokens of other users must stay valid")
 	require.ErrorIs(t, m.apply(passwd("x", "q")), ErrUserNotFound)
 	m.must(userDelete("v"))
-	require.False(t, m.tokens.alive["v"], "and so does the end of the user")
+	require.False(t, m.tokens.alive["v"], "deleting a user must invalidate the user's tokens")
 
 	certified := WithCredentials(context.Background(), Credentials{CommonName: "root"})
 	who, err = m.Identify(certified, true)
@@ -275,7 +278,8 @@ func TestABcryptHashDependsOnItsEntryAlone(t *testing.T) {
 	require.Equal(t, one.onDisk(), other.onDisk())
 	require.NotEqual(t, one.state.Load().users["u"].Password, one.state.Load().users["v"].Password)
 	one.must(passwd("u", "p"))
-	require.NotEqual(t, other.onDisk()["authUsers/u"], one.onDisk()["authUsers/u"], "another entry, another salt")
+	require.NotEqual(t, other.onDisk()["authUsers/u"], one.onDisk()["authUsers/u"],
+		"a different entry must use a different salt")
 
 	for length := 0; length <= 72; length += 8 {
 		password, salt := make([]byte, length), [16]byte{}
@@ -311,10 +315,12 @@ func TestNoPasswordAndNoHashIsLogged(t *testing.T) {
 func TestEmptyPermissionsAreNotProposed(t *testing.T) {
 	require.ErrorIs(t, CheckPermission(nil), ErrPermissionNotGiven)
 	for _, pair := range [][2]string{{"", ""}, {"", "\x00"}, {"", "b"}, {"b", "b"}, {"b", "a"}} {
-		require.ErrorIs(t, CheckPermission(&authpb.Permission{Key: []byte(pair[0]), RangeEnd: []byte(pair[1])}), ErrInvalidAuthMgmt, "%q", pair)
+		perm := &authpb.Permission{Key: []byte(pair[0]), RangeEnd: []byte(pair[1])}
+		require.ErrorIs(t, CheckPermission(perm), ErrInvalidAuthMgmt, "%q", pair)
 	}
 	for _, pair := range [][2]string{{"a", ""}, {"a", "b"}, {"a", "\x00"}, {"\x00", "\x00"}} {
-		require.NoError(t, CheckPermission(&authpb.Permission{Key: []byte(pair[0]), RangeEnd: []byte(pair[1])}), "%q", pair)
+		perm := &authpb.Permission{Key: []byte(pair[0]), RangeEnd: []byte(pair[1])}
+		require.NoError(t, CheckPermission(perm), "%q", pair)
 	}
 }
 

@@ -101,7 +101,7 @@ func TestASignedTokenExpires(t *testing.T) {
 		time.Sleep(10*time.Minute - 2*time.Second)
 		require.Equal(t, "al", owner(p, token))
 		time.Sleep(3 * time.Second)
-		require.Equal(t, "", owner(p, token), "regression A6: every token that a member issues has an end")
+		require.Equal(t, "", owner(p, token), "regression A6: every token that a member issues must expire")
 	})
 }
 
@@ -160,7 +160,8 @@ func TestForgedTokens(t *testing.T) {
 	otherKey, err := jwt.ParseRSAPrivateKeyFromPEM(keyFiles()["other.key"])
 	require.NoError(t, err)
 	b64 := base64.RawURLEncoding.EncodeToString
-	require.Equal(t, "root", owner(p, signed(jwt.SigningMethodRS256, private, good)), "the rows break one thing each")
+	require.Equal(t, "root", owner(p, signed(jwt.SigningMethodRS256, private, good)),
+		"the token that the cases below modify must be valid")
 
 	for _, row := range []struct{ name, token string }{
 		{"no signature", signed(jwt.SigningMethodNone, jwt.UnsafeAllowNoneSignatureType, good)},
@@ -173,11 +174,11 @@ func TestForgedTokens(t *testing.T) {
 		{"no revision", signed(jwt.SigningMethodRS256, private, without("revision"))},
 		{"a word for a revision", signed(jwt.SigningMethodRS256, private, with("revision", "x"))},
 		{"a negative revision", signed(jwt.SigningMethodRS256, private, with("revision", -1))},
-		{"half a revision", signed(jwt.SigningMethodRS256, private, with("revision", 1.5))},
-		{"an end in the past", signed(jwt.SigningMethodRS256, private, with("exp", 1))},
-		{"still to begin", signed(jwt.SigningMethodRS256, private, with("nbf", soon))},
-		{"claims that are no object", b64([]byte(`{"alg":"RS256"}`)) + "." + b64([]byte(`[]`)) + ".AA"},
-		{"claims that are no JSON", b64([]byte(`{"alg":"RS256"}`)) + "." + b64([]byte("\xff")) + ".AA"},
+		{"a fractional revision", signed(jwt.SigningMethodRS256, private, with("revision", 1.5))},
+		{"expired", signed(jwt.SigningMethodRS256, private, with("exp", 1))},
+		{"not valid yet", signed(jwt.SigningMethodRS256, private, with("nbf", soon))},
+		{"claims that are not an object", b64([]byte(`{"alg":"RS256"}`)) + "." + b64([]byte(`[]`)) + ".AA"},
+		{"claims that are not JSON", b64([]byte(`{"alg":"RS256"}`)) + "." + b64([]byte("\xff")) + ".AA"},
 		{"nothing between the dots", ".."},
 		{"the form of a simple token", "DFQOvjOBfMIMNlDp.102"},
 		{"a hundred thousand dots", strings.Repeat(".", 100_000)},
@@ -189,8 +190,12 @@ func TestForgedTokens(t *testing.T) {
 
 // FuzzSignedTokens checks that no input makes Info panic, and that no token is accepted without our signature.
 func FuzzSignedTokens(f *testing.F) {
-	p := &signedTokens{ttl: time.Hour, method: jwt.SigningMethodHS256, keys: keyPair{sign: []byte("k"), verify: []byte("k")},
-		parser: jwt.NewParser(jwt.WithValidMethods([]string{"HS256"}))}
+	p := &signedTokens{
+		ttl:    time.Hour,
+		method: jwt.SigningMethodHS256,
+		keys:   keyPair{sign: []byte("k"), verify: []byte("k")},
+		parser: jwt.NewParser(jwt.WithValidMethods([]string{"HS256"})),
+	}
 	token, err := p.Assign(Entry{}, "al", 1)
 	require.NoError(f, err)
 	f.Add(token)
@@ -249,7 +254,7 @@ func BenchmarkSignedInfo(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, ok := s.Info(ctx, token, 7); !ok {
-			b.Fatal("lost")
+			b.Fatal("the token was rejected")
 		}
 	}
 }

@@ -56,7 +56,7 @@ func TestATokenIsSecretLettersAndTheIndex(t *testing.T) {
 	s := enabledTokens(0)
 	token, err := s.Assign(Entry{Index: 102, Secret: "DFQOvjOBfMIMNlDp"}, "al", 7)
 	require.NoError(t, err)
-	require.Equal(t, "DFQOvjOBfMIMNlDp.102", token, "as Debian's etcd makes it of that entry")
+	require.Equal(t, "DFQOvjOBfMIMNlDp.102", token, "Debian's etcd creates this token from the same entry")
 	seen := map[string]bool{}
 	for range 1000 {
 		secret := s.NewSecret()
@@ -74,7 +74,7 @@ func TestATokenHasItsUserAndTheCurrentRevision(t *testing.T) {
 	require.Equal(t, &Info{Username: "al", Revision: 42}, who)
 	for _, wrong := range []string{"", ".", "abc", token + "0", token[1:], "al"} {
 		_, ok := s.Info(context.Background(), wrong, 42)
-		require.False(t, ok, "%q is no token", wrong)
+		require.False(t, ok, "%q is not a valid token", wrong)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestATokenLivesAsLongAsItIsUsed(t *testing.T) {
 		}
 		require.Equal(t, "", owner(s, idle))
 		time.Sleep(DefaultTokenTTL)
-		require.Equal(t, "", owner(s, used), "unused for its whole life")
+		require.Equal(t, "", owner(s, used), "a token must expire when it goes unused for a whole TTL")
 
 		for i := range uint64(100) {
 			sign(t, s, "cy", 10+i)
@@ -106,7 +106,8 @@ func TestChangesThatInvalidateTokens(t *testing.T) {
 	s := enabledTokens(0)
 	al, al2, bo := sign(t, s, "al", 1), sign(t, s, "al", 2), sign(t, s, "bo", 3)
 	s.InvalidateUser("al")
-	require.Equal(t, []string{"", "", "bo"}, []string{owner(s, al), owner(s, al2), owner(s, bo)}, "only the tokens of al are invalid")
+	require.Equal(t, []string{"", "", "bo"}, []string{owner(s, al), owner(s, al2), owner(s, bo)},
+		"only the tokens of al are invalid")
 	s.Disable()
 	require.Equal(t, "", owner(s, bo))
 	sign(t, s, "bo", 4)
@@ -128,17 +129,18 @@ func TestATokenIssuedByAnotherMember(t *testing.T) {
 			behind.applied = 10
 		}
 	}
-	require.Equal(t, "al", owner(s, secret+".10"), "every member: this one catches up")
+	require.Equal(t, "al", owner(s, secret+".10"), "the member must catch up in order to accept the token")
 	require.Equal(t, 1, behind.caughtUp)
 	require.Equal(t, "al", owner(s, secret+".10"))
-	require.Equal(t, "", owner(s, s.NewSecret()+".10"), "applied, and not known")
-	require.Equal(t, 1, behind.caughtUp, "what is applied needs no catching up")
+	require.Equal(t, "", owner(s, s.NewSecret()+".10"), "the entry has been applied, but had another secret")
+	require.Equal(t, 1, behind.caughtUp, "there is no need to catch up for an applied index")
 
 	// A token with an invented index makes the member catch up once, but not wait for that index.
 	require.Equal(t, "", owner(s, s.NewSecret()+".18446744073709551615"))
 	require.Equal(t, 2, behind.caughtUp)
-	for _, nonsense := range []string{"short.99", s.NewSecret() + ".", s.NewSecret() + ".-1", s.NewSecret() + ".1e9", s.NewSecret()} {
-		require.Equal(t, "", owner(s, nonsense))
+	malformed := []string{"short.99", s.NewSecret() + ".", s.NewSecret() + ".-1", s.NewSecret() + ".1e9", s.NewSecret()}
+	for _, token := range malformed {
+		require.Equal(t, "", owner(s, token))
 	}
 	require.Equal(t, 2, behind.caughtUp, "a malformed token costs nothing")
 	behind.err = errors.New("no leader")
@@ -180,7 +182,7 @@ func BenchmarkSimpleInfo(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, ok := s.Info(ctx, token, 7); !ok {
-			b.Fatal("lost")
+			b.Fatal("the token was rejected")
 		}
 	}
 }

@@ -29,10 +29,11 @@ func TestEveryKindOfEntryMovesTheConsistentIndex(t *testing.T) {
 		entry raftpb.Entry
 	}{
 		{"conf change", m.join()},
-		{"empty, of a new leader", raftpb.Entry{}},
+		{"empty entry of a new leader", raftpb.Entry{}},
 		{"v2", m.publish()},
 		{"v3 write", entryPut(t, 0, "k", "v")},
-		{"v3 write that is refused", entryV3(t, &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("none"), IgnoreValue: true}})},
+		{"v3 write that is refused",
+			entryV3(t, &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("none"), IgnoreValue: true}})},
 		{"v3 read", entryV3(t, &pb.InternalRaftRequest{Range: &pb.RangeRequest{Key: []byte("k")}})},
 		{"v3 compaction", entryV3(t, &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 2}})},
 		{"conf change that is refused", m.join()},
@@ -63,7 +64,7 @@ func TestEntriesAreAppliedOnceAndWithoutAGap(t *testing.T) {
 	m.apply(all[:3]...)
 	rev := m.KV().Rev()
 	m.apply(all[:3]...)
-	require.Equal(t, rev, m.KV().Rev(), "handed out twice, applied once")
+	require.Equal(t, rev, m.KV().Rev(), "entries that are passed in twice must be applied only once")
 	require.EqualValues(t, 3, m.AppliedIndex())
 	require.PanicsWithValue(t, "statemachine: entry 5 follows applied entry 3", func() { m.apply(all[4]) })
 	require.EqualValues(t, 3, m.AppliedIndex())
@@ -75,7 +76,9 @@ func TestEntriesAreAppliedOnceAndWithoutAGap(t *testing.T) {
 func TestAnEntryThatCannotBeExecutedStopsTheMember(t *testing.T) {
 	for name, e := range map[string]raftpb.Entry{
 		"a joint configuration": {Type: raftpb.EntryConfChangeV2},
-		"a downgrade":           entryV3(t, &pb.InternalRaftRequest{DowngradeInfoSet: &membershippb.DowngradeInfoSetRequest{}}),
+		"a downgrade": entryV3(t, &pb.InternalRaftRequest{
+			DowngradeInfoSet: &membershippb.DowngradeInfoSetRequest{},
+		}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newManualServer(t, quietConfig(t))
@@ -96,7 +99,7 @@ func TestAResponseIsSentOnlyAfterItsEntryIsApplied(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	m.commit(m.join())
 	close(m.callers.register(77))
-	require.Panics(t, func() { m.apply(m.save(entryPut(t, 77, "k", "v"))...) }, "no result was sent")
+	require.Panics(t, func() { m.apply(m.save(entryPut(t, 77, "k", "v"))...) }, "applying the entry must send a result")
 	require.EqualValues(t, 2, m.AppliedIndex())
 	require.EqualValues(t, 2, m.KV().ConsistentIndex())
 }
@@ -106,14 +109,14 @@ func TestAConfChangeDeterminesTheVotersInTheNextSnapshot(t *testing.T) {
 	m.commit(m.join())
 	voters := []uint64{uint64(m.ID())}
 	require.Equal(t, voters, m.machine.Applied().ConfState.Voters)
-	answer := m.callers.register(5)
+	response := m.callers.register(5)
 	again := m.join()
 	var cc raftpb.ConfChange
 	require.NoError(t, cc.Unmarshal(again.Data))
 	cc.ID = 5
 	m.commit(confChange(t, cc))
-	require.ErrorIs(t, (<-answer).Err, membership.ErrIDExists, "the proposer gets the refusal")
-	require.Equal(t, voters, m.machine.Applied().ConfState.Voters, "and nothing has changed")
+	require.ErrorIs(t, (<-response).Err, membership.ErrIDExists, "the proposer gets the refusal")
+	require.Equal(t, voters, m.machine.Applied().ConfState.Voters, "a refused change must not affect the voters")
 }
 
 // recordingHandler stands in for the server behind a Raft loop. Whenever the Raft loop waits for entries to
@@ -126,7 +129,8 @@ type recordingHandler struct {
 func (h *recordingHandler) updateLeadership(uint64, bool) {}
 func (h *recordingHandler) fail(error)                    {}
 func (h *recordingHandler) waitApplied(index uint64) error {
-	h.waited = append(h.waited, fmt.Sprintf("%d entries up to %d passed on, wait for %d", len(h.r.applyq.take().entries), h.r.committedIndex.Load(), index))
+	passedOn, committed := len(h.r.applyq.take().entries), h.r.committedIndex.Load()
+	h.waited = append(h.waited, fmt.Sprintf("%d entries up to %d passed on, wait for %d", passedOn, committed, index))
 	return ErrStopped
 }
 
@@ -136,7 +140,8 @@ func TestTheRaftLoopWaitsForConfChanges(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
 	entries := m.save(m.join(), raftpb.Entry{}, m.publish())
 	h := &recordingHandler{r: m.r}
-	require.ErrorIs(t, m.r.handle(raft.Ready{CommittedEntries: entries}, h), ErrStopped, "the error of the wait ends the loop")
+	require.ErrorIs(t, m.r.handle(raft.Ready{CommittedEntries: entries}, h), ErrStopped,
+		"the error of the wait ends the loop")
 	require.Equal(t, []string{"3 entries up to 3 passed on, wait for 1"}, h.waited)
 
 	h = &recordingHandler{r: m.r}
@@ -177,9 +182,14 @@ func TestASlowEntryIsLogged(t *testing.T) {
 	}
 }
 
-// withStallingApply runs fn with three members. stall blocks the apply loop of one of them until
-// resume; its queue is full with five entries of the value large.
-func withStallingApply(t *testing.T, fn func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) (resume func()))) {
+// A stallFunc blocks the apply loop of a member until resume is called. It also shrinks the member's apply
+// queue, so that five puts of the value large fill it.
+type stallFunc func(*EtcdServer) (resume func())
+
+// withStallingApply runs fn with three members whose apply loops it can stall.
+func withStallingApply(
+	t *testing.T, fn func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc),
+) {
 	stalls := map[string]*atomic.Pointer[chan struct{}]{}
 	stalling := func(cfg ServerConfig) ServerConfig {
 		stalled := new(atomic.Pointer[chan struct{}])
@@ -214,7 +224,7 @@ var large = strings.Repeat("v", 10_000)
 func backlog(s *EtcdServer) int { return int(s.CommittedIndex() - s.AppliedIndex()) }
 
 func TestTheLeaderContinuesWithoutAFollowerWhoseDatabaseStalls(t *testing.T) {
-	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) func()) {
+	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc) {
 		slow, term := followers[0], leader.Term()
 		resume := stall(slow)
 		for range 30 {
@@ -230,12 +240,12 @@ func TestTheLeaderContinuesWithoutAFollowerWhoseDatabaseStalls(t *testing.T) {
 		put(t, slow, "k", "after")
 		time.Sleep(time.Second)
 		requireSameHash(t, leader, slow)
-		require.Equal(t, term, leader.Term(), "it has received heartbeats all the time")
+		require.Equal(t, term, leader.Term(), "the follower kept receiving heartbeats, so there must be no election")
 	})
 }
 
 func TestProposalsWaitForALeaderWhoseDatabaseIsSlow(t *testing.T) {
-	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) func()) {
+	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc) {
 		began := time.Now()
 		time.AfterFunc(3*time.Second, stall(leader))
 		for range 30 {
@@ -247,7 +257,7 @@ func TestProposalsWaitForALeaderWhoseDatabaseIsSlow(t *testing.T) {
 }
 
 func TestALeaderWhoseDatabaseStallsTransfersLeadership(t *testing.T) {
-	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall func(*EtcdServer) func()) {
+	withStallingApply(t, func(t *testing.T, leader *EtcdServer, followers []*EtcdServer, stall stallFunc) {
 		stall(leader)
 		for range 30 {
 			// Some of these puts time out.

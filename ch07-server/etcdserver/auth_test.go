@@ -169,14 +169,18 @@ func TestUsersAndRolesAreListed(t *testing.T) {
 	require.ErrorIs(t, err, auth.ErrUserNotFound)
 
 	root := as(t, "root")
-	_, err = s.RoleRevokePermission(root, &pb.AuthRoleRevokePermissionRequest{Role: "a", Key: []byte("k"), RangeEnd: []byte("n")})
+	_, err = s.RoleRevokePermission(root, &pb.AuthRoleRevokePermissionRequest{
+		Role: "a", Key: []byte("k"), RangeEnd: []byte("n"),
+	})
 	require.NoError(t, err)
 	require.ErrorIs(t, putAs(t, s, "u", "k"), auth.ErrPermissionDenied)
 	_, err = s.UserRevokeRole(root, &pb.AuthUserRevokeRoleRequest{Name: "u", Role: "a"})
 	require.NoError(t, err)
 	_, err = s.RoleDelete(root, &pb.AuthRoleDeleteRequest{Role: "a"})
 	require.NoError(t, err)
-	_, err = s.UserChangePassword(root, &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new", HashedPassword: "of 3.5"})
+	_, err = s.UserChangePassword(root, &pb.AuthUserChangePasswordRequest{
+		Name: "u", Password: "new", HashedPassword: "of 3.5",
+	})
 	require.NoError(t, err)
 	require.ErrorIs(t, putAs(t, s, "u", "k"), auth.ErrInvalidAuthToken)
 	_, err = s.Authenticate(t.Context(), &pb.AuthenticateRequest{Name: "u", Password: "new"})
@@ -238,9 +242,10 @@ func TestUsersCanSignInWhileTheAuthStoreChanges(t *testing.T) {
 	}
 	_, err = s.Authenticate(t.Context(), &pb.AuthenticateRequest{Name: "u", Password: "of u"})
 	require.NoError(t, err)
-	require.Equal(t, 1, busy.n, "users sign in while accounts change: a password is checked again only if it has changed")
+	require.Equal(t, 1, busy.n, "a password must be checked again only if it has changed")
 	busy.change = func(int) {
-		require.NoError(t, s.AuthStore().UserChangePassword(auth.At{}, &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"}))
+		change := &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"}
+		require.NoError(t, s.AuthStore().UserChangePassword(auth.At{}, change))
 	}
 	_, err = s.Authenticate(t.Context(), &pb.AuthenticateRequest{Name: "u", Password: "of u"})
 	require.ErrorIs(t, err, auth.ErrAuthFailed, "the password was changed before the token was created")
@@ -261,7 +266,7 @@ func TestAPermissionCanBeRevokedBetweenCheckAndApply(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		want error
-	}{{"another user comes", nil}, {"the user loses the role", auth.ErrPermissionDenied}} {
+	}{{"another user is added", nil}, {"the user loses the role", auth.ErrPermissionDenied}} {
 		t.Run(row.name, func(t *testing.T) {
 			want := row.want
 			s, err := NewServer(withAuth(config(t.TempDir())))
@@ -276,7 +281,8 @@ func TestAPermissionCanBeRevokedBetweenCheckAndApply(t *testing.T) {
 				if want == nil {
 					require.NoError(t, s.AuthStore().UserAdd(auth.At{}, &pb.AuthUserAddRequest{Name: "x"}))
 				} else {
-					require.NoError(t, s.AuthStore().UserRevokeRole(auth.At{}, &pb.AuthUserRevokeRoleRequest{Name: "u", Role: "a"}))
+					revoke := &pb.AuthUserRevokeRoleRequest{Name: "u", Role: "a"}
+					require.NoError(t, s.AuthStore().UserRevokeRole(auth.At{}, revoke))
 				}
 			}
 			rev := s.KV().Rev()
@@ -309,8 +315,10 @@ func TestAuthenticationIsEnabledBetweenCheckAndApply(t *testing.T) {
 			for _, name := range []string{"root", "u", "v"} {
 				require.NoError(t, s.AuthStore().UserAdd(auth.At{}, &pb.AuthUserAddRequest{Name: name}))
 			}
-			require.NoError(t, s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}))
-			require.NoError(t, s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "u", Role: "root"}))
+			require.NoError(t,
+				s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}))
+			require.NoError(t,
+				s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "u", Role: "root"}))
 			hold.change = func() { require.NoError(t, s.AuthStore().Enable(auth.At{})) }
 			require.Equal(t, row.want, putAs(t, s, row.user, "k"))
 			require.Nil(t, hold.change, "the put was never proposed")
@@ -379,21 +387,25 @@ func TestRegression_S17_AFollowerUsesThePermissionsInItsSnapshot(t *testing.T) {
 		lagging := followers[1]
 		c.cut(lagging)
 		time.Sleep(20 * time.Second)
-		require.Nil(t, leader.machine.Lessor().Lookup(9), "expired, and the revoke was permitted")
+		require.Nil(t, leader.machine.Lessor().Lookup(9),
+			"the lease must be gone: it expired, and the revoke was permitted")
 		behind := lagging.AppliedIndex()
 		root := as(t, "root")
 		permit(t, leader, root, "x", "")
-		_, err = leader.RoleRevokePermission(root, &pb.AuthRoleRevokePermissionRequest{Role: "a", Key: []byte("k"), RangeEnd: []byte("n")})
+		_, err = leader.RoleRevokePermission(root, &pb.AuthRoleRevokePermissionRequest{
+			Role: "a", Key: []byte("k"), RangeEnd: []byte("n"),
+		})
 		require.NoError(t, err)
 		for range 40 {
 			require.NoError(t, putAs(t, leader, "u", "x"))
 		}
-		require.NoError(t, rangeAs(t, lagging, "u", "k", true), "it does not know it yet")
+		require.NoError(t, rangeAs(t, lagging, "u", "k", true),
+			"the member that is cut off still has the old permissions")
 		c.heal(lagging)
 		time.Sleep(10 * time.Second)
 		first, err := lagging.r.raftStorage.FirstIndex()
 		require.NoError(t, err)
-		require.Greater(t, first, behind+1, "it got a snapshot: the log does not reach back to its index")
+		require.Greater(t, first, behind+1, "the member must have installed a snapshot")
 		for _, s := range members {
 			require.Equal(t, leader.AuthStore().Revision(), s.AuthStore().Revision())
 			require.ErrorIs(t, rangeAs(t, s, "u", "k", true), auth.ErrPermissionDenied)

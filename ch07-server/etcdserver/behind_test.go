@@ -93,7 +93,8 @@ func TestRegression_L7_LeasesWorkAfterAnElectionDuringASnapshot(t *testing.T) {
 		require.NoError(t, err, "L7: a leader that has installed a snapshot must renew leases")
 
 		time.Sleep(10 * time.Second)
-		require.Equal(t, "<none>", get(t, c.other, "lock"), "L7: a leader that has installed a snapshot must expire leases")
+		require.Equal(t, "<none>", get(t, c.other, "lock"),
+			"L7: a leader that has installed a snapshot must expire leases")
 	})
 }
 

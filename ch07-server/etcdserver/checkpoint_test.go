@@ -23,15 +23,17 @@ func TestL3ACheckpointOutlivesARestart(t *testing.T) {
 				s := started(t, cfg)
 				grant(t, s, 7, ttl)
 				for n := 1; n <= changes; n++ {
-					time.Sleep(90 * time.Second) // of virtual time; the last checkpoint is after 80
+					// The last checkpoint in these 90 seconds is made after 80.
+					time.Sleep(90 * time.Second)
 					require.InDelta(t, ttl-n*80, s.machine.Lessor().Lookup(7).RemainingTTL, float64(3*n), "checkpoint")
 					s.Stop()
 					s = started(t, cfg)
 					if !persist {
-						require.InDelta(t, ttl, timeToLive(t, s, 7).TTL, 2, "the whole TTL again")
+						require.InDelta(t, ttl, timeToLive(t, s, 7).TTL, 2, "the lease must get its full TTL again")
 						return
 					}
-					require.InDelta(t, ttl-n*80, timeToLive(t, s, 7).TTL, float64(3*n), "it continues")
+					require.InDelta(t, ttl-n*80, timeToLive(t, s, 7).TTL, float64(3*n),
+						"the lease must continue from its checkpoint")
 				}
 			})
 		})

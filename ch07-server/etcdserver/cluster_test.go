@@ -78,7 +78,10 @@ func inCluster(t *testing.T, n int, fn func(t *testing.T, c *testCluster, member
 }
 
 // inClusterOf is like inCluster, but passes each member's configuration through configure first.
-func inClusterOf(t *testing.T, n int, further func(ServerConfig) ServerConfig, fn func(t *testing.T, c *testCluster, members []*EtcdServer)) {
+func inClusterOf(
+	t *testing.T, n int, configure func(ServerConfig) ServerConfig,
+	fn func(t *testing.T, c *testCluster, members []*EtcdServer),
+) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := NewInProcess()
 		c := &testCluster{cluster, t, cluster.Network()}
@@ -86,7 +89,7 @@ func inClusterOf(t *testing.T, n int, further func(ServerConfig) ServerConfig, f
 		defer c.Close()
 		var members []*EtcdServer
 		for i := range n {
-			members = append(members, c.start(further(c.memberConfig(i, n))))
+			members = append(members, c.start(configure(c.memberConfig(i, n))))
 		}
 		for _, s := range members {
 			<-s.ReadyNotify()
@@ -152,7 +155,7 @@ func putUntilLogIsCut(t testing.TB, index uint64, members ...*EtcdServer) {
 		if i >= 40 && !behind {
 			return
 		}
-		require.Less(t, i, 200, "the log is cut")
+		require.Less(t, i, 200, "the logs must have been cut by now")
 	}
 }
 
@@ -168,7 +171,7 @@ func TestAFollowerThatFellFarBehindGetsASnapshot(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		first, err := lagging.r.raftStorage.FirstIndex()
 		require.NoError(t, err)
-		require.Greater(t, first, behind+1, "it got a snapshot: the log does not reach back to its index")
+		require.Greater(t, first, behind+1, "the member must have installed a snapshot")
 		put(t, lagging, "after", "v")
 		time.Sleep(time.Second)
 		require.Equal(t, "v", valueOf(t, lagging, "k39"))
@@ -267,11 +270,13 @@ func TestRegression_L1_ADeposedLeaderRevokesNothing(t *testing.T) {
 		grant(t, leader, 7, 60)
 		term := leader.Term()
 		require.NoError(t, leader.MoveLeader(t.Context(), followers[0].ID()))
-		require.ErrorIs(t, leader.duties.revokeInTerm(t.Context(), term, 7), raft.ErrProposalDropped, "L1: a former leader revokes nothing")
+		require.ErrorIs(t, leader.duties.revokeInTerm(t.Context(), term, 7), raft.ErrProposalDropped,
+			"L1: a former leader revokes nothing")
 		require.NoError(t, followers[0].MoveLeader(t.Context(), leader.ID()))
-		require.ErrorIs(t, leader.duties.revokeInTerm(t.Context(), term, 7), raft.ErrProposalDropped, "L1: what a leader knew in another term is outdated")
+		require.ErrorIs(t, leader.duties.revokeInTerm(t.Context(), term, 7), raft.ErrProposalDropped,
+			"L1: what a leader knew in another term is outdated")
 		_, err := leader.LeaseRenew(t.Context(), 7)
-		require.NoError(t, err, "L1: the lease lives")
+		require.NoError(t, err, "L1: the lease must still exist")
 		require.NoError(t, leader.duties.revokeInTerm(t.Context(), leader.Term(), 7), "the leader of this term revokes")
 		_, err = followers[0].LeaseRenew(t.Context(), 7)
 		require.ErrorIs(t, err, ErrLeaseNotFound)
@@ -308,14 +313,14 @@ func TestADeposedLeaderServesNoLinearizableRead(t *testing.T) {
 			_, err := old.Range(t.Context(), &pb.RangeRequest{Key: []byte("k")})
 			read <- err
 		}()
-		require.ErrorIs(t, <-read, ErrTimeout, "a deposed leader serves a linearizable read")
+		require.ErrorIs(t, <-read, ErrTimeout, "a deposed leader must not serve a linearizable read")
 		for followers[0].Leader() == old.ID() || followers[0].Leader() == 0 {
 			time.Sleep(time.Second)
 		}
 		put(t, followers[0], "k", "new")
-		require.Equal(t, "old", valueOf(t, old, "k"), "it does not know it yet")
+		require.Equal(t, "old", valueOf(t, old, "k"), "the old leader has not seen the new value")
 		_, err := old.Range(t.Context(), &pb.RangeRequest{Key: []byte("k")})
-		require.Error(t, err, "a deposed leader serves a linearizable read")
+		require.Error(t, err, "a deposed leader must not serve a linearizable read")
 		c.heal(old)
 		time.Sleep(20 * time.Second)
 		require.Equal(t, "new", get(t, old, "k"))
@@ -363,8 +368,12 @@ func TestRegression_S4_ASnapshotArrivesDuringADefragmentation(t *testing.T) {
 func TestASnapshotWithoutItsDatabaseIsRefused(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
-		m := raftpb.Message{Type: raftpb.MsgSnap, From: uint64(leader.ID()), To: uint64(followers[0].ID()), Term: leader.Term() + 5}
-		m.Snapshot.Metadata = raftpb.SnapshotMetadata{Index: 1000, Term: leader.Term() + 5, ConfState: raftpb.ConfState{Voters: []uint64{1}}}
+		m := raftpb.Message{
+			Type: raftpb.MsgSnap, From: uint64(leader.ID()), To: uint64(followers[0].ID()), Term: leader.Term() + 5,
+		}
+		m.Snapshot.Metadata = raftpb.SnapshotMetadata{
+			Index: 1000, Term: leader.Term() + 5, ConfState: raftpb.ConfState{Voters: []uint64{1}},
+		}
 		require.ErrorIs(t, followers[0].r.Process(t.Context(), m), snap.ErrNoDBSnapshot)
 		put(t, followers[0], "k", "v")
 	})
@@ -372,7 +381,8 @@ func TestASnapshotWithoutItsDatabaseIsRefused(t *testing.T) {
 
 // A member that is the only voter does not wait for an election timeout: there is no other leader.
 func TestASoleVoterBecomesLeaderImmediately(t *testing.T) {
-	inClusterOf(t, 1, func(cfg ServerConfig) ServerConfig { return cfg }, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+	unchanged := func(cfg ServerConfig) ServerConfig { return cfg }
+	inClusterOf(t, 1, unchanged, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		// Virtual time starts at the beginning of the year 2000.
 		since := time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
 		require.Less(t, since, members[0].Cfg.ElectionTimeout()/2)
@@ -385,11 +395,11 @@ func TestMembersThatStartTogetherElectEarly(t *testing.T) {
 	quickest := func(advance bool, starts int) time.Duration {
 		took := time.Hour
 		for range starts {
-			further := func(cfg ServerConfig) ServerConfig {
+			configure := func(cfg ServerConfig) ServerConfig {
 				cfg.InitialElectionTickAdvance = advance
 				return cfg
 			}
-			inClusterOf(t, 3, further, func(_ *testing.T, _ *testCluster, members []*EtcdServer) {
+			inClusterOf(t, 3, configure, func(_ *testing.T, _ *testCluster, members []*EtcdServer) {
 				// Virtual time starts at the beginning of the year 2000.
 				took = min(took, time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)))
 			})
@@ -427,6 +437,6 @@ func TestNewLeaderRenewsLeasesImmediately(t *testing.T) {
 		for range members {
 			require.NoError(t, <-errs)
 		}
-		require.Less(t, time.Since(start), 5*time.Second, "a new leader renews leases at once")
+		require.Less(t, time.Since(start), 5*time.Second, "a new leader must renew leases immediately")
 	})
 }

@@ -26,7 +26,7 @@ func TestAMemberWithChangedDataIsFound(t *testing.T) {
 	inClusterOf(t, 3, regularly, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		put(t, members[0], "k", "honest")
 		time.Sleep(2 * time.Minute)
-		require.Empty(t, members[0].Alarms(), "members that are equal raise no alarm")
+		require.Empty(t, members[0].Alarms(), "identical members must not raise an alarm")
 
 		forged := members[2].Cfg
 		c.stop(forged.Name)
@@ -35,11 +35,12 @@ func TestAMemberWithChangedDataIsFound(t *testing.T) {
 		began := time.Now()
 		refusing := c.start(forged)
 		<-refusing.StoppingNotify()
-		require.Less(t, time.Since(began), forged.ReqTimeout(), "it does not wait to ask the others again")
-		require.ErrorContains(t, refusing.Err(), "found data inconsistency with peers: data directory "+forged.DataDir, "it checks before it serves")
+		require.Less(t, time.Since(began), forged.ReqTimeout(), "the member must not wait to ask its peers again")
+		require.ErrorContains(t, refusing.Err(), "found data inconsistency with peers: data directory "+forged.DataDir,
+			"the member must check its data before serving")
 		select {
 		case <-refusing.ReadyNotify():
-			t.Fatal("it serves clients")
+			t.Fatal("the corrupt member is serving clients")
 		default:
 		}
 		c.stop(forged.Name)
@@ -49,7 +50,8 @@ func TestAMemberWithChangedDataIsFound(t *testing.T) {
 		<-again.ReadyNotify()
 		time.Sleep(2 * time.Minute)
 		for _, s := range []*EtcdServer{members[0], members[1], again} {
-			require.Equal(t, []*pb.AlarmMember{{MemberID: uint64(again.ID()), Alarm: pb.AlarmType_CORRUPT}}, s.Alarms(), "the alarm names the member that differs")
+			require.Equal(t, []*pb.AlarmMember{{MemberID: uint64(again.ID()), Alarm: pb.AlarmType_CORRUPT}}, s.Alarms(),
+				"the alarm names the member that differs")
 			_, err := s.Put(t.Context(), &pb.PutRequest{Key: []byte("k"), Value: []byte("later")})
 			require.Equal(t, ErrCorrupt, err)
 			_, err = s.Range(t.Context(), &pb.RangeRequest{Key: []byte("k")})
@@ -104,7 +106,7 @@ func TestHashesOfCompactionsShowWhichMemberDiffers(t *testing.T) {
 		}
 		compact()
 		compact()
-		require.Empty(t, members[0].Alarms(), "members that are equal raise no alarm")
+		require.Empty(t, members[0].Alarms(), "identical members must not raise an alarm")
 
 		forged := members[2].Cfg
 		c.stop(forged.Name)
@@ -112,7 +114,8 @@ func TestHashesOfCompactionsShowWhichMemberDiffers(t *testing.T) {
 		members[2] = c.start(forged)
 		<-members[2].ReadyNotify()
 		compact()
-		require.Equal(t, []*pb.AlarmMember{{MemberID: uint64(members[2].ID()), Alarm: pb.AlarmType_CORRUPT}}, members[0].Alarms())
+		require.Equal(t, []*pb.AlarmMember{{MemberID: uint64(members[2].ID()), Alarm: pb.AlarmType_CORRUPT}},
+			members[0].Alarms())
 	})
 }
 
@@ -125,7 +128,8 @@ func TestCompactionHashesMatchEtcd35(t *testing.T) {
 	}, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		s := members[0]
 		// A command is a put (key=value), a delete (-key) or a compaction (@revision).
-		for _, command := range strings.Split("a1=x1 a1=y1 a2=x2 a2=y2 a3=x3 a3=y3 -a2 a3=z @5 a1=q -a3 a4=r -a1 @12 a5=5 a5=6 @13", " ") {
+		const commands = "a1=x1 a1=y1 a2=x2 a2=y2 a3=x3 a3=y3 -a2 a3=z @5 a1=q -a3 a4=r -a1 @12 a5=5 a5=6 @13"
+		for _, command := range strings.Split(commands, " ") {
 			var err error
 			switch key, value, isPut := strings.Cut(command, "="); {
 			case isPut:

@@ -30,26 +30,27 @@ func TestADataDirectoryThatIsOneLevelOff(t *testing.T) {
 		before, err := os.ReadDir(cfg.DataDir)
 		require.NoError(t, err)
 		_, err = NewServer(cfg)
-		require.ErrorContains(t, err, "with --data-dir "+whole, "no empty member inside the data of one: %s", part)
+		require.ErrorContains(t, err, "with --data-dir "+whole,
+			"a new member must not be created inside the data of another: %s", part)
 		after, err := os.ReadDir(cfg.DataDir)
 		require.NoError(t, err)
 		require.Len(t, after, len(before), "nothing was created")
 	}
-	var said bytes.Buffer
-	cfg.Logger = slog.New(slog.NewTextHandler(&said, nil))
+	var logged bytes.Buffer
+	cfg.Logger = slog.New(slog.NewTextHandler(&logged, nil))
 	cfg.DataDir = above
 	require.NoError(t, checkDataDir(&cfg))
-	require.Contains(t, said.String(), "STARTING WITHOUT DATA")
-	require.Contains(t, said.String(), whole)
+	require.Contains(t, logged.String(), "STARTING WITHOUT DATA")
+	require.Contains(t, logged.String(), whole)
 
-	said.Reset()
+	logged.Reset()
 	cfg.DataDir = whole
 	require.NoError(t, checkDataDir(&cfg))
-	require.Empty(t, said.String(), "the right one")
+	require.Empty(t, logged.String(), "the correct directory must not cause a warning")
 	if runtime.GOOS != "windows" {
 		require.NoError(t, os.Chmod(whole, 0o755))
 		require.NoError(t, checkDataDir(&cfg))
-		require.Contains(t, said.String(), "other users of this machine can read the data directory")
+		require.Contains(t, logged.String(), "other users of this machine can read the data directory")
 	}
 }
 

@@ -44,12 +44,12 @@ func TestAPutIsFollowedFromItsCallToItsResult(t *testing.T) {
 // The hops on different members are linked by the request's entry, or by its heartbeat in the case of a read.
 func TestARequestIsFollowedThroughAllMembers(t *testing.T) {
 	var recorders []*trail.Recorder
-	further := func(cfg ServerConfig) ServerConfig {
+	configure := func(cfg ServerConfig) ServerConfig {
 		r := &trail.Recorder{Member: cfg.Name}
 		recorders, cfg.Hop = append(recorders, r), r.Hook
 		return cfg
 	}
-	inClusterOf(t, 3, further, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+	inClusterOf(t, 3, configure, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		for kind, request := range map[string]struct {
 			do                   func(context.Context) error
@@ -122,7 +122,8 @@ func byGoroutine(hops []hop.Hop) (lines []string) {
 // functionAt returns the name of the function that contains a hop's source line, in the form "(*T).F" or "F".
 func functionAt(t *testing.T, h hop.Hop) string {
 	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, filepath.Join("..", "..", filepath.FromSlash(h.File)), nil, parser.SkipObjectResolution)
+	path := filepath.Join("..", "..", filepath.FromSlash(h.File))
+	file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
 	require.NoError(t, err)
 	for _, d := range file.Decls {
 		f, ok := d.(*ast.FuncDecl)

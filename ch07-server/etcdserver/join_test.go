@@ -16,7 +16,10 @@ import (
 func TestNewMemberFindsItselfByItsURLs(t *testing.T) {
 	running := &peerCluster{id: 7, members: []*membership.Member{
 		{ID: 1, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:1"}}},
-		{ID: 2, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:2", "http://127.0.0.1:22"}}},
+		{
+			ID:             2,
+			RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:2", "http://127.0.0.1:22"}},
+		},
 	}}
 	for _, tc := range []struct {
 		name    string
@@ -24,11 +27,21 @@ func TestNewMemberFindsItselfByItsURLs(t *testing.T) {
 		self    uint64
 		err     string
 	}{
-		{"as it is", map[string][]string{"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:22", "http://127.0.0.1:2"}}, 2, ""},
-		{"by a name of the host", map[string][]string{"a": {"http://localhost:1"}, "b": {"http://127.0.0.1:2", "http://127.0.0.1:22"}}, 2, ""},
-		{"it was not added", map[string][]string{"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:2", "http://127.0.0.1:22"}, "c": {"http://127.0.0.1:3"}}, 0, "member count is unequal"},
-		{"another URL", map[string][]string{"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:3"}}, 0, "no member at http://127.0.0.1:3"},
-		{"one URL for two", map[string][]string{"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:1"}}, 0, "are both member 1"},
+		{"the same URLs", map[string][]string{
+			"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:22", "http://127.0.0.1:2"},
+		}, 2, ""},
+		{"a host name instead of an address", map[string][]string{
+			"a": {"http://localhost:1"}, "b": {"http://127.0.0.1:2", "http://127.0.0.1:22"},
+		}, 2, ""},
+		{"the member was not added", map[string][]string{
+			"a": {"http://127.0.0.1:1"},
+			"b": {"http://127.0.0.1:2", "http://127.0.0.1:22"},
+			"c": {"http://127.0.0.1:3"},
+		}, 0, "member count is unequal"},
+		{"another URL", map[string][]string{"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:3"}},
+			0, "no member at http://127.0.0.1:3"},
+		{"one URL for two members",
+			map[string][]string{"a": {"http://127.0.0.1:1"}, "b": {"http://127.0.0.1:1"}}, 0, "are both member 1"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			self, err := matchMembers(&ServerConfig{Name: "b", InitialPeerURLsMap: tc.planned}, running)
@@ -43,7 +56,9 @@ func TestNewMemberFindsItselfByItsURLs(t *testing.T) {
 }
 
 // peerServer starts a fake peer that serves /members and /version, and returns its URL.
-func peerServer(t *testing.T, cluster string, members []*membership.Member, serverVersion, clusterVersion string) string {
+func peerServer(
+	t *testing.T, cluster string, members []*membership.Member, serverVersion, clusterVersion string,
+) string {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/members", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(clusterIDField, cluster)
@@ -57,7 +72,7 @@ func peerServer(t *testing.T, cluster string, members []*membership.Member, serv
 	return s.URL
 }
 
-func asking() *ServerConfig {
+func joinConfig() *ServerConfig {
 	cfg := config("")
 	cfg.client = http.DefaultClient
 	return &cfg
@@ -65,7 +80,7 @@ func asking() *ServerConfig {
 
 // Any program could be listening at a peer URL, so its response must not crash the member or flood the log.
 func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
-	cfg := asking()
+	cfg := joinConfig()
 	ask := func(members []*membership.Member) error {
 		url := peerServer(t, "7", members, "3.4.23", "3.4.0")
 		cfg.InitialPeerURLsMap = map[string][]string{"a": {url}, cfg.Name: {"http://127.0.0.1:3"}}
@@ -86,7 +101,7 @@ func TestNewMemberRejectsMalformedResponsesFromPeers(t *testing.T) {
 
 // The first peer may not have applied the entry that adds the new member yet, even though the others have.
 func TestNewMemberAsksTheNextPeerIfOneDoesNotKnowIt(t *testing.T) {
-	cfg := asking()
+	cfg := joinConfig()
 	own := "http://127.0.0.1:3"
 	other := peerServer(t, "7", nil, "3.4.23", "3.4.0")
 	known := []*membership.Member{
@@ -113,8 +128,9 @@ func TestNewMemberRefusesAClusterThatItCannotServe(t *testing.T) {
 		"many":        "reports an invalid cluster version",
 	} {
 		url := peerServer(t, "7", nil, "3.4.23", version)
-		running := &peerCluster{members: []*membership.Member{{ID: 1, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{url}}}}}
-		err := checkCompatible(asking(), running, 2)
+		peer := &membership.Member{ID: 1, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{url}}}
+		running := &peerCluster{members: []*membership.Member{peer}}
+		err := checkCompatible(joinConfig(), running, 2)
 		if want == "" {
 			require.NoError(t, err, version)
 			continue
@@ -125,20 +141,21 @@ func TestNewMemberRefusesAClusterThatItCannotServe(t *testing.T) {
 
 // A member that has run before and lost its data directory must not vote again.
 func TestAMemberIsNotBootstrappedTwice(t *testing.T) {
-	cfg := asking()
+	cfg := joinConfig()
 	self := &membership.Member{ID: 2}
 	for _, tc := range []struct {
 		published []string
 		refused   bool
 	}{{nil, false}, {[]string{"http://127.0.0.1:9"}, true}} {
-		url := peerServer(t, "7", []*membership.Member{{ID: 1}, {ID: 2, Attributes: membership.Attributes{ClientURLs: tc.published}}}, "3.4.23", "3.4.0")
+		members := []*membership.Member{{ID: 1}, {ID: 2, Attributes: membership.Attributes{ClientURLs: tc.published}}}
+		url := peerServer(t, "7", members, "3.4.23", "3.4.0")
 		cfg.InitialPeerURLsMap = map[string][]string{cfg.Name: {"http://127.0.0.1:2"}, "other": {url}}
 		err := checkNotBootstrapped(cfg, self)
 		if !tc.refused {
 			require.NoError(t, err)
 			continue
 		}
-		require.ErrorContains(t, err, "has already been bootstrapped", "a member that has lost its votes starts again")
+		require.ErrorContains(t, err, "has already been bootstrapped", "a member that lost its votes must not start")
 	}
 	cfg.InitialPeerURLsMap["other"] = []string{"http://127.0.0.1:1"} // nothing is listening there
 	require.NoError(t, checkNotBootstrapped(cfg, self))

@@ -49,7 +49,7 @@ func TestRevokingALeaseDeletesItsKeys(t *testing.T) {
 
 	revoked, err := s.LeaseRevoke(t.Context(), &pb.LeaseRevokeRequest{ID: g.ID})
 	require.NoError(t, err)
-	require.EqualValues(t, 5, revoked.Header.Revision, "all keys go in one revision")
+	require.EqualValues(t, 5, revoked.Header.Revision, "all keys must be deleted in one revision")
 	require.Equal(t, "<none>", get(t, s, "a"))
 	require.Equal(t, "<none>", get(t, s, "b"))
 	require.Equal(t, "v", get(t, s, "free"))
@@ -128,8 +128,10 @@ func TestRegression_Q2_NoSpaceStopsWritesOnly(t *testing.T) {
 	require.Len(t, s.Alarms(), 1)
 	require.NoError(t, s.Backend().Defrag())
 	_, err = s.Put(t.Context(), &pb.PutRequest{Key: []byte("k")})
-	require.ErrorIs(t, err, ErrNoSpace, "free space alone does not end an alarm")
-	_, err = s.Alarm(t.Context(), &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(s.ID()), Alarm: pb.AlarmType_NOSPACE})
+	require.ErrorIs(t, err, ErrNoSpace, "freeing space must not clear the alarm")
+	_, err = s.Alarm(t.Context(), &pb.AlarmRequest{
+		Action: pb.AlarmRequest_DEACTIVATE, MemberID: uint64(s.ID()), Alarm: pb.AlarmType_NOSPACE,
+	})
 	require.NoError(t, err)
 	put(t, s, "k", "again")
 	require.Empty(t, s.Alarms())
@@ -152,7 +154,8 @@ func TestALateRenewalDoesNotWaitForOtherExpiredLeases(t *testing.T) {
 		_, err := followers[0].LeaseRenew(t.Context(), late)
 		require.ErrorIs(t, err, ErrLeaseNotFound)
 		require.Equal(t, "<none>", get(t, followers[0], "k"), "a lease that is reported as gone has no keys")
-		require.GreaterOrEqual(t, len(leader.machine.Lessor().Leases()), earlier-500, "a late renewal does not wait for other expired leases")
+		require.GreaterOrEqual(t, len(leader.machine.Lessor().Leases()), earlier-500,
+			"a late renewal does not wait for other expired leases")
 	})
 }
 
@@ -178,6 +181,6 @@ func TestDistantMembersKeepUpWithManyExpiredLeases(t *testing.T) {
 		granting.Wait()
 
 		time.Sleep(10*time.Second + 5*time.Second)
-		require.Zero(t, len(leader.machine.Lessor().Leases()), "leases that are left 5 seconds after they expired")
+		require.Zero(t, len(leader.machine.Lessor().Leases()), "no lease may be left 5 seconds after they expired")
 	})
 }

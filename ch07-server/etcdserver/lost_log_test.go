@@ -44,18 +44,21 @@ func TestPeersShowWhetherAMemberHasRun(t *testing.T) {
 		heard map[string]*peerCluster
 		want  past
 	}{
-		{"no member answers", map[string]*peerCluster{at1: nil, at2: nil}, pastUnknown},
+		{"no member responds", map[string]*peerCluster{at1: nil, at2: nil}, pastUnknown},
 		{"the sender knows no client URLs", map[string]*peerCluster{at1: nil, at2: knows()}, neverRan},
-		{"the sender knows some", map[string]*peerCluster{at1: nil, at2: knows("http://m3:2379")}, hasRun},
-		{"the sender did not run when it ran, another did", map[string]*peerCluster{at1: knows("http://m3:2379"), at2: knows()}, hasRun},
-		{"only another member answers: the sender may know more", map[string]*peerCluster{at1: knows(), at2: nil}, pastUnknown},
-		{"the sender has not applied yet that there is a member 3", map[string]*peerCluster{at1: nil, at2: without3}, pastUnknown},
+		{"the sender knows client URLs", map[string]*peerCluster{at1: nil, at2: knows("http://m3:2379")}, hasRun},
+		{"only another member knows client URLs",
+			map[string]*peerCluster{at1: knows("http://m3:2379"), at2: knows()}, hasRun},
+		{"the sender does not respond, and may know more",
+			map[string]*peerCluster{at1: knows(), at2: nil}, pastUnknown},
+		{"the sender does not know member 3 yet", map[string]*peerCluster{at1: nil, at2: without3}, pastUnknown},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			require.Equal(t, tc.want, pastOf(3, 2, tc.heard))
 		})
 	}
-	require.Equal(t, []string{at2}, unaskedURLs(2, map[string]*peerCluster{at1: knows()}), "another member may know the URLs of the sender")
+	require.Equal(t, []string{at2}, unaskedURLs(2, map[string]*peerCluster{at1: knows()}),
+		"another member may know the URLs of the sender")
 	require.Empty(t, unaskedURLs(2, map[string]*peerCluster{at1: knows(), at2: nil}))
 }
 
@@ -80,8 +83,9 @@ func TestAWipedMemberDoesNotVote(t *testing.T) {
 			}
 			other := c.start(stale)
 			time.Sleep(10 * time.Second)
-			require.ErrorContains(t, s.Err(), "has already been bootstrapped", "the emptied member takes part, although it has lost its vote")
-			require.Zero(t, other.Leader(), "a member leads without an acknowledged write")
+			require.ErrorContains(t, s.Err(), "has already been bootstrapped",
+				"the wiped member must refuse to take part")
+			require.Zero(t, other.Leader(), "a member that lacks an acknowledged write must not be elected")
 
 			leader := c.start(members[0].Cfg)
 			time.Sleep(5 * time.Second)
@@ -160,7 +164,8 @@ func TestPeersWaitUntilASnapshotIsApplied(t *testing.T) {
 		defer m.Stop()
 		m.commit(m.join())
 		announcement := m.save(m.publish())
-		require.NoError(t, m.r.raftStorage.ApplySnapshot(raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Index: m.last, Term: manualTerm}}))
+		snapshot := raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Index: m.last, Term: manualTerm}}
+		require.NoError(t, m.r.raftStorage.ApplySnapshot(snapshot))
 		told := make(chan []*membership.Member, 1)
 		go func() { told <- m.ForPeers().Members() }()
 		synctest.Wait()
@@ -180,7 +185,9 @@ func TestAForcedClusterHasOneMember(t *testing.T) {
 	}
 	add, remove := raftpb.ConfChangeAddNode, raftpb.ConfChangeRemoveNode
 	write := func(index uint64) raftpb.Entry { return raftpb.Entry{Index: index, Term: 2} }
-	behind := raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Index: 3, ConfState: raftpb.ConfState{Voters: []uint64{1, 2}, Learners: []uint64{3}}}}
+	behind := raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{
+		Index: 3, ConfState: raftpb.ConfState{Voters: []uint64{1, 2}, Learners: []uint64{3}},
+	}}
 	for _, tc := range []struct {
 		name     string
 		self     ids.ID
@@ -190,21 +197,25 @@ func TestAForcedClusterHasOneMember(t *testing.T) {
 		kept     int
 		changes  string
 	}{
-		{"entries that a majority may have had stay", 1, raftpb.Snapshot{}, []raftpb.Entry{change(1, add, 1), change(2, add, 2), write(3), change(4, add, 3), write(5)}, 3, 5, "-2 -3"},
-		{"an uncommitted removal is dropped", 1, behind, []raftpb.Entry{write(4), change(5, remove, 1), write(6)}, 4, 1, "-2 -3"},
+		{"entries that may be committed are kept", 1, raftpb.Snapshot{},
+			[]raftpb.Entry{change(1, add, 1), change(2, add, 2), write(3), change(4, add, 3), write(5)}, 3, 5, "-2 -3"},
+		{"an uncommitted removal is dropped",
+			1, behind, []raftpb.Entry{write(4), change(5, remove, 1), write(6)}, 4, 1, "-2 -3"},
 		{"a removed member is not removed again", 1, behind, []raftpb.Entry{change(4, remove, 2)}, 4, 1, "-3"},
-		{"a learner gets a vote first", 3, behind, nil, 3, 0, "+3 -1 -2"},
-		{"the data are from a backup of another member", 9, behind, nil, 3, 0, "+9 -1 -2 -3 ~9"},
+		{"a learner is promoted first", 3, behind, nil, 3, 0, "+3 -1 -2"},
+		{"the data is from a backup of another member", 9, behind, nil, 3, 0, "+9 -1 -2 -3 ~9"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			kept, members, err := keptEntries(tc.self, tc.snapshot, tc.entries, tc.commit)
 			require.NoError(t, err)
 			require.Equal(t, tc.kept, kept)
-			said := ""
-			for _, cc := range members.removeOthers(tc.self, raftpb.ConfChange{Type: raftpb.ConfChangeUpdateNode, NodeID: uint64(tc.self)}) {
-				said += " " + map[raftpb.ConfChangeType]string{add: "+", remove: "-", raftpb.ConfChangeUpdateNode: "~"}[cc.Type] + ids.ID(cc.NodeID).String()
+			symbols := map[raftpb.ConfChangeType]string{add: "+", remove: "-", raftpb.ConfChangeUpdateNode: "~"}
+			update := raftpb.ConfChange{Type: raftpb.ConfChangeUpdateNode, NodeID: uint64(tc.self)}
+			got := ""
+			for _, cc := range members.removeOthers(tc.self, update) {
+				got += " " + symbols[cc.Type] + ids.ID(cc.NodeID).String()
 			}
-			require.Equal(t, " "+tc.changes, said)
+			require.Equal(t, " "+tc.changes, got)
 		})
 	}
 }
@@ -224,7 +235,7 @@ func TestAForcedClusterKeepsAcknowledgedEntries(t *testing.T) {
 		survivor.ForceNewCluster = true
 		s := c.start(survivor)
 		<-s.ReadyNotify()
-		require.Equal(t, "acknowledged", valueOf(t, s, "k"), "an acknowledged entry stays")
+		require.Equal(t, "acknowledged", valueOf(t, s, "k"), "an acknowledged entry must be kept")
 	})
 }
 
@@ -242,7 +253,7 @@ func TestAForcedClusterKeepsTheEntriesInItsDatabase(t *testing.T) {
 	cfg.ForceNewCluster = true
 	s := started(t, cfg)
 	_, err := s.Put(t.Context(), &pb.PutRequest{Key: []byte("after"), Value: []byte("v")})
-	require.NoError(t, err, "an applied entry was committed: the database would skip another one with its index")
+	require.NoError(t, err, "applied entries must be kept, or the database would skip new ones at their indexes")
 	require.Equal(t, "v", valueOf(t, s, "k"))
 	require.Equal(t, "v", valueOf(t, s, "after"))
 }
@@ -321,12 +332,15 @@ func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
 		put(t, leader, "k", "v")
 		time.Sleep(time.Second)
 		target := followers[0]
-		unknown := &http.Client{Transport: &http.Transport{DialContext: c.network.Host("unknown").DialContext, DisableKeepAlives: true}}
+		unknown := &http.Client{Transport: &http.Transport{
+			DialContext: c.network.Host("unknown").DialContext, DisableKeepAlives: true,
+		}}
 		post := func(m raftpb.Message) int {
 			m.From, m.To, m.Term = uint64(leader.ID()), uint64(target.ID()), target.Term()
 			body, err := m.Marshal()
 			require.NoError(t, err)
-			r, err := http.NewRequest(http.MethodPost, target.Cfg.PeerURLs[0]+rafthttp.RaftPrefix, bytes.NewReader(body))
+			url := target.Cfg.PeerURLs[0] + rafthttp.RaftPrefix
+			r, err := http.NewRequest(http.MethodPost, url, bytes.NewReader(body))
 			require.NoError(t, err)
 			r.Header.Set("X-Etcd-Cluster-ID", target.ClusterID().String())
 			r.Header.Set("X-Server-From", leader.ID().String())
@@ -340,13 +354,17 @@ func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
 		}
 		committed := target.CommittedIndex()
 		for name, m := range map[string]raftpb.Message{
-			"a heartbeat beyond the log":           {Type: raftpb.MsgHeartbeat, Commit: committed + 100},
-			"an entry before, of another term":     {Type: raftpb.MsgApp, Index: committed, LogTerm: target.Term() + 1},
-			"another entry instead of a known one": {Type: raftpb.MsgApp, Index: committed - 1, LogTerm: target.Term(), Entries: []raftpb.Entry{{Index: committed, Term: target.Term() - 1}}},
+			"a heartbeat beyond the log":         {Type: raftpb.MsgHeartbeat, Commit: committed + 100},
+			"a previous entry of the wrong term": {Type: raftpb.MsgApp, Index: committed, LogTerm: target.Term() + 1},
+			"replacing a committed entry": {
+				Type: raftpb.MsgApp, Index: committed - 1, LogTerm: target.Term(),
+				Entries: []raftpb.Entry{{Index: committed, Term: target.Term() - 1}},
+			},
 		} {
-			require.Equal(t, http.StatusInternalServerError, post(m), "a posted contradiction stops no member: %s", name)
+			require.Equal(t, http.StatusInternalServerError, post(m), "the member must reject %s", name)
 		}
-		require.Equal(t, http.StatusNoContent, post(raftpb.Message{Type: raftpb.MsgHeartbeat, Commit: committed}), "a correct one is accepted")
+		require.Equal(t, http.StatusNoContent, post(raftpb.Message{Type: raftpb.MsgHeartbeat, Commit: committed}),
+			"a valid message must be accepted")
 		put(t, target, "k", "still running")
 	})
 }
@@ -354,15 +372,19 @@ func TestAPostedContradictionDoesNotStopAMember(t *testing.T) {
 // The server warns if authentication is enabled but the peer port does not require client certificates.
 func TestTheServerWarnsOfAnOpenPeerPort(t *testing.T) {
 	for name, tls := range map[string]transport.TLSInfo{"open": {}, "asks": {TrustedCAFile: "ca.pem"}} {
-		var said bytes.Buffer
-		s := &EtcdServer{lg: slog.New(slog.NewTextHandler(&said, nil)), machine: started(t, withAuth(config(t.TempDir()))).machine}
+		var logged bytes.Buffer
+		s := &EtcdServer{
+			lg: slog.New(slog.NewTextHandler(&logged, nil)), machine: started(t, withAuth(config(t.TempDir()))).machine,
+		}
 		s.Cfg.PeerTLSInfo = tls
 		s.warnOfPeerPort()
-		require.Empty(t, said.String(), "authentication is off")
+		require.Empty(t, logged.String(), "authentication is off")
 		require.NoError(t, s.AuthStore().UserAdd(auth.At{}, &pb.AuthUserAddRequest{Name: "root"}))
-		require.NoError(t, s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}))
+		require.NoError(t,
+			s.AuthStore().UserGrantRole(auth.At{}, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}))
 		require.NoError(t, s.AuthStore().Enable(auth.At{}))
 		s.warnOfPeerPort()
-		require.Equal(t, name == "open", strings.Contains(said.String(), "authentication does not protect the peer port"), name)
+		require.Equal(t, name == "open",
+			strings.Contains(logged.String(), "authentication does not protect the peer port"), name)
 	}
 }

@@ -114,7 +114,7 @@ func (m *manualServer) join() raftpb.Entry {
 // beforeApply calls do with each v3 request, right before its entry is applied.
 func beforeApply(s *EtcdServer, do func(*pb.InternalRaftRequest)) {
 	if s.started.Load() {
-		panic("beforeApply MUST come BEFORE Start: the apply loop reads the hook without a lock")
+		panic("beforeApply must be called before Start, because the apply loop reads the hook without a lock")
 	}
 	execute := s.execute
 	s.execute = func(e *raftpb.Entry) (statemachine.Outcome, error) {
@@ -161,7 +161,9 @@ func (m *manualServer) publish() raftpb.Entry {
 	m.t.Helper()
 	attributes, err := json.Marshal(m.attributes)
 	require.NoError(m.t, err)
-	return entryV2(m.t, pb.Request{Method: "PUT", Path: membership.MemberAttributesStorePath(m.id), Val: string(attributes)})
+	return entryV2(m.t, pb.Request{
+		Method: "PUT", Path: membership.MemberAttributesStorePath(m.id), Val: string(attributes),
+	})
 }
 
 // puts returns n entries that each put the key k.

@@ -72,8 +72,8 @@ func TestTheTransportFollowsTheMembers(t *testing.T) {
 	m.commit(confChange(t, m.Cluster().UpdateConfChange(2, []string{"http://elsewhere:1"})))
 	m.commit(confChange(t, m.Cluster().UpdateConfChange(m.ID(), []string{"http://here:1"})))
 	m.commit(confChange(t, membership.RemoveConfChange(2)))
-	require.Equal(t, []string{"add 2 at [http://m2:2380]", "update 2 to [http://elsewhere:1]", "remove 2"}, transport.calls,
-		"the transport follows the members")
+	want := []string{"add 2 at [http://m2:2380]", "update 2 to [http://elsewhere:1]", "remove 2"}
+	require.Equal(t, want, transport.calls, "the transport must be told of every change to the other members")
 }
 
 // slowAdvance is a Raft node that delays every call to Advance.
@@ -93,7 +93,7 @@ func TestAConfChangeCanImmediatelyFollowAnother(t *testing.T) {
 		leader.r.Node = slowAdvance{leader.r.Node}
 		for i, s := range []*EtcdServer{leader, leader, followers[0], followers[0]} {
 			_, err := s.UpdateMember(t.Context(), followers[1].ID(), []string{fmt.Sprintf("http://elsewhere:%d", i+1)})
-			require.NoError(t, err, "a change of the members may follow the one before: %d", i+1)
+			require.NoError(t, err, "change %d must be accepted right after the previous one", i+1)
 		}
 	})
 }
@@ -106,7 +106,8 @@ func TestARemovedMemberStillAcknowledges(t *testing.T) {
 		began := time.Now()
 		m.apply(m.save(confChange(t, membership.RemoveConfChange(m.ID())))...)
 		<-m.StoppingNotify()
-		require.GreaterOrEqual(t, time.Since(began), removedDelay, "a removed member has to acknowledge its removal first")
+		require.GreaterOrEqual(t, time.Since(began), removedDelay,
+			"a removed member has to acknowledge its removal first")
 		require.ErrorIs(t, m.Err(), ErrRemoved)
 		m.Stop()
 	})
@@ -148,19 +149,20 @@ func TestRegression_M4_ALostMemberCanBeReplaced(t *testing.T) {
 		if c.voters == 1 {
 			dead = m.ID()
 		}
-		added, pupil := voter(99, ""), learner(98)
+		added, newLearner := voter(99, ""), learner(98)
 		name := fmt.Sprintf("M4: %d of %d voters are connected", c.connected, c.voters)
 		require.Equal(t, c.add, m.mayAddMember(&added), "%s, and one is added", name)
-		require.Equal(t, c.learn, m.mayAddMember(&pupil), "%s, and a learner is added", name)
+		require.Equal(t, c.learn, m.mayAddMember(&newLearner), "%s, and a learner is added", name)
 		require.Equal(t, c.remove, m.mayRemoveMember(dead), "%s, and the last one is removed", name)
-		m.Cluster().AddMember(&pupil)
+		m.Cluster().AddMember(&newLearner)
 		require.NoError(t, m.mayRemoveMember(98), "%s: a learner can always be removed", name)
 		m.Cfg.StrictReconfigCheck = false
 		require.NoError(t, m.mayAddMember(&added), "without StrictReconfigCheck")
 		if c.voters > 1 {
 			require.NoError(t, m.mayRemoveMember(dead), "without StrictReconfigCheck")
 		} else {
-			require.Equal(t, ErrNotEnoughStartedMembers, m.mayRemoveMember(dead), "a cluster without voters could have no leader")
+			require.Equal(t, ErrNotEnoughStartedMembers, m.mayRemoveMember(dead),
+				"a cluster without voters could have no leader")
 		}
 	}
 }
@@ -179,10 +181,12 @@ func TestTheLeadershipGoesToTheVoterConnectedLongest(t *testing.T) {
 	m, transport := newMemberAmong(t, voter(2, "new"), voter(3, "old"), voter(4, "away"), learner(5))
 	m.r.Node = &instantTransfer{m.r.Node, m.EtcdServer}
 	now := time.Now()
-	transport.active = map[ids.ID]time.Time{2: now.Add(-time.Second), 3: now.Add(-time.Hour), 5: now.Add(-2 * time.Hour)}
+	transport.active = map[ids.ID]time.Time{
+		2: now.Add(-time.Second), 3: now.Add(-time.Hour), 5: now.Add(-2 * time.Hour),
+	}
 	m.r.lead.Store(uint64(m.ID()))
 	require.ErrorIs(t, m.MoveLeader(t.Context(), 5), ErrBadLeaderTransferee, "a learner cannot lead")
-	require.NoError(t, m.MoveLeader(t.Context(), m.ID()), "it leads already")
+	require.NoError(t, m.MoveLeader(t.Context(), m.ID()), "the member is already the leader")
 	m.duties.transferLeadership(t.Context())
 	require.EqualValues(t, 3, m.Leader(), "the voter that has been connected longest leads")
 	m.duties.transferLeadership(t.Context())
@@ -205,7 +209,8 @@ func TestTheClusterVersionOnlyRises(t *testing.T) {
 		{"3.4.0", "3.4.0", ""},
 		{"3.4.0", "3.3.0", ""},
 	} {
-		require.Equal(t, v(c.next), nextClusterVersion(v(c.now), v(c.common)), "the cluster version is %q, the common version %q", c.now, c.common)
+		require.Equal(t, v(c.next), nextClusterVersion(v(c.now), v(c.common)),
+			"the cluster version is %q, the common version %q", c.now, c.common)
 	}
 }
 
@@ -218,17 +223,19 @@ func TestTheCommonVersionIsTheLowest(t *testing.T) {
 	older := peerServer(t, "7", nil, "3.3.27", "3.3.0")
 	newer := peerServer(t, "7", nil, "3.5.1", "3.3.0")
 	m, _ := newMemberAmong(t, at(2, older), at(3, newer))
-	require.Equal(t, version.MustParse("3.3.0"), *m.duties.commonVersion(t.Context()), "the lowest version of all members")
+	require.Equal(t, version.MustParse("3.3.0"), *m.duties.commonVersion(t.Context()),
+		"the lowest version of all members")
 	silent := at(4, "http://127.0.0.1:1")
 	m.Cluster().AddMember(&silent)
-	require.Nil(t, m.duties.commonVersion(t.Context()), "a member that does not answer may have any version")
+	require.Nil(t, m.duties.commonVersion(t.Context()), "a member that does not respond could have any version")
 }
 
 // A follower tries each of the leader's URLs, and retries a request that fails.
 func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 	asked := 0
 	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if asked++; asked == 1 {
+		asked++
+		if asked == 1 {
 			http.Error(w, "not now", http.StatusBadRequest)
 			return
 		}
@@ -243,7 +250,7 @@ func TestAFollowerRepeatsItsRequestToTheLeader(t *testing.T) {
 	m, _ := newMemberAmong(t, o)
 	m.r.lead.Store(2)
 	ttl, err := m.renewAtLeader(t.Context(), 7)
-	require.NoError(t, err, "the status 404 of a path does not mean that the lease is missing")
+	require.NoError(t, err, "a 404 for an unknown path does not mean that the lease is missing")
 	require.EqualValues(t, 60, ttl)
 	require.Equal(t, 2, asked)
 
@@ -269,7 +276,9 @@ func TestALeaseRequestWaitsForApply(t *testing.T) {
 // A member sends its ID not only on Raft streams, but also with individual HTTP requests.
 func TestRequestsToPeersNameTheirSender(t *testing.T) {
 	from := make(chan string, 1)
-	other := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { from <- r.Header.Get("X-Server-From") }))
+	other := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		from <- r.Header.Get("X-Server-From")
+	}))
 	defer other.Close()
 	m, _ := newMemberAmong(t)
 	_, _ = getJSON(t.Context(), &m.Cfg, 10*time.Second, other.URL, &struct{}{})
@@ -299,8 +308,8 @@ func TestASnapshotBringsTheWholeState(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		grant(t, leader, 7, 1000)
 		putWithLease(t, leader, "leased", 7)
-		pupil := learner(0x99)
-		_, err := leader.AddMember(t.Context(), pupil)
+		newLearner := learner(0x99)
+		_, err := leader.AddMember(t.Context(), newLearner)
 		require.NoError(t, err)
 		putUntilLogIsCut(t, lagging.AppliedIndex(), leader, followers[1])
 		alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 5, Alarm: pb.AlarmType_NOSPACE}
@@ -310,12 +319,13 @@ func TestASnapshotBringsTheWholeState(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		require.Equal(t, []string{"leased"}, lagging.machine.Lessor().Keys(lease.ID(7)), "a lease comes with its keys")
 		require.Len(t, lagging.Alarms(), 1, "alarms come with a snapshot")
-		require.NotEqual(t, rafthttp.ChannelNone, lagging.transport.(*rafthttp.Transport).Channel(0x99, raftpb.MsgHeartbeat), "members come with a snapshot")
+		channel := lagging.transport.(*rafthttp.Transport).Channel(0x99, raftpb.MsgHeartbeat)
+		require.NotEqual(t, rafthttp.ChannelNone, channel, "members come with a snapshot")
 		// Either of these two members may be the leader by now.
-		onTheWay := func() int64 { return leader.snapshots.sending.Load() + followers[1].snapshots.sending.Load() }
-		require.Positive(t, onTheWay(), "the log is kept until the member has caught up from it")
+		inTransit := func() int64 { return leader.snapshots.sending.Load() + followers[1].snapshots.sending.Load() }
+		require.Positive(t, inTransit(), "the log is kept until the member has caught up from it")
 		time.Sleep(keepLogAfterSnapshot)
-		require.Zero(t, onTheWay())
+		require.Zero(t, inTransit())
 
 		alarm.Action = pb.AlarmRequest_DEACTIVATE
 		_, err = leader.Alarm(t.Context(), alarm)
@@ -354,7 +364,8 @@ func TestRegression_L1_NothingIsRevokedWithoutAQuorum(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c *testCluster, members []*EtcdServer) {
 		leader, followers := leaderOf(members)
 		grant(t, leader, 7, 60)
-		require.ErrorIs(t, followers[0].duties.ConfirmLeadership(t.Context()), lease.ErrNotPrimary, "L1: a follower confirms nothing")
+		require.ErrorIs(t, followers[0].duties.ConfirmLeadership(t.Context()), lease.ErrNotPrimary,
+			"L1: a follower confirms nothing")
 		before, err := leader.r.raftStorage.LastIndex()
 		require.NoError(t, err)
 		c.cut(leader)

@@ -27,18 +27,18 @@ func TestEveryMessageOfAReadyIsSentOnce(t *testing.T) {
 	}
 	before := append([]raftpb.Message(nil), ready...)
 	o.send(ready)
-	require.Equal(t, before, ready, "the messages are raft's")
+	require.Equal(t, before, ready, "send must not modify Raft's messages")
 	require.Equal(t, []raftpb.Message{ready[1], ready[2], ready[3]}, sent,
-		"the last acknowledgement includes the ones before; a removed member gets nothing; a snapshot goes through the apply loop")
+		"superseded acknowledgments, messages to removed members and snapshots must not be sent directly")
 	require.Equal(t, raftpb.MsgSnap, (<-o.snapshots).Type)
 
 	o.send([]raftpb.Message{ready[0], ready[2]})
-	require.Equal(t, []raftpb.Message{ready[0], ready[2]}, sent, "a rejection does not include acknowledgements")
+	require.Equal(t, []raftpb.Message{ready[0], ready[2]}, sent, "a rejection does not supersede an acknowledgment")
 
 	for range maxInflightSnapshots + 2 {
 		o.send(ready[5:])
 	}
-	require.Equal(t, map[uint64]int{3: 2}, lost, "too many wait: it is reported to raft, which tries again")
+	require.Equal(t, map[uint64]int{3: 2}, lost, "excess snapshots must be reported as failed, so that Raft retries")
 }
 
 func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
@@ -50,14 +50,14 @@ func TestAnAcknowledgmentIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 	}
 	m := raftpb.Message{Type: raftpb.MsgAppResp, To: 2, Term: 3, Index: 5}
 	require.True(t, isSent(m))
-	require.False(t, isSent(m), "the leader knows that")
+	require.False(t, isSent(m), "the leader already has this acknowledgment")
 	require.True(t, isSent(raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: 2, Term: 3}))
-	require.True(t, isSent(m), "the leader asks again: the first one may be lost")
+	require.True(t, isSent(m), "after a heartbeat it must be repeated, because the first one may have been lost")
 	m.Term++
 	require.True(t, isSent(m), "the leader of another term does not know it")
 	m.Index = 0
 	for range 2 {
-		require.True(t, isSent(m), "this is the response to a heartbeat of an old term: no other will follow")
+		require.True(t, isSent(m), "a response to a heartbeat from an old term must always be sent")
 	}
 }
 
@@ -123,9 +123,9 @@ func TestLateHeartbeatsAreNoticed(t *testing.T) {
 	}{
 		{2, 1, 0, 0, "the first one cannot be late"},
 		{2, 1, 200, 0, "a tick later than usual is fine"},
-		{3, 1, 900, 0, "each member counts for itself"},
-		{2, 1, 450, 50, "more is late"},
-		{2, 2, 5000, 0, "it did not lead in the meantime"},
+		{3, 1, 900, 0, "each member is tracked separately"},
+		{2, 1, 450, 50, "more than one extra tick is late"},
+		{2, 2, 5000, 0, "the gap between two terms does not count"},
 	} {
 		now := begin.Add(time.Duration(c.atMs) * time.Millisecond)
 		late := h.sent(&raftpb.Message{Type: raftpb.MsgHeartbeat, To: c.to, Term: c.term}, now)

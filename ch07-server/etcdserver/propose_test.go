@@ -146,7 +146,7 @@ func TestProposalsAreRefusedWhenApplyLagsBehind(t *testing.T) {
 
 		s.r.updateCommittedIndex(s.AppliedIndex() + 5001)
 		require.ErrorIs(t, putOf(s, t.Context())(), ErrTooManyRequests)
-		require.Len(t, node.proposed, 1, "certain to have changed nothing")
+		require.Len(t, node.proposed, 1, "a refused request must not be proposed")
 	})
 }
 
@@ -165,13 +165,15 @@ func commits(t *testing.T, s *EtcdServer) (since func() bool) {
 
 // compacting starts a call to Compact, and responds as if the entry had been applied but the old revisions
 // were still on disk. The test closes gone to signal that they have been removed.
-func compacting(t *testing.T, physical bool, ctx context.Context) (s *EtcdServer, call runningCall, gone chan struct{}, committed func() bool) {
+func compacting(
+	t *testing.T, physical bool, ctx context.Context,
+) (s *EtcdServer, call runningCall, gone chan struct{}, committed func() bool) {
 	s, node := silent(t)
 	gone, committed = make(chan struct{}), commits(t, s)
 	call = startCall(func() error {
 		resp, err := s.Compact(ctx, &pb.CompactionRequest{Revision: 2, Physical: physical})
 		if err == nil && resp.Header.Revision != 9 {
-			t.Errorf("answered %v", resp)
+			t.Errorf("got response %v, want revision 9", resp)
 		}
 		return err
 	})
@@ -231,5 +233,5 @@ func TestRequestIDsAreNotUsedAgainAfterARestart(t *testing.T) {
 	}
 	m.Stop()
 	again := newManualServer(t, cfg)
-	require.Greater(t, again.callers.ids.Next(), last, "a request ID is used again")
+	require.Greater(t, again.callers.ids.Next(), last, "request IDs must not be reused after a restart")
 }

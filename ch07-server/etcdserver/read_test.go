@@ -65,7 +65,7 @@ func (c runningCall) waits(t *testing.T, why string) {
 	synctest.Wait()
 	select {
 	case err := <-c:
-		t.Fatalf("it returned %v, although %s", err, why)
+		t.Fatalf("the call returned %v, although %s", err, why)
 	default:
 	}
 }
@@ -78,14 +78,14 @@ func (c runningCall) returned(t *testing.T, why string) error {
 	case err := <-c:
 		return err
 	default:
-		t.Fatalf("it still waits, although %s", why)
+		t.Fatalf("the call is still waiting, although %s", why)
 		return nil
 	}
 }
 
 // confirm responds to the ReadIndex request with the given context.
-func confirm(s *EtcdServer, question []byte, index uint64) {
-	s.r.offerReadState(raft.ReadState{RequestCtx: question, Index: index})
+func confirm(s *EtcdServer, requestCtx []byte, index uint64) {
+	s.r.offerReadState(raft.ReadState{RequestCtx: requestCtx, Index: index})
 }
 
 func readOf(s *EtcdServer, t *testing.T) func() error {
@@ -112,7 +112,10 @@ func TestRegression_R1_OnlyAResponseToThisRoundCounts(t *testing.T) {
 
 		read = startCall(readOf(s, t))
 		third := <-node.asked
-		for _, stale := range [][]byte{first, second, nil, []byte("another's"), make([]byte, 8), binary.BigEndian.AppendUint64(nil, 1)} {
+		staleIDs := [][]byte{
+			first, second, nil, []byte("another's"), make([]byte, 8), binary.BigEndian.AppendUint64(nil, 1),
+		}
+		for _, stale := range staleIDs {
 			confirm(s, stale, s.AppliedIndex())
 			read.waits(t, "only a request of another round was answered")
 		}
@@ -227,13 +230,16 @@ func TestTheNewestReadStateIsKept(t *testing.T) {
 	require.Empty(t, r.readStateC)
 
 	m := newManualServer(t, quietConfig(t))
-	require.NoError(t, m.r.handle(raft.Ready{ReadStates: []raft.ReadState{{Index: 7}, {Index: 8}}}, &recordingHandler{}))
-	require.EqualValues(t, 8, (<-m.r.readStateC).Index, "the last of one Ready")
+	ready := raft.Ready{ReadStates: []raft.ReadState{{Index: 7}, {Index: 8}}}
+	require.NoError(t, m.r.handle(ready, &recordingHandler{}))
+	require.EqualValues(t, 8, (<-m.r.readStateC).Index, "the last read state in a Ready must be kept")
 }
 
 func TestWhichReadsWaitForTheLeader(t *testing.T) {
 	get := func(serializable bool) *pb.RequestOp {
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Serializable: serializable}}}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{
+			RequestRange: &pb.RangeRequest{Key: []byte("k"), Serializable: serializable},
+		}}
 	}
 	for _, tc := range []struct {
 		name  string
@@ -249,7 +255,9 @@ func TestWhichReadsWaitForTheLeader(t *testing.T) {
 			return err
 		}},
 		{"transaction", true, func(s *EtcdServer, ctx context.Context) error {
-			_, err := s.Txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{get(true)}, Failure: []*pb.RequestOp{get(false)}})
+			_, err := s.Txn(ctx, &pb.TxnRequest{
+				Success: []*pb.RequestOp{get(true)}, Failure: []*pb.RequestOp{get(false)},
+			})
 			return err
 		}},
 		{"transaction of compares", true, func(s *EtcdServer, ctx context.Context) error {

@@ -12,9 +12,9 @@ import (
 
 // A new voter counts toward every majority, so a learner may be promoted only when it has nearly the whole log.
 func TestWhichLearnersCanBePromoted(t *testing.T) {
-	unheard, pupil := learner(5), learner(6)
+	unheard, newLearner := learner(5), learner(6)
 	unheard.Name = ""
-	m, _ := newMemberAmong(t, voter(2, "two"), voter(3, "three"), unheard, pupil)
+	m, _ := newMemberAmong(t, voter(2, "two"), voter(3, "three"), unheard, newLearner)
 	gone := voter(7, "gone")
 	m.Cluster().AddMember(&gone)
 	m.Cluster().RemoveMember(7)
@@ -27,13 +27,13 @@ func TestWhichLearnersCanBePromoted(t *testing.T) {
 		progress map[uint64]tracker.Progress
 		want     error
 	}{
-		{"no member", 9, at(1000), membership.ErrIDNotFound},
+		{"an unknown member", 9, at(1000), membership.ErrIDNotFound},
 		{"a member that was removed", 7, at(1000), membership.ErrIDNotFound},
 		{"a voter", 2, at(1000), membership.ErrMemberNotLearner},
 		{"a learner that never started", 5, at(1000), membership.ErrLearnerNotReady},
 		{"a learner that lags behind", 6, at(899), membership.ErrLearnerNotReady},
 		{"by a member that does not lead any more", 6, nil, ErrNotLeader},
-		{"a learner that has nearly all", 6, at(900), nil},
+		{"a learner that has nearly caught up", 6, at(900), nil},
 	} {
 		m.r.Node.(*idleNode).progress = c.progress
 		require.Equal(t, c.want, m.mayPromoteMember(c.id), c.name)
@@ -42,7 +42,8 @@ func TestWhichLearnersCanBePromoted(t *testing.T) {
 	node := m.r.Node.(*idleNode)
 	node.commit = 2000
 	node.progress = at(900)
-	require.Equal(t, membership.ErrLearnerNotReady, m.mayPromoteMember(6), "the leader's disk lags behind what is committed")
+	require.Equal(t, membership.ErrLearnerNotReady, m.mayPromoteMember(6),
+		"the leader's disk lags behind what is committed")
 
 	m.r.lead.Store(2)
 	_, err := m.PromoteHere(t.Context(), 6)

@@ -119,7 +119,7 @@ func TestAMemberStartsFromItsSnapshot(t *testing.T) {
 	require.NotEmpty(t, files)
 
 	s = started(t, cfg)
-	require.NotZero(t, s.snapshots.last, "the member replayed its whole log")
+	require.NotZero(t, s.snapshots.last, "the member must start from a snapshot instead of replaying its whole log")
 	require.Equal(t, "v", get(t, s, "k0"))
 	require.Equal(t, "v", get(t, s, "k99"))
 	require.Equal(t, "m", s.Cluster().Member(s.ID()).Name, "membership comes from the snapshot")

@@ -125,14 +125,14 @@ func (m slowMember) put(ctx context.Context) error {
 
 // retryTimeout is far longer than any case needs, because elections are random. A cluster that is really
 // stuck never recovers, so a generous limit hides nothing.
-const patience = 10 * time.Minute
+const retryTimeout = 10 * time.Minute
 
-// insist calls try, as a client would, until it succeeds.
-func (c *slowCluster) insist(what string, try func() error) {
+// retry calls try, as a client would, until it succeeds.
+func (c *slowCluster) retry(what string, try func() error) {
 	c.t.Helper()
 	began := time.Now()
 	for err := try(); err != nil; err = try() {
-		require.Less(c.t, time.Since(began), patience, "slow disks and links: %s: %v", what, err)
+		require.Less(c.t, time.Since(began), retryTimeout, "slow disks and links: %s: %v", what, err)
 		time.Sleep(time.Second)
 	}
 }
@@ -141,7 +141,7 @@ func (c *slowCluster) insist(what string, try func() error) {
 func (c *slowCluster) requireWrites(members []slowMember) {
 	c.t.Helper()
 	for _, m := range members {
-		c.insist("a write at "+m.Cfg.Name, func() error {
+		c.retry("a write at "+m.Cfg.Name, func() error {
 			select {
 			case <-m.ReadyNotify():
 				return m.put(c.t.Context())
@@ -172,7 +172,7 @@ var events = []struct {
 		members, began := c.running(), time.Now()
 		slowDown(speed, members[:slow]...) // the leader first
 		m4 := membership.NewMember("", servertest.PeerURLs("m4"), "", &began)
-		c.insist("adding a member", func() (err error) {
+		c.retry("adding a member", func() (err error) {
 			if members[2].Cluster().Member(m4.ID) == nil { // an attempt that timed out may have added it
 				_, err = members[2].AddMember(c.t.Context(), *m4)
 			}
@@ -201,15 +201,18 @@ func TestSlowDisksAndLinks(t *testing.T) {
 	for _, row := range rows {
 		for _, roundTrip := range []time.Duration{0, 100 * ms, 600 * ms} {
 			for _, event := range events {
-				if cell++; cell%23 != 0 && !testenv.All() {
+				cell++
+				if cell%23 != 0 && !testenv.All() {
 					continue
 				}
-				name := fmt.Sprintf("%d disks of %v to %v, round trip %v, %s", row.slow, row.speed.least, row.speed.most, roundTrip, event.name)
+				name := fmt.Sprintf("%d disks of %v to %v, round trip %v, %s",
+					row.slow, row.speed.least, row.speed.most, roundTrip, event.name)
 				t.Run(name, func(t *testing.T) {
 					inSlowCluster(t, roundTrip, func(c *slowCluster) {
 						members, began := event.play(c, row.speed, row.slow)
 						c.requireWrites(members)
-						c.t.Logf("%s: all write after %v, in term %d", name, time.Since(began).Round(100*ms), members[0].Term())
+						elapsed := time.Since(began).Round(100 * ms)
+						c.t.Logf("%s: all members accept writes after %v, in term %d", name, elapsed, members[0].Term())
 					})
 				})
 			}
@@ -250,7 +253,8 @@ func TestAPutSurvivesALeadershipTransferFromASlowLeader(t *testing.T) {
 		leader := c.running()[0]
 		time.Sleep(time.Second) // the database has committed
 		slowDown(syncs{4 * time.Second, 4 * time.Second}, leader)
-		require.NoError(c.t, leader.put(c.t.Context()), "invariant 8: what a leader has saved and reported as committed is applied")
+		require.NoError(c.t, leader.put(c.t.Context()),
+			"invariant 8: what a leader has saved and reported as committed is applied")
 		require.NotEqual(c.t, leader.ID(), leader.Leader())
 	})
 }
@@ -273,8 +277,9 @@ func TestAMemberIsReadyAlthoughTheLeaderPauses(t *testing.T) {
 			c.Network().Cut(leader.Cfg.Name, probed.Cfg.Name)
 			time.AfterFunc(1600*ms, after)
 			response := httptest.NewRecorder()
-			etcdhttp.NewHandler(probed.Cfg.Logger, probed).ServeHTTP(response, httptest.NewRequest("GET", "/readyz", nil))
-			require.Equal(c.t, "ok\n", response.Body.String(), "a probe has the time of a request")
+			handler := etcdhttp.NewHandler(probed.Cfg.Logger, probed)
+			handler.ServeHTTP(response, httptest.NewRequest("GET", "/readyz", nil))
+			require.Equal(c.t, "ok\n", response.Body.String(), "a probe must get the full request timeout")
 		}
 	})
 }

@@ -19,11 +19,11 @@ func onSync(s *EtcdServer, f func() error) {
 
 // withDisks runs fn with three members. Calling stick blocks the syncs of one member's disk.
 func withDisks(t *testing.T, fn func(t *testing.T, members []*EtcdServer, stick func(*EtcdServer) *stuckDisk)) {
-	further := func(cfg ServerConfig) ServerConfig {
+	configure := func(cfg ServerConfig) ServerConfig {
 		cfg.UnsafeNoFsync = false
 		return cfg
 	}
-	inClusterOf(t, 3, further, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+	inClusterOf(t, 3, configure, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
 		running, healAll := context.WithCancel(t.Context())
 		defer healAll() // otherwise the members could not be stopped
 		fn(t, members, func(s *EtcdServer) *stuckDisk {
@@ -53,7 +53,7 @@ func TestASnapshotWaitsForASlowSync(t *testing.T) {
 		require.Equal(t, "v", get(t, slow, "k"))
 		first, err := slow.r.raftStorage.FirstIndex()
 		require.NoError(t, err)
-		require.Greater(t, first, uint64(10), "it has saved snapshots")
+		require.Greater(t, first, uint64(10), "the member must have saved snapshots")
 	})
 }
 
@@ -66,7 +66,8 @@ func TestALeaderWithAStuckDiskStepsDown(t *testing.T) {
 		for range 5 * old.Cfg.ElectionTicks {
 			began := time.Now()
 			put(t, others[0], "k", "v")
-			require.Less(t, time.Since(began), old.Cfg.ElectionTimeout(), "the others need no election timeout")
+			require.Less(t, time.Since(began), old.Cfg.ElectionTimeout(),
+				"the others must not have to wait for an election timeout")
 			time.Sleep(old.Cfg.tick())
 		}
 		require.NotEqual(t, old.ID(), others[0].Leader(), "a leader with a stuck disk steps down")
@@ -99,7 +100,8 @@ func TestFollowersContinueWhileTheLeadersDiskIsSlow(t *testing.T) {
 		go putOf(leader, t.Context())()
 		synctest.Wait()
 		began := time.Now()
-		require.NoError(t, putOf(others[0], t.Context())(), "invariant 6: a member with a slow disk still answers, and stays leader")
+		require.NoError(t, putOf(others[0], t.Context())(),
+			"invariant 6: a member with a slow disk still answers, and stays leader")
 		require.NoError(t, others[1].LinearizableReadNotify(t.Context()))
 		require.Equal(t, "", valueOf(t, others[1], "k"), "a read includes acknowledged writes")
 		require.Less(t, time.Since(began), leader.Cfg.tick(), "a read does not wait for the disk of the leader")
@@ -126,7 +128,7 @@ func TestAnExpiredLeaseIsRevokedByExactlyOneEntry(t *testing.T) {
 		}
 		put(t, leader, "k", "v") // this is committed after all the entries that were waiting
 		require.Nil(t, leader.machine.Lessor().Lookup(7))
-		require.EqualValues(t, 1, leader.CommittedIndex()-before-1, "entries that end the lease")
+		require.EqualValues(t, 1, leader.CommittedIndex()-before-1, "exactly one entry must revoke the lease")
 	})
 }
 
@@ -143,7 +145,7 @@ func TestALeaderWithASlowDiskKnowsEveryLease(t *testing.T) {
 		grant(t, others[0], 8, 60)
 		time.AfterFunc(leader.Cfg.tick(), disk.heal)
 		_, err = others[0].LeaseRenew(t.Context(), 8)
-		require.NoError(t, err, "a leader waits for what it has sent to others")
+		require.NoError(t, err, "the leader must wait until it has applied the entries that it has sent")
 	})
 }
 

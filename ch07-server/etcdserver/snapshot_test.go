@@ -87,7 +87,7 @@ func TestFewLargeEntriesAreKeptAfterASnapshot(t *testing.T) {
 	require.NoError(t, m.snapshots.cutLog(18))
 	first, err := m.r.raftStorage.FirstIndex()
 	require.NoError(t, err)
-	require.EqualValues(t, 11, first, "entries 11 to 18 are as many bytes as are kept")
+	require.EqualValues(t, 11, first, "only entries 11 to 18 fit within catchUpBytes")
 }
 
 // The first snapshot is saved early, so that a new member receives the whole log only while the log is short.
@@ -208,11 +208,13 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount, cfg.MaxWALFiles, cfg.MaxSnapFiles = 3, 1, 1
 	m := newManualServer(t, cfg)
-	segmentful := entryV3(t, &pb.InternalRaftRequest{Range: &pb.RangeRequest{Key: make([]byte, wal.DefaultSegmentBytes)}})
+	fullSegment := entryV3(t, &pb.InternalRaftRequest{
+		Range: &pb.RangeRequest{Key: make([]byte, wal.DefaultSegmentBytes)},
+	})
 	m.commit(m.join())
-	large := m.save(segmentful)   // entry 2
+	large := m.save(fullSegment)  // entry 2
 	kept := m.save(puts(t, 2)...) // entries 3 and 4
-	m.save(segmentful)            // entry 5, which ends the second segment
+	m.save(fullSegment)           // entry 5, which ends the second segment
 	m.save(puts(t, 1)...)         // entry 6 is in the third
 	require.Len(t, segments(t, cfg), 3)
 	m.apply(append(large, kept...)...)
@@ -220,7 +222,10 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	require.NoError(t, m.Err())
 	require.EqualValues(t, 4, newest(t, cfg).Metadata.Index)
 
-	for _, name := range []string{snap.FileName(1, 1), snap.FileName(1, 2), "0000000000000001.snap.db", "0000000000000002.snap.db"} {
+	oldFiles := []string{
+		snap.FileName(1, 1), snap.FileName(1, 2), "0000000000000001.snap.db", "0000000000000002.snap.db",
+	}
+	for _, name := range oldFiles {
 		require.NoError(t, os.WriteFile(filepath.Join(cfg.SnapDir(), name), nil, fileutil.PrivateFileMode))
 	}
 	before := segments(t, cfg)
@@ -246,7 +251,8 @@ func TestAMemberPurgesOldFilesAtStartup(t *testing.T) {
 	s, err := NewServer(cfg)
 	require.NoError(t, err)
 	for _, index := range []uint64{1, 2} {
-		require.NoError(t, os.WriteFile(filepath.Join(cfg.SnapDir(), snap.FileName(1, index)), nil, fileutil.PrivateFileMode))
+		path := filepath.Join(cfg.SnapDir(), snap.FileName(1, index))
+		require.NoError(t, os.WriteFile(path, nil, fileutil.PrivateFileMode))
 	}
 	s.Start()
 	s.Stop()
@@ -291,7 +297,7 @@ func TestACrashBetweenASnapshotAndItsRecord(t *testing.T) {
 		recorded, err := wal.ValidSnapshotEntries(cfg.Logger, cfg.WALDir())
 		require.NoError(t, err)
 		for _, r := range recorded {
-			require.Zero(t, r.Index, "the log has the record of a file that does not exist")
+			require.Zero(t, r.Index, "the log must not record a snapshot whose file does not exist")
 		}
 		m.Stop()
 		require.Equal(t, "v", valueOf(t, started(t, cfg), "k"))
@@ -342,7 +348,9 @@ func TestASnapshotWhoseDatabaseIsGoneIsNotSaved(t *testing.T) {
 	m := newManualServer(t, cfg)
 	m.commit(m.join(), entryPut(t, 0, "k", "v"))
 	received := raft.Ready{
-		Snapshot:  raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Index: 100, Term: 5, ConfState: raftpb.ConfState{Voters: []uint64{1}}}},
+		Snapshot: raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{
+			Index: 100, Term: 5, ConfState: raftpb.ConfState{Voters: []uint64{1}},
+		}},
 		HardState: raftpb.HardState{Term: 5, Commit: 100},
 	}
 	require.ErrorIs(t, m.r.handle(received, &recordingHandler{r: m.r}), snap.ErrNoDBSnapshot)

@@ -1,7 +1,6 @@
 package etcdserver
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -34,8 +33,8 @@ func TestADatabaseOlderThanItsSnapshotIsRefused(t *testing.T) {
 
 	_, err = NewServer(cfg)
 	require.ErrorContains(t, err, cfg.DataDir)
-	require.ErrorContains(t, err, "index 5,", "what the database holds")
-	require.ErrorContains(t, err, "snapshot at 11;", "the index of the snapshot")
+	require.ErrorContains(t, err, "index 5,", "the error must give the database's index")
+	require.ErrorContains(t, err, "snapshot at 11;", "the error must give the snapshot's index")
 }
 
 // An etcd 3.4 server changes one member at a time, and does not support joint configurations.
@@ -44,7 +43,9 @@ func TestASnapshotOfAJointConfigurationIsRefused(t *testing.T) {
 	cfg.SnapshotCount = 10
 	m := newManualServer(t, cfg)
 	m.commit(m.join())
-	m.machine.SetConfState(raftpb.ConfState{Voters: []uint64{uint64(m.ID())}, VotersOutgoing: []uint64{uint64(m.ID()), 2}})
+	m.machine.SetConfState(raftpb.ConfState{
+		Voters: []uint64{uint64(m.ID())}, VotersOutgoing: []uint64{uint64(m.ID()), 2},
+	})
 	m.commit(puts(t, 10)...)
 	require.Len(t, snapshotFiles(t, cfg), 1)
 	m.Stop()
@@ -61,7 +62,10 @@ func TestALogThatCannotBeExecutedIsRefused(t *testing.T) {
 		want  string
 	}{
 		"a joint configuration": {raftpb.Entry{Type: raftpb.EntryConfChangeV2}, "joint configuration"},
-		"a downgrade":           {entryV3(t, &pb.InternalRaftRequest{DowngradeInfoSet: &membershippb.DowngradeInfoSetRequest{}}), "does not know"},
+		"a downgrade": {
+			entryV3(t, &pb.InternalRaftRequest{DowngradeInfoSet: &membershippb.DowngradeInfoSetRequest{}}),
+			"does not know",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := quietConfig(t)
@@ -126,7 +130,7 @@ func TestARestartAppliesTheEntriesAfterTheSnapshot(t *testing.T) {
 	require.EqualValues(t, 11, s.snapshots.last)
 	require.Equal(t, "v", get(t, s, "held"))
 	require.Equal(t, "v", get(t, s, "only in the log"))
-	require.Equal(t, rev+1, s.KV().Rev(), fmt.Sprint("one entry was executed, those up to ", m.last-1, " were not executed again"))
+	require.Equal(t, rev+1, s.KV().Rev(), "only the entry after %d must be executed", m.last-1)
 }
 
 // A member that was stopped before it applied its own removal finds it in its
@@ -135,7 +139,9 @@ func TestARemovedMemberStopsAgainAfterARestart(t *testing.T) {
 	cfg := quietConfig(t)
 	m := newManualServer(t, cfg)
 	m.commit(m.join())
-	other := &membership.Member{ID: 2, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:9"}}}
+	other := &membership.Member{
+		ID: 2, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://127.0.0.1:9"}},
+	}
 	m.save(confChange(t, membership.AddConfChange(other)), confChange(t, membership.RemoveConfChange(m.ID())))
 	m.Stop()
 	synctest.Test(t, func(t *testing.T) {

@@ -42,7 +42,7 @@ func TestStopWaitsForTheEntryThatIsBeingApplied(t *testing.T) {
 		call := startCall(putOf(s, t.Context()))
 		<-begun
 		s.Stop()
-		require.Equal(t, rev+1, s.KV().Rev(), "the entry was applied only partly")
+		require.Equal(t, rev+1, s.KV().Rev(), "Stop must wait until the entry has been applied")
 		require.ErrorIs(t, call.returned(t, "the server has stopped"), ErrStopped)
 	})
 }
@@ -59,7 +59,7 @@ func TestStopNotifyIsClosedAfterTheStop(t *testing.T) {
 		<-s.StoppingNotify()
 		select {
 		case <-s.StopNotify():
-			t.Fatal("StopNotify is closed")
+			t.Fatal("the channel of StopNotify was closed too early")
 		default:
 		}
 		close(release)

@@ -26,12 +26,20 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 		m.r.lead.Store(uint64(m.ID()))
 		m.goAttach(m.readers.linearizableReadLoop)
 		commit := func(entries ...raftpb.Entry) { m.apply(m.save(entries...)...) }
-		past := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Revision: 2}}}
+		past := &pb.RequestOp{
+			Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Revision: 2}},
+		}
 		write := func(key string) *pb.RequestOp {
 			return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key)}}}
 		}
-		unchanged := &pb.Compare{Key: []byte("k"), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 3}}
-		txn := &pb.TxnRequest{Compare: []*pb.Compare{unchanged}, Success: []*pb.RequestOp{past, write("one"), past}, Failure: []*pb.RequestOp{write("other"), past}}
+		unchanged := &pb.Compare{
+			Key: []byte("k"), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 3},
+		}
+		txn := &pb.TxnRequest{
+			Compare: []*pb.Compare{unchanged},
+			Success: []*pb.RequestOp{past, write("one"), past},
+			Failure: []*pb.RequestOp{write("other"), past},
+		}
 		var resp *apply.TxnResponse
 		call := func() runningCall {
 			done := startCall(func() (err error) { resp, err = m.Txn(t.Context(), txn); return err })
@@ -53,7 +61,10 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 		commit(entry)
 		require.NoError(t, done.returned(t, "its entry is applied"), "S10: the revision was read before the proposal")
 		require.Equal(t, "old", string(resp.Responses[0].Range.Kvs[0].Value()))
-		require.EqualValues(t, []int64{5, 6, 6}, []int64{resp.Responses[0].Range.Header.Revision, resp.Header.Revision, resp.Responses[2].Range.Header.Revision})
+		revisions := []int64{
+			resp.Responses[0].Range.Header.Revision, resp.Header.Revision, resp.Responses[2].Range.Header.Revision,
+		}
+		require.EqualValues(t, []int64{5, 6, 6}, revisions)
 		require.NotNil(t, resp.Responses[1].Put)
 
 		past.GetRequestRange().Revision = m.KV().Rev()
@@ -64,7 +75,8 @@ func TestRegression_S10_ChangesBeforeApplyDoNoHarm(t *testing.T) {
 		commit(entry)
 		confirm(m.EtcdServer, <-node.asked, m.AppliedIndex())
 		require.ErrorIs(t, done.returned(t, "the other branch cannot be read"), mvcc.ErrCompacted)
-		require.Equal(t, "<none>", valueOf(t, m.EtcdServer, "other"), "S10: a branch that could not be read was executed partly")
+		require.Equal(t, "<none>", valueOf(t, m.EtcdServer, "other"),
+			"S10: a branch whose reads fail must not be executed in part")
 	})
 }
 
@@ -78,7 +90,9 @@ func TestRegression_S10_ACompactedRevisionIsRefusedBeforeTheProposal(t *testing.
 	_, err := s.Compact(t.Context(), &pb.CompactionRequest{Revision: 4})
 	require.NoError(t, err)
 	readAt := func(rev int64) *pb.RequestOp {
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Revision: rev}}}
+		return &pb.RequestOp{
+			Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k"), Revision: rev}},
+		}
 	}
 	write := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("torn")}}}
 	nested := func(ops ...*pb.RequestOp) *pb.RequestOp {
@@ -95,7 +109,7 @@ func TestRegression_S10_ACompactedRevisionIsRefusedBeforeTheProposal(t *testing.
 	} {
 		_, err := s.Txn(t.Context(), c.txn)
 		require.ErrorIs(t, err, c.want)
-		require.Equal(t, before, s.CommittedIndex(), "it was proposed")
+		require.Equal(t, before, s.CommittedIndex(), "the transaction must not be proposed")
 	}
 	for _, txn := range []*pb.TxnRequest{
 		{Success: []*pb.RequestOp{write, readAt(5)}},
@@ -107,7 +121,9 @@ func TestRegression_S10_ACompactedRevisionIsRefusedBeforeTheProposal(t *testing.
 	require.Equal(t, before+2, s.CommittedIndex())
 
 	// If both a put and a range would fail, the put's error takes precedence, as it does on all members.
-	keeps := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("none"), IgnoreValue: true}}}
+	keeps := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("none"), IgnoreValue: true}},
+	}
 	_, err = s.Txn(t.Context(), &pb.TxnRequest{Success: []*pb.RequestOp{readAt(99), keeps}})
 	require.ErrorIs(t, err, ErrKeyNotFound)
 }

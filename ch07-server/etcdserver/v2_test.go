@@ -147,7 +147,7 @@ func TestV2KeysExpireAfterASnapshotFromTheLeader(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		first, err := lagging.r.raftStorage.FirstIndex()
 		require.NoError(t, err)
-		require.Greater(t, first, behind+1, "it got a snapshot: the log does not reach back to its index")
+		require.Greater(t, first, behind+1, "the member must have installed a snapshot")
 		require.Equal(t, "/ends=v /stays=v", keysV2(t, lagging))
 		require.Equal(t, "/1/stays", (<-w.EventChan()).Node.Key, "a watcher receives the changes of the snapshot")
 		requireSameTree(t, members...)
@@ -173,14 +173,20 @@ func TestAReplayExpiresTheSameV2Keys(t *testing.T) {
 			begin := time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 			for i := range 40 {
 				now := begin.Add(time.Duration(i) * time.Second)
-				r := pb.Request{Method: "PUT", Path: fmt.Sprint("/1/k", i), Val: fmt.Sprint(i), Expiration: now.Add(5 * time.Second).UnixNano()}
+				r := pb.Request{
+					Method:     "PUT",
+					Path:       fmt.Sprint("/1/k", i),
+					Val:        fmt.Sprint(i),
+					Expiration: now.Add(5 * time.Second).UnixNano(),
+				}
 				if i%4 == 3 {
 					r = pb.Request{Method: "SYNC", Time: now.UnixNano()}
 				}
 				m.commit(entryV2(t, r))
 			}
-			require.True(t, m.machine.Tree().HasTTLKeys(), "some have expired not expired")
-			require.NotContains(t, string(m.machine.Tree().JsonStats()), `"expireCount":0`, "some have expired")
+			require.True(t, m.machine.Tree().HasTTLKeys(), "some keys must not have expired yet")
+			require.NotContains(t, string(m.machine.Tree().JsonStats()), `"expireCount":0`,
+				"some keys must have expired")
 			m.KV().Commit() // the database now has all entries, but the saved tree has only some or none
 			again := newManualServer(t, crashImage(t, cfg))
 			require.Equal(t, snapshotCount == 10, again.snapshots.last > 0)
@@ -198,7 +204,8 @@ func TestV2KeysExpireAfterARestart(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 2
 	m := newManualServer(t, cfg)
-	m.commit(m.join(), m.publish(), entryV2(t, putV2("/ends", "v", time.Millisecond)), entryV2(t, putV2("/stays", "v", 0)))
+	m.commit(m.join(), m.publish(), entryV2(t, putV2("/ends", "v", time.Millisecond)),
+		entryV2(t, putV2("/stays", "v", 0)))
 	require.Len(t, snapshotFiles(t, cfg), 1)
 	m.Stop()
 	synctest.Test(t, func(t *testing.T) {
@@ -276,13 +283,15 @@ func TestATreeTooDeepForASnapshotStaysInTheLog(t *testing.T) {
 	cfg := quietConfig(t)
 	cfg.SnapshotCount = 3
 	m := newManualServer(t, cfg)
-	m.commit(m.join(), m.publish(), entryV2(t, putV2(strings.Repeat("/d", 5000), "v", 0)), entryV2(t, putV2("/k", "v", 0)))
+	m.commit(m.join(), m.publish(), entryV2(t, putV2(strings.Repeat("/d", 5000), "v", 0)),
+		entryV2(t, putV2("/k", "v", 0)))
 	require.Empty(t, snapshotFiles(t, cfg))
 	require.NoError(t, m.Err())
 	require.NoError(t, m.sendSnapshot(raftpb.Message{Type: raftpb.MsgSnap, To: 2}))
 	m.wg.Wait()
 	require.Zero(t, m.snapshots.sending.Load())
-	require.Equal(t, map[uint64]raft.SnapshotStatus{2: raft.SnapshotFailure}, m.r.Node.(*idleNode).snapshots, "raft may try again")
+	require.Equal(t, map[uint64]raft.SnapshotStatus{2: raft.SnapshotFailure}, m.r.Node.(*idleNode).snapshots,
+		"raft may try again")
 
 	m.commit(entryV2(t, pb.Request{Method: "DELETE", Path: "/1/d", Recursive: true}))
 	m.commit(puts(t, 4)...)

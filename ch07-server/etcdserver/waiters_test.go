@@ -72,12 +72,16 @@ func TestAResultWithoutACallerTakesNoMemory(t *testing.T) {
 		m.commit(entryPut(t, 0, "k", strings.Repeat("v", 1<<20)))
 		ops := []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("other")}}}}
 		for range 100 {
-			ops = append(ops, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k")}}})
+			ops = append(ops, &pb.RequestOp{
+				Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("k")}},
+			})
 		}
 		for range 6 {
-			m.commit(entryV3(t, &pb.InternalRaftRequest{Header: &pb.RequestHeader{}, Txn: &pb.TxnRequest{Success: ops}}))
+			m.commit(entryV3(t, &pb.InternalRaftRequest{
+				Header: &pb.RequestHeader{}, Txn: &pb.TxnRequest{Success: ops},
+			}))
 		}
 		_, err := m.Range(t.Context(), &pb.RangeRequest{Key: []byte("k"), Serializable: true})
-		require.NoError(t, err, "dropped: answers without a caller take no memory")
+		require.NoError(t, err, "results without a caller must not use up the memory for reads")
 	})
 }

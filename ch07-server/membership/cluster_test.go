@@ -81,7 +81,7 @@ func requireSameJSONBytes(t *testing.T, want, got []byte) {
 		return
 	}
 	require.JSONEq(t, string(want), string(got))
-	t.Fatalf("same JSON, other bytes; want %d bytes, got %d:\n%s", len(want), len(got), got)
+	t.Fatalf("the JSON is equivalent but not identical; want %d bytes, got %d:\n%s", len(want), len(got), got)
 }
 
 // TestChangesProduceTheSameTreeAsEtcd repeats a recorded series of accepted and refused changes. The saved
@@ -97,7 +97,8 @@ func TestChangesProduceTheSameTreeAsEtcd(t *testing.T) {
 	learner := NewLearner("", []string{local + "23998"}, "", &added)
 	require.Equal(t, "8ddb658e8f6a0dc8", learner.ID.String())
 	require.NoError(t, c.commit(AddConfChange(learner)))
-	require.ErrorIs(t, c.commit(AddConfChange(NewLearner("", []string{local + "23997"}, "", &added))), ErrTooManyLearners)
+	require.ErrorIs(t, c.commit(AddConfChange(NewLearner("", []string{local + "23997"}, "", &added))),
+		ErrTooManyLearners)
 	require.ErrorIs(t, c.commit(AddConfChange(NewMember("", []string{local + "23998"}, "", &added))), ErrIDExists)
 
 	// The update lacks the learner flag, as it does when etcd 3.4 proposes it (regression M2).
@@ -196,12 +197,12 @@ func TestAServerThatIsTooOldGetsAnError(t *testing.T) {
 // TestADamagedTreeIsRefused recovers from trees that no member ever wrote.
 func TestADamagedTreeIsRefused(t *testing.T) {
 	trees := []struct{ name, path, value, reason string }{
-		{"member without hex", "/0/members/xyz/raftAttributes", `{}`, "/0/members/xyz"},
+		{"member ID that is not hex", "/0/members/xyz/raftAttributes", `{}`, "/0/members/xyz"},
 		{"member without raftAttributes", "/0/members/1f/attributes", `{"name":"a"}`, "has no raftAttributes"},
-		{"attributes that are no JSON", "/0/members/1f/raftAttributes", `{`, "decode /0/members/1f/raftAttributes"},
+		{"attributes that are not JSON", "/0/members/1f/raftAttributes", `{`, "decode /0/members/1f/raftAttributes"},
 		{"a member that is a file", "/0/members/1f", ``, "has no raftAttributes"},
-		{"removed member without hex", "/0/removed_members/xyz", ``, "/0/removed_members/xyz"},
-		{"version that is none", "/0/version", `new`, "/0/version"},
+		{"removed member ID that is not hex", "/0/removed_members/xyz", ``, "/0/removed_members/xyz"},
+		{"invalid version", "/0/version", `new`, "/0/version"},
 		{"version that is a directory", "/0/version/x", ``, "is a directory"},
 	}
 	for _, row := range trees {

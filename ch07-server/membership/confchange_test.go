@@ -65,8 +65,10 @@ func TestMalformedChangesAreRefused(t *testing.T) {
 		reason string
 	}{
 		{"no context", raftpb.ConfChange{ID: 5, NodeID: 1}, "context of configuration change 5"},
-		{"context is no JSON", raftpb.ConfChange{ID: 5, NodeID: 1, Context: []byte("{")}, "context of configuration change 5"},
-		{"two members", raftpb.ConfChange{ID: 5, NodeID: 0x1f, Context: []byte(`{"id":32}`)}, "is for member 1f, its context for member 20"},
+		{"context is not JSON",
+			raftpb.ConfChange{ID: 5, NodeID: 1, Context: []byte("{")}, "context of configuration change 5"},
+		{"two members", raftpb.ConfChange{ID: 5, NodeID: 0x1f, Context: []byte(`{"id":32}`)},
+			"is for member 1f, its context for member 20"},
 		{"unknown type", raftpb.ConfChange{ID: 5, Type: 7, NodeID: 1, Context: []byte(`{"id":1}`)}, "unknown type 7"},
 	}
 	for _, row := range rows {

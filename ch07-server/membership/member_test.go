@@ -24,9 +24,12 @@ func TestIDsMatchEtcd(t *testing.T) {
 			map[string]string{"m1": "901ddb5662acd2a8"}, "257ba440f5157e3"},
 		{"another port", "tok1", map[string][]string{"m1": {local + "23881"}},
 			map[string]string{"m1": "b88e41dcdc8b217a"}, "2bc134fd4e3e2bd8"},
-		{"three members; the name does not matter, the order of URLs neither", "tok 2",
-			map[string][]string{"b": {local + "23942"}, "a": {local + "23945", local + "23941"}, "c": {local + "23943"}},
-			map[string]string{"a": "87e6ccd3c98d8ebf", "b": "2ffd685c58203925", "c": "65992eeacbf70b87"}, "f8a0075dffe56efa"},
+		{"three members; neither names nor the order of URLs matter", "tok 2",
+			map[string][]string{
+				"b": {local + "23942"}, "a": {local + "23945", local + "23941"}, "c": {local + "23943"},
+			},
+			map[string]string{"a": "87e6ccd3c98d8ebf", "b": "2ffd685c58203925", "c": "65992eeacbf70b87"},
+			"f8a0075dffe56efa"},
 	}
 	for _, want := range clusters {
 		t.Run(want.name, func(t *testing.T) {
@@ -63,10 +66,21 @@ func TestMemberJSON(t *testing.T) {
 		want string
 	}{
 		{Member{ID: 10}, `{"id":10,"peerURLs":null}`},
-		{Member{ID: ids.ID(1<<64 - 1), RaftAttributes: RaftAttributes{PeerURLs: []string{"http://h:1"}, IsLearner: true}},
-			`{"id":18446744073709551615,"peerURLs":["http://h:1"],"isLearner":true}`},
-		{Member{ID: 1, RaftAttributes: RaftAttributes{PeerURLs: []string{"p"}}, Attributes: Attributes{Name: "n", ClientURLs: []string{"c"}}},
-			`{"id":1,"peerURLs":["p"],"name":"n","clientURLs":["c"]}`},
+		{
+			Member{
+				ID:             ids.ID(1<<64 - 1),
+				RaftAttributes: RaftAttributes{PeerURLs: []string{"http://h:1"}, IsLearner: true},
+			},
+			`{"id":18446744073709551615,"peerURLs":["http://h:1"],"isLearner":true}`,
+		},
+		{
+			Member{
+				ID:             1,
+				RaftAttributes: RaftAttributes{PeerURLs: []string{"p"}},
+				Attributes:     Attributes{Name: "n", ClientURLs: []string{"c"}},
+			},
+			`{"id":1,"peerURLs":["p"],"name":"n","clientURLs":["c"]}`,
+		},
 	}
 	for _, row := range members {
 		got, err := json.Marshal(row.m)
@@ -87,17 +101,21 @@ func TestSameURLs(t *testing.T) {
 		same bool
 	}{
 		{"a name and its address", []string{"http://localhost:2380"}, []string{"http://127.0.0.1:2380"}, true},
-		{"in another order", []string{"http://b.invalid:1", "http://127.0.0.1:2"}, []string{"http://localhost:2", "http://b.invalid:1"}, true},
-		{"two spellings of an IPv6 address", []string{"http://[2001:DB8:0::01]:1"}, []string{"http://[2001:db8::1]:1"}, true},
+		{"in another order", []string{"http://b.invalid:1", "http://127.0.0.1:2"},
+			[]string{"http://localhost:2", "http://b.invalid:1"}, true},
+		{"two spellings of an IPv6 address",
+			[]string{"http://[2001:DB8:0::01]:1"}, []string{"http://[2001:db8::1]:1"}, true},
 		{"another port", []string{"http://localhost:2380"}, []string{"http://127.0.0.1:2381"}, false},
 		{"another scheme", []string{"https://localhost:2380"}, []string{"http://127.0.0.1:2380"}, false},
-		{"a socket file is no host", []string{"unix://localhost:2380"}, []string{"unix://127.0.0.1:2380"}, false},
-		{"one more", []string{"http://localhost:2380"}, []string{"http://127.0.0.1:2380", "http://127.0.0.1:2381"}, false},
+		{"a socket file is not a host", []string{"unix://localhost:2380"}, []string{"unix://127.0.0.1:2380"}, false},
+		{"an extra URL",
+			[]string{"http://localhost:2380"}, []string{"http://127.0.0.1:2380", "http://127.0.0.1:2381"}, false},
 	} {
 		require.Equal(t, c.same, SameURLs(t.Context(), c.a, c.b), "peer URLs are compared by address: %s", c.name)
 	}
 	late, cancel := context.WithCancel(t.Context())
 	cancel()
-	require.False(t, SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m2.invalid:1"}), "it does not wait")
+	require.False(t, SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m2.invalid:1"}),
+		"a canceled context must not wait for DNS")
 	require.True(t, SameURLs(late, []string{"http://m1.invalid:1"}, []string{"http://m1.invalid:1"}))
 }

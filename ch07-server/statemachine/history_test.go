@@ -27,9 +27,12 @@ type author struct {
 func historyOf(t testing.TB, seed uint64, entries int) []raftpb.Entry {
 	a := &author{t: t, random: rand.New(rand.NewPCG(seed, 7)), now: time.Unix(2_000_000_000, 0)}
 	a.begin()
+	kinds := []func(){
+		a.put, a.put, a.put, a.delete, a.txn, a.compact, a.lease, a.lease, a.alarm, a.account, a.account, a.auth,
+		a.putV2, a.putV2, a.sync, a.member, a.term,
+	}
 	for len(a.log) < entries {
-		[]func(){a.put, a.put, a.put, a.delete, a.txn, a.compact, a.lease, a.lease, a.alarm, a.account, a.account, a.auth,
-			a.putV2, a.putV2, a.sync, a.member, a.term}[a.random.IntN(17)]()
+		kinds[a.random.IntN(17)]()
 	}
 	return a.log
 }
@@ -94,7 +97,9 @@ func (a *author) delete() {
 }
 
 func (a *author) txn() {
-	put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: a.key(), Value: []byte("t")}}}
+	put := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: a.key(), Value: []byte("t")}},
+	}
 	a.v3(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{put}}})
 }
 
@@ -128,7 +133,9 @@ func (a *author) account() {
 		{AuthUserDelete: &pb.AuthUserDeleteRequest{Name: user}},
 		{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: user, Role: role}},
 		{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: role}},
-		{AuthRoleGrantPermission: &pb.AuthRoleGrantPermissionRequest{Name: role, Perm: &authpb.Permission{Key: a.key()}}},
+		{AuthRoleGrantPermission: &pb.AuthRoleGrantPermissionRequest{
+			Name: role, Perm: &authpb.Permission{Key: a.key()},
+		}},
 	}[a.random.IntN(5)])
 }
 

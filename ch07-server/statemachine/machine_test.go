@@ -25,7 +25,7 @@ func TestMembersAgreeAfterEveryEntry(t *testing.T) {
 		// meanwhile is called each time that both m and other have applied an entry.
 		meanwhile func(m, other *member, random *rand.Rand, log []raftpb.Entry)
 	}{
-		{"another one", func(m, _ *member, _ *rand.Rand, _ []raftpb.Entry) {}},
+		{"nothing happens", func(m, _ *member, _ *rand.Rand, _ []raftpb.Entry) {}},
 		{"restarts", func(m, _ *member, random *rand.Rand, log []raftpb.Entry) {
 			if random.IntN(40) == 0 {
 				require.NoError(t, m.Close())
@@ -135,7 +135,8 @@ func TestASnapshotNamesItsVoters(t *testing.T) {
 	m := newMember(t)
 	_, err := m.Apply(&historyOf(t, 1, 10)[0])
 	require.NoError(t, err)
-	require.PanicsWithValue(t, "statemachine: invariant 4: snapshot 1 before its ConfState is known", func() { m.Snapshot() })
+	require.PanicsWithValue(t, "statemachine: invariant 4: snapshot 1 before its ConfState is known",
+		func() { m.Snapshot() })
 }
 
 // Regression S4: installing a snapshot must stop a defragmentation, because the copy that it is building
@@ -161,7 +162,7 @@ func TestRegression_S4_ASnapshotEndsADefragmentation(t *testing.T) {
 	defer old.Close()
 	leader.open()
 	require.ErrorIs(t, old.Defrag(), backend.ErrDefragStopped)
-	require.NoError(t, m.Backend().Defrag(), "of the new database")
+	require.NoError(t, m.Backend().Defrag(), "the new database can be defragmented")
 	require.Equal(t, state.Index, m.Backend().ConsistentIndex())
 }
 

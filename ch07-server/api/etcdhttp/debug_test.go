@@ -22,10 +22,10 @@ func TestTheLogLevelChanges(t *testing.T) {
 	var level slog.LevelVar
 	h := LogLevelHandler(slog.New(slog.DiscardHandler), &level, func(*http.Request) bool { return true })
 	for _, c := range []struct {
-		body   string
-		status int
-		answer string
-		level  slog.Level
+		body     string
+		status   int
+		response string
+		level    slog.Level
 	}{
 		{`{"Level":"DEBUG"}`, 204, "", slog.LevelDebug},
 		{`{"Level":"warning"}`, 204, "", slog.LevelWarn},
@@ -34,11 +34,12 @@ func TestTheLogLevelChanges(t *testing.T) {
 		{`{}`, 400, `{"message":"Invalid log level "}`, slog.LevelError},
 		{`{"Level":5}`, 400, `{"message":"Invalid json body"}`, slog.LevelError},
 		{``, 400, `{"message":"Invalid json body"}`, slog.LevelError},
-		{`{"Level":"INFO"` + strings.Repeat(" ", maxLogLevelBody) + `}`, 400, `{"message":"Invalid json body"}`, slog.LevelError},
+		{`{"Level":"INFO"` + strings.Repeat(" ", maxLogLevelBody) + `}`, 400,
+			`{"message":"Invalid json body"}`, slog.LevelError},
 	} {
 		w := serve(h, "PUT", LogLevelPath, c.body)
 		require.Equal(t, c.status, w.Code, "%.40s", c.body)
-		require.Equal(t, c.answer, w.Body.String())
+		require.Equal(t, c.response, w.Body.String())
 		require.Equal(t, c.level, level.Level(), "%.40s", c.body)
 	}
 	require.Equal(t, "PUT", serve(h, "GET", LogLevelPath, "").Header().Get("Allow"))
@@ -63,13 +64,16 @@ func TestOnlyLocalRootMayUseDebugInside(t *testing.T) {
 		"root":            {func(*http.Request) {}, http.StatusNotFound},
 		"another user":    {func(r *http.Request) { r.Header.Set("Authorization", "token") }, http.StatusUnauthorized},
 		"another machine": {func(r *http.Request) { r.RemoteAddr = "192.0.2.1:1" }, http.StatusForbidden},
-		"a web page":      {func(r *http.Request) { r.Header.Set("Origin", "http://example.com") }, http.StatusForbidden},
+		"a web page": {
+			func(r *http.Request) { r.Header.Set("Origin", "http://example.com") },
+			http.StatusForbidden,
+		},
 	} {
 		request := httptest.NewRequest(http.MethodGet, InsidePath, nil)
 		request.RemoteAddr = "127.0.0.1:1"
 		row.change(request)
-		answer := httptest.NewRecorder()
-		Inside(isRoot, http.NotFoundHandler()).ServeHTTP(answer, request)
-		require.Equal(t, row.want, answer.Code, name)
+		response := httptest.NewRecorder()
+		Inside(isRoot, http.NotFoundHandler()).ServeHTTP(response, request)
+		require.Equal(t, row.want, response.Code, name)
 	}
 }

@@ -48,7 +48,10 @@ func TestResponsesMatchEtcd34(t *testing.T) {
 	nospace := healthy
 	nospace.alarms = []*pb.AlarmMember{{MemberID: 1, Alarm: pb.AlarmType_NOSPACE}}
 	leaderless, slow, young, broken := healthy, healthy, healthy, healthy
-	leaderless.leader, slow.readErr, young.cluster, broken.hereErr = 0, context.DeadlineExceeded, nil, errors.New("closed")
+	leaderless.leader = 0
+	slow.readErr = context.DeadlineExceeded
+	young.cluster = nil
+	broken.hereErr = errors.New("closed")
 	const text, json = "text/plain; charset=utf-8", "application/json"
 
 	for _, c := range []struct {
@@ -59,26 +62,31 @@ func TestResponsesMatchEtcd34(t *testing.T) {
 		body, mime     string
 	}{
 		{"version", healthy, "GET", "/version", 200, `{"etcdserver":"3.4.45","etcdcluster":"3.4.0"}`, json},
-		{"version before the members agreed", young, "GET", "/version", 200, `{"etcdserver":"3.4.45","etcdcluster":"not_decided"}`, json},
+		{"version before the members agreed", young, "GET", "/version", 200,
+			`{"etcdserver":"3.4.45","etcdcluster":"not_decided"}`, json},
 		{"healthy", healthy, "GET", "/health", 200, `{"health":"true"}`, text},
 		{"no space", nospace, "GET", "/health", 503, `{"health":"false"}` + "\n", text},
-		{"no space, but the probe excludes that", nospace, "GET", "/health?exclude=NOSPACE", 200, `{"health":"true"}`, text},
+		{"no space, but the probe excludes that", nospace, "GET", "/health?exclude=NOSPACE", 200,
+			`{"health":"true"}`, text},
 		{"another alarm excluded", nospace, "GET", "/health?exclude=CORRUPT", 503, `{"health":"false"}` + "\n", text},
 		{"two excluded", nospace, "GET", "/health?exclude=CORRUPT&exclude=NOSPACE", 200, `{"health":"true"}`, text},
 		{"no leader", leaderless, "GET", "/health", 503, `{"health":"false"}` + "\n", text},
 		{"no quorum within a second", slow, "GET", "/health", 503, `{"health":"false"}` + "\n", text},
 		// The serializable parameter comes from etcd 3.5.
 		{"a probe of 3.5", healthy, "GET", "/health?serializable=false", 200, `{"health":"true"}`, text},
-		{"no quorum, and the probe needs it", leaderless, "GET", "/health?serializable=false", 503, `{"health":"false"}` + "\n", text},
-		{"no quorum, but the probe checks only this member", leaderless, "GET", "/health?exclude=NOSPACE&serializable=true", 200, `{"health":"true"}`, text},
-		{"an alarm does not depend on a quorum", nospace, "GET", "/health?serializable=true", 503, `{"health":"false"}` + "\n", text},
+		{"no quorum, and the probe needs it", leaderless, "GET", "/health?serializable=false", 503,
+			`{"health":"false"}` + "\n", text},
+		{"no quorum, but the probe checks only this member",
+			leaderless, "GET", "/health?exclude=NOSPACE&serializable=true", 200, `{"health":"true"}`, text},
+		{"an alarm does not depend on a quorum", nospace, "GET", "/health?serializable=true", 503,
+			`{"health":"false"}` + "\n", text},
 		{"this member cannot read", broken, "GET", "/health?serializable=true", 503, `{"health":"false"}` + "\n", text},
-		{"only GET", healthy, "POST", "/version", 405, "Method Not Allowed\n", text},
-		{"also not HEAD", healthy, "HEAD", "/health", 405, "Method Not Allowed\n", text},
+		{"POST is not allowed", healthy, "POST", "/version", 405, "Method Not Allowed\n", text},
+		{"HEAD is not allowed", healthy, "HEAD", "/health", 405, "Method Not Allowed\n", text},
 		{"unknown path", healthy, "GET", "/", 404, "404 page not found\n", text},
 		{"v2 is not served", healthy, "GET", "/v2/keys", 404, "404 page not found\n", text},
-		{"a path below", healthy, "GET", "/version/", 404, "404 page not found\n", text},
-		{"a browser asks beforehand", healthy, "OPTIONS", "/anything", 200, "", ""},
+		{"a trailing slash", healthy, "GET", "/version/", 404, "404 page not found\n", text},
+		{"a CORS preflight request", healthy, "OPTIONS", "/anything", 200, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := ask(t, &c.member, c.method, c.target)
@@ -111,7 +119,8 @@ func TestMetricsAreInTheTextFormat(t *testing.T) {
 
 func TestCORSNamesOnlyOriginsThatAreAllowed(t *testing.T) {
 	h := CORS([]string{"https://a.example"}, http.NotFoundHandler())
-	for origin, want := range map[string]string{"https://a.example": "https://a.example", "https://b.example": "", "": ""} {
+	allowedByOrigin := map[string]string{"https://a.example": "https://a.example", "https://b.example": "", "": ""}
+	for origin, want := range allowedByOrigin {
 		r := httptest.NewRequest("GET", "/", nil)
 		r.Header.Set("Origin", origin)
 		w := httptest.NewRecorder()

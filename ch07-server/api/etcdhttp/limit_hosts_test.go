@@ -20,12 +20,12 @@ func TestAllowedHosts(t *testing.T) {
 		tls     bool
 		status  int
 	}{
-		{"any", []string{"*"}, "evil.example", false, 200},
-		{"a name of the list", []string{"a", "good.example"}, "good.example", false, 200},
+		{"a wildcard", []string{"*"}, "evil.example", false, 200},
+		{"a name on the list", []string{"a", "good.example"}, "good.example", false, 200},
 		{"with a port, in capitals", []string{"good.example"}, "GOOD.example:2379", false, 200},
 		{"another name", []string{"good.example"}, "evil.example", false, 421},
 		{"an address counts as a name", []string{"good.example"}, "127.0.0.1:2379", false, 421},
-		{"an address of the list", []string{"::1"}, "[::1]:2379", false, 200},
+		{"an address on the list", []string{"::1"}, "[::1]:2379", false, 200},
 		{"no name", []string{"good.example"}, "", false, 421},
 		{"TLS needs no allowed host", []string{"good.example"}, "evil.example", true, 200},
 		{"an empty list", nil, "good.example", false, 421},

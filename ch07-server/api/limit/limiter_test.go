@@ -125,7 +125,7 @@ func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 			accepted <- server
 		}()
 		time.Sleep(time.Minute)
-		requireOpen(t, watching, "watch: it stays open for any time")
+		requireOpen(t, watching, "watch: the connection must stay open for as long as the watch lasts")
 		watch.End()
 		time.Sleep(idleTimeout - retryInterval)
 		requireOpen(t, watching, "a connection without a request stays for a while")
@@ -175,22 +175,22 @@ func TestALongFirstRequestArrives(t *testing.T) {
 		sending, server := c.connect()
 		request := begin(server)
 		c.dial()
-		came := make(chan *Conn, 1)
+		arrived := make(chan *Conn, 1)
 		go func() {
 			accepted, err := c.l.Accept()
 			if err == nil {
-				came <- accepted.(*Conn)
+				arrived <- accepted.(*Conn)
 			}
 		}()
 		go func() { _, _ = io.Copy(io.Discard, server) }()
 		for range 100 {
 			_, err := sending.Write(make([]byte, minProgress))
-			require.NoError(t, err, "request: it may arrive slowly")
+			require.NoError(t, err, "a request may arrive slowly")
 			time.Sleep(silentTimeout / 2)
 		}
 		request.Serve()
 		request.End()
-		require.NotNil(t, <-came)
+		require.NotNil(t, <-arrived)
 	})
 }
 
@@ -210,13 +210,13 @@ func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 			}
 		})
 		go func() { _, _ = io.Copy(io.Discard, server) }()
-		came := make(chan struct{})
+		arrived := make(chan struct{})
 		go func() {
 			c.connect()
-			close(came)
+			close(arrived)
 		}()
 		select {
-		case <-came:
+		case <-arrived:
 		case <-time.After(time.Minute):
 			t.Error("talk: a connection without a request is closed for a new one")
 			_ = server.Close()
@@ -272,7 +272,8 @@ func handshakeWhile(t *testing.T, attack func(net.Conn)) {
 		c := newTestPort(t, 64)
 		var attackers sync.WaitGroup
 		defer attackers.Wait()
-		secured, err := transport.TLSListener(slog.New(slog.DiscardHandler), c.l, transport.TLSInfo{CertFile: cert, KeyFile: key})
+		secured, err := transport.TLSListener(slog.New(slog.DiscardHandler), c.l,
+			transport.TLSInfo{CertFile: cert, KeyFile: key})
 		require.NoError(t, err)
 		defer secured.Close()
 		start := time.Now()
@@ -317,6 +318,6 @@ func TestAClientWithManyPasswordsDelaysOthersByOneHash(t *testing.T) {
 				hashed++
 			}
 		}
-		require.LessOrEqual(t, hashed, 2, "the waiting checks end with their caller")
+		require.LessOrEqual(t, hashed, 2, "waiting checks must be abandoned when their caller leaves")
 	})
 }

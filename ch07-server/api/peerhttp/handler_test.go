@@ -71,14 +71,14 @@ func TestResponsesMatchEtcd(t *testing.T) {
 	defer server.Close()
 	for _, row := range rows {
 		t.Run(row.method+" "+row.path, func(t *testing.T) {
-			answer, body := ask(t, server.URL, row.method, row.path)
-			require.Equal(t, row.status, answer.StatusCode)
-			require.Equal(t, row.contentType, answer.Header.Get("Content-Type"))
+			response, body := ask(t, server.URL, row.method, row.path)
+			require.Equal(t, row.status, response.StatusCode)
+			require.Equal(t, row.contentType, response.Header.Get("Content-Type"))
 			require.Equal(t, row.body, body)
 			for name, value := range row.header {
-				require.Equal(t, value, answer.Header[name], name)
+				require.Equal(t, value, response.Header[name], name)
 			}
-			require.Equal(t, row.status == 200 && row.path == "/members", answer.Header.Get(clusterIDHeader) != "")
+			require.Equal(t, row.status == 200 && row.path == "/members", response.Header.Get(clusterIDHeader) != "")
 		})
 	}
 }
@@ -89,8 +89,8 @@ func TestRaftPathsAreUnknown(t *testing.T) {
 	defer server.Close()
 	for _, path := range []string{"/raft", "/raft/probing", "/raft/stream/message/1", "/raft/snapshot"} {
 		for _, method := range []string{"GET", "POST"} {
-			answer, _ := ask(t, server.URL, method, path)
-			require.Equal(t, http.StatusNotFound, answer.StatusCode, "%s %s", method, path)
+			response, _ := ask(t, server.URL, method, path)
+			require.Equal(t, http.StatusNotFound, response.StatusCode, "%s %s", method, path)
 		}
 	}
 }
@@ -108,10 +108,10 @@ func TestAClusterWithoutMembers(t *testing.T) {
 func ask(t *testing.T, server, method, path string) (*http.Response, string) {
 	request, err := http.NewRequest(method, server+path, strings.NewReader(""))
 	require.NoError(t, err)
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	require.NoError(t, err)
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
 	require.NoError(t, err)
-	return answer, string(body)
+	return response, string(body)
 }

@@ -28,15 +28,18 @@ func (h hashed) HashHere(revision int64) (Hash, error) {
 
 // The responses were recorded from etcd 3.4.23. The status codes are those that it returns with --logger=zap.
 func TestHashesOfPeers(t *testing.T) {
-	member := hashed{hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev}
+	member := hashed{
+		hashes: map[int64]Hash{3: {Sum: 4113788180, Revision: 5, CompactRevision: -1}}, err: mvcc.ErrFutureRev,
+	}
 	h := NewPeerHandler(nil, recorded, member, nil)
 	for _, c := range []struct {
 		method, cluster, body string
 		status                int
-		answer                string
+		response              string
 	}{
 		{"GET", "", `{"revision":3}`, 200, `{"header":{"revision":5},"hash":4113788180,"compact_revision":-1}`},
-		{"GET", "257ba440f5157e3", `{"revision":3}`, 200, `{"header":{"revision":5},"hash":4113788180,"compact_revision":-1}`},
+		{"GET", "257ba440f5157e3", `{"revision":3}`, 200,
+			`{"header":{"revision":5},"hash":4113788180,"compact_revision":-1}`},
 		{"GET", "77", `{"revision":3}`, 412, "cluster ID mismatch\n"},
 		{"GET", "", `{"revision":99}`, 400, "mvcc: required revision is a future revision\n"},
 		{"GET", "", `{`, 400, "error unmarshalling request\n"},
@@ -47,7 +50,7 @@ func TestHashesOfPeers(t *testing.T) {
 		r.Header.Set(clusterIDHeader, c.cluster)
 		h.ServeHTTP(w, r)
 		require.Equal(t, c.status, w.Code, "%.40s", c.body)
-		require.Equal(t, c.answer, w.Body.String())
+		require.Equal(t, c.response, w.Body.String())
 	}
 
 	server := httptest.NewServer(h)

@@ -30,14 +30,14 @@ func (leaderOfNothing) RenewHere(context.Context, lease.ID) (int64, error) {
 // 1,024 of them open. Those must not use up the connections that Raft needs.
 func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const places = 8
+		const maxConns = 8
 		lg, network := slog.New(slog.DiscardHandler), memnet.New()
 		l, err := network.Host("leader").Listen("leader:2380")
 		require.NoError(t, err)
 		raft := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 		handler := NewPeerHandler(lg, recorded, leaderOfNothing{&decided{err: membership.ErrIDNotFound}}, raft)
 		port := rafthttp.Server(lg, limit.Protect(handler))
-		go func() { _ = port.Serve(limit.NewLimiter(lg, places).Listener(l)) }()
+		go func() { _ = port.Serve(limit.NewLimiter(lg, maxConns).Listener(l)) }()
 		defer port.Close()
 		onNewConnection := func(path string) (isKept bool) {
 			client := &http.Client{Transport: &http.Transport{DialContext: network.Host("follower").DialContext}}
@@ -50,13 +50,13 @@ func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 		}
 
 		began := time.Now()
-		require.True(t, onNewConnection(promotePath+"1"), "while there are enough places, a connection is used again")
-		for range places {
+		require.True(t, onNewConnection(promotePath+"1"), "below the limit, a connection must be kept for reuse")
+		for range maxConns {
 			for _, path := range []string{LeasePrefix, LeaseInternalPrefix, promotePath + "1", hashPath} {
 				onNewConnection(path)
 			}
 		}
 		require.True(t, onNewConnection(rafthttp.RaftPrefix), "raft keeps its connections")
-		require.Zero(t, time.Since(began), "no request waits for the place of an idle connection")
+		require.Zero(t, time.Since(began), "no request may wait for an idle connection to be closed")
 	})
 }

@@ -42,7 +42,7 @@ func tlsPort(t *testing.T) (net.Listener, *tls.Config) {
 // reportRoute returns a Server whose gRPC calls all fail, with an error that names the client and the
 // transport (grpc-go or net/http) that served the call.
 func reportRoute(t *testing.T) *Server {
-	g := grpc.NewServer(grpc.Creds(Credentials()), grpc.UnknownServiceHandler(func(_ any, call grpc.ServerStream) error {
+	handler := func(_ any, call grpc.ServerStream) error {
 		p, _ := peer.FromContext(call.Context())
 		name, route := p.AuthInfo.(credentials.TLSInfo).State.VerifiedChains[0][0].Subject.CommonName, "grpc-go"
 		if call.Context().Value(http.ServerContextKey) != nil {
@@ -53,7 +53,8 @@ func reportRoute(t *testing.T) *Server {
 			<-call.Context().Done()
 		}
 		return status.Errorf(codes.Unknown, "%s through %s", name, route)
-	}))
+	}
+	g := grpc.NewServer(grpc.Creds(Credentials()), grpc.UnknownServiceHandler(handler))
 	s := New(slog.New(slog.DiscardHandler), g, http.HandlerFunc(hello))
 	t.Cleanup(s.Stop)
 	return s
@@ -95,7 +96,8 @@ func TestAProxyMixesGRPCAndHTTPOnOneConnection(t *testing.T) {
 	for _, alpn := range [][]string{{"h2"}, {"h2", "http/1.1"}} {
 		conn := likeAProxy(t, l, config, alpn...)
 		for range 2 {
-			require.Equal(t, "joe through net/http", post(t, conn, "application/grpc"), "one connection serves gRPC and HTTP")
+			require.Equal(t, "joe through net/http", post(t, conn, "application/grpc"),
+				"one connection serves gRPC and HTTP")
 			require.Equal(t, "hello ", post(t, conn, "application/json"), "one connection serves gRPC and HTTP")
 		}
 	}
@@ -153,7 +155,10 @@ func TestWhichClientsSendOnlyGRPC(t *testing.T) {
 	}{
 		{"grpc-go", "h2", nil, true},
 		{"grpc-java", "h2", settings{set(push, 0), set(streams, 0), set(window, 1<<20), set(headers, 8192)}, true},
-		{"gRPC for Python", "grpc-exp h2", settings{set(push, 0), set(streams, 0), set(window, 4194303), set(frame, 4194303), set(headers, 8192), set(0xfe03, 1)}, true},
+		{"gRPC for Python", "grpc-exp h2", settings{
+			set(push, 0), set(streams, 0), set(window, 4194303), set(frame, 4194303),
+			set(headers, 8192), set(0xfe03, 1),
+		}, true},
 		{"curl", "h2", settings{set(streams, 100), set(window, 32<<20), set(push, 0)}, false},
 		{"a proxy without a table for headers", "h2", settings{set(table, 0), set(push, 0)}, false},
 		{"an HTTP library with the settings of grpc-go", "h2 http/1.1", nil, false},

@@ -46,7 +46,8 @@ func serving(t *testing.T) (*Server, net.Listener) {
 
 func checkHealth(t *testing.T, l net.Listener) {
 	t.Helper()
-	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -86,9 +87,10 @@ func TestAHandlerKnowsTheCertificate(t *testing.T) {
 	config, err := info.ClientConfig()
 	require.NoError(t, err)
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}}
-	s := New(slog.New(slog.DiscardHandler), grpc.NewServer(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, r.TLS.VerifiedChains[0][0].Subject.CommonName)
-	}))
+	})
+	s := New(slog.New(slog.DiscardHandler), grpc.NewServer(), handler)
 	defer s.Stop()
 	for _, serve := range []func(net.Listener){s.ServeClients, s.ServeWeb} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -136,9 +138,9 @@ func TestSlowBytesAreNotLost(t *testing.T) {
 		_, err := c.Write([]byte{b})
 		require.NoError(t, err)
 	}
-	answer, err := io.ReadAll(c)
+	response, err := io.ReadAll(c)
 	require.NoError(t, err)
-	require.Contains(t, string(answer), "hello hi")
+	require.Contains(t, string(response), "hello hi")
 }
 
 // A silent connection must delay neither other connections nor the shutdown (invariant 3 of splitter).

@@ -14,24 +14,24 @@ func TestPatterns(t *testing.T) {
 		itself   bool // whether the key itself is permitted
 		below    bool // whether the key and everything below it are permitted
 	}{
-		{"a name is that key", []string{"/a"}, "/a", true, false},
-		{"and not one that begins so", []string{"/a"}, "/ab", false, false},
-		{"nor one below", []string{"/a"}, "/a/b", false, false},
-		{"a star is whatever follows", []string{"/a*"}, "/a", true, true},
-		{"also in the same name", []string{"/a*"}, "/ab", true, true},
-		{"and below", []string{"/a*"}, "/a/b/c", true, true},
-		{"a slash before it leaves the directory out", []string{"/a/*"}, "/a", false, false},
-		{"but for those who list it by /a/", []string{"/a/*"}, "/a/", true, true},
-		{"and permits what is in it", []string{"/a/*"}, "/a/b", true, true},
+		{"a name matches that key", []string{"/a"}, "/a", true, false},
+		{"a name does not match a longer name", []string{"/a"}, "/ab", false, false},
+		{"a name does not match a key below it", []string{"/a"}, "/a/b", false, false},
+		{"a star matches the empty suffix", []string{"/a*"}, "/a", true, true},
+		{"a star matches the rest of a name", []string{"/a*"}, "/ab", true, true},
+		{"a star matches keys below", []string{"/a*"}, "/a/b/c", true, true},
+		{"a slash before the star excludes the directory", []string{"/a/*"}, "/a", false, false},
+		{"the directory matches if it is written as /a/", []string{"/a/*"}, "/a/", true, true},
+		{"a slash and a star match the directory's contents", []string{"/a/*"}, "/a/b", true, true},
 		{"both patterns together are all of /a", []string{"/a", "/a/*"}, "/a", true, true},
 		{"a part of a directory is not all of it", []string{"/a", "/a/b*"}, "/a", true, false},
 		{"everything", []string{"/*"}, "/", true, true},
 		{"the root alone", []string{"/"}, "/", true, false},
 		{"a star elsewhere is a character", []string{"/*/b"}, "/a/b", false, false},
 		{"patterns are not cleaned", []string{"//a", "/x/../a", "a"}, "/a", false, false},
-		{"letters differ by case", []string{"/A"}, "/a", false, false},
+		{"matching is case-sensitive", []string{"/A"}, "/a", false, false},
 		{"an empty pattern permits nothing", []string{""}, "/", false, false},
-		{"nor does none", nil, "/a", false, false},
+		{"an empty list permits nothing", nil, "/a", false, false},
 	} {
 		require.Equal(t, c.itself, permits(c.patterns, c.key, false), "%s: %q, %s", c.why, c.patterns, c.key)
 		require.Equal(t, c.below, permits(c.patterns, c.key, true), "%s: %q, all of %s", c.why, c.patterns, c.key)

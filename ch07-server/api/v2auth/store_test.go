@@ -18,7 +18,8 @@ import (
 // The responses were recorded with curl from etcd 3.4.23. The tests in final/e2e compare many more.
 func TestTheLifeOfAUser(t *testing.T) {
 	a := newAPI(t)
-	require.Equal(t, `{"message":"auth: No root user available, please create one"}`, a.ask("", 409, "PUT", "/enable", ""))
+	require.Equal(t, `{"message":"auth: No root user available, please create one"}`,
+		a.ask("", 409, "PUT", "/enable", ""))
 	a.enabled()
 	require.Equal(t, `{"enabled":true}`, a.ask("", 200, "GET", "/enable", ""))
 	require.Equal(t, `{"message":"Insufficient credentials"}`, a.ask("", 401, "GET", "/users", ""))
@@ -34,7 +35,7 @@ func TestTheLifeOfAUser(t *testing.T) {
 		a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["root"]}`))
 	require.True(t, a.mayRead("joe:jp", "/x"), "the role root has all permissions, for every user that has it")
 	a.ask("joe:jp", 200, "PUT", "/users/joe", `{"user":"joe","revoke":["root"],"password":"new"}`)
-	require.False(t, a.mayRead("joe:jp", "/a/b"), "the old password ends with the change")
+	require.False(t, a.mayRead("joe:jp", "/a/b"), "the old password must stop working")
 	require.True(t, a.mayRead("joe:new", "/a/b"))
 	require.False(t, a.mayRead("joe:new", "/x"))
 
@@ -67,7 +68,8 @@ func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 	forged := encode(User{User: "x", Password: auth.HashPassword("p", 4), Roles: []string{Root}})
 	_, err := a.member.Set("/1/mine", false, forged, v2store.TTLOptionSet{})
 	require.NoError(t, err)
-	for _, name := range []string{"../../1/mine", "joe/../../../1/mine", "./joe", "joe/", "", ".", "..", "../users/joe"} {
+	names := []string{"../../1/mine", "joe/../../../1/mine", "./joe", "joe/", "", ".", "..", "../users/joe"}
+	for _, name := range names {
 		require.False(t, a.mayRead(name+":p", "/a/b"), "no such user: %s", name)
 		require.False(t, a.mayRead(name+":jp", "/a/b"), "no such user: %s", name)
 		require.False(t, a.store.MayManage(request(name+":p", "PUT", "/v2/members", "")), "no such user: %s", name)
@@ -80,7 +82,8 @@ func TestAClientKeyCannotPoseAsAUser(t *testing.T) {
 // its contents. A TTL on a file, or on a job that is posted to a queue, needs no extra permission.
 func TestADirectoryTTLNeedsPermissionForAllItsContents(t *testing.T) {
 	a := newAPI(t).enabled()
-	a.ask("root:rp", 201, "PUT", "/roles/writer", `{"role":"writer","permissions":{"kv":{"write":["/dir","/file","/all","/all/*"]}}}`)
+	a.ask("root:rp", 201, "PUT", "/roles/writer",
+		`{"role":"writer","permissions":{"kv":{"write":["/dir","/file","/all","/all/*"]}}}`)
 	a.ask("root:rp", 200, "PUT", "/users/joe", `{"user":"joe","grant":["writer"]}`)
 	for _, key := range []string{"/1/dir/theirs", "/1/all/x", "/1/file"} {
 		_, err := a.member.Set(key, false, "v", v2store.TTLOptionSet{})
@@ -91,7 +94,8 @@ func TestADirectoryTTLNeedsPermissionForAllItsContents(t *testing.T) {
 		require.NoError(t, r.ParseForm())
 		return a.store.MayUseKey(r, key, true, false)
 	}
-	require.False(t, mayWrite("PUT", "/dir", "prevExist=true&ttl=0"), "a TTL for a directory needs permission for everything in it")
+	require.False(t, mayWrite("PUT", "/dir", "prevExist=true&ttl=0"),
+		"a TTL for a directory needs permission for everything in it")
 	require.True(t, mayWrite("PUT", "/all", "prevExist=true&ttl=0"))
 	require.True(t, mayWrite("PUT", "/file", "refresh=true&ttl=9"))
 	require.True(t, mayWrite("POST", "/dir", "value=job&ttl=9"))
@@ -104,13 +108,15 @@ func TestAClientCertificateNamesAUser(t *testing.T) {
 		r := request("", "GET", "/v2/keys/a/b", "")
 		r.TLS = &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{}}}
 		for _, name := range names {
-			r.TLS.VerifiedChains[0] = append(r.TLS.VerifiedChains[0], &x509.Certificate{Subject: pkix.Name{CommonName: name}})
+			cert := &x509.Certificate{Subject: pkix.Name{CommonName: name}}
+			r.TLS.VerifiedChains[0] = append(r.TLS.VerifiedChains[0], cert)
 		}
 		return r
 	}
 	require.True(t, a.store.MayUseKey(certified("joe", "ca"), "/a/b", false, false))
 	require.True(t, a.store.MayManage(certified("root", "ca")))
-	require.False(t, a.store.MayUseKey(certified("unknown", "joe"), "/a/b", false, false), "the authority's name is not the client's")
+	require.False(t, a.store.MayUseKey(certified("unknown", "joe"), "/a/b", false, false),
+		"the authority's name is not the client's")
 	r := certified("root", "ca")
 	r.SetBasicAuth("joe", "wrong")
 	require.False(t, a.store.MayManage(r), "the Authorization header has priority")
@@ -133,7 +139,10 @@ func TestACorrectPasswordIsHashedOnce(t *testing.T) {
 	a := newAPI(t).enabled()
 	hashed := 0
 	matches := a.store.passwords.matches
-	a.store.passwords.matches = func(hash []byte, password string) bool { hashed++; return matches(hash, password) }
+	a.store.passwords.matches = func(hash []byte, password string) bool {
+		hashed++
+		return matches(hash, password)
+	}
 	for range 5 {
 		require.True(t, a.mayRead("joe:jp", "/a/b"))
 	}

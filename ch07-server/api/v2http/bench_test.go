@@ -66,7 +66,7 @@ func BenchmarkWatchers(b *testing.B) {
 			}
 		}()
 	}
-	eventually(b, func() bool { return m.watchers() == watchers }, "all watch")
+	eventually(b, func() bool { return m.watchers() == watchers }, "all clients must be watching")
 	b.ReportAllocs()
 	for b.Loop() {
 		m.put("/a")

@@ -16,9 +16,12 @@ func fullEvent(text string) *v2store.Event {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 60_000, time.UTC)
 	return &v2store.Event{
 		Action: "get",
-		Node: &v2store.NodeExtern{Key: "/1/d" + text, Dir: true, Expiration: &at, TTL: -3, ModifiedIndex: 7, Nodes: []*v2store.NodeExtern{
-			{Key: "/1/d/a", Value: &text, ModifiedIndex: 1<<64 - 1, CreatedIndex: 3}, {}, {Key: "/1", Dir: true},
-		}},
+		Node: &v2store.NodeExtern{
+			Key: "/1/d" + text, Dir: true, Expiration: &at, TTL: -3, ModifiedIndex: 7,
+			Nodes: []*v2store.NodeExtern{
+				{Key: "/1/d/a", Value: &text, ModifiedIndex: 1<<64 - 1, CreatedIndex: 3}, {}, {Key: "/1", Dir: true},
+			},
+		},
 		PrevNode: &v2store.NodeExtern{Key: "/1/d", Value: new(string)},
 	}
 }
@@ -34,10 +37,12 @@ func TestEventEncodingMatchesTheStructTags(t *testing.T) {
 	for c := range 256 {
 		all.WriteString(string([]byte{'x', byte(c), 'y'}))
 	}
-	for _, e := range []*v2store.Event{fullEvent(all.String()), fullEvent(""), {Action: "set"}, {Node: &v2store.NodeExtern{}}} {
+	events := []*v2store.Event{fullEvent(all.String()), fullEvent(""), {Action: "set"}, {Node: &v2store.NodeExtern{}}}
+	for _, e := range events {
 		want, err := json.Marshal(e)
 		require.NoError(t, err)
-		shown := strings.NewReplacer(`"/1/`, `"/`, `"key":"/1",`, ``, `\b`, `\u0008`, `\f`, `\u000c`, `\\`, `\\`).Replace(string(want))
+		replacer := strings.NewReplacer(`"/1/`, `"/`, `"key":"/1",`, ``, `\b`, `\u0008`, `\f`, `\u000c`, `\\`, `\\`)
+		shown := replacer.Replace(string(want))
 		require.Equal(t, shown+"\n", string(appendEvent(nil, e)))
 	}
 }

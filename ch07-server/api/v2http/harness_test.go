@@ -32,11 +32,11 @@ type testMember struct {
 	cluster *membership.RaftCluster
 	applier apply.ApplierV2
 
-	mu      sync.Mutex
-	leader  ids.ID
-	refuses error // if not nil, every proposal fails with this error
-	index   uint64
-	last    pb.Request // the request that was applied most recently
+	mu          sync.Mutex
+	leader      ids.ID
+	proposalErr error // if not nil, every proposal fails with this error
+	index       uint64
+	last        pb.Request // the request that was applied most recently
 }
 
 const localID = ids.ID(0xa1)
@@ -60,8 +60,8 @@ func newTestMember(t testing.TB) *testMember {
 func (m *testMember) DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.refuses != nil {
-		return nil, m.refuses
+	if m.proposalErr != nil {
+		return nil, m.proposalErr
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -119,8 +119,8 @@ func (m *testMember) UpdateMember(_ context.Context, id ids.ID, urls []string) (
 func (m *testMember) configure(cc raftpb.ConfChange) ([]*membership.Member, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.refuses != nil {
-		return nil, m.refuses
+	if m.proposalErr != nil {
+		return nil, m.proposalErr
 	}
 	if err := m.cluster.ValidateConfigurationChange(cc); err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (m *testMember) LeaderStats() []byte { return []byte(`{"leader":1}`) }
 func (m *testMember) StoreStats() []byte  { return m.tree.JsonStats() }
 
 // response holds the status code, headers and body of an HTTP response.
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	body   string
@@ -141,12 +141,12 @@ type answer struct {
 
 // ask calls the handler directly, without a connection. It sends form as the body of a PUT or POST, and as
 // the query string of any other request.
-func (m *testMember) ask(method, path, form string) answer {
+func (m *testMember) ask(method, path, form string) response {
 	m.t.Helper()
 	return askHandler(NewHandler(nil, m, nil, nil, nil), method, path, form)
 }
 
-func askHandler(h http.Handler, method, path, form string) answer {
+func askHandler(h http.Handler, method, path, form string) response {
 	var body io.Reader
 	if method == "PUT" || method == "POST" {
 		body = strings.NewReader(form)
@@ -159,7 +159,7 @@ func askHandler(h http.Handler, method, path, form string) answer {
 	}
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
-	return answer{w.Code, w.Result().Header, w.Body.String()}
+	return response{w.Code, w.Result().Header, w.Body.String()}
 }
 
 // serve serves the member on a real port. Its watches end when the test does, or when stop is called.
@@ -173,7 +173,7 @@ func (m *testMember) serve() (at *url.URL, stop func()) {
 }
 
 // eventually polls until cond returns true.
-func eventually(t testing.TB, is func() bool, what string) {
+func eventually(t testing.TB, cond func() bool, what string) {
 	t.Helper()
-	require.Eventually(t, is, 10*time.Second, time.Millisecond, what)
+	require.Eventually(t, cond, 10*time.Second, time.Millisecond, what)
 }

@@ -22,24 +22,41 @@ func TestKeysConversation(t *testing.T) {
 		status             int
 		body               string
 	}{
-		{"a new file", "PUT", "/a", "value=x", 201, `{"action":"set","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
-		{"it is there", "GET", "/a", "", 200, `{"action":"get","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
-		{"HEAD is GET", "HEAD", "/a", "", 200, `{"action":"get","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
-		{"a quorum read", "GET", "/a", "quorum=true", 200, `{"action":"get","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
-		{"another value", "PUT", "/a", "", 200, `{"action":"set","node":{"key":"/a","value":"","modifiedIndex":4,"createdIndex":4},"prevNode":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
-		{"update", "PUT", "/a", "prevExist=true&value=y", 200, `{"action":"update","node":{"key":"/a","value":"y","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/a","value":"","modifiedIndex":4,"createdIndex":4}}`},
-		{"compare and swap", "PUT", "/a", "prevValue=y&value=z&noValueOnSuccess=true", 200, `{"action":"compareAndSwap"}`},
-		{"create what exists", "PUT", "/a", "prevExist=false", 412, `{"errorCode":105,"message":"Key already exists","cause":"/a","index":6}`},
-		{"a wrong value", "PUT", "/a", "prevValue=y&prevIndex=1", 412, `{"errorCode":101,"message":"Compare failed","cause":"[y != z] [1 != 6]","index":6}`},
-		{"in order", "POST", "/q", "value=j", 201, `{"action":"create","node":{"key":"/q/00000000000000000007","value":"j","modifiedIndex":7,"createdIndex":7}}`},
-		{"the whole tree", "GET", "", "recursive=true&sorted=true", 200, `{"action":"get","node":{"dir":true,"nodes":[{"key":"/a","value":"z","modifiedIndex":6,"createdIndex":4},{"key":"/q","dir":true,"nodes":[{"key":"/q/00000000000000000007","value":"j","modifiedIndex":7,"createdIndex":7}],"modifiedIndex":7,"createdIndex":7}]}}`},
-		{"a directory is no file", "DELETE", "/q", "", 403, `{"errorCode":102,"message":"Not a file","cause":"/q","index":7}`},
-		{"nor is it empty", "DELETE", "/q", "dir=true", 403, `{"errorCode":108,"message":"Directory not empty","cause":"/q","index":7}`},
-		{"a subtree", "DELETE", "/q", "recursive=true", 200, `{"action":"delete","node":{"key":"/q","dir":true,"modifiedIndex":8,"createdIndex":7},"prevNode":{"key":"/q","dir":true,"modifiedIndex":7,"createdIndex":7}}`},
-		{"nothing is there", "GET", "/q", "", 404, `{"errorCode":100,"message":"Key not found","cause":"/q","index":8}`},
-		{"below a file", "PUT", "/a/b", "", 400, `{"errorCode":104,"message":"Not a directory","cause":"/a","index":8}`},
-		{"the root stays", "DELETE", "/", "recursive=true", 400, `{"errorCode":107,"message":"Root is read only","cause":"/","index":8}`},
-		{"a path that ends in a slash", "GET", "/a/", "", 200, `{"action":"get","node":{"key":"/a","value":"z","modifiedIndex":6,"createdIndex":4}}`},
+		{"a new file", "PUT", "/a", "value=x", 201,
+			`{"action":"set","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
+		{"get the file", "GET", "/a", "", 200,
+			`{"action":"get","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
+		{"HEAD is GET", "HEAD", "/a", "", 200,
+			`{"action":"get","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
+		{"a quorum read", "GET", "/a", "quorum=true", 200,
+			`{"action":"get","node":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
+		{"another value", "PUT", "/a", "", 200,
+			`{"action":"set","node":{"key":"/a","value":"","modifiedIndex":4,"createdIndex":4},"prevNode":{"key":"/a","value":"x","modifiedIndex":3,"createdIndex":3}}`},
+		{"update", "PUT", "/a", "prevExist=true&value=y", 200,
+			`{"action":"update","node":{"key":"/a","value":"y","modifiedIndex":5,"createdIndex":4},"prevNode":{"key":"/a","value":"","modifiedIndex":4,"createdIndex":4}}`},
+		{"compare and swap", "PUT", "/a", "prevValue=y&value=z&noValueOnSuccess=true", 200,
+			`{"action":"compareAndSwap"}`},
+		{"create what exists", "PUT", "/a", "prevExist=false", 412,
+			`{"errorCode":105,"message":"Key already exists","cause":"/a","index":6}`},
+		{"a wrong value", "PUT", "/a", "prevValue=y&prevIndex=1", 412,
+			`{"errorCode":101,"message":"Compare failed","cause":"[y != z] [1 != 6]","index":6}`},
+		{"an in-order key", "POST", "/q", "value=j", 201,
+			`{"action":"create","node":{"key":"/q/00000000000000000007","value":"j","modifiedIndex":7,"createdIndex":7}}`},
+		{"the whole tree", "GET", "", "recursive=true&sorted=true", 200,
+			`{"action":"get","node":{"dir":true,"nodes":[{"key":"/a","value":"z","modifiedIndex":6,"createdIndex":4},{"key":"/q","dir":true,"nodes":[{"key":"/q/00000000000000000007","value":"j","modifiedIndex":7,"createdIndex":7}],"modifiedIndex":7,"createdIndex":7}]}}`},
+		{"a directory is not a file", "DELETE", "/q", "", 403,
+			`{"errorCode":102,"message":"Not a file","cause":"/q","index":7}`},
+		{"a directory that is not empty", "DELETE", "/q", "dir=true", 403,
+			`{"errorCode":108,"message":"Directory not empty","cause":"/q","index":7}`},
+		{"a subtree", "DELETE", "/q", "recursive=true", 200,
+			`{"action":"delete","node":{"key":"/q","dir":true,"modifiedIndex":8,"createdIndex":7},"prevNode":{"key":"/q","dir":true,"modifiedIndex":7,"createdIndex":7}}`},
+		{"a deleted key", "GET", "/q", "", 404, `{"errorCode":100,"message":"Key not found","cause":"/q","index":8}`},
+		{"below a file", "PUT", "/a/b", "", 400,
+			`{"errorCode":104,"message":"Not a directory","cause":"/a","index":8}`},
+		{"the root cannot be deleted", "DELETE", "/", "recursive=true", 400,
+			`{"errorCode":107,"message":"Root is read only","cause":"/","index":8}`},
+		{"a path that ends in a slash", "GET", "/a/", "", 200,
+			`{"action":"get","node":{"key":"/a","value":"z","modifiedIndex":6,"createdIndex":4}}`},
 	} {
 		got := m.ask(c.method, "/v2/keys"+c.path, c.form)
 		require.Equal(t, c.body+"\n", got.body, c.name)
@@ -47,7 +64,8 @@ func TestKeysConversation(t *testing.T) {
 		require.Equal(t, "application/json", got.header.Get("Content-Type"), c.name)
 		require.Equal(t, "c1", got.header.Get("X-Etcd-Cluster-Id"), c.name)
 		require.NotEmpty(t, got.header.Get("X-Etcd-Index"), c.name)
-		require.Equal(t, c.status < 300, got.header.Get("X-Raft-Index") != "", "%s: only a success has raft's index", c.name)
+		require.Equal(t, c.status < 300, got.header.Get("X-Raft-Index") != "",
+			"%s: only a successful response has a Raft index", c.name)
 	}
 }
 
@@ -56,22 +74,27 @@ func TestBadParameters(t *testing.T) {
 	m := newTestMember(t)
 	for _, c := range []struct{ method, form, want string }{
 		{"PUT", "%zz", `210,"message":"Invalid POST form","cause":"invalid URL escape \"%zz\""`},
-		{"PUT", "prevIndex=x", `203,"message":"The given index in POST form is not a number","cause":"invalid value for \"prevIndex\""`},
+		{"PUT", "prevIndex=x",
+			`203,"message":"The given index in POST form is not a number","cause":"invalid value for \"prevIndex\""`},
 		{"PUT", "prevIndex=-1", `203,`},
-		{"GET", "waitIndex=", `203,"message":"The given index in POST form is not a number","cause":"invalid value for \"waitIndex\""`},
+		{"GET", "waitIndex=",
+			`203,"message":"The given index in POST form is not a number","cause":"invalid value for \"waitIndex\""`},
 		{"GET", "waitIndex=18446744073709551616", `203,`},
 		{"GET", "recursive=yes", `209,"message":"Invalid field","cause":"invalid value for \"recursive\""`},
 		{"GET", "sorted=", `209,"message":"Invalid field","cause":"invalid value for \"sorted\""`},
 		{"GET", "wait=2", `209,`}, {"GET", "dir=x", `209,`}, {"GET", "quorum=x", `209,`}, {"GET", "stream=x", `209,`},
 		{"PUT", "wait=true", `209,"message":"Invalid field","cause":"\"wait\" can only be used with GET requests"`},
 		{"HEAD", "wait=true", `209,`},
-		{"PUT", "prevValue=", `201,"message":"PrevValue is Required in POST form","cause":"\"prevValue\" cannot be empty"`},
+		{"PUT", "prevValue=",
+			`201,"message":"PrevValue is Required in POST form","cause":"\"prevValue\" cannot be empty"`},
 		{"PUT", "noValueOnSuccess=x", `209,"message":"Invalid field","cause":"invalid value for \"noValueOnSuccess\""`},
-		{"PUT", "ttl=-1", `202,"message":"The given TTL in POST form is not a number","cause":"invalid value for \"ttl\""`},
+		{"PUT", "ttl=-1",
+			`202,"message":"The given TTL in POST form is not a number","cause":"invalid value for \"ttl\""`},
 		{"PUT", "ttl=18446744073709551616", `202,`}, {"PUT", "ttl=1.5", `202,`},
 		{"PUT", "prevExist=", `209,"message":"Invalid field","cause":"invalid value for prevExist"`},
 		{"PUT", "refresh=x", `209,"message":"Invalid field","cause":"invalid value for refresh"`},
-		{"PUT", "refresh=true&value=x", `211,"message":"Value provided on refresh","cause":"A value was provided on a refresh"`},
+		{"PUT", "refresh=true&value=x",
+			`211,"message":"Value provided on refresh","cause":"A value was provided on a refresh"`},
 		{"PUT", "refresh=true&ttl=", `212,"message":"A TTL must be provided on refresh","cause":"No TTL value set"`},
 		{"PUT", "refresh=x&ttl=x&wait=x&prevIndex=x", `203,`},
 		{"PUT", "refresh=x&ttl=x&wait=x", `209,"message":"Invalid field","cause":"invalid value for \"wait\""`},
@@ -91,10 +114,14 @@ func TestTimeToLiveAtItsBounds(t *testing.T) {
 	for _, c := range []struct {
 		ttl     string
 		forever bool
-	}{{"", true}, {"0", false}, {"1", false}, {"7000000000", false}, {"9223372036", true}, {"18446744074", true}, {"18446744073709551615", true}} {
+	}{
+		{"", true}, {"0", false}, {"1", false}, {"7000000000", false},
+		{"9223372036", true}, {"18446744074", true}, {"18446744073709551615", true},
+	} {
 		before := time.Now().UnixNano()
 		require.Less(t, m.ask("PUT", "/v2/keys/a", "ttl="+c.ttl).status, 300)
-		require.Equal(t, c.forever, m.last.Expiration == 0, "only a key that would expire beyond the largest time does not expire: TTL %q", c.ttl)
+		require.Equal(t, c.forever, m.last.Expiration == 0,
+			"TTL %q: a key is permanent only if it has no TTL or its expiration time would overflow", c.ttl)
 		if !c.forever {
 			require.GreaterOrEqual(t, m.last.Expiration, before, "TTL %q", c.ttl)
 		}
@@ -122,7 +149,7 @@ func TestTheRequestInTheLog(t *testing.T) {
 
 func TestErrorsOfTheServer(t *testing.T) {
 	m := newTestMember(t)
-	m.refuses = errors.New("etcdserver: request timed out")
+	m.proposalErr = errors.New("etcdserver: request timed out")
 	got := m.ask("PUT", "/v2/keys/a", "")
 	require.Equal(t, 500, got.status)
 	require.Equal(t, `{"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":0}`+"\n", got.body)

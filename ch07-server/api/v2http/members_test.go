@@ -10,18 +10,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func (m *testMember) askJSON(method, path, body string) answer {
+func (m *testMember) askJSON(method, path, body string) response {
 	r := httptest.NewRequest(method, path, strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
 	NewHandler(nil, m, nil, nil, nil).ServeHTTP(w, r)
-	return answer{w.Code, w.Result().Header, w.Body.String()}
+	return response{w.Code, w.Result().Header, w.Body.String()}
 }
 
 func TestMembers(t *testing.T) {
 	m := newTestMember(t)
 	const self = `{"id":"a1","name":"m1","peerURLs":["http://127.0.0.1:2380"],"clientURLs":["http://127.0.0.1:2379"]}`
-	expect := func(got answer, status int, body string) {
+	expect := func(got response, status int, body string) {
 		t.Helper()
 		require.Equal(t, body, got.body)
 		require.Equal(t, status, got.status)
@@ -33,22 +33,26 @@ func TestMembers(t *testing.T) {
 
 	added := m.askJSON("POST", "/v2/members", `{"peerURLs":["http://127.0.0.1:5"]}`)
 	require.Equal(t, 201, added.status)
-	require.Regexp(t, `^{"id":"[0-9a-f]+","name":"","peerURLs":\["http://127.0.0.1:5"\],"clientURLs":\[\]}\n$`, added.body)
+	require.Regexp(t, `^{"id":"[0-9a-f]+","name":"","peerURLs":\["http://127.0.0.1:5"\],"clientURLs":\[\]}\n$`,
+		added.body)
 	id := strings.Split(added.body, `"`)[3]
-	expect(m.askJSON("POST", "/v2/members", `{"peerURLs":["http://127.0.0.1:2380"]}`), 409, `{"message":"membership: peerURL exists"}`)
-	expect(m.askJSON("PUT", "/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:2380"]}`), 409, `{"message":"membership: peerURL exists"}`)
+	expect(m.askJSON("POST", "/v2/members", `{"peerURLs":["http://127.0.0.1:2380"]}`),
+		409, `{"message":"membership: peerURL exists"}`)
+	expect(m.askJSON("PUT", "/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:2380"]}`),
+		409, `{"message":"membership: peerURL exists"}`)
 	expect(m.askJSON("PUT", "/v2/members/"+id, `{"peerURLs":["http://127.0.0.1:6"]}`), 204, "")
 	require.Contains(t, m.ask("GET", "/v2/members", "").body, `"http://127.0.0.1:6"`)
 	expect(m.ask("DELETE", "/v2/members/"+id, ""), 204, "")
 	expect(m.ask("DELETE", "/v2/members/"+id, ""), 410, `{"message":"Member permanently removed: `+id+`"}`)
-	expect(m.askJSON("PUT", "/v2/members/7", `{"peerURLs":["http://127.0.0.1:6"]}`), 404, `{"message":"No such member: 7"}`)
+	expect(m.askJSON("PUT", "/v2/members/7", `{"peerURLs":["http://127.0.0.1:6"]}`),
+		404, `{"message":"No such member: 7"}`)
 	expect(m.ask("DELETE", "/v2/members/x", ""), 404, `{"message":"No such member: x"}`)
 	expect(m.ask("DELETE", "/v2/members", ""), 405, "Method Not Allowed\n")
 
 	m.leader = 0
 	expect(m.ask("GET", "/v2/members/leader", ""), 503, `{"message":"During election"}`)
 	expect(m.ask("GET", "/v2/stats/leader", ""), 403, `{"message":"not current leader"}`)
-	m.refuses = errors.New("etcdserver: unhealthy cluster")
+	m.proposalErr = errors.New("etcdserver: unhealthy cluster")
 	expect(m.ask("DELETE", "/v2/members/a1", ""), 500, `{"message":"Internal Server Error"}`)
 }
 
@@ -89,7 +93,7 @@ func TestGuard(t *testing.T) {
 	h := NewHandler(nil, m, denied{}, auth, nil)
 	const refused = `{"errorCode":110,"message":"The request requires user authentication","cause":"Insufficient credentials","index":0}` + "\n"
 	require.Equal(t, 200, askHandler(h, "GET", "/v2/keys/a", "").status)
-	for _, got := range []answer{
+	for _, got := range []response{
 		askHandler(h, "PUT", "/v2/keys/a", "value=x"),
 		askHandler(h, "GET", "/v2/keys/secret/", "wait=true"),
 	} {

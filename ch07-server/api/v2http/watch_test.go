@@ -16,10 +16,10 @@ import (
 
 // watching is a request with wait=true whose response headers have arrived.
 type watching struct {
-	t      testing.TB
-	cancel context.CancelFunc
-	answer *http.Response
-	lines  *bufio.Reader
+	t        testing.TB
+	cancel   context.CancelFunc
+	response *http.Response
+	lines    *bufio.Reader
 }
 
 func watch(t testing.TB, at *url.URL, path, form string) *watching {
@@ -27,16 +27,16 @@ func watch(t testing.TB, at *url.URL, path, form string) *watching {
 	ctx, cancel := context.WithCancel(context.Background())
 	r, err := http.NewRequestWithContext(ctx, "GET", at.String()+"/v2/keys"+path+"?wait=true&"+form, nil)
 	require.NoError(t, err)
-	answer, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	require.NoError(t, err)
-	w := &watching{t: t, cancel: cancel, answer: answer, lines: bufio.NewReader(answer.Body)}
+	w := &watching{t: t, cancel: cancel, response: response, lines: bufio.NewReader(response.Body)}
 	t.Cleanup(w.leave)
 	return w
 }
 
 func (w *watching) leave() {
 	w.cancel()
-	_ = w.answer.Body.Close()
+	_ = w.response.Body.Close()
 	http.DefaultClient.CloseIdleConnections()
 }
 
@@ -72,7 +72,8 @@ func TestWatch(t *testing.T) {
 	at, _ := m.serve()
 
 	once := watch(t, at, "/a", "")
-	require.Equal(t, "2", once.answer.Header.Get("X-Etcd-Index"), "the headers come at once, with the index of now")
+	require.Equal(t, "2", once.response.Header.Get("X-Etcd-Index"),
+		"the headers must arrive immediately, with the current index")
 	all := watch(t, at, "/", "recursive=true&stream=true")
 	m.put("/b")
 	m.put("/a")
@@ -84,13 +85,13 @@ func TestWatch(t *testing.T) {
 	require.Equal(t, "set /a", all.next())
 
 	past := watch(t, at, "/a", "waitIndex=4")
-	require.Equal(t, "set /a", past.next(), "past events are sent at once")
+	require.Equal(t, "set /a", past.next(), "past events must be sent immediately")
 	require.Equal(t, "end", past.next())
 
 	m.ask("DELETE", "/v2/keys/a", "")
 	require.Equal(t, "delete /a", all.next())
 	all.leave()
-	eventually(t, func() bool { return m.watchers() == 0 }, "a watcher ends with its client")
+	eventually(t, func() bool { return m.watchers() == 0 }, "a watcher must be removed when its client disconnects")
 }
 
 func TestAWatchOfRemovedHistoryIsRefused(t *testing.T) {
@@ -111,14 +112,15 @@ func TestWatchersAreRemoved(t *testing.T) {
 	at, _ := m.serve()
 	for i := range 20 {
 		ctx, cancel := context.WithCancel(context.Background())
-		r, err := http.NewRequestWithContext(ctx, "GET", fmt.Sprintf("%s/v2/keys/a?wait=true&stream=%t", at, i%2 == 0), strings.NewReader(strings.Repeat("x", 300<<10)))
+		target := fmt.Sprintf("%s/v2/keys/a?wait=true&stream=%t", at, i%2 == 0)
+		r, err := http.NewRequestWithContext(ctx, "GET", target, strings.NewReader(strings.Repeat("x", 300<<10)))
 		require.NoError(t, err)
-		answer, err := http.DefaultClient.Do(r)
+		response, err := http.DefaultClient.Do(r)
 		require.NoError(t, err)
-		eventually(t, func() bool { return m.watchers() == 1 }, "it watches")
+		eventually(t, func() bool { return m.watchers() == 1 }, "the watcher must be registered")
 		cancel()
-		_ = answer.Body.Close()
-		eventually(t, func() bool { return m.watchers() == 0 }, "a watcher ends with its client")
+		_ = response.Body.Close()
+		eventually(t, func() bool { return m.watchers() == 0 }, "a watcher must be removed when its client disconnects")
 	}
 	http.DefaultClient.CloseIdleConnections()
 }
@@ -141,8 +143,9 @@ func TestAnEventIsEncodedOnce(t *testing.T) {
 		require.Less(t, m.ask("PUT", "/v2/keys/a", fmt.Sprint("value=", i)).status, 300)
 		e := <-w.EventChan()
 		first := known.of(e)
-		require.Contains(t, string(first), fmt.Sprintf(`"value":"%d","modifiedIndex"`, i), "each event has its own JSON")
+		require.Contains(t, string(first), fmt.Sprintf(`"value":"%d","modifiedIndex"`, i),
+			"each event has its own JSON")
 		again := *e
-		require.Same(t, &first[0], &known.of(&again)[0], "also for those who ask for the past")
+		require.Same(t, &first[0], &known.of(&again)[0], "a copy of the event, as for a past index, must share it")
 	}
 }

@@ -33,7 +33,9 @@ func txnOp(r *pb.TxnRequest) *pb.RequestOp {
 }
 
 func deleteOp(key string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}}}
+	return &pb.RequestOp{
+		Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}},
+	}
 }
 
 func rangeOp(key string) *pb.RequestOp {
@@ -48,16 +50,16 @@ func ofTxn(r *pb.TxnRequest) *pb.InternalRaftRequest { return &pb.InternalRaftRe
 
 var (
 	freeRequests = map[string]*pb.InternalRaftRequest{
-		"read":            {Range: &pb.RangeRequest{Key: []byte("k")}},
-		"reading txn":     ofTxn(then(rangeOp("k"))),
-		"delete":          {DeleteRange: &pb.DeleteRangeRequest{Key: []byte("k")}},
-		"deleting txn":    ofTxn(then(deleteOp("k"), txnOp(then(deleteOp("l"))))),
-		"empty txn":       ofTxn(&pb.TxnRequest{}),
-		"compaction":      {Compaction: &pb.CompactionRequest{Revision: 3}},
-		"lease revoke":    {LeaseRevoke: &pb.LeaseRevokeRequest{ID: 1}},
-		"alarm":           {Alarm: &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE}},
-		"user add":        {AuthUserAdd: &pb.AuthUserAddRequest{Name: "u"}},
-		"an op left open": ofTxn(then(&pb.RequestOp{})),
+		"read":         {Range: &pb.RangeRequest{Key: []byte("k")}},
+		"reading txn":  ofTxn(then(rangeOp("k"))),
+		"delete":       {DeleteRange: &pb.DeleteRangeRequest{Key: []byte("k")}},
+		"deleting txn": ofTxn(then(deleteOp("k"), txnOp(then(deleteOp("l"))))),
+		"empty txn":    ofTxn(&pb.TxnRequest{}),
+		"compaction":   {Compaction: &pb.CompactionRequest{Revision: 3}},
+		"lease revoke": {LeaseRevoke: &pb.LeaseRevokeRequest{ID: 1}},
+		"alarm":        {Alarm: &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE}},
+		"user add":     {AuthUserAdd: &pb.AuthUserAddRequest{Name: "u"}},
+		"an empty op":  ofTxn(then(&pb.RequestOp{})),
 	}
 	spendingRequests = map[string]*pb.InternalRaftRequest{
 		"put":         ofPut(put("k", "")),
@@ -77,7 +79,9 @@ func TestTheCostOfARequest(t *testing.T) {
 		{"a put that keeps the value writes it again", ofPut(keepValue("big")), 256 + 3 + 1000, 256 + 3},
 		{"there is no value to keep", ofPut(keepValue("new")), 256 + 3, 256 + 3},
 		{"a lease", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{}}, 64, 64},
-		{"a txn is the sum of its puts", ofTxn(then(putOp(put("a", "1")), rangeOp("b"), putOp(put("c", "22")), deleteOp("d"))), 2*256 + 5, 2*256 + 5},
+		{"a txn is the sum of its puts",
+			ofTxn(then(putOp(put("a", "1")), rangeOp("b"), putOp(put("c", "22")), deleteOp("d"))),
+			2*256 + 5, 2*256 + 5},
 		{"only one branch runs", ofTxn(&pb.TxnRequest{
 			Success: []*pb.RequestOp{putOp(put("a", "1"))}, Failure: []*pb.RequestOp{putOp(put("b", "4444"))},
 		}), 256 + 5, 256 + 5},
@@ -91,7 +95,7 @@ func TestTheCostOfARequest(t *testing.T) {
 		require.Equal(t, c.cost, Cost(c.r, stored), c.name)
 		require.Equal(t, c.by34Rule, ApplyCost(c.r), "%s: by 3.4's rule", c.name)
 	}
-	require.Equal(t, int64(256+3), Cost(ofPut(keepValue("big")), nil), "without a function for the value")
+	require.Equal(t, int64(256+3), Cost(ofPut(keepValue("big")), nil), "without a function to look up the stored value")
 }
 
 // A request is refused if it would bring the database exactly to the quota. The numbers were recorded from
@@ -113,12 +117,12 @@ func TestWhichLimitApplies(t *testing.T) {
 		bytes, limit int64
 		warns        bool
 	}{
-		{"none given", 0, 2_147_483_648, false},
-		{"some", 1, 1, false},
-		{"as much as recommended", 8_589_934_592, 8_589_934_592, false},
-		{"more", 8_589_934_593, 8_589_934_593, true},
+		{"the default", 0, 2_147_483_648, false},
+		{"a small quota", 1, 1, false},
+		{"the recommended maximum", 8_589_934_592, 8_589_934_592, false},
+		{"above the recommended maximum", 8_589_934_593, 8_589_934_593, true},
 		{"off", -1, 0, false},
-		{"off, too", math.MinInt64, 0, false},
+		{"off for any negative number", math.MinInt64, 0, false},
 	} {
 		var log bytes.Buffer
 		size := int64(0)

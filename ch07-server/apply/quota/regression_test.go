@@ -27,7 +27,9 @@ type store struct {
 }
 
 func newStore(t require.TestingT, path string) *store {
-	be, err := backend.Open(backend.Config{Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet})
+	be, err := backend.Open(backend.Config{
+		Path: path, BatchInterval: 1000 * time.Hour, UnsafeNoFsync: true, Logger: quiet,
+	})
 	require.NoError(t, err)
 	kv, err := mvcc.NewStore(quiet, be, mvcc.Config{})
 	require.NoError(t, err)
@@ -94,7 +96,9 @@ func (k *keyring) next() string {
 func genTxn(t *rapid.T, keys *keyring, depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{Success: genOps(t, keys, depth), Failure: genOps(t, keys, depth)}
 	if rapid.Bool().Draw(t, "fails") { // this key never exists, so its version is not 1
-		r.Compare = []*pb.Compare{{Key: []byte("never"), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 1}}}
+		r.Compare = []*pb.Compare{{
+			Key: []byte("never"), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: 1},
+		}}
 	}
 	return r
 }
@@ -124,7 +128,7 @@ func TestRegression_Q1_NestedPutsCannotPassAFullQuota(t *testing.T) {
 	nested := ofTxn(then(txnOp(then(putOp(put("k", "v"))))))
 	require.False(t, q.Available(nested))
 	require.True(t, q.AvailableAtApply(nested), "entries in the log are checked as in 3.4")
-	require.Zero(t, ApplyCost(nested), "and executed under the alarm, as 3.4 does")
+	require.Zero(t, ApplyCost(nested), "the alarm must not block the entry, as in 3.4")
 }
 
 // TestRegression_Q2_RequestsWithoutCostAreNeverRefused checks which requests are allowed when the quota is

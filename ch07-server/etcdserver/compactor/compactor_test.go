@@ -28,7 +28,7 @@ type cluster struct {
 
 	mu        sync.Mutex
 	rev       func(age time.Duration) int64
-	answer    func(ctx context.Context) error
+	respond   func(ctx context.Context) error
 	compacted []string
 }
 
@@ -41,9 +41,9 @@ func (c *cluster) Rev() int64 {
 func (c *cluster) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	c.mu.Lock()
 	c.compacted = append(c.compacted, fmt.Sprintf("%v: %d", time.Since(c.start), r.Revision))
-	answer := c.answer
+	respond := c.respond
 	c.mu.Unlock()
-	return &pb.CompactionResponse{}, answer(ctx)
+	return &pb.CompactionResponse{}, respond(ctx)
 }
 
 // writes sets the function that computes the revision from now on.
@@ -57,12 +57,12 @@ func (c *cluster) writes(rev func(age time.Duration) int64) {
 func (c *cluster) stays(rev int64) { c.writes(func(time.Duration) int64 { return rev }) }
 
 // fails makes all later compactions return err, which may be nil.
-func (c *cluster) fails(err error) { c.answers(func(context.Context) error { return err }) }
+func (c *cluster) fails(err error) { c.respondWith(func(context.Context) error { return err }) }
 
-func (c *cluster) answers(answer func(ctx context.Context) error) {
+func (c *cluster) respondWith(respond func(ctx context.Context) error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.answer = answer
+	c.respond = respond
 }
 
 // after lets d pass and returns the compactions in that time.
@@ -80,7 +80,7 @@ func (c *cluster) after(d time.Duration) []string {
 func perMinute(age time.Duration) int64 { return 1 + int64(age/time.Minute) }
 
 // scenario starts a compactor on a fake cluster in virtual time, and then calls fn.
-func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, story func(*testing.T, *cluster, *Compactor)) {
+func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, fn func(*testing.T, *cluster, *Compactor)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{start: time.Now(), rev: rev}
 		c.fails(nil)
@@ -88,7 +88,7 @@ func scenario(t *testing.T, policy Policy, rev func(time.Duration) int64, story 
 		k.Run()
 		defer k.Stop()
 		synctest.Wait()
-		story(t, c, k)
+		fn(t, c, k)
 	})
 }
 
@@ -110,7 +110,7 @@ func TestTheExampleInThePackageComment(t *testing.T) {
 
 func TestALongHistoryIsShortenedEveryHour(t *testing.T) {
 	scenario(t, Policy{Period: 24 * time.Hour}, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
-		require.Empty(t, c.after(24*time.Hour-1), "not before one retention is over")
+		require.Empty(t, c.after(24*time.Hour-1), "nothing may be compacted before the retention period has passed")
 		require.Equal(t, []string{"24h0m0s: 1"}, c.after(1))
 		require.Equal(t, []string{"25h0m0s: 55", "26h0m0s: 115", "27h0m0s: 175"}, c.after(3*time.Hour))
 	})
@@ -118,7 +118,10 @@ func TestALongHistoryIsShortenedEveryHour(t *testing.T) {
 
 // A compaction keeps at least the retention period's worth of history, and not much more.
 func TestHistoryIsKeptForAtLeastTheRetention(t *testing.T) {
-	for _, retention := range []time.Duration{2 * time.Second, time.Minute, 50 * time.Minute, time.Hour, 61 * time.Minute, 90 * time.Minute, 24 * time.Hour} {
+	retentions := []time.Duration{
+		2 * time.Second, time.Minute, 50 * time.Minute, time.Hour, 61 * time.Minute, 90 * time.Minute, 24 * time.Hour,
+	}
+	for _, retention := range retentions {
 		step := min(retention, time.Hour) / 10
 		perMilli := func(age time.Duration) int64 { return 1 + age.Milliseconds() }
 		scenario(t, Policy{Period: retention}, perMilli, func(t *testing.T, c *cluster, _ *Compactor) {
@@ -146,12 +149,14 @@ func TestAFailedCompactionIsTriedAgainSoon(t *testing.T) {
 		c.fails(errors.New("etcdserver: no leader"))
 		require.Equal(t, []string{"10h0m0s: 1", "10h6m0s: 1", "10h12m0s: 7"}, c.after(10*time.Hour+15*time.Minute))
 		c.fails(nil)
-		require.Equal(t, []string{"10h18m0s: 13", "11h18m0s: 73"}, c.after(65*time.Minute), "one hour after the success")
+		require.Equal(t, []string{"10h18m0s: 13", "11h18m0s: 73"}, c.after(65*time.Minute),
+			"one hour after the success")
 	})
 }
 
 func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
-	for name, err := range map[string]error{"as it is": mvcc.ErrCompacted, "wrapped": fmt.Errorf("at entry 7: %w", mvcc.ErrCompacted)} {
+	errs := map[string]error{"unwrapped": mvcc.ErrCompacted, "wrapped": fmt.Errorf("at entry 7: %w", mvcc.ErrCompacted)}
+	for name, err := range errs {
 		t.Run(name, func(t *testing.T) {
 			for _, policy := range []Policy{{Period: time.Hour}, {Revisions: 1}} {
 				scenario(t, policy, perMinute, func(t *testing.T, c *cluster, _ *Compactor) {
@@ -160,7 +165,8 @@ func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 					first := c.after(time.Hour)
 					require.NotEmpty(t, first, policy)
 					c.stays(61)
-					require.LessOrEqual(t, len(c.after(40*time.Minute)), 1, "%v is not tried again before time", policy)
+					require.LessOrEqual(t, len(c.after(40*time.Minute)), 1,
+						"%v: the compaction must not be retried early", policy)
 				})
 			}
 		})
@@ -168,7 +174,8 @@ func TestAlreadyCompactedCountsAsSuccess(t *testing.T) {
 }
 
 func TestAnIdleClusterIsCompactedOnce(t *testing.T) {
-	scenario(t, Policy{Period: time.Hour}, func(time.Duration) int64 { return 1 }, func(t *testing.T, c *cluster, _ *Compactor) {
+	idle := func(time.Duration) int64 { return 1 }
+	scenario(t, Policy{Period: time.Hour}, idle, func(t *testing.T, c *cluster, _ *Compactor) {
 		require.Equal(t, []string{"1h0m0s: 1"}, c.after(10*time.Hour))
 		c.stays(2)
 		require.Equal(t, []string{"12h0m0s: 2"}, c.after(10*time.Hour), "recorded at 10h, due each full hour")
@@ -184,7 +191,7 @@ func TestNewLeaderCompactsImmediately(t *testing.T) {
 		k.Resume()
 		require.Equal(t, []string{"5h6m0s: 241"}, c.after(30*time.Minute), "what it recorded at 4h as a follower")
 		k.Pause()
-		require.Empty(t, c.after(time.Hour), "and no follower does again")
+		require.Empty(t, c.after(time.Hour), "a former leader must stop compacting")
 		k.Resume()
 		require.Equal(t, []string{"6h36m0s: 331"}, c.after(10*time.Minute))
 	})
@@ -192,14 +199,15 @@ func TestNewLeaderCompactsImmediately(t *testing.T) {
 
 func TestRevisionsAreCountedEveryFiveMinutes(t *testing.T) {
 	scenario(t, Policy{Revisions: 10}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
-		require.Empty(t, c.after(10*time.Minute-1), "there are not so many yet")
+		require.Empty(t, c.after(10*time.Minute-1), "there are not enough revisions yet")
 		require.Equal(t, []string{"10m0s: 1", "15m0s: 6"}, c.after(5*time.Minute+1))
 		c.stays(16)
 		require.Empty(t, c.after(time.Hour), "nothing was written")
 
 		c.writes(perMinute)
 		c.fails(errors.New("etcdserver: request timed out"))
-		require.Equal(t, []string{"1h20m0s: 71", "1h25m0s: 76"}, c.after(10*time.Minute), "tried again where it is by then")
+		require.Equal(t, []string{"1h20m0s: 71", "1h25m0s: 76"}, c.after(10*time.Minute),
+			"each retry must use the latest revision")
 		c.fails(nil)
 		k.Pause()
 		require.Empty(t, c.after(time.Hour))
@@ -210,12 +218,12 @@ func TestRevisionsAreCountedEveryFiveMinutes(t *testing.T) {
 
 func TestStopCancelsACompactionInProgress(t *testing.T) {
 	scenario(t, Policy{Period: time.Hour}, perMinute, func(t *testing.T, c *cluster, k *Compactor) {
-		c.answers(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+		c.respondWith(func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
 		require.Equal(t, []string{"1h0m0s: 1"}, c.after(3*time.Hour))
 		k.Stop()
 		k.Stop()
 		k.Run()
-		require.Empty(t, c.after(3*time.Hour), "stopped is stopped")
+		require.Empty(t, c.after(3*time.Hour), "a stopped compactor must not restart")
 	})
 }
 

@@ -29,7 +29,7 @@ func TestPolicies(t *testing.T) {
 		{"no mode", "", "1", Policy{}, "needs an auto-compaction-mode"},
 		{"an unknown mode", "weekly", "1", Policy{}, `unknown auto-compaction-mode "weekly"`},
 		{"an unknown mode, off", "weekly", "0", Policy{}, `unknown auto-compaction-mode "weekly"`},
-		{"no number", "periodic", "x", Policy{}, `invalid duration "x"`},
+		{"not a number", "periodic", "x", Policy{}, `invalid duration "x"`},
 		{"a negative number", "periodic", "-1", Policy{}, "missing unit"},
 		{"a negative number", "revision", "-5", Policy{}, "missing unit"},
 		{"a negative duration", "periodic", "-1h", Policy{}, "negative"},              // compacts without a pause

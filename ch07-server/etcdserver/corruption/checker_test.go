@@ -45,23 +45,37 @@ func (o *others) Alarm(_ context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse
 }
 
 func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
-	const own, patience = 1000, 10 * time.Second
+	const own, retryDelay = 1000, 10 * time.Second
 	for _, row := range []struct {
 		name   string
 		sum    func(since time.Duration) uint32
 		alarms int
 	}{
-		{"a compaction waits for a slow disk", func(since time.Duration) uint32 { return own - 1 + uint32(min(since/patience, 1)) }, 0},
-		{"a long compaction makes progress", func(since time.Duration) uint32 { return own - 4 + uint32(min(since/patience, 4)) }, 0},
+		{"a compaction waits for a slow disk", func(since time.Duration) uint32 {
+			return own - 1 + uint32(min(since/retryDelay, 1))
+		}, 0},
+		{"a long compaction makes progress", func(since time.Duration) uint32 {
+			return own - 4 + uint32(min(since/retryDelay, 4))
+		}, 0},
 		{"the data differ", func(time.Duration) uint32 { return 7 }, 1},
-		{"a disk returns other data each time", func(since time.Duration) uint32 { return uint32(since / patience) }, 1},
+		{"a disk returns different data each time", func(since time.Duration) uint32 {
+			return uint32(since / retryDelay)
+		}, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			lg := slog.New(slog.DiscardHandler)
-			cluster, err := membership.NewClusterFromURLsMap(lg, "test", map[string][]string{"m1": {"http://m1:2380"}, "m2": {"http://m2:2380"}, "m3": {"http://m3:2380"}})
+			urls := map[string][]string{"m1": {"http://m1:2380"}, "m2": {"http://m2:2380"}, "m3": {"http://m3:2380"}}
+			cluster, err := membership.NewClusterFromURLsMap(lg, "test", urls)
 			require.NoError(t, err)
 			o := &others{cluster: cluster, began: time.Now(), sum: row.sum}
-			c := &Checker{Log: lg, ID: cluster.MemberByName("m1").ID, Server: o, Cluster: cluster, Client: &http.Client{Transport: o}, RetryDelay: patience}
+			c := &Checker{
+				Log:        lg,
+				ID:         cluster.MemberByName("m1").ID,
+				Server:     o,
+				Cluster:    cluster,
+				Client:     &http.Client{Transport: o},
+				RetryDelay: retryDelay,
+			}
 			c.compactions.add(peerhttp.Hash{Sum: own, Revision: 9, CompactRevision: 3})
 			c.CheckCompaction(t.Context())
 			require.Len(t, o.alarms, row.alarms, row.name)

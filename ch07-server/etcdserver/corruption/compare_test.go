@@ -21,18 +21,20 @@ func TestHashesShowWhichMembersDiffer(t *testing.T) {
 		{"one differs from the majority", "aab", "==!", []ids.ID{3}},
 		{"the one that compares differs", "baa", "!==", []ids.ID{1}},
 		{"it is not known which of two is right", "ab", "!!", []ids.ID{0}},
-		{"a member without an answer does not count", "ab-", "!!?", []ids.ID{0}},
-		{"two of five are no majority", "aab--", "!!!??", []ids.ID{0}},
+		{"a member that does not respond does not count", "ab-", "!!?", []ids.ID{0}},
+		{"two of five are not a majority", "aab--", "!!!??", []ids.ID{0}},
 		{"three different ones", "abc", "!!!", []ids.ID{0}},
-		{"alone is unknown, neither good nor bad", "a--", "???", nil},
+		{"a single hash proves nothing", "a--", "???", nil},
 		{"another compact revision is unknown, and no alarm", "aaB", "==?", nil},
-		{"no other hashes", "aBB", "???", nil},
+		{"no comparable hashes", "aBB", "???", nil},
 		{"a majority without one member", "aa-", "==?", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var hashes []memberHash
 			for i, letter := range c.hashes {
-				h := memberHash{member: ids.ID(i + 1), sum: uint32(letter) | 0x20, compactRevision: int64(letter & 0x20)}
+				h := memberHash{
+					member: ids.ID(i + 1), sum: uint32(letter) | 0x20, compactRevision: int64(letter & 0x20),
+				}
 				if letter == '-' {
 					h.err = errors.New("away")
 				}

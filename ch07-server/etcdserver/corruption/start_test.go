@@ -74,15 +74,35 @@ func TestTheInitialCheck(t *testing.T) {
 		{name: "all agree", keys: 1, m2: hashes{same}, m3: hashes{same}, starts: true},
 		{name: "the others agree with each other", keys: 1, m2: hashes{other, compacted}, m3: hashes{other, compacted}},
 		{name: "one other member differs", keys: 1, m2: hashes{same}, m3: hashes{other}, starts: true},
-		{name: "all differ, and then compact", keys: 1, m2: hashes{other, compacted}, m3: hashes{third, compacted}, waits: true},
-		{name: "the only comparable member differs, and then compacts", keys: 1, m2: hashes{other, compacted}, m3: hashes{compacted}, waits: true},
+		{
+			name:  "all differ, and then compact",
+			keys:  1,
+			m2:    hashes{other, compacted},
+			m3:    hashes{third, compacted},
+			waits: true,
+		},
+		{
+			name:  "the only comparable member differs, and then compacts",
+			keys:  1,
+			m2:    hashes{other, compacted},
+			m3:    hashes{compacted},
+			waits: true,
+		},
 		{name: "a 3.4 member is compacting", m2: hashes{other, same}, m3: hashes{compacted}, starts: true, waits: true},
-		{name: "two 3.4 members are compacting", m2: hashes{other, same}, m3: hashes{other, same}, starts: true, waits: true},
+		{
+			name:   "two 3.4 members are compacting",
+			m2:     hashes{other, same},
+			m3:     hashes{other, same},
+			starts: true,
+			waits:  true,
+		},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				lg := slog.New(slog.DiscardHandler)
-				urls := map[string][]string{"m1": {"http://m1:2380"}, "m2": {"http://m2:2380"}, "m3": {"http://m3:2380"}}
+				urls := map[string][]string{
+					"m1": {"http://m1:2380"}, "m2": {"http://m2:2380"}, "m3": {"http://m3:2380"},
+				}
 				cluster, err := membership.NewClusterFromURLsMap(lg, "test", urls)
 				require.NoError(t, err)
 				peers := peersByHost{
