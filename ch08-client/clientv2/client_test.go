@@ -14,11 +14,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// cluster answers requests about members without a network.
+// cluster is a fake cluster that responds to requests about its members, without a network.
 type cluster struct {
-	members string // JSON
+	members string // the response to a request for the member list, as JSON
 	leader  string
-	asked   []string // endpoint and path
+	asked   []string // the endpoint and path of each request
 }
 
 func (c *cluster) client(t *testing.T, mode EndpointSelectionMode, endpoints ...string) (*httpClusterClient, error) {

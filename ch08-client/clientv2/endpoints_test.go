@@ -50,13 +50,13 @@ func TestEndpoints(t *testing.T) {
 	require.Equal(t, ErrNoEndpoints, err)
 }
 
-// The table of doc.go.
+// This test checks the table in doc.go that says which failed requests are retried.
 func TestWhichRequestsAreRetried(t *testing.T) {
 	refused := errors.New("dial: connection refused")
 	for _, row := range []struct {
 		name        string
 		failure     func(method string) error
-		read, write bool // may the next endpoint be asked?
+		read, write bool // whether a read or a write may be retried on the next endpoint
 		uncertain   bool
 	}{
 		{"no connection", func(string) error { return refused }, true, true, false},

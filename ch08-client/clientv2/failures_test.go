@@ -21,11 +21,11 @@ import (
 
 const setAnswer = `{"action":"set","node":{"key":"/k","value":"v","modifiedIndex":7,"createdIndex":7}}`
 
-// member is a server that behaves as a test wants, and records its requests.
+// member is a server that records its requests and responds with a handler of the test's choice.
 type member struct {
 	*httptest.Server
 	mu   sync.Mutex
-	seen []string // "PUT /v2/keys/k value=v"
+	seen []string // for example, "PUT /v2/keys/k value=v"
 }
 
 func newMember(t *testing.T, behave http.HandlerFunc) *member {
@@ -78,7 +78,7 @@ func open(t *testing.T, cfg Config, endpoints ...string) *httpClusterClient {
 	opened, err := New(cfg)
 	require.NoError(t, err)
 	c := opened.(*httpClusterClient)
-	c.endpoints, err = parseEndpoints(endpoints) // not shuffled
+	c.endpoints, err = parseEndpoints(endpoints) // New shuffles the endpoints, so restore their order.
 	require.NoError(t, err)
 	return c
 }
@@ -89,7 +89,8 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// The table of doc.go, with a first member that fails in different ways and a healthy second one.
+// The first member fails in each of the ways that the table in doc.go lists, and the second is healthy.
+// A read is always retried on the second member, but a write only if it cannot have taken effect.
 func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 	for _, row := range []struct {
 		name      string
@@ -128,7 +129,7 @@ func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 	}
 }
 
-// endless sends an answer that never ends.
+// endless sends a response that never ends.
 func endless(w http.ResponseWriter, _ *http.Request) {
 	for {
 		if _, err := w.Write([]byte(strings.Repeat(" ", 4096))); err != nil {
@@ -292,7 +293,8 @@ func TestTLSAndUnixSockets(t *testing.T) {
 	require.Equal(t, "localhost", <-host, "a relative redirect stays on the socket")
 }
 
-// oldTransport does not use net/http, so it reports no connections.
+// oldTransport fails every request. It does not use net/http, so the client cannot tell whether a
+// connection was established.
 type oldTransport struct{ err error }
 
 func (o oldTransport) RoundTrip(*http.Request) (*http.Response, error) { return nil, o.err }
@@ -307,7 +309,8 @@ func TestAWriteOverAnUnknownTransportIsNotRetried(t *testing.T) {
 	require.True(t, MayHaveTakenEffect(err))
 }
 
-// TestKeysMayContainAnyByte checks the requests as they are sent.
+// TestKeysMayContainAnyByte encodes each request as it would be sent, and checks that a server reads the
+// original key and value from it.
 func TestKeysMayContainAnyByte(t *testing.T) {
 	for b := range 256 {
 		if b == '/' {

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// slowNetwork is a network with four hosts. "healthy" answers at once, "late" after an hour. "hangs"
-// receives a request and never answers; "gone" accepts no connection.
+// slowNetwork is a network with four hosts. "healthy" responds immediately, and "late" responds after an
+// hour. "hangs" receives a request but never responds, and "gone" does not accept connections.
 type slowNetwork struct{}
 
 func (slowNetwork) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAWatchResumesWhereItBegan: the connection breaks before the first event. Changes before the next
-// connection must not be lost.
+// The connection breaks before the first event arrives. The watch has to resume at the index at which it
+// began, because otherwise it would miss the changes that are made before it reconnects.
 func TestAWatchResumesWhereItBegan(t *testing.T) {
 	asked := make(chan string, 10)
 	first := true
@@ -36,7 +36,8 @@ func TestAWatchResumesWhereItBegan(t *testing.T) {
 	require.Equal(t, "8", <-asked, "a watch begins when a member has started it")
 }
 
-// history is the memory of a server: the event with index i has the position i-1.
+// history is the event history of a fake server. It stores only the index of the last event, because an
+// event's content is derived from its index.
 type history struct {
 	mu      sync.Mutex
 	last    int
@@ -57,7 +58,7 @@ func (h *history) now() (int, <-chan struct{}) {
 	return h.last, h.changed
 }
 
-// watch answers as etcd does, but may break at any point, as rnd decides.
+// watch returns a handler that serves a watch as etcd does, but fails at random points.
 func (h *history) watch(rnd func(int) int) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if rnd(5) == 0 {
@@ -75,7 +76,7 @@ func (h *history) watch(rnd func(int) int) http.HandlerFunc {
 			next = last + 1
 		}
 		if rnd(5) == 0 {
-			return // a server that stops: an empty body
+			return // A server that shuts down sends an empty body.
 		}
 		for ; last < next; last, changed = h.now() {
 			select {
@@ -116,12 +117,13 @@ func TestAWatchLosesAndRepeatsNothing(t *testing.T) {
 	}()
 	failures := 0
 	for want := uint64(6); want <= 5+events; {
-		ctx, cancel := context.WithTimeout(soon(t), time.Duration(1+rnd(30))*time.Millisecond) // a caller with little time
+		// The caller's timeout is so short that it often expires during the call.
+		ctx, cancel := context.WithTimeout(soon(t), time.Duration(1+rnd(30))*time.Millisecond)
 		r, err := watcher.Next(ctx)
 		cancel()
 		if err != nil {
 			failures++
-			continue // after any error the next call continues
+			continue // After any error, the next call resumes the watch.
 		}
 		require.Equal(t, want, r.Node.ModifiedIndex, "seed %d", seed)
 		want++
@@ -129,7 +131,7 @@ func TestAWatchLosesAndRepeatsNothing(t *testing.T) {
 	t.Logf("%d events, %d failed calls of Next, %d requests", events, failures, len(one.requests())+len(two.requests()))
 }
 
-// scriptedClient has prepared answers, without a network.
+// scriptedClient returns prepared responses in order, without a network.
 type scriptedClient struct {
 	answers []func(act httpAction) (*http.Response, []byte, error)
 	asked   []*http.Request
@@ -154,7 +156,8 @@ func respond(status int, index, body string) func(httpAction) (*http.Response, [
 	}
 }
 
-// TestAWatchThatAlwaysEndsIsRetriedWithPauses: 25 ms, 50 ms, … up to 1 s.
+// The server ends the watch ten times without an event. The pause before the next attempt starts at 25
+// ms and doubles until it reaches 1 s.
 func TestAWatchThatAlwaysEndsIsRetriedWithPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &scriptedClient{}
@@ -169,7 +172,7 @@ func TestAWatchThatAlwaysEndsIsRetriedWithPauses(t *testing.T) {
 	})
 }
 
-// TestFollowReadsTheStateAgainAfterLostEvents: the server has lost events, and Next returns the state instead.
+// When the server no longer has the events that a follower needs, Next returns the current state instead.
 func TestFollowReadsTheStateAgainAfterLostEvents(t *testing.T) {
 	const state = `{"action":"get","node":{"key":"/d","dir":true,"nodes":[{"key":"/d/a","value":"1"}]}}`
 	s := &scriptedClient{answers: []func(httpAction) (*http.Response, []byte, error){

@@ -11,7 +11,7 @@ import (
 
 type fakeConn struct{ balancer.SubConn }
 
-// Of three members the second stops answering, and answers again later.
+// The second of three members stops responding, and responds again later. The picker skips it in between.
 func TestASilentMemberIsSkipped(t *testing.T) {
 	probes := make(chan *silence, 1)
 	members := make([]connected, 3)
@@ -21,7 +21,8 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 		names[members[i].conn] = i + 1
 	}
 	turns := &picker{members: members}
-	// calls makes n calls. The members in heard answer each call at once.
+	// calls makes n calls and returns the members that they went to. After each call, the members listed
+	// in heard respond.
 	calls := func(n int, ctx context.Context, heard ...int) (went []int) {
 		for range n {
 			r, err := turns.Pick(balancer.PickInfo{Ctx: ctx})
@@ -33,7 +34,7 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 		}
 		return went
 	}
-	// silent lets time pass for a member that has not answered.
+	// silent makes it look as if member m has not responded for a long time.
 	silent := func(m int) { members[m-1].silence.since.Add(-int64(2 * silentAfter)) }
 
 	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 2, 3), "turns")
@@ -51,8 +52,8 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 	require.Less(t, time.Duration(0), time.Since(processStart))
 }
 
-// One of two members stops during its work. A client with one call after the other sends it one or two
-// of them. gRPC's pings alone would need 10 s of such calls.
+// One of two members stops responding. A client that makes one call at a time sends it only one or two
+// more calls. If the client relied on gRPC's pings alone, such calls would keep failing for 10 s.
 func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
 	server := startEtcd(t)
 	stopped := newProxy(t, server)
@@ -65,7 +66,8 @@ func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
 	}
 	require.NoError(t, get(time.Minute))
 	silence := client.endpoints.silences[stopped.address()]
-	for met := false; !met; { // it gets a call as soon as it is connected
+	// Repeat until a call reaches the stopped member, which happens once the client has connected to it.
+	for met := false; !met; {
 		stopped.mute.Lock()
 		_, _ = get(50*time.Millisecond), get(50*time.Millisecond)
 		if met = silence.since.Load() != 0; !met {

@@ -24,13 +24,13 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// unreliableKV is a KV service that fails as a test wants.
+// unreliableKV is a KV service whose first calls fail with err.
 type unreliableKV struct {
 	stub.UnimplementedKVServer
-	failures atomic.Int64 // calls that fail before one succeeds
+	failures atomic.Int64 // the number of calls that fail before one succeeds
 	calls    atomic.Int64
 	err      error
-	silent   bool // a put is received and never answered
+	silent   bool // if set, Put never responds
 }
 
 func (k *unreliableKV) answer() error {
@@ -49,7 +49,7 @@ func (k *unreliableKV) Put(ctx context.Context, _ *pb.PutRequest) (*pb.PutRespon
 	err := k.answer()
 	if k.silent {
 		<-ctx.Done()
-		return nil, ctx.Err() // the client's timer may be later than the server's
+		return nil, ctx.Err() // The server's timer may fire before the client's.
 	}
 	return &pb.PutResponse{Header: &pb.ResponseHeader{}}, err
 }
@@ -81,7 +81,7 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// unusedAddress is an address without a listener.
+// unusedAddress returns an address on which nothing is listening.
 func unusedAddress(t *testing.T) string {
 	t.Helper()
 	return loopback.Free(t)
@@ -106,7 +106,7 @@ func TestReadsAreRetriedAndWritesAreNot(t *testing.T) {
 			k := &unreliableKV{err: c.err}
 			k.failures.Store(2)
 			client := open(t, Config{Endpoints: []string{serve(t, k)}})
-			client.cfg.DisableRetry = c.disable // after connecting: the test is about retries
+			client.cfg.DisableRetry = c.disable // Set this after connecting, so that it affects only retries.
 			var err error
 			if c.read {
 				_, err = client.Get(soon(t), "k")
@@ -191,7 +191,7 @@ func TestPausesBetweenStreamsDoubleUpToALimit(t *testing.T) {
 	require.InEpsilon(t, longPause, backoffFor(math.MaxInt), 1.01*jitter)
 }
 
-// TestCloseEndsWaitingCalls: without any answer, Close returns and channels are closed (C1).
+// Even if no member ever responds, Close returns and closes the channels of watches and renewals (C1).
 func TestCloseEndsWaitingCalls(t *testing.T) {
 	client, err := New(Config{Endpoints: []string{unusedAddress(t)}})
 	require.NoError(t, err)

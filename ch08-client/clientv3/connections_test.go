@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fakeStream answers each request with the same number, until broken is set.
+// fakeStream echoes each request, until an error is sent on broken.
 type fakeStream struct {
 	ctx    context.Context
 	echo   chan *int
@@ -34,13 +34,14 @@ func (s *fakeStream) Recv() (*int, error) {
 	}
 }
 
-// The first two attempts fail, the third answers and breaks, the next fails, and so on: C1 to C4.
+// Five attempts are made to open a stream. The third and the fifth get a response and then break, and
+// the others are refused. The test checks the callbacks and the pauses between attempts (C1 to C4).
 func TestAStreamThatEndsIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
 		streams := []*fakeStream{nil, nil, {}, nil, {}}
 		var told []string
-		var pauses []bool // before each attempt
+		var pauses []bool // whether there was a pause before each attempt
 		last := time.Now()
 		ctx, cancel := context.WithCancel(t.Context())
 		c := &connections[int, int]{
@@ -78,7 +79,8 @@ func TestAStreamThatEndsIsReplaced(t *testing.T) {
 	})
 }
 
-// Taken items are released, so that a watch that has caught up holds no old reports.
+// A queue drops its references to popped items, so that a watch that has caught up does not keep old
+// responses in memory.
 func TestAQueueReleasesTakenItems(t *testing.T) {
 	q := newQueue[*[1 << 20]byte]()
 	var taken []weak.Pointer[[1 << 20]byte]

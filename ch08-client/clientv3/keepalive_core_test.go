@@ -8,9 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// second returns the time that is n seconds after the start of a test.
 func second(n float64) time.Time { return time.Unix(0, int64(n*float64(time.Second))) }
 
-// requireAdvance advances the time to the given second.
+// requireAdvance advances the time to the given second, and checks which leases are due and which are overdue.
 func requireAdvance(t *testing.T, r *renewals, at float64, due, overdue []LeaseID, why string) {
 	t.Helper()
 	gotDue, gotOverdue := r.advance(second(at))
@@ -18,7 +19,7 @@ func requireAdvance(t *testing.T, r *renewals, at float64, due, overdue []LeaseI
 	require.Equal(t, overdue, gotOverdue, "overdue at %v s; %s", at, why)
 }
 
-// TestRenewalsOverTime follows a lease of nine seconds.
+// TestRenewalsOverTime follows a lease with a TTL of nine seconds until the client gives up on it.
 func TestRenewalsOverTime(t *testing.T) {
 	r, lease := newRenewals(6*time.Second), []LeaseID{7}
 	r.add(7, second(0))
@@ -52,7 +53,8 @@ func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	requireAdvance(t, r, 11, nil, []LeaseID{2, 3}, "K3: a second reader does not extend the time")
 }
 
-// The end of a caller's context arrives separately, and may arrive before the call.
+// The keeper learns of a KeepAlive call and of the cancellation of its context in separate messages, and
+// the cancellation may arrive first.
 func TestAKeepAliveThatIsCanceledBeforeItBeginsRenewsNothing(t *testing.T) {
 	k := &keeper{table: newRenewals(time.Second), readers: map[LeaseID][]*leaseReader{}}
 	ctx, cancel := context.WithCancel(t.Context())

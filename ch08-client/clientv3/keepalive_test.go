@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// slowLessor renews one lease after the other, as a member does, and takes its time for each.
+// slowLessor renews leases one after another, as a member does. Each renewal takes the duration each.
 type slowLessor struct {
 	stub.UnimplementedLeaseServer
 	each     time.Duration
@@ -42,7 +42,7 @@ func (s *slowLessor) LeaseKeepAlive(stream stub.Lease_LeaseKeepAliveServer) erro
 	}
 }
 
-// clientOf connects in memory, so that the test can run in virtual time.
+// clientOf returns a client that is connected to lessor in memory, so that the test can run in virtual time.
 func clientOf(t *testing.T, lessor *slowLessor) *Client {
 	host := memnet.New().Host("127.0.0.1")
 	l, err := host.Listen("127.0.0.1:2379")
@@ -72,7 +72,7 @@ func TestManyLeasesAreKeptAlive(t *testing.T) {
 			channels[i], err = c.KeepAlive(t.Context(), LeaseID(i+1))
 			require.NoError(t, err)
 		}
-		for round := range 4 { // longer than the TTL
+		for round := range 4 { // Four rounds take longer than the TTL.
 			for i, responses := range channels {
 				require.NotNil(t, <-responses, "K3: the channel of lease %d was closed in round %d", i+1, round)
 			}

@@ -32,10 +32,10 @@ type proxy struct {
 	open map[net.Conn]bool
 	wg   sync.WaitGroup
 
-	mute sync.RWMutex // locked: no data comes back, as from a stopped process
+	mute sync.RWMutex // while it is locked, no responses are forwarded, as if the server had been paused
 }
 
-// answers receives the server's bytes.
+// answers forwards the server's bytes to the client, and blocks while the proxy is muted.
 type answers struct {
 	io.Writer
 	mute *sync.RWMutex
@@ -87,9 +87,10 @@ func (p *proxy) cut() {
 	}
 }
 
-// TestWatchesSurviveCutConnections writes while connections are cut again and again.
-// Every watch reports every event of its keys once, in order (the guarantees ordered,
-// unique, reliable, atomic, resumable), and the leases are renewed.
+// TestWatchesSurviveCutConnections writes keys while the watching client's connections are cut
+// repeatedly. Every watch must report each event of its keys exactly once and in order, and the lease
+// must stay alive. This covers the watch guarantees "ordered", "unique", "reliable", "atomic" and
+// "resumable".
 func TestWatchesSurviveCutConnections(t *testing.T) {
 	server := startEtcd(t)
 	one, two := newProxy(t, server), newProxy(t, server)
@@ -142,7 +143,7 @@ func TestWatchesSurviveCutConnections(t *testing.T) {
 
 const keys = 5 // w/0 … w/4
 
-// manyWatches opens watches of single keys and of all, with different options.
+// manyWatches opens watches with various options, some on a single key and some on all keys.
 func manyWatches(ctx context.Context, client *Client) (names []string, watches []WatchChan) {
 	for i := range 20 {
 		name := fmt.Sprintf("w/%d", i%keys)
@@ -159,7 +160,8 @@ func manyWatches(ctx context.Context, client *Client) (names []string, watches [
 	return names, watches
 }
 
-// requireReported reads a watch up to the revision last.
+// requireReported reads w up to the revision last, and checks that it reports exactly the writes to the
+// keys that begin with name.
 func requireReported(t *testing.T, name string, w WatchChan, written []string, last int64) {
 	t.Helper()
 	var want, got []string
@@ -286,7 +288,7 @@ func TestLeases(t *testing.T) {
 	require.NoError(t, err)
 	_, err = c.KeepAliveOnce(ctx, l.ID)
 	require.Equal(t, rpctypes.ErrLeaseNotFound, err)
-	require.NoError(t, c.Lease.Close()) // the next renewal, in 20 s, would find the lease gone
+	require.NoError(t, c.Lease.Close()) // Otherwise the channel would stay open until the next renewal, in 20 s.
 	for range second {
 	}
 }
@@ -327,10 +329,11 @@ func TestMaintenance(t *testing.T) {
 	require.Equal(t, rpctypes.ErrBadLeaderTransferee, err)
 	require.NoError(t, c.Sync(ctx))
 	require.Equal(t, []string{"http://" + server}, c.Endpoints())
-	open(t, Config{Endpoints: []string{server}, Username: "root", Password: "x"}) // a cluster without users
+	// A user name and password do no harm if authentication is disabled.
+	open(t, Config{Endpoints: []string{server}, Username: "root", Password: "x"})
 }
 
-// TestTokens signs in, and signs in again when a change of users made the token too old.
+// A client signs in when it is created, and signs in again whenever the server rejects its token.
 func TestTokens(t *testing.T) {
 	testenv.Reference(t, "etcdctl")
 	server := startEtcd(t)
@@ -366,7 +369,7 @@ func TestTokens(t *testing.T) {
 	_, err = open(t, Config{Endpoints: []string{server}, Token: answer.Token}).Put(ctx, "other", "v")
 	require.NoError(t, err, "a token from another client")
 
-	// A watch is refused inside its stream, which keeps the token that it began with.
+	// A stream keeps the token with which it was opened, so a rejected watch has to move to a new stream.
 	c.token.set("not a token")
 	watch = c.Watch(WithRequireLeader(ctx), "w", WithCreatedNotify())
 	require.True(t, (<-watch).Created, "on a new stream, with a new token")

@@ -51,7 +51,7 @@ func TestInvalidOptionsPanic(t *testing.T) {
 	}
 }
 
-// TestWatchRequest: a Watcher that wraps another can read the options of its caller.
+// A Watcher that wraps another one needs to read the options that its caller has passed.
 func TestWatchRequest(t *testing.T) {
 	for name, c := range map[string]struct {
 		option OpOption

@@ -49,7 +49,7 @@ func newAuthority(t *testing.T) *authority {
 	return a
 }
 
-// sign completes the template; the first certificate of an authority signs itself.
+// sign completes the template and signs it. The first certificate of an authority is self-signed.
 func (a *authority) sign(template *x509.Certificate, names []string) ([]byte, *ecdsa.PrivateKey) {
 	a.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -77,7 +77,7 @@ func (a *authority) sign(template *x509.Certificate, names []string) ([]byte, *e
 	return der, key
 }
 
-// certificate returns a certificate for a server with these names, and for a client.
+// certificate returns a certificate for the given names that both a server and a client can use.
 func (a *authority) certificate(names ...string) tls.Certificate {
 	return a.certificateUntil(time.Now().Add(time.Hour), names...)
 }
@@ -92,7 +92,7 @@ func (a *authority) certificateUntil(end time.Time, names ...string) tls.Certifi
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// serveTLS runs a KV service behind cfg and returns its port.
+// serveTLS starts a KV service on l with the TLS settings cfg, and returns the service.
 func serveTLS(t *testing.T, l net.Listener, cfg *tls.Config) *unreliableKV {
 	t.Helper()
 	k := &unreliableKV{}
@@ -121,9 +121,9 @@ func TestWhichServersAClientTrusts(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		server   tls.Certificate
-		endpoint string // before the port
+		endpoint string // the endpoint without its port
 		client   *tls.Config
-		err      string // "": the call succeeds
+		err      string // empty if the call succeeds
 	}{
 		{"an address", ours.certificate("127.0.0.1"), "https://127.0.0.1:", trusting, ""},
 		{"a name", ours.certificate("localhost"), "https://localhost:", trusting, ""},
@@ -170,7 +170,7 @@ func TestDialExpectsTheConfiguredServerName(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// Proxies route by the :authority of a call, so it has the port.
+// Proxies route a call by its :authority header, so the header has to include the port.
 func TestACallNamesTheHostAndPortOfItsEndpoint(t *testing.T) {
 	l, port := listenTCP(t)
 	s := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, call grpc.ServerStream) error {
@@ -182,7 +182,7 @@ func TestACallNamesTheHostAndPortOfItsEndpoint(t *testing.T) {
 	require.ErrorContains(t, err, "for [localhost:"+port+"]")
 }
 
-// Each endpoint is verified by its own host, also one that is used after another has failed.
+// Each endpoint's certificate is verified against that endpoint's own host name, not against the first one's.
 func TestEachEndpointMayHaveItsOwnCertificate(t *testing.T) {
 	ca := newAuthority(t)
 	byAddress, port1 := listenTCP(t)
@@ -230,7 +230,7 @@ func TestAClientPresentsItsCertificate(t *testing.T) {
 
 func TestTLSOverAUnixSocket(t *testing.T) {
 	ca := newAuthority(t)
-	dir, err := os.MkdirTemp("", "etcd") // short: the path of a socket has about 100 bytes
+	dir, err := os.MkdirTemp("", "etcd") // The path of a socket is limited to about 100 bytes.
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	path := filepath.Join(dir, "s")
@@ -242,7 +242,7 @@ func TestTLSOverAUnixSocket(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// The real server: it asks for the client's certificate; calls, a watch and a lease work.
+// Calls, a watch and a lease work with a real etcd that requires a client certificate.
 func TestTLSWithARealServer(t *testing.T) {
 	ca, dir := newAuthority(t), t.TempDir()
 	writePEM(t, filepath.Join(dir, "ca.pem"), "CERTIFICATE", ca.cert.Raw)
@@ -282,7 +282,8 @@ func writePEM(t *testing.T, path, kind string, der []byte) {
 	require.NoError(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 }
 
-// The scheme of the endpoints decides first, then the settings: as with etcd's client.
+// As in etcd's client, the scheme of the endpoints decides whether TLS is used. Without a scheme,
+// Config.TLS decides.
 func TestWhenTheClientUsesTLS(t *testing.T) {
 	for _, c := range []struct {
 		endpoints []string

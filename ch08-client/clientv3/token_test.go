@@ -16,8 +16,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestErrorsOfRefusedWatches: the reason is the text of a status. Only errors about tokens are
-// retried.
+// When the server refuses a watch, it sends the text of a gRPC status as the reason. The client turns
+// that text back into an error, and retries only if the error is about its token.
 func TestErrorsOfRefusedWatches(t *testing.T) {
 	signedIn := newClient(Config{Username: "al", Password: "secret"})
 	withFixedToken := newClient(Config{Token: "a token"})
@@ -40,7 +40,8 @@ func TestErrorsOfRefusedWatches(t *testing.T) {
 	}
 }
 
-// restarted is a member that has lost its tokens, at a time without a leader.
+// restarted simulates a member that has just restarted. It has forgotten its tokens, and the first
+// attempts to sign in again fail because the leader is changing.
 type restarted struct {
 	stub.UnimplementedWatchServer
 	stub.UnimplementedAuthServer
@@ -73,7 +74,7 @@ func (s *restarted) Watch(stream grpc.BidiStreamingServer[pb.WatchRequest, pb.Wa
 	return nil
 }
 
-// TestAWatchContinuesAfterALostTokenAndALostLeader: both happen at the restart of a member.
+// When a member restarts, its clients can lose their tokens and the leader at the same time.
 func TestAWatchContinuesAfterALostTokenAndALostLeader(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

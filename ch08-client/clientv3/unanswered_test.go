@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Each kind of unusable endpoint, and the error that a caller gets.
+// For each kind of unusable endpoint, the error tells the caller which step of connecting failed, and why.
 func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	ca, other := newAuthority(t), newAuthority(t)
 	good := &tls.Config{Certificates: []tls.Certificate{ca.certificate("127.0.0.1")}}
@@ -26,7 +26,7 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		serveTLS(t, l, cfg)
 		return "127.0.0.1:" + port
 	}
-	silent, port := listenTCP(t) // the system accepts connections, as for a paused process
+	silent, port := listenTCP(t) // The kernel accepts connections, as it does for a paused process.
 	t.Cleanup(func() { _ = silent.Close() })
 	web := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(web.Close)
@@ -99,8 +99,8 @@ func TestAProxyInTheEnvironmentIsIgnored(t *testing.T) {
 	awaitStep(t, client, "member.invalid:2379", StepResolve, "member.invalid")
 }
 
-// awaitStep returns when the client has got as far as it can. A call may then have little time, also on
-// a busy machine.
+// awaitStep waits until the client's attempt to connect has reached step. After that, a call can use a
+// short timeout even on a busy machine.
 func awaitStep(t *testing.T, client *Client, endpoint string, step Step, says string) {
 	client.ActiveConnection().Connect()
 	require.EventuallyWithT(t, func(t *assert.CollectT) {
@@ -141,7 +141,8 @@ func hangUp(l net.Listener) {
 	}
 }
 
-// gRPC connects again soon after a failure. A call that ends during that attempt reports the failure.
+// gRPC reconnects soon after a failure. A call that times out during the new attempt reports the earlier
+// failure, unless the new attempt has already made more progress.
 func TestAFailureIsReportedUntilAnAttemptGetsFurther(t *testing.T) {
 	r := newAttempts()
 	says := func() string { return r.describe([]string{"m1", "never tried"})[0].Error() }
@@ -154,14 +155,15 @@ func TestAFailureIsReportedUntilAnAttemptGetsFurther(t *testing.T) {
 	}
 	r.begin("m1", StepHTTP2)
 	require.Equal(t, "m1: HTTP/2: no answer in time", says())
-	r.failed("m1", StepHTTP2, StepTLS, ErrRefused) // a certificate that is refused after the handshake
+	r.failed("m1", StepHTTP2, StepTLS, ErrRefused) // The client's certificate is refused after the handshake.
 	r.begin("m1", StepHTTP2)
 	require.Contains(t, says(), "m1: TLS: ")
 	r.failed("m1", StepHTTP2, StepHTTP2, ErrSilent)
 	require.Contains(t, says(), "m1: TLS: ", "a timeout does not replace the reason")
 }
 
-// A server that refuses a client may close the connection before the client has read the reason.
+// The client infers what went wrong from the first bytes that it reads. It cannot rely on an
+// explanation, because a server may close the connection before the client has read one.
 func TestTheFirstBytesOfAServer(t *testing.T) {
 	broken := &net.OpError{Op: "write", Err: syscall.EPIPE}
 	for _, c := range []struct {

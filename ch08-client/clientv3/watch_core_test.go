@@ -40,7 +40,7 @@ func starts(requests []*pb.WatchRequest) (revs []int64) {
 	return revs
 }
 
-// TestWorkedExample is the example above watchCore.
+// TestWorkedExample follows the example in the doc comment of watchCore.
 func TestWorkedExample(t *testing.T) {
 	c := newWatchCore()
 	w := newWatchState(OpWatch("k", WithRev(5)))
@@ -83,7 +83,8 @@ func TestProgressMovesTheResumePointOfItsWatchOnly(t *testing.T) {
 	reports, _ := c.receive(&pb.WatchResponse{WatchId: 1, Header: header(20)})
 	require.Len(t, reports, 1)
 	require.True(t, reports[0].response.IsProgressNotify())
-	reports, _ = c.receive(&pb.WatchResponse{WatchId: -1, Header: header(30)}) // for all (regression W1)
+	// The ID -1 marks a progress notification for all watches (regression W1).
+	reports, _ = c.receive(&pb.WatchResponse{WatchId: -1, Header: header(30)})
 	require.Len(t, reports, 2)
 	reports, _ = c.receive(events(1, 21))
 	require.Equal(t, []int64{21}, revisions(reports[0].response), "an event that came after the progress of all")
@@ -158,9 +159,9 @@ func TestCompactionEndsAWatch(t *testing.T) {
 	require.Empty(t, c.requests())
 }
 
-// TestNoHistoryLosesOrRepeatsEvents lets a member send the events of a random history in
-// random pieces, repeat old ones, and break the stream at random: the caller sees every
-// event once, in order, with those of a revision together (invariants 1 to 3).
+// TestNoHistoryLosesOrRepeatsEvents lets a member send the events of a random history in random pieces,
+// repeat old events, and break the stream at any point. The caller must see every event once and in
+// order (invariants 1 to 3).
 func TestNoHistoryLosesOrRepeatsEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		perRevision := rapid.SliceOfN(rapid.IntRange(0, 3), 1, 30).Draw(t, "events of each revision")
@@ -184,7 +185,7 @@ func TestNoHistoryLosesOrRepeatsEvents(t *testing.T) {
 	})
 }
 
-// fakeMember sends the history to a core.
+// fakeMember sends the events of a history to a watchCore.
 type fakeMember struct {
 	t           *rapid.T
 	perRevision []int
@@ -212,7 +213,7 @@ func (m *fakeMember) step() {
 		m.core.broken()
 		m.connected = false
 	case 1:
-		if m.id >= 0 { // there are no more events up to here
+		if m.id >= 0 { // Report that all events up to m.sent have been sent.
 			m.deliver(&pb.WatchResponse{WatchId: m.id, Header: header(m.sent)})
 		}
 	default:
@@ -226,7 +227,8 @@ func (m *fakeMember) step() {
 	}
 }
 
-// sendSome sends whole revisions, perhaps in fragments; the stream may break in between.
+// sendSome sends the events of a few whole revisions, possibly in fragments. The stream may break
+// between two fragments.
 func (m *fakeMember) sendSome() {
 	until := min(int64(len(m.perRevision)), m.sent+int64(rapid.IntRange(1, 3).Draw(m.t, "revisions")))
 	var all []*mvccpb.Event
@@ -261,7 +263,7 @@ func (m *fakeMember) deliver(r *pb.WatchResponse) {
 	}
 }
 
-// An invalid answer of a server must not end the client's process.
+// An invalid response from a server must not crash the client's process.
 func TestADuplicateWatchIDEndsTheSecondWatch(t *testing.T) {
 	c := newWatchCore()
 	c.add(newWatchState(OpWatch("a")))

@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Every sentence of these scenes holds, and no goroutine is left running.
+// Each scene checks its own claims as it plays. The test also checks that it leaves no goroutine running.
 func TestEachStepProvesItsSentence(t *testing.T) {
 	for _, s := range []scene.Scene{protoFileScene, grpcServerScene, grpcClientScene} {
 		t.Run(s.Name, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// Short names for requests.
+// The following helpers keep the transactions in the tables short.
 
 func put(key string) *pb.RequestOp { return putReq(&pb.PutRequest{Key: []byte(key)}) }
 
@@ -87,7 +87,7 @@ func TestCheckPutAndDelete(t *testing.T) {
 	require.NoError(t, checkDeleteRequest(&pb.DeleteRangeRequest{Key: k, RangeEnd: []byte("a")}))
 }
 
-// The answers are those of etcd 3.4.23 to the same transactions, except for the rows with "stricter".
+// The expected errors are those that etcd 3.4.23 returns, except in the rows marked "stricter".
 func TestCheckTxn(t *testing.T) {
 	tooMany, dup, noKey := rpctypes.ErrGRPCTooManyOps, rpctypes.ErrGRPCDuplicateKey, rpctypes.ErrGRPCEmptyKey
 	emptyCompare := []*pb.Compare{{}}
@@ -156,9 +156,9 @@ func TestCheckTxn(t *testing.T) {
 	}
 }
 
-// TestRegression_S9_DeleteWithoutEndCoversPut: with "\x00" as range end a delete reaches to
-// the end of the key space, so a put behind its key would give the key two writes at
-// one main revision. 3.4 accepts this transaction.
+// A delete whose range end is "\x00" extends to the end of the key space. A put of a later key in the
+// same transaction would therefore write that key twice in one revision. etcd 3.4 accepts such a
+// transaction.
 func TestRegression_S9_DeleteWithoutEndCoversPut(t *testing.T) {
 	for _, ops := range [][]*pb.RequestOp{
 		then(del("a", "\x00"), put("b")),

@@ -34,8 +34,8 @@ import (
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
-// testServer is a member with only its stores and the services of this package, over a connection in
-// memory. It writes to the stores directly, without a log or an apply loop.
+// testServer is a member that has only its stores and the services of this package, which it serves over
+// in-memory connections. It writes to the stores directly, without a Raft log or an apply loop.
 type testServer struct {
 	t *testing.T
 	member
@@ -62,7 +62,8 @@ func (b *testServer) Members(context.Context, bool) ([]*membership.Member, error
 	return []*membership.Member{{ID: 1}, {ID: 7, RaftAttributes: membership.RaftAttributes{IsLearner: true}}}, nil
 }
 
-// newTestServer starts a testServer. It ends with the test, which fails if a goroutine is left.
+// newTestServer starts a testServer and stops it when the test ends. The test fails if it leaks a
+// goroutine. If tune is not nil, it can adjust the server before it starts serving.
 func newTestServer(t *testing.T, tune func(*testServer, *watchServer)) *testServer {
 	t.Helper()
 	ignore := goleak.IgnoreCurrent()
@@ -106,7 +107,7 @@ func (b *testServer) serve(tune func(*testServer, *watchServer)) {
 	go func() { _ = b.grpc.Serve(b.wire) }()
 }
 
-// MoveLeader answers like the only member of a cluster.
+// MoveLeader behaves as if this were the only member of the cluster.
 func (b *testServer) MoveLeader(_ context.Context, to ids.ID) error {
 	switch {
 	case b.lead.Load() != 1:
@@ -206,7 +207,7 @@ func (c *client) recv() *pb.WatchResponse {
 	return r
 }
 
-// create creates a watcher and returns its ID and the revision of the answer.
+// create creates a watcher, and returns its ID and the revision in the server's confirmation.
 func (c *client) create(r *pb.WatchCreateRequest) (id, rev int64) {
 	c.t.Helper()
 	c.send(create(r))
@@ -215,7 +216,7 @@ func (c *client) create(r *pb.WatchCreateRequest) (id, rev int64) {
 	return answer.WatchId, answer.Header.Revision
 }
 
-// until receives events up to revision rev, with joined fragments.
+// until receives responses up to revision rev. It joins fragments into whole responses.
 func (c *client) until(rev int64) (stream []mvcctest.Response) {
 	c.t.Helper()
 	var parts []*mvccpb.Event
@@ -235,7 +236,7 @@ func (c *client) until(rev int64) (stream []mvcctest.Response) {
 	}
 }
 
-// requireGuarantees checks the seven guarantees.
+// requireGuarantees checks that stream satisfies the seven watch guarantees of package mvcctest.
 func (b *testServer) requireGuarantees(w mvcctest.Watch, stream []mvcctest.Response) {
 	b.t.Helper()
 	b.mu.Lock()
@@ -267,7 +268,7 @@ func format(r *pb.WatchResponse) string {
 	return s
 }
 
-// The methods for leases of an EtcdServer, without a log.
+// The following methods stand in for the lease methods of EtcdServer. They bypass the Raft log.
 
 func (b *testServer) LeaseGrant(_ context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
 	l, err := b.lessor.Grant(lease.ID(r.ID), r.TTL)

@@ -44,7 +44,7 @@ func (m *member) Alarms() []*pb.AlarmMember { return nil }
 
 func (m *member) EmulatedVersion() version.Version { return version.MustParse(version.Compatible) }
 
-// open is Accounts without authentication.
+// open implements Accounts for a cluster in which authentication is disabled.
 type open struct{}
 
 func (open) AuthEnabled() bool                                { return false }
@@ -95,7 +95,8 @@ func TestInterceptorAdmitsCalls(t *testing.T) {
 	}
 }
 
-// A learner answers Status, and lets the handler decide about a range.
+// On a learner, the interceptor admits only Status and Range. The handler of Range then rejects a
+// linearizable read.
 func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 	learner := &member{leader: 1, learner: true}
 	g := newTestInterceptor(learner)
@@ -123,7 +124,8 @@ func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 }
 
 func TestInterceptorCountsCallsByCodeAndClient(t *testing.T) {
-	for _, counted := range []*prometheus.CounterVec{rpcsStarted, messagesSent, rpcsHandled} { // by an earlier run, with -count
+	// Reset the counters, which an earlier run has incremented if -count is greater than 1.
+	for _, counted := range []*prometheus.CounterVec{rpcsStarted, messagesSent, rpcsHandled} {
 		counted.DeletePartialMatch(prometheus.Labels{"grpc_service": "test.Service"})
 	}
 	g := newTestInterceptor(&member{leader: 1})
@@ -160,7 +162,7 @@ func TestInterceptorCountsCallsByCodeAndClient(t *testing.T) {
 	require.Equal(t, unknown+2, requests("unknown"), "no version, and one that is not UTF-8")
 }
 
-// A client that invents versions does not create series without limit.
+// A client that makes up version strings must not be able to create an unlimited number of time series.
 func TestClientVersionsAreBounded(t *testing.T) {
 	c := newRequestCounters("unary")
 	before := value(c.unknown)
@@ -198,7 +200,8 @@ func TestErrorsBecomeStatuses(t *testing.T) {
 	require.Equal(t, context.Canceled, togRPCError(context.Canceled), "gRPC gives it the code")
 }
 
-// Every full method name of the reference is served, with the same shape.
+// The handwritten description of the KV service has etcd's service name, and the same methods as the
+// generated description.
 func TestServiceNamesMatchEtcd(t *testing.T) {
 	require.Equal(t, "etcdserverpb.KV", kvDesc.ServiceName)
 	var own []string

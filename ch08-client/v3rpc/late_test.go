@@ -21,11 +21,12 @@ import (
 	"insideetcd/ch08-client/v3rpc/codec"
 )
 
-// lateBy is the delay of every message from the peers of the late member.
+// lateBy is how long each message from the other members takes to reach the late member.
 const lateBy = 300 * time.Millisecond
 
-// cluster is three members with all their services, in one process and in virtual time. One of them is
-// late: it receives every change after the others have acknowledged it.
+// cluster is three members with all their services, running in one process and in virtual time. One of
+// them can be late, which means that it receives every change only after the others have acknowledged
+// it.
 type cluster struct {
 	members []*etcdserver.EtcdServer
 	conns   []*grpc.ClientConn // one to each member
@@ -49,7 +50,7 @@ func inCluster(t *testing.T, roundTrip, lateBy time.Duration, fn func(t *testing
 		for i := range delays {
 			c.start(t, members, i, &delays[i])
 		}
-		defer time.Sleep(5 * time.Second) // see Close
+		defer time.Sleep(5 * time.Second) // Let the connections time out. See servertest.Cluster.Close.
 		defer members.Close()
 		for _, s := range c.members {
 			<-s.ReadyNotify()
@@ -96,8 +97,8 @@ func (c *cluster) start(t *testing.T, members *servertest.Cluster, i int, delay 
 	c.members, c.conns = append(c.members, s), append(c.conns, conn)
 }
 
-// lateConn delays the data that it reads. A member opens the streams on which it receives raft
-// messages.
+// lateConn delays the data that it reads. It is enough to wrap the connections that a member dials,
+// because a member itself opens the streams on which it receives Raft messages.
 type lateConn struct {
 	net.Conn
 	by *atomic.Int64

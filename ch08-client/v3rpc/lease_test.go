@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// The answers of the Lease service, as recorded from etcd 3.4.23.
+// The expected responses were recorded from etcd 3.4.23.
 func TestLeases(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())
@@ -50,7 +50,8 @@ func TestLeases(t *testing.T) {
 	require.EqualError(t, err, rpctypes.ErrGRPCLeaseNotFound.Error())
 }
 
-// A stream keeps many leases alive. For one that has ended the answer has TTL 0, and the stream continues.
+// One stream can renew many leases. If a lease does not exist, the response has a TTL of 0 and the
+// stream stays open.
 func TestKeepAlive(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())
@@ -72,7 +73,7 @@ func TestKeepAlive(t *testing.T) {
 	require.Equal(t, io.EOF, err)
 }
 
-// L2: a client with a positive answer finds the lease; after its own revocation a client gets TTL 0.
+// Once a client has revoked a lease, a renewal of that lease must return a TTL of 0 (regression L2).
 func TestRegression_L2_NoRenewalOfARevokedLease(t *testing.T) {
 	b := newTestServer(t, nil)
 	leases := stub.NewLeaseClient(b.dial())
@@ -102,7 +103,7 @@ func TestKeepAliveEndsWithTheServer(t *testing.T) {
 	require.EqualError(t, err, rpctypes.ErrGRPCStopped.Error())
 }
 
-// A request to a leader that cannot answer yet should be retried, which the code shows.
+// A leader that has not caught up yet returns the code Unavailable, which tells the client to retry.
 func TestALeaderThatIsBehindIsUnavailable(t *testing.T) {
 	require.Equal(t, rpctypes.ErrGRPCTimeoutWaitAppliedIndex, togRPCError(etcdserver.ErrTimeoutWaitAppliedIndex))
 }

@@ -15,8 +15,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// nested returns the encoding of nested transactions, the innermost empty. It is built from the inside
-// out and from the end.
+// nested returns the encoding of a transaction that is nested levels deep, with an empty one innermost.
+// It starts with the innermost one, and fills the buffer from back to front.
 func nested(levels int) []byte {
 	buf := make([]byte, 10*levels)
 	start := len(buf)
@@ -43,7 +43,7 @@ func levels(r *pb.TxnRequest) int {
 	return deepest + 1
 }
 
-// deeperThan reports whether measureTxn refuses b if it may have this many levels.
+// deeperThan reports whether measureTxn rejects b when at most the given number of levels is allowed.
 func deeperThan(b []byte, levels int) bool {
 	return measureTxn(b, levels-1) != nil
 }
@@ -66,7 +66,8 @@ func TestTheDepthOfATransactionIsMeasuredOnItsEncoding(t *testing.T) {
 	})
 }
 
-// No invalid encoding hides the depth of what the decoder would read.
+// A malformed encoding must not trick measureTxn into accepting a transaction that the decoder would
+// read as too deep.
 func TestInvalidEncodingsHaveNoDepth(t *testing.T) {
 	whole := nested(40)
 	const overflowingField = "\x20\xff\xff\xff\xff\xff\xff\xff\xff\xff\x7f" // the decoder skips it

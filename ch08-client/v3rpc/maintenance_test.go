@@ -17,8 +17,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// A snapshot is sent as the parts of the database, each with the number of remaining bytes, and then
-// its checksum. A client can open the resulting file.
+// The server sends a snapshot in chunks, each with the number of bytes that remain, and then sends a
+// checksum. The chunks together form a database that the client can open.
 func TestSnapshot(t *testing.T) {
 	b := newTestServer(t, nil)
 	b.put(strings.Repeat("v", 200_000), "a", "b")

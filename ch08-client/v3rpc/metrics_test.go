@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// sleepingService has a unary call that sleeps.
+// sleepingService returns a service with one unary method, which sleeps for d and then fails.
 func sleepingService(service string, d time.Duration) grpc.ServiceDesc {
 	return grpc.ServiceDesc{ServiceName: service, Methods: []grpc.MethodDesc{{MethodName: "Range",
 		Handler: func(any, context.Context, func(any) error, grpc.UnaryServerInterceptor) (any, error) {
@@ -67,7 +67,7 @@ func TestHandlingTimesExistFromTheStart(t *testing.T) {
 		found = found || f.GetName() == "grpc_server_handling_seconds"
 	}
 	require.True(t, found, "a series that appears with the first call has no rate before the second")
-	before := count() // of this test, if it is repeated
+	before := count() // not zero if the test runs more than once
 	_, _ = handle(nil, t.Context(), nil, nil)
 	require.Equal(t, before+1, count())
 }

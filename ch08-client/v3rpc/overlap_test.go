@@ -12,7 +12,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// drawOps draws a branch over the keys a…e, with nested transactions.
+// drawOps generates a random branch of a transaction on the keys a to e. It may contain nested transactions.
 func drawOps(t *rapid.T, depth int) []*pb.RequestOp {
 	key := rapid.SampledFrom([]string{"a", "b", "c", "d", "e"})
 	end := rapid.SampledFrom([]string{"", "", "\x00", "a", "c", "e", "z"})
@@ -52,7 +52,7 @@ func paths(ops []*pb.RequestOp) [][]*pb.RequestOp {
 	return all
 }
 
-// writesTwice reports, by checking each key, whether a path breaks I1 or I2.
+// writesTwice reports whether path violates I1 or I2, by counting the writes to each key.
 func writesTwice(path []*pb.RequestOp) bool {
 	for _, key := range []string{"a", "b", "c", "d", "e"} {
 		nPut, nDel := 0, 0
@@ -108,8 +108,8 @@ func describe(ops []*pb.RequestOp) string {
 	return strings.Join(parts, ", ")
 }
 
-// A request of the largest size has some hundred thousand small operations. Comparing all pairs would
-// use a core for minutes.
+// A request of the maximum size can hold a few hundred thousand small operations. Comparing every pair
+// of them would keep a core busy for minutes.
 func TestManyWritesAreCheckedInOneSweep(t *testing.T) {
 	inner := func(prefix string) *pb.RequestOp {
 		var ops []*pb.RequestOp

@@ -18,8 +18,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// testAccounts are Accounts in which tokens are names. root has all permissions, al may read exactly
-// the interval readable.
+// testAccounts implements Accounts with user names as tokens. The user root is the administrator, and
+// the only interval that may be read is readable.
 type testAccounts struct{ readable interval.Interval }
 
 func (testAccounts) AuthEnabled() bool                                { return true }
@@ -53,8 +53,7 @@ func (h testAccounts) MayRead(ctx context.Context, keys interval.Interval) error
 	return nil
 }
 
-// TestRegression_A1_PermissionIsCheckedForTheWatchedInterval: a user who may read one key must not
-// receive events of the keys after it, whatever the form of the range end.
+// A user who may read one key must not receive events for the keys after it, however the range end is written.
 func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 	b := newTestServer(t, func(_ *testServer, ws *watchServer) {
 		ws.authorizer = testAccounts{readable: interval.Point([]byte("a"))}
@@ -89,11 +88,12 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 	}
 }
 
-// TestEachKindOfCallerIsChecked: one method for each kind of caller.
+// The test defines one method for each rule about who may call it, and calls each with four different tokens.
 func TestEachKindOfCallerIsChecked(t *testing.T) {
 	g := newInterceptor(&member{leader: 1}, testAccounts{}, newStreamEnds(&member{leader: 1}, nil, nil, 0))
 	g.mayCall = map[string]caller{"/test.Service/Open": anyCaller, "/test.Service/User": anyUser, "/test.Service/Root": onlyRoot, "/test.Service/Keys": byRequest}
-	for _, row := range []struct { // no token, al, root, an unknown token
+	// Each row lists the errors for a call without a token, as al, as root, and with an unknown token.
+	for _, row := range []struct {
 		name string
 		want [4]error
 	}{
@@ -136,7 +136,7 @@ func TestCredentialsOfACall(t *testing.T) {
 	require.Equal(t, "", auth.CredentialsFrom(withCredentials(context.Background())).Token)
 }
 
-// TestOnlyRootChangesAlarms: the handler lets everyone whom mayCall has admitted read them.
+// Any caller that the interceptor admits may list the alarms, but the handler lets only root change them.
 func TestOnlyRootChangesAlarms(t *testing.T) {
 	alarms := alarmRecorder{}
 	b := newTestServer(t, nil)
@@ -167,8 +167,8 @@ func (a *alarmRecorder) Alarm(context.Context, *pb.AlarmRequest) (*pb.AlarmRespo
 	return &pb.AlarmResponse{}, nil
 }
 
-// TestEveryMethodHasARule lists all missing rules, where NewServer panics at the first, and the rules
-// without a method.
+// Every method needs a rule in mayCall, and every rule needs a method. NewServer checks only the former,
+// by panicking.
 func TestEveryMethodHasARule(t *testing.T) {
 	served := map[string]bool{}
 	for _, desc := range []grpc.ServiceDesc{

@@ -20,10 +20,10 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// unnamedCall is a call whose entry has no user name, or whose user name 3.4 does not check.
+// unnamedCall is a call whose log entry has no user name, or has one that etcd 3.4 does not check.
 type unnamedCall struct {
 	name string
-	// root: the call needs the role root, else any user may make it.
+	// root says whether the call needs the root role. Otherwise any user may make it.
 	root bool
 	do   func(ctx context.Context, c *grpc.ClientConn) error
 }
@@ -122,16 +122,17 @@ func TestALateMemberJudgesAdministratorsByTheirCurrentRoles(t *testing.T) {
 // members. That is true even on a member that has not heard of the change yet.
 func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 	calls := map[string]func(context.Context, *grpc.ClientConn) error{}
-	for _, d := range unnamedCalls[:3] { // those of users and members
+	for _, d := range unnamedCalls[:3] { // the calls that change users and members
 		calls[d.name] = d.do
 	}
-	for _, u := range uses[:8] { // those of keys
+	for _, u := range uses[:8] { // the calls that use keys
 		calls[u.name] = func(ctx context.Context, c *grpc.ClientConn) error { return u.do(ctx, c, 0) }
 	}
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		root := with(t.Context(), newAccounts(t, c).root)
 		answers := make(chan string)
-		for name, call := range calls { // all at once, before the member knows it
+		// Make the calls concurrently, so that they all arrive before the member learns of the change.
+		for name, call := range calls {
 			go func() {
 				if err := call(t.Context(), c.conns[c.late]); !isRefusal(err) {
 					answers <- fmt.Sprintf("%s: %v", name, err)
@@ -249,7 +250,8 @@ func TestAnOldTokenIsIgnoredWhereNoneIsNeeded(t *testing.T) {
 	})
 }
 
-// TestStreamsEndWhenTheirPermissionIsRevoked: for streams that are open at the revocation.
+// A watch, a stream of renewals and an observer of an election are open when their user loses a
+// permission. Each must stop, while a watcher of other keys continues.
 func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {
 		a := newAccounts(t, c)
@@ -400,7 +402,7 @@ func (a *accounts) forbid(from, to string) {
 	require.NoError(a.t, err)
 }
 
-// put writes a key, under a lease if it is not 0.
+// put writes a key. If lease is not 0, put grants that lease and attaches the key to it.
 func (a *accounts) put(key string, lease int64) {
 	if lease != 0 {
 		_, err := stub.NewLeaseClient(a.keys).LeaseGrant(a.ctx(), &pb.LeaseGrantRequest{ID: lease, TTL: 1000})

@@ -26,8 +26,8 @@ var (
 	rightsSteps = flag.Int("rights.steps", 60, "changes of permissions in each")
 )
 
-// The keys of a history: each interval "s0/" to "s2/" has one key that is written and deleted, and one
-// that belongs to a lease.
+// A history uses three intervals of keys, with the prefixes "s0/" to "s2/". Each has one key that is
+// written and deleted, and one that is attached to a lease.
 const intervals = 3
 
 func plain(i int) []byte  { return fmt.Appendf(nil, "s%d/plain", i) }
@@ -37,8 +37,8 @@ func leaseOf(i int) int64 { return int64(100 + i) }
 // use is a call that uses the keys of an interval.
 type use struct {
 	name   string
-	writes bool // needs permission to write, else to read
-	local  bool // a member checks it against its own state, which may be out of date
+	writes bool // whether the call needs permission to write, rather than to read
+	local  bool // whether a member checks it against its own state, which may be out of date
 	do     func(ctx context.Context, c *grpc.ClientConn, i int) error
 }
 
@@ -158,7 +158,7 @@ func TestPermissionsAreLinearizable(t *testing.T) {
 	}
 }
 
-// rightsHistory has the changes of al's permissions, and the resulting permissions.
+// rightsHistory makes random changes to the permissions of the user al, and tracks what al may do as a result.
 type rightsHistory struct {
 	t      *testing.T
 	c      *cluster
@@ -169,7 +169,7 @@ type rightsHistory struct {
 	root, token string
 	ended       []string // tokens of al that are no longer valid
 	holdsRole   bool
-	permitted   [intervals]authpb.Permission_Type // -1: nothing
+	permitted   [intervals]authpb.Permission_Type // the constant nothing if the role has no permission
 }
 
 const nothing authpb.Permission_Type = -1
@@ -178,7 +178,7 @@ func with(ctx context.Context, token string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "token", token)
 }
 
-// member returns a random member, in half of all cases the late one.
+// member returns the index of a random member. At least half of the time, it is the late one.
 func (h *rightsHistory) member() int {
 	if h.random.IntN(2) == 0 {
 		return h.c.late

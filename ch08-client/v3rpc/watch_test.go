@@ -18,14 +18,14 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// step is a request and all answers before the next one.
+// A step is a request, and all the responses that are expected before the next request is sent.
 type step struct {
 	request *pb.WatchRequest
 	want    []string
 }
 
-// The answers of a watch stream, as recorded from etcd 3.4.23 after six puts of a (revisions 2 to 7),
-// one of b (8), and a compaction at 4. Rows that differ have a comment.
+// The expected responses were recorded from etcd 3.4.23, after six puts of a (revisions 2 to 7), one put
+// of b (revision 8) and a compaction at revision 4. A comment marks the row in which our server differs.
 func TestWatchConversations(t *testing.T) {
 	a, compacted := []byte("a"), "id=0 rev=0 canceled compact=4"
 	watch := func(r *pb.WatchCreateRequest) *pb.WatchRequest {
@@ -43,7 +43,7 @@ func TestWatchConversations(t *testing.T) {
 			{progress(), []string{"id=-1 rev=8"}}}},
 		{"W7: from before the compaction", []step{
 			{watch(&pb.WatchCreateRequest{StartRevision: 1}), []string{"id=0 rev=8 created", compacted}},
-			{cancel(0), nil}, // 3.4 confirms it once more
+			{cancel(0), nil}, // etcd 3.4 confirms the cancellation a second time.
 			{watch(&pb.WatchCreateRequest{}), []string{"id=1 rev=8 created"}}}},
 		{"W7: from revision -1", []step{{watch(&pb.WatchCreateRequest{StartRevision: -1}),
 			[]string{"id=-1 rev=8 created canceled reason: etcdserver: mvcc: required revision has been compacted"}}}},
@@ -102,7 +102,7 @@ func TestWatchConversations(t *testing.T) {
 	}
 }
 
-// converse executes the steps, and checks that there are no other answers.
+// converse executes the steps on a new stream, and checks that the server sends no other responses.
 func (b *testServer) converse(steps []step) {
 	b.t.Helper()
 	c := b.watch(b.t.Context())
@@ -116,7 +116,8 @@ func (b *testServer) converse(steps []step) {
 	require.EqualValues(b.t, 999, id)
 }
 
-// 3.4.23 never sends such a watcher an event; 3.4.38 and later refuse it.
+// etcd 3.4.23 accepts a watcher with a negative start revision but never sends it an event. Like 3.4.38
+// and later, our server refuses it.
 func TestRegression_W7_NegativeStartBeforeAnyCompaction(t *testing.T) {
 	b := newTestServer(t, nil)
 	b.converse([]step{{create(&pb.WatchCreateRequest{Key: []byte("a"), StartRevision: -1}),
@@ -145,7 +146,7 @@ func TestWatchLive(t *testing.T) {
 	require.Equal(t, "id=0 rev=3 DELETE b@3 was@2", format(c.recv()))
 }
 
-// W1: progress at r means that all events up to r were sent.
+// A progress notification at revision r promises that all events up to r have been sent (regression W1).
 func TestRegression_W1_ProgressComesAfterTheEvents(t *testing.T) {
 	b := newTestServer(t, nil)
 	c := b.watch(t.Context())
@@ -166,8 +167,10 @@ func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 	b := newTestServer(t, func(_ *testServer, s *watchServer) { s.progressInterval = 5 * time.Millisecond })
 	c := b.watch(t.Context())
 	c.create(&pb.WatchCreateRequest{Key: []byte("a")})
-	c.create(&pb.WatchCreateRequest{Key: []byte("a"), ProgressNotify: true, StartRevision: 9}) // waits for the future
-	c.create(&pb.WatchCreateRequest{Key: []byte("a"), ProgressNotify: true})                   // last, because it may get a report at any moment
+	// A watcher that starts at a future revision gets no notifications yet.
+	c.create(&pb.WatchCreateRequest{Key: []byte("a"), ProgressNotify: true, StartRevision: 9})
+	// This watcher is created last, because it may get a notification at any moment.
+	c.create(&pb.WatchCreateRequest{Key: []byte("a"), ProgressNotify: true})
 	for range 3 {
 		require.Equal(t, "id=2 rev=1", format(c.recv()))
 	}
@@ -179,8 +182,8 @@ func TestProgressNotifyGoesToIdleWatchersThatRequestedIt(t *testing.T) {
 	require.Equal(t, "id=8 rev=1", format(c.recv()))
 }
 
-// W8: a transaction that is larger than an answer is sent in consecutive fragments, and is complete
-// after the client has joined them.
+// The events of a transaction that do not fit into one response are sent in consecutive fragments.
+// Joining the fragments restores the whole transaction (regression W8).
 func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	const limit = 10_000
 	b := newTestServer(t, func(_ *testServer, s *watchServer) { s.fragmentBytes = limit })
@@ -195,7 +198,7 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	for range 3 {
 		b.put(strings.Repeat("v", 900), keys...)
 	}
-	last := b.put(strings.Repeat("w", limit+1), "k", "k1") // each alone is too large
+	last := b.put(strings.Repeat("w", limit+1), "k", "k1") // Each of these events exceeds the limit by itself.
 	parts := map[int64]int{}
 	var streams [3][]mvcctest.Response
 	open, done := int64(-1), 0
@@ -226,7 +229,7 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 }
 
 func TestFittingEvents(t *testing.T) {
-	ten := mvcc.Event(make([]byte, 8)) // 10 bytes in an answer
+	ten := mvcc.Event(make([]byte, 8)) // takes up 10 bytes in a response
 	for _, c := range []struct {
 		name         string
 		events, want int
@@ -243,7 +246,7 @@ func TestFittingEvents(t *testing.T) {
 	}
 }
 
-// The answer has the same bytes as the generated code writes for the same message.
+// watchResponse encodes itself to the same bytes as the generated code produces for the same message.
 func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	b := newTestServer(t, nil)
 	w := b.store.NewWatchStream()
@@ -258,7 +261,7 @@ func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	header := func(rev int64, term uint64) *pb.ResponseHeader {
 		return &pb.ResponseHeader{ClusterId: 1 << 63, MemberId: 2, Revision: rev, RaftTerm: term}
 	}
-	a := new(watchResponse) // one for all, as on a stream
+	a := new(watchResponse) // It is reused for all responses, as on a stream.
 	for i, frame := range []*pb.WatchResponse{
 		{Header: header(3, 4)}, {Header: header(3, 4), WatchId: 1}, {Header: header(3, 4), WatchId: 300},
 		{Header: header(4, 4), WatchId: -7}, {Header: header(4, 1<<40), WatchId: 7}, {Header: header(0, 1<<40), WatchId: 7},
@@ -307,11 +310,12 @@ func TestStreamsEnd(t *testing.T) {
 			first.create(&pb.WatchCreateRequest{Key: []byte("a")})
 			second.create(&pb.WatchCreateRequest{Key: []byte("a")})
 			c.end(b)
-			for _, s := range []*client{first, second, b.watch(t.Context())} { // the last one starts too late
+			// The third stream is opened only after the others have been told to end.
+			for _, s := range []*client{first, second, b.watch(t.Context())} {
 				_, err := s.stream.Recv()
 				require.EqualError(t, err, stopped)
 			}
-			b.grpc.GracefulStop() // returns: no stream delays it
+			b.grpc.GracefulStop() // This would hang if a stream were still open.
 			require.Zero(t, b.store.Watchers())
 		})
 	}

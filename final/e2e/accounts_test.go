@@ -102,7 +102,8 @@ func forEachAccountHistory(t *testing.T, one func(seed uint64) string) {
 	}
 }
 
-// accountHistory draws calls.
+// accountHistory generates random calls and counts their outcomes. If hostile is set, the calls include
+// those that only Debian's etcd accepts.
 type accountHistory struct {
 	random         *rand.Rand
 	hostile        bool
@@ -121,7 +122,7 @@ func (h *accountHistory) count(outcome string) {
 	}
 }
 
-// accountCall is one call by a user; "" is a call without a token.
+// accountCall is one call by a user. If user is empty, the call is made without a token.
 type accountCall struct {
 	user, method string
 	request      proto.Message
@@ -171,7 +172,8 @@ func pick[T any](h *accountHistory, from ...T) T { return from[h.random.IntN(len
 func (h *accountHistory) user() string { return pick(h, "u", "u", "u", "v", "w", "root") }
 func (h *accountHistory) role() string { return pick(h, "a", "a", "a", "b", "c", "root") }
 
-// interval draws one of few intervals, so that permissions overlap; hostile ones may be empty.
+// interval picks one of a few intervals, so that permissions often overlap. In a hostile history, the
+// interval may be empty.
 func (h *accountHistory) interval() (key, end []byte) {
 	k := byte('a' + h.random.IntN(8))
 	key = []byte{k}
@@ -190,7 +192,7 @@ func (h *accountHistory) interval() (key, end []byte) {
 	return key, []byte{k + 1 + byte(h.random.IntN(4))}
 }
 
-// manage draws a change of users and roles, mostly by root.
+// manage returns a random call to the Auth service, which is usually made by root.
 func (h *accountHistory) manage() accountCall {
 	a := accountCall{user: pick(h, "root", "root", "root", "root", "root", "root", "root", "root", "u", "")}
 	set := func(method string, r proto.Message) accountCall {
@@ -235,7 +237,7 @@ func (h *accountHistory) manage() accountCall {
 	}
 }
 
-// use draws a read or write, mostly by a user with few rights.
+// use returns a random read or write, which is usually made by a user with few permissions.
 func (h *accountHistory) use() accountCall {
 	a := accountCall{user: pick(h, "u", "u", "u", "u", "u", "v", "w", "root", "")}
 	switch n := h.random.IntN(9); n {
@@ -282,7 +284,7 @@ func (h *accountHistory) rangeOf() *pb.RangeRequest {
 	return r
 }
 
-// txn draws a transaction. Each key is put once at most: etcd refuses others.
+// txn returns a random transaction. It puts each key at most once, because etcd would refuse it otherwise.
 func (h *accountHistory) txn(depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{}
 	if h.random.IntN(2) == 0 {

@@ -24,8 +24,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// authCalls check the table of permissions in chapter 8's REFERENCE.md, in this order: a call may need
-// what a later one removes. The user al has no permission for the key x.
+// authCalls are the calls with which the table of permissions in chapter 8's REFERENCE.md is checked.
+// Their order matters, because a call may need something that a later one removes. The user al has no
+// permission for the key x.
 var authCalls = []struct{ method, request string }{
 	{"KV/Range", `key: "x"`},
 	{"KV/Put", `key: "x" value: "1"`},
@@ -77,8 +78,9 @@ var authCalls = []struct{ method, request string }{
 	{"Auth/AuthDisable", ``},
 }
 
-// The outcome of a call. An invalid token counts as none, but requests that go through the log are
-// refused with it, even where no token is needed.
+// These are the expected outcomes of a call. An invalid token normally counts as no token. However, a
+// request that goes through the log is refused for an invalid token even if it needs none, so both
+// outcomes are allowed in that case.
 const (
 	refused = iota
 	passes
@@ -94,7 +96,7 @@ func expectedOutcomes(decision string) [4]int {
 	case decision == "a user" || strings.HasPrefix(decision, "a user; READ"):
 		return [4]int{refused, passes, passes, refused}
 	}
-	return [4]int{refused, refused, passes, refused} // root, or a right to the keys
+	return [4]int{refused, refused, passes, refused} // The call needs root, or a permission for the keys.
 }
 
 type decision struct{ ours, debian string }
@@ -195,7 +197,7 @@ func tryCalls(t *testing.T, binary string, decided func(method string) string) {
 			continue // etcd 3.4 does not have this method
 		}
 		request := strings.ReplaceAll(call.request, "$PEER", "http://"+s.PeerAddr)
-		for _, i := range []int{0, 1, 3, 2} { // root last: it succeeds
+		for _, i := range []int{0, 1, 3, 2} { // Root goes last, because its call takes effect.
 			err := tryCall(t, s.Conn, tokens[i], call.method, request)
 			if expected := expectedOutcomes(want)[i]; expected != passesOrRefused {
 				require.Equalf(t, expected == refused, isRefusal(err), "%s as %s: %v; the table says: %s",
@@ -242,10 +244,10 @@ func isRefusal(err error) bool {
 		code = known.Code()
 	}
 	return err == io.EOF || code == codes.PermissionDenied || code == codes.Unauthenticated || rpctypes.Error(err) == rpctypes.ErrUserEmpty ||
-		code == codes.Unknown && strings.Contains(err.Error(), "desc = auth: ") // 3.4's Maintenance
+		code == codes.Unknown && strings.Contains(err.Error(), "desc = auth: ") // the Maintenance service of etcd 3.4
 }
 
-// tryCall makes a unary or streaming call with a token and returns the error of its first answer.
+// tryCall makes a unary or streaming call with a token, and returns the error of its first response.
 func tryCall(t *testing.T, conn *grpc.ClientConn, token, method, request string) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
@@ -272,7 +274,7 @@ func tryCall(t *testing.T, conn *grpc.ClientConn, token, method, request string)
 	return watchRefusal(out)
 }
 
-// watchRefusal returns the error of a refused watch, which arrives as an answer.
+// watchRefusal returns the error of a refused watch, which the server reports in an ordinary response.
 func watchRefusal(m proto.Message) error {
 	if r, ok := m.(*pb.WatchResponse); ok && r.Canceled {
 		_, message, _ := strings.Cut(r.CancelReason, "desc = ")

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSignedTokensWorkOnBothServers: members of both kinds share a pair of keys. A token that one
-// has signed is valid on the others, until the accounts change.
+// One of our members and one of Debian's share a key pair. A token that either has signed is valid on
+// both, until the users or roles change.
 func TestSignedTokensWorkOnBothServers(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -62,9 +62,9 @@ func keyPairFiles(t *testing.T) string {
 	return "priv-key=" + filepath.Join(dir, "priv.pem") + ",pub-key=" + filepath.Join(dir, "pub.pem")
 }
 
-// TestSecretsAreNotLogged: the server's log contains no password and no token, and signing in
-// writes no password to the write-ahead log (regression A6). The calls go through the JSON gateway,
-// with the token in the header Authorization.
+// The server's log must not contain any password or token, and signing in must not write a password to
+// the write-ahead log (regression A6). The calls go through the JSON gateway, with the token in the
+// Authorization header.
 func TestSecretsAreNotLogged(t *testing.T) {
 	s := start(t, ours(t), Options{Flags: []string{"--bcrypt-cost", "4", "--log-level", "debug"}})
 	token := ""

@@ -49,15 +49,15 @@ func fileWith(t *testing.T, text string) string {
 	return file
 }
 
-// A certificateRow is a certificate that is shown to a member.
+// A certificateRow is a certificate that the test presents to a member.
 type certificateRow struct {
 	name      string
-	cert, key string // "": no certificate
-	from      string // the address of its owner; "" is 127.0.0.1
-	crl       string // the member's revocation list; such a row is only for members that have one
+	cert, key string // empty if no certificate is presented
+	from      string // the address from which the test connects; empty means 127.0.0.1
+	crl       string // the member's revocation list; if set, members without such a list skip the row
 }
 
-// pki has the CAs of the table. Members trust root, second, noCRLSign and bundled.
+// pki holds the CAs that issue the rows' certificates. Members trust root, second, noCRLSign and bundled.
 type pki struct {
 	root, second, noCRLSign *testcert.CA
 	bundled, between        *testcert.CA // signed by root
@@ -81,7 +81,8 @@ func purposes(p ...x509.ExtKeyUsage) testcert.Edit {
 	return func(c *x509.Certificate) { c.ExtKeyUsage = p }
 }
 
-// issued returns a row whose certificate is followed by those of chain. Its CN is "member" by default.
+// issued returns a row with a new certificate from ca, followed by the certificates in chain. The common
+// name is "member" by default.
 func issued(t *testing.T, row string, ca *testcert.CA, name testcert.Name, chain ...string) certificateRow {
 	if name.CN == "" {
 		name.CN = "member"
@@ -193,8 +194,8 @@ var otherVerdicts = map[string]verdict{
 	"the second CA has revoked the same number": "cpd",
 }
 
-// TestCertificatesAreCheckedLikeInEtcd shows each certificate to both servers, with each set of flags.
-// With -v it prints the table.
+// TestCertificatesAreCheckedLikeInEtcd presents each certificate to both servers, with each set of
+// flags, and compares their verdicts. With -v, it prints them as a table.
 func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -204,7 +205,9 @@ func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	const files = "--cert-file=$CERT --key-file=$KEY --peer-cert-file=$CERT --peer-key-file=$KEY "
 	const trusting = files + "--trusted-ca-file=$CA --peer-trusted-ca-file=$CA "
 	const auth = "--client-cert-auth --peer-client-cert-auth "
-	var sets sync.WaitGroup // all at once: most of their time they wait for a member to dial again
+	// The sets of flags run concurrently, because they spend most of their time waiting for a member to
+	// dial again.
+	var sets sync.WaitGroup
 	defer sets.Wait()
 	for name, flags := range map[string]string{
 		"auto-tls":          "--auto-tls --peer-auto-tls",
@@ -245,7 +248,8 @@ func compareVerdicts(t *testing.T, reference, member *certificateJudge, rows []c
 	t.Log("c: accepted at the client port, p: at the peer port, d: from a dialed peer\n" + table)
 }
 
-// A certificateJudge is a member with TLS at both ports. It dials a learner again and again.
+// A certificateJudge is a member with TLS on both ports. The test poses as a learner, which the member
+// keeps dialing.
 type certificateJudge struct {
 	client, peer string // URLs
 	learner      net.Listener
@@ -327,12 +331,12 @@ func (j *certificateJudge) dials(t *testing.T, shown tls.Certificate) bool {
 		_ = c.Close()
 		if err == nil || strings.Contains(err.Error(), "remote error") {
 			return err == nil
-		} // otherwise the member had given up this connection before it was accepted
+		} // Otherwise the member abandoned this connection before it was accepted.
 	}
 }
 
-// TestAClusterWithOneWildcardCertificate: the usual certificate of a StatefulSet. The majority needs
-// a member of ours.
+// All members share one wildcard certificate, as is usual in a Kubernetes StatefulSet. Two of the three
+// members are ours, so there is no majority without one of them.
 func TestAClusterWithOneWildcardCertificate(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()

@@ -13,9 +13,10 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// hostileWithAuth are calls that al makes through Debian's member. Debian's etcd proposes some that
-// it should refuse, and every member applies them. Where differs names a regression, our server
-// refuses the call BEFORE it becomes an entry.
+// hostileWithAuth are calls that al makes through Debian's member, with the outcome there, and then
+// through ours, with the outcome here. Debian's etcd proposes some calls that it should refuse, and
+// every member then applies them. If differs names a regression, our server refuses the call before it
+// becomes a log entry.
 var hostileWithAuth = []struct{ name, differs, there, here, call string }{
 	{"puts a key", "", "OK", "OK", `KV/Put key: "a/1" value: "2"`},
 	{"puts a foreign key", "", "PermissionDenied", "PermissionDenied", `KV/Put key: "x/1" value: "al"`},
@@ -55,8 +56,8 @@ var hostileWithAuth = []struct{ name, differs, there, here, call string }{
 	{"disables authentication", "", "PermissionDenied", "PermissionDenied", `Auth/AuthDisable`},
 }
 
-// withoutToken are calls that 3.4 accepts without a token. (It also accepts alarms, which would
-// stop all further rows.)
+// withoutToken are calls that are made without a token, most of which etcd 3.4 accepts. It also accepts
+// alarms, but an alarm would make all later rows fail.
 var withoutToken = []struct{ name, there, here, call string }{
 	{"puts", "InvalidArgument", "InvalidArgument", `KV/Put key: "a/1" value: "anonymous"`},
 	{"puts inside a nested transaction", "OK", "InvalidArgument", `KV/Txn success { request_txn { success { request_put { key: "x/anonymous" value: "was here" } } } }`},
@@ -122,8 +123,8 @@ func (c *testCluster) keysOfLease(m *localcluster.Member, lease string) string {
 	return strings.Join(keys, "")
 }
 
-// TestAccountsAreTheSameOnAllMembers: a change of users and roles through one member holds on all,
-// also after each member was killed and started again.
+// A change to users and roles through one member takes effect on all members, and survives when each of
+// them is killed and restarted.
 func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -140,7 +141,9 @@ func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 		} {
 			require.Equal(t, "OK", c.call(via, c.signIn(via, "root"), call))
 		}
-		c.catchUp() // Debian's etcd reads the auth revision before it waits for a token, which is then out of date
+		// Debian's etcd reads the auth revision before it waits for a token, so on a member that is
+		// behind, the revision would be out of date.
+		c.catchUp()
 		for _, m := range c.Members() {
 			token := c.signIn(m, user)
 			for _, at := range c.Members() { // a token of one member is valid on all

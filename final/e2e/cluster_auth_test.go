@@ -15,8 +15,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// Authentication in mixed clusters: members of both kinds have to permit the same requests when
-// they apply them.
+// The helpers in this file test authentication in mixed clusters, where our members and Debian's have to
+// permit the same requests when they apply them.
 
 // call makes a call through a member with this token and returns its code, such as "OK" or
 // "PermissionDenied".
@@ -90,8 +90,8 @@ func (c *testCluster) callAsRoot(calls ...string) {
 	}
 }
 
-// switchAuthOn creates the users root and al and enables authentication. al may read and write
-// below a/, read below r/ and write below w/. Each step goes through another member.
+// switchAuthOn creates the users root and al, and enables authentication. al may read and write under
+// a/, read under r/, and write under w/. Each step goes through a different member.
 func (c *testCluster) switchAuthOn() {
 	c.t.Helper()
 	c.callAsRoot(

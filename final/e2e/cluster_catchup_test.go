@@ -22,15 +22,14 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// missedEntries is more than the 5,000 entries that both kinds of members keep in the log before a
-// snapshot.
+// missedEntries is more than the 5,000 entries that both kinds of members keep in their log when they
+// take a snapshot.
 const missedEntries = 5300
 
-// TestMembersAcceptSnapshotsFromTheOtherServer: while a member is down, the others write more than
-// the log keeps. The leader, of the other kind, then sends it a snapshot with the database.
-// Afterwards the member has the same data as all others, also after it was killed and started once
-// more. Permissions that changed in the meantime come with the snapshot: the member refuses what a
-// user may no longer do (regression S17).
+// While a member is down, the others write more entries than their logs keep. The leader, which is of
+// the other kind, therefore has to send it a snapshot. Afterward the member must have the same data as
+// the others, even after another kill and restart. The snapshot also carries the permissions that
+// changed in the meantime, so the member must refuse what a user may no longer do (regression S17).
 func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 	reference(t)
 	for _, row := range []struct{ name, makes, behind string }{
@@ -45,18 +44,20 @@ func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 			c.write(3)
 			old := c.v2Clients(rand.New(rand.NewPCG(*modelSeed, 7)))
 			old.work(20)
-			writeExpiringNodes(func(call v2Call) { old.send(call) }) // they expire while it is down
+			writeExpiringNodes(func(call v2Call) { old.send(call) }) // They expire while the member is down.
 			behind.Kill()
 			leader := c.leader()
 			require.NotEqual(t, c.kindOf(leader), c.kindOf(behind))
 			c.callAsRoot(`Auth/RoleRevokePermission role: "r" key: "w/" range_end: "w0"`,
 				`Auth/RoleGrantPermission name: "r" perm { key: "v/" range_end: "v0" }`)
-			c.catchUp() // a member of 3.4 that is behind proposes with an old auth revision, which is refused
+			// An etcd 3.4 member that is behind would propose writes with an old auth revision, and they
+			// would be refused.
+			c.catchUp()
 			c.write(missedEntries)
 			c.compact(missedEntries / 2)
 
 			c.startAndWait(behind)
-			c.signInAsRoot(behind) // its tokens are gone
+			c.signInAsRoot(behind) // The restart has invalidated its tokens.
 			c.requireSameData()
 			require.Positive(t, c.metric(behind, "etcd_network_snapshot_receive_success"), "the member received no snapshot")
 			al := c.signIn(behind, "al")

@@ -15,9 +15,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// hostile are transactions that etcd 3.4 proposes, although it should refuse some of them. Our
-// server refuses those where differs names a row of DIFFERS.md. Once in the log, each must have the
-// same result on every member.
+// hostile are transactions that etcd 3.4 proposes, although it should refuse some of them. If differs
+// names a row of DIFFERS.md, our server refuses the transaction. Once a transaction is in the log, it
+// must have the same result on every member.
 var hostile = []struct{ name, differs, txn string }{
 	{"deletes all keys from one on, and puts one of them", "S9",
 		`success { request_delete_range { key: "a" range_end: "\000" } } success { request_put { key: "c" value: "1" } }`},
@@ -46,8 +46,8 @@ func parseTxn(t *testing.T, text string) *pb.TxnRequest {
 	return txn
 }
 
-// txn returns the outcome of a transaction. It repeats the transaction while the leader changes:
-// those of these tests may be applied twice.
+// txn returns the outcome of a transaction. It retries while the leader is changing, which is safe
+// because it does no harm to apply the transactions of these tests twice.
 func (c *testCluster) txn(m *localcluster.Member, r *pb.TxnRequest) (refusal error) {
 	c.t.Helper()
 	c.eventually("a transaction", func() error {
@@ -61,7 +61,7 @@ func (c *testCluster) txn(m *localcluster.Member, r *pb.TxnRequest) (refusal err
 	return refusal
 }
 
-// alarm calls member via to raise or clear the NOSPACE alarm of member of.
+// alarm raises or clears the NOSPACE alarm for the member of, by sending a request to the member via.
 func (c *testCluster) alarm(via, of *localcluster.Member, action pb.AlarmRequest_AlarmAction) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
@@ -97,7 +97,8 @@ func TestHostileEntries(t *testing.T) {
 			require.Equal(t, status.Code(there), status.Code(here), "%s: %v, %v", row.name, there, here)
 		}
 	}
-	// 3.4 does not count the size of nested transactions (regression Q1): with the alarm raised, it refuses a put, but not a put in a nested transaction.
+	// etcd 3.4 does not count the size of nested transactions (regression Q1). While the alarm is
+	// raised, it therefore refuses a put, but not a put in a nested transaction.
 	plain := c.txn(debian, parseTxn(t, `success { request_put { key: "full" value: "1" } }`))
 	require.Equal(t, codes.ResourceExhausted, status.Code(plain), "%v", plain)
 	nested := c.txn(debian, parseTxn(t, `success { request_txn { success { request_put { key: "full" value: "`+strings.Repeat("x", 2000)+`" } } } }`))
@@ -108,10 +109,10 @@ func TestHostileEntries(t *testing.T) {
 	c.requireSameData()
 }
 
-// TestHistoricalReadsInTransactions: only the member that received a transaction executes its reads
-// in etcd 3.4. If a read fails because its revision is compacted or in the future, the transaction
-// fails on that member only (regression S10), and Debian's members then hold different data. Our
-// members refuse such a transaction before they propose it.
+// In etcd 3.4, only the member that received a transaction executes its reads. If a read fails because
+// its revision is compacted or in the future, the transaction fails on that member only, and Debian's
+// members then hold different data (regression S10). Our members refuse such a transaction before they
+// propose it.
 func TestHistoricalReadsInTransactions(t *testing.T) {
 	reference(t)
 	t.Parallel()

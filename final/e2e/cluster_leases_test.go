@@ -30,8 +30,9 @@ func renew(ctx context.Context, leases stub.LeaseClient, id int64) (ttl int64, e
 	return resp.GetTTL(), err
 }
 
-// All clients are at a follower, which forwards their renewals to the leader's peer port. Many leases
-// expire together, and more owners renew too late than that port has connections.
+// All clients are connected to a follower, which forwards their renewals to the leader's peer port. Many
+// leases expire together, and their owners then send more late renewals than that port has connections.
+// A lease that is renewed on time must survive this.
 func TestALeaseThatIsRenewedOutlivesLateRenewalsOfOthers(t *testing.T) {
 	testenv.Long(t)
 	reference(t)

@@ -15,9 +15,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// TestMembersAreAddedAndRemoved: Debian's etcdctl adds learners of both kinds to a mixed cluster,
-// promotes them through a follower, which forwards the request to a leader of the other kind, and
-// removes them again. After every step all members have the same member list and the same keys.
+// Debian's etcdctl adds a learner of each kind to a mixed cluster, promotes it, and removes it again.
+// The promotion goes through a follower, which forwards it to a leader of the other kind. After every
+// step, all members must have the same member list and the same keys.
 func TestMembersAreAddedAndRemoved(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -76,7 +76,7 @@ func (c *testCluster) promote(learner, via *localcluster.Member) {
 	c.requireSameData()
 }
 
-// join adds a member of that kind through another one, and starts it.
+// join adds a member of the given kind through the member via, and starts it.
 func (c *testCluster) join(via *localcluster.Member, kind rune, flags ...string) *localcluster.Member {
 	c.t.Helper()
 	m, err := c.Prepare(c.command(kind))

@@ -15,11 +15,12 @@ import (
 
 var rightsRounds = flag.Int("rights.rounds", 1, "how often a permission is revoked while a member is paused")
 
-// The tests of ch08's v3rpc run whole histories of changed permissions on a delayed member. Here
-// the member is a process that is paused while the others, of both kinds, continue.
+// The tests of ch08-client/v3rpc run whole histories of permission changes against a delayed member. In
+// this file, the delayed member is a process that is paused while the others, of both kinds, continue.
 
-// staleCalls are al's calls on foreign keys through the delayed member. No member checks the
-// permissions of the first one when it applies the entry, and the second has no entry.
+// staleCalls are the calls that al sends to the delayed member just after losing the permission for
+// their keys. Permissions in a nested transaction, such as the first call, are not checked when the
+// entry is applied.
 var staleCalls = []string{
 	`KV/Txn success { request_txn { success { request_put { key: "late/1" value: "al" } } } }`,
 	`Lease/LeaseRevoke ID: 80`,
@@ -45,7 +46,8 @@ func (c *testCluster) checkRevokedRights(rounds int) {
 		for _, call := range staleCalls {
 			go func() { answers <- c.retryCall(late, al, call) + " to " + call }()
 		}
-		time.Sleep(pollInterval) // so that the calls arrive before the entry; the test is weaker without it
+		// Let the calls arrive before the revocation does. Otherwise the test would be weaker.
+		time.Sleep(pollInterval)
 		require.NoError(c.t, late.Resume())
 		for range staleCalls {
 			require.Contains(c.t, <-answers, "PermissionDenied", "a revoked permission is invalid on every member")

@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	clusterTimeout = time.Minute     // until all members have the same state
-	statusTimeout  = 2 * time.Second // of one status request
-	logLines       = 60              // of each member, when a test fails
+	clusterTimeout = time.Minute     // how long to wait for all members to reach the same state
+	statusTimeout  = 2 * time.Second // how long to wait for one status request
+	logLines       = 60              // how many lines of each member's log a failed test prints
 )
 
-// The two kinds of members. A cluster is written with one letter for each member: "odd" is one of
-// ours and two of Debian's.
+// These are the two kinds of members. Tests describe a cluster with one letter for each member. For
+// example, "odd" is a cluster with one of our members and two of Debian's.
 const (
 	oursKind   = 'o'
 	debianKind = 'd'
@@ -39,7 +39,7 @@ type testCluster struct {
 	mu     sync.Mutex
 	logs   map[string][]string // the last lines of each member
 	conns  map[string]*grpc.ClientConn
-	tokens map[string]*bearer // which each connection sends; none before signInAsRoot
+	tokens map[string]*bearer // the token that each connection sends; empty until signInAsRoot is called
 }
 
 // startCluster starts a cluster and waits until every member is healthy. The cluster is stopped
@@ -51,8 +51,8 @@ func startCluster(t *testing.T, makes string, flags ...string) *testCluster {
 	return c
 }
 
-// launchCluster is startCluster without waiting. The last members, as many as later says, are not
-// started.
+// launchCluster is like startCluster, but does not wait. The parameter later says how many members at
+// the end of the list are not started yet.
 func launchCluster(t *testing.T, makes string, later int, flags ...string) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t}
@@ -155,7 +155,7 @@ func (c *testCluster) running() []*localcluster.Member {
 	})
 }
 
-// eventually calls is until it returns nil.
+// eventually calls the given function until it returns nil, and fails the test after clusterTimeout.
 func (c *testCluster) eventually(what string, is func() error) {
 	c.t.Helper()
 	deadline := time.Now().Add(clusterTimeout)

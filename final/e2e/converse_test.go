@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// startShell is a conversation with a small program.
+// startShell runs a shell script and returns a conversation with it.
 func startShell(t *testing.T, script string) *conversation {
 	t.Helper()
 	c, err := startProgram("sh", exec.Command("sh", "-c", script))
@@ -43,14 +43,14 @@ func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()
-	silent := startShell(t, "cat; true") // a child, which outlives the shell
+	silent := startShell(t, "cat; true") // cat runs as a child process, which outlives the shell.
 	_, err = silent.recv(expired, 1)
 	require.ErrorContains(t, err, "sh: no more output")
 	silent.kill()
 	silent.kill()
 }
 
-// TestCollectGroupsEventsByWatcher: how events are spread over answers does not change the output.
+// The output of collect must not depend on how the server has divided the events among its responses.
 func TestCollectGroupsEventsByWatcher(t *testing.T) {
 	answer := func(id int64, keys ...string) item {
 		r := &pb.WatchResponse{WatchId: id}

@@ -71,9 +71,8 @@ func addAndRemoveMember(t *testing.T, side Side, endpoints, url, laterURL string
 	return strings.Join(all, "\n")
 }
 
-// TestV2BackupStartsANewCluster: both servers start from the backups of both etcdctl programs, with
-// the same keys at the same indexes and without the old members, also if the log begins with a
-// snapshot.
+// Both servers can start from a backup that either etcdctl has made, even if the log begins with a
+// snapshot. The new cluster has the same keys at the same indexes, and none of the old members.
 func TestV2BackupStartsANewCluster(t *testing.T) {
 	etcd := reference(t)
 	t.Parallel()

@@ -9,8 +9,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// TestDatabasesThatAreRefused: a server does not start with a damaged or later database. The error
-// names the file and the problem, and no file of the directory changes.
+// The server refuses to start with a database that is damaged or was written by a later version. The
+// error names the directory and the problem, and no file in the directory changes.
 func TestDatabasesThatAreRefused(t *testing.T) {
 	program := ours(t)
 	change := func(fn func(tx *bolt.Tx) error) func(t *testing.T, path string) {

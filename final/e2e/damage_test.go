@@ -18,8 +18,8 @@ type walFile struct {
 	frames []frameAt
 }
 
-// frameAt is the position of a frame: an 8-byte length, then the record with its padding (in the
-// format of 3.4 the top byte of the length counts the padding).
+// frameAt is the position of a frame. A frame consists of an 8-byte length, a record and padding. In the
+// format of etcd 3.4, the top byte of the length holds the size of the padding.
 type frameAt struct{ offset, size int }
 
 func readWAL(t *testing.T, dir string) *walFile {
@@ -65,9 +65,8 @@ func killedDataDir(t *testing.T, program string) (dir, content string) {
 	return dir, content
 }
 
-// TestTornTailIsRepairedAndReported: a crash during a write leaves half a record after the last
-// synced one. It was never acknowledged, so the server removes it, keeps a copy of the file and
-// logs a warning.
+// A crash during a write can leave half a record after the last synced one. That record was never
+// acknowledged, so the server removes it, keeps a copy of the file and logs a warning.
 func TestTornTailIsRepairedAndReported(t *testing.T) {
 	program := ours(t)
 	rows := []struct {
@@ -107,8 +106,8 @@ func TestTornTailIsRepairedAndReported(t *testing.T) {
 	}
 }
 
-// TestOtherDamageRefusesToStart: damage that a crash cannot cause is not repaired. The error names
-// the file and the offset, and no file changes.
+// The server does not repair damage that a crash cannot have caused. Its error names the file and the
+// offset, and no file changes.
 func TestOtherDamageRefusesToStart(t *testing.T) {
 	program := ours(t)
 	for _, part := range []string{"length", "record"} {
@@ -130,8 +129,8 @@ func TestOtherDamageRefusesToStart(t *testing.T) {
 	}
 }
 
-// TestRegression_J5_LostTailRefusesToStart: the log ends with a whole record, but the backend
-// contains later entries. They were synced, so the log has lost them.
+// The log ends with a whole record, but the backend contains later entries. Those entries must have been
+// synced, so the log has lost them, and the server refuses to start.
 func TestRegression_J5_LostTailRefusesToStart(t *testing.T) {
 	program := ours(t)
 	dir := filepath.Join(t.TempDir(), "data")

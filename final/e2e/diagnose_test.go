@@ -40,7 +40,7 @@ func runDiagnose(t *testing.T, args ...string) (failed []diagnose.Finding) {
 	return failed
 }
 
-// requireFailure requires a diagnosis with one failure and the advice for it.
+// requireFailure checks that exactly one step has failed, with the given observation and advice.
 func requireFailure(t *testing.T, failed []diagnose.Finding, step, seen, advice string) {
 	t.Helper()
 	require.Len(t, failed, 1)
@@ -79,7 +79,7 @@ func TestDiagnoseOneMember(t *testing.T) {
 		requireFailure(t, at("https://"+s.ClientAddr), "TLS", "does not speak TLS", "--endpoints=http://"+s.ClientAddr)
 		peerStep := "HTTP/2"
 		if binary == reference(t) {
-			peerStep = "member" // it serves clients at that port, too
+			peerStep = "member" // Debian's etcd also serves clients on its peer port.
 		}
 		requireFailure(t, at(s.PeerAddr), peerStep, "peer port", "--endpoints=http://"+s.ClientAddr)
 
@@ -143,7 +143,7 @@ func TestDiagnoseTLS(t *testing.T) {
 	})
 }
 
-// TestDiagnoseALostMajority: two of three members are dead, so the third has no leader.
+// Two of three members are killed, so the third has no leader.
 func TestDiagnoseALostMajority(t *testing.T) {
 	c := startCluster(t, "odo")
 	endpoints := strings.Join(c.Endpoints(), ",")

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// top is the root directory of the project.
+// top is the root directory of the project, relative to this package.
 const top = "../.."
 
 func differences(t *testing.T) []Difference {
@@ -19,7 +19,7 @@ func differences(t *testing.T) []Difference {
 	return rows
 }
 
-// TestEachDifferenceHasATest: a scenario marks each row of DIFFERS.md, or the row names a test.
+// Each row of DIFFERS.md must either be marked in a scenario or name a test.
 func TestEachDifferenceHasATest(t *testing.T) {
 	all, err := LoadScenarios("testdata/scenarios")
 	require.NoError(t, err)

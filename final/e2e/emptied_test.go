@@ -24,12 +24,12 @@ var (
 	emptiedFirst  = flag.Int("emptied.first", 0, "the first of these rounds; the number of a round is its seed")
 )
 
-// lostLogError is in the error of a member that has lost its log.
+// lostLogError is a part of the error with which a member exits when it has lost its log.
 const lostLogError = "has already been bootstrapped"
 
-// TestNoWriteIsLostWhenAMemberLosesItsDisk: m1 and m3 acknowledge a write while m2 is stopped. Then
-// all members stop, and m3 loses its disk. In whatever order they start again, m2 and m3 never form
-// a majority without the write. m3's error message says how to replace it, and that works.
+// m1 and m3 acknowledge a write while m2 is stopped. Then all members stop, and m3 loses its disk. In
+// whatever order they restart, m2 and m3 must never form a majority that lacks the write. With more than
+// one round, the test also replaces m3 as its error message advises.
 func TestNoWriteIsLostWhenAMemberLosesItsDisk(t *testing.T) {
 	t.Parallel()
 	for round := *emptiedFirst; round < *emptiedFirst+*emptiedRounds; round++ {
@@ -40,7 +40,8 @@ func TestNoWriteIsLostWhenAMemberLosesItsDisk(t *testing.T) {
 				}
 			})
 			c := loseDisk(t, randomDiskLoss(round))
-			if *emptiedRounds > 1 { // the cluster refuses membership changes for some seconds
+			// Replacing is slow, because the cluster refuses membership changes for a few seconds.
+			if *emptiedRounds > 1 {
 				c.replace(c.Member("m3"))
 			}
 		})
@@ -51,15 +52,17 @@ func TestNoWriteIsLostWhenAMemberLosesItsDisk(t *testing.T) {
 type diskLoss struct {
 	makes      string
 	state      string // --initial-cluster-state of the member without data
-	order      []int  // of the members' starts
-	killLeader bool   // within a second after the start of the member without data
+	order      []int  // the order in which the members start
+	killLeader bool   // whether to kill the leader within a second after the member without data starts
 	pauses     []time.Duration
 }
 
 func randomDiskLoss(round int) diskLoss {
 	draw := rand.New(rand.NewPCG(uint64(round), 0))
 	l := diskLoss{makes: "ooo", state: []string{"new", "existing"}[round%2], order: draw.Perm(3), killLeader: round%3 == 2}
-	if round%4 == 3 { // Debian's members do not detect a lost disk, but answer our member's question
+	// Debian's members do not detect that they have lost their own disk, but they do respond when our
+	// member asks about its past.
+	if round%4 == 3 {
 		l.makes = []string{"odo", "doo", "ddo"}[round/4%3]
 	}
 	if l.killLeader {
@@ -93,7 +96,8 @@ func loseDisk(t *testing.T, l diskLoss) *testCluster {
 		case c.logContains(m3, lostLogError):
 			return nil
 		}
-		require.NoError(t, m3.Start()) // as a service manager does: it ended because no other member answered
+		// The member has exited because no other member responded. Restart it, as a service manager would.
+		require.NoError(t, m3.Start())
 		return errors.New("it has not logged the error")
 	})
 	c.healthy()
@@ -112,7 +116,7 @@ func (c *testCluster) replace(m *localcluster.Member) {
 	require.NoError(c.t, c.Join(m, c.add(other, m)))
 	c.healthy()
 	c.requireKeys(m, "first", "second")
-	c.put(m, "third") // a member that has this key knows m
+	c.put(m, "third") // Any member that has applied this put also knows that m was added.
 	c.requireSameData()
 }
 

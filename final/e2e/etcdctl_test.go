@@ -13,9 +13,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// TestASecondMemberIsAddedAndListed: a cluster of one has no majority after a second member was
-// added and before it runs. etcdctl still prints how to start the new member, and lists the
-// members, on both servers.
+// A cluster of one member loses its majority when a second member has been added but is not running yet.
+// On both servers, etcdctl must still print how to start the new member, and list the members.
 func TestASecondMemberIsAddedAndListed(t *testing.T) {
 	bothServers(t, func(t *testing.T, binary string) {
 		s, err := NewServer(binary, t.TempDir(), Options{})
@@ -42,8 +41,7 @@ func TestASecondMemberIsAddedAndListed(t *testing.T) {
 	})
 }
 
-// TestATotalTimeoutEndsARequest: the v2 commands stop after --total-timeout, also if a server
-// accepts the request and never answers.
+// The v2 commands give up after --total-timeout, even if the server accepts the request and never responds.
 func TestATotalTimeoutEndsARequest(t *testing.T) {
 	ended := make(chan struct{})
 	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-ended }))

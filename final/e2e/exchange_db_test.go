@@ -72,7 +72,7 @@ type swap struct {
 
 	revision   int64
 	compacted  int64
-	tombstones []int64 // revisions that delete
+	tombstones []int64 // the revisions at which a key may have been deleted
 }
 
 // open starts both programs, on each other's directories if shift is 1.
@@ -118,8 +118,8 @@ func (s *swap) value() []byte {
 	return value
 }
 
-// work makes random changes. One key always exists: without any, the hash of 3.4 lacks a deletion
-// that our server keeps.
+// work makes random changes. It keeps one key in the store at all times, because in an empty store the
+// hash of etcd 3.4 omits a deletion that our server keeps.
 func (s *swap) work(changes int) {
 	s.both(func(ctx context.Context, kv stub.KVClient) (*pb.ResponseHeader, error) {
 		r, err := kv.Put(ctx, &pb.PutRequest{Key: []byte("always there")})

@@ -87,9 +87,8 @@ func TestDataDirectoryWithManySegments(t *testing.T) {
 	}
 }
 
-// TestDataDirectoryWithoutTombstones: 3.4 removes even the newest record if it is a tombstone at
-// the compacted revision. Then only the record of the compaction contains the revision (regression
-// S6).
+// etcd 3.4 removes even the newest record if it is a tombstone at the compacted revision. Our server
+// then has to recover the current revision from the record of the compaction (regression S6).
 func TestDataDirectoryWithoutTombstones(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	dir := filepath.Join(t.TempDir(), "data")
@@ -116,8 +115,7 @@ func TestDataDirectoryWithoutTombstones(t *testing.T) {
 	require.Equal(t, revision+2, put(t, s, "next", "2"))
 }
 
-// TestLeasesPersistInADataDirectory: a lease that Debian's etcd granted keeps its keys while our
-// server runs on the directory.
+// A lease that Debian's etcd has granted keeps its keys while our server runs on the same data directory.
 func TestLeasesPersistInADataDirectory(t *testing.T) {
 	t.Parallel()
 	debian, own, dir := reference(t), ours(t), filepath.Join(t.TempDir(), "data")
@@ -227,9 +225,9 @@ func randomChanges(t *testing.T, s *Server, seed uint64) {
 	}
 }
 
-// visibleState returns what clients can read of the store and the members, and what has to be equal
-// on both servers: all keys, the hashes at the current and some past revisions, the IDs, and the
-// output of endpoint hashkv.
+// visibleState describes everything that clients can read and that has to be equal on both servers: the
+// IDs, all keys, the hashes at the current and some past revisions, the members, and the output of
+// "etcdctl endpoint hashkv".
 func visibleState(t *testing.T, s *Server) string {
 	t.Helper()
 	var b strings.Builder

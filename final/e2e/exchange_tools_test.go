@@ -9,8 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDebiansToolsReadOurSnapshots: Debian's etcdctl checks and restores a snapshot of our server,
-// and both servers start from the result.
+// Debian's etcdctl checks and restores a snapshot of our server, and both servers start from the result.
 func TestDebiansToolsReadOurSnapshots(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	s := start(t, own, exchangeOptions)

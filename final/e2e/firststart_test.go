@@ -17,9 +17,9 @@ import (
 // firstSegment is the first file of a member's log.
 const firstSegment = "member/wal/0000000000000000-0000000000000000.wal"
 
-// TestRegression_J4_KilledAtTheFirstStart kills a member with SIGKILL during its first start, each
-// time after another file was created. The next start creates the member again or continues; the
-// operator need not do anything.
+// TestRegression_J4_KilledAtTheFirstStart kills a member with SIGKILL during its first start, each time
+// just after a different file has appeared. The next start must either create the member again or
+// continue with what is there, without any help from the operator.
 func TestRegression_J4_KilledAtTheFirstStart(t *testing.T) {
 	own := ours(t)
 	nonEmpty := func(info fs.FileInfo) bool { return info.Size() > 0 }
@@ -52,7 +52,8 @@ func TestRegression_J4_KilledAtTheFirstStart(t *testing.T) {
 // short to be seen, it kills the process at the latest when the spare segment of the log exists.
 func killWhen(t *testing.T, binary, dir string, reason func() bool) {
 	t.Helper()
-	args := serverArgs(dir, "--advertise-client-urls", "http://127.0.0.1:2379", // of exchangeOptions
+	// The advertised URLs are the fixed ones that exchangeOptions uses.
+	args := serverArgs(dir, "--advertise-client-urls", "http://127.0.0.1:2379",
 		"--initial-advertise-peer-urls", "http://127.0.0.1:2380", "--initial-cluster", "default=http://127.0.0.1:2380")
 	p := testenv.Launch(t, &testenv.Process{Binary: binary, Args: args, WorkDir: t.TempDir()})
 	late := func() bool { _, err := os.Stat(filepath.Join(dir, "member/wal/0.tmp")); return err == nil }

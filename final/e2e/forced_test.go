@@ -12,10 +12,10 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestForceNewCluster: two of three members are lost. The third continues alone with all entries in
-// its log: the others may have acknowledged a write whose answer was lost. The test repeats this
-// with the directories of Debian's members, one with our server and one with Debian's, which must
-// have the same data.
+// Two of three members are lost, and the third continues alone. It keeps all entries in its log, even
+// uncommitted ones, because the others may have committed them. The test also does this with the
+// directories of Debian's two members, one with our server and one with Debian's, which must end up with
+// the same data.
 func TestForceNewCluster(t *testing.T) {
 	reference(t)
 	t.Parallel()
@@ -25,7 +25,7 @@ func TestForceNewCluster(t *testing.T) {
 	c.put(m1, "first")
 	c.requireSameData()
 	m3.Stop()
-	c.Partition(m2.Name) // unlike a stop, this takes no time: m1 still leads when the put arrives
+	c.Partition(m2.Name) // Unlike a stop, this is instant, so m1 is still the leader when the put arrives.
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
 	defer cancel()
 	_, err := stub.NewKVClient(c.conn(m1)).Put(ctx, &pb.PutRequest{Key: []byte("unanswered")})
@@ -36,7 +36,8 @@ func TestForceNewCluster(t *testing.T) {
 
 	m2.Command = c.command(oursKind)
 	var held []string
-	for _, m := range []string{"m3", "m2", "m1"} { // one at a time: each has removed the others
+	// Start them one at a time, because each removes the others from its cluster.
+	for _, m := range []string{"m3", "m2", "m1"} {
 		alone := c.Member(m)
 		alone.Further = []string{"--force-new-cluster"}
 		c.startAndWait(alone)

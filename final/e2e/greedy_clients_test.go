@@ -19,8 +19,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// greedyClient is a kind of client that wants much of a member. Each of count clients repeats once
-// after a pause. None of them has a token.
+// greedyClient is a kind of client that tries to use up a member's resources. The test runs count such
+// clients for each member. Each calls once repeatedly, with a pause in between, and none has a token.
 type greedyClient struct {
 	name  string
 	count int

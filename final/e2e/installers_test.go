@@ -121,8 +121,8 @@ func TestKubeadmsStaticPod(t *testing.T) {
 	}
 }
 
-// A kubelet restarts a pod whose liveness probe fails. That does not help without a majority, so
-// the member that is left is live, but not ready.
+// A kubelet restarts a pod whose liveness probe fails. A restart does not help when the majority is
+// lost, so the remaining member reports that it is live but not ready.
 func TestKubeadmsProbesWithoutAMajority(t *testing.T) {
 	ca := testcert.NewCA(t, "etcd-ca")
 	for _, k := range kubeadmVersions[1:] {
@@ -222,7 +222,8 @@ func TestComposeEnvironmentVariables(t *testing.T) {
 	ctl, err := buildOurCtl()
 	require.NoError(t, err)
 	s := &site{dir: t.TempDir(), client: FreeAddr(), peer: FreeAddr()}
-	s.run(t, nil, []string{"ETCD_NAME=etcd-1", "ETCD_DATA_DIR=" + s.dir, "ETCD_VERSION=v3.4.45", // of the image
+	// ETCD_VERSION is not a setting. The container image defines it.
+	s.run(t, nil, []string{"ETCD_NAME=etcd-1", "ETCD_DATA_DIR=" + s.dir, "ETCD_VERSION=v3.4.45",
 		"ETCD_LISTEN_CLIENT_URLS=http://" + s.client, "ETCD_ADVERTISE_CLIENT_URLS=http://" + s.client,
 		"ETCD_LISTEN_PEER_URLS=http://" + s.peer, "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://" + s.peer,
 		"ETCD_INITIAL_CLUSTER=etcd-1=http://" + s.peer, "ETCD_INITIAL_CLUSTER_STATE=new", "ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster",

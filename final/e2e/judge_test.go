@@ -65,7 +65,8 @@ func TestJudgeRequiresEveryStep(t *testing.T) {
 	require.Contains(t, Judge(s, servers(transcriptOf(s, "1\n"), transcriptOf(s, "1\n")), nil)[0], "J1")
 }
 
-// TestAMarkCoversOnlyItsOwnAxis: a mark covers only its own axis, and one differing pair is enough.
+// A mark allows a difference either between the servers or between the etcdctl programs, but not both.
+// To justify the mark, it is enough that one pair of transcripts differs.
 func TestAMarkCoversOnlyItsOwnAxis(t *testing.T) {
 	reasons := map[string]string{"S": "server", "C": "client"}
 	rows := []struct {

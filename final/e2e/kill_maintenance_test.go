@@ -17,10 +17,11 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestKilledDuringCompactionAndDefragmentation kills the server while clients put and an
-// administrator compacts and defragments repeatedly. K1 to K4 of the ledger
-// must hold. Debian's etcd is then started on a copy of the data directory: both must have the same
-// keys and the same hash. It counts the kills that have left the copy of a defragmentation.
+// TestKilledDuringCompactionAndDefragmentation kills the server while clients are writing and an
+// administrator compacts and defragments repeatedly. The guarantees K1 to K4 of the type ledger must
+// hold. Debian's etcd is then started on a copy of the data directory, and both servers must have the
+// same keys and the same hash. The test also logs how many kills left the temporary file of a
+// defragmentation behind.
 //
 //	go test ./final/e2e -run KilledDuringCompaction -v -kill.rounds 400
 func TestKilledDuringCompactionAndDefragmentation(t *testing.T) {

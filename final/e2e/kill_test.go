@@ -65,7 +65,7 @@ func writeUntilKilled(t *testing.T, server *Server, book *ledger, acks int) {
 //	K4  every value that is there was put by a client
 type ledger struct {
 	mu        sync.Mutex
-	acked     map[string]entry // by key: the last acknowledged put
+	acked     map[string]entry // the last acknowledged put of each key
 	pending   map[string]string
 	revisions map[int64]string // acknowledged revision → key
 	highest   int64

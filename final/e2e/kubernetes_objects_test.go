@@ -17,8 +17,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// kinds of objects and how many of a thousand are of each, roughly as in a cluster that
-// runs many small services.
+// kinds lists the kinds of objects, and how many out of a thousand are of each kind. The mix is roughly
+// that of a cluster that runs many small services.
 var kinds = []struct {
 	name    string
 	inAThou int
@@ -30,15 +30,14 @@ var kinds = []struct {
 // object is one key, which only one writer changes, as a controller does.
 type object struct {
 	key    string
-	random *rand.Rand           // of its values
-	now    *mvccpb.KeyValue     // nil: does not exist; the value is a digest
-	kv     stub.KVClient        // of its writer
-	record func(*mvccpb.Event)  // of what was acknowledged
+	random *rand.Rand           // generates the object's values
+	now    *mvccpb.KeyValue     // the current state, with a digest as its value; nil if the key does not exist
+	kv     stub.KVClient        // the client of the object's writer
+	record func(*mvccpb.Event)  // called for each acknowledged change
 	sent   func(bytes, ops int) // for the progress report
 }
 
-// objectName returns the key of object i, and the random source of its values: the same for the
-// same seed.
+// objectName returns the key of object i and the source of its random values. Both depend only on seed and i.
 func objectName(seed uint64, i int) (string, *rand.Rand) {
 	const letters = "bcdfghjklmnpqrstvwxz2456789"
 	r := rand.New(rand.NewPCG(seed, uint64(i)))
@@ -56,7 +55,7 @@ func objectName(seed uint64, i int) (string, *rand.Rand) {
 	return fmt.Sprintf("/registry/%s/team-%02d/app-%d-%s-%d", kind, r.IntN(40), r.IntN(200), suffix, i), r
 }
 
-// newValue draws 0.2 to 4 KiB, small ones more often.
+// newValue returns a random value of 0.2 to 4 KiB. Small values are more likely.
 func (o *object) newValue() []byte {
 	const least, most = 200, 4096
 	value := make([]byte, int(least*math.Pow(float64(most)/least, o.random.Float64())))
@@ -146,7 +145,7 @@ func (g *registry) record(e *mvccpb.Event) {
 	g.events = append(g.events, e)
 }
 
-// each calls do for every object, by 32 writers at the same time.
+// each calls do for every object, from 32 concurrent writers.
 func (g *registry) each(ctx context.Context, do func(ctx context.Context, i int, o *object) error) error {
 	const writers = 32
 	ctx, fail := context.WithCancelCause(ctx)

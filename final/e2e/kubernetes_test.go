@@ -61,7 +61,7 @@ type kubernetes struct {
 	ctx      context.Context
 	began    time.Time
 	server   *Server
-	kvs      []stub.KVClient // one a connection
+	kvs      []stub.KVClient // one client for each connection
 	watcher  stub.WatchClient
 	registry *registry
 	loaded   int64 // revision after the load
@@ -135,7 +135,7 @@ func (k *kubernetes) load() {
 	k.logf("%d keys loaded, %d MiB of values, %.0f/s", n, k.registry.bytes.Load()>>20, float64(n)/seconds)
 }
 
-// listing is the result of one list in pages; values are digests.
+// listing is the result of one paginated list. Its values are replaced by their digests.
 type listing struct {
 	rev   int64
 	pages int
@@ -163,9 +163,9 @@ func (k *kubernetes) churnAndList() (lists []listing) {
 	}
 }
 
-// listInPages lists the registry as client-go does: pages of 500, each beginning behind
-// the last key of the one before, all at the revision of the first (or at rev, if it is
-// not 0).
+// listInPages lists the registry as client-go does, in pages of 500 keys. Each page begins after the
+// last key of the previous one. All pages are read at rev, or at the revision of the first page if rev
+// is 0.
 func listInPages(ctx context.Context, kv stub.KVClient, from []byte, rev int64) (l listing, err error) {
 	request := &pb.RangeRequest{Key: from, RangeEnd: registryEnd, Limit: 500, Revision: rev}
 	for {
@@ -191,7 +191,7 @@ func listInPages(ctx context.Context, kv stub.KVClient, from []byte, rev int64) 
 	}
 }
 
-// checkedHistory checks N1 and returns the history.
+// checkedHistory returns the history, after checking that every revision belongs to exactly one change (N1).
 func (k *kubernetes) checkedHistory() []*mvccpb.Event {
 	k.t.Helper()
 	history := k.registry.history()
@@ -201,7 +201,7 @@ func (k *kubernetes) checkedHistory() []*mvccpb.Event {
 	return history
 }
 
-// checkLists checks N2.
+// checkLists checks that each list equals the state of the keys at its revision (N2).
 func (k *kubernetes) checkLists(history []*mvccpb.Event, lists []listing) {
 	k.t.Helper()
 	old, err := listInPages(k.ctx, k.kvs[0], registryPrefix, k.loaded)

@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// recorder records what one gRPC watch stream has received, for the checker of the seven
-// guarantees. Values are kept as digests.
+// recorder records what one gRPC watch stream has received, so that mvcctest can check the seven watch
+// guarantees. It stores digests instead of values.
 type recorder struct {
 	stream stub.Watch_WatchClient
 
@@ -21,13 +21,13 @@ type recorder struct {
 	responses []mvcctest.Response
 	events    int
 	created   int
-	progress  int64         // revision of the newest progress of all watches
+	progress  int64         // the revision of the latest progress notification
 	ended     map[int64]int // watches that a compaction has ended
 	err       error
 	changed   chan struct{} // closed, and replaced, at every change
 }
 
-// openWatches creates watches with the IDs 1, 2 and so on on a stream of their own.
+// openWatches opens a new stream and creates watches on it, with the IDs 1, 2, and so on.
 func openWatches(ctx context.Context, watch stub.WatchClient, requests ...*pb.WatchCreateRequest) (*recorder, error) {
 	stream, err := watch.Watch(ctx)
 	if err != nil {

@@ -12,10 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDirectoriesRestoredByEtcd35: testdata/later contains data directories that etcdutl 3.5.21
-// restored from snapshots of 3.4 and 3.5, and one of a running etcd 3.5.21. Our server starts with
-// the first two, as 3.4 does, and starts again. It refuses the last one, whose cluster version is
-// later.
+// testdata/later contains two data directories that etcdutl 3.5.21 restored from snapshots of 3.4 and
+// 3.5, and one that a running etcd 3.5.21 left behind. Like etcd 3.4, our server starts and restarts
+// with the first two. It refuses the third, whose cluster version is too new.
 func TestDirectoriesRestoredByEtcd35(t *testing.T) {
 	for _, name := range []string{"restored-from-3.4", "restored-from-3.5"} {
 		for make, binary := range map[string]string{"ours": ours(t), "3.4.23": reference(t)} {

@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
-// TestAllClientsShareALockQueue: Debian's etcdctl, ours, and a program with our client wait for one
-// lock, on both servers, and get it in the order in which they asked for it.
+// Debian's etcdctl, our etcdctl and a program that uses our client all wait for one lock. On both
+// servers, they get it in the order in which they asked for it.
 func TestAllClientsShareALockQueue(t *testing.T) {
 	programs := bothSides(t)
 	for side, binary := range programs.Etcd {
@@ -37,7 +37,7 @@ func TestAllClientsShareALockQueue(t *testing.T) {
 			queued := 1
 			come := func() { queued++; awaitKeys(t, client, "q/", queued) }
 
-			var revisions []int64 // of the locks, in their order
+			var revisions []int64 // the revision at which each etcdctl got the lock
 			var holders []<-chan int64
 			for _, etcdctl := range []string{programs.Etcdctl[Debian], programs.Etcdctl[Ours], programs.Etcdctl[Debian]} {
 				holders = append(holders, lockBy(t, etcdctl, s.ClientAddr))

@@ -28,7 +28,7 @@ var (
 	killSeed        = flag.Uint64("kill.seed", 1, "seed of the crash test's times")
 )
 
-var buildDir string // of our programs, which are built once for all tests
+var buildDir string // holds our binaries, which are built once for all tests
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -47,7 +47,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// ours returns the binary of this project's server. A test that needs one is a long test.
+// ours returns the path of this project's server binary. It also marks the test as a long one.
 func ours(t *testing.T) string {
 	t.Helper()
 	testenv.Long(t)
@@ -65,8 +65,8 @@ func build(name, given string) (string, error) {
 	if given != "" {
 		return given, nil
 	}
-	// The go command records which directories a test reads, and runs it again when they have
-	// changed.
+	// Reading the directory makes it an input of the test cache, so the go command runs the tests again
+	// when it has changed.
 	source := filepath.Join("..", "cmd", name)
 	if _, err := os.ReadDir(source); err != nil {
 		return "", err

@@ -82,7 +82,7 @@ func TestMasksHideWhatDiffersBetweenServers(t *testing.T) {
 	}
 }
 
-// TestMasksHideTables: tables change their layout with the masked values.
+// The column widths of a table depend on the masked values, so tables are compared after squeezeTable.
 func TestMasksHideTables(t *testing.T) {
 	status := func(rule, head, row string) string { return rule + head + rule + row + rule }
 	narrow := status("+-----------------+-----+\n", "|    ENDPOINT     | ID  |\n", "| 127.0.0.1:23790 | 628ed94ad692e8a1 |  3.4.23 |   25 kB |      true |      false |         2 |         85 |                 85 |        |\n")
@@ -95,8 +95,8 @@ func TestMasksHideTables(t *testing.T) {
 	assert.Equal(t, "| $EP | true | <took> | |\n", squeezeTable(sampleMask().Apply(health)))
 }
 
-// TestMasksKeepRevisions: a mask that hides a revision, a count, a key, a value or a hash would
-// hide what the scenarios test. Every number from 7101 to 7108 must stay in every format.
+// A mask that hid a revision, a count, a key, a value or a hash would hide what the scenarios test. The
+// samples use the numbers 7101 to 7108 for those, and the numbers must survive masking in every format.
 func TestMasksKeepRevisions(t *testing.T) {
 	samples := []string{
 		`{"header":{"cluster_id":15982699985640266139,"revision":7101,"raft_term":2},"kvs":[{"key":"Nzg3ODc4","create_revision":7102,"mod_revision":7103,"version":7104,"value":"Nzg3ODc4","lease":7105}],"count":7106}`,
@@ -129,15 +129,14 @@ func TestHelpIsHidden(t *testing.T) {
 	require.Equal(t, "NAME: x\n[exit 0]\n", hideHelp("NAME: x\n[exit 0]\n"))
 }
 
-// TestMasksOfOthersDoNotApply: an ID or address is hidden only if it is this
-// server's own.
+// An ID or an address is hidden only if it is this server's own.
 func TestMasksOfOthersDoNotApply(t *testing.T) {
 	foreign := "628ed94ad692e8a2, started, m1, http://127.0.0.1:23801, http://127.0.0.1:2379, false\n"
 	require.Equal(t, foreign, sampleMask().Apply(foreign))
 	require.Equal(t, "127.0.0.1:237901", sampleMask().Apply("127.0.0.1:237901"))
 }
 
-// TestEveryMaskIsUsed: every mask matches a sample.
+// Every mask must have a unique name and match at least one line of the samples.
 func TestEveryMaskIsUsed(t *testing.T) {
 	samples := "stderr: 2026-11-22 21:34:34.134402 C |\nraft_term: 2\nraftIndex: 3\ndbSize: 9\n\"took\":\"1ms\"\ntook = 1ms\n| $EP | true | 1ms | |\n" +
 		"$EP, a, b, 25 kB, true, false, 2, 85, 85, \n| $EP | a | b | 25 kB | true | false | 2 | 85 | 85 | |\n" +

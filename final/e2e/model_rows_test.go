@@ -48,9 +48,9 @@ func acceptsDuplicate(d *compare.Divergence) bool {
 	return d.Want.Err == model.ErrDuplicateKey && d.Got.Err != model.ErrDuplicateKey
 }
 
-// allowedBy34 reports whether 3.4 may execute a request for which its user has no permission: 3.4
-// checks no permissions for leases and compactions, and not all of them in transactions (the table
-// in ch08's REFERENCE.md; TXN-RIGHTS).
+// allowedBy34 reports whether etcd 3.4 may execute a request for which its user has no permission. It
+// checks no permissions for leases and compactions, and only some in transactions. See the table in
+// ch08-client/REFERENCE.md, and TXN-RIGHTS in DIFFERS.md.
 func allowedBy34(s *model.Store, request any) bool {
 	call := request.(model.Call)
 	if s.Authorize(call.User, call.Request) == nil {
@@ -91,8 +91,8 @@ func hasInner(request any, n int) bool {
 	})
 }
 
-// anyOperation reports whether is returns true for an operation of a transaction, nested ones
-// included.
+// anyOperation reports whether any operation of a transaction satisfies the given function. That
+// includes the operations of nested transactions.
 func anyOperation(request any, is func(*pb.RequestOp) bool) bool {
 	if call, isCall := request.(model.Call); isCall {
 		request = call.Request
@@ -132,8 +132,8 @@ func sameList(a, b []*mvccpb.Event) bool {
 	return true
 }
 
-// TestRowsAreDifferences: Debian's etcd shows the difference of each row, so a row without a
-// difference fails the test. (SORT of DIFFERS.md has no row: 3.4 would panic.)
+// Debian's etcd must really show the difference that each of rows34 describes. The difference SORT in
+// DIFFERS.md has no row, because it makes etcd 3.4 panic.
 func TestRowsAreDifferences(t *testing.T) {
 	put := func(key string) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key)}}}

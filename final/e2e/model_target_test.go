@@ -33,7 +33,7 @@ type overGRPC struct {
 	mu      sync.Mutex
 	watched map[int64]compare.Watched
 	created chan *pb.WatchResponse
-	broken  error // the stream has ended
+	broken  error // the error with which the stream has ended
 }
 
 // newTarget returns a target that uses the server until ctx ends.
@@ -50,7 +50,7 @@ func newTarget(ctx context.Context, conn grpc.ClientConnInterface) (*overGRPC, e
 	return t, nil
 }
 
-// receive collects the answers on the stream by watch.
+// receive reads the responses from the stream and groups them by watch.
 func (t *overGRPC) receive() {
 	for {
 		r, err := t.stream.Recv()
@@ -116,7 +116,8 @@ func keepAlive(ctx context.Context, lease stub.LeaseClient, r *pb.LeaseKeepAlive
 	if err != nil {
 		return nil, err
 	}
-	if err := stream.Send(r); err != nil && !errors.Is(err, io.EOF) { // EOF: Recv has the reason
+	// If Send returns io.EOF, Recv returns the actual error.
+	if err := stream.Send(r); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	return stream.Recv()

@@ -18,12 +18,12 @@ var (
 	modelSteps     = flag.Int("model.steps", 400, "steps of a history")
 )
 
-// TestModelAgreesWithDebian tests the model: its answers are those of etcd.
+// TestModelAgreesWithDebian tests the model itself, which must give the same responses as etcd.
 func TestModelAgreesWithDebian(t *testing.T) {
 	compareWithModel(t, reference(t), compare.Options{Rows: rows34, Skip: endsIn34})
 }
 
-// TestServerAgreesWithModel: our server gives the answers of the model, without known differences.
+// Our server must give the same responses as the model. Unlike for Debian's etcd, no differences are allowed.
 func TestServerAgreesWithModel(t *testing.T) {
 	compareWithModel(t, ours(t), compare.Options{})
 }
@@ -33,8 +33,8 @@ func TestModelUsersAgreeWithDebian(t *testing.T) {
 	compareWithModel(t, reference(t), compare.Options{Accounts: true, Rows: rows34, Skip: allowedBy34})
 }
 
-// TestUsersAgreeWithModel tests the same on our server, which checks more than 3.4 before it
-// proposes.
+// TestUsersAgreeWithModel compares our server with the model's users, roles and permissions. No requests
+// are skipped, because our server checks more than etcd 3.4 before it proposes them.
 func TestUsersAgreeWithModel(t *testing.T) {
 	compareWithModel(t, ours(t), compare.Options{Accounts: true})
 }

@@ -23,7 +23,7 @@ type signedIn struct {
 	kv     stub.KVClient
 	lease  stub.LeaseClient
 	auth   stub.AuthClient
-	tokens map[string]string // by user
+	tokens map[string]string // the current token of each user
 }
 
 func newSignedIn(conn grpc.ClientConnInterface) *signedIn {
@@ -53,7 +53,8 @@ func (s *signedIn) do(ctx context.Context, call model.Call) (response any, err e
 	return response, err
 }
 
-// signIn returns a token: "" while authentication is off, and an invalid one for an unknown user.
+// signIn returns a token for user. It returns "" while authentication is off, and an invalid token if
+// the user cannot sign in.
 func (s *signedIn) signIn(ctx context.Context, user string) string {
 	for _, password := range draw.Passwords {
 		r, err := s.auth.Authenticate(ctx, &pb.AuthenticateRequest{Name: user, Password: password})

@@ -62,7 +62,7 @@ func overHTTP(r pb.Request) v2Call {
 	return c
 }
 
-// v2Answer is an answer of the model or the server: an event or an error, and the index.
+// v2Answer is a response from the model or the server. It holds either an event or an error, and the index.
 type v2Answer struct {
 	Event *modelv2.Event
 	Error *modelv2.Error
@@ -74,10 +74,10 @@ func (a v2Answer) String() string {
 	return string(text)
 }
 
-// TestV2ModelAgreesWithDebian tests the model: its answers are those of etcd.
+// TestV2ModelAgreesWithDebian tests the model itself, which must give the same responses as etcd.
 func TestV2ModelAgreesWithDebian(t *testing.T) { compareWithV2Model(t, reference(t)) }
 
-// TestV2ServerAgreesWithModel: our server gives the answers of the model.
+// Our server must give the same responses as the model.
 func TestV2ServerAgreesWithModel(t *testing.T) { compareWithV2Model(t, ours(t)) }
 
 // compareWithV2Model runs random histories of the v2 API on the model and on a server.
@@ -131,9 +131,11 @@ func (h *v2History) fail(call v2Call, want, got v2Answer) {
 		h.s.Binary, strings.Join(h.calls, "\n"), call, want, got, h.t.Name(), h.seed, *modelV2Steps)
 }
 
+// one returns true with a probability of one in n.
 func (h *v2History) one(n int) bool { return h.IntN(n) == 0 }
 
-// path draws a path to watch or to expire: not /da, which 3.4 treats as a part of /d (V2-BESIDE).
+// path returns a random path to watch or to expire. It avoids /da, which etcd 3.4 treats as a part of /d
+// (see `V2-BESIDE` in DIFFERS.md).
 func (h *v2History) path() string {
 	for {
 		if p := draw.PathsV2[h.IntN(len(draw.PathsV2))]; p != "/da" {
@@ -153,7 +155,7 @@ func (h *v2History) step() {
 	}
 }
 
-// request draws a request; keys with a TTL expire long after the history.
+// request returns a random request. Keys with a TTL expire long after the test has ended.
 func (h *v2History) request() pb.Request {
 	return draw.V2(h.Rand, h.tree, time.Now().Add(10_000*time.Second))
 }
@@ -217,7 +219,7 @@ func sendV2(ctx context.Context, addr string, c v2Call, begun func(index uint64)
 	return a, index, err
 }
 
-// wait begins a watch, which may be answered at once or later.
+// wait starts a watch, whose response may arrive immediately or later.
 func (h *v2History) wait() {
 	w := modelv2.Watch{Path: h.path(), Recursive: h.one(2), CreatedAt: h.tree.Index()}
 	c := v2Call{"GET", w.Path, url.Values{"wait": {"true"}, "recursive": {strconv.FormatBool(w.Recursive)}}}
@@ -249,7 +251,7 @@ func (h *v2History) wait() {
 
 // endWaits changes every watched path, and compares the answers of all watches.
 func (h *v2History) endWaits() {
-	for range 25 { // so often that the index passes every index that a watch waits for
+	for range 25 { // Repeat until the index has passed every index that a watch waits for.
 		for _, p := range []string{"/a", "/b", "/d"} {
 			h.compareRequest(pb.Request{Method: "DELETE", Path: p, Recursive: true})
 			h.compareRequest(pb.Request{Method: "PUT", Path: p + "/x", Val: "end"})
@@ -278,7 +280,7 @@ func (h *v2History) endWaits() {
 	}
 }
 
-// expire waits until a node has expired.
+// expire occasionally writes a key with a short TTL, waits until it has expired, and compares the trees.
 func (h *v2History) expire() {
 	if !h.one(4) {
 		return
@@ -316,7 +318,8 @@ func comparableV2(a v2Answer) string {
 	return a.String()
 }
 
-// comparableNode replaces the expiry time by whether there is one, and its rounded TTL.
+// comparableNode returns a copy of n with sorted children. Of an expiry time, it keeps only the fact
+// that there is one, and a coarsely rounded TTL.
 func comparableNode(n *modelv2.Node) *modelv2.Node {
 	if n == nil {
 		return nil

@@ -21,8 +21,8 @@ var (
 	newMemberFirst  = flag.Int("newmembers.first", 0, "the first of these rounds")
 )
 
-// TestAMemberThatNeverRanParticipatesImmediately: a member that never ran has an empty log, like one that lost
-// its disk. It must take part at once, at whatever time it starts.
+// A member that has never run has an empty log, just like one that has lost its disk. It must
+// nevertheless join the cluster immediately, no matter when it starts.
 func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 	t.Parallel()
 	kinds := []struct {
@@ -62,7 +62,7 @@ func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 
 func (c *testCluster) startLate(pause time.Duration) *localcluster.Member {
 	c.t.Helper()
-	time.Sleep(pause) // by then the others may have a leader or be electing one
+	time.Sleep(pause) // During the pause, the others may elect a leader or start to.
 	m := c.Member("m3")
 	require.NoError(c.t, m.Start())
 	return m

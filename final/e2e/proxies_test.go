@@ -75,8 +75,8 @@ var nginxRows = []proxyRow{
 	{"both by path, TLS to TLS", true, nginxTLS + "location /etcdserverpb. { grpc_pass grpcs://$TLS; } location / { proxy_pass https://$TLS; }"},
 }
 
-// TestBehindProxies: what works through haproxy or nginx with 3.4 works with this server. With -v it
-// prints the table.
+// Everything that works with etcd 3.4 behind haproxy or nginx must also work with our server. With -v,
+// the test prints the results as a table.
 func TestBehindProxies(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -151,7 +151,7 @@ func startProxy(t *testing.T, last, program string, args ...string) {
 	}))
 }
 
-// proxyClient has the connections of a client to one front.
+// proxyClient holds a client's connections to one proxyFront.
 type proxyClient struct {
 	grpc *grpc.ClientConn
 	http *http.Transport // uses HTTP/2 where TLS offers it, as curl and browsers do
@@ -162,7 +162,7 @@ type proxyClient struct {
 // connection for the other kind of request in both directions.
 var proxyUses = []struct {
 	name    string
-	isWatch bool // not tried if the use before it has failed: it might wait for ever
+	isWatch bool // a watch is skipped if the previous use has failed, because it might wait forever
 	try     func(context.Context, proxyClient) error
 }{
 	{"gRPC", false, putAndGetAMegabyte},
@@ -241,7 +241,8 @@ func httpUse(method, path, body, want string) func(context.Context, proxyClient)
 		if err != nil {
 			return err
 		}
-		conn, err := c.http.NewClientConn(ctx, request.URL.Scheme, request.URL.Host) // does not repeat a refused request
+		// Unlike a Transport, a single connection does not retry a refused request.
+		conn, err := c.http.NewClientConn(ctx, request.URL.Scheme, request.URL.Host)
 		if err != nil {
 			return err
 		}

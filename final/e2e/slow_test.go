@@ -21,22 +21,22 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// The tests of ch07-server/etcdserver/slow_test.go with processes, in real time, beside the reference.
-// They mostly wait, so many can run at once:
+// This file repeats the tests of ch07-server/etcdserver/slow_test.go with real processes in real time,
+// and compares our server with Debian's etcd. The tests mostly wait, so many can run in parallel:
 //
 //	go test ./final/e2e -run TestSlowProcesses -slow.runs 5 -parallel 10 -timeout 30m -v
 
 var slowRuns = flag.Int("slow.runs", 0, "play each case of slow disks and links this often, with both servers (Linux, strace)")
 
-const slowLimit = 130 * time.Second // of one run
+const slowLimit = 130 * time.Second // the time limit for one run
 
-// slowCase is three members in slow surroundings. With a round trip it begins with their first start;
-// otherwise when they run, and m1 leads.
+// slowCase describes three members with slow disks or a slow network. If roundTrip is set, the case
+// begins when the members first start. Otherwise it begins once they are running and m1 is the leader.
 type slowCase struct {
 	name      string
 	roundTrip time.Duration
-	syncs     []time.Duration                                 // of m1, m2 and m3
-	play      func(ctx context.Context, c *testCluster) error // nil: the members have worked
+	syncs     []time.Duration                                 // how long a sync takes on m1, m2 and m3
+	play      func(ctx context.Context, c *testCluster) error // returns nil if the members have coped
 }
 
 const ms = time.Millisecond
@@ -65,7 +65,7 @@ var slowCases = []slowCase{
 		func(_ context.Context, c *testCluster) error {
 			path := "/readyz"
 			if c.kindOf(c.Member("m2")) == debianKind {
-				path = "/health" // 3.4.23 has no other
+				path = "/health" // etcd 3.4.23 has no /readyz.
 			}
 			resumed := c.pauseFor(c.Member("m1"), 1600*ms)
 			defer resumed()
@@ -128,7 +128,7 @@ func (sc slowCase) launch(t *testing.T, program string) *testCluster {
 		return err
 	})
 	c.requireSameData()
-	time.Sleep(time.Second) // the databases commit the entries of the start
+	time.Sleep(time.Second) // Let the databases commit the entries that were written at startup.
 	// strace delays only the syncs of files at the new path.
 	for _, m := range c.Members() {
 		require.NoError(t, os.Rename(m.Dir, m.Dir+".slow"))
@@ -137,7 +137,7 @@ func (sc slowCase) launch(t *testing.T, program string) *testCluster {
 	return c
 }
 
-// pauseFor pauses a member. The result waits for the end of the pause.
+// pauseFor pauses a member for the given time. It returns a function that waits until the pause is over.
 func (c *testCluster) pauseFor(m *localcluster.Member, pause time.Duration) (wait func()) {
 	require.NoError(c.t, m.Pause())
 	resumed := make(chan error, 1)

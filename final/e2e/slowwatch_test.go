@@ -161,8 +161,8 @@ func (s *slowWatch) changeUntilBlocked() (bytes int) {
 	}
 }
 
-// change makes changes: mostly puts, some deletions, and some transactions of two puts. It waits
-// for the watchers that read.
+// change makes count changes. Most are puts, but some are deletions or transactions with two puts. It
+// regularly waits for the watchers that are reading, and returns the total size of the values written.
 func (s *slowWatch) change(count int) (bytes int) {
 	s.t.Helper()
 	for range count {
@@ -181,7 +181,7 @@ func (s *slowWatch) change(count int) (bytes int) {
 		for _, op := range request.Success {
 			bytes += s.record(op, answer.Header.Revision)
 		}
-		if s.n%40 == 0 { // so that they never fall behind by more than the buffer of a stream
+		if s.n%40 == 0 { // Keep them from falling behind by more than a stream's buffer.
 			s.awaitOthers()
 		}
 	}

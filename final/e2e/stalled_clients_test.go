@@ -36,15 +36,15 @@ var (
 const (
 	normalClients = 6
 	normalTimeout = 5 * time.Second
-	putsPerConn   = 20 // then a client connects again
-	bigValues     = 8  // of 1 MiB
+	putsPerConn   = 20 // the number of puts after which a client reconnects
+	bigValues     = 8  // the number of 1 MiB values that fill writes
 )
 
 // limitedCluster is a cluster of three whose members may open only a few files.
 type limitedCluster struct {
 	t       *testing.T
 	members []*Server
-	token   string // of root, if authentication is on
+	token   string // root's token, if authentication is on
 }
 
 // limitFiles is a shell command that lowers the limit of open files and runs the server.
@@ -98,10 +98,10 @@ func (s *Server) peakMemory() (mib int) {
 // putResults are the results of the normal clients.
 type putResults struct {
 	mu      sync.Mutex
-	took    []time.Duration // of puts that were acknowledged
-	failed  map[string]int  // by reason
-	members int             // that are alive
-	memory  []int           // MiB, the peak of each of them
+	took    []time.Duration // the duration of each acknowledged put
+	failed  map[string]int  // the number of failed puts for each reason
+	members int             // the number of members that are still alive
+	memory  []int           // the peak memory of each of those members, in MiB
 }
 
 func (s *putResults) String() string {
@@ -169,7 +169,7 @@ func (b *limitedCluster) asRoot(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, b.token)
 }
 
-// stalled returns count stalled clients of all kinds, for all members in turn.
+// stalled returns count stalled clients, divided evenly among the kinds of clients and among the members.
 func (b *limitedCluster) stalled(count int) (clients []func(context.Context)) {
 	kinds := slices.DeleteFunc(stalledClients(), func(s stalledClient) bool { return !strings.Contains(s.name, *stalledKinds) })
 	for i := range count {
@@ -180,7 +180,7 @@ func (b *limitedCluster) stalled(count int) (clients []func(context.Context)) {
 	return clients
 }
 
-// putBeside runs other clients, and normal clients that put, for the time d.
+// putBeside runs the other clients for the duration d, while normal clients keep putting keys.
 func (b *limitedCluster) putBeside(others []func(context.Context), d time.Duration) *putResults {
 	ctx, cancel := context.WithTimeout(b.t.Context(), d)
 	defer cancel()
@@ -206,8 +206,8 @@ func (b *limitedCluster) putBeside(others []func(context.Context), d time.Durati
 	return result
 }
 
-// TestStalledClientsDoNotDelayOthers: normal clients put while stalled clients of every kind keep
-// their connections. There are more of them than a member may have open files.
+// Normal clients put keys while stalled clients of every kind hold on to their connections. There are
+// more stalled clients than a member may have open files.
 //
 //	go test ./final/e2e -run StalledClients -v -stalled.for 5m -stalled.count 2000 -stalled.at od
 func TestStalledClientsDoNotDelayOthers(t *testing.T) {
@@ -218,8 +218,8 @@ func TestStalledClientsDoNotDelayOthers(t *testing.T) {
 	})
 }
 
-// TestGreedyClientsDoNotDelayOthers: the same beside clients that try to use up the connections and
-// the processors of every member, or that send requests which are expensive to decode.
+// Normal clients put keys while others try to use up the connections and the processors of every member,
+// or send requests that are expensive to decode.
 //
 //	INSIDEETCD_ALL=1 go test ./final/e2e -run GreedyClients -v -stalled.for 5m -timeout 20m
 func TestGreedyClientsDoNotDelayOthers(t *testing.T) {
@@ -231,7 +231,8 @@ func TestGreedyClientsDoNotDelayOthers(t *testing.T) {
 	})
 }
 
-// putBesideOthers runs normal clients beside those that start returns, for each server of -stalled.at.
+// putBesideOthers runs normal clients concurrently with the clients that start returns. It does so for
+// each server that -stalled.at names.
 func putBesideOthers(t *testing.T, start func(binary string) (*limitedCluster, []func(context.Context))) {
 	if _, err := os.Stat("/proc/self/status"); err != nil {
 		t.Skip("needs /proc, as Linux has it")

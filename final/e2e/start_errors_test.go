@@ -144,8 +144,8 @@ func TestUnusableDataDirectoriesAreRefused(t *testing.T) {
 	}
 }
 
-// TestDataDirectoryInUse: a second server does not start on a directory that our server or Debian's
-// etcd uses, and changes nothing.
+// A second server refuses to start on a directory that our server or Debian's etcd is using, and leaves
+// the directory unchanged.
 func TestDataDirectoryInUse(t *testing.T) {
 	own := ours(t)
 	t.Run("by ours", func(t *testing.T) { requireSecondServerRefused(t, own, own) })
@@ -167,8 +167,7 @@ func requireSecondServerRefused(t *testing.T, first, second string) {
 	require.Equal(t, after, contentOf(t, s))
 }
 
-// TestPortInUse: a server does not start if a port is in use, and does not damage its data
-// directory.
+// A server refuses to start if one of its ports is in use, and does not damage its data directory.
 func TestPortInUse(t *testing.T) {
 	binary := ours(t)
 	dir, content := stoppedDataDir(t, binary)

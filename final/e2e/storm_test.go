@@ -11,8 +11,9 @@ import (
 	"insideetcd/final/storm"
 )
 
-// weather is one round of a storm. The command is tested in final/cmd/cluster, and `.ci/run long` has a
-// longer storm.
+// weather runs one round of a storm, in which the given kinds of clients use the cluster while the
+// faults are injected. The storm command itself is tested in final/cmd/cluster, and `.ci/run long` runs
+// a longer storm.
 func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 	c.t.Helper()
 	v := storm.Run(c.t.Context(), storm.Processes(c.Cluster), storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})
@@ -23,7 +24,7 @@ func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 	require.Len(c.t, v.Faults, len(faults))
 }
 
-// In leases and watches etcd 3.4.23 has bugs of its own, which a storm finds.
+// mixedClients leaves out leases and watches, because a storm would find the bugs that etcd 3.4.23 has there.
 var mixedClients = []string{"put", "txn", "get", "v2"}
 
 // TestMixedClusters kills leaders of both kinds, and partitions them from the others.
@@ -44,8 +45,9 @@ func TestMixedClusters(t *testing.T) {
 	}})
 }
 
-// TestRollingReplacement replaces Debian's etcd by our server, member by member, each on its data directory, and then back
-// again. Afterwards all members also hold what v2 clients wrote before, and keys that expire.
+// TestRollingReplacement replaces Debian's etcd with our server, one member at a time and on the same
+// data directory, and then switches back. Afterward all members must also agree on what v2 clients have
+// written, including keys that expire.
 func TestRollingReplacement(t *testing.T) {
 	reference(t)
 	t.Parallel()

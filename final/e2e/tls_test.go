@@ -106,8 +106,8 @@ func identityOfOtherCA(t *testing.T, believes string) identity {
 	return id
 }
 
-// TestV2UsersAuthenticateWithCertificates: a client of the v2 API without a password is the user that its
-// certificate names if that user exists, and a guest otherwise, on both servers.
+// On both servers, a v2 client that sends no password is treated as the user that its certificate names.
+// If that user does not exist, the client is a guest.
 func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 	t.Parallel()
 	own, debian := ours(t), reference(t)
@@ -117,8 +117,8 @@ func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 	for _, name := range []string{"root", "joe", "unknown"} {
 		shown[name] = newIdentity(t, clientCA, name)
 	}
-	// answered waits until a member answers a request with this certificate with the status: the
-	// member may be behind.
+	// answered repeats a request with the named user's certificate until the member responds with the
+	// given status. It has to retry because the member may be behind.
 	answered := func(m secureMember, status, name, line string) {
 		t.Helper()
 		id := shown[name]

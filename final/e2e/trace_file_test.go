@@ -13,8 +13,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestTraceFilesShowThePathOfAPut: the merged trace files of all members show the way of a write
-// through the cluster.
+// After the trace files of all members have been merged, they show the path of a write through the cluster.
 func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	t.Parallel()
 	c := launchCluster(t, "ooo", 3)

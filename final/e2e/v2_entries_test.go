@@ -25,18 +25,17 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// v2 data are in the data directories of both servers, and members of a mixed cluster exchange them
-// as entries of the log. The snapshots of a member contain its v2 data: the tree with the index of
-// its last change, and the last thousand events.
+// The tests in this file check that both servers store and replicate v2 data in the same way. They
+// compare snapshots, which contain a member's v2 tree, the index of its last change, and the last
+// thousand events.
 
-// syncEntries is the number of entries with the current time that a test waits for after a key
-// should have expired: a server proposes two each second.
+// syncEntries is how many more entries a test waits for after a key should have expired. Twice a second,
+// a server proposes an entry with the current time, which is what expires v2 keys.
 const syncEntries = 4
 
-// TestV2KeysInADataDirectory: a data directory of Debian's etcd contains v2 keys with short and long
-// TTLs, in the log alone or also in a snapshot. Debian's etcd continues with it, and our server
-// with a copy: both must have the same tree and the same events. Then Debian's etcd continues with
-// our server's directory.
+// Debian's etcd writes v2 keys with short and long TTLs, either to the log alone or also to a snapshot.
+// It then continues with its data directory, and our server continues with a copy. Both must end up with
+// the same tree and the same events. Finally, Debian's etcd continues with our server's directory.
 func TestV2KeysInADataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	for _, from := range []struct{ what, snapshotCount string }{{"the log", "100000"}, {"a snapshot", "10"}} {
@@ -125,7 +124,7 @@ func treeAfterExpiry(t *testing.T, binary, dir string, ends time.Time) v2Tree {
 // v2Tree is the v2 tree of a snapshot file.
 type v2Tree struct {
 	text  string // as JSON, without the parts that may differ between members
-	index uint64 // of the last change
+	index uint64 // the index of the last change
 }
 
 var secondsLeft = regexp.MustCompile(`"ttl":-?\d+,`)
@@ -157,10 +156,10 @@ func readV2Tree(dir string) (tree v2Tree, err error) {
 	return v2Tree{secondsLeft.ReplaceAllString(text, ""), saved.CurrentIndex}, nil
 }
 
-// TestV2TrafficInAMixedCluster: v2 clients send requests to all members while ours leads, and while
-// the leader is killed and started again. Keys expire because our leader proposes the time. All
-// members interpret a certain key as a member's attributes, as etcd 3.4 does. At the end all have
-// the same tree and the same events.
+// v2 clients send requests to all members while one of ours is the leader, and after that leader has
+// been killed and restarted. Keys must expire, which requires our leader to propose the current time. As
+// in etcd 3.4, all members must interpret a certain key as a member's attributes. At the end, all
+// members must have the same tree and the same events.
 func TestV2TrafficInAMixedCluster(t *testing.T) {
 	reference(t)
 	for _, makes := range []string{"odd", "ood"} {
@@ -185,7 +184,7 @@ func TestV2TrafficInAMixedCluster(t *testing.T) {
 // v2Clients send requests of the v2 API to all members, one after the other.
 type v2Clients struct {
 	*testCluster
-	history *v2History // its tree has about the same nodes as the cluster's
+	history *v2History // generates the requests; its tree only approximates the cluster's
 	sent    int
 }
 

@@ -14,7 +14,7 @@ import (
 
 const (
 	v2Writers = 4
-	v2Ahead   = 300 // number of sets that the watcher may be behind; members keep the last 1000 events
+	v2Ahead   = 300 // how many sets the watcher may fall behind; members keep the last 1000 events
 )
 
 // TestV2Failover kills each member of three once, while v2 clients write through all of them and
@@ -48,8 +48,8 @@ func TestV2Failover(t *testing.T) {
 // written once.
 type v2Traffic struct {
 	t        *testing.T
-	ctx      context.Context // of the writers
-	stop     func()          // ends them, and the watcher after their last set
+	ctx      context.Context // canceled to stop the writers
+	stop     func()          // stops the writers, and then the watcher once it has seen their last set
 	slots    chan struct{}   // has an element for each set that the watcher has not received yet
 	answered chan struct{}
 
@@ -146,7 +146,7 @@ func (v *v2Traffic) watch(w clientv2.Watcher) {
 	}
 }
 
-// await returns after so many more answers.
+// await waits until the given number of further sets has succeeded.
 func (v *v2Traffic) await(answers int) {
 	v.t.Helper()
 	limit := time.After(clusterTimeout)

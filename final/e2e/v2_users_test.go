@@ -18,8 +18,8 @@ import (
 // Users and roles of the v2 API are keys of the v2 tree. Both servers have to read those of the
 // other, in a data directory and in a mixed cluster.
 
-// askV2 sends one request of the v2 API as user, which is "name:password", and returns status and
-// body. An error is a failure of the connection.
+// askV2 sends one v2 request as user, which has the form "name:password", and returns the status and the
+// body. It returns an error only if the connection fails.
 func askV2(ctx context.Context, clientURL, user, method, path, body string) (answer string, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, clientURL+"/v2"+path, strings.NewReader(body))
 	if err != nil {
@@ -37,8 +37,8 @@ func askV2(ctx context.Context, clientURL, user, method, path, body string) (ans
 	return fmt.Sprintf("%d %s", resp.StatusCode, strings.TrimSpace(string(text))), err
 }
 
-// newV2Cluster creates root with the password "p0", and a role that may read keys beginning with
-// /k, and enables authentication.
+// newV2Cluster lists the requests that set up a cluster. They create root with the password "p0" and a
+// role that may read the keys that begin with /k, and then enable authentication.
 var newV2Cluster = [][3]string{
 	{"PUT", "/keys/k", ""},
 	{"PUT", "/auth/users/root", `{"user":"root","password":"p0"}`},
@@ -47,9 +47,9 @@ var newV2Cluster = [][3]string{
 	{"PUT", "/auth/enable", ""},
 }
 
-// TestV2UsersInADataDirectory: Debian's etcd and our server run in turn on one data directory. Each
-// accepts the users that the other has created, and changes them. They stop cleanly or are killed,
-// and the users are in the log or in a snapshot.
+// Debian's etcd and our server take turns on one data directory. Each must accept the users that the
+// other has created, and be able to change them. The turns cover both clean stops and kills, with the
+// users either in the log or in a snapshot.
 func TestV2UsersInADataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	for _, order := range [][]string{{own, debian}, {debian, own}} {
@@ -91,15 +91,16 @@ func TestV2UsersInADataDirectory(t *testing.T) {
 	}
 }
 
-// doneBefore is the answer to a change that is sent again because the first answer was lost.
+// doneBefore matches the response to a change that was sent again because the first response was lost.
 var doneBefore = regexp.MustCompile(`^409 .*(already (exists|enabled)|ungranted)`)
 
-// TestV2UsersInAMixedCluster: a change of users through one member is valid on all.
+// A change to the users through one member takes effect on all members.
 func TestV2UsersInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	reference(t)
 	c := startCluster(t, "odo", "--enable-v2")
-	// answered waits until a member gives this answer: it may be behind, or without a leader.
+	// answered repeats a request until the member gives the expected response. It has to retry because
+	// the member may be behind or have no leader.
 	answered := func(m *localcluster.Member, want, user, method, path, body string) {
 		t.Helper()
 		c.eventually(fmt.Sprintf("%s %s by %q at %s is answered with %s", method, path, user, m.Name, want), func() error {

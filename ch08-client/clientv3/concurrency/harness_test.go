@@ -17,15 +17,16 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// server is a cluster of one member: everything is committed at once.
+// server is a cluster with a single member, so a write is committed without waiting for other members.
 type server struct {
 	t        *testing.T
 	address  string
-	requests atomic.Int64 // calls of clients, without streams
+	requests atomic.Int64 // the number of unary calls from all clients
 	network  atomic.Pointer[network]
 }
 
-// network decides about each request: send delivers it, perhaps more than once.
+// A network lets a test intercept each request. Calling send delivers the request, so a network can drop
+// it, delay it or deliver it twice.
 type network func(ctx context.Context, request any, send func(context.Context) error) error
 
 func newServer(t *testing.T) *server {
@@ -56,7 +57,7 @@ func (s *server) session(opts ...concurrency.SessionOption) *concurrency.Session
 	return session
 }
 
-// soon limits the time of a test.
+// soon returns a context that expires after 30 seconds, so that a test cannot hang.
 func soon(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
@@ -64,14 +65,14 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// later runs a call that may wait, and delivers its error.
+// later runs a blocking call in a goroutine, and returns a channel that receives its error.
 func later(call func() error) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
 	return done
 }
 
-// requireWaiting waits until the queue of a name has n keys.
+// requireWaiting waits until the queue of the named lock or election has n keys, including the owner's.
 func requireWaiting(t *testing.T, c *clientv3.Client, name string, n int) {
 	t.Helper()
 	ctx := soon(t)
@@ -85,7 +86,7 @@ func requireWaiting(t *testing.T, c *clientv3.Client, name string, n int) {
 	}
 }
 
-// line returns the keys of a name, and the revision.
+// line returns the keys in the queue of the named lock or election, and the revision at which it read them.
 func line(t *testing.T, c *clientv3.Client, name string) (keys []string, rev int64) {
 	t.Helper()
 	r, err := c.Get(soon(t), name+"/", clientv3.WithPrefix())

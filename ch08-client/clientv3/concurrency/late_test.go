@@ -12,15 +12,15 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
-// Requests that fail or arrive late while a session leaves the queue.
+// The tests in this file make requests fail or arrive late while a session is leaving the queue.
 
 func deletes(request any) bool {
 	txn, ok := request.(*pb.TxnRequest)
 	return ok && len(txn.Success) == 1 && txn.Success[0].GetRequestDeleteRange() != nil
 }
 
-// TestUnlockAfterAFailedLock: the holder calls Lock again, which fails, and removing its key takes
-// long. The Unlock after it still releases the lock.
+// The holder calls Lock again. That call fails, and the request that removes its key is delayed. A
+// subsequent Unlock must still release the lock.
 func TestUnlockAfterAFailedLock(t *testing.T) {
 	s := newServer(t)
 	m := concurrency.NewMutex(s.session(), "lock")
@@ -70,8 +70,8 @@ func TestACanceledLockLeavesTheQueueThoughItsLeaseContinues(t *testing.T) {
 	requireWaiting(t, s.client(), "lock", 1)
 }
 
-// TestLateRequestTakesNoLock: the request with which a waiter left the queue arrives a second time,
-// when the same session has the lock.
+// A waiter leaves the queue, and later gets the lock with the same session. Then the request with which
+// it left arrives a second time. That request must not release the lock.
 func TestLateRequestTakesNoLock(t *testing.T) {
 	s := newServer(t)
 	a, b := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock")

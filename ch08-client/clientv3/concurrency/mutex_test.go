@@ -40,7 +40,7 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 	require.Equal(t, concurrency.ErrLockReleased, b.Unlock(ctx))
 }
 
-// TestPassingTheLockTakesOneRequest counts requests: one waiter wakes up, and it sends one.
+// When the lock is released, only the next waiter wakes up, and it sends a single request.
 func TestPassingTheLockTakesOneRequest(t *testing.T) {
 	const waiters = 50
 	s := newServer(t)

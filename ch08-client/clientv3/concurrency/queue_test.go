@@ -13,7 +13,7 @@ type waiter struct {
 	done bool
 }
 
-// simQueue is the create revisions of the keys in a queue.
+// simQueue simulates the keys of a queue. Each key is represented by its create revision.
 type simQueue struct {
 	keys []int64 // ascending
 	rev  int64
@@ -25,7 +25,7 @@ func (l *simQueue) join() int64 {
 	return l.rev
 }
 
-// look returns what one transaction reads for the position with the create revision rev.
+// look returns the view that a transaction would read for the key with the create revision rev.
 func (l *simQueue) look(rev int64) view {
 	v := view{}
 	for _, k := range l.keys {
@@ -50,9 +50,9 @@ func (l *simQueue) delete(rev int64) {
 	}
 }
 
-// TestAQueueHasOneOwner runs random histories with waiters of any speed, in which leases end at any
-// time. Only the waiter with the oldest key takes the lock, all get it in the end, and a deleted key
-// makes one waiter read (P1, P2, P4).
+// TestAQueueHasOneOwner runs random histories in which waiters proceed at any speed and leases expire at
+// any time. Only the waiter with the oldest key takes the lock, every waiter gets it eventually, and
+// deleting a key causes at most one waiter to read the queue again (P1, P2, P4).
 func TestAQueueHasOneOwner(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -63,7 +63,7 @@ func TestAQueueHasOneOwner(t *testing.T) {
 				continue
 			}
 			if len(line.keys) > 0 && random.IntN(20) == 0 {
-				line.delete(line.keys[random.IntN(len(line.keys))]) // a lease ends
+				line.delete(line.keys[random.IntN(len(line.keys))]) // A lease expires.
 				gone++
 			}
 			switch w.view.next() {
@@ -72,11 +72,13 @@ func TestAQueueHasOneOwner(t *testing.T) {
 			case wait:
 				if !line.has(w.view.ahead) {
 					if w.view = line.look(w.view.rev); w.view.rev != 0 {
-						looks++ // by a waiter that is still in the queue
+						looks++ // Count only the reads of waiters that are still in the queue.
 					}
 				}
 			case own:
-				if seen := line.look(w.view.rev); seen.rev != 0 { // else its lease ended: the token shows it
+				// If the key is gone, the owner's lease has expired. Its fencing token protects against
+				// that case.
+				if seen := line.look(w.view.rev); seen.rev != 0 {
 					require.Equal(t, line.keys[0], w.view.rev, "seed %d: P1", seed)
 				}
 				line.delete(w.view.rev)

@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
 
-// TestTransfersKeepTheSum moves money between accounts from many goroutines. With every isolation that
-// protects reads, none is lost.
+// TestTransfersKeepTheSum moves money between accounts from many goroutines. No money may be lost at any
+// isolation level that detects changes to the keys that were read.
 func TestTransfersKeepTheSum(t *testing.T) {
 	s := newServer(t)
 	c := s.client()
@@ -62,7 +62,8 @@ func TestReadCommittedMayReadMoreKeysThanFitInATransaction(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestIsolation has another client write at chosen moments of the first attempt.
+// TestIsolation lets another client write at chosen points during the first attempt of a transaction,
+// and checks how many attempts each isolation level needs.
 func TestIsolation(t *testing.T) {
 	s := newServer(t)
 	c := s.client()
@@ -72,8 +73,8 @@ func TestIsolation(t *testing.T) {
 	}
 	for name, row := range map[string]struct {
 		level                  concurrency.Isolation
-		read, written, between int    // attempts
-		seen                   string // by the second read
+		read, written, between int    // the number of attempts in each of the three cases below
+		seen                   string // the value that the second read returns
 	}{
 		"serializable snapshot": {concurrency.SerializableSnapshot, 2, 2, 2, "old"},
 		"serializable":          {concurrency.Serializable, 2, 1, 2, "old"},

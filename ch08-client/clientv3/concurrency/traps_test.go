@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// Typical failures around a lock, one test each.
+// Each test in this file covers one thing that commonly goes wrong with a lock.
 
 func TestContextEndsWhileWaiting(t *testing.T) {
 	s := newServer(t)
@@ -86,7 +86,7 @@ func TestSessionEndsWhileHolding(t *testing.T) {
 	next := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, next.TryLock(ctx))
 	require.Greater(t, next.FencingToken(), m.FencingToken())
-	<-session.Done() // at the next renewal
+	<-session.Done() // The session notices at its next renewal.
 	require.Error(t, session.Ctx().Err())
 	require.NoError(t, m.Unlock(ctx))
 	left, _ := line(t, s.client(), "lock")
@@ -137,7 +137,7 @@ func TestLockerExcludesGoroutines(t *testing.T) {
 			locker.Lock()
 			held++
 			most = max(most, held)
-			time.Sleep(time.Microsecond) // another goroutine could enter now
+			time.Sleep(time.Microsecond) // Give another goroutine a chance to enter.
 			held--
 			locker.Unlock()
 		})

@@ -32,8 +32,8 @@ func fill(t *testing.T, client *clientv3.Client, n int, value string) {
 	}
 }
 
-// TestBaseAndUpdatesAreTheWholeStore changes keys while the base is read. Base and updates together
-// are the same as the store, and no update repeats the base.
+// TestBaseAndUpdatesAreTheWholeStore changes keys while SyncBase is reading them. Applying the updates
+// to the base must produce the contents of the store, and no update may repeat a part of the base.
 func TestBaseAndUpdatesAreTheWholeStore(t *testing.T) {
 	for _, prefix := range []string{"k", ""} {
 		ctx := soon(t)

@@ -40,9 +40,9 @@ func TestTheWorkedExample(t *testing.T) {
 	require.Equal(t, "a", string(kv.Key))
 }
 
-// TestANamespaceBehavesLikeAClusterOfItsOwn executes the same operations in a separate store and below
-// prefixes of a shared one. The shared store has other keys directly before and after each prefix.
-// Every answer, error and event has to be the same (N1, N2).
+// TestANamespaceBehavesLikeAClusterOfItsOwn executes the same operations in a store of their own and in
+// a namespace of a shared store. The shared store has other keys directly before and after the
+// namespace. Every response, error and event has to be the same (N1, N2).
 func TestANamespaceBehavesLikeAClusterOfItsOwn(t *testing.T) {
 	ctx := soon(t)
 	for _, p := range []string{"app/", "\xff", "a\xff\xff", "\x00", "a\x00"} {
@@ -52,7 +52,7 @@ func TestANamespaceBehavesLikeAClusterOfItsOwn(t *testing.T) {
 			for _, key := range neighbors {
 				_, err := shared.Put(ctx, key, "neighbor")
 				require.NoError(t, err)
-				_, err = alone.Put(ctx, "gone", "") // the same revisions
+				_, err = alone.Put(ctx, "gone", "") // Keep both stores at the same revision.
 				require.NoError(t, err)
 			}
 			_, err := alone.Delete(ctx, "gone")
@@ -131,7 +131,7 @@ func randomOp(rnd *rand.Rand, depth int) clientv3.Op {
 	return clientv3.OpTxn([]clientv3.Cmp{cmp}, []clientv3.Op{randomOp(rnd, depth-1), randomOp(rnd, 0)}, []clientv3.Op{randomOp(rnd, depth-1)})
 }
 
-// visible returns an answer without the fields that differ between clusters.
+// visible encodes a response without the fields that differ between clusters.
 func visible(r clientv3.OpResponse) string {
 	var m proto.Message
 	switch {

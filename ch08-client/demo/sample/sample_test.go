@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// TestARequestIsTracedFromTheClientAndBack: each line is a goroutine with its steps. The next line
-// is the goroutine that receives the request from it.
+// In the expected traces, each line shows a goroutine and the steps that it takes. It then passes the
+// request to the goroutine on the next line.
 func TestARequestIsTracedFromTheClientAndBack(t *testing.T) {
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{v3rpctest.StartTraced(t, member.Hook)}, Hop: client.Hook})

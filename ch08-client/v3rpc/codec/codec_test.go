@@ -43,7 +43,7 @@ func (l oneList) Range(_ interval.Interval, ro mvcc.RangeOptions) (mvcc.RangeRes
 	return l.RangeResult, nil
 }
 
-// encodings has one answer in two forms: as the server stores it and as the generated message.
+// encodings holds one response in two forms: the server's own type, and the generated protobuf message.
 type encodings struct {
 	name  string
 	own   any
@@ -130,8 +130,8 @@ func (p *overwritingPool) Put(b *[]byte) {
 	}
 }
 
-// C1: the message may be reused after Marshal. C2: after Free the buffer may be overwritten, and
-// everything is returned exactly once.
+// The caller may reuse a message after Marshal (C1). After Free, the pool may overwrite the buffer, and
+// every buffer is returned to it exactly once (C2).
 func TestCodecReturnsBuffersToThePool(t *testing.T) {
 	pool := &overwritingPool{}
 	c := Codec{pool: pool}
@@ -152,7 +152,7 @@ func TestCodecReturnsBuffersToThePool(t *testing.T) {
 	require.Zero(t, pool.out, "buffers that were not returned")
 }
 
-// splitMessage is a message that is encoded already, and counts the calls of Recycle.
+// splitMessage is a message that is already encoded. It counts the calls to Recycle.
 type splitMessage struct{ recycled int }
 
 func (m *splitMessage) Pieces() (before, list, behind []byte) { return nil, make([]byte, 16<<10), nil }
@@ -200,7 +200,7 @@ func TestCodecCopiesWhatItDecodes(t *testing.T) {
 	require.Zero(t, pool.out)
 }
 
-// wrongSize writes another number of bytes than its size.
+// wrongSize is a message whose Size method disagrees with the number of bytes that it writes.
 type wrongSize struct{ announced, written int }
 
 func (l wrongSize) Size() int                { return l.announced }

@@ -23,8 +23,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// debian starts Debian's etcd and returns its client address. The peer URL, and so all IDs, are always
-// the same, so that answers can be compared byte by byte.
+// debian starts Debian's etcd and returns its client address. It always advertises the same peer URL, so
+// the IDs that are derived from it are the same too, and responses can be compared byte for byte.
 func debian(t *testing.T) string {
 	t.Helper()
 	const known = "http://127.0.0.1:2380"
@@ -52,11 +52,11 @@ func startGateway(t *testing.T, address string) string {
 	return s.Listener.Addr().String()
 }
 
-// exchange is one request, and its answer as the client receives it.
+// An exchange describes an HTTP request, and how much of the response to read.
 type exchange struct {
 	method, path, body string
 	header             string // "Name: value"
-	lines              int    // of a stream without an end: how many to read
+	lines              int    // if positive, the response is an endless stream, and this many lines of it are read
 }
 
 type answer struct {
@@ -64,7 +64,7 @@ type answer struct {
 	contentType, metadata, body string
 }
 
-// variableNumbers differ between two servers with the same history.
+// variableNumbers matches the numbers that can differ between two servers with the same history.
 var variableNumbers = regexp.MustCompile(`"(hash|dbSize|dbSizeInUse|TTL|raftIndex|raftAppliedIndex)":("?)\d+`)
 
 func ask(t *testing.T, address string, x exchange) answer {
@@ -95,8 +95,9 @@ func ask(t *testing.T, address string, x exchange) answer {
 		variableNumbers.ReplaceAllString(string(body), `"$1":$2#`)}
 }
 
-// TestResponsesMatchDebiansGateway sends the same requests to Debian's gateway and to ours, each with
-// its own etcd of Debian's. Status, content type and every byte have to be equal.
+// TestResponsesMatchDebiansGateway sends the same requests to the gateway of Debian's etcd and to ours,
+// which runs in front of a second instance of Debian's etcd. The status, the content type and every byte
+// of the body have to be equal.
 func TestResponsesMatchDebiansGateway(t *testing.T) {
 	reference := debian(t)
 	ours := startGateway(t, debian(t))
@@ -264,7 +265,7 @@ const script = `
 /v3/kv/put {"key":"Zm9v","value":"Mw=="}
 `
 
-// TestSnapshotStream: the parts of a snapshot together are a database.
+// The gateway streams a snapshot as lines of JSON, each of which holds one part of the database in base64.
 func TestSnapshotStream(t *testing.T) {
 	got := ask(t, startGateway(t, debian(t)), exchange{method: "POST", path: "/v3/maintenance/snapshot", body: "{}"})
 	require.Equal(t, http.StatusOK, got.status)

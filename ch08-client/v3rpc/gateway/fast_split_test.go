@@ -11,7 +11,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The result is the same as that of encoding/json.
+// Splitting a JSON object or array into its parts gives the same parts and errors as encoding/json.
 func TestSplitAgreesWithEncodingJSON(t *testing.T) {
 	for _, text := range []string{
 		`{}`, `[]`, `null`, `[ ]`, `{ }`, `[null,true , -1.5e3,"",{},[[]]]`, "[\n\t1 ,\r2 ]",
@@ -37,7 +37,8 @@ func TestSplitAgreesWithEncodingJSON(t *testing.T) {
 	}
 }
 
-// Without this, two megabytes of messages that are 900 deep took 3 GB of memory and half a minute.
+// The decoder must not copy the rest of the request at every level of nesting. When it did, a request of
+// 2 MB that was 900 levels deep took 3 GB of memory and half a minute.
 func TestADeepRequestIsReadOnce(t *testing.T) {
 	const levels = 450
 	text := strings.Repeat(`{"success":[{"request_txn":`, levels) +

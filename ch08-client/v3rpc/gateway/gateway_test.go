@@ -23,21 +23,21 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// upstream is a server whose answers show what it received.
+// upstream is a gRPC server whose responses reveal what it received from the gateway.
 type upstream struct {
 	stub.UnimplementedKVServer
 	stub.UnimplementedWatchServer
 	stub.UnimplementedLeaseServer
-	ended chan struct{} // a watch stream ended
+	ended chan struct{} // receives a value whenever a watch stream ends
 }
 
-// Put answers with the token of the request, as an error.
+// Put returns an error that contains the token of the request.
 func (u *upstream) Put(ctx context.Context, _ *pb.PutRequest) (*pb.PutResponse, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
 	return nil, status.Error(codes.PermissionDenied, fmt.Sprint(md["authorization"], md["token"], len(md["grpcgateway-accept"])))
 }
 
-// Watch answers each request with a created watch, and fails after watch 9.
+// Watch confirms each request to create a watch. After it has confirmed the watch with ID 9, it fails.
 func (u *upstream) Watch(s stub.Watch_WatchServer) error {
 	defer func() { u.ended <- struct{}{} }()
 	for {
@@ -91,8 +91,8 @@ func (u *upstream) waitEnd(t *testing.T) {
 	}
 }
 
-// openWatch opens a watch whose body stays open, so that the client can send requests during the
-// answers.
+// openWatch starts a watch request whose body stays open, so that the client can send further messages
+// while it reads responses.
 func openWatch(t *testing.T, address string) (up io.WriteCloser, down *bufio.Reader, hangUp func()) {
 	t.Helper()
 	c, err := net.Dial("tcp", address)
@@ -146,7 +146,7 @@ func TestAStreamThatFails(t *testing.T) {
 	u.waitEnd(t)
 }
 
-// A watch does not end with the body, but with the connection.
+// A watch ends when its connection is closed, not when the request body has been read to its end.
 func TestAWatchContinuesAfterTheEndOfItsBody(t *testing.T) {
 	u, address := serving(t, 1<<20)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -18,7 +18,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// serveProxies adds a TLS port. It returns the settings with which a client gets to net/http there.
+// serveProxies adds a TLS port. It returns client settings that offer both HTTP versions, as a proxy
+// does, so that the connection is served by net/http.
 func (m *limited) serveProxies() *tls.Config {
 	cert, key := testcert.NewCA(m.t, "ca").Issue(m.t, testcert.Name{CN: "m1"})
 	l, err := transport.TLSListener(slog.New(slog.DiscardHandler), m.limiter.Listener(m.listen("tls:443")), transport.TLSInfo{CertFile: cert, KeyFile: key})
@@ -28,7 +29,8 @@ func (m *limited) serveProxies() *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2", "http/1.1"}}
 }
 
-// The watch of a proxy goes through net/http. It outlasts the timeouts of HTTP, and keeps its connection.
+// A proxy's watch is served by net/http. It must outlast the HTTP timeouts, and its connection must not
+// be closed to make room for another client.
 func TestAProxyIsNotRefused(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
 		conn, err := grpc.NewClient("passthrough:///tls:443", grpc.WithTransportCredentials(credentials.NewTLS(m.serveProxies())),

@@ -42,7 +42,8 @@ import (
 // valueBytes is the size of the value of the key "large", in both APIs.
 const valueBytes = 300 << 10
 
-// limited is a member in virtual time that serves gRPC, JSON and the v2 API on a few connections.
+// limited is a member that runs in virtual time and serves gRPC, JSON and the v2 API. It accepts only a
+// few connections at a time.
 type limited struct {
 	t       *testing.T
 	member  *etcdserver.EtcdServer
@@ -50,7 +51,7 @@ type limited struct {
 	v2Users *v2auth.Store
 	front   *serve.Server
 	host    memnet.Host
-	conns   []net.Conn // those of dial
+	conns   []net.Conn // the connections that dial has opened
 }
 
 func withLimits(t *testing.T, maxConns int, test func(*limited)) {
@@ -100,7 +101,7 @@ func (m *limited) client(addr string) *grpc.ClientConn {
 	return conn
 }
 
-// dial sends bytes on a new connection, and reads nothing.
+// dial opens a connection and sends the given bytes on it. It does not read the response.
 func (m *limited) dial(send []byte) net.Conn {
 	conn, err := m.host.DialContext(m.t.Context(), "mem", "clients")
 	require.NoError(m.t, err)
@@ -116,8 +117,9 @@ func (m *limited) hangUp() {
 	}
 }
 
-// calls returns the bytes of a gRPC client that accepts no response: n streams with these messages,
-// the last one without its last missing bytes.
+// calls returns the bytes that a gRPC client sends to open n streams and to send the requests on each.
+// The last missing bytes of each stream are left out. The client's flow control window is zero, so the
+// server cannot send it any messages.
 func calls(n int, method string, missing int, requests ...proto.Message) []byte {
 	var data []byte
 	for _, r := range requests {
@@ -164,7 +166,8 @@ func (m *limited) enableAuth() {
 	require.NoError(m.t, err)
 }
 
-// Clients without a token take all places. Their streams do not keep root out.
+// Clients without a token occupy all the connections that the member allows. The member must close one
+// of them to let root in, even though they have open streams.
 func TestOnlyAuthenticatedStreamsProtectTheirConnections(t *testing.T) {
 	for name, send := range map[string][]byte{
 		"a watch without a request": calls(1, "Watch/Watch", 0),
@@ -263,7 +266,8 @@ func (m *limited) requireNoRoom() {
 	require.Error(m.t, err, "the new client waits, as in 3.4")
 }
 
-// While its connection is computing another hash, a sign-in waits, and ends with its caller.
+// A connection may compute only one password hash at a time. A second sign-in on the same connection
+// waits, and gives up when its context expires.
 func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		m.enableAuth()
@@ -287,7 +291,8 @@ func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 	})
 }
 
-// A snapshot keeps pages of the database in use, so it has a time limit even if nothing is short.
+// A snapshot prevents pages of the database from being reused. The server therefore disconnects a client
+// that does not read its snapshot, even if no other client needs the connection.
 func TestAnUnreadSnapshotEnds(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		request := calls(1, "Maintenance/Snapshot", 0, &pb.SnapshotRequest{})

@@ -15,7 +15,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// declared reads errors.go: identifier → {code name, message}; for an alias, those of its target.
+// declared parses errors.go, and maps the name of each error to its code and its message. An alias has
+// the code and the message of the error that it refers to.
 func declared(t *testing.T) map[string][2]string {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "errors.go", nil, 0)

@@ -8,7 +8,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// methods has the names that clients of every version use.
+// methods lists the method names of each service, which clients of every version rely on. See arrows for
+// the meaning of < and >.
 var methods = map[string]string{
 	"etcdserverpb.KV":          "Range RangeStream> Put DeleteRange Txn Compact",
 	"etcdserverpb.Watch":       "<Watch>",
@@ -39,7 +40,8 @@ func TestServicesHaveTheirNamesOnTheWire(t *testing.T) {
 	}
 }
 
-// arrows marks a stream: < for requests, > for answers.
+// arrows returns the name of a streaming method, with < in front if it streams requests and > behind if
+// it streams responses.
 func arrows(s grpc.StreamDesc) string {
 	name := s.StreamName
 	if s.ClientStreams {

@@ -22,7 +22,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// server is a small service with only a health check.
+// server starts a gRPC server that offers only the health service, and returns its address.
 func server(t *testing.T) (address string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
