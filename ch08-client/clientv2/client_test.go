@@ -41,7 +41,8 @@ func (e endpointOf) Do(_ context.Context, act httpAction) (*http.Response, []byt
 		answer = e.leader
 	}
 	if answer == "" {
-		return &http.Response{StatusCode: http.StatusServiceUnavailable, Request: req}, []byte(`{"message":"During election"}`), nil
+		body := []byte(`{"message":"During election"}`)
+		return &http.Response{StatusCode: http.StatusServiceUnavailable, Request: req}, body, nil
 	}
 	return &http.Response{StatusCode: http.StatusOK, Request: req}, []byte(answer), nil
 }
@@ -54,7 +55,7 @@ func TestSyncUsesTheMembersClientURLs(t *testing.T) {
 	require.Equal(t, []string{"http://a:1", "http://b:1", "http://b:2"}, client.Endpoints())
 	client.answered(client.endpoints[1])
 	require.NoError(t, client.Sync(t.Context()))
-	require.Equal(t, 1, client.pinned, "the same members: the pinned one stays")
+	require.Equal(t, 1, client.pinned, "the members have not changed, so the pinned endpoint stays")
 
 	c.members = `{"members":[]}`
 	require.ErrorIs(t, client.Sync(t.Context()), ErrNoEndpoints)
@@ -69,7 +70,7 @@ func TestAutoSyncRunsUntilItFails(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 35*time.Second)
 		defer cancel()
 		require.Equal(t, context.DeadlineExceeded, client.AutoSync(ctx, 10*time.Second))
-		require.Len(t, c.asked, 4, "at once, and after 10, 20 and 30 s")
+		require.Len(t, c.asked, 4, "AutoSync syncs immediately, and after 10, 20 and 30 s")
 		c.members = ""
 		require.ErrorIs(t, client.AutoSync(t.Context(), time.Second), ErrClusterUnavailable)
 		require.ErrorContains(t, client.AutoSync(t.Context(), 0), "interval")
@@ -132,11 +133,16 @@ func TestTTL(t *testing.T) {
 
 func TestRequestsAsCurlCommands(t *testing.T) {
 	set := &setAction{prefix: "/v2/keys", key: "a", value: "1"}
-	require.Equal(t, `curl -X PUT http://h:1/v2/keys/a -d "value=1"`, curlCommand(set.HTTPRequest(url.URL{Scheme: "http", Host: "h:1"})))
+	host := url.URL{Scheme: "http", Host: "h:1"}
+	require.Equal(t, `curl -X PUT http://h:1/v2/keys/a -d "value=1"`, curlCommand(set.HTTPRequest(host)))
+
 	socket := requestURL(url.URL{Scheme: "unix", Path: "/run/e.sock"})
-	require.Equal(t, `curl --unix-socket /run/e.sock -X DELETE http://localhost/v2/keys/a`, curlCommand((&deleteAction{prefix: "/v2/keys", key: "a"}).HTTPRequest(socket)))
+	remove := &deleteAction{prefix: "/v2/keys", key: "a"}
+	require.Equal(t, `curl --unix-socket /run/e.sock -X DELETE http://localhost/v2/keys/a`,
+		curlCommand(remove.HTTPRequest(socket)))
+
 	user := &jsonAction{http.MethodPut, "/v2/auth/users/joe", map[string]string{"user": "joe", "password": `se"cret`}}
 	require.Equal(t, `curl -X PUT http://h:1/v2/auth/users/joe -d "{\"password\":\"…\",\"user\":\"joe\"}"`,
-		curlCommand(user.HTTPRequest(url.URL{Scheme: "http", Host: "h:1"})))
-	require.Equal(t, "unix:///run/e.sock/v2/keys/a", displayURL((&deleteAction{prefix: "/v2/keys", key: "a"}).HTTPRequest(socket).URL))
+		curlCommand(user.HTTPRequest(host)))
+	require.Equal(t, "unix:///run/e.sock/v2/keys/a", displayURL(remove.HTTPRequest(socket).URL))
 }

@@ -24,11 +24,11 @@ func TestOrderOfEndpoints(t *testing.T) {
 	require.Equal(t, []string{"http://c:1", "http://a:1", "http://b:1"}, order(), "the one that answered is used first")
 	p.failed(c)
 	p.failed(c)
-	require.Equal(t, a, p.order()[0], "two requests that failed at one endpoint advance by one")
+	require.Equal(t, a, p.order()[0], "two failures of the same endpoint advance the order only once")
 	p.failed(b)
 	require.Equal(t, a, p.order()[0], "a failure elsewhere changes nothing")
 	p.answered(requirePinned(t, "gone:1").endpoints[0])
-	require.Equal(t, a, p.order()[0], "nor does an endpoint that was replaced")
+	require.Equal(t, a, p.order()[0], "a response from an endpoint that was replaced changes nothing")
 }
 
 func TestEndpoints(t *testing.T) {
@@ -60,15 +60,18 @@ func TestWhichRequestsAreRetried(t *testing.T) {
 		uncertain   bool
 	}{
 		{"no connection", func(string) error { return refused }, true, true, false},
-		{"no whole answer", func(m string) error { return &UnansweredError{Method: m, Err: refused} }, true, false, true},
+		{"incomplete response",
+			func(m string) error { return &UnansweredError{Method: m, Err: refused} }, true, false, true},
 		{"status 5xx", func(m string) error { return &ServerError{Method: m, StatusCode: 500} }, true, false, true},
 	} {
 		require.Equal(t, row.read, mayTryNext(row.failure(http.MethodGet)), "%s: a read", row.name)
 		for _, method := range []string{http.MethodPut, http.MethodPost, http.MethodDelete} {
 			failure := row.failure(method)
 			require.Equal(t, row.write, mayTryNext(failure), "%s: %s", row.name, method)
-			require.Equal(t, row.uncertain, MayHaveTakenEffect(&ClusterError{[]error{refused, failure}}), "%s: %s", row.name, method)
+			err := &ClusterError{[]error{refused, failure}}
+			require.Equal(t, row.uncertain, MayHaveTakenEffect(err), "%s: %s", row.name, method)
 		}
 	}
-	require.False(t, MayHaveTakenEffect(Error{Code: ErrorCodeTestFailed}), "a refusal is certain")
+	require.False(t, MayHaveTakenEffect(Error{Code: ErrorCodeTestFailed}),
+		"a rejected write has certainly not taken effect")
 }

@@ -93,17 +93,20 @@ func soon(t *testing.T) context.Context {
 // A read is always retried on the second member, but a write only if it cannot have taken effect.
 func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 	for _, row := range []struct {
-		name      string
-		first     http.HandlerFunc
-		writeGoes bool
+		name         string
+		first        http.HandlerFunc
+		retriesWrite bool
 	}{
-		{"the connection breaks before an answer", closesConnection, false},
-		{"the connection breaks in the answer", closesConnectionInBody, false},
+		{"the connection breaks before the response", closesConnection, false},
+		{"the connection breaks during the response", closesConnectionInBody, false},
 		{"a body that never ends", endless, false},
 		{"a member without a leader", answers(http.StatusServiceUnavailable, `{"message":"During election"}`), false},
 		{"a member with a timeout", answers(500, `{"errorCode":300,"message":"Raft Internal Error","cause":"etcdserver: request timed out","index":0}`), false},
-		{"the page of a proxy", answers(http.StatusBadGateway, "<html><title>502 Bad Gateway</title></html>"), false},
-		{"redirects without end", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.Path, http.StatusFound) }, true},
+		{"an error page from a proxy",
+			answers(http.StatusBadGateway, "<html><title>502 Bad Gateway</title></html>"), false},
+		{"endless redirects", func(w http.ResponseWriter, r *http.Request) {
+			http.Redirect(w, r, r.URL.Path, http.StatusFound)
+		}, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
@@ -116,7 +119,7 @@ func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 
 			keys = NewKeysAPI(open(t, cfg, first.URL, second.URL))
 			_, err = keys.CreateInOrder(soon(t), "queue", "job", nil)
-			if row.writeGoes {
+			if row.retriesWrite {
 				require.NoError(t, err)
 				return
 			}
@@ -174,11 +177,11 @@ func TestResponsesFromNonEtcdServersAreErrors(t *testing.T) {
 		body       string
 		want       error
 	}{
-		{"the page of a hotel", `/v2/keys/k?quorum=false&recursive=false&sorted=false returned 200 OK: "<html>sign in`, 200, "<html>sign in" + strings.Repeat(" please", 1000), ErrInvalidJSON},
-		{"JSON of something else", `{\"ok\":true}`, 200, `{"ok":true}`, ErrInvalidJSON},
-		{"an event about nothing", `{\"action\":\"get\"}`, 200, `{"action":"get"}`, ErrInvalidJSON},
-		{"nothing", "empty", 200, "", ErrEmptyBody},
-		{"nothing, refused", "403 Forbidden", 403, "", ErrEmptyBody},
+		{"the login page of a captive portal", `/v2/keys/k?quorum=false&recursive=false&sorted=false returned 200 OK: "<html>sign in`, 200, "<html>sign in" + strings.Repeat(" please", 1000), ErrInvalidJSON},
+		{"unrelated JSON", `{\"ok\":true}`, 200, `{"ok":true}`, ErrInvalidJSON},
+		{"an event without a node", `{\"action\":\"get\"}`, 200, `{"action":"get"}`, ErrInvalidJSON},
+		{"an empty body", "empty", 200, "", ErrEmptyBody},
+		{"an empty body with status 403", "403 Forbidden", 403, "", ErrEmptyBody},
 		{"v2 is off", "--enable-v2", 404, "404 page not found\n", ErrInvalidJSON},
 	} {
 		c := open(t, Config{}, newMember(t, answers(row.status, row.body)).URL)
@@ -207,7 +210,7 @@ func TestContextEndsACall(t *testing.T) {
 		go func() { <-begun; cancel() }()
 		_, err := NewKeysAPI(open(t, Config{}, slow.URL, other.URL)).Get(ctx, "k", nil)
 		require.Equal(t, context.Canceled, err, name)
-		require.Empty(t, other.requests(), "the other member receives no request of a call that ended")
+		require.Empty(t, other.requests(), "a canceled call must not be retried on the other member")
 	}
 }
 
@@ -240,7 +243,7 @@ func TestRedirects(t *testing.T) {
 	cfg := Config{Username: "root", Password: "secret"}
 	_, err := NewKeysAPI(open(t, cfg, sameHost.URL)).Set(soon(t), "k", "v", nil)
 	require.NoError(t, err)
-	require.Equal(t, []string{"PUT /v2/keys/k value=v"}, leader.requests(), "method and body stay")
+	require.Equal(t, []string{"PUT /v2/keys/k value=v"}, leader.requests(), "a redirect keeps the method and the body")
 	require.Equal(t, "secret", <-shown)
 
 	elsewhere := strings.Replace(sameHost.URL, "127.0.0.1", "localhost", 1)
@@ -256,7 +259,7 @@ func TestRedirects(t *testing.T) {
 	require.ErrorContains(t, err, "without a valid Location")
 
 	secure, plain := url.URL{Scheme: "https", Host: "h:1"}, url.URL{Scheme: "http", Host: "h:2"}
-	require.False(t, mayHavePassword(secure, plain), "nor out of TLS")
+	require.False(t, mayHavePassword(secure, plain), "a password must not follow a redirect from https to http")
 	require.True(t, mayHavePassword(plain, secure))
 }
 

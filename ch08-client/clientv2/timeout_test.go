@@ -42,10 +42,15 @@ func (slowNetwork) CancelRequest(*http.Request) {}
 func TestHeaderTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		keys := func(endpoints ...string) KeysAPI {
-			return NewKeysAPI(open(t, Config{Transport: slowNetwork{}, HeaderTimeoutPerRequest: 3 * time.Second}, endpoints...))
+			cfg := Config{Transport: slowNetwork{}, HeaderTimeoutPerRequest: 3 * time.Second}
+			return NewKeysAPI(open(t, cfg, endpoints...))
 		}
 		begin := time.Now()
-		took := func() time.Duration { d := time.Since(begin); begin = time.Now(); return d }
+		took := func() time.Duration {
+			d := time.Since(begin)
+			begin = time.Now()
+			return d
+		}
 
 		_, err := keys("hangs", "gone", "healthy").Get(t.Context(), "k", nil)
 		require.NoError(t, err)
@@ -62,6 +67,6 @@ func TestHeaderTimeout(t *testing.T) {
 		took()
 		_, err = keys("late").Watcher("k", nil).Next(t.Context())
 		require.NoError(t, err)
-		require.Equal(t, time.Hour, took(), "a watch has no such limit")
+		require.Equal(t, time.Hour, took(), "the header timeout does not apply to a watch")
 	})
 }

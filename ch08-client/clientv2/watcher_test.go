@@ -33,7 +33,7 @@ func TestAWatchResumesWhereItBegan(t *testing.T) {
 	_, err := NewKeysAPI(open(t, Config{}, m.URL)).Watcher("k", nil).Next(soon(t))
 	require.NoError(t, err)
 	require.Equal(t, "0", <-asked)
-	require.Equal(t, "8", <-asked, "a watch begins when a member has started it")
+	require.Equal(t, "8", <-asked, "the watch resumes after the index at which the member started it")
 }
 
 // history is the event history of a fake server. It stores only the index of the last event, because an
@@ -148,7 +148,11 @@ var pinned, _ = parseEndpoints([]string{"h:1"})
 
 func respond(status int, index, body string) func(httpAction) (*http.Response, []byte, error) {
 	return func(act httpAction) (*http.Response, []byte, error) {
-		resp := &http.Response{StatusCode: status, Header: http.Header{"X-Etcd-Index": {index}}, Request: act.HTTPRequest(pinned[0])}
+		resp := &http.Response{
+			StatusCode: status,
+			Header:     http.Header{"X-Etcd-Index": {index}},
+			Request:    act.HTTPRequest(pinned[0]),
+		}
 		if wait, ok := act.(*waitAction); ok {
 			wait.learnStart(resp)
 		}

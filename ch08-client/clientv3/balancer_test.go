@@ -37,18 +37,20 @@ func TestASilentMemberIsSkipped(t *testing.T) {
 	// silent makes it look as if member m has not responded for a long time.
 	silent := func(m int) { members[m-1].silence.since.Add(-int64(2 * silentAfter)) }
 
-	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 2, 3), "turns")
+	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 2, 3), "the members take turns")
 	require.Empty(t, probes)
-	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 3), "2 does not answer: it may only be slow")
+	require.Equal(t, []int{2, 3, 1, 2, 3, 1}, calls(6, t.Context(), 1, 3),
+		"2 is still used, because it may only be slow")
 	silent(2)
 	require.Equal(t, []int{3, 3, 1, 3, 3, 1}, calls(6, t.Context(), 1, 3), "rule: a silent member is skipped")
-	require.Equal(t, []int{2, 2}, calls(2, context.WithValue(t.Context(), probeOf{}, <-probes)), "the probe goes there")
+	require.Equal(t, []int{2, 2}, calls(2, context.WithValue(t.Context(), probeOf{}, <-probes)),
+		"the probe goes to the silent member")
 	require.Empty(t, probes, "one probe is enough")
-	require.Equal(t, []int{1, 3, 3, 1}, calls(4, t.Context()), "1 and 3 fall silent, too")
+	require.Equal(t, []int{1, 3, 3, 1}, calls(4, t.Context()), "1 and 3 are used until they count as silent")
 	silent(1)
 	silent(3)
 	require.Equal(t, []int{2, 3, 1}, calls(3, t.Context()), "all are silent, so all are used")
-	require.Equal(t, []int{2, 2, 2}, calls(3, t.Context(), 2), "2 speaks again")
+	require.Equal(t, []int{2, 2, 2}, calls(3, t.Context(), 2), "only 2 is used once it responds again")
 	require.Less(t, time.Duration(0), time.Since(processStart))
 }
 
@@ -58,8 +60,8 @@ func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
 	server := startEtcd(t)
 	stopped := newProxy(t, server)
 	client := open(t, Config{Endpoints: []string{server, stopped.address()}})
-	get := func(patience time.Duration) error {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+	get := func(timeout time.Duration) error {
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		_, err := client.Get(ctx, "a")
 		return err
@@ -70,7 +72,8 @@ func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
 	for met := false; !met; {
 		stopped.mute.Lock()
 		_, _ = get(50*time.Millisecond), get(50*time.Millisecond)
-		if met = silence.since.Load() != 0; !met {
+		met = silence.since.Load() != 0
+		if !met {
 			stopped.mute.Unlock()
 		}
 	}
@@ -81,5 +84,6 @@ func TestOnlyTheFirstCallsGoToAStoppedMember(t *testing.T) {
 		require.NoError(t, get(time.Minute), "rule: a silent member is skipped")
 	}
 	stopped.mute.Unlock()
-	require.Eventually(t, func() bool { return !silence.lasts(time.Since(processStart)) }, time.Minute, time.Millisecond, "it answers again")
+	responds := func() bool { return !silence.lasts(time.Since(processStart)) }
+	require.Eventually(t, responds, time.Minute, time.Millisecond, "the member is used again once it responds")
 }

@@ -115,7 +115,7 @@ func TestReadsAreRetriedAndWritesAreNot(t *testing.T) {
 			}
 			require.Equal(t, c.ok, err == nil, "%v", err)
 			if !c.ok {
-				require.Equal(t, rpctypes.Error(c.err), err, "the value that callers compare with")
+				require.Equal(t, rpctypes.Error(c.err), err, "callers compare the error with the values in rpctypes")
 			}
 			require.Equal(t, c.wantCalls, k.calls.Load())
 		})
@@ -157,7 +157,7 @@ func TestCallsWaitForAMember(t *testing.T) {
 func TestRetriesCanBeDisabled(t *testing.T) {
 	client := open(t, Config{Endpoints: []string{unusedAddress(t)}, DisableRetry: true})
 	_, err := client.Put(soon(t), "k", "v")
-	require.Equal(t, codes.Unavailable, status.Code(err), "at once, not when the context ends")
+	require.Equal(t, codes.Unavailable, status.Code(err), "the call fails immediately, not when its context expires")
 }
 
 func TestInvalidConfigs(t *testing.T) {

@@ -124,7 +124,8 @@ func TestDialOptionsSeeTheAddressAndTheValuesOfTheContext(t *testing.T) {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
 	intercept := func(
-		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, next grpc.Streamer, opts ...grpc.CallOption,
+		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string,
+		next grpc.Streamer, opts ...grpc.CallOption,
 	) (grpc.ClientStream, error) {
 		tenants <- ctx.Value(tenantKey{})
 		return next(ctx, desc, conn, method, opts...)
@@ -151,7 +152,8 @@ func TestNewMakesCallsOnlyIfTheConfigAsksForThem(t *testing.T) {
 	nowhere := []string{loopback.Free(t)}
 	connect(t, clientv3.Config{Endpoints: nowhere, Username: "without a password", DialTimeout: time.Second})
 
-	_, err := clientv3.New(clientv3.Config{Endpoints: nowhere, RejectOldCluster: true, DialTimeout: 20 * time.Millisecond})
+	cfg := clientv3.Config{Endpoints: nowhere, RejectOldCluster: true, DialTimeout: 20 * time.Millisecond}
+	_, err := clientv3.New(cfg)
 	require.Equal(t, context.DeadlineExceeded, err)
 	connect(t, clientv3.Config{RejectOldCluster: true})
 }

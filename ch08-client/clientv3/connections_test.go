@@ -74,8 +74,8 @@ func TestAStreamThatEndsIsReplaced(t *testing.T) {
 		running.Wait()
 		require.Equal(t, []string{
 			"failed: refused", "failed: refused", "connected", "answered", "failed: " + errStreamEnded.Error(),
-			"failed: refused", "connected", "answered"}, told, "C1, and C4: the end of the context is no failure")
-		require.Equal(t, []bool{false, false, true, false, true}, pauses, "C3")
+			"failed: refused", "connected", "answered"}, told, "C1, C4: canceling the context does not count as a failure")
+		require.Equal(t, []bool{false, false, true, false, true}, pauses, "C3: only repeated failures are followed by a pause")
 	})
 }
 
@@ -93,7 +93,7 @@ func TestAQueueReleasesTakenItems(t *testing.T) {
 		_, ok := q.pop(t.Context())
 		require.True(t, ok)
 		runtime.GC()
-		require.Nil(t, taken[i].Value(), "item %d was taken", i)
+		require.Nil(t, taken[i].Value(), "item %d was popped, so it should have been collected", i)
 	}
 	require.Zero(t, cap(q.items), "an empty queue has no array")
 }

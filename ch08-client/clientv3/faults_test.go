@@ -152,7 +152,9 @@ func startThree(t *testing.T) (c testCluster, leader string, followers []string)
 }
 
 // keepAlive grants a lease, starts to renew it, and waits for the first renewal.
-func keepAlive(t *testing.T, client *clientv3.Client, ttl int64) (clientv3.LeaseID, <-chan *clientv3.LeaseKeepAliveResponse) {
+func keepAlive(
+	t *testing.T, client *clientv3.Client, ttl int64,
+) (clientv3.LeaseID, <-chan *clientv3.LeaseKeepAliveResponse) {
 	lease, err := client.Grant(t.Context(), ttl)
 	require.NoError(t, err)
 	renewed, err := client.KeepAlive(t.Context(), lease.ID)

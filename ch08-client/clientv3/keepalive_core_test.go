@@ -23,20 +23,20 @@ func requireAdvance(t *testing.T, r *renewals, at float64, due, overdue []LeaseI
 func TestRenewalsOverTime(t *testing.T) {
 	r, lease := newRenewals(6*time.Second), []LeaseID{7}
 	r.add(7, second(0))
-	requireAdvance(t, r, 0, lease, nil, "K1: never answered, so at once")
-	requireAdvance(t, r, 0.9, nil, nil, "K1: not twice on one connection")
+	requireAdvance(t, r, 0, lease, nil, "K1: a new lease is renewed immediately")
+	requireAdvance(t, r, 0.9, nil, nil, "K1: a request is not repeated on the same stream")
 
 	r.answered(7, 9, second(1))
 	require.Empty(t, r.unanswered())
 	next, _ := r.wakeAt()
-	require.Equal(t, second(4), next, "a third of nine seconds")
-	requireAdvance(t, r, 3.9, nil, nil, "K1")
-	requireAdvance(t, r, 4, lease, nil, "K1")
-	require.Equal(t, lease, r.unanswered(), "K1: a new connection")
+	require.Equal(t, second(4), next, "the next renewal is due after a third of the TTL")
+	requireAdvance(t, r, 3.9, nil, nil, "K1: a third of the TTL has not passed yet")
+	requireAdvance(t, r, 4, lease, nil, "K1: a third of the TTL has passed")
+	require.Equal(t, lease, r.unanswered(), "K1: a new stream has to repeat the request")
 
 	r.answered(8, 9, second(9))
-	requireAdvance(t, r, 10.9, nil, nil, "K2")
-	requireAdvance(t, r, 11, nil, lease, "K2: the answer for another lease does not help")
+	requireAdvance(t, r, 10.9, nil, nil, "K2: the TTL and the delay have not passed yet")
+	requireAdvance(t, r, 11, nil, lease, "K2: a response for another lease does not help")
 	_, ok := r.wakeAt()
 	require.False(t, ok)
 }
@@ -46,7 +46,7 @@ func TestALeaseWithoutResponsesIsAbandoned(t *testing.T) {
 	for _, id := range []LeaseID{3, 2, 1} {
 		r.add(id, second(0))
 	}
-	requireAdvance(t, r, 0, []LeaseID{1, 2, 3}, nil, "K1")
+	requireAdvance(t, r, 0, []LeaseID{1, 2, 3}, nil, "K1: new leases are renewed immediately")
 	r.answered(1, 0, second(5))
 	r.add(2, second(8))
 	requireAdvance(t, r, 10.9, nil, nil, "K3: the member has answered at 5 s")

@@ -54,7 +54,10 @@ func clientOf(t *testing.T, lessor *slowLessor) *Client {
 	dial := func(ctx context.Context, _ string) (net.Conn, error) {
 		return host.DialContext(ctx, "", l.Addr().String())
 	}
-	return open(t, Config{Endpoints: []string{"127.0.0.1:2379"}, DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)}})
+	return open(t, Config{
+		Endpoints:   []string{"127.0.0.1:2379"},
+		DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
+	})
 }
 
 // The member needs 15 s to renew all leases once, longer than the client waits for a first response.
@@ -87,6 +90,6 @@ func TestLeasesAreAbandonedWhenTheMemberIsSilent(t *testing.T) {
 		responses, err := clientOf(t, &slowLessor{each: time.Hour}).KeepAlive(t.Context(), 1)
 		require.NoError(t, err)
 		require.Nil(t, <-responses)
-		require.Equal(t, 6*time.Second, time.Since(start), "K3")
+		require.Equal(t, 6*time.Second, time.Since(start), "K3: the client gives up if no first response arrives")
 	})
 }

@@ -128,7 +128,9 @@ func TestWatchesSurviveCutConnections(t *testing.T) {
 			two.cut()
 		}
 	}
-	end, err := writer.Txn(ctx).Then(OpPut("w/0", "end"), OpPut("w/1", "end"), OpPut("w/2", "end"), OpPut("w/3", "end"), OpPut("w/4", "end")).Commit()
+	end, err := writer.Txn(ctx).Then(
+		OpPut("w/0", "end"), OpPut("w/1", "end"), OpPut("w/2", "end"), OpPut("w/3", "end"), OpPut("w/4", "end"),
+	).Commit()
 	require.NoError(t, err)
 	for i := range keys {
 		written = append(written, fmt.Sprintf("%d w/%d", end.Header.Revision, i))
@@ -180,7 +182,7 @@ func requireReported(t *testing.T, name string, w WatchChan, written []string, l
 			require.True(t, i > 0 || e.Kv.ModRevision > reported, "events of a revision come together")
 			reported = e.Kv.ModRevision
 			if before, ok := previous[key]; ok {
-				require.Equal(t, before, string(e.PrevKv.GetValue()), "the value before")
+				require.Equal(t, before, string(e.PrevKv.GetValue()), "PrevKv holds the value of the previous event")
 			}
 			previous[key] = string(e.Kv.Value)
 		}
@@ -218,7 +220,7 @@ func TestWatchesThatEnd(t *testing.T) {
 	first := <-w
 	require.True(t, first.Created)
 	second := <-w
-	require.Len(t, second.Events, 3, "from the compacted revision on")
+	require.Len(t, second.Events, 3, "the watch starts at the compacted revision")
 	cancel()
 	for range w {
 	}
@@ -260,7 +262,7 @@ func TestLeases(t *testing.T) {
 	gone, err := c.KeepAlive(ctx, 12345)
 	require.NoError(t, err)
 	for range gone {
-		t.Fatal("there is no such lease")
+		t.Fatal("a lease that does not exist must not be renewed")
 	}
 	_, err = c.KeepAliveOnce(ctx, 12345)
 	require.Equal(t, rpctypes.ErrLeaseNotFound, err)
@@ -313,11 +315,11 @@ func TestMaintenance(t *testing.T) {
 	require.NoError(t, err)
 	b, err := io.ReadAll(r)
 	require.NoError(t, err)
-	require.Equal(t, 32, len(b)%512, "a database and its hash")
+	require.Equal(t, 32, len(b)%512, "a snapshot is a database followed by a 32-byte hash")
 	require.NoError(t, r.Close())
 	named, err := c.SnapshotWithVersion(ctx)
 	require.NoError(t, err)
-	require.Empty(t, named.Version, "3.4 does not say")
+	require.Empty(t, named.Version, "etcd 3.4 does not report the version of a snapshot")
 	again, err := io.ReadAll(named.Snapshot)
 	require.NoError(t, err)
 	require.True(t, bytes.Equal(b, again), "a snapshot is the whole database, from its first message on: %d and %d bytes", len(b), len(again))
@@ -363,16 +365,16 @@ func TestTokens(t *testing.T) {
 	require.NoError(t, err, "a refused token is renewed")
 	require.Len(t, (<-watch).Events, 1)
 	_, err = c.Defragment(ctx, server)
-	require.NoError(t, err, "calls of one endpoint carry the token")
+	require.NoError(t, err, "a call to a specific endpoint also carries the token")
 	answer, err := c.Authenticate(ctx, "root", "secret")
 	require.NoError(t, err)
 	_, err = open(t, Config{Endpoints: []string{server}, Token: answer.Token}).Put(ctx, "other", "v")
-	require.NoError(t, err, "a token from another client")
+	require.NoError(t, err, "a token from another client can be used")
 
 	// A stream keeps the token with which it was opened, so a rejected watch has to move to a new stream.
 	c.token.set("not a token")
 	watch = c.Watch(WithRequireLeader(ctx), "w", WithCreatedNotify())
-	require.True(t, (<-watch).Created, "on a new stream, with a new token")
+	require.True(t, (<-watch).Created, "the watch is retried on a new stream, with a new token")
 	_, err = c.Put(ctx, "w", "v")
 	require.NoError(t, err)
 	require.Len(t, (<-watch).Events, 1)

@@ -57,12 +57,12 @@ func TestWatchRequest(t *testing.T) {
 		option OpOption
 		asked  func(Op) bool
 	}{
-		"values before": {WithPrevKV(), Op.IsPrevKV},
-		"fragments":     {WithFragment(), Op.IsFragment},
-		"progress":      {WithProgressNotify(), Op.IsProgressNotify},
-		"creation":      {WithCreatedNotify(), Op.IsCreatedNotify},
-		"no puts":       {WithFilterPut(), Op.IsFilterPut},
-		"no deletes":    {WithFilterDelete(), Op.IsFilterDelete},
+		"previous values": {WithPrevKV(), Op.IsPrevKV},
+		"fragments":       {WithFragment(), Op.IsFragment},
+		"progress":        {WithProgressNotify(), Op.IsProgressNotify},
+		"creation":        {WithCreatedNotify(), Op.IsCreatedNotify},
+		"no puts":         {WithFilterPut(), Op.IsFilterPut},
+		"no deletes":      {WithFilterDelete(), Op.IsFilterDelete},
 	} {
 		require.True(t, c.asked(OpWatch("a", c.option)), name)
 		require.False(t, c.asked(OpWatch("a")), name)

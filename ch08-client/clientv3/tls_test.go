@@ -128,17 +128,25 @@ func TestWhichServersAClientTrusts(t *testing.T) {
 		{"an address", ours.certificate("127.0.0.1"), "https://127.0.0.1:", trusting, ""},
 		{"a name", ours.certificate("localhost"), "https://localhost:", trusting, ""},
 		{"TLS without the scheme", ours.certificate("127.0.0.1"), "127.0.0.1:", trusting, ""},
-		{"another name, which the settings expect", ours.certificate("etcd.example"), "https://127.0.0.1:", &tls.Config{RootCAs: ours.pool, ServerName: "etcd.example"}, ""},
-		{"not verified at all", other.certificate("nowhere"), "https://127.0.0.1:", &tls.Config{InsecureSkipVerify: true}, ""},
+		{"another name that matches ServerName", ours.certificate("etcd.example"),
+			"https://127.0.0.1:", &tls.Config{RootCAs: ours.pool, ServerName: "etcd.example"}, ""},
+		{"not verified at all",
+			other.certificate("nowhere"), "https://127.0.0.1:", &tls.Config{InsecureSkipVerify: true}, ""},
 		{"another name", ours.certificate("etcd.example"), "https://127.0.0.1:", trusting, "x509: "},
-		{"another authority", other.certificate("127.0.0.1"), "https://127.0.0.1:", trusting, "x509: certificate signed by unknown authority"},
+		{"another authority", other.certificate("127.0.0.1"),
+			"https://127.0.0.1:", trusting, "x509: certificate signed by unknown authority"},
 		{"only the system's authorities", ours.certificate("127.0.0.1"), "https://127.0.0.1:", nil, "x509: "},
 		{"no TLS", ours.certificate("127.0.0.1"), "http://127.0.0.1:", nil, "without TLS"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l, port := listenTCP(t)
 			k := serveTLS(t, l, &tls.Config{Certificates: []tls.Certificate{c.server}})
-			client := open(t, Config{Endpoints: []string{c.endpoint + port}, TLS: c.client, DisableRetry: true, ExplainErrors: true})
+			client := open(t, Config{
+				Endpoints:     []string{c.endpoint + port},
+				TLS:           c.client,
+				DisableRetry:  true,
+				ExplainErrors: true,
+			})
 			_, err := client.Put(soon(t), "a", "1")
 			if c.err == "" {
 				require.NoError(t, err)
@@ -189,7 +197,10 @@ func TestEachEndpointMayHaveItsOwnCertificate(t *testing.T) {
 	byName, port2 := listenTCP(t)
 	one := serveTLS(t, byAddress, &tls.Config{Certificates: []tls.Certificate{ca.certificate("127.0.0.1")}})
 	two := serveTLS(t, byName, &tls.Config{Certificates: []tls.Certificate{ca.certificate("localhost")}})
-	client := open(t, Config{Endpoints: []string{"https://127.0.0.1:" + port1, "https://localhost:" + port2}, TLS: &tls.Config{RootCAs: ca.pool}})
+	client := open(t, Config{
+		Endpoints: []string{"https://127.0.0.1:" + port1, "https://localhost:" + port2},
+		TLS:       &tls.Config{RootCAs: ca.pool},
+	})
 	ctx := soon(t)
 	for one.calls.Load() == 0 || two.calls.Load() == 0 {
 		_, err := client.Get(ctx, "a")
@@ -211,9 +222,9 @@ func TestAClientPresentsItsCertificate(t *testing.T) {
 		certificates []tls.Certificate
 		ok           bool
 	}{
-		"one of the authority":     {[]tls.Certificate{ca.certificate("client")}, true},
-		"one of another authority": {[]tls.Certificate{other.certificate("client")}, false},
-		"none":                     {nil, false},
+		"from the trusted authority": {[]tls.Certificate{ca.certificate("client")}, true},
+		"from another authority":     {[]tls.Certificate{other.certificate("client")}, false},
+		"none":                       {nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, port := listenTCP(t)
@@ -253,7 +264,8 @@ func TestTLSWithARealServer(t *testing.T) {
 	writePEM(t, filepath.Join(dir, "key.pem"), "EC PRIVATE KEY", key)
 
 	address := unusedAddress(t)
-	etcd := testenv.NewReference(t, t.TempDir(), "--listen-client-urls", "https://"+address, "--advertise-client-urls", "https://"+address,
+	etcd := testenv.NewReference(t, t.TempDir(),
+		"--listen-client-urls", "https://"+address, "--advertise-client-urls", "https://"+address,
 		"--cert-file", filepath.Join(dir, "cert.pem"), "--key-file", filepath.Join(dir, "key.pem"),
 		"--trusted-ca-file", filepath.Join(dir, "ca.pem"), "--client-cert-auth")
 	require.NoError(t, etcd.Launch())
@@ -272,9 +284,13 @@ func TestTLSWithARealServer(t *testing.T) {
 	w := client.Watch(ctx, "a", WithRev(first.Header.Revision))
 	require.Equal(t, "1", string((<-w).Events[0].Kv.Value))
 
-	bare := open(t, Config{Endpoints: []string{"https://" + address}, TLS: &tls.Config{RootCAs: ca.pool}, DisableRetry: true})
+	bare := open(t, Config{
+		Endpoints:    []string{"https://" + address},
+		TLS:          &tls.Config{RootCAs: ca.pool},
+		DisableRetry: true,
+	})
 	_, err = bare.Put(ctx, "a", "2")
-	require.Error(t, err, "without a certificate")
+	require.Error(t, err, "a client without a certificate is refused")
 }
 
 func writePEM(t *testing.T, path, kind string, der []byte) {

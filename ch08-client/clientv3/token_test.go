@@ -22,9 +22,9 @@ func TestErrorsOfRefusedWatches(t *testing.T) {
 	signedIn := newClient(Config{Username: "al", Password: "secret"})
 	withFixedToken := newClient(Config{Token: "a token"})
 	for _, row := range []struct {
-		r         *pb.WatchResponse
-		want      error
-		worthATry bool
+		r       *pb.WatchResponse
+		want    error
+		retried bool
 	}{
 		{&pb.WatchResponse{Created: true}, nil, false},
 		{&pb.WatchResponse{Canceled: true, CancelReason: "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"}, nil, false},
@@ -35,8 +35,9 @@ func TestErrorsOfRefusedWatches(t *testing.T) {
 	} {
 		err := createError(row.r)
 		require.Equal(t, row.want, err, row.r.CancelReason)
-		require.Equal(t, row.worthATry, signedIn.tokenRefused(err), row.r.CancelReason)
-		require.False(t, withFixedToken.tokenRefused(err), "a client without a user cannot sign in: %s", row.r.CancelReason)
+		require.Equal(t, row.retried, signedIn.tokenRefused(err), row.r.CancelReason)
+		require.False(t, withFixedToken.tokenRefused(err),
+			"a client without a user cannot sign in: %s", row.r.CancelReason)
 	}
 }
 

@@ -34,9 +34,9 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 	secureWeb.TLS = good
 	secureWeb.StartTLS()
 	t.Cleanup(secureWeb.Close)
-	curt, curtPort := listenTCP(t)
-	t.Cleanup(func() { _ = curt.Close() })
-	go hangUp(curt)
+	closing, closingPort := listenTCP(t)
+	t.Cleanup(func() { _ = closing.Close() })
+	go hangUp(closing)
 	trusting := &tls.Config{RootCAs: ca.pool}
 	failToLoad := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return nil, errors.New("private key does not match public key")
@@ -55,7 +55,8 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 		{"a web server", web.URL, nil, StepHTTP2, ErrNotHTTP2.Error()},
 		{"a web server with TLS", secureWeb.URL, trusting, StepHTTP2, ErrNotHTTP2.Error()},
 		{"https for http", "https://" + strings.TrimPrefix(web.URL, "http://"), trusting, StepTLS, ErrNoTLS.Error()},
-		{"https for http, as etcd 3.4 refuses it", "https://127.0.0.1:" + curtPort, trusting, StepTLS, ErrNoTLS.Error()},
+		{"https for http, as etcd 3.4 refuses it",
+			"https://127.0.0.1:" + closingPort, trusting, StepTLS, ErrNoTLS.Error()},
 		{"http for https", "http://" + member(good), nil, StepHTTP2, ErrWantsTLS.Error()},
 		{"a certificate of another authority", "https://" + member(&tls.Config{Certificates: []tls.Certificate{other.certificate("127.0.0.1")}}), trusting,
 			StepTLS, `(the server's certificate is for "CN=test", issued by "CN=test")`},
@@ -63,14 +64,21 @@ func TestAnUnansweredCallReportsTheFailedStep(t *testing.T) {
 			StepTLS, "valid for 10.0.0.1, not 127.0.0.1"},
 		{"an expired certificate", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificateUntil(time.Now().Add(-time.Minute), "127.0.0.1")}}), trusting,
 			StepTLS, "has expired"},
-		{"no certificate of the client's", "https://" + member(&tls.Config{Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert}), trusting,
+		{"no client certificate",
+			"https://" + member(&tls.Config{Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert}),
+			trusting,
 			StepTLS, ErrRefused.Error()},
-		{"no certificate of the client's, TLS 1.2", "https://" + member(&tls.Config{Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}), trusting,
-			StepTLS, ErrRefused.Error()},
-		{"the server's key and certificate do not match", "https://" + member(&tls.Config{GetCertificate: failToLoad}), trusting,
+		{"no client certificate, TLS 1.2", "https://" + member(&tls.Config{
+			Certificates: good.Certificates, ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12,
+		}), trusting, StepTLS, ErrRefused.Error()},
+		{"the server's key and certificate do not match",
+			"https://" + member(&tls.Config{GetCertificate: failToLoad}), trusting,
 			StepTLS, ErrServerCertificate.Error()},
-		{"the server has no certificate", "https://" + member(&tls.Config{}), trusting, StepTLS, ErrServerCertificate.Error()},
-		{"no common version of TLS", "https://" + member(&tls.Config{Certificates: good.Certificates, MaxVersion: tls.VersionTLS12}), &tls.Config{MinVersion: tls.VersionTLS13},
+		{"the server has no certificate",
+			"https://" + member(&tls.Config{}), trusting, StepTLS, ErrServerCertificate.Error()},
+		{"no common version of TLS",
+			"https://" + member(&tls.Config{Certificates: good.Certificates, MaxVersion: tls.VersionTLS12}),
+			&tls.Config{MinVersion: tls.VersionTLS13},
 			StepTLS, "TLS: remote error: tls: protocol version not supported"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -176,7 +184,7 @@ func TestTheFirstBytesOfAServer(t *testing.T) {
 	}{
 		{"settings", "\x00\x00\x06\x04", nil, false, StepCall, nil},
 		{"HTTP/1", "HTTP/1.1 400 Bad Request", nil, false, StepHTTP2, ErrNotHTTP2},
-		{"an alert of TLS", "\x15\x03\x01", nil, false, StepTLS, ErrWantsTLS},
+		{"a TLS alert", "\x15\x03\x01", nil, false, StepTLS, ErrWantsTLS},
 		{"it closes the connection", "", io.EOF, false, StepHTTP2, ErrWantsTLS},
 		{"it closes the connection after the handshake", "", broken, true, StepTLS, ErrRefused},
 		{"gRPC gives up", "", net.ErrClosed, true, StepHTTP2, ErrSilent},

@@ -102,7 +102,8 @@ func (b *testServer) serve(tune func(*testServer, *watchServer)) {
 	b.grpc = grpc.NewServer(grpc.ForceServerCodecV2(codec.Codec{}), grpc.WaitForHandlers(true))
 	b.grpc.RegisterService(g.guard(watchDesc), ws)
 	b.grpc.RegisterService(g.guard(stub.Lease_ServiceDesc), newLeaseServer(hdr, b))
-	b.grpc.RegisterService(g.guard(stub.Maintenance_ServiceDesc), &maintenanceServer{hdr: hdr, raft: b, stores: b, leader: b, auth: b})
+	maintenance := &maintenanceServer{hdr: hdr, raft: b, stores: b, leader: b, auth: b}
+	b.grpc.RegisterService(g.guard(stub.Maintenance_ServiceDesc), maintenance)
 	b.wire = bufconn.Listen(1 << 16)
 	go func() { _ = b.grpc.Serve(b.wire) }()
 }
@@ -126,7 +127,9 @@ func (b *testServer) Defrag() error { return b.be.Defrag() }
 // dial opens a new connection.
 func (b *testServer) dial() *grpc.ClientConn {
 	conn, err := grpc.NewClient("passthrough:///bench", grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return b.wire.DialContext(ctx) }),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return b.wire.DialContext(ctx)
+		}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec.Codec{}), grpc.MaxCallRecvMsgSize(1<<30)))
 	require.NoError(b.t, err)
 	b.t.Cleanup(func() { _ = conn.Close() })
@@ -185,7 +188,9 @@ func create(r *pb.WatchCreateRequest) *pb.WatchRequest {
 }
 
 func cancel(id int64) *pb.WatchRequest {
-	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: id}}}
+	return &pb.WatchRequest{
+		RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: id}},
+	}
 }
 
 func progress() *pb.WatchRequest {
@@ -286,7 +291,9 @@ func (b *testServer) LeaseRenew(ctx context.Context, id lease.ID) (int64, error)
 	return b.lessor.Renew(ctx, id)
 }
 
-func (b *testServer) LeaseTimeToLive(_ context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+func (b *testServer) LeaseTimeToLive(
+	_ context.Context, r *pb.LeaseTimeToLiveRequest,
+) (*pb.LeaseTimeToLiveResponse, error) {
 	l := b.lessor.Lookup(lease.ID(r.ID))
 	if l == nil {
 		return nil, fmt.Errorf("time to live: %w", lease.ErrLeaseNotFound)

@@ -85,12 +85,15 @@ func TestInterceptorAdmitsCalls(t *testing.T) {
 		{"no leader, and one is required", member{}, callContext("hasleader", "true"), false, rpctypes.ErrGRPCNoLeader},
 		{"a leader is required and known", member{leader: 1}, callContext("hasleader", "true"), false, nil},
 		{"only the value true counts", member{}, callContext("hasleader", "1"), false, nil},
-		{"a learner refuses", member{leader: 1, learner: true}, callContext(), false, rpctypes.ErrGPRCNotSupportedForLearner},
-		{"but not everything", member{leader: 1, learner: true}, callContext(), true, nil},
-		{"not even without a leader", member{learner: true}, callContext("hasleader", "true"), true, rpctypes.ErrGRPCNoLeader},
+		{"a learner refuses most calls",
+			member{leader: 1, learner: true}, callContext(), false, rpctypes.ErrGPRCNotSupportedForLearner},
+		{"a learner serves some calls", member{leader: 1, learner: true}, callContext(), true, nil},
+		{"a learner also needs a leader if one is required",
+			member{learner: true}, callContext("hasleader", "true"), true, rpctypes.ErrGRPCNoLeader},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			require.Equal(t, c.want, newInterceptor(&c.member, open{}, nil).admit(c.ctx, method{servedByLearner: c.servedByLearner}))
+			g := newInterceptor(&c.member, open{}, nil)
+			require.Equal(t, c.want, g.admit(c.ctx, method{servedByLearner: c.servedByLearner}))
 		})
 	}
 }
@@ -101,10 +104,15 @@ func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 	learner := &member{leader: 1, learner: true}
 	g := newTestInterceptor(learner)
 	nothing := func(any) error { return nil }
-	for _, desc := range []grpc.ServiceDesc{kvDesc, stub.Cluster_ServiceDesc, stub.Maintenance_ServiceDesc, stub.Lease_ServiceDesc, stub.Auth_ServiceDesc} {
+	for _, desc := range []grpc.ServiceDesc{
+		kvDesc, stub.Cluster_ServiceDesc, stub.Maintenance_ServiceDesc,
+		stub.Lease_ServiceDesc, stub.Auth_ServiceDesc,
+	} {
 		desc.Methods = slices.Clone(desc.Methods) // do not change the services
 		for i := range desc.Methods {
-			desc.Methods[i].Handler = func(any, context.Context, func(any) error, grpc.UnaryServerInterceptor) (any, error) {
+			desc.Methods[i].Handler = func(
+				any, context.Context, func(any) error, grpc.UnaryServerInterceptor,
+			) (any, error) {
 				return "served", nil
 			}
 		}
@@ -118,7 +126,7 @@ func TestLearnerServesStatusAndSerializableRange(t *testing.T) {
 			}
 		}
 	}
-	require.True(t, g.method("etcdserverpb.Maintenance", "Snapshot").servedByLearner, "a backup from a learner is no load for the voters")
+	require.True(t, g.method("etcdserverpb.Maintenance", "Snapshot").servedByLearner, "a learner serves snapshots, so that backups put no load on the voters")
 	_, err := (&kvServer{raft: learner}).Range(context.Background(), &pb.RangeRequest{Key: []byte("a")})
 	require.Equal(t, rpctypes.ErrGPRCNotSupportedForLearner, err)
 }
@@ -159,7 +167,7 @@ func TestInterceptorCountsCallsByCodeAndClient(t *testing.T) {
 		require.Equal(t, 1.0, handled(code), code)
 	}
 	require.Equal(t, known+2, requests("3.4"))
-	require.Equal(t, unknown+2, requests("unknown"), "no version, and one that is not UTF-8")
+	require.Equal(t, unknown+2, requests("unknown"), "a missing version and one that is not UTF-8 both count as unknown")
 }
 
 // A client that makes up version strings must not be able to create an unlimited number of time series.
@@ -197,7 +205,7 @@ func TestErrorsBecomeStatuses(t *testing.T) {
 		require.Equal(t, c.text, s.Message())
 	}
 	require.NoError(t, togRPCError(nil))
-	require.Equal(t, context.Canceled, togRPCError(context.Canceled), "gRPC gives it the code")
+	require.Equal(t, context.Canceled, togRPCError(context.Canceled), "a context error is left for gRPC to convert")
 }
 
 // The handwritten description of the KV service has etcd's service name, and the same methods as the
@@ -218,10 +226,13 @@ func TestServiceNamesMatchEtcd(t *testing.T) {
 func BenchmarkGate(b *testing.B) {
 	g := newTestInterceptor(&member{leader: 1})
 	m := g.guardUnary("etcdserverpb.KV", grpc.MethodDesc{MethodName: "Range",
-		Handler: func(any, context.Context, func(any) error, grpc.UnaryServerInterceptor) (any, error) { return nil, nil }})
+		Handler: func(any, context.Context, func(any) error, grpc.UnaryServerInterceptor) (any, error) {
+			return nil, nil
+		}})
 	for name, ctx := range map[string]context.Context{
-		"bare client":     callContext(":authority", "a", "content-type", "application/grpc", "user-agent", "x"),
-		"etcd 3.4 client": callContext(":authority", "a", "content-type", "application/grpc", "user-agent", "x", "client-api-version", "3.4"),
+		"bare client": callContext(":authority", "a", "content-type", "application/grpc", "user-agent", "x"),
+		"etcd 3.4 client": callContext(":authority", "a", "content-type", "application/grpc",
+			"user-agent", "x", "client-api-version", "3.4"),
 	} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

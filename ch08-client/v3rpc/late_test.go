@@ -88,7 +88,8 @@ func (c *cluster) start(t *testing.T, members *servertest.Cluster, i int, delay 
 	server := NewServer(s, Options{})
 	go func() { _ = server.Serve(clients) }()
 	t.Cleanup(server.Stop)
-	conn, err := grpc.NewClient("passthrough:///"+name+":2379", grpc.WithTransportCredentials(insecure.NewCredentials()),
+	conn, err := grpc.NewClient("passthrough:///"+name+":2379",
+		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
 			return nearby.Host("client").DialContext(ctx, "tcp", addr)
 		}), grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec.Codec{})))

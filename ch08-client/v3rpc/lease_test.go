@@ -31,7 +31,7 @@ func TestLeases(t *testing.T) {
 	require.EqualError(t, err, rpctypes.ErrGRPCLeaseTTLTooLarge.Error())
 	granted, err = grant(-5, 0)
 	require.NoError(t, err)
-	require.EqualValues(t, 2, granted.TTL, "the least")
+	require.EqualValues(t, 2, granted.TTL, "a TTL is raised to the minimum")
 
 	ttl, err := leases.LeaseTimeToLive(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 77})
 	require.NoError(t, err)

@@ -106,8 +106,8 @@ func TestTooManyOperationsAreRefusedBeforeDecoding(t *testing.T) {
 		{"one level more", 128, nested(130), rpctypes.ErrGRPCTooManyOps},
 		{"very deep", 128, deep, rpctypes.ErrGRPCTooManyOps},
 		{"very wide", 128, bytes.Repeat([]byte{0x0a, 0}, 1_000_000), rpctypes.ErrGRPCTooManyOps},
-		{"as deep as the limit for answers", 1_000_000, nested(5000), nil},
-		{"one more", 1_000_000, nested(5001), rpctypes.ErrGRPCTooManyOps},
+		{"as deep as the limit for responses", 1_000_000, nested(5000), nil},
+		{"one level more than that", 1_000_000, nested(5001), rpctypes.ErrGRPCTooManyOps},
 		{"very deep, many operations allowed", 1_000_000, deep, rpctypes.ErrGRPCTooManyOps},
 	} {
 		t.Run(c.name, func(t *testing.T) {

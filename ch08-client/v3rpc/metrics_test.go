@@ -35,8 +35,9 @@ func TestSlowCallsAreLogged(t *testing.T) {
 			slow    time.Duration
 			want    string
 		}{
-			{"a slow one", "etcdserverpb.KV", 2 * time.Second, time.Second, "method=Range took=2s expected-duration=1s"},
-			{"a quick one", "etcdserverpb.KV", time.Second, time.Second, ""},
+			{"a slow call",
+				"etcdserverpb.KV", 2 * time.Second, time.Second, "method=Range took=2s expected-duration=1s"},
+			{"a fast call", "etcdserverpb.KV", time.Second, time.Second, ""},
 			{"the log is disabled", "etcdserverpb.KV", time.Hour, 0, ""},
 			{"waiting for a lock", "v3lockpb.Lock", time.Hour, time.Second, ""},
 		} {
@@ -47,7 +48,7 @@ func TestSlowCallsAreLogged(t *testing.T) {
 			require.Error(t, err)
 			require.Equal(t, c.want != "", strings.Contains(log.String(), "a request took too long"), c.name)
 			require.Contains(t, log.String(), c.want, c.name)
-			require.NotContains(t, log.String(), "secret", "request and answer are not logged")
+			require.NotContains(t, log.String(), "secret", "requests and responses must not be logged")
 		}
 	})
 }
@@ -55,7 +56,8 @@ func TestSlowCallsAreLogged(t *testing.T) {
 func TestHandlingTimesExistFromTheStart(t *testing.T) {
 	count := func() uint64 {
 		var m dto.Metric
-		require.NoError(t, handlingSeconds().WithLabelValues("unary", "some.Service", "Range").(prometheus.Metric).Write(&m))
+		histogram := handlingSeconds().WithLabelValues("unary", "some.Service", "Range")
+		require.NoError(t, histogram.(prometheus.Metric).Write(&m))
 		return m.GetHistogram().GetSampleCount()
 	}
 	desc := sleepingService("some.Service", 0)
@@ -66,7 +68,7 @@ func TestHandlingTimesExistFromTheStart(t *testing.T) {
 	for _, f := range families {
 		found = found || f.GetName() == "grpc_server_handling_seconds"
 	}
-	require.True(t, found, "a series that appears with the first call has no rate before the second")
+	require.True(t, found, "the series must exist before the first call, or rates would miss that call")
 	before := count() // not zero if the test runs more than once
 	_, _ = handle(nil, t.Context(), nil, nil)
 	require.Equal(t, before+1, count())

@@ -100,9 +100,11 @@ func describe(ops []*pb.RequestOp) string {
 		case op.GetRequestPut() != nil:
 			parts = append(parts, fmt.Sprintf("put %s", op.GetRequestPut().Key))
 		case op.GetRequestDeleteRange() != nil:
-			parts = append(parts, fmt.Sprintf("del %s..%q", op.GetRequestDeleteRange().Key, op.GetRequestDeleteRange().RangeEnd))
+			r := op.GetRequestDeleteRange()
+			parts = append(parts, fmt.Sprintf("del %s..%q", r.Key, r.RangeEnd))
 		case op.GetRequestTxn() != nil:
-			parts = append(parts, fmt.Sprintf("txn{%s | %s}", describe(op.GetRequestTxn().Success), describe(op.GetRequestTxn().Failure)))
+			r := op.GetRequestTxn()
+			parts = append(parts, fmt.Sprintf("txn{%s | %s}", describe(r.Success), describe(r.Failure)))
 		}
 	}
 	return strings.Join(parts, ", ")

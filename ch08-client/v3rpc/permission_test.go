@@ -76,7 +76,8 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 	id, _ := c.create(&pb.WatchCreateRequest{Key: []byte("a")})
 	b.put("1", "b")
 	b.put("2", "a", "c")
-	require.Equal(t, fmt.Sprintf("id=%d rev=3 PUT a@3", id), format(c.recv()), "the stream continues with this key only")
+	require.Equal(t, fmt.Sprintf("id=%d rev=3 PUT a@3", id), format(c.recv()),
+		"the stream continues with this key only")
 
 	for _, row := range []struct{ token, want string }{
 		{"", "code = InvalidArgument desc = etcdserver: user name is empty"},
@@ -91,7 +92,12 @@ func TestRegression_A1_PermissionIsCheckedForTheWatchedInterval(t *testing.T) {
 // The test defines one method for each rule about who may call it, and calls each with four different tokens.
 func TestEachKindOfCallerIsChecked(t *testing.T) {
 	g := newInterceptor(&member{leader: 1}, testAccounts{}, newStreamEnds(&member{leader: 1}, nil, nil, 0))
-	g.mayCall = map[string]caller{"/test.Service/Open": anyCaller, "/test.Service/User": anyUser, "/test.Service/Root": onlyRoot, "/test.Service/Keys": byRequest}
+	g.mayCall = map[string]caller{
+		"/test.Service/Open": anyCaller,
+		"/test.Service/User": anyUser,
+		"/test.Service/Root": onlyRoot,
+		"/test.Service/Keys": byRequest,
+	}
 	// Each row lists the errors for a call without a token, as al, as root, and with an unknown token.
 	for _, row := range []struct {
 		name string
@@ -99,7 +105,9 @@ func TestEachKindOfCallerIsChecked(t *testing.T) {
 	}{
 		{"Open", [4]error{nil, nil, nil, nil}},
 		{"User", [4]error{rpctypes.ErrGRPCUserEmpty, nil, nil, rpctypes.ErrGRPCInvalidAuthToken}},
-		{"Root", [4]error{rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCPermissionDenied, nil, rpctypes.ErrGRPCInvalidAuthToken}},
+		{"Root", [4]error{
+			rpctypes.ErrGRPCUserEmpty, rpctypes.ErrGRPCPermissionDenied, nil, rpctypes.ErrGRPCInvalidAuthToken,
+		}},
 		{"Keys", [4]error{nil, nil, nil, nil}},
 	} {
 		name, want := row.name, row.want
@@ -131,7 +139,7 @@ func TestCredentialsOfACall(t *testing.T) {
 	token := func(with ...string) string { return auth.CredentialsFrom(withCredentials(callContext(with...))).Token }
 	require.Equal(t, "", token())
 	require.Equal(t, "t", token("token", "t"))
-	require.Equal(t, "g", token("authorization", "g"), "A3: the JSON gateway's name")
+	require.Equal(t, "g", token("authorization", "g"), "A3: the JSON gateway sends the token under this name")
 	require.Equal(t, "t", token("authorization", "g", "token", "t"))
 	require.Equal(t, "", auth.CredentialsFrom(withCredentials(context.Background())).Token)
 }

@@ -38,11 +38,13 @@ var unnamedCalls = []unnamedCall{
 		return err
 	}},
 	{"add a member", true, func(ctx context.Context, c *grpc.ClientConn) error {
-		_, err := stub.NewClusterClient(c).MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{"http://x:1"}, IsLearner: true})
+		request := &pb.MemberAddRequest{PeerURLs: []string{"http://x:1"}, IsLearner: true}
+		_, err := stub.NewClusterClient(c).MemberAdd(ctx, request)
 		return err
 	}},
 	{"raise an alarm", true, func(ctx context.Context, c *grpc.ClientConn) error {
-		_, err := stub.NewMaintenanceClient(c).Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE})
+		request := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE}
+		_, err := stub.NewMaintenanceClient(c).Alarm(ctx, request)
 		return err
 	}},
 	{"take a snapshot", true, func(ctx context.Context, c *grpc.ClientConn) error {
@@ -52,7 +54,7 @@ var unnamedCalls = []unnamedCall{
 		}
 		return err
 	}},
-	{"drop the history", true, func(ctx context.Context, c *grpc.ClientConn) error {
+	{"compact the history", true, func(ctx context.Context, c *grpc.ClientConn) error {
 		_, err := stub.NewKVClient(c).Compact(ctx, &pb.CompactionRequest{Revision: 1})
 		return err
 	}},
@@ -229,7 +231,8 @@ func TestALinearizableMemberListIncludesTheLatestChange(t *testing.T) {
 		_, err := stub.NewClusterClient(c.leader()).MemberAdd(t.Context(), learner)
 		require.NoError(t, err)
 
-		list, err := stub.NewClusterClient(c.conns[c.late]).MemberList(t.Context(), &pb.MemberListRequest{Linearizable: true})
+		list, err := stub.NewClusterClient(c.conns[c.late]).MemberList(t.Context(),
+			&pb.MemberListRequest{Linearizable: true})
 		require.NoError(t, err)
 		require.Len(t, list.Members, 4)
 	})
@@ -273,7 +276,8 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 			return format(r)
 		}
 		for i, key := range []string{"s0/", "s1/"} {
-			require.NoError(t, watch.Send(create(&pb.WatchCreateRequest{Key: []byte(key), RangeEnd: []byte(key[:2] + "0")})))
+			request := create(&pb.WatchCreateRequest{Key: []byte(key), RangeEnd: []byte(key[:2] + "0")})
+			require.NoError(t, watch.Send(request))
 			require.Contains(t, next(), "created", i)
 		}
 		renewals, err := stub.NewLeaseClient(late).LeaseKeepAlive(ctx)
@@ -284,7 +288,9 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 			return err
 		}
 		require.NoError(t, renew())
-		observed, err := stub.NewElectionClient(late).Observe(ctx, &v3electionpb.LeaderRequest{Name: []byte("s0/leader")})
+		observed, err := stub.NewElectionClient(late).Observe(ctx, &v3electionpb.LeaderRequest{
+			Name: []byte("s0/leader"),
+		})
 		require.NoError(t, err)
 		_, err = observed.Recv()
 		require.NoError(t, err)
@@ -293,15 +299,15 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 
 		a.forbid("s0/", "s00")
 		time.Sleep(time.Second) // the late member applies the change
-		require.True(t, isRefusal(renew()), "a stream ends when its permission is revoked: a stream of renewals")
+		require.True(t, isRefusal(renew()), "a stream of renewals must end when its permission is revoked")
 		a.put("s0/leader/1", 0)
 		a.put("s0/a", 0)
 		a.put("s1/a", 0)
 		require.Equal(t, "id=0 rev=0 canceled reason: rpc error: code = PermissionDenied desc = etcdserver: permission denied", next(),
-			"a stream ends when its permission is revoked: a watch")
+			"a watcher must be canceled when its permission is revoked")
 		require.Contains(t, next(), "id=1 rev=0 PUT s1/a", "the other watchers of the stream continue")
 		_, err = observed.Recv()
-		require.Error(t, err, "a stream ends when its permission is revoked: to observe an election")
+		require.Error(t, err, "observing an election must end when its permission is revoked")
 		require.NotErrorIs(t, err, io.EOF)
 	})
 }
@@ -313,7 +319,8 @@ func TestStreamsFromBeforeAuthenticationContinue(t *testing.T) {
 		conn := c.conns[c.late]
 		_, err := stub.NewKVClient(conn).Put(t.Context(), &pb.PutRequest{Key: []byte("e/1")})
 		require.NoError(t, err)
-		observed, err := stub.NewElectionClient(conn).Observe(t.Context(), &v3electionpb.LeaderRequest{Name: []byte("e")})
+		observed, err := stub.NewElectionClient(conn).Observe(t.Context(),
+			&v3electionpb.LeaderRequest{Name: []byte("e")})
 		require.NoError(t, err)
 		_, err = observed.Recv()
 		require.NoError(t, err)
@@ -392,13 +399,15 @@ func (a *accounts) revoke(name, role string) {
 }
 
 func (a *accounts) permit(from, to string) {
-	_, err := a.users.RoleGrantPermission(a.ctx(), &pb.AuthRoleGrantPermissionRequest{Name: "r", Perm: &authpb.Permission{
-		PermType: authpb.Permission_READWRITE, Key: []byte(from), RangeEnd: []byte(to)}})
+	perm := &authpb.Permission{PermType: authpb.Permission_READWRITE, Key: []byte(from), RangeEnd: []byte(to)}
+	_, err := a.users.RoleGrantPermission(a.ctx(), &pb.AuthRoleGrantPermissionRequest{Name: "r", Perm: perm})
 	require.NoError(a.t, err)
 }
 
 func (a *accounts) forbid(from, to string) {
-	_, err := a.users.RoleRevokePermission(a.ctx(), &pb.AuthRoleRevokePermissionRequest{Role: "r", Key: []byte(from), RangeEnd: []byte(to)})
+	_, err := a.users.RoleRevokePermission(a.ctx(), &pb.AuthRoleRevokePermissionRequest{
+		Role: "r", Key: []byte(from), RangeEnd: []byte(to),
+	})
 	require.NoError(a.t, err)
 }
 

@@ -47,7 +47,9 @@ func opPut(i int) *pb.RequestOp {
 }
 
 func opDelete(i int) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: plain(i)}}}
+	return &pb.RequestOp{
+		Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: plain(i)}},
+	}
 }
 
 func opRange(i int) *pb.RequestOp {
@@ -77,16 +79,17 @@ var uses = []use{
 	{"put in a transaction", true, false, txnOf(opPut)},
 	{"put in a nested transaction", true, false, txnOf(func(i int) *pb.RequestOp { return opTxn(opPut(i)) })},
 	{"delete two levels down", true, false, txnOf(func(i int) *pb.RequestOp { return opTxn(opTxn(opDelete(i))) })},
-	{"put in a nested branch that is not taken", true, false, func(ctx context.Context, c *grpc.ClientConn, i int) error {
-		_, err := stub.NewKVClient(c).Txn(ctx, &pb.TxnRequest{Failure: []*pb.RequestOp{opTxn(opPut(i))}})
-		return err
-	}},
+	{"put in a nested branch that is not taken", true, false,
+		func(ctx context.Context, c *grpc.ClientConn, i int) error {
+			_, err := stub.NewKVClient(c).Txn(ctx, &pb.TxnRequest{Failure: []*pb.RequestOp{opTxn(opPut(i))}})
+			return err
+		}},
 	{"get", false, false, func(ctx context.Context, c *grpc.ClientConn, i int) error {
 		_, err := stub.NewKVClient(c).Range(ctx, &pb.RangeRequest{Key: plain(i)})
 		return err
 	}},
 	{"get in a nested transaction", false, false, txnOf(func(i int) *pb.RequestOp { return opTxn(opRange(i)) })},
-	{"get from the past", false, true, func(ctx context.Context, c *grpc.ClientConn, i int) error {
+	{"serializable get", false, true, func(ctx context.Context, c *grpc.ClientConn, i int) error {
 		_, err := stub.NewKVClient(c).Range(ctx, &pb.RangeRequest{Key: plain(i), Serializable: true})
 		return err
 	}},
@@ -193,7 +196,7 @@ func (h *rightsHistory) logStep(format string, args ...any) {
 // fail prints the end of the history, and the command to repeat it.
 func (h *rightsHistory) fail(format string, args ...any) {
 	h.t.Helper()
-	h.t.Fatalf("rights are linearizable: %s\nm%d is late. The history ends so:\n  %s\nagain: go test ./ch08-client/v3rpc -run TestPermissionsAreLinearizable -rights.seed=%d",
+	h.t.Fatalf("permissions must be linearizable: %s\nm%d is late. The history ends with:\n  %s\nto replay: go test ./ch08-client/v3rpc -run TestPermissionsAreLinearizable -rights.seed=%d",
 		fmt.Sprintf(format, args...), h.c.late, strings.Join(h.steps[max(0, len(h.steps)-8):], "\n  "), h.seed)
 }
 
@@ -207,7 +210,9 @@ func (h *rightsHistory) must(err error) {
 
 func (h *rightsHistory) signIn(via int, name, password string) string {
 	h.t.Helper()
-	r, err := stub.NewAuthClient(h.c.conns[via]).Authenticate(h.t.Context(), &pb.AuthenticateRequest{Name: name, Password: password})
+	r, err := stub.NewAuthClient(h.c.conns[via]).Authenticate(h.t.Context(), &pb.AuthenticateRequest{
+		Name: name, Password: password,
+	})
 	h.must(err)
 	return r.Token
 }
@@ -298,7 +303,8 @@ func (h *rightsHistory) useRights() {
 	ctx, cancel := context.WithTimeout(with(h.t.Context(), token), time.Minute)
 	defer cancel()
 	err := u.do(ctx, h.c.conns[via], i)
-	refused := slices.Contains([]codes.Code{codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument}, status.Code(err))
+	refusals := []codes.Code{codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument}
+	refused := slices.Contains(refusals, status.Code(err))
 	switch {
 	case may && err != nil:
 		h.fail("the call is permitted, but the error is: %v", err)

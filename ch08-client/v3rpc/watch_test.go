@@ -56,26 +56,30 @@ func TestWatchConversations(t *testing.T) {
 		{"with previous values", []step{{watch(&pb.WatchCreateRequest{StartRevision: 6, PrevKv: true}),
 			[]string{"id=0 rev=8 created", "id=0 rev=8 PUT a@6 was@5 PUT a@7 was@6"}}}},
 		{"no puts, and an unknown filter", []step{
-			{watch(&pb.WatchCreateRequest{StartRevision: 5, Filters: []pb.WatchCreateRequest_FilterType{9, 0}}), []string{"id=0 rev=8 created"}},
-			{watch(&pb.WatchCreateRequest{StartRevision: 7, Filters: []pb.WatchCreateRequest_FilterType{9, 1}}), []string{"id=1 rev=8 created", "id=1 rev=8 PUT a@7"}}}},
-		{"all keys, by an empty one", []step{{watch(&pb.WatchCreateRequest{RangeEnd: []byte{0}, StartRevision: 7}),
-			[]string{"id=0 rev=8 created", "id=0 rev=8 PUT a@7 PUT b@8"}}}},
+			{watch(&pb.WatchCreateRequest{StartRevision: 5, Filters: []pb.WatchCreateRequest_FilterType{9, 0}}),
+				[]string{"id=0 rev=8 created"}},
+			{watch(&pb.WatchCreateRequest{StartRevision: 7, Filters: []pb.WatchCreateRequest_FilterType{9, 1}}),
+				[]string{"id=1 rev=8 created", "id=1 rev=8 PUT a@7"}}}},
+		{"all keys, starting at the empty key",
+			[]step{{watch(&pb.WatchCreateRequest{RangeEnd: []byte{0}, StartRevision: 7}),
+				[]string{"id=0 rev=8 created", "id=0 rev=8 PUT a@7 PUT b@8"}}}},
 		{"no key at all", []step{{create(&pb.WatchCreateRequest{}), []string{"id=0 rev=8 created"}}}},
 		{"a range that ends before it begins", []step{
 			{watch(&pb.WatchCreateRequest{Key: []byte("b"), RangeEnd: a}), []string{"id=-1 rev=8 created canceled reason: mvcc: watcher range is empty"}},
 			{watch(&pb.WatchCreateRequest{Key: a, RangeEnd: a}), []string{"id=-1 rev=8 created canceled reason: mvcc: watcher range is empty"}},
 			{watch(&pb.WatchCreateRequest{}), []string{"id=0 rev=8 created"}}}},
-		{"an ID twice", []step{
+		{"a duplicate ID", []step{
 			{watch(&pb.WatchCreateRequest{WatchId: 7}), []string{"id=7 rev=8 created"}},
 			{watch(&pb.WatchCreateRequest{WatchId: 7}), []string{"id=-1 rev=8 created canceled reason: mvcc: duplicate watch ID provided on the WatchStream"}}}},
-		{"an ID again", []step{
+		{"an ID that is reused after a cancellation", []step{
 			{watch(&pb.WatchCreateRequest{WatchId: 4}), []string{"id=4 rev=8 created"}},
 			{cancel(4), []string{"id=4 rev=8 canceled"}},
 			{watch(&pb.WatchCreateRequest{WatchId: 4}), []string{"id=4 rev=8 created"}}}},
-		{"IDs below zero", []step{
-			{watch(&pb.WatchCreateRequest{WatchId: -3, StartRevision: 7}), []string{"id=-3 rev=8 created", "id=-3 rev=8 PUT a@7"}},
+		{"negative IDs", []step{
+			{watch(&pb.WatchCreateRequest{WatchId: -3, StartRevision: 7}),
+				[]string{"id=-3 rev=8 created", "id=-3 rev=8 PUT a@7"}},
 			{cancel(-3), []string{"id=-3 rev=8 canceled"}}}},
-		{"IDs of the server with one that is in use", []step{
+		{"automatic IDs skip one that is in use", []step{
 			{watch(&pb.WatchCreateRequest{WatchId: 1}), []string{"id=1 rev=8 created"}},
 			{watch(&pb.WatchCreateRequest{}), []string{"id=0 rev=8 created"}},
 			{watch(&pb.WatchCreateRequest{}), []string{"id=2 rev=8 created"}}}},
@@ -205,14 +209,15 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 	var joined mvcctest.Response
 	for done < 3 {
 		r := c.recv()
-		require.True(t, open == -1 || open == r.WatchId, "watch %d has an answer between the fragments of %d", r.WatchId, open)
+		require.True(t, open == -1 || open == r.WatchId, "watch %d got a response between the fragments of watch %d", r.WatchId, open)
 		if len(r.Events) > 1 && r.WatchId != 2 {
 			require.Less(t, r.SizeVT(), limit)
 		}
 		parts[r.WatchId]++
 		joined.WatchID, joined.Revision = r.WatchId, r.Header.Revision
 		joined.Events = append(joined.Events, r.Events...)
-		if open = -1; r.Fragment {
+		open = -1
+		if r.Fragment {
 			open = r.WatchId
 			continue
 		}
@@ -222,7 +227,9 @@ func TestRegression_W8_FragmentsStayTogether(t *testing.T) {
 		streams[r.WatchId], joined = append(streams[r.WatchId], joined), mvcctest.Response{}
 	}
 	for id, stream := range streams {
-		b.requireGuarantees(mvcctest.Watch{ID: int64(id), Key: []byte("k"), RangeEnd: []byte("l"), StartRev: 2, PrevKV: id == 0, Through: last}, stream)
+		b.requireGuarantees(mvcctest.Watch{
+			ID: int64(id), Key: []byte("k"), RangeEnd: []byte("l"), StartRev: 2, PrevKV: id == 0, Through: last,
+		}, stream)
 	}
 	require.Greater(t, parts[0], parts[1], "with previous values there is more to send")
 	require.LessOrEqual(t, parts[2], 4, "without the option there are no fragments")
@@ -235,8 +242,10 @@ func TestFittingEvents(t *testing.T) {
 		events, want int
 		limit        int
 	}{
-		{"all", 3, 3, 36}, {"below the limit, not at it", 3, 2, 35},
-		{"there is always one", 3, 1, 1}, {"the only one", 1, 1, 1},
+		{"all events fit", 3, 3, 36},
+		{"the size must stay below the limit", 3, 2, 35},
+		{"at least one event is sent", 3, 1, 1},
+		{"a single event that is too large", 1, 1, 1},
 	} {
 		events := make([]mvcc.Event, c.events)
 		for i := range events {
@@ -251,7 +260,8 @@ func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	b := newTestServer(t, nil)
 	w := b.store.NewWatchStream()
 	defer w.Close()
-	_, err := w.Watch(watched(&pb.WatchCreateRequest{Key: []byte("a"), RangeEnd: []byte("z")}), mvcc.WatchOptions{PrevKV: true})
+	keys := watched(&pb.WatchCreateRequest{Key: []byte("a"), RangeEnd: []byte("z")})
+	_, err := w.Watch(keys, mvcc.WatchOptions{PrevKV: true})
 	require.NoError(t, err)
 	b.put("one", "a", "b")
 	b.delete("a")
@@ -264,14 +274,16 @@ func TestWatchResponseEncodesLikeTheGeneratedMessage(t *testing.T) {
 	a := new(watchResponse) // It is reused for all responses, as on a stream.
 	for i, frame := range []*pb.WatchResponse{
 		{Header: header(3, 4)}, {Header: header(3, 4), WatchId: 1}, {Header: header(3, 4), WatchId: 300},
-		{Header: header(4, 4), WatchId: -7}, {Header: header(4, 1<<40), WatchId: 7}, {Header: header(0, 1<<40), WatchId: 7},
+		{Header: header(4, 4), WatchId: -7}, {Header: header(4, 1<<40), WatchId: 7},
+		{Header: header(0, 1<<40), WatchId: 7},
 		{Header: header(4, 4), WatchId: 7, Fragment: true}, {Header: header(4, 4), WatchId: 7, Created: true},
 		{Header: header(4, 4), WatchId: 7, Canceled: true, CancelReason: "because"},
 		{Header: header(4, 4), CompactRevision: 3}, {Header: header(5, 4), WatchId: 2},
 	} {
 		for _, some := range [][]mvcc.Event{nil, events[:1], events} {
 			f := &a.frame
-			f.Header, f.WatchId, f.CompactRevision, f.CancelReason = frame.Header, frame.WatchId, frame.CompactRevision, frame.CancelReason
+			f.Header, f.WatchId = frame.Header, frame.WatchId
+			f.CompactRevision, f.CancelReason = frame.CompactRevision, frame.CancelReason
 			f.Created, f.Canceled, f.Fragment = frame.Created, frame.Canceled, frame.Fragment
 			a.events = some
 			encoded := a.AppendTo([]byte("before"))[len("before"):]
@@ -347,7 +359,7 @@ func TestASlowClientDelaysOnlyItself(t *testing.T) {
 		last = b.put(value, "a")
 		require.Equal(t, fmt.Sprintf("id=0 rev=%d PUT a@%d", last, last), format(quick.recv()))
 	}
-	require.NotZero(t, b.store.Watchers().Victims, "15 MiB do not fit into an outbox of 4")
+	require.NotZero(t, b.store.Watchers().Victims, "15 MiB of events do not fit into an outbox of 4 MiB")
 	b.requireGuarantees(mvcctest.Watch{Key: []byte("a"), StartRev: 2, Through: last}, slow.until(last))
 	require.Zero(t, b.store.Watchers().Victims)
 }
@@ -435,12 +447,15 @@ func TestADisconnectedClientLeavesNothing(t *testing.T) {
 	}
 	before := value(watchFailures.receive)
 	leave(errors.New("gone"))
-	require.Eventually(t, func() bool { return b.store.Watchers() == mvcc.WatcherCounts{} }, 5*time.Second, time.Millisecond)
+	noWatchers := func() bool { return b.store.Watchers() == mvcc.WatcherCounts{} }
+	require.Eventually(t, noWatchers, 5*time.Second, time.Millisecond)
 	require.Equal(t, before, value(watchFailures.receive), "disconnecting is not a failure")
 }
 
 func TestProgressIsNotSentTooOften(t *testing.T) {
-	for wanted, interval := range map[time.Duration]time.Duration{0: 10 * time.Minute, time.Millisecond: 100 * time.Millisecond, time.Hour: time.Hour} {
+	for wanted, interval := range map[time.Duration]time.Duration{
+		0: 10 * time.Minute, time.Millisecond: 100 * time.Millisecond, time.Hour: time.Hour,
+	} {
 		require.Equal(t, interval, newWatchServer(header{}, nil, open{}, 0, wanted).progressInterval)
 	}
 }

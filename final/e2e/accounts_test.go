@@ -25,9 +25,9 @@ import (
 )
 
 var (
-	accountHistories = flag.Int("accounts.histories", 1, "how many histories the tests of users and roles draw")
-	accountSeed      = flag.Uint64("accounts.seed", 1, "the first of them")
-	accountLimit     = flag.Duration("accounts.limit", 10*time.Minute, "begin no history after this time")
+	accountHistories = flag.Int("accounts.histories", 1, "how many random histories the tests of users and roles run")
+	accountSeed      = flag.Uint64("accounts.seed", 1, "the seed of the first history")
+	accountLimit     = flag.Duration("accounts.limit", 10*time.Minute, "do not start another history after this time")
 )
 
 // accountOptions keep the whole log: one of these tests replays it from its first entry.
@@ -52,7 +52,8 @@ func TestAccountsAreSwapped(t *testing.T) {
 		for turn := range 3 {
 			var clients [2]*accountClient
 			for i := range clients {
-				clients[i] = &accountClient{server: open(t, programs[i], dirs[(i+turn)%2], accountOptions), tokens: map[string]string{}}
+				server := open(t, programs[i], dirs[(i+turn)%2], accountOptions)
+				clients[i] = &accountClient{server: server, tokens: map[string]string{}}
 			}
 			for step, a := range h.draw(turn, 60) {
 				want, got := clients[0].do(t, a), clients[1].do(t, a)
@@ -63,7 +64,8 @@ func TestAccountsAreSwapped(t *testing.T) {
 				stop(t, c.server)
 				c.server.Close()
 			}
-			require.Equalf(t, stored(t, dirs[0], h), stored(t, dirs[1], h), "seed %d, turn %d: what is stored", seed, turn)
+			require.Equalf(t, stored(t, dirs[0], h), stored(t, dirs[1], h),
+				"seed %d, turn %d: the databases differ", seed, turn)
 		}
 		return h.String()
 	})
@@ -86,18 +88,20 @@ func TestEntriesFromDebianHaveTheSameResult(t *testing.T) {
 		}
 		stop(t, c.server)
 		c.server.Close()
-		require.NoError(t, os.CopyFS(filepath.Join(replayed, "member", "wal"), os.DirFS(filepath.Join(theirs, "member", "wal"))))
+		theirLog := os.DirFS(filepath.Join(theirs, "member", "wal"))
+		require.NoError(t, os.CopyFS(filepath.Join(replayed, "member", "wal"), theirLog))
 		s := open(t, own, replayed, accountOptions)
 		stop(t, s)
 		s.Close()
-		require.Equalf(t, stored(t, theirs, h), stored(t, replayed, h), "seed %d: after the same entries", seed)
+		require.Equalf(t, stored(t, theirs, h), stored(t, replayed, h), "seed %d: the databases differ after the same entries", seed)
 		return h.String()
 	})
 }
 
 func forEachAccountHistory(t *testing.T, one func(seed uint64) string) {
 	begin := time.Now()
-	for seed := *accountSeed; seed < *accountSeed+uint64(*accountHistories) && time.Since(begin) < *accountLimit; seed++ {
+	end := *accountSeed + uint64(*accountHistories)
+	for seed := *accountSeed; seed < end && time.Since(begin) < *accountLimit; seed++ {
 		t.Logf("seed %d: %s, all equal after %s", seed, one(seed), time.Since(begin).Round(time.Second))
 	}
 }
@@ -289,14 +293,18 @@ func (h *accountHistory) txn(depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{}
 	if h.random.IntN(2) == 0 {
 		key, end := h.interval()
-		r.Compare = []*pb.Compare{{Key: key, RangeEnd: end, Target: pb.Compare_VERSION, Result: pb.Compare_GREATER, TargetUnion: &pb.Compare_Version{}}}
+		r.Compare = []*pb.Compare{{
+			Key: key, RangeEnd: end,
+			Target: pb.Compare_VERSION, Result: pb.Compare_GREATER, TargetUnion: &pb.Compare_Version{},
+		}}
 	}
 	for _, ops := range []*[]*pb.RequestOp{&r.Success, &r.Failure} {
 		switch n := h.random.IntN(5); {
 		case n == 0:
 			*ops = append(*ops, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: h.rangeOf()}})
 		case n == 1:
-			*ops = append(*ops, &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: h.delete()}})
+			deleteRange := &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: h.delete()}
+			*ops = append(*ops, &pb.RequestOp{Request: deleteRange})
 		case n == 2 && h.hostile && depth > 0:
 			*ops = append(*ops, &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: h.txn(depth - 1)}})
 		default:
@@ -338,7 +346,8 @@ func (c *accountClient) signIn(t *testing.T, user string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	var resp pb.AuthenticateResponse
-	err := c.server.Conn.Invoke(ctx, authService+"Authenticate", &pb.AuthenticateRequest{Name: user, Password: passwordOf(user)}, &resp)
+	err := c.server.Conn.Invoke(ctx, authService+"Authenticate",
+		&pb.AuthenticateRequest{Name: user, Password: passwordOf(user)}, &resp)
 	require.NotEqual(t, codes.DeadlineExceeded, status.Code(err), "sign in: %v", err)
 	return resp.Token
 }
@@ -352,7 +361,8 @@ func (c *accountClient) invoke(t *testing.T, token string, a accountCall) string
 	}
 	var resp pb.AuthEnableResponse // it has only the header; other fields are ignored
 	if err := c.server.Conn.Invoke(ctx, a.method, a.request, &resp); err != nil {
-		require.NotContains(t, []codes.Code{codes.DeadlineExceeded, codes.Unavailable}, status.Code(err), "%s: %v", a, err)
+		require.NotContains(t, []codes.Code{codes.DeadlineExceeded, codes.Unavailable}, status.Code(err),
+			"%s: %v", a, err)
 		return fmt.Sprintf("%s: %s", status.Code(err), status.Convert(err).Message())
 	}
 	return "OK"
@@ -362,7 +372,8 @@ func (c *accountClient) invoke(t *testing.T, token string, a accountCall) string
 // the passwords.
 func stored(t *testing.T, dir string, h *accountHistory) map[string]string {
 	t.Helper()
-	db, err := bolt.Open(filepath.Join(dir, "member", "snap", "db"), 0o600, &bolt.Options{ReadOnly: true, Timeout: time.Second})
+	db, err := bolt.Open(filepath.Join(dir, "member", "snap", "db"),
+		0o600, &bolt.Options{ReadOnly: true, Timeout: time.Second})
 	require.NoError(t, err)
 	defer db.Close()
 	pairs := map[string]string{}

@@ -129,7 +129,7 @@ func TestPermissionsOfEveryMethod(t *testing.T) {
 	table := readDecisions(t)
 	tried := map[string]bool{}
 	for _, call := range authCalls {
-		require.Contains(t, table, call.method, "who may call it?")
+		require.Contains(t, table, call.method, "REFERENCE.md must say who may call this method")
 		tried[call.method] = true
 	}
 	for _, m := range allMethods(t) {
@@ -170,7 +170,9 @@ func TestEtcdctlListsTheClusterAsItsUser(t *testing.T) {
 func allMethods(t *testing.T) (all []string) {
 	t.Helper()
 	unbuilt := []string{"KV/RangeStream", "Maintenance/Downgrade"}
-	for _, service := range []string{"KV", "Watch", "Lease", "Cluster", "Maintenance", "Auth", "v3lockpb.Lock", "v3electionpb.Election"} {
+	for _, service := range []string{
+		"KV", "Watch", "Lease", "Cluster", "Maintenance", "Auth", "v3lockpb.Lock", "v3electionpb.Election",
+	} {
 		full := service
 		if !strings.Contains(full, ".") {
 			full = "etcdserverpb." + service
@@ -191,6 +193,7 @@ func allMethods(t *testing.T) (all []string) {
 func tryCalls(t *testing.T, binary string, decided func(method string) string) {
 	s := start(t, binary, Options{Flags: []string{"--bcrypt-cost", "4"}})
 	tokens := signedInCallers(t, s)
+	callers := [4]string{"a client without a token", "al", "root", "a client with an invalid token"}
 	for _, call := range authCalls {
 		want := decided(call.method)
 		if want == "–" {
@@ -201,7 +204,7 @@ func tryCalls(t *testing.T, binary string, decided func(method string) string) {
 			err := tryCall(t, s.Conn, tokens[i], call.method, request)
 			if expected := expectedOutcomes(want)[i]; expected != passesOrRefused {
 				require.Equalf(t, expected == refused, isRefusal(err), "%s as %s: %v; the table says: %s",
-					call.method, [4]string{"a client without a token", "al", "root", "a client with an invalid token"}[i], err, want)
+					call.method, callers[i], err, want)
 			}
 		}
 	}
@@ -219,7 +222,8 @@ func signedInCallers(t *testing.T, s *Server) [4]string {
 		`Auth/RoleGrantPermission name: "r" perm { permType: READWRITE key: "a" range_end: "b" }`,
 		`Auth/UserAdd name: "al" password: "al"`, `Auth/UserGrantRole user: "al" role: "r"`,
 		`Auth/UserAdd name: "gone" password: "gone"`,
-		`Lease/LeaseGrant ID: 77 TTL: 1000`, `Lease/LeaseGrant ID: 78 TTL: 1000`, `KV/Put key: "x/1" lease: 77`, `Auth/AuthEnable`,
+		`Lease/LeaseGrant ID: 77 TTL: 1000`, `Lease/LeaseGrant ID: 78 TTL: 1000`,
+		`KV/Put key: "x/1" lease: 77`, `Auth/AuthEnable`,
 	} {
 		answer, err := callGRPC(ctx, s.Conn, call)
 		require.NoError(t, err)
@@ -243,7 +247,8 @@ func isRefusal(err error) bool {
 	if known, ok := rpctypes.Error(err).(rpctypes.EtcdError); ok {
 		code = known.Code()
 	}
-	return err == io.EOF || code == codes.PermissionDenied || code == codes.Unauthenticated || rpctypes.Error(err) == rpctypes.ErrUserEmpty ||
+	return err == io.EOF || code == codes.PermissionDenied || code == codes.Unauthenticated ||
+		rpctypes.Error(err) == rpctypes.ErrUserEmpty ||
 		code == codes.Unknown && strings.Contains(err.Error(), "desc = auth: ") // the Maintenance service of etcd 3.4
 }
 
@@ -265,7 +270,8 @@ func tryCall(t *testing.T, conn *grpc.ClientConn, token, method, request string)
 	if !d.IsStreamingClient() && !d.IsStreamingServer() {
 		return conn.Invoke(ctx, pathOf(d), in, out)
 	}
-	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: d.IsStreamingClient()}, pathOf(d))
+	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: d.IsStreamingClient()},
+		pathOf(d))
 	require.NoError(t, err)
 	_ = stream.SendMsg(in) // its error comes from RecvMsg
 	if err := stream.RecvMsg(out); err != nil {

@@ -27,9 +27,12 @@ func TestSignedTokensWorkOnBothServers(t *testing.T) {
 		root, al := c.signIn(signer, "root"), c.signIn(signer, "al")
 		require.Equal(t, 2, strings.Count(al, "."), "a JWT: %s", al)
 		for _, at := range c.Members() {
-			require.Equal(t, "OK", c.call(at, al, `KV/Put key: "a/1" value: "1"`), "signed by %s, at %s", signer.Name, at.Name)
-			require.Equal(t, "PermissionDenied", c.call(at, al, `KV/Range key: "x/1"`), "signed by %s, at %s", signer.Name, at.Name)
-			require.Equal(t, "Unauthenticated", c.call(at, al[:len(al)-9]+"AAAAAAAAA", `KV/Range key: "a/1"`), "broken, at %s", at.Name)
+			require.Equal(t, "OK", c.call(at, al, `KV/Put key: "a/1" value: "1"`),
+				"signed by %s, at %s", signer.Name, at.Name)
+			require.Equal(t, "PermissionDenied", c.call(at, al, `KV/Range key: "x/1"`),
+				"signed by %s, at %s", signer.Name, at.Name)
+			require.Equal(t, "Unauthenticated", c.call(at, al[:len(al)-9]+"AAAAAAAAA", `KV/Range key: "a/1"`),
+				"a token with a bad signature, at %s", at.Name)
 		}
 		require.Equal(t, "OK", c.call(signer, root, `Auth/RoleAdd name: "of `+signer.Name+`"`))
 		for _, at := range []string{"KV/Range", "KV/DeleteRange"} {
@@ -70,7 +73,8 @@ func TestSecretsAreNotLogged(t *testing.T) {
 	token := ""
 	post := func(path, body string) (int, string) {
 		t.Helper()
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+s.ClientAddr+"/v3/"+path, strings.NewReader(body))
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+			"http://"+s.ClientAddr+"/v3/"+path, strings.NewReader(body))
 		require.NoError(t, err)
 		if token != "" {
 			request.Header.Set("Authorization", token)
@@ -115,7 +119,7 @@ func TestSecretsAreNotLogged(t *testing.T) {
 
 	log, err := os.ReadFile(s.LogFile)
 	require.NoError(t, err)
-	require.Contains(t, string(log), "user-name=root", "this is the log of these calls")
+	require.Contains(t, string(log), "user-name=root", "the log must mention these calls, or the checks below prove nothing")
 	for _, secret := range []string{"first-4711", "wrong-4712", "made-up.4713", "second-4714", first, token} {
 		require.NotContains(t, string(log), secret)
 	}

@@ -93,7 +93,8 @@ func issued(t *testing.T, row string, ca *testcert.CA, name testcert.Name, chain
 
 func (p pki) namesAndAddresses(t *testing.T) []certificateRow {
 	named := func(from string, ips []string, hosts ...string) certificateRow {
-		row := issued(t, fmt.Sprintf("%v from %s", slices.Concat(ips, hosts), from), p.root, testcert.Name{IPs: ips, Hosts: hosts})
+		description := fmt.Sprintf("%v from %s", slices.Concat(ips, hosts), from)
+		row := issued(t, description, p.root, testcert.Name{IPs: ips, Hosts: hosts})
 		row.from = from
 		return row
 	}
@@ -138,7 +139,8 @@ func (p pki) chainsAndTimes(t *testing.T) []certificateRow {
 		issued(t, "of an expired intermediate CA", expiredCA, testcert.Name{}, expiredCA.File),
 		issued(t, "signed by a client", noCA, testcert.Name{}, noCA.File),
 		issued(t, "expired", p.root, testcert.Name{Until: past}),
-		issued(t, "not valid yet", p.root, testcert.Name{Edit: func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }}),
+		issued(t, "not valid yet", p.root,
+			testcert.Name{Edit: func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }}),
 		issued(t, "for servers only", p.root, testcert.Name{Edit: purposes(x509.ExtKeyUsageServerAuth)}),
 		issued(t, "for clients only", p.root, testcert.Name{Edit: purposes(x509.ExtKeyUsageClientAuth)}),
 		issued(t, "for any purpose", p.root, testcert.Name{Edit: purposes()}),
@@ -176,7 +178,8 @@ func (p pki) revocations(t *testing.T) []certificateRow {
 		with(below, "revoked by its intermediate CA", p.between.Revoke(t, below.cert)),
 		with(below, "its intermediate CA is revoked", p.root.Revoke(t, p.between.File)),
 		with(b, "another is revoked that has the root's number", p.root.Revoke(t, leaf(p.root, 1).cert)),
-		with(leaf(p.bundled, 7), "another is revoked that has its CA's number", p.bundled.Revoke(t, leaf(p.bundled, 1000).cert)),
+		with(leaf(p.bundled, 7), "another is revoked that has its CA's number",
+			p.bundled.Revoke(t, leaf(p.bundled, 1000).cert)),
 		with(leaf(p.bundled, 7), "its trusted intermediate CA is revoked", p.root.Revoke(t, p.bundled.File)),
 		with(a, "revoked in the second list", p.second.Revoke(t), p.root.Revoke(t, a.cert)),
 		with(a, "the second CA has revoked the same number", p.second.Revoke(t, leaf(p.second, 7).cert)),
@@ -223,7 +226,9 @@ func TestCertificatesAreCheckedLikeInEtcd(t *testing.T) {
 	} {
 		sets.Go(func() {
 			t.Run(name, func(t *testing.T) {
-				compareVerdicts(t, startJudge(t, debian, p, rows[0], flags), startJudge(t, own, p, rows[0], flags), rows, strings.Contains(flags, "$CRL"))
+				debianJudge := startJudge(t, debian, p, rows[0], flags)
+				ownJudge := startJudge(t, own, p, rows[0], flags)
+				compareVerdicts(t, debianJudge, ownJudge, rows, strings.Contains(flags, "$CRL"))
 			})
 		})
 	}
@@ -241,7 +246,8 @@ func compareVerdicts(t *testing.T, reference, member *certificateJudge, rows []c
 		if row.crl != "" && theirs == "--d" { // 3.4 does not read the list when it dials
 			want = "---"
 		}
-		if want = cmp.Or(otherVerdicts[row.name], want); got != want {
+		want = cmp.Or(otherVerdicts[row.name], want)
+		if got != want {
 			t.Errorf("%s: got %s, want %s", row.name, got, want)
 		}
 	}
@@ -260,7 +266,13 @@ func startJudge(t *testing.T, binary string, p pki, own certificateRow, flags st
 	learner, err := loopback.Listen()
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = learner.Close() })
-	j := &certificateJudge{"https://" + FreeAddr(), "https://" + FreeAddr(), learner, p.root.Revoke(t), p.root.Revoke(t)}
+	j := &certificateJudge{
+		client:  "https://" + FreeAddr(),
+		peer:    "https://" + FreeAddr(),
+		learner: learner,
+		crl:     p.root.Revoke(t),
+		noCRL:   p.root.Revoke(t),
+	}
 	values := map[string]string{"CERT": own.cert, "KEY": own.key, "CRL": j.crl, "ACME": "Acme, Inc.",
 		"CA": testcert.Join(t, p.root.File, p.second.File, p.noCRLSign.File, p.bundled.File)}
 	s, err := NewServer(binary, t.TempDir(), Options{})
@@ -292,7 +304,9 @@ func (j *certificateJudge) verdict(t *testing.T, row certificateRow) verdict {
 		require.NoError(t, err)
 	}
 	v := []byte("---")
-	for i, accepted := range []bool{serves(t, j.client, row.from, shown), serves(t, j.peer, row.from, shown), j.dials(t, shown)} {
+	for i, accepted := range []bool{
+		serves(t, j.client, row.from, shown), serves(t, j.peer, row.from, shown), j.dials(t, shown),
+	} {
 		if accepted {
 			v[i] = "cpd"[i]
 		}
@@ -327,7 +341,8 @@ func (j *certificateJudge) dials(t *testing.T, shown tls.Certificate) bool {
 		c, err := j.learner.Accept()
 		require.NoError(t, err)
 		// In TLS 1.2 a refusal is not encrypted, so it is recognized whenever it is sent.
-		err = tls.Server(c, &tls.Config{Certificates: []tls.Certificate{shown}, MaxVersion: tls.VersionTLS12}).Handshake()
+		config := &tls.Config{Certificates: []tls.Certificate{shown}, MaxVersion: tls.VersionTLS12}
+		err = tls.Server(c, config).Handshake()
 		_ = c.Close()
 		if err == nil || strings.Contains(err.Error(), "remote error") {
 			return err == nil
@@ -351,9 +366,11 @@ func TestAClusterWithOneWildcardCertificate(t *testing.T) {
 		s.closeAfter(t)
 		name := fmt.Sprint("m", i+1)
 		url := "https://" + strings.Replace(s.PeerAddr, "127.0.0.1", name+".etcd.test", 1)
-		s.Args = append(s.Args, "--name", name, "--listen-peer-urls", "https://"+s.PeerAddr, "--initial-advertise-peer-urls", url,
+		s.Args = append(s.Args, "--name", name, "--listen-peer-urls", "https://"+s.PeerAddr,
+			"--initial-advertise-peer-urls", url,
 			"--heartbeat-interval=100", "--election-timeout=1000",
-			"--peer-client-cert-auth", "--peer-trusted-ca-file", ca.File, "--peer-cert-file", cert, "--peer-key-file", key)
+			"--peer-client-cert-auth", "--peer-trusted-ca-file", ca.File,
+			"--peer-cert-file", cert, "--peer-key-file", key)
 		members, cluster = append(members, s), append(cluster, name+"="+url)
 	}
 	for _, s := range members {

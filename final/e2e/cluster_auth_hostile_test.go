@@ -21,7 +21,8 @@ var hostileWithAuth = []struct{ name, differs, there, here, call string }{
 	{"puts a key", "", "OK", "OK", `KV/Put key: "a/1" value: "2"`},
 	{"puts a foreign key", "", "PermissionDenied", "PermissionDenied", `KV/Put key: "x/1" value: "al"`},
 	{"puts a read-only key", "", "PermissionDenied", "PermissionDenied", `KV/Put key: "r/1" value: "al"`},
-	{"reads the previous value of a write-only key", "", "PermissionDenied", "PermissionDenied", `KV/Put key: "w/1" value: "al" prev_kv: true`},
+	{"reads the previous value of a write-only key", "", "PermissionDenied", "PermissionDenied",
+		`KV/Put key: "w/1" value: "al" prev_kv: true`},
 	{"does the same inside a transaction", "A2", "OK", "PermissionDenied", `KV/Txn success { request_put { key: "w/1" value: "al" prev_kv: true } }`},
 	{"puts a foreign key inside a transaction", "", "PermissionDenied", "PermissionDenied", `KV/Txn success { request_put { key: "x/1" value: "al" } }`},
 	{"puts a foreign key in the branch that is not executed", "", "PermissionDenied", "PermissionDenied",
@@ -33,12 +34,14 @@ var hostileWithAuth = []struct{ name, differs, there, here, call string }{
 		`KV/Txn success { request_txn { success { request_txn { success { request_range { key: "x/" range_end: "\000" } } success { request_delete_range { key: "x/1" range_end: "x/l" prev_kv: true } } } } } }`},
 	{"compares a foreign key inside a nested transaction", "A2", "OK", "PermissionDenied",
 		`KV/Txn success { request_txn { compare { key: "x/leased" target: VALUE value: "secret" } success { request_put { key: "a/guess" value: "right" } } failure { request_put { key: "a/guess" value: "wrong" } } } }`},
-	{"puts with a lease that has a foreign key", "", "PermissionDenied", "PermissionDenied", `KV/Put key: "a/2" value: "1" lease: 77`},
+	{"puts with a lease that has a foreign key", "", "PermissionDenied", "PermissionDenied",
+		`KV/Put key: "a/2" value: "1" lease: 77`},
 	{"does the same inside a transaction", "A2", "OK", "PermissionDenied", `KV/Txn success { request_put { key: "a/2" value: "1" lease: 77 } }`},
 	{"puts with a lease that has only permitted keys", "", "OK", "OK", `KV/Txn success { request_put { key: "a/3" value: "1" lease: 78 } }`},
 	{"puts with a lease that does not exist", "", "NotFound", "NotFound", `KV/Txn success { request_put { key: "a/3" value: "1" lease: 4711 } }`},
 	{"revokes the lease of a foreign key", "", "PermissionDenied", "PermissionDenied", `Lease/LeaseRevoke ID: 77`},
-	{"deletes all keys from a permitted one on", "", "PermissionDenied", "PermissionDenied", `KV/DeleteRange key: "a/" range_end: "\000"`},
+	{"deletes all keys from a permitted one on", "", "PermissionDenied", "PermissionDenied",
+		`KV/DeleteRange key: "a/" range_end: "\000"`},
 	{"deletes all keys from a permitted one on, inside a transaction", "", "PermissionDenied", "PermissionDenied", `KV/Txn success { request_delete_range { key: "a/" range_end: "\000" } }`},
 	{"deletes all keys from a foreign one on, inside a nested transaction", "A2", "OK", "PermissionDenied",
 		`KV/Txn success { request_txn { success { request_delete_range { key: "x/" range_end: "\000" } } } }`},
@@ -48,9 +51,11 @@ var hostileWithAuth = []struct{ name, differs, there, here, call string }{
 		`KV/Txn success { request_txn { success { request_put { key: "a/5" value: "1" } } } } success { request_txn { success { request_delete_range { key: "a/" range_end: "a0" } } } }`},
 	{"deletes an interval that begins with a permitted key", "", "PermissionDenied", "PermissionDenied", `KV/DeleteRange key: "a/" range_end: "a1"`},
 	{"deletes an interval that ends with a permitted key", "", "PermissionDenied", "PermissionDenied", `KV/DeleteRange key: "a" range_end: "a0"`},
-	{"deletes an interval between two permitted ones", "", "PermissionDenied", "PermissionDenied", `KV/DeleteRange key: "a/" range_end: "w0"`},
+	{"deletes an interval between two permitted ones", "", "PermissionDenied", "PermissionDenied",
+		`KV/DeleteRange key: "a/" range_end: "w0"`},
 	{"deletes an empty permitted interval", "", "OK", "OK", `KV/DeleteRange key: "a/9" range_end: "a/1"`},
-	{"deletes an empty foreign interval", "", "PermissionDenied", "PermissionDenied", `KV/DeleteRange key: "x/9" range_end: "x/1"`},
+	{"deletes an empty foreign interval", "", "PermissionDenied", "PermissionDenied",
+		`KV/DeleteRange key: "x/9" range_end: "x/1"`},
 	{"grants the role root", "", "PermissionDenied", "PermissionDenied", `Auth/UserGrantRole user: "al" role: "root"`},
 	{"grants a permission", "", "PermissionDenied", "PermissionDenied", `Auth/RoleGrantPermission name: "r" perm { permType: READWRITE key: "x" range_end: "\000" }`},
 	{"disables authentication", "", "PermissionDenied", "PermissionDenied", `Auth/AuthDisable`},
@@ -61,9 +66,9 @@ var hostileWithAuth = []struct{ name, differs, there, here, call string }{
 var withoutToken = []struct{ name, there, here, call string }{
 	{"puts", "InvalidArgument", "InvalidArgument", `KV/Put key: "a/1" value: "anonymous"`},
 	{"puts inside a nested transaction", "OK", "InvalidArgument", `KV/Txn success { request_txn { success { request_put { key: "x/anonymous" value: "was here" } } } }`},
-	{"makes a lease", "OK", "InvalidArgument", `Lease/LeaseGrant ID: 79 TTL: 10000`},
-	{"ends a lease without keys", "OK", "InvalidArgument", `Lease/LeaseRevoke ID: 79`},
-	{"ends a lease", "InvalidArgument", "InvalidArgument", `Lease/LeaseRevoke ID: 77`},
+	{"grants a lease", "OK", "InvalidArgument", `Lease/LeaseGrant ID: 79 TTL: 10000`},
+	{"revokes a lease without keys", "OK", "InvalidArgument", `Lease/LeaseRevoke ID: 79`},
+	{"revokes a lease with keys", "InvalidArgument", "InvalidArgument", `Lease/LeaseRevoke ID: 77`},
 	{"compacts", "OK", "InvalidArgument", `KV/Compact revision: 3`},
 }
 
@@ -136,7 +141,8 @@ func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 		for _, call := range []string{
 			`Auth/UserAdd name: "` + user + `" password: "` + user + `"`,
 			`Auth/RoleAdd name: "of-` + user + `"`,
-			`Auth/RoleGrantPermission name: "of-` + user + `" perm { permType: READWRITE key: "` + user + `/" range_end: "` + user + `0" }`,
+			`Auth/RoleGrantPermission name: "of-` + user + `" perm { permType: READWRITE key: "` + user +
+				`/" range_end: "` + user + `0" }`,
 			`Auth/UserGrantRole user: "` + user + `" role: "of-` + user + `"`,
 		} {
 			require.Equal(t, "OK", c.call(via, c.signIn(via, "root"), call))
@@ -147,14 +153,16 @@ func TestAccountsAreTheSameOnAllMembers(t *testing.T) {
 		for _, m := range c.Members() {
 			token := c.signIn(m, user)
 			for _, at := range c.Members() { // a token of one member is valid on all
-				require.Equal(t, "OK", c.call(at, token, `KV/Put key: "`+user+`/1" value: "1"`), "%s made via %s, signed in at %s, at %s", user, via.Name, m.Name, at.Name)
+				require.Equal(t, "OK", c.call(at, token, `KV/Put key: "`+user+`/1" value: "1"`),
+					"%s made via %s, signed in at %s, at %s", user, via.Name, m.Name, at.Name)
 				require.Equal(t, "PermissionDenied", c.call(at, token, `KV/Put key: "a/1" value: "1"`))
 			}
 		}
 		c.requireSameDataAndAccounts()
 	}
 	al := c.signIn(c.Member("m1"), "al")
-	require.Equal(t, "OK", c.call(c.Member("m3"), c.signIn(c.Member("m3"), "root"), `Auth/UserChangePassword name: "al" password: "al"`))
+	m3 := c.Member("m3")
+	require.Equal(t, "OK", c.call(m3, c.signIn(m3, "root"), `Auth/UserChangePassword name: "al" password: "al"`))
 	for _, m := range c.Members() {
 		c.eventually("the old token is invalid at "+m.Name, func() error {
 			if code := c.call(m, al, `KV/Range key: "a/1"`); code != "Unauthenticated" {

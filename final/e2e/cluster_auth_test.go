@@ -68,7 +68,9 @@ func retryUnavailable[A any](c *testCluster, ask func(context.Context) (A, error
 func (c *testCluster) signIn(m *localcluster.Member, user string) string {
 	c.t.Helper()
 	return retryUnavailable(c, func(ctx context.Context) (*pb.AuthenticateResponse, error) {
-		return stub.NewAuthClient(c.conn(m)).Authenticate(withToken(ctx, ""), &pb.AuthenticateRequest{Name: user, Password: user})
+		return stub.NewAuthClient(c.conn(m)).Authenticate(withToken(ctx, ""), &pb.AuthenticateRequest{
+			Name: user, Password: user,
+		})
 	}).Token
 }
 
@@ -190,7 +192,8 @@ func (c *testCluster) checkPermissions() {
 			require.Equal(c.t, "PermissionDenied", c.call(m, al, call), "%s at %s", call, m.Name)
 		}
 		require.Equal(c.t, "InvalidArgument", c.call(m, "", `KV/Range key: "a/1"`), "without a token, at %s", m.Name)
-		require.Equal(c.t, "Unauthenticated", c.call(m, "aaaaaaaaaaaaaaaa.1", `KV/Range key: "a/1"`), "with a wrong token, at %s", m.Name)
+		require.Equal(c.t, "Unauthenticated", c.call(m, "aaaaaaaaaaaaaaaa.1", `KV/Range key: "a/1"`),
+			"with a wrong token, at %s", m.Name)
 	}
 	c.requireSameDataAndAccounts()
 }

@@ -59,10 +59,11 @@ func TestMembersAcceptSnapshotsFromTheOtherServer(t *testing.T) {
 			c.startAndWait(behind)
 			c.signInAsRoot(behind) // The restart has invalidated its tokens.
 			c.requireSameData()
-			require.Positive(t, c.metric(behind, "etcd_network_snapshot_receive_success"), "the member received no snapshot")
+			require.Positive(t, c.metric(behind, "etcd_network_snapshot_receive_success"),
+				"the member received no snapshot")
 			al := c.signIn(behind, "al")
 			require.Equal(t, "PermissionDenied", c.call(behind, al, `KV/Put key: "w/1" value: "al"`), "this permission was revoked while the member was down")
-			require.Equal(t, "OK", c.call(behind, al, `KV/Range key: "v/1"`), "and this one was granted")
+			require.Equal(t, "OK", c.call(behind, al, `KV/Range key: "v/1"`), "this permission was granted while the member was down")
 			c.checkPermissions()
 			c.write(100)
 			c.requireSameData()
@@ -109,7 +110,9 @@ func (c *testCluster) compact(revision int64) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), clusterTimeout)
 	defer cancel()
-	_, err := stub.NewKVClient(c.conn(c.running()[0])).Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
+	_, err := stub.NewKVClient(c.conn(c.running()[0])).Compact(ctx, &pb.CompactionRequest{
+		Revision: revision, Physical: true,
+	})
 	require.NoError(c.t, err)
 }
 

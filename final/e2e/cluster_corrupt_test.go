@@ -33,7 +33,8 @@ func TestAMemberWithChangedDataDoesNotServe(t *testing.T) {
 		case <-m.Done():
 		case <-time.After(clusterTimeout):
 		}
-		require.True(t, c.logContains(m, "found data inconsistency with peers"), "%s serves data that differ from the others", m.Name)
+		require.True(t, c.logContains(m, "found data inconsistency with peers"),
+			"%s serves data that differ from the others", m.Name)
 		changeNewestValue(t, m, "w", "v")
 		c.startAndWait(m)
 	}

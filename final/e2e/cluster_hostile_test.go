@@ -16,7 +16,7 @@ import (
 )
 
 // hostile are transactions that etcd 3.4 proposes, although it should refuse some of them. If differs
-// names a row of DIFFERS.md, our server refuses the transaction. Once a transaction is in the log, it
+// names an entry in DIFFERS.md, our server refuses the transaction. Once a transaction is in the log, it
 // must have the same result on every member.
 var hostile = []struct{ name, differs, txn string }{
 	{"deletes all keys from one on, and puts one of them", "S9",
@@ -53,7 +53,8 @@ func (c *testCluster) txn(m *localcluster.Member, r *pb.TxnRequest) (refusal err
 	c.eventually("a transaction", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
-		if _, refusal = stub.NewKVClient(c.conn(m)).Txn(ctx, r); status.Code(refusal) == codes.Unavailable {
+		_, refusal = stub.NewKVClient(c.conn(m)).Txn(ctx, r)
+		if status.Code(refusal) == codes.Unavailable {
 			return refusal
 		}
 		return nil

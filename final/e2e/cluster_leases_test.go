@@ -60,7 +60,9 @@ func TestALeaseThatIsRenewedOutlivesLateRenewalsOfOthers(t *testing.T) {
 			for client := range int64(50) {
 				clients.Go(func() {
 					for id := client + 1; id <= n; id += 50 {
-						_, err := leases.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: id, TTL: int64(time.Until(expiry).Seconds())})
+						_, err := leases.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{
+							ID: id, TTL: int64(time.Until(expiry).Seconds()),
+						})
 						assert.NoError(t, err)
 					}
 				})
@@ -80,7 +82,7 @@ func TestALeaseThatIsRenewedOutlivesLateRenewalsOfOthers(t *testing.T) {
 				began := time.Now()
 				ttl, err := renew(t.Context(), leases, kept)
 				require.NoError(t, err)
-				require.EqualValues(t, 5, ttl, "a lease that is renewed in time lives")
+				require.EqualValues(t, 5, ttl, "a lease that is renewed in time must stay alive")
 				slowest = max(slowest, time.Since(began))
 			}
 			t.Logf("the slowest renewal took %v", slowest)

@@ -41,10 +41,10 @@ func TestMembersAreAddedAndRemoved(t *testing.T) {
 		case <-t.Context().Done():
 		}
 		require.Equal(t, localcluster.Ended, gone.State())
-		require.True(t, c.logContains(gone, "removed"), "%s does not log why it ends", gone.Name)
+		require.True(t, c.logContains(gone, "removed"), "%s does not log why it exits", gone.Name)
 		require.Equal(t, "exit status 0", gone.ExitStatus(), "a service manager does not start a removed member again: %s", gone.Name)
 		require.NoError(t, gone.Start())
-		require.Equal(t, "exit status 0", gone.ExitStatus(), "nor when the machine starts again: %s", gone.Name)
+		require.Equal(t, "exit status 0", gone.ExitStatus(), "a removed member also exits cleanly when it is started again: %s", gone.Name)
 		c.write(100)
 		c.requireSameData()
 	}
@@ -64,7 +64,7 @@ func (c *testCluster) promote(learner, via *localcluster.Member) {
 		case err != nil:
 			return err
 		case !here.IsLearner:
-			return errors.New("it is no learner")
+			return errors.New("it is not a learner")
 		case here.RaftAppliedIndex < there.RaftAppliedIndex:
 			return fmt.Errorf("it is at %d of %d", here.RaftAppliedIndex, there.RaftAppliedIndex)
 		}
@@ -123,7 +123,9 @@ func TestLeasesInAMixedCluster(t *testing.T) {
 			for id, ttl := range map[int64]int64{long: 600, short: 2} {
 				_, err := lease(i).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: ttl})
 				require.NoError(t, err)
-				_, err = stub.NewKVClient(c.conn(all[(i+1)%3])).Put(ctx, &pb.PutRequest{Key: fmt.Appendf(nil, "of %d", id), Lease: id})
+				_, err = stub.NewKVClient(c.conn(all[(i+1)%3])).Put(ctx, &pb.PutRequest{
+					Key: fmt.Appendf(nil, "of %d", id), Lease: id,
+				})
 				require.NoError(t, err)
 			}
 			kept, err := keepAlive(ctx, lease(i+2), &pb.LeaseKeepAliveRequest{ID: long})
@@ -138,7 +140,9 @@ func TestLeasesInAMixedCluster(t *testing.T) {
 		}
 		for _, m := range all {
 			c.eventually("no key is left", func() error {
-				answer, err := stub.NewKVClient(c.conn(m)).Range(ctx, &pb.RangeRequest{Key: []byte("of "), RangeEnd: []byte("of~")})
+				answer, err := stub.NewKVClient(c.conn(m)).Range(ctx, &pb.RangeRequest{
+					Key: []byte("of "), RangeEnd: []byte("of~"),
+				})
 				if err == nil && answer.Count > 0 {
 					err = fmt.Errorf("%s still has %d", m.Name, answer.Count)
 				}

@@ -38,7 +38,7 @@ func (c *testCluster) checkRevokedRights(rounds int) {
 		root, al := c.signIn(asked, "root"), c.signIn(asked, "al")
 		change := func(call string) { require.Equal(c.t, "OK", c.call(asked, root, call), call) }
 		change(`Auth/RoleGrantPermission name: "r" perm { permType: READWRITE key: "late/" range_end: "late0" }`)
-		require.Equal(c.t, "OK", c.call(late, al, `KV/Put key: "late/1" ignore_lease: true`), "a granted permission is valid on every member at once")
+		require.Equal(c.t, "OK", c.call(late, al, `KV/Put key: "late/1" ignore_lease: true`), "a granted permission takes effect on every member immediately")
 
 		require.NoError(c.t, late.Pause())
 		change(`Auth/RoleRevokePermission role: "r" key: "late/" range_end: "late0"`)

@@ -69,7 +69,12 @@ func launchCluster(t *testing.T, makes string, later int, flags ...string) *test
 // launchWith is launchCluster for any configuration.
 func launchWith(t *testing.T, cfg localcluster.Config) *testCluster {
 	t.Helper()
-	c := &testCluster{t: t, logs: map[string][]string{}, conns: map[string]*grpc.ClientConn{}, tokens: map[string]*bearer{}}
+	c := &testCluster{
+		t:      t,
+		logs:   map[string][]string{},
+		conns:  map[string]*grpc.ClientConn{},
+		tokens: map[string]*bearer{},
+	}
 	cfg.Output = c.recordLog
 	var err error
 	c.Cluster, err = localcluster.Start(cfg)
@@ -156,12 +161,12 @@ func (c *testCluster) running() []*localcluster.Member {
 }
 
 // eventually calls the given function until it returns nil, and fails the test after clusterTimeout.
-func (c *testCluster) eventually(what string, is func() error) {
+func (c *testCluster) eventually(what string, check func() error) {
 	c.t.Helper()
 	deadline := time.Now().Add(clusterTimeout)
 	tick := time.NewTicker(5 * pollInterval)
 	defer tick.Stop()
-	for err := is(); err != nil; err = is() {
+	for err := check(); err != nil; err = check() {
 		require.Truef(c.t, time.Now().Before(deadline), "%s: not within %s: %v", what, clusterTimeout, err)
 		<-tick.C
 	}
@@ -187,7 +192,8 @@ func (c *testCluster) leader() (leader *localcluster.Member) {
 			case first == nil:
 				first = s
 			case s.Leader != first.Leader || s.RaftTerm != first.RaftTerm:
-				return fmt.Errorf("%s has leader %x of term %d, others have %x of %d", m.Name, s.Leader, s.RaftTerm, first.Leader, first.RaftTerm)
+				return fmt.Errorf("%s has leader %x of term %d, others have %x of %d",
+					m.Name, s.Leader, s.RaftTerm, first.Leader, first.RaftTerm)
 			}
 			if s.Leader == uint64(m.ID) {
 				leader = m
@@ -217,10 +223,11 @@ func (c *testCluster) makeLeader(kind rune) *localcluster.Member {
 		all := c.running()
 		to := all[slices.IndexFunc(all, func(m *localcluster.Member) bool { return c.kindOf(m) == kind })]
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
-		_, err := stub.NewMaintenanceClient(c.conn(leader)).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: uint64(to.ID)})
+		_, err := stub.NewMaintenanceClient(c.conn(leader)).MoveLeader(ctx,
+			&pb.MoveLeaderRequest{TargetID: uint64(to.ID)})
 		cancel()
 		if err != nil {
-			c.t.Logf("leadership does not go from %s to %s: %v", leader.Name, to.Name, err)
+			c.t.Logf("transferring the leadership from %s to %s failed: %v", leader.Name, to.Name, err)
 		}
 	}
 	require.FailNow(c.t, "no member of that kind becomes the leader")
@@ -257,7 +264,8 @@ func (c *testCluster) requireSameData() {
 				return fmt.Errorf("%s: %w", m.Name, err)
 			}
 			revisions[[2]int64{h.Header.Revision, h.CompactRevision}] = true
-			answers = append(answers, fmt.Sprintf("revision %d, hash %d, compacted at %d", h.Header.Revision, h.Hash, h.CompactRevision))
+			answers = append(answers, fmt.Sprintf("revision %d, hash %d, compacted at %d",
+				h.Header.Revision, h.Hash, h.CompactRevision))
 		}
 		if len(revisions) != 1 {
 			return fmt.Errorf("revisions: %v", answers)
@@ -265,7 +273,8 @@ func (c *testCluster) requireSameData() {
 		return nil
 	})
 	for i, m := range c.running() {
-		require.Equalf(c.t, answers[0], answers[i], "%s of %s differs from %s", m.Name, m.Command[0], c.running()[0].Name)
+		require.Equalf(c.t, answers[0], answers[i],
+			"%s of %s differs from %s", m.Name, m.Command[0], c.running()[0].Name)
 	}
 	lists := map[string][]string{}
 	for _, m := range c.running() {
@@ -293,7 +302,9 @@ func (c *testCluster) memberList(m *localcluster.Member) string {
 	defer cancel()
 	list, err := stub.NewClusterClient(c.conn(m)).MemberList(ctx, &pb.MemberListRequest{})
 	require.NoError(c.t, err)
-	slices.SortFunc(list.Members, func(a, b *pb.Member) int { return strings.Compare(fmt.Sprint(a.ID), fmt.Sprint(b.ID)) })
+	slices.SortFunc(list.Members, func(a, b *pb.Member) int {
+		return strings.Compare(fmt.Sprint(a.ID), fmt.Sprint(b.ID))
+	})
 	var b strings.Builder
 	for _, m := range list.Members {
 		b.WriteString(strings.Join(fieldsOf(m.ProtoReflect()), " ") + "\n")

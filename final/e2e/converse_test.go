@@ -37,7 +37,7 @@ func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 	early := startShell(t, "echo 1; exit 0")
 	text, err := early.recv(t.Context(), 2)
 	require.NoError(t, err)
-	require.Equal(t, "1\n[exit 0]\n", text, "fewer lines than asked for, and how it ended")
+	require.Equal(t, "1\n[exit 0]\n", text, "if the program exits early, recv returns its output and its exit status")
 	_, err = early.finish(t.Context())
 	require.NoError(t, err, "an interrupted program may end before its input is closed")
 
@@ -68,9 +68,11 @@ func TestCollectGroupsEventsByWatcher(t *testing.T) {
 		require.NoError(t, err)
 		return text
 	}
-	want := "watcher 0: kv: {key: \"a\"}\nwatcher 0: kv: {key: \"b\"}\nwatcher 1: kv: {key: \"a\"}\nwatcher 1: kv: {key: \"b\"}\n"
+	want := "watcher 0: kv: {key: \"a\"}\nwatcher 0: kv: {key: \"b\"}\n" +
+		"watcher 1: kv: {key: \"a\"}\nwatcher 1: kv: {key: \"b\"}\n"
 	require.Equal(t, want, collected(4, answer(0, "a", "b"), answer(1, "a", "b")))
 	require.Equal(t, want, collected(4, answer(1, "a"), answer(0, "a"), answer(1, "b"), answer(0, "b")))
-	require.NotEqual(t, want, collected(4, answer(1, "b"), answer(0, "a"), answer(1, "a"), answer(0, "b")), "each watcher has an order")
+	require.NotEqual(t, want, collected(4, answer(1, "b"), answer(0, "a"), answer(1, "a"), answer(0, "b")),
+		"the order of one watcher's events matters")
 	require.Equal(t, "watcher 2: whole answer\n", collected(1, answer(2)))
 }

@@ -89,7 +89,7 @@ func TestV2BackupStartsANewCluster(t *testing.T) {
 	require.Equal(t, 20, strings.Count(keys, "job"))
 
 	for _, side := range []Side{Debian, Ours} {
-		require.Equal(t, keys, keysV2(t, startFromBackup(t, side, etcd, old.Dir)), "backup by %s etcdctl beside the member", side)
+		require.Equal(t, keys, keysV2(t, startFromBackup(t, side, etcd, old.Dir)), "a backup by %s etcdctl while the member is running", side)
 	}
 	require.Equal(t, keys, keysV2(t, startFromBackup(t, Ours, ours(t), old.Dir)), "our etcd")
 	stop(t, old)

@@ -124,7 +124,8 @@ func TestOtherDamageRefusesToStart(t *testing.T) {
 			w.write(t)
 			before := fingerprint(t, filepath.Join(dir, "member", "wal"))
 			requireRefused(t, program, serverArgs(dir), filepath.Base(w.path), fmt.Sprint(victim.offset))
-			require.Equal(t, before, fingerprint(t, filepath.Join(dir, "member", "wal")), "a refused log is left as it is")
+			require.Equal(t, before, fingerprint(t, filepath.Join(dir, "member", "wal")),
+				"a refused log is left as it is")
 		})
 	}
 }

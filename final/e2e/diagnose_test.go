@@ -23,7 +23,8 @@ func runDiagnose(t *testing.T, args ...string) (failed []diagnose.Finding) {
 	t.Helper()
 	ctl, err := buildOurCtl()
 	require.NoError(t, err)
-	cmd := testenv.Command(t.Context(), ctl, append([]string{"diagnose", "-w", "json", "--command-timeout", "2s", "--dial-timeout", "1s"}, args...)...)
+	flags := []string{"diagnose", "-w", "json", "--command-timeout", "2s", "--dial-timeout", "1s"}
+	cmd := testenv.Command(t.Context(), ctl, append(flags, args...)...)
 	out, err := cmd.Output()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		require.NoError(t, err)
@@ -52,7 +53,10 @@ func requireFailure(t *testing.T, failed []diagnose.Finding, step, seen, advice 
 // bothServers runs a test on each server.
 func bothServers(t *testing.T, test func(t *testing.T, binary string)) {
 	for side, binary := range bothSides(t).Etcd {
-		t.Run(Side(side).String(), func(t *testing.T) { t.Parallel(); test(t, binary) })
+		t.Run(Side(side).String(), func(t *testing.T) {
+			t.Parallel()
+			test(t, binary)
+		})
 	}
 }
 
@@ -90,13 +94,14 @@ func TestDiagnoseOneMember(t *testing.T) {
 		for command := range strings.SplitSeq(full[0].Advice, " && ") {
 			require.NoError(t, ctl(strings.Fields(command)[1:]...), "the advice %q", command)
 		}
-		require.Empty(t, at(s.ClientAddr), "the advice helps")
+		require.Empty(t, at(s.ClientAddr), "following the advice clears the failure")
 
 		for _, command := range []string{"user add root:pw", "user grant-role root root", "auth enable"} {
 			require.NoError(t, ctl(strings.Fields(command)...), command)
 		}
 		requireFailure(t, at(s.ClientAddr), "sign-in", "user name is empty", "--user")
-		requireFailure(t, at(s.ClientAddr, "--user", "root:guess"), "sign-in", "authentication failed", "etcdctl user passwd")
+		requireFailure(t, at(s.ClientAddr, "--user", "root:guess"),
+			"sign-in", "authentication failed", "etcdctl user passwd")
 		require.Empty(t, at(s.ClientAddr, "--user", "root:pw"))
 
 		require.NoError(t, s.Pause())
@@ -121,7 +126,8 @@ func TestDiagnoseTLS(t *testing.T) {
 			require.NoError(t, s.Launch())
 			return "https://" + address
 		}
-		good, expired := serve(testcert.Name{CN: "m1"}), serve(testcert.Name{CN: "old", Until: time.Now().Add(-time.Minute)})
+		good := serve(testcert.Name{CN: "m1"})
+		expired := serve(testcert.Name{CN: "old", Until: time.Now().Add(-time.Minute)})
 		elsewhere := serve(testcert.Name{CN: "m2", IPs: []string{"10.1.2.3"}})
 		cert, key := ca.Issue(t, testcert.Name{CN: "operator"})
 		mine := []string{"--cacert", ca.File, "--cert", cert, "--key", key}
@@ -129,7 +135,8 @@ func TestDiagnoseTLS(t *testing.T) {
 			return runDiagnose(t, append([]string{"--endpoints", endpoint}, more...)...)
 		}
 		listens := func(endpoint string) {
-			require.Eventually(t, func() bool { return at(endpoint, mine...)[0].Step != "TCP" }, readyTimeout, pollInterval)
+			pastTCP := func() bool { return at(endpoint, mine...)[0].Step != "TCP" }
+			require.Eventually(t, pastTCP, readyTimeout, pollInterval)
 		}
 		require.Eventually(t, func() bool { return len(at(good, mine...)) == 0 }, readyTimeout, pollInterval)
 		listens(expired)

@@ -48,12 +48,13 @@ func TestADifferenceWithoutATestIsReported(t *testing.T) {
 		want string
 	}{
 		{"a scenario shows it", []Difference{{ID: "MARKED"}}, ""},
-		{"a test does", []Difference{{ID: "X", Test: here}}, ""},
-		{"nothing does", []Difference{{ID: "X"}}, "names no test"},
+		{"a test shows it", []Difference{{ID: "X", Test: here}}, ""},
+		{"nothing shows it", []Difference{{ID: "X"}}, "names no test"},
 		{"the test is gone", []Difference{{ID: "X", Test: here + "Gone"}}, "does not exist"},
-		{"its package is wrong", []Difference{{ID: "X", Test: "final.TestADifferenceWithoutATestIsReported"}}, "does not exist"},
-		{"both do", []Difference{{ID: "MARKED", Test: here}}, "needs no test"},
-		{"twice", []Difference{{ID: "MARKED"}, {ID: "MARKED"}}, "twice"},
+		{"its package is wrong",
+			[]Difference{{ID: "X", Test: "final.TestADifferenceWithoutATestIsReported"}}, "does not exist"},
+		{"both a scenario and a test show it", []Difference{{ID: "MARKED", Test: here}}, "needs no test"},
+		{"it is listed twice", []Difference{{ID: "MARKED"}, {ID: "MARKED"}}, "twice"},
 	} {
 		got := WithoutTest(c.rows, map[string]bool{"MARKED": true}, top)
 		if c.want == "" {

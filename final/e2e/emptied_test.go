@@ -59,7 +59,12 @@ type diskLoss struct {
 
 func randomDiskLoss(round int) diskLoss {
 	draw := rand.New(rand.NewPCG(uint64(round), 0))
-	l := diskLoss{makes: "ooo", state: []string{"new", "existing"}[round%2], order: draw.Perm(3), killLeader: round%3 == 2}
+	l := diskLoss{
+		makes:      "ooo",
+		state:      []string{"new", "existing"}[round%2],
+		order:      draw.Perm(3),
+		killLeader: round%3 == 2,
+	}
 	// Debian's members do not detect that they have lost their own disk, but they do respond when our
 	// member asks about its past.
 	if round%4 == 3 {
@@ -102,7 +107,7 @@ func loseDisk(t *testing.T, l diskLoss) *testCluster {
 	})
 	c.healthy()
 	c.requireKeys(m1, "first", "second")
-	require.False(t, c.logContains(m3, "goroutine "), "m3 ends in a panic")
+	require.False(t, c.logContains(m3, "goroutine "), "m3 must exit with an error, not with a panic")
 	return c
 }
 

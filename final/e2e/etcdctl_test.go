@@ -25,7 +25,8 @@ func TestASecondMemberIsAddedAndListed(t *testing.T) {
 			t.Helper()
 			program, err := buildOurCtl()
 			require.NoError(t, err)
-			out, err := testenv.Command(t.Context(), program, append([]string{"--endpoints", s.ClientAddr}, args...)...).CombinedOutput()
+			cmd := testenv.Command(t.Context(), program, append([]string{"--endpoints", s.ClientAddr}, args...)...)
+			out, err := cmd.CombinedOutput()
 			require.NoError(t, err, "rule: no majority is needed for what one member knows\netcdctl %v\n%s", args, out)
 			return string(out)
 		}
@@ -48,7 +49,8 @@ func TestATotalTimeoutEndsARequest(t *testing.T) {
 	defer silent.Close()
 	defer close(ended)
 	for side, program := range bothSides(t).Etcdctl {
-		cmd := testenv.Command(t.Context(), program, "--no-sync", "--endpoints", silent.URL, "--total-timeout", "500ms", "get", "a")
+		cmd := testenv.Command(t.Context(), program,
+			"--no-sync", "--endpoints", silent.URL, "--total-timeout", "500ms", "get", "a")
 		cmd.Env = append(cmd.Env, "ETCDCTL_API=2")
 		out, err := cmd.CombinedOutput()
 		require.Equal(t, "Error:  context deadline exceeded\n", string(out), "%s etcdctl", Side(side))

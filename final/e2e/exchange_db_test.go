@@ -17,9 +17,9 @@ import (
 )
 
 var (
-	swapHistories = flag.Int("swap.histories", 1, "how many histories the swapping test draws")
-	swapSeed      = flag.Uint64("swap.seed", 1, "the first of them")
-	swapLimit     = flag.Duration("swap.limit", 10*time.Minute, "begin no history after this time")
+	swapHistories = flag.Int("swap.histories", 1, "how many random histories the swapping test runs")
+	swapSeed      = flag.Uint64("swap.seed", 1, "the seed of the first history")
+	swapLimit     = flag.Duration("swap.limit", 10*time.Minute, "do not start another history after this time")
 )
 
 // TestDatabasesAreSwapped applies one random history to Debian's etcd and to ours. Keys and values
@@ -107,7 +107,10 @@ func (s *swap) both(do func(ctx context.Context, kv stub.KVClient) (*pb.Response
 
 // key draws one of a few keys with unusual bytes.
 func (s *swap) key() []byte {
-	return [][]byte{{0}, {0, 0}, {0xff}, {0xff, 0xff}, []byte("k"), []byte("k\x00"), []byte("k'\"\\\n"), []byte("鍵")}[s.random.IntN(8)]
+	keys := [][]byte{
+		{0}, {0, 0}, {0xff}, {0xff, 0xff}, []byte("k"), []byte("k\x00"), []byte("k'\"\\\n"), []byte("鍵"),
+	}
+	return keys[s.random.IntN(8)]
 }
 
 func (s *swap) value() []byte {
@@ -152,14 +155,19 @@ func (s *swap) work(changes int) {
 // one.
 func (s *swap) txn(key, value []byte) {
 	txn := &pb.TxnRequest{
-		Compare: []*pb.Compare{{Target: pb.Compare_VERSION, Result: pb.Compare_GREATER, Key: key, TargetUnion: &pb.Compare_Version{Version: 0}}},
+		Compare: []*pb.Compare{{Target: pb.Compare_VERSION, Result: pb.Compare_GREATER,
+			Key: key, TargetUnion: &pb.Compare_Version{Version: 0}}},
 		Success: []*pb.RequestOp{
 			{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}},
-			{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: append(slices.Clone(key), 'x'), Value: value}}},
+			{Request: &pb.RequestOp_RequestPut{
+				RequestPut: &pb.PutRequest{Key: append(slices.Clone(key), 'x'), Value: value},
+			}},
 		},
 		Failure: []*pb.RequestOp{
 			{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}},
-			{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: append(slices.Clone(key), 'x')}}},
+			{Request: &pb.RequestOp_RequestDeleteRange{
+				RequestDeleteRange: &pb.DeleteRangeRequest{Key: append(slices.Clone(key), 'x')},
+			}},
 		},
 	}
 	s.both(func(ctx context.Context, kv stub.KVClient) (*pb.ResponseHeader, error) {
@@ -194,9 +202,11 @@ func (s *swap) compare(when string) {
 			a := call(s.t, server, func(ctx context.Context) (*pb.HashKVResponse, error) {
 				return stub.NewMaintenanceClient(server.Conn).HashKV(ctx, &pb.HashKVRequest{Revision: rev})
 			})
-			answers[i] = fmt.Sprintf("hash %d, compacted at %d, revision %d", a.Hash, a.CompactRevision, a.Header.Revision)
+			answers[i] = fmt.Sprintf("hash %d, compacted at %d, revision %d",
+				a.Hash, a.CompactRevision, a.Header.Revision)
 		}
-		require.Equalf(s.t, answers[0], answers[1], "%s: HashKV at %d of %s and of %s", when, rev, s.programs[0], s.programs[1])
+		require.Equalf(s.t, answers[0], answers[1],
+			"%s: HashKV at %d of %s and of %s", when, rev, s.programs[0], s.programs[1])
 		s.counts.hashes++
 	}
 }

@@ -24,7 +24,10 @@ var exchangeOptions = Options{Flags: []string{"--snapshot-count", "10"}, FixedId
 // left.
 func TestEachServerOpensTheOthersDataDirectory(t *testing.T) {
 	debian, own := reference(t), ours(t)
-	endings := map[string]func(*testing.T, *Server){"stopped": stop, "killed": func(_ *testing.T, s *Server) { s.Kill() }}
+	endings := map[string]func(*testing.T, *Server){
+		"stopped": stop,
+		"killed":  func(_ *testing.T, s *Server) { s.Kill() },
+	}
 	for ending, end := range endings {
 		for _, order := range [][]string{{own, debian}, {debian, own}} {
 			first := map[string]string{own: "ours", debian: "debian"}[order[0]]
@@ -153,7 +156,8 @@ func etcdctl(t *testing.T, s *Server, line string) string {
 	for strings.Contains(words[0], "=") {
 		settings, words = append(settings, words[0]), words[1:]
 	}
-	cmd := testenv.Command(t.Context(), "etcdctl", append([]string{"--endpoints", "http://" + s.ClientAddr}, words...)...)
+	args := append([]string{"--endpoints", "http://" + s.ClientAddr}, words...)
+	cmd := testenv.Command(t.Context(), "etcdctl", args...)
 	cmd.Env = append(cmd.Env, settings...)
 	out, err := cmd.CombinedOutput()
 	require.NoErrorf(t, err, "etcdctl %s: %s", line, out)
@@ -209,9 +213,15 @@ func randomChanges(t *testing.T, s *Server, seed uint64) {
 			first := key()
 			revision = call(t, s, func(ctx context.Context) (*pb.TxnResponse, error) {
 				return kv.Txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{
-					{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: first, RangeEnd: append(first[:2:2], 'x')}}},
-					{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: fmt.Appendf(nil, "txn%d", i), Value: []byte("1")}}},
-					{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("txn"), Value: fmt.Appendf(nil, "%d", i)}}},
+					{Request: &pb.RequestOp_RequestDeleteRange{
+						RequestDeleteRange: &pb.DeleteRangeRequest{Key: first, RangeEnd: append(first[:2:2], 'x')},
+					}},
+					{Request: &pb.RequestOp_RequestPut{
+						RequestPut: &pb.PutRequest{Key: fmt.Appendf(nil, "txn%d", i), Value: []byte("1")},
+					}},
+					{Request: &pb.RequestOp_RequestPut{
+						RequestPut: &pb.PutRequest{Key: []byte("txn"), Value: fmt.Appendf(nil, "%d", i)},
+					}},
 				}})
 			}).Header.Revision
 		default:

@@ -56,7 +56,10 @@ func killWhen(t *testing.T, binary, dir string, reason func() bool) {
 	args := serverArgs(dir, "--advertise-client-urls", "http://127.0.0.1:2379",
 		"--initial-advertise-peer-urls", "http://127.0.0.1:2380", "--initial-cluster", "default=http://127.0.0.1:2380")
 	p := testenv.Launch(t, &testenv.Process{Binary: binary, Args: args, WorkDir: t.TempDir()})
-	late := func() bool { _, err := os.Stat(filepath.Join(dir, "member/wal/0.tmp")); return err == nil }
+	late := func() bool {
+		_, err := os.Stat(filepath.Join(dir, "member/wal/0.tmp"))
+		return err == nil
+	}
 	for !reason() && !late() {
 		if status := p.ExitStatus(); status != "" {
 			t.Fatalf("the server exited: %s", status)
@@ -105,9 +108,9 @@ func TestRegression_J4_PowerCutAtTheFirstStart(t *testing.T) {
 		"first page only, cut off": db[:page], "half a page": torn(0)[:page/2],
 	}
 	logs := map[string]map[string][]byte{
-		"no log":           {},
-		"unfinished log":   {"member/wal.tmp/" + filepath.Base(firstSegment): log[:40]},
-		"log without name": {"member/wal.tmp/" + filepath.Base(firstSegment): log},
+		"no log":              {},
+		"unfinished log":      {"member/wal.tmp/" + filepath.Base(firstSegment): log[:40]},
+		"log not renamed yet": {"member/wal.tmp/" + filepath.Base(firstSegment): log},
 	}
 	for dbName, db := range databases {
 		for logName, files := range logs {

@@ -30,11 +30,13 @@ type greedyClient struct {
 func (b *limitedCluster) greedyClients() []greedyClient {
 	const long = 1_500_000
 	alarm, compares := new(pb.AlarmRequest), new(pb.TxnRequest)
-	alarm.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 99, protowire.BytesType), make([]byte, long)))
+	unknownTag := protowire.AppendTag(nil, 99, protowire.BytesType)
+	alarm.ProtoReflect().SetUnknown(protowire.AppendBytes(unknownTag, make([]byte, long)))
 	compares.ProtoReflect().SetUnknown(bytes.Repeat([]byte{0x0a, 0}, 1_000_000)) // the encoding of empty compares
 	comparesInJSON := `{"compare":[{}` + strings.Repeat(",{}", 1_000_000) + `]}`
 	silent := bytes.NewBuffer(clientPreface())
-	http2.NewFramer(silent, nil).WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: headers(watchMethod), EndHeaders: true})
+	openWatch := http2.HeadersFrameParam{StreamID: 1, BlockFragment: headers(watchMethod), EndHeaders: true}
+	http2.NewFramer(silent, nil).WriteHeaders(openWatch)
 	clientAddr := func(s *Server) string { return s.ClientAddr }
 	const longPoll = "GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: x\r\n\r\n"
 	return []greedyClient{
@@ -44,7 +46,9 @@ func (b *limitedCluster) greedyClients() []greedyClient {
 				stub.NewMaintenanceClient(conn).Alarm(ctx, alarm)
 			}
 		})},
-		{"a million compares", 1, withClient(func(ctx context.Context, conn *grpc.ClientConn) { stub.NewKVClient(conn).Txn(ctx, compares) })},
+		{"a million compares", 1, withClient(func(ctx context.Context, conn *grpc.ClientConn) {
+			stub.NewKVClient(conn).Txn(ctx, compares)
+		})},
 		{"a million compares in JSON", 1, func(ctx context.Context, s *Server) {
 			sendHTTP(ctx, s, http.MethodPost, "/v3/kv/txn", comparesInJSON)
 		}},

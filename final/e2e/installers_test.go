@@ -31,7 +31,11 @@ type site struct {
 }
 
 func newSite(t *testing.T, ca *testcert.CA, name string) *site {
-	s := &site{name: name, dir: t.TempDir(), client: FreeAddr(), peer: FreeAddr(), metrics: FreeAddr(), identity: newIdentity(t, ca, name)}
+	s := &site{
+		name: name, dir: t.TempDir(),
+		client: FreeAddr(), peer: FreeAddr(), metrics: FreeAddr(),
+		identity: newIdentity(t, ca, name),
+	}
 	s.cluster = name + "=https://" + s.peer
 	return s
 }
@@ -71,7 +75,10 @@ func (s *site) web(t *testing.T, id identity) *http.Client {
 	config, err := transport.TLSInfo{CertFile: id.cert, KeyFile: id.key, TrustedCAFile: id.ca}.ClientConfig()
 	require.NoError(t, err)
 	// Without a majority a probe fails only after the time of a request, 7 s.
-	return &http.Client{Timeout: 15 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}}
+	return &http.Client{
+		Timeout:   15 * time.Second,
+		Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config},
+	}
 }
 
 // kubeadm returns the flags of kubeadm's static pod.
@@ -79,9 +86,11 @@ func (s *site) kubeadm(more ...string) []string {
 	id := s.identity
 	return append([]string{"--name=" + s.name, "--data-dir=" + s.dir,
 		"--listen-client-urls=https://" + s.client, "--advertise-client-urls=https://" + s.client,
-		"--listen-peer-urls=https://" + s.peer, "--initial-advertise-peer-urls=https://" + s.peer, "--initial-cluster=" + s.cluster,
+		"--listen-peer-urls=https://" + s.peer,
+		"--initial-advertise-peer-urls=https://" + s.peer, "--initial-cluster=" + s.cluster,
 		"--cert-file=" + id.cert, "--key-file=" + id.key, "--trusted-ca-file=" + id.ca, "--client-cert-auth=true",
-		"--peer-cert-file=" + id.cert, "--peer-key-file=" + id.key, "--peer-trusted-ca-file=" + id.ca, "--peer-client-cert-auth=true",
+		"--peer-cert-file=" + id.cert, "--peer-key-file=" + id.key,
+		"--peer-trusted-ca-file=" + id.ca, "--peer-client-cert-auth=true",
 		"--snapshot-count=10000", "--listen-metrics-urls=http://" + s.metrics}, more...)
 }
 
@@ -95,7 +104,8 @@ var kubeadmVersions = []struct {
 	{"3.4", nil, "/health", "/health"},
 	{"3.5", []string{"--experimental-initial-corrupt-check=true", "--experimental-watch-progress-notify-interval=5s"},
 		"/health?exclude=NOSPACE&serializable=true", "/health?serializable=false"},
-	{"3.6", []string{"--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s"}, "/livez", "/readyz"},
+	{"3.6", []string{"--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s"},
+		"/livez", "/readyz"},
 }
 
 func TestKubeadmsStaticPod(t *testing.T) {
@@ -115,7 +125,8 @@ func TestKubeadmsStaticPod(t *testing.T) {
 			require.Error(t, err)
 			require.Eventually(t, func() bool { // the client may see the error before the server has logged it
 				log := server.Log()
-				return strings.Contains(log, "rejected connection") && strings.Contains(log, "client certificate authentication failed")
+				return strings.Contains(log, "rejected connection") &&
+					strings.Contains(log, "client certificate authentication failed")
 			}, readyTimeout, pollInterval)
 		})
 	}
@@ -153,8 +164,10 @@ func TestK3sFile(t *testing.T) {
 		"advertise-client-urls: https://" + s.client, secured("client-transport-security") + "data-dir: " + s.dir,
 		"election-timeout: 5000", "experimental-initial-corrupt-check: true", "heartbeat-interval: 500",
 		"initial-advertise-peer-urls: https://" + s.peer, "initial-cluster: " + s.cluster, "initial-cluster-state: new",
-		"listen-client-urls: https://" + s.client, "listen-metrics-urls: http://" + s.metrics, "listen-peer-urls: https://" + s.peer,
-		"log-outputs:", "- stderr", "logger: zap", "name: " + s.name, secured("peer-transport-security") + "snapshot-count: 10000",
+		"listen-client-urls: https://" + s.client, "listen-metrics-urls: http://" + s.metrics,
+		"listen-peer-urls: https://" + s.peer,
+		"log-outputs:", "- stderr", "logger: zap", "name: " + s.name,
+		secured("peer-transport-security") + "snapshot-count: 10000",
 	}, "\n")), 0o600))
 	server := s.run(t, []string{"--config-file=" + file}, nil)
 	s.awaitStatus(t, "http://"+s.metrics+"/health", 200)
@@ -226,7 +239,8 @@ func TestComposeEnvironmentVariables(t *testing.T) {
 	s.run(t, nil, []string{"ETCD_NAME=etcd-1", "ETCD_DATA_DIR=" + s.dir, "ETCD_VERSION=v3.4.45",
 		"ETCD_LISTEN_CLIENT_URLS=http://" + s.client, "ETCD_ADVERTISE_CLIENT_URLS=http://" + s.client,
 		"ETCD_LISTEN_PEER_URLS=http://" + s.peer, "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://" + s.peer,
-		"ETCD_INITIAL_CLUSTER=etcd-1=http://" + s.peer, "ETCD_INITIAL_CLUSTER_STATE=new", "ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster",
+		"ETCD_INITIAL_CLUSTER=etcd-1=http://" + s.peer,
+		"ETCD_INITIAL_CLUSTER_STATE=new", "ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster",
 		"ETCD_ENABLE_V2=true", "ETCD_AUTO_COMPACTION_RETENTION=1", "ETCD_LOGGER=zap"})
 	for _, version := range []string{"ETCDCTL_API=3", "ETCDCTL_API="} {
 		var out []byte

@@ -79,7 +79,8 @@ func TestAMarkCoversOnlyItsOwnAxis(t *testing.T) {
 		{"only both together differ", "", "1", "1", "1", "2", []string{"the servers differ: our etcdctl", "the etcdctl programs differ: Debian's etcdctl on our"}},
 		{"server marked", "differs: S\n", "1", "2", "1", "2", nil},
 		{"server marked, seen by one etcdctl only", "differs: S\netcdctl-differs: C\n", "1", "2", "3", "3", nil},
-		{"server marked, etcdctl differs", "differs: S\n", "1", "1", "2", "2", []string{"marked S, but the servers", "etcdctl programs differ", "etcdctl programs differ"}},
+		{"server marked, etcdctl differs", "differs: S\n", "1", "1", "2", "2",
+			[]string{"marked S, but the servers", "etcdctl programs differ", "etcdctl programs differ"}},
 		{"etcdctl marked", "etcdctl-differs: C\n", "1", "1", "2", "2", nil},
 		{"etcdctl marked without a difference", "etcdctl-differs: C\n", "1", "1", "1", "1", []string{"marked C, but the etcdctl programs give the same output"}},
 		{"unknown", "etcdctl-differs: X\n", "1", "1", "2", "2", []string{`mark "X" has no row`}},
@@ -87,8 +88,12 @@ func TestAMarkCoversOnlyItsOwnAxis(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := script(t, row.marks+"etcdctl get a\n")
-			complaints := Judge(s, map[Combo]Transcript{Reference: transcriptOf(s, row.dd), {Debian, Ours}: transcriptOf(s, row.server),
-				{Ours, Debian}: transcriptOf(s, row.ctl), {Ours, Ours}: transcriptOf(s, row.both)}, reasons)
+			complaints := Judge(s, map[Combo]Transcript{
+				Reference:      transcriptOf(s, row.dd),
+				{Debian, Ours}: transcriptOf(s, row.server),
+				{Ours, Debian}: transcriptOf(s, row.ctl),
+				{Ours, Ours}:   transcriptOf(s, row.both),
+			}, reasons)
 			require.Len(t, complaints, len(row.want), "%q", complaints)
 			for i, text := range row.want {
 				require.Contains(t, complaints[i], text)
@@ -98,7 +103,8 @@ func TestAMarkCoversOnlyItsOwnAxis(t *testing.T) {
 }
 
 func TestScenariosPlayInTheCombinationsTheyUse(t *testing.T) {
-	require.Equal(t, []Combo{Reference, {Debian, Ours}, {Ours, Debian}, {Ours, Ours}}, script(t, "etcdctl get a\n").Combos())
+	require.Equal(t, []Combo{Reference, {Debian, Ours}, {Ours, Debian}, {Ours, Ours}},
+		script(t, "etcdctl get a\n").Combos())
 	require.Equal(t, []Combo{Reference, {Debian, Ours}}, script(t, "grpc KV/Range\n").Combos())
 	require.Equal(t, []Combo{Reference, {Ours, Debian}}, script(t, "server: none\netcdctl put\n").Combos())
 }

@@ -51,7 +51,7 @@ func TestKilledDuringCompactionAndDefragmentation(t *testing.T) {
 		problems := book.check(readAll(t, server))
 		require.Emptyf(t, problems, "round %d of %d, -kill.seed %d\n%s", round, rounds, *killSeed, strings.Join(problems, "\n"))
 		other := open(t, debian, copied, exchangeOptions)
-		require.Equal(t, contentAndHash(t, other), contentAndHash(t, server), "round %d: Debian's etcd on a copy, ours", round)
+		require.Equal(t, contentAndHash(t, other), contentAndHash(t, server), "round %d: our server differs from Debian's etcd on a copy", round)
 		other.Close()
 		require.NoError(t, os.RemoveAll(copied)) // hundreds of them would fill the disk
 	}

@@ -34,7 +34,8 @@ func writeUntilKilled(t *testing.T, server *Server, book *ledger, acks int) {
 	enough := make(chan struct{})
 	var group sync.WaitGroup
 	for c := range writers / 4 { // four writers share a connection
-		conn, err := grpc.NewClient("passthrough:///"+server.ClientAddr, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		conn, err := grpc.NewClient("passthrough:///"+server.ClientAddr,
+			grpc.WithTransportCredentials(insecure.NewCredentials()))
 		require.NoError(t, err)
 		defer conn.Close()
 		for i := range 4 {
@@ -110,7 +111,8 @@ func (l *ledger) acknowledge(key, value string, revision int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if other, taken := l.revisions[revision]; taken {
-		l.problems = append(l.problems, fmt.Sprintf("K3: revision %d was acknowledged to %s and to %s", revision, other, key))
+		l.problems = append(l.problems, fmt.Sprintf("K3: revision %d was acknowledged to %s and to %s",
+			revision, other, key))
 	}
 	l.revisions[revision] = key
 	l.highest = max(l.highest, revision)
@@ -176,8 +178,10 @@ func TestLedgerFindsLosses(t *testing.T) {
 		{"a key is gone", []*mvccpb.KeyValue{kv("a", "1", 2)}, 3, "K1: b is gone"},
 		{"an older value is back", []*mvccpb.KeyValue{kv("a", "0", 1), kv("b", "1", 3)}, 3, `K1: a holds "0"`},
 		{"the mod revision changed", []*mvccpb.KeyValue{kv("a", "1", 2), kv("b", "1", 5)}, 5, "K1: b holds"},
-		{"the revision went back", []*mvccpb.KeyValue{kv("a", "1", 2), kv("b", "1", 3)}, 2, "K2: the store is at revision 2, but 3"},
-		{"a key that was never put", []*mvccpb.KeyValue{kv("a", "1", 2), kv("b", "1", 3), kv("c", "1", 4)}, 4, "K4: c holds"},
+		{"the revision went back",
+			[]*mvccpb.KeyValue{kv("a", "1", 2), kv("b", "1", 3)}, 2, "K2: the store is at revision 2, but 3"},
+		{"a key that was never put",
+			[]*mvccpb.KeyValue{kv("a", "1", 2), kv("b", "1", 3), kv("c", "1", 4)}, 4, "K4: c holds"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

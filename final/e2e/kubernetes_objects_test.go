@@ -20,8 +20,8 @@ import (
 // kinds lists the kinds of objects, and how many out of a thousand are of each kind. The mix is roughly
 // that of a cluster that runs many small services.
 var kinds = []struct {
-	name    string
-	inAThou int
+	name        string
+	perThousand int
 }{
 	{"pods", 450}, {"events", 200}, {"configmaps", 80}, {"secrets", 70}, {"replicasets", 60},
 	{"endpointslices", 50}, {"services/specs", 40}, {"deployments", 30}, {"leases", 20},
@@ -43,10 +43,11 @@ func objectName(seed uint64, i int) (string, *rand.Rand) {
 	r := rand.New(rand.NewPCG(seed, uint64(i)))
 	kind, n := kinds[0].name, r.IntN(1000)
 	for _, k := range kinds {
-		if kind = k.name; n < k.inAThou {
+		kind = k.name
+		if n < k.perThousand {
 			break
 		}
-		n -= k.inAThou
+		n -= k.perThousand
 	}
 	suffix := make([]byte, 10)
 	for j := range suffix {
@@ -84,7 +85,9 @@ func (o *object) put(ctx context.Context) error {
 		return err
 	}
 	before := o.now
-	o.now = &mvccpb.KeyValue{Key: []byte(o.key), Value: digest(value), CreateRevision: rev, ModRevision: rev, Version: 1}
+	o.now = &mvccpb.KeyValue{
+		Key: []byte(o.key), Value: digest(value), CreateRevision: rev, ModRevision: rev, Version: 1,
+	}
 	if before != nil {
 		o.now.CreateRevision, o.now.Version = before.CreateRevision, before.Version+1
 	}

@@ -68,7 +68,8 @@ type kubernetes struct {
 }
 
 func newKubernetes(t *testing.T) *kubernetes {
-	ctx, cancel := context.WithTimeoutCause(t.Context(), *kubernetesLimit, fmt.Errorf("not done after -kubernetes.limit %s", *kubernetesLimit))
+	tooSlow := fmt.Errorf("not done after -kubernetes.limit %s", *kubernetesLimit)
+	ctx, cancel := context.WithTimeoutCause(t.Context(), *kubernetesLimit, tooSlow)
 	t.Cleanup(cancel)
 	k := &kubernetes{t: t, ctx: ctx, began: time.Now()}
 	k.server = start(t, ours(t), Options{Flags: []string{"--quota-backend-bytes", "8589934592"}})
@@ -173,7 +174,8 @@ func listInPages(ctx context.Context, kv stub.KVClient, from []byte, rev int64) 
 		if err != nil {
 			return l, fmt.Errorf("page %d at revision %d: %w", l.pages+1, request.Revision, err)
 		}
-		if l.pages++; l.pages == 1 && rev == 0 {
+		l.pages++
+		if l.pages == 1 && rev == 0 {
 			request.Revision = page.Header.Revision
 		}
 		for _, kv := range page.Kvs {
@@ -217,7 +219,8 @@ func requireSame(t *testing.T, want []*mvccpb.KeyValue, l listing) {
 	t.Helper()
 	require.Lenf(t, l.kvs, len(want), "N2: keys at revision %d", l.rev)
 	for i := range want {
-		require.Truef(t, want[i].EqualVT(l.kvs[i]), "N2: key %d at revision %d\nwant %v\ngot  %v", i, l.rev, want[i], l.kvs[i])
+		require.Truef(t, want[i].EqualVT(l.kvs[i]),
+			"N2: key %d at revision %d\nwant %v\ngot  %v", i, l.rev, want[i], l.kvs[i])
 	}
 }
 
@@ -248,7 +251,8 @@ func (k *kubernetes) watchOld(history []*mvccpb.Event, last int64) {
 	each := k.watch(perKind...)
 	k.checkWatch("of each kind, from revision 2", each, history, 0, last)
 	require.Equal(k.t, len(history), each.events)
-	k.checkWatch("from the middle", k.watch(&pb.WatchCreateRequest{Key: registryPrefix, RangeEnd: registryEnd, StartRevision: last / 2}), history, 0, last)
+	middle := k.watch(&pb.WatchCreateRequest{Key: registryPrefix, RangeEnd: registryEnd, StartRevision: last / 2})
+	k.checkWatch("from the middle", middle, history, 0, last)
 }
 
 // compact checks N4 with a compaction in the middle of the changes after the load.

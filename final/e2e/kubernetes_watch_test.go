@@ -33,14 +33,20 @@ func openWatches(ctx context.Context, watch stub.WatchClient, requests ...*pb.Wa
 	if err != nil {
 		return nil, fmt.Errorf("open a watch stream: %w", err)
 	}
-	r := &recorder{stream: stream, watches: map[int64]*mvcctest.Watch{}, ended: map[int64]int{}, changed: make(chan struct{})}
+	r := &recorder{
+		stream:  stream,
+		watches: map[int64]*mvcctest.Watch{},
+		ended:   map[int64]int{},
+		changed: make(chan struct{}),
+	}
 	for i, request := range requests {
 		request.WatchId = int64(i + 1)
 		r.watches[request.WatchId] = &mvcctest.Watch{
 			ID: request.WatchId, Key: request.Key, RangeEnd: request.RangeEnd,
 			StartRev: request.StartRevision, PrevKV: request.PrevKv,
 		}
-		if err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: request}}); err != nil {
+		create := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: request}}
+		if err := stream.Send(create); err != nil {
 			return nil, fmt.Errorf("create watch %d: %w", request.WatchId, err)
 		}
 	}
@@ -126,7 +132,8 @@ func (r *recorder) awaitProgress(ctx context.Context, rev int64) error {
 		if before >= rev {
 			return nil
 		}
-		err := r.stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}})
+		request := &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}
+		err := r.stream.Send(&pb.WatchRequest{RequestUnion: request})
 		if err != nil {
 			return fmt.Errorf("ask for progress: %w", err)
 		}
@@ -138,7 +145,9 @@ func (r *recorder) awaitProgress(ctx context.Context, rev int64) error {
 
 // violations checks all watches of the stream, which must have received everything up to through.
 // It returns at most ten violations.
-func (r *recorder) violations(history []*mvccpb.Event, compacted, through int64) (found []mvcctest.Violation, err error) {
+func (r *recorder) violations(
+	history []*mvccpb.Event, compacted, through int64,
+) (found []mvcctest.Violation, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h, err := mvcctest.HistoryOf(history)

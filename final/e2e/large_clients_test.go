@@ -170,7 +170,8 @@ func startWatch(t *testing.T, conn *grpc.ClientConn, key string) stub.Watch_Watc
 	watch, err := stub.NewWatchClient(conn).Watch(t.Context())
 	require.NoError(t, err)
 	create := &pb.WatchCreateRequest{Key: []byte(key)}
-	require.NoError(t, watch.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}))
+	request := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
+	require.NoError(t, watch.Send(request))
 	_, err = watch.Recv()
 	require.NoError(t, err)
 	return watch

@@ -17,8 +17,8 @@ import (
 // with the first two. It refuses the third, whose cluster version is too new.
 func TestDirectoriesRestoredByEtcd35(t *testing.T) {
 	for _, name := range []string{"restored-from-3.4", "restored-from-3.5"} {
-		for make, binary := range map[string]string{"ours": ours(t), "3.4.23": reference(t)} {
-			t.Run(name+" by "+make, func(t *testing.T) {
+		for server, binary := range map[string]string{"ours": ours(t), "3.4.23": reference(t)} {
+			t.Run(name+" by "+server, func(t *testing.T) {
 				t.Parallel()
 				dir := filepath.Join(t.TempDir(), "data")
 				unpack(t, "testdata/later/"+name+".tgz", dir)

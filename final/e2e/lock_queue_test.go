@@ -35,17 +35,22 @@ func TestAllClientsShareALockQueue(t *testing.T) {
 			first, last := queue(), queue()
 			require.NoError(t, first.Lock(ctx))
 			queued := 1
-			come := func() { queued++; awaitKeys(t, client, "q/", queued) }
+			awaitNextWaiter := func() {
+				queued++
+				awaitKeys(t, client, "q/", queued)
+			}
 
 			var revisions []int64 // the revision at which each etcdctl got the lock
 			var holders []<-chan int64
-			for _, etcdctl := range []string{programs.Etcdctl[Debian], programs.Etcdctl[Ours], programs.Etcdctl[Debian]} {
+			for _, etcdctl := range []string{
+				programs.Etcdctl[Debian], programs.Etcdctl[Ours], programs.Etcdctl[Debian],
+			} {
 				holders = append(holders, lockBy(t, etcdctl, s.ClientAddr))
-				come()
+				awaitNextWaiter()
 			}
 			done := make(chan error, 1)
 			go func() { done <- last.Lock(ctx) }()
-			come()
+			awaitNextWaiter()
 			require.NoError(t, first.Unlock(ctx))
 			for _, holder := range holders {
 				revisions = append(revisions, <-holder)
@@ -60,7 +65,8 @@ func TestAllClientsShareALockQueue(t *testing.T) {
 // lockBy runs etcdctl lock, and sends the revision that etcdctl passes to its command.
 func lockBy(t *testing.T, etcdctl, endpoint string) <-chan int64 {
 	t.Helper()
-	cmd := testenv.Command(t.Context(), etcdctl, "--endpoints", endpoint, "lock", "q", "--", "sh", "-c", "echo $ETCD_LOCK_REV")
+	cmd := testenv.Command(t.Context(), etcdctl, "--endpoints", endpoint,
+		"lock", "q", "--", "sh", "-c", "echo $ETCD_LOCK_REV")
 	cmd.Env = append(cmd.Env, "ETCDCTL_API=3")
 	revisions := make(chan int64, 1)
 	go func() {

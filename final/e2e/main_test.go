@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	}
 	dir, err := os.MkdirTemp("", "insideetcd-e2e-")
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "no place for the server binary:", err)
+		fmt.Fprintln(os.Stderr, "cannot create a directory for the binaries:", err)
 		os.Exit(1)
 	}
 	buildDir = dir

@@ -23,7 +23,8 @@ var rows34 = []compare.Row{
 		Explains: func(d *compare.Divergence) bool {
 			want, got := d.Events[0], d.Events[1]
 			kept := withoutDeletesAt(want.Events, d.Before.Compacted())
-			return d.Request == nil && want.CompactRevision == 0 && len(kept) < len(want.Events) && sameList(kept, got.Events)
+			return d.Request == nil && want.CompactRevision == 0 &&
+				len(kept) < len(want.Events) && sameList(kept, got.Events)
 		},
 	},
 	{
@@ -93,7 +94,7 @@ func hasInner(request any, n int) bool {
 
 // anyOperation reports whether any operation of a transaction satisfies the given function. That
 // includes the operations of nested transactions.
-func anyOperation(request any, is func(*pb.RequestOp) bool) bool {
+func anyOperation(request any, matches func(*pb.RequestOp) bool) bool {
 	if call, isCall := request.(model.Call); isCall {
 		request = call.Request
 	}
@@ -103,7 +104,7 @@ func anyOperation(request any, is func(*pb.RequestOp) bool) bool {
 	}
 	for _, ops := range [][]*pb.RequestOp{r.Success, r.Failure} {
 		for _, op := range ops {
-			if is(op) || (op.GetRequestTxn() != nil && anyOperation(op.GetRequestTxn(), is)) {
+			if matches(op) || (op.GetRequestTxn() != nil && anyOperation(op.GetRequestTxn(), matches)) {
 				return true
 			}
 		}
@@ -143,12 +144,15 @@ func TestRowsAreDifferences(t *testing.T) {
 			RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key), RangeEnd: []byte(end)}}}
 	}
 	inner := func(op *pb.RequestOp) *pb.RequestOp {
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{op}}}}
+		return &pb.RequestOp{
+			Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{op}}},
+		}
 	}
 	all := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 3}
 	seen := map[string]int{}
 	for _, history := range [][]any{
-		{&pb.PutRequest{Key: []byte("a")}, &pb.DeleteRangeRequest{Key: []byte("a")}, &pb.CompactionRequest{Revision: 3, Physical: true}, all},
+		{&pb.PutRequest{Key: []byte("a")}, &pb.DeleteRangeRequest{Key: []byte("a")},
+			&pb.CompactionRequest{Revision: 3, Physical: true}, all},
 		{&pb.TxnRequest{Success: []*pb.RequestOp{del("a", "\x00"), put("b")}}},
 		{&pb.TxnRequest{Success: []*pb.RequestOp{inner(put("a")), inner(del("a", ""))}}},
 	} {
@@ -156,7 +160,8 @@ func TestRowsAreDifferences(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		target, err := newTarget(ctx, s.Conn)
 		require.NoError(t, err)
-		report, diverged, err := compare.Replay(target, history, compare.Options{Rows: rows34, Timeout: 10 * time.Second})
+		report, diverged, err := compare.Replay(target, history,
+			compare.Options{Rows: rows34, Timeout: 10 * time.Second})
 		cancel()
 		require.NoError(t, err)
 		require.Nil(t, diverged)

@@ -43,7 +43,8 @@ func newTarget(ctx context.Context, conn grpc.ClientConnInterface) (*overGRPC, e
 		return nil, fmt.Errorf("watch stream: %w", err)
 	}
 	t := &overGRPC{
-		ctx: ctx, kv: stub.NewKVClient(conn), lease: stub.NewLeaseClient(conn), stream: stream, users: newSignedIn(conn),
+		ctx: ctx, kv: stub.NewKVClient(conn), lease: stub.NewLeaseClient(conn),
+		stream: stream, users: newSignedIn(conn),
 		watched: map[int64]compare.Watched{}, created: make(chan *pb.WatchResponse, 1),
 	}
 	go t.receive()
@@ -83,8 +84,10 @@ func (t *overGRPC) Do(request any) (any, error) {
 
 // execute makes one call. Its error is a *model.Error if the server has refused the request; after
 // any other error the outcome is unknown.
-func execute(ctx context.Context, kv stub.KVClient, lease stub.LeaseClient, request any, patience time.Duration) (any, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func execute(
+	ctx context.Context, kv stub.KVClient, lease stub.LeaseClient, request any, timeout time.Duration,
+) (any, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch r := request.(type) {
 	case *pb.RangeRequest:
@@ -108,10 +111,12 @@ func execute(ctx context.Context, kv stub.KVClient, lease stub.LeaseClient, requ
 	case *pb.LeaseKeepAliveRequest:
 		return answered(keepAlive(ctx, lease, r))
 	}
-	return nil, fmt.Errorf("%T is no request", request)
+	return nil, fmt.Errorf("%T is not a request", request)
 }
 
-func keepAlive(ctx context.Context, lease stub.LeaseClient, r *pb.LeaseKeepAliveRequest) (*pb.LeaseKeepAliveResponse, error) {
+func keepAlive(
+	ctx context.Context, lease stub.LeaseClient, r *pb.LeaseKeepAliveRequest,
+) (*pb.LeaseKeepAliveResponse, error) {
 	stream, err := lease.LeaseKeepAlive(ctx)
 	if err != nil {
 		return nil, err
@@ -125,7 +130,8 @@ func keepAlive(ctx context.Context, lease stub.LeaseClient, r *pb.LeaseKeepAlive
 
 // refusals are the codes of the data model's errors; any other code is a failure.
 var refusals = []codes.Code{
-	codes.InvalidArgument, codes.OutOfRange, codes.NotFound, codes.FailedPrecondition, codes.PermissionDenied, codes.Unauthenticated,
+	codes.InvalidArgument, codes.OutOfRange, codes.NotFound,
+	codes.FailedPrecondition, codes.PermissionDenied, codes.Unauthenticated,
 }
 
 func answered[T any](resp *T, err error) (any, error) {
@@ -147,7 +153,8 @@ func refusalOf(err error) error {
 func (t *overGRPC) Watch(id int64, r *pb.WatchCreateRequest) error {
 	r = r.CloneVT()
 	r.WatchId = id
-	if err := t.stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}}); err != nil {
+	create := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}}
+	if err := t.stream.Send(create); err != nil {
 		return fmt.Errorf("create a watch: %w", err)
 	}
 	created, ok := <-t.created

@@ -68,7 +68,9 @@ func compareWithModel(t *testing.T, binary string, o compare.Options) {
 }
 
 // runHistory runs one history on a new server.
-func runHistory(t *testing.T, binary string, steps []compare.Step, o compare.Options) (compare.Report, *compare.Divergence) {
+func runHistory(
+	t *testing.T, binary string, steps []compare.Step, o compare.Options,
+) (compare.Report, *compare.Divergence) {
 	t.Helper()
 	s, err := NewServer(binary, t.TempDir(), Options{Flags: []string{"--bcrypt-cost", "4"}})
 	require.NoError(t, err)

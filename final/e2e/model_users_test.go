@@ -27,7 +27,13 @@ type signedIn struct {
 }
 
 func newSignedIn(conn grpc.ClientConnInterface) *signedIn {
-	return &signedIn{conn, stub.NewKVClient(conn), stub.NewLeaseClient(conn), stub.NewAuthClient(conn), map[string]string{}}
+	return &signedIn{
+		conn:   conn,
+		kv:     stub.NewKVClient(conn),
+		lease:  stub.NewLeaseClient(conn),
+		auth:   stub.NewAuthClient(conn),
+		tokens: map[string]string{},
+	}
 }
 
 // do makes a call. If the token has become invalid, it signs in again and repeats the call.

@@ -39,7 +39,8 @@ func (c v2Call) String() string { return c.method + " " + c.path + "?" + c.param
 func overHTTP(r pb.Request) v2Call {
 	c := v2Call{strings.TrimPrefix(r.Method, "Q"), r.Path, url.Values{}}
 	for name, isSet := range map[string]bool{
-		"quorum": r.Method == "QGET", "recursive": r.Recursive, "sorted": r.Sorted, "dir": r.Dir, "refresh": r.Refresh != nil && *r.Refresh,
+		"quorum": r.Method == "QGET", "recursive": r.Recursive, "sorted": r.Sorted,
+		"dir": r.Dir, "refresh": r.Refresh != nil && *r.Refresh,
 	} {
 		if isSet {
 			c.params.Set(name, "true")
@@ -134,8 +135,8 @@ func (h *v2History) fail(call v2Call, want, got v2Answer) {
 // one returns true with a probability of one in n.
 func (h *v2History) one(n int) bool { return h.IntN(n) == 0 }
 
-// path returns a random path to watch or to expire. It avoids /da, which etcd 3.4 treats as a part of /d
-// (see `V2-BESIDE` in DIFFERS.md).
+// path returns a random path to watch or to expire. It avoids /da, which etcd 3.4 treats as a part of
+// /d. DIFFERS.md lists that difference.
 func (h *v2History) path() string {
 	for {
 		if p := draw.PathsV2[h.IntN(len(draw.PathsV2))]; p != "/da" {
@@ -189,7 +190,9 @@ func (h *v2History) send(ctx context.Context, c v2Call) (v2Answer, uint64) {
 	return a, index
 }
 
-func sendV2(ctx context.Context, addr string, c v2Call, begun func(index uint64)) (a v2Answer, index uint64, err error) {
+func sendV2(
+	ctx context.Context, addr string, c v2Call, begun func(index uint64),
+) (a v2Answer, index uint64, err error) {
 	target := "http://" + addr + "/v2/keys" + c.path + "?" + c.params.Encode()
 	r, err := http.NewRequestWithContext(ctx, c.method, target, nil)
 	if err != nil {
@@ -289,7 +292,8 @@ func (h *v2History) expire() {
 	r := pb.Request{Method: "PUT", Path: h.path(), Val: "short", Expiration: time.Now().Add(time.Second).UnixNano()}
 	h.compareRequest(r)
 	index := h.tree.Index()
-	if h.tree.Advance(time.Now().Add(2 * time.Second)); h.tree.Index() == index {
+	h.tree.Advance(time.Now().Add(2 * time.Second))
+	if h.tree.Index() == index {
 		return // the request was refused
 	}
 	tick := time.NewTicker(pollInterval)

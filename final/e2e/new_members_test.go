@@ -26,9 +26,9 @@ var (
 func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 	t.Parallel()
 	kinds := []struct {
-		name string
-		late int // members that start later
-		come func(c *testCluster, pause time.Duration) *localcluster.Member
+		name  string
+		late  int // members that start later
+		start func(c *testCluster, pause time.Duration) *localcluster.Member
 	}{
 		{"late member of a new cluster", 1, (*testCluster).startLate},
 		{"added member", 0, func(c *testCluster, _ time.Duration) *localcluster.Member { return c.join(c.Member("m1"), oursKind) }},
@@ -50,7 +50,7 @@ func TestAMemberThatNeverRanParticipatesImmediately(t *testing.T) {
 			pause := time.Duration(draw.IntN(1500)) * time.Millisecond
 			t.Logf("%s, the last member starts %s later; to replay: -newmembers.first %d", makes, pause, round)
 			c := launchCluster(t, makes, kind.late)
-			m := kind.come(c, pause)
+			m := kind.start(c, pause)
 			c.healthy()
 			c.put(c.Member("m1"), "after")
 			c.requireSameData()
@@ -82,8 +82,10 @@ func (c *testCluster) restoreCluster(pause time.Duration) *localcluster.Member {
 	}
 	for _, m := range c.Members() {
 		require.NoError(c.t, os.RemoveAll(m.Dir))
-		restore := testenv.Command(c.t.Context(), "etcdctl", "snapshot", "restore", snapshot, "--name", m.Name, "--data-dir", m.Dir,
-			"--initial-cluster", strings.Join(cluster, ","), "--initial-advertise-peer-urls", m.PeerURL, "--initial-cluster-token", "restored")
+		restore := testenv.Command(c.t.Context(), "etcdctl", "snapshot", "restore", snapshot,
+			"--name", m.Name, "--data-dir", m.Dir,
+			"--initial-cluster", strings.Join(cluster, ","),
+			"--initial-advertise-peer-urls", m.PeerURL, "--initial-cluster-token", "restored")
 		restore.Env = append(restore.Env, "ETCDCTL_API=3")
 		said, err := restore.CombinedOutput()
 		require.NoErrorf(c.t, err, "%s", said)

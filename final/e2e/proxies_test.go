@@ -44,7 +44,8 @@ const (
 		http { access_log off; client_max_body_size 2m; client_body_temp_path $DIR/b; proxy_temp_path $DIR/p;
 		fastcgi_temp_path $DIR/f; uwsgi_temp_path $DIR/u; scgi_temp_path $DIR/s; proxy_buffering off;
 		ssl_certificate $PEM; ssl_certificate_key $PEM;
-		proxy_ssl_certificate $PEM; proxy_ssl_certificate_key $PEM; grpc_ssl_certificate $PEM; grpc_ssl_certificate_key $PEM;`
+		proxy_ssl_certificate $PEM; proxy_ssl_certificate_key $PEM;` +
+		` grpc_ssl_certificate $PEM; grpc_ssl_certificate_key $PEM;`
 	nginxTLS = "listen $FRONT ssl http2; "
 )
 
@@ -122,7 +123,10 @@ func behindProxies(t *testing.T, binary string, id identity) []proxyFront {
 	require.NoError(t, s.Start())
 
 	fronts := []proxyFront{{"no proxy, plain", s.ClientAddr, false}, {"no proxy, TLS", s.TLSAddr, true}}
-	values := map[string]string{"PLAIN": s.ClientAddr, "TLS": s.TLSAddr, "CA": id.ca, "PEM": testcert.Join(t, id.cert, id.key), "DIR": t.TempDir()}
+	values := map[string]string{
+		"PLAIN": s.ClientAddr, "TLS": s.TLSAddr, "CA": id.ca,
+		"PEM": testcert.Join(t, id.cert, id.key), "DIR": t.TempDir(),
+	}
 	expand := func(text string) string { return os.Expand(text, func(name string) string { return values[name] }) }
 	sections := func(program string, rows []proxyRow, format string) (text string) {
 		for i, row := range rows {

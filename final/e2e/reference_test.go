@@ -20,7 +20,8 @@ func table(t *testing.T, page, heading string) (rows [][]string) {
 	require.True(t, found, heading)
 	section, _, _ = strings.Cut(section, "\n## ")
 	for line := range strings.Lines(section) {
-		if line = strings.TrimSpace(line); strings.HasPrefix(line, "|") {
+		line = strings.TrimSpace(line)
+		if strings.HasPrefix(line, "|") {
 			rows = append(rows, strings.Split(strings.Trim(line, "|"), "|"))
 		}
 	}
@@ -48,19 +49,20 @@ func TestTheReferenceIsAccurate(t *testing.T) {
 
 	for _, name := range namesIn(page) {
 		if strings.HasPrefix(name, "--") && name != "--help" {
-			require.Regexp(t, `(?m)^ +`+name+`[\[ ]`, string(help), "a flag")
+			require.Regexp(t, `(?m)^ +`+name+`[\[ ]`, string(help), "REFERENCE.md names a flag that --help does not list")
 		}
 	}
 	for _, row := range table(t, page, "Limits") {
 		flag, limit := namesIn(row[2])[0], strings.TrimSpace(row[1])
-		require.Regexp(t, `(?m)^ +`+flag+` .*(default|means) `+limit+`\b`, string(help), "a limit")
+		require.Regexp(t, `(?m)^ +`+flag+` .*(default|means) `+limit+`\b`, string(help),
+			"REFERENCE.md gives another limit than --help")
 	}
 
 	s := start(t, ours(t), Options{Flags: []string{"--enable-v2", "--enable-pprof"}})
 	metrics := body(t, s, "/metrics")
 	for _, row := range table(t, page, "Metrics for alerts") {
 		for _, name := range namesIn(row[0] + row[1]) {
-			require.True(t, strings.HasPrefix(name, "--") || strings.Contains(metrics, "\n# TYPE "+name+" "), "a metric: %s", name)
+			require.True(t, strings.HasPrefix(name, "--") || strings.Contains(metrics, "\n# TYPE "+name+" "), "REFERENCE.md names a metric that the server lacks: %s", name)
 		}
 	}
 	for _, row := range table(t, page, "Ports and paths") {
@@ -70,7 +72,7 @@ func TestTheReferenceIsAccurate(t *testing.T) {
 	}
 	source := sources(t)
 	for _, row := range table(t, page, "Log lines for alerts") {
-		require.Contains(t, source, `"`+namesIn(row[0])[0], "a log line")
+		require.Contains(t, source, `"`+namesIn(row[0])[0], "REFERENCE.md quotes a log line that is not in the source")
 	}
 }
 

@@ -99,7 +99,8 @@ func TestSlowProcesses(t *testing.T) {
 					err := sc.play(ctx, c)
 					mu.Lock()
 					defer mu.Unlock()
-					table = append(table, fmt.Sprintf("%-52s %-4s %4.0f s  error: %v", sc.name, name, time.Since(began).Seconds(), err))
+					table = append(table, fmt.Sprintf("%-52s %-4s %4.0f s  error: %v",
+						sc.name, name, time.Since(began).Seconds(), err))
 					require.True(t, err == nil || name != "ours", err)
 				})
 			}
@@ -118,13 +119,15 @@ func (sc slowCase) launch(t *testing.T, program string) *testCluster {
 			"-e", "trace=fdatasync", "-e", fmt.Sprint("inject=fdatasync:delay_enter=", delay.Microseconds()), program}
 	}
 	c := launchWith(t, localcluster.Config{Dir: dir, Commands: commands, RoundTrip: sc.roundTrip,
-		Flags: []string{"--heartbeat-interval", fmt.Sprint(heartbeat), "--election-timeout", fmt.Sprint(10 * heartbeat)}})
+		Flags: []string{"--heartbeat-interval", fmt.Sprint(heartbeat),
+			"--election-timeout", fmt.Sprint(10 * heartbeat)}})
 	if sc.roundTrip > 0 {
 		return c
 	}
 	c.healthy()
 	c.eventually("m1 leads", func() error {
-		_, err := stub.NewMaintenanceClient(c.conn(c.leader())).MoveLeader(t.Context(), &pb.MoveLeaderRequest{TargetID: uint64(c.Member("m1").ID)})
+		request := &pb.MoveLeaderRequest{TargetID: uint64(c.Member("m1").ID)}
+		_, err := stub.NewMaintenanceClient(c.conn(c.leader())).MoveLeader(t.Context(), request)
 		return err
 	})
 	c.requireSameData()

@@ -24,7 +24,7 @@ import (
 const (
 	slowValueBytes  = 16 << 10
 	slowWindowBytes = 64 << 10 // what HTTP/2 lets the server send to a client that does not read
-	mostUnread      = 32 << 20 // several times the buffers of a stream and of TCP
+	maxUnread       = 32 << 20 // several times the buffers of a stream and of TCP
 )
 
 // TestSlowWatcherOverTCP has three watchers of one prefix: one whose client stops reading, one on
@@ -51,13 +51,13 @@ func TestSlowWatcherOverTCP(t *testing.T) {
 	s.awaitOthers()
 	s.requireWatchers(mvcc.WatcherCounts{Synced: 2, Victims: 1})
 	require.Equal(t, moves, s.store.WatcherMoves(), "B3: no other watcher has changed its state")
-	require.Equal(t, pending, pendingEvents(t), "B2")
+	require.Equal(t, pending, pendingEvents(t), "B2: the server must keep no further events for a victim")
 
 	go s.slow.receiveAll()
 	require.NoError(t, s.slow.awaitProgress(s.ctx, s.rev()))
 	s.requireWatchers(mvcc.WatcherCounts{Synced: 3})
 	back := s.store.WatcherMoves()
-	require.Greater(t, back.Unsynced, moves.Unsynced, "B4")
+	require.Greater(t, back.Unsynced, moves.Unsynced, "B4: the slow watcher must become unsynced before it catches up")
 	require.Equal(t, moves.Synced+1, back.Synced, "B4: synced once again")
 	require.Zero(t, pendingEvents(t))
 
@@ -150,7 +150,7 @@ func (s *slowWatch) changeUntilBlocked() (bytes int) {
 	s.t.Helper()
 	for {
 		for s.store.Watchers().Victims == 0 {
-			require.Less(s.t, bytes, mostUnread, "B1: the server keeps unread events without limit")
+			require.Less(s.t, bytes, maxUnread, "B1: the server keeps unread events without limit")
 			bytes += s.change(1)
 		}
 		before, first := s.store.WatcherMoves(), bytes
@@ -190,14 +190,17 @@ func (s *slowWatch) change(count int) (bytes int) {
 
 func (s *slowWatch) put(key string) *pb.RequestOp {
 	value := strings.Repeat(fmt.Sprintf("%08d", s.n), slowValueBytes/8)
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}}
+	return &pb.RequestOp{
+		Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}},
+	}
 }
 
 // record adds an acknowledged operation to the history.
 func (s *slowWatch) record(op *pb.RequestOp, rev int64) (bytes int) {
 	if r := op.GetRequestDeleteRange(); r != nil {
 		delete(s.live, string(r.Key))
-		s.history = append(s.history, &mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: r.Key, ModRevision: rev}})
+		s.history = append(s.history,
+			&mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: r.Key, ModRevision: rev}})
 		return 0
 	}
 	r := op.GetRequestPut()

@@ -29,7 +29,7 @@ var (
 	stalledFor   = flag.Duration("stalled.for", time.Second, "how long stalled clients use a cluster")
 	stalledCount = flag.Int("stalled.count", 330, "number of stalled clients")
 	stalledAt    = flag.String("stalled.at", "o", "the server: o for ours, d for Debian's, od for one after the other")
-	stalledKinds = flag.String("stalled.kinds", "", "only those whose names contain this")
+	stalledKinds = flag.String("stalled.kinds", "", "run only the kinds of clients whose names contain this text")
 	stalledFiles = flag.Int("stalled.files", 256, "how many files a member may have open")
 )
 
@@ -112,7 +112,8 @@ func (s *putResults) String() string {
 		slowest, median = s.took[n-1], s.took[n/2]
 	}
 	return fmt.Sprintf("%d puts, %d failed; half of them within %s, the slowest took %s; %d of 3 members alive; peak memory %v MiB; failures: %v",
-		len(s.took)+failed, failed, median.Round(time.Microsecond), slowest.Round(time.Millisecond), s.members, s.memory, s.failed)
+		len(s.took)+failed, failed, median.Round(time.Microsecond),
+		slowest.Round(time.Millisecond), s.members, s.memory, s.failed)
 }
 
 func (s *putResults) failures() (all int) {
@@ -124,8 +125,11 @@ func (s *putResults) failures() (all int) {
 
 // put opens a connection and makes some puts. The first one includes the time to connect.
 func (s *putResults) put(ctx context.Context, client int, server *Server) {
-	conn, err := grpc.NewClient("passthrough:///"+server.ClientAddr, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.WaitForReady(true)), grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: normalTimeout, Backoff: backoff.DefaultConfig}))
+	conn, err := grpc.NewClient("passthrough:///"+server.ClientAddr,
+		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithDefaultCallOptions(grpc.WaitForReady(true)), grpc.WithConnectParams(grpc.ConnectParams{
+			MinConnectTimeout: normalTimeout, Backoff: backoff.DefaultConfig,
+		}))
 	if err != nil {
 		panic(err)
 	}
@@ -136,7 +140,9 @@ func (s *putResults) put(ctx context.Context, client int, server *Server) {
 		}
 		one, cancel := context.WithTimeout(context.WithoutCancel(ctx), normalTimeout)
 		begin := time.Now()
-		_, err := stub.NewKVClient(conn).Put(one, &pb.PutRequest{Key: fmt.Appendf(nil, "honest/%d/%d", client, i), Value: make([]byte, 100)})
+		_, err := stub.NewKVClient(conn).Put(one, &pb.PutRequest{
+			Key: fmt.Appendf(nil, "honest/%d/%d", client, i), Value: make([]byte, 100),
+		})
 		took := time.Since(begin)
 		cancel()
 		s.mu.Lock()
@@ -155,7 +161,9 @@ func shortText(err error) string { return fmt.Sprintf("%.120s", err.Error()) }
 func (b *limitedCluster) fill() {
 	for i := range bigValues {
 		ctx, cancel := context.WithTimeout(b.t.Context(), 4*normalTimeout)
-		_, err := stub.NewKVClient(b.members[0].Conn).Put(ctx, &pb.PutRequest{Key: fmt.Appendf(nil, "%s%03d", bigKeys, i), Value: make([]byte, 1<<20)})
+		_, err := stub.NewKVClient(b.members[0].Conn).Put(ctx, &pb.PutRequest{
+			Key: fmt.Appendf(nil, "%s%03d", bigKeys, i), Value: make([]byte, 1<<20),
+		})
 		cancel()
 		require.NoError(b.t, err)
 	}
@@ -171,7 +179,9 @@ func (b *limitedCluster) asRoot(ctx context.Context) context.Context {
 
 // stalled returns count stalled clients, divided evenly among the kinds of clients and among the members.
 func (b *limitedCluster) stalled(count int) (clients []func(context.Context)) {
-	kinds := slices.DeleteFunc(stalledClients(), func(s stalledClient) bool { return !strings.Contains(s.name, *stalledKinds) })
+	kinds := slices.DeleteFunc(stalledClients(), func(s stalledClient) bool {
+		return !strings.Contains(s.name, *stalledKinds)
+	})
 	for i := range count {
 		clients = append(clients, func(ctx context.Context) {
 			kinds[i%len(kinds)].connectUntil(ctx, b.members[i/len(kinds)%len(b.members)])
@@ -250,8 +260,8 @@ func putBesideOthers(t *testing.T, start func(binary string) (*limitedCluster, [
 		if kind == debianKind {
 			continue // it is only logged for comparison
 		}
-		require.Equal(t, 3, result.members, "stalled clients must not end a member")
-		require.Greater(t, len(result.took), 20*result.failures(), "normal puts must succeed beside stalled clients")
-		require.Less(t, slices.Max(result.memory), 1024, "MiB of memory")
+		require.Equal(t, 3, result.members, "stalled clients must not crash a member")
+		require.Greater(t, len(result.took), 20*result.failures(), "normal puts must succeed despite stalled clients")
+		require.Less(t, slices.Max(result.memory), 1024, "a member's peak memory must stay below 1024 MiB")
 	}
 }

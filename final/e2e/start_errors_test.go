@@ -57,7 +57,8 @@ func requireRefused(t *testing.T, binary string, args []string, want ...string) 
 func serverArgs(dir string, more ...string) []string {
 	client, peer := "http://"+FreeAddr(), "http://"+FreeAddr()
 	return append([]string{"--data-dir", dir, "--listen-client-urls", client, "--advertise-client-urls", client,
-		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer}, more...)
+		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer},
+		more...)
 }
 
 // fingerprint returns the size and hash of every file below dir.
@@ -110,17 +111,31 @@ func TestWrongCommandLinesAreRefusedInOneLine(t *testing.T) {
 		{"unknown flag with one dash", []string{"-no-such-flag=1"}, "no-such-flag"},
 		{"stray argument", []string{"stray"}, "'stray' is not a valid flag"},
 		{"not a number", []string{"--snapshot-count", "many"}, "--snapshot-count"},
-		{"client URL without scheme", []string{"--listen-client-urls", "127.0.0.1:2379", "--advertise-client-urls", "http://127.0.0.1:1"}, "--listen-client-urls"},
-		{"client URL without port", []string{"--listen-client-urls", "http://127.0.0.1", "--advertise-client-urls", "http://127.0.0.1:1"}, "http://127.0.0.1"},
-		{"client URL with a path", []string{"--listen-client-urls", "http://127.0.0.1:2379/x", "--advertise-client-urls", "http://127.0.0.1:1"}, "http://127.0.0.1:2379/x"},
-		{"listening on a name", []string{"--listen-client-urls", "http://example.com:2379", "--advertise-client-urls", "http://127.0.0.1:1"}, "expected IP in URL for binding"},
+		{"client URL without scheme",
+			[]string{"--listen-client-urls", "127.0.0.1:2379", "--advertise-client-urls", "http://127.0.0.1:1"},
+			"--listen-client-urls"},
+		{"client URL without port",
+			[]string{"--listen-client-urls", "http://127.0.0.1", "--advertise-client-urls", "http://127.0.0.1:1"},
+			"http://127.0.0.1"},
+		{"client URL with a path",
+			[]string{
+				"--listen-client-urls", "http://127.0.0.1:2379/x", "--advertise-client-urls", "http://127.0.0.1:1",
+			}, "http://127.0.0.1:2379/x"},
+		{"listening on a name",
+			[]string{
+				"--listen-client-urls", "http://example.com:2379", "--advertise-client-urls", "http://127.0.0.1:1",
+			}, "expected IP in URL for binding"},
 		{"foreign scheme", []string{"--listen-peer-urls", "ftp://127.0.0.1:2380"}, "ftp://127.0.0.1:2380"},
-		{"nothing to advertise", []string{"--listen-client-urls", "http://127.0.0.1:2379"}, "--advertise-client-urls is required"},
-		{"election timeout too short", []string{"--heartbeat-interval", "100", "--election-timeout", "200"}, "--election-timeout"},
+		{"nothing to advertise",
+			[]string{"--listen-client-urls", "http://127.0.0.1:2379"}, "--advertise-client-urls is required"},
+		{"election timeout too short",
+			[]string{"--heartbeat-interval", "100", "--election-timeout", "200"}, "--election-timeout"},
 
 		// The server opens its ports before it notices these mistakes, so the rows need ports of their own.
-		{"cluster without this member", serverArgs(t.TempDir(), "--initial-cluster", "other=http://127.0.0.1:1"), `"default"`},
-		{"cluster with other URLs", serverArgs(t.TempDir(), "--initial-cluster", "default=http://127.0.0.1:1"), "--initial-cluster"},
+		{"cluster without this member",
+			serverArgs(t.TempDir(), "--initial-cluster", "other=http://127.0.0.1:1"), `"default"`},
+		{"cluster with other URLs",
+			serverArgs(t.TempDir(), "--initial-cluster", "default=http://127.0.0.1:1"), "--initial-cluster"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -175,8 +190,10 @@ func TestPortInUse(t *testing.T) {
 	require.NoError(t, err)
 	defer listener.Close()
 	taken := "http://" + listener.Addr().String()
-	requireRefused(t, binary, serverArgs(dir, "--listen-client-urls", taken), listener.Addr().String(), "address already in use")
-	requireRefused(t, binary, serverArgs(dir, "--listen-peer-urls", taken), listener.Addr().String(), "address already in use")
+	requireRefused(t, binary, serverArgs(dir, "--listen-client-urls", taken),
+		listener.Addr().String(), "address already in use")
+	requireRefused(t, binary, serverArgs(dir, "--listen-peer-urls", taken),
+		listener.Addr().String(), "address already in use")
 	fresh := filepath.Join(t.TempDir(), "data")
 	requireRefused(t, binary, serverArgs(fresh, "--listen-client-urls", taken), listener.Addr().String())
 	require.NoError(t, listener.Close())

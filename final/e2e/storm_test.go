@@ -16,7 +16,8 @@ import (
 // a longer storm.
 func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
 	c.t.Helper()
-	v := storm.Run(c.t.Context(), storm.Processes(c.Cluster), storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})
+	v := storm.Run(c.t.Context(), storm.Processes(c.Cluster),
+		storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})
 	require.NoError(c.t, v.GaveUp)
 	require.Empty(c.t, slices.DeleteFunc(v.Violations, func(v storm.Violation) bool {
 		return v.Rule == "watch" && c.kindOf(c.Member(v.Member)) == debianKind // W2 of REGRESSIONS.md
@@ -55,7 +56,7 @@ func TestRollingReplacement(t *testing.T) {
 	old := c.v2Clients(rand.New(rand.NewPCG(*modelSeed, 6)))
 	old.work(20)
 	old.expireNodes()
-	c.weather([]string{"put", "txn", "get"}, storm.Fault{Name: "replace", Do: func(context.Context, *storm.Injection) (string, error) {
+	replace := func(context.Context, *storm.Injection) (string, error) {
 		for _, kind := range []rune{oursKind, debianKind} {
 			for _, m := range c.Members() {
 				m.Stop()
@@ -64,7 +65,8 @@ func TestRollingReplacement(t *testing.T) {
 			}
 		}
 		return "all, and back", nil
-	}})
+	}
+	c.weather([]string{"put", "txn", "get"}, storm.Fault{Name: "replace", Do: replace})
 	old.work(20)
 	old.requireSameTree()
 	c.requireSameData()

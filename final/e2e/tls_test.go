@@ -31,18 +31,29 @@ func startTLSCluster(t *testing.T, peers, clients identity, makes ...string) []s
 	var members []secureMember
 	var cluster []string
 	for i, binary := range makes {
-		m := secureMember{name: "m" + string(rune('1'+i)), make: binary, client: "https://" + FreeAddr(), peer: "https://" + FreeAddr()}
+		m := secureMember{
+			name:   "m" + string(rune('1'+i)),
+			make:   binary,
+			client: "https://" + FreeAddr(),
+			peer:   "https://" + FreeAddr(),
+		}
 		members = append(members, m)
 		cluster = append(cluster, m.name+"="+m.peer)
 	}
 	for _, m := range members {
 		s, err := NewServer(m.make, t.TempDir(), Options{})
 		require.NoError(t, err)
-		s.Args = []string{"--name", m.name, "--data-dir", s.Dir, "--listen-client-urls", m.client, "--advertise-client-urls", m.client,
-			"--listen-peer-urls", m.peer, "--initial-advertise-peer-urls", m.peer, "--initial-cluster", strings.Join(cluster, ","),
-			"--enable-v2", "--client-cert-auth", "--trusted-ca-file", clients.ca, "--cert-file", clients.cert, "--key-file", clients.key,
-			"--peer-client-cert-auth", "--peer-trusted-ca-file", peers.ca, "--peer-cert-file", peers.cert, "--peer-key-file", peers.key,
-			"--peer-cert-allowed-cn", "member"}
+		s.Args = []string{
+			"--name", m.name, "--data-dir", s.Dir,
+			"--listen-client-urls", m.client, "--advertise-client-urls", m.client,
+			"--listen-peer-urls", m.peer, "--initial-advertise-peer-urls", m.peer,
+			"--initial-cluster", strings.Join(cluster, ","), "--enable-v2",
+			"--client-cert-auth", "--trusted-ca-file", clients.ca,
+			"--cert-file", clients.cert, "--key-file", clients.key,
+			"--peer-client-cert-auth", "--peer-trusted-ca-file", peers.ca,
+			"--peer-cert-file", peers.cert, "--peer-key-file", peers.key,
+			"--peer-cert-allowed-cn", "member",
+		}
 		s.closeAfter(t)
 		require.NoError(t, s.Launch())
 	}
@@ -84,7 +95,9 @@ func TestClusterOverTLS(t *testing.T) {
 			require.Equal(t, "secret\n", out, "put through %s, read through %s", to.name, from.name)
 		}
 	}
-	out, err := exec.Command("curl", "-sS", "--cacert", clients.ca, "--cert", clients.cert, "--key", clients.key, members[0].client+"/health").CombinedOutput()
+	curl := exec.Command("curl", "-sS", "--cacert", clients.ca, "--cert", clients.cert, "--key", clients.key,
+		members[0].client+"/health")
+	out, err := curl.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), `"health":"true"`)
 
@@ -100,9 +113,9 @@ func TestClusterOverTLS(t *testing.T) {
 }
 
 // identityOfOtherCA returns an identity that is signed by a CA that the servers do not know.
-func identityOfOtherCA(t *testing.T, believes string) identity {
+func identityOfOtherCA(t *testing.T, trustedCA string) identity {
 	id := newIdentity(t, testcert.NewCA(t, "another"), "operator")
-	id.ca = believes
+	id.ca = trustedCA
 	return id
 }
 
@@ -124,7 +137,10 @@ func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 		id := shown[name]
 		words, err := shell.Fields(line, nil)
 		require.NoError(t, err)
-		words = append([]string{"-s", "-o", "/dev/null", "-w", "%{http_code}", "--cacert", id.ca, "--cert", id.cert, "--key", id.key}, words...)
+		flags := []string{
+			"-s", "-o", "/dev/null", "-w", "%{http_code}", "--cacert", id.ca, "--cert", id.cert, "--key", id.key,
+		}
+		words = append(flags, words...)
 		words[len(words)-1] = m.client + "/v2" + words[len(words)-1]
 		last := status
 		require.Eventually(t, func() bool {
@@ -134,7 +150,8 @@ func TestV2UsersAuthenticateWithCertificates(t *testing.T) {
 				t.Logf("%s by %s to %s, %s: %s", line, name, m.name, m.make, out)
 			}
 			return last == status
-		}, clusterTimeout, 5*pollInterval, "%s by %s to %s, %s is never answered with %s", line, name, m.name, m.make, status)
+		}, clusterTimeout, 5*pollInterval,
+			"%s by %s to %s, %s is never answered with %s", line, name, m.name, m.make, status)
 	}
 	for _, m := range members {
 		answered(m, "200", "root", "/members/leader")

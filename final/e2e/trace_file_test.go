@@ -51,11 +51,11 @@ func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 	for node := range uint64(3) {
 		node++
 		var seqs []uint64
-		way := []trace.Kind{trace.Deliver, trace.Save, trace.Saved, trace.Commit, trace.Apply}
+		path := []trace.Kind{trace.Deliver, trace.Save, trace.Saved, trace.Commit, trace.Apply}
 		if node == appended.Node {
-			way = []trace.Kind{trace.Append, trace.Send, trace.Save, trace.Saved, trace.Commit, trace.Apply}
+			path = []trace.Kind{trace.Append, trace.Send, trace.Save, trace.Saved, trace.Commit, trace.Apply}
 		}
-		for _, kind := range way {
+		for _, kind := range path {
 			e := last(events, func(e trace.Event) bool {
 				return e.Node == node && e.Kind == kind && max(e.Index, e.Last) == entry.Index
 			})
@@ -63,14 +63,14 @@ func TestTraceFilesShowThePathOfAPut(t *testing.T) {
 			require.Contains(t, e.Place, ".go:")
 			seqs = append(seqs, e.Seq)
 		}
-		require.True(t, slices.IsSorted(seqs), "member %d: %v happened in the order %v", node, way, seqs)
+		require.True(t, slices.IsSorted(seqs), "member %d: %v happened in the order %v", node, path, seqs)
 	}
 }
 
 // last returns the last event for which the function returns true.
-func last(events []trace.Event, such func(trace.Event) bool) (found trace.Event) {
+func last(events []trace.Event, matches func(trace.Event) bool) (found trace.Event) {
 	for _, e := range events {
-		if such(e) {
+		if matches(e) {
 			found = e
 		}
 	}

@@ -42,7 +42,8 @@ func TestV2KeysInADataDirectory(t *testing.T) {
 		t.Run("from "+from.what, func(t *testing.T) {
 			t.Parallel()
 			dir := filepath.Join(t.TempDir(), "data")
-			s := open(t, debian, dir, Options{FixedIdentity: true, Flags: []string{"--enable-v2", "--snapshot-count", from.snapshotCount}})
+			flags := []string{"--enable-v2", "--snapshot-count", from.snapshotCount}
+			s := open(t, debian, dir, Options{FixedIdentity: true, Flags: flags})
 			randomV2Requests(t, s, 7)
 			ends := writeExpiringNodes(func(c v2Call) {
 				a, _, err := sendV2(t.Context(), s.ClientAddr, c, nil)
@@ -55,7 +56,7 @@ func TestV2KeysInADataDirectory(t *testing.T) {
 			require.NoError(t, os.CopyFS(copied, os.DirFS(dir)))
 
 			want, got := treeAfterExpiry(t, debian, dir, ends), treeAfterExpiry(t, own, copied, ends)
-			require.Equal(t, want, got, "ours")
+			require.Equal(t, want, got, "our server must have the same tree as Debian's etcd")
 			require.Equal(t, expiringNodes, strings.Count(got.text, `{"action":"expire"`))
 			require.NotContains(t, got.text, `"Path":"/1/short/`)
 			require.Contains(t, got.text, `"Path":"/1/long"`)

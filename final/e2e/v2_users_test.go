@@ -47,7 +47,7 @@ var newV2Cluster = [][3]string{
 	{"PUT", "/auth/enable", ""},
 }
 
-// Debian's etcd and our server take turns on one data directory. Each must accept the users that the
+// Debian's etcd and our server alternate on one data directory. Each must accept the users that the
 // other has created, and be able to change them. The turns cover both clean stops and kills, with the
 // users either in the log or in a snapshot.
 func TestV2UsersInADataDirectory(t *testing.T) {
@@ -59,7 +59,8 @@ func TestV2UsersInADataDirectory(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
 			for turn := range 4 {
 				count := []string{"1000", "5"}[turn/2]
-				s := open(t, order[turn%2], dir, Options{FixedIdentity: true, Flags: []string{"--enable-v2", "--snapshot-count", count}})
+				flags := []string{"--enable-v2", "--snapshot-count", count}
+				s := open(t, order[turn%2], dir, Options{FixedIdentity: true, Flags: flags})
 				ask := func(user, method, path, body string) string {
 					answer, err := askV2(t.Context(), "http://"+s.ClientAddr, user, method, path, body)
 					require.NoError(t, err)
@@ -103,7 +104,8 @@ func TestV2UsersInAMixedCluster(t *testing.T) {
 	// the member may be behind or have no leader.
 	answered := func(m *localcluster.Member, want, user, method, path, body string) {
 		t.Helper()
-		c.eventually(fmt.Sprintf("%s %s by %q at %s is answered with %s", method, path, user, m.Name, want), func() error {
+		what := fmt.Sprintf("%s %s by %q at %s is answered with %s", method, path, user, m.Name, want)
+		c.eventually(what, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
 			defer cancel()
 			answer, err := askV2(ctx, m.ClientURL, user, method, path, body)
@@ -119,12 +121,14 @@ func TestV2UsersInAMixedCluster(t *testing.T) {
 	}
 	for i, maker := range members {
 		user := fmt.Sprintf("u%d", i)
-		answered(maker, "200", "root:p0", "PUT", "/auth/users/"+user, fmt.Sprintf(`{"user":%q,"password":"p","roles":["reader"]}`, user))
+		answered(maker, "200", "root:p0", "PUT", "/auth/users/"+user,
+			fmt.Sprintf(`{"user":%q,"password":"p","roles":["reader"]}`, user))
 		for _, m := range members {
 			answered(m, "200", user+":p", "GET", "/keys/k", "")
 			answered(m, "401", user+":wrong", "GET", "/keys/k", "")
 		}
-		answered(members[(i+1)%3], "200", "root:p0", "PUT", "/auth/users/"+user, fmt.Sprintf(`{"user":%q,"revoke":["reader"]}`, user))
+		answered(members[(i+1)%3], "200", "root:p0", "PUT", "/auth/users/"+user,
+			fmt.Sprintf(`{"user":%q,"revoke":["reader"]}`, user))
 		for _, m := range members {
 			answered(m, "401", user+":p", "GET", "/keys/k", "")
 		}

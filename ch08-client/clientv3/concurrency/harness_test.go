@@ -36,7 +36,10 @@ func newServer(t *testing.T) *server {
 
 func (s *server) client() *clientv3.Client {
 	s.t.Helper()
-	count := func(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	count := func(
+		ctx context.Context, method string, req, reply any,
+		cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
+	) error {
 		s.requests.Add(1)
 		send := func(ctx context.Context) error { return invoke(ctx, method, req, reply, cc, opts...) }
 		if n := s.network.Load(); n != nil {
@@ -44,7 +47,10 @@ func (s *server) client() *clientv3.Client {
 		}
 		return send(ctx)
 	}
-	c, err := clientv3.New(clientv3.Config{Endpoints: []string{s.address}, DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(count)}})
+	c, err := clientv3.New(clientv3.Config{
+		Endpoints:   []string{s.address},
+		DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(count)},
+	})
 	require.NoError(s.t, err)
 	s.t.Cleanup(func() { _ = c.Close() })
 	return c
@@ -82,7 +88,7 @@ func requireWaiting(t *testing.T, c *clientv3.Client, name string, n int) {
 			return
 		}
 		w, open := <-c.Watch(ctx, name+"/", clientv3.WithPrefix(), clientv3.WithRev(rev+1))
-		require.True(t, open && w.Err() == nil, "%d keys in the queue, not %d; one too many breaks P3", len(keys), n)
+		require.True(t, open && w.Err() == nil, "got %d keys in the queue, want %d; a leftover key violates P3", len(keys), n)
 	}
 }
 

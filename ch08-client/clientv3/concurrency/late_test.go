@@ -41,7 +41,7 @@ func TestUnlockAfterAFailedLock(t *testing.T) {
 	<-short.Done()
 	s.network.Store(&slower)
 	require.Equal(t, context.Canceled, <-failed)
-	require.Equal(t, context.Canceled, m.Unlock(short), "it continues in the background")
+	require.Equal(t, context.Canceled, m.Unlock(short), "Unlock returns, and continues in the background")
 	close(healed)
 	requireWaiting(t, s.client(), "lock", 0)
 }
@@ -94,5 +94,5 @@ func TestLateRequestTakesNoLock(t *testing.T) {
 	require.NoError(t, a.Unlock(soon(t)))
 	require.NoError(t, b.Lock(soon(t)))
 	require.NoError(t, again(soon(t)))
-	require.Equal(t, concurrency.ErrLocked, a.TryLock(soon(t)), "P1: two owners")
+	require.Equal(t, concurrency.ErrLocked, a.TryLock(soon(t)), "P1: the late request has released the lock")
 }

@@ -12,7 +12,9 @@ import (
 func TestWaitersGetTheLockInOrder(t *testing.T) {
 	s := newServer(t)
 	ctx := soon(t)
-	a, b, c := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(s.session(), "lock")
+	a := concurrency.NewMutex(s.session(), "lock")
+	b := concurrency.NewMutex(s.session(), "lock")
+	c := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, a.Lock(ctx))
 	require.Equal(t, concurrency.ErrLocked, b.TryLock(ctx))
 	requireWaiting(t, s.client(), "lock", 1)
@@ -30,9 +32,9 @@ func TestWaitersGetTheLockInOrder(t *testing.T) {
 		require.NoError(t, err)
 		return r.Succeeded
 	}
-	require.False(t, guarded(a), "P5: the former owner")
+	require.False(t, guarded(a), "P5: a former owner must not pass the ownership check")
 	require.True(t, guarded(b))
-	require.False(t, guarded(concurrency.NewMutex(s.session(), "other")), "P5: a lock that was never taken")
+	require.False(t, guarded(concurrency.NewMutex(s.session(), "other")), "P5: a mutex that was never locked must not pass the ownership check")
 	token := b.FencingToken()
 	require.NoError(t, b.Unlock(ctx))
 	require.NoError(t, <-third)

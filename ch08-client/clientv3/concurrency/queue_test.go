@@ -71,7 +71,8 @@ func TestAQueueHasOneOwner(t *testing.T) {
 				w.view = line.look(line.join())
 			case wait:
 				if !line.has(w.view.ahead) {
-					if w.view = line.look(w.view.rev); w.view.rev != 0 {
+					w.view = line.look(w.view.rev)
+					if w.view.rev != 0 {
 						looks++ // Count only the reads of waiters that are still in the queue.
 					}
 				}
@@ -79,7 +80,7 @@ func TestAQueueHasOneOwner(t *testing.T) {
 				// If the key is gone, the owner's lease has expired. Its fencing token protects against
 				// that case.
 				if seen := line.look(w.view.rev); seen.rev != 0 {
-					require.Equal(t, line.keys[0], w.view.rev, "seed %d: P1", seed)
+					require.Equal(t, line.keys[0], w.view.rev, "seed %d: P1: the owner must have the oldest key", seed)
 				}
 				line.delete(w.view.rev)
 				gone++
@@ -87,6 +88,6 @@ func TestAQueueHasOneOwner(t *testing.T) {
 				left--
 			}
 		}
-		require.LessOrEqual(t, looks, gone, "seed %d: P4", seed)
+		require.LessOrEqual(t, looks, gone, "seed %d: P4: a deleted key causes at most one read", seed)
 	}
 }

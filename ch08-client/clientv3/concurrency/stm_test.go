@@ -21,7 +21,10 @@ func TestTransfersKeepTheSum(t *testing.T) {
 		_, err := c.Put(soon(t), a, "100")
 		require.NoError(t, err)
 	}
-	for _, level := range []concurrency.Isolation{concurrency.SerializableSnapshot, concurrency.Serializable, concurrency.RepeatableReads} {
+	levels := []concurrency.Isolation{
+		concurrency.SerializableSnapshot, concurrency.Serializable, concurrency.RepeatableReads,
+	}
+	for _, level := range levels {
 		var all sync.WaitGroup
 		for i := range 8 {
 			all.Go(func() {
@@ -30,7 +33,8 @@ func TestTransfersKeepTheSum(t *testing.T) {
 					m.Put(from, strconv.Itoa(balance(m, from)-i))
 					m.Put(to, strconv.Itoa(balance(m, to)+i))
 					return nil
-				}, concurrency.WithIsolation(level), concurrency.WithPrefetch(from), concurrency.WithAbortContext(soon(t)))
+				}, concurrency.WithIsolation(level), concurrency.WithPrefetch(from),
+					concurrency.WithAbortContext(soon(t)))
 				require.NoError(t, err)
 			})
 		}
@@ -84,7 +88,11 @@ func TestIsolation(t *testing.T) {
 		attempts := func(apply func(m concurrency.STM, attempt int)) (n int) {
 			put("a", "old")
 			put("b", "old")
-			_, err := concurrency.NewSTM(c, func(m concurrency.STM) error { n++; apply(m, n); return nil }, concurrency.WithIsolation(row.level))
+			_, err := concurrency.NewSTM(c, func(m concurrency.STM) error {
+				n++
+				apply(m, n)
+				return nil
+			}, concurrency.WithIsolation(row.level))
 			require.NoError(t, err)
 			return n
 		}

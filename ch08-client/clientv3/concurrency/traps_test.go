@@ -40,7 +40,9 @@ func TestOwnKeyIsGone(t *testing.T) {
 	s := newServer(t)
 	ctx, client := soon(t), s.client()
 	unlucky := s.session()
-	a, b, c := concurrency.NewMutex(s.session(), "lock"), concurrency.NewMutex(unlucky, "lock"), concurrency.NewMutex(s.session(), "lock")
+	a := concurrency.NewMutex(s.session(), "lock")
+	b := concurrency.NewMutex(unlucky, "lock")
+	c := concurrency.NewMutex(s.session(), "lock")
 	require.NoError(t, a.Lock(ctx))
 	second := later(func() error { return b.Lock(ctx) })
 	requireWaiting(t, client, "lock", 2)
@@ -49,11 +51,11 @@ func TestOwnKeyIsGone(t *testing.T) {
 	_, err := client.Delete(ctx, fmt.Sprintf("lock/%x", unlucky.Lease()))
 	require.NoError(t, err)
 	require.NoError(t, a.Unlock(ctx))
-	require.NoError(t, <-third, "a session that has lost its place is last")
+	require.NoError(t, <-third, "a session that has lost its place goes to the back of the queue")
 	token := c.FencingToken()
 	require.NoError(t, c.Unlock(ctx))
 	require.NoError(t, <-second)
-	require.Greater(t, b.FencingToken(), token, "P1: it is the owner with a new key only")
+	require.Greater(t, b.FencingToken(), token, "P1: the session needs a new key to become the owner")
 }
 
 func TestSessionEndsWhileWaiting(t *testing.T) {
@@ -71,7 +73,8 @@ func TestSessionEndsWhileWaiting(t *testing.T) {
 	require.NoError(t, owner.Unlock(ctx))
 	require.Equal(t, concurrency.ErrSessionExpired, <-first)
 	require.Equal(t, concurrency.ErrSessionExpired, <-second)
-	require.Equal(t, rpctypes.ErrLeaseNotFound, concurrency.NewMutex(revoked, "lock").Lock(ctx), "it had ended before")
+	require.Equal(t, rpctypes.ErrLeaseNotFound, concurrency.NewMutex(revoked, "lock").Lock(ctx),
+		"the lease was revoked before the call")
 	requireWaiting(t, client, "lock", 0)
 }
 
@@ -90,7 +93,7 @@ func TestSessionEndsWhileHolding(t *testing.T) {
 	require.Error(t, session.Ctx().Err())
 	require.NoError(t, m.Unlock(ctx))
 	left, _ := line(t, s.client(), "lock")
-	require.Equal(t, []string{next.Key()}, left, "the lock is still the other's")
+	require.Equal(t, []string{next.Key()}, left, "the former owner's Unlock must not release the new owner's lock")
 	require.Equal(t, rpctypes.ErrLeaseNotFound, session.Close())
 }
 

@@ -44,18 +44,19 @@ func TestBaseAndUpdatesAreTheWholeStore(t *testing.T) {
 		copied := map[string]string{}
 		batches := 0
 		for r := range base {
-			if batches++; batches == 1 {
+			batches++
+			if batches == 1 {
 				fill(t, client, 2*batch, "new")
 				_, err := client.Delete(ctx, "k00000")
 				require.NoError(t, err)
 			}
 			for _, kv := range r.Kvs {
-				require.Equal(t, "old", string(kv.Value), "all of one revision")
+				require.Equal(t, "old", string(kv.Value), "all batches are read at the same revision")
 				copied[string(kv.Key)] = string(kv.Value)
 			}
 		}
 		require.NoError(t, <-failed)
-		require.Equal(t, 2, batches, "two full ones, and no empty one after them")
+		require.Equal(t, 2, batches, "two full batches are not followed by an empty one")
 		require.Len(t, copied, 2*batch)
 
 		updates := s.SyncUpdates(ctx)

@@ -111,7 +111,9 @@ func randomOp(rnd *rand.Rand, depth int) clientv3.Op {
 	if key == "" && nested {
 		key = "a" // in a transaction, the empty key stands for the prefix itself (N2)
 	}
-	ranges := []clientv3.OpOption{clientv3.WithRange(end), clientv3.WithPrefix(), clientv3.WithFromKey(), clientv3.WithRange("")}
+	ranges := []clientv3.OpOption{
+		clientv3.WithRange(end), clientv3.WithPrefix(), clientv3.WithFromKey(), clientv3.WithRange(""),
+	}
 	which := ranges[rnd.IntN(len(ranges))]
 	switch n := rnd.IntN(10); {
 	case n < 4:
@@ -128,7 +130,9 @@ func randomOp(rnd *rand.Rand, depth int) clientv3.Op {
 	if rnd.IntN(2) == 0 {
 		cmp = clientv3.Compare(clientv3.Version(key), ">", 0).WithRange(end)
 	}
-	return clientv3.OpTxn([]clientv3.Cmp{cmp}, []clientv3.Op{randomOp(rnd, depth-1), randomOp(rnd, 0)}, []clientv3.Op{randomOp(rnd, depth-1)})
+	thenOps := []clientv3.Op{randomOp(rnd, depth-1), randomOp(rnd, 0)}
+	elseOps := []clientv3.Op{randomOp(rnd, depth-1)}
+	return clientv3.OpTxn([]clientv3.Cmp{cmp}, thenOps, elseOps)
 }
 
 // visible encodes a response without the fields that differ between clusters.
@@ -159,7 +163,8 @@ func visible(r clientv3.OpResponse) string {
 func events(w clientv3.WatchChan, last string) (lines []string) {
 	for r := range w {
 		for _, e := range r.Events {
-			lines = append(lines, fmt.Sprintf("%s %q=%q at %d, was %q=%q", e.Type, e.Kv.Key, e.Kv.Value, e.Kv.ModRevision, e.PrevKv.GetKey(), e.PrevKv.GetValue()))
+			lines = append(lines, fmt.Sprintf("%s %q=%q at %d, was %q=%q",
+				e.Type, e.Kv.Key, e.Kv.Value, e.Kv.ModRevision, e.PrevKv.GetKey(), e.PrevKv.GetValue()))
 			if string(e.Kv.Key) == last {
 				return lines
 			}
@@ -196,7 +201,7 @@ func TestWatchesEnd(t *testing.T) {
 	cancel()
 	for range ended {
 	}
-	require.NoError(t, client.Watcher.Close(), "although the events are not read")
+	require.NoError(t, client.Watcher.Close(), "Close returns even if events have not been read")
 	for range unread {
 	}
 	_, open := <-client.Watch(context.Background(), "a")

@@ -17,7 +17,8 @@ import (
 // request to the goroutine on the next line.
 func TestARequestIsTracedFromTheClientAndBack(t *testing.T) {
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
-	c, err := clientv3.New(clientv3.Config{Endpoints: []string{v3rpctest.StartTraced(t, member.Hook)}, Hop: client.Hook})
+	endpoint := v3rpctest.StartTraced(t, member.Hook)
+	c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Hop: client.Hook})
 	require.NoError(t, err)
 	defer c.Close()
 

@@ -24,7 +24,10 @@ func header1() *pb.ResponseHeader {
 }
 
 func stored(t testing.TB, key, value string) (mvccpb.RawKeyValue, *mvccpb.KeyValue) {
-	kv := &mvccpb.KeyValue{Key: []byte(key), Value: []byte(value), CreateRevision: 2, ModRevision: 1 << 40, Version: 3, Lease: -1}
+	kv := &mvccpb.KeyValue{
+		Key: []byte(key), Value: []byte(value),
+		CreateRevision: 2, ModRevision: 1 << 40, Version: 3, Lease: -1,
+	}
 	raw, err := kv.MarshalVTStrict()
 	require.NoError(t, err)
 	return raw, kv
@@ -61,21 +64,29 @@ func answers(t testing.TB) []encodings {
 	putP := &pb.PutResponse{Header: &pb.ResponseHeader{Revision: 7}, PrevKv: kv}
 	delA := &apply.DeleteRangeResponse{Header: header1(), Deleted: 2, PrevKvs: []mvccpb.RawKeyValue{raw, deletedRaw}}
 	delP := &pb.DeleteRangeResponse{Header: header1(), Deleted: 2, PrevKvs: []*mvccpb.KeyValue{kv, deletedKV}}
-	inner := &apply.TxnResponse{Header: &pb.ResponseHeader{}, Responses: []apply.ResponseOp{{Put: putA}, {DeleteRange: delA}}}
+	inner := &apply.TxnResponse{
+		Header:    &pb.ResponseHeader{},
+		Responses: []apply.ResponseOp{{Put: putA}, {DeleteRange: delA}},
+	}
 	innerP := &pb.TxnResponse{Header: &pb.ResponseHeader{}, Responses: []*pb.ResponseOp{
 		{Response: &pb.ResponseOp_ResponsePut{ResponsePut: putP}},
 		{Response: &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: delP}},
 	}}
-	listed, err := apply.Range(oneList{mvcc.RangeResult{KVs: []mvccpb.RawKeyValue{big}, Count: 9, Rev: 3}}, &pb.RangeRequest{Limit: 1})
+	view := oneList{mvcc.RangeResult{KVs: []mvccpb.RawKeyValue{big}, Count: 9, Rev: 3}}
+	listed, err := apply.Range(view, &pb.RangeRequest{Limit: 1})
 	require.NoError(t, err)
 	return []encodings{
 		{"range", rng, rngP},
-		{"range in pieces", listed, &pb.RangeResponse{Header: &pb.ResponseHeader{Revision: 3}, Kvs: []*mvccpb.KeyValue{bigKV}, Count: 9}},
+		{"range in pieces", listed,
+			&pb.RangeResponse{Header: &pb.ResponseHeader{Revision: 3}, Kvs: []*mvccpb.KeyValue{bigKV}, Count: 9}},
 		{"empty range", &apply.RangeResponse{Header: header1()}, &pb.RangeResponse{Header: header1()}},
 		{"put", &apply.PutResponse{Header: header1()}, &pb.PutResponse{Header: header1()}},
 		{"put with the previous key-value", putA, putP},
 		{"delete", delA, delP},
-		{"txn, nested", &apply.TxnResponse{Header: header1(), Succeeded: true, Responses: []apply.ResponseOp{{Range: rng}, {Txn: inner}}},
+		{"txn, nested",
+			&apply.TxnResponse{
+				Header: header1(), Succeeded: true, Responses: []apply.ResponseOp{{Range: rng}, {Txn: inner}},
+			},
 			&pb.TxnResponse{Header: header1(), Succeeded: true, Responses: []*pb.ResponseOp{
 				{Response: &pb.ResponseOp_ResponseRange{ResponseRange: rngP}},
 				{Response: &pb.ResponseOp_ResponseTxn{ResponseTxn: innerP}},
@@ -149,7 +160,7 @@ func TestCodecReturnsBuffersToThePool(t *testing.T) {
 		require.True(t, bytes.Equal(want, out.Materialize()), a.name)
 		out.Free()
 	}
-	require.Zero(t, pool.out, "buffers that were not returned")
+	require.Zero(t, pool.out, "every buffer must be returned to the pool")
 }
 
 // splitMessage is a message that is already encoded. It counts the calls to Recycle.
@@ -175,11 +186,20 @@ func TestAnEncodedMessageIsRecycledAfterItIsSent(t *testing.T) {
 // C3: a decoded message does not change when gRPC recycles the receive buffer.
 func TestCodecCopiesWhatItDecodes(t *testing.T) {
 	pool := &overwritingPool{}
-	put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("a"), Value: []byte("1")}}}
-	del := &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte("b"), RangeEnd: []byte("c")}}}
-	within := &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{put}}}}
+	put := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("a"), Value: []byte("1")}},
+	}
+	del := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestDeleteRange{
+			RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte("b"), RangeEnd: []byte("c")},
+		},
+	}
+	within := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: []*pb.RequestOp{put}}},
+	}
 	want := &pb.TxnRequest{
-		Compare: []*pb.Compare{{Key: []byte("k"), RangeEnd: []byte("l"), TargetUnion: &pb.Compare_Value{Value: []byte("v")}}},
+		Compare: []*pb.Compare{{Key: []byte("k"), RangeEnd: []byte("l"),
+			TargetUnion: &pb.Compare_Value{Value: []byte("v")}}},
 		Success: []*pb.RequestOp{put, del, within},
 	}
 	data, err := want.MarshalVTStrict()

@@ -130,7 +130,9 @@ func exchanges() (all []exchange) {
 	watch(0, `x`)
 	watch(0, `{"create_request":7}`)
 	return append(all, []exchange{
-		{method: "GET", path: "/v3/kv/range"}, {method: "PUT", path: "/v3/kv/range"}, {method: "DELETE", path: "/v3/watch"},
+		{method: "GET", path: "/v3/kv/range"},
+		{method: "PUT", path: "/v3/kv/range"},
+		{method: "DELETE", path: "/v3/watch"},
 		{method: "GET", path: "/v3/nothing"}, {method: "GET", path: "/v3/"}, {method: "GET", path: "/v3beta/kv/put"},
 		{method: "POST", path: "/v3/kv/range", body: `{"key":"Zm9v"}`, header: "Grpc-Timeout: 1n"},
 		{method: "POST", path: "/v3/kv/range", body: `{"key":"Zm9v"}`, header: "Grpc-Timeout: 10S"},

@@ -34,7 +34,8 @@ type upstream struct {
 // Put returns an error that contains the token of the request.
 func (u *upstream) Put(ctx context.Context, _ *pb.PutRequest) (*pb.PutResponse, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
-	return nil, status.Error(codes.PermissionDenied, fmt.Sprint(md["authorization"], md["token"], len(md["grpcgateway-accept"])))
+	received := fmt.Sprint(md["authorization"], md["token"], len(md["grpcgateway-accept"]))
+	return nil, status.Error(codes.PermissionDenied, received)
 }
 
 // Watch confirms each request to create a watch. After it has confirmed the watch with ID 9, it fails.
@@ -69,7 +70,8 @@ func serving(t *testing.T, maxBodyBytes int64) (*upstream, string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	go func() { _ = g.Serve(l) }()
-	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	s := httptest.NewUnstartedServer(NewHandler(conn, maxBodyBytes, http.NotFoundHandler()))
 	s.Start()
@@ -151,7 +153,8 @@ func TestAWatchContinuesAfterTheEndOfItsBody(t *testing.T) {
 	u, address := serving(t, 1<<20)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, "POST", "http://"+address+"/v3/watch", strings.NewReader(`{"create_request":{}}`))
+	body := strings.NewReader(`{"create_request":{}}`)
+	req, err := http.NewRequestWithContext(ctx, "POST", "http://"+address+"/v3/watch", body)
 	require.NoError(t, err)
 	resp, err := client.Do(req)
 	require.NoError(t, err)
@@ -173,13 +176,18 @@ func TestUnusualRequests(t *testing.T) {
 		code int
 		want string
 	}{
-		{"a token in 3.4's way", exchange{path: "/v3/kv/put", body: "{}", header: "Authorization: secret"}, 403, "[secret] [] 1"},
-		{"a token as metadata", exchange{path: "/v3/kv/put", body: "{}", header: "Grpc-Metadata-Token: secret"}, 403, "[] [secret] 1"},
-		{"a method that is not built", exchange{path: "/v3/lease/grant", body: "{}"}, 501, "method LeaseGrant not implemented"},
-		{"two of a oneof", exchange{path: "/v3/kv/txn", body: `{"success":[{"request_put":{},"request_range":{}}]}`}, 400, "request_put cannot be given together with request_range"},
+		{"a token in the Authorization header",
+			exchange{path: "/v3/kv/put", body: "{}", header: "Authorization: secret"}, 403, "[secret] [] 1"},
+		{"a token as metadata",
+			exchange{path: "/v3/kv/put", body: "{}", header: "Grpc-Metadata-Token: secret"}, 403, "[] [secret] 1"},
+		{"an unimplemented method",
+			exchange{path: "/v3/lease/grant", body: "{}"}, 501, "method LeaseGrant not implemented"},
+		{"two fields of a oneof", exchange{path: "/v3/kv/txn", body: `{"success":[{"request_put":{},"request_range":{}}]}`}, 400, "request_put cannot be given together with request_range"},
 		{"null in a list", exchange{path: "/v3/kv/txn", body: `{"success":[null]}`}, 501, "not implemented"},
-		{"too large", exchange{path: "/v3/kv/put", body: `{"key":"` + strings.Repeat("A", 5000) + `"}`}, 400, errTooLarge.Error()},
-		{"a stream, too large", exchange{path: "/v3/lease/keepalive", body: `{"a":"` + strings.Repeat("A", 5000)}, 500, errTooLarge.Error()},
+		{"too large", exchange{path: "/v3/kv/put", body: `{"key":"` + strings.Repeat("A", 5000) + `"}`},
+			400, errTooLarge.Error()},
+		{"a stream, too large", exchange{path: "/v3/lease/keepalive", body: `{"a":"` + strings.Repeat("A", 5000)},
+			500, errTooLarge.Error()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.x.method = http.MethodPost
@@ -197,7 +205,9 @@ func TestUnusualRequests(t *testing.T) {
 func TestOtherPathsReachTheNextHandler(t *testing.T) {
 	next := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	h := NewHandler(nil, 1, next)
-	for path, want := range map[string]int{"/health": 418, "/v3": 418, "/v3x/kv/range": 418, "/v3alpha/kv/range": 418, "/v3/": 404, "/v3beta/x": 404} {
+	for path, want := range map[string]int{
+		"/health": 418, "/v3": 418, "/v3x/kv/range": 418, "/v3alpha/kv/range": 418, "/v3/": 404, "/v3beta/x": 404,
+	} {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest("POST", path, nil))
 		require.Equal(t, want, w.Code, path)

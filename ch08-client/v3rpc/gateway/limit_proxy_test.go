@@ -22,7 +22,8 @@ import (
 // does, so that the connection is served by net/http.
 func (m *limited) serveProxies() *tls.Config {
 	cert, key := testcert.NewCA(m.t, "ca").Issue(m.t, testcert.Name{CN: "m1"})
-	l, err := transport.TLSListener(slog.New(slog.DiscardHandler), m.limiter.Listener(m.listen("tls:443")), transport.TLSInfo{CertFile: cert, KeyFile: key})
+	l, err := transport.TLSListener(slog.New(slog.DiscardHandler), m.limiter.Listener(m.listen("tls:443")),
+		transport.TLSInfo{CertFile: cert, KeyFile: key})
 	require.NoError(m.t, err)
 	m.front.SetMaxStreams(1000)
 	m.front.ServeClients(l)
@@ -33,8 +34,11 @@ func (m *limited) serveProxies() *tls.Config {
 // be closed to make room for another client.
 func TestAProxyIsNotRefused(t *testing.T) {
 	withLimits(t, 1, func(m *limited) {
-		conn, err := grpc.NewClient("passthrough:///tls:443", grpc.WithTransportCredentials(credentials.NewTLS(m.serveProxies())),
-			grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return m.host.DialContext(ctx, "mem", addr) }))
+		conn, err := grpc.NewClient("passthrough:///tls:443",
+			grpc.WithTransportCredentials(credentials.NewTLS(m.serveProxies())),
+			grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
+				return m.host.DialContext(ctx, "mem", addr)
+			}))
 		require.NoError(m.t, err)
 		defer conn.Close()
 		ctx, kv := m.t.Context(), stub.NewKVClient(conn)

@@ -66,15 +66,24 @@ func withLimits(t *testing.T, maxConns int, test func(*limited)) {
 		member, err := cluster.Start(cfg)
 		require.NoError(t, err)
 		<-member.ReadyNotify()
-		m := &limited{t: t, member: member, limiter: limit.NewLimiter(quiet, maxConns), host: cluster.Network().Host("m1")}
+		m := &limited{
+			t:       t,
+			member:  member,
+			limiter: limit.NewLimiter(quiet, maxConns),
+			host:    cluster.Network().Host("m1"),
+		}
 		m.v2Users = v2auth.NewStore(member, v2auth.Options{Logger: quiet, BcryptCost: auth.MinBcryptCost})
 		selfListener := bufconn.Listen(64 << 10) // as in package embed
 		self, err := grpc.NewClient("passthrough:///self", grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return selfListener.DialContext(ctx) }))
+			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+				return selfListener.DialContext(ctx)
+			}))
 		require.NoError(t, err)
 		defer self.Close()
-		front := serve.New(quiet, v3rpc.NewServer(member, v3rpc.Options{AdditionalGRPCOptions: []grpc.ServerOption{grpc.Creds(serve.Credentials())}}),
-			gateway.NewHandler(self, 4<<20, v2http.NewHandler(quiet, member, m.v2Users, v2auth.NewHandler(m.v2Users), t.Context())))
+		options := v3rpc.Options{AdditionalGRPCOptions: []grpc.ServerOption{grpc.Creds(serve.Credentials())}}
+		grpcServer := v3rpc.NewServer(member, options)
+		v2Handler := v2http.NewHandler(quiet, member, m.v2Users, v2auth.NewHandler(m.v2Users), t.Context())
+		front := serve.New(quiet, grpcServer, gateway.NewHandler(self, 4<<20, v2Handler))
 		defer front.Stop()
 		m.front = front
 		front.ServeGRPC(selfListener)
@@ -82,7 +91,9 @@ func withLimits(t *testing.T, maxConns int, test func(*limited)) {
 		defer m.hangUp()
 		_, err = member.Put(t.Context(), &pb.PutRequest{Key: []byte("large"), Value: make([]byte, valueBytes)})
 		require.NoError(t, err)
-		_, err = member.DoV2(t.Context(), &pb.Request{Method: "PUT", Path: "/1/large", Val: strings.Repeat("x", valueBytes)})
+		_, err = member.DoV2(t.Context(), &pb.Request{
+			Method: "PUT", Path: "/1/large", Val: strings.Repeat("x", valueBytes),
+		})
 		require.NoError(t, err)
 		test(m)
 	})
@@ -96,7 +107,9 @@ func (m *limited) listen(addr string) net.Listener {
 
 func (m *limited) client(addr string) *grpc.ClientConn {
 	conn, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return m.host.DialContext(ctx, "mem", addr) }))
+		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
+			return m.host.DialContext(ctx, "mem", addr)
+		}))
 	require.NoError(m.t, err)
 	return conn
 }
@@ -131,7 +144,10 @@ func calls(n int, method string, missing int, requests ...proto.Message) []byte 
 	_ = frames.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
 	for id := uint32(1); id < uint32(2*n); id += 2 {
 		var header bytes.Buffer
-		for _, f := range [][2]string{{":method", "POST"}, {":path", "/etcdserverpb." + method}, {":authority", "x"}, {"content-type", "application/grpc"}} {
+		for _, f := range [][2]string{
+			{":method", "POST"}, {":path", "/etcdserverpb." + method},
+			{":authority", "x"}, {"content-type", "application/grpc"},
+		} {
 			_ = hpack.NewEncoder(&header).WriteField(hpack.HeaderField{Name: f[0], Value: f[1]})
 		}
 		_ = frames.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: header.Bytes(), EndHeaders: true})
@@ -153,7 +169,8 @@ func get(path string, headers ...string) []byte {
 }
 
 func watchOf(key []byte, rev int64) *pb.WatchRequest {
-	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key, StartRevision: rev}}}
+	create := &pb.WatchCreateRequest{Key: key, StartRevision: rev}
+	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 }
 
 func (m *limited) enableAuth() {
@@ -191,7 +208,9 @@ func TestOnlyAuthenticatedStreamsProtectTheirConnections(t *testing.T) {
 				defer root.Close()
 				ctx, cancel := context.WithTimeout(m.t.Context(), 5*time.Second)
 				defer cancel()
-				_, err := stub.NewAuthClient(root).Authenticate(ctx, &pb.AuthenticateRequest{Name: "root", Password: "secret"})
+				_, err := stub.NewAuthClient(root).Authenticate(ctx, &pb.AuthenticateRequest{
+					Name: "root", Password: "secret",
+				})
 				require.NoError(m.t, err, "places: a stream without a user does not keep its connection")
 			})
 		})
@@ -263,7 +282,7 @@ func (m *limited) requireNoRoom() {
 	ctx, cancel := context.WithTimeout(m.t.Context(), 10*time.Second)
 	defer cancel()
 	_, err := stub.NewKVClient(other).Put(ctx, &pb.PutRequest{Key: []byte("b")})
-	require.Error(m.t, err, "the new client waits, as in 3.4")
+	require.Error(m.t, err, "the new client has to wait, as in etcd 3.4")
 }
 
 // A connection may compute only one password hash at a time. A second sign-in on the same connection
@@ -278,7 +297,7 @@ func TestASignInWaitsForThePasswordSemaphore(t *testing.T) {
 			defer cancel()
 			_ = limit.RunBcrypt(ctx, func() {
 				if _, err := m.member.Authenticate(ctx, signIn); err != context.DeadlineExceeded {
-					m.t.Errorf("turns: a sign-in waits for the other password of its connection; got %v", err)
+					m.t.Errorf("a sign-in should wait while its connection is hashing another password; got %v", err)
 				}
 			})
 		})}

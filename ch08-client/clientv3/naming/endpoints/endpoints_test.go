@@ -27,7 +27,8 @@ func TestEndpointsAreAddedAndDeleted(t *testing.T) {
 	require.NoError(t, orders.AddEndpoint(ctx, "orders/2", Endpoint{Addr: "10.0.0.2:8080"}))
 	r, err := client.Get(ctx, "orders/", clientv3.WithPrefix())
 	require.NoError(t, err)
-	require.Equal(t, `{"Op":0,"Addr":"10.0.0.1:8080","Metadata":"eu"}`, string(r.Kvs[0].Value), "what other clients read")
+	require.Equal(t, `{"Op":0,"Addr":"10.0.0.1:8080","Metadata":"eu"}`, string(r.Kvs[0].Value),
+		"other clients rely on this format")
 	require.Equal(t, `{"Op":0,"Addr":"10.0.0.2:8080","Metadata":null}`, string(r.Kvs[1].Value))
 
 	_, err = client.Put(ctx, "orders/broken", "no JSON")
@@ -40,19 +41,21 @@ func TestEndpointsAreAddedAndDeleted(t *testing.T) {
 
 	changes, err := orders.NewWatchChannel(ctx)
 	require.NoError(t, err)
-	require.Len(t, <-changes, 2, "the present ones")
+	require.Len(t, <-changes, 2, "the first update lists the existing endpoints")
 	require.NoError(t, orders.Update(ctx, []*UpdateWithOpts{
 		NewDeleteUpdateOpts("orders/1"), NewAddUpdateOpts("orders/3", Endpoint{Addr: "10.0.0.3:8080"}),
 	}))
-	require.Equal(t, []*Update{{Op: Delete, Key: "orders/1"}, {Add, "orders/3", Endpoint{"10.0.0.3:8080", nil}}}, <-changes)
+	want := []*Update{{Op: Delete, Key: "orders/1"}, {Add, "orders/3", Endpoint{"10.0.0.3:8080", nil}}}
+	require.Equal(t, want, <-changes)
 
 	lease, err := client.Grant(ctx, 60)
 	require.NoError(t, err)
-	require.NoError(t, orders.AddEndpoint(ctx, "orders/4", Endpoint{Addr: "10.0.0.4:8080"}, clientv3.WithLease(lease.ID)))
+	err = orders.AddEndpoint(ctx, "orders/4", Endpoint{Addr: "10.0.0.4:8080"}, clientv3.WithLease(lease.ID))
+	require.NoError(t, err)
 	<-changes
 	_, err = client.Revoke(ctx, lease.ID)
 	require.NoError(t, err)
-	require.Equal(t, []*Update{{Op: Delete, Key: "orders/4"}}, <-changes, "a server that died")
+	require.Equal(t, []*Update{{Op: Delete, Key: "orders/4"}}, <-changes, "an endpoint is deleted with its lease")
 }
 
 func TestInvalidEndpoints(t *testing.T) {
@@ -63,7 +66,8 @@ func TestInvalidEndpoints(t *testing.T) {
 	orders, err := NewManager(client, "orders")
 	require.NoError(t, err)
 	require.ErrorContains(t, orders.AddEndpoint(ctx, "order/1", Endpoint{Addr: "a"}), `does not begin with "orders/"`)
-	require.ErrorContains(t, orders.AddEndpoint(ctx, "orders/1", Endpoint{Metadata: make(chan int)}), "metadata of orders/1")
+	require.ErrorContains(t, orders.AddEndpoint(ctx, "orders/1", Endpoint{Metadata: make(chan int)}),
+		"metadata of orders/1")
 	require.Error(t, orders.Update(ctx, []*UpdateWithOpts{{Update: Update{Op: 7, Key: "orders/1"}}}))
 	ended, cancel := context.WithCancel(ctx)
 	changes, err := orders.NewWatchChannel(ended)

@@ -42,7 +42,8 @@ func TestCallsGoToTheListedServers(t *testing.T) {
 	client := v3rpctest.Client(t, v3rpctest.Start(t))
 	etcd, err := NewBuilder(client)
 	require.NoError(t, err)
-	conn, err := grpc.NewClient("etcd:///team/orders", grpc.WithResolvers(etcd), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("etcd:///team/orders", grpc.WithResolvers(etcd),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	defer conn.Close()
 	orders, err := endpoints.NewManager(client, "team/orders")
@@ -52,7 +53,8 @@ func TestCallsGoToTheListedServers(t *testing.T) {
 		t.Helper()
 		require.Eventually(t, func() bool {
 			var answered peer.Peer
-			_, err := healthpb.NewHealthClient(conn).Check(ctx, &healthpb.HealthCheckRequest{}, grpc.WaitForReady(true), grpc.Peer(&answered))
+			_, err := healthpb.NewHealthClient(conn).Check(ctx, &healthpb.HealthCheckRequest{},
+				grpc.WaitForReady(true), grpc.Peer(&answered))
 			return err == nil && answered.Addr.String() == want
 		}, 30*time.Second, time.Millisecond)
 	}
@@ -137,7 +139,8 @@ func TestTargetsWithoutAName(t *testing.T) {
 	require.Error(t, err)
 	etcd, err := NewBuilder(v3rpctest.Client(t, v3rpctest.Start(t)))
 	require.NoError(t, err)
-	conn, err := grpc.NewClient("etcd:///", grpc.WithResolvers(etcd), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("etcd:///", grpc.WithResolvers(etcd),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err == nil {
 		defer conn.Close()
 		_, err = healthpb.NewHealthClient(conn).Check(context.Background(), &healthpb.HealthCheckRequest{})
