@@ -22,7 +22,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// thisProject is the real one. Its pages are shared by the tests, so that the walks are read once.
+// thisProject returns the files of the real project. The tests share thesePages, so that the walks are
+// read only once.
 var (
 	thisProject = sync.OnceValue(func() fs.FS {
 		project, err := OpenProject(".")
@@ -41,7 +42,8 @@ func visit(pages http.Handler, address string) *httptest.ResponseRecorder {
 	return response
 }
 
-// smallProject writes files, by their paths from its top folder, and returns that folder and its pages.
+// smallProject creates a project with the given files, whose paths are relative to its root. It returns
+// the root directory and the project's pages.
 func smallProject(t *testing.T, files map[string]string) (string, http.Handler) {
 	top := filepath.Join(t.TempDir(), "project")
 	files[walk.BridgeFile] = ""
@@ -49,7 +51,8 @@ func smallProject(t *testing.T, files map[string]string) (string, http.Handler) 
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(top, name)), 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(top, name), []byte(text), 0o600))
 	}
-	root, err := os.OpenRoot(top) // not OpenProject: Windows removes no folder that is open
+	// OpenProject would leave the directory open, and Windows cannot remove an open directory.
+	root, err := os.OpenRoot(top)
 	require.NoError(t, err)
 	t.Cleanup(func() { root.Close() })
 	return top, New(Options{Project: root.FS()})
@@ -125,7 +128,7 @@ func TestOnlySourceFilesAreServed(t *testing.T) {
 	})
 	for link, target := range map[string]string{"a/out.md": "../../outside.md", "a/up": "../..", "a/key.md": "key.pem", "a/git": "../.git"} {
 		if err := os.Symlink(filepath.FromSlash(target), filepath.Join(top, link)); err != nil {
-			t.Log(err) // Windows needs a privilege
+			t.Log(err) // On Windows, creating a symbolic link requires a privilege.
 		}
 	}
 	for _, path := range []string{
@@ -201,7 +204,8 @@ func TestServeOpensAPortOrSuggestsAFreeOne(t *testing.T) {
 	assert.ErrorContains(t, err, "-port 0")
 }
 
-// BenchmarkPage: a page should take less than 300 ms, also the first, which reads all walks of its language.
+// A page should take less than 300 ms. That includes the first page, which has to read all the walks in
+// its language.
 func BenchmarkPage(b *testing.B) {
 	const aWalk = "/zh-TW/ch07-server/book/zh-TW/7.1.md"
 	b.Run("first", func(b *testing.B) {

@@ -21,7 +21,7 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// fetch returns the run of an address, as the page gets it.
+// fetch requests the run that a query describes, as the playground page does.
 func fetch(t *testing.T, query string) (r playground.Run) {
 	t.Helper()
 	response := visit(thesePages(), "/en/run.json?"+query)
@@ -54,7 +54,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 	}
 }
 
-// marks returns all that can be marked at a step.
+// marks returns everything that a cue can mark at the given step.
 func marks(run playground.Run, step int) []string {
 	all := []string{""}
 	for i, n := range run.Steps[step].Nodes {
@@ -128,7 +128,8 @@ func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 		for _, settings := range []string{"nodes=3", "nodes=9&prevote=1&checkquorum=1"} {
 			query, acts := "engine="+engine+"&"+settings, ""
 			run := fetch(t, query)
-			// act does a command to the leader, at the end of the run.
+			// act applies a command to the node that leads at the end of the run, and returns the new
+			// last step.
 			act := func(command string) record.Step {
 				end := run.Steps[len(run.Steps)-1]
 				acts += fmt.Sprintf("%d "+command+",", end.Moves, 1+slices.IndexFunc(end.Nodes, leads))

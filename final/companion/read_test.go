@@ -18,7 +18,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// within returns the first element of a page that begins with a text such as `section id="try"`, without its tags at either end.
+// within returns the content of the first element whose opening tag begins with a text such as `section
+// id="try"`.
 func within(page, begin string) string {
 	name, _, _ := strings.Cut(begin, " ")
 	_, rest, _ := strings.Cut(page, "<"+begin)
@@ -35,7 +36,7 @@ var (
 
 func textOf(markup string) string { return html.UnescapeString(anyTag.ReplaceAllString(markup, "")) }
 
-// linksOf returns the addresses on this host to which an element of a page leads.
+// linksOf returns the local URLs that an element of a page links to.
 func linksOf(t *testing.T, address, page, element string) (links []string) {
 	for _, m := range anyLink.FindAllStringSubmatch(within(page, element), -1) {
 		target, err := (&url.URL{Path: address}).Parse(html.UnescapeString(m[1]))
@@ -46,7 +47,8 @@ func linksOf(t *testing.T, address, page, element string) (links []string) {
 	return links
 }
 
-// TestEveryWalkHasItsStopsAndTheirCode takes every seventh, unless all tests are asked for.
+// TestEveryWalkHasItsStopsAndTheirCode checks every seventh walk, unless the full test suite was
+// requested.
 func TestEveryWalkHasItsStopsAndTheirCode(t *testing.T) {
 	for _, l := range lang.All {
 		walks, err := walk.Read(thisProject(), l)
@@ -87,10 +89,11 @@ func TestEveryLessonHasItsCodeAndItsPicture(t *testing.T) {
 	}
 }
 
-// TestEveryLinkLeadsToAPage follows all links from the map, through all languages, and looks for their part after #.
+// TestEveryLinkLeadsToAPage follows every link, starting at the map and covering all languages. If a link
+// has a fragment, the target must have exactly one element with that ID.
 func TestEveryLinkLeadsToAPage(t *testing.T) {
 	testenv.Long(t)
-	ids := map[string]map[string]int{} // of the pages that were visited
+	ids := map[string]map[string]int{} // how often each ID occurs on each visited page
 	type step struct{ from, to string }
 	for todo := []step{{"the command", "/en/"}}; len(todo) > 0; todo = todo[1:] {
 		target, _ := url.Parse(todo[0].to)
@@ -118,13 +121,14 @@ func idsAndLinks(t *testing.T, from, address string) (ids map[string]int, links 
 	for _, m := range anyID.FindAllStringSubmatch(response.Body.String(), -1) {
 		ids[m[1]]++
 	}
-	if strings.HasSuffix(address, "/") && strings.Count(address, "/") > 2 || response.Code != 200 { // lists lead to all files of the project
+	// Do not follow the links in directory listings, which would lead to every file in the project.
+	if strings.HasSuffix(address, "/") && strings.Count(address, "/") > 2 || response.Code != 200 {
 		return ids, nil
 	}
 	return ids, linksOf(t, address, response.Body.String(), "html")
 }
 
-// A reader edits walks, and the workspace of a lab lacks functions.
+// A reader may edit a walk, and some functions are missing from the workspace of a lab.
 func TestAWalkStillRendersAfterItsFilesChange(t *testing.T) {
 	const file = "ch02-raft/book/en/2.2.md"
 	text, err := fs.ReadFile(thisProject(), file)

@@ -14,7 +14,7 @@ import (
 	"insideetcd/final/companion/game"
 )
 
-// The real simulator is tried in a browser: see browser/simulator_test.go.
+// The real simulator is tested in a browser: see browser/simulator_test.go.
 
 const wasmMain = "final/companion/playground/wasm/main.go"
 

@@ -48,12 +48,12 @@ func TestEveryQueryOfTheDashboardHasData(t *testing.T) {
 	p.await("max(etcd_server_leader_changes_seen_total) > 1") // the storm has begun
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {
-			p.await("(" + target.Expr + ") >= 0") // NaN is no data
+			p.await("(" + target.Expr + ") >= 0") // The comparison filters out NaN.
 		}
 	}
 }
 
-// TestAlertsFire causes each trouble in real members.
+// TestAlertsFire causes each problem in a real cluster, and waits for the corresponding alert.
 func TestAlertsFire(t *testing.T) {
 	c := startMembers(t, "--quota-backend-bytes=4000000")
 	m1, m2, m3 := c.Member("m1"), c.Member("m2"), c.Member("m3")

@@ -29,7 +29,8 @@ func resolveCompose(t *testing.T, state string) (file composeFile) {
 	return file
 }
 
-// Compose checks the file and resolves it. Without Docker's engine it starts nothing, so podman starts the members.
+// Compose validates and resolves the file. It cannot start anything without Docker's engine, so the test
+// starts the members with podman.
 func TestComposeMembers(t *testing.T) {
 	file := resolveCompose(t, "new")
 	for name, config := range file.Configs {
@@ -61,7 +62,8 @@ func TestComposeMembers(t *testing.T) {
 	awaitAll()
 	p.do("exec", "etcd1", "etcdctl", "put", "k", "v")
 
-	// As after "compose down" and "compose up": new containers with other addresses, on the same volumes.
+	// Imitate "compose down" and "compose up", which create new containers with different addresses on
+	// the same volumes.
 	file = resolveCompose(t, "")
 	p.do("rm", "--force", "--all")
 	for _, name := range members {

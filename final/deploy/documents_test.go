@@ -47,7 +47,7 @@ func TestEveryAlertIsExplainedAndTested(t *testing.T) {
 
 func alertNames(t *testing.T) []string { return findIn(t, "alerts.yml", `alert: (\w+)`) }
 
-// findIn returns the first group of each match in a file. There must be one.
+// findIn returns the first capture group of each match in a file. It fails the test if there is no match.
 func findIn(t *testing.T, name, pattern string) (found []string) {
 	t.Helper()
 	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(textOf(t, name), -1) {

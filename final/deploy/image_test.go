@@ -34,7 +34,8 @@ func TestTheImage(t *testing.T) {
 	require.NotEqual(t, "137", p.do("inspect", "--format={{.State.ExitCode}}", "alone"), "SIGTERM ends process 1, without SIGKILL")
 }
 
-// The unit names programs in /usr/local/bin, which are there in a mount namespace.
+// The unit refers to programs in /usr/local/bin, so the test mounts them there in a separate mount
+// namespace.
 func TestSystemdAcceptsTheUnit(t *testing.T) {
 	const verify = `mount --bind "$0" /usr/local/bin && systemd-analyze verify ./etcd.service 2>&1`
 	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)), "a misspelled key is only a warning")
@@ -47,7 +48,8 @@ func staticPrograms(t *testing.T) string {
 	return dir
 }
 
-// podman has the image, and a network with DNS but without a way out. It keeps all in a folder of its own.
+// podman is a private podman installation that keeps all of its state in one directory. It has the image,
+// and a network with DNS but no outside access.
 type podman struct {
 	t        *testing.T
 	dir      string
@@ -55,7 +57,8 @@ type podman struct {
 }
 
 func newPodman(t *testing.T) podman {
-	dir, err := os.MkdirTemp("", "podman") // that of t.TempDir is too long for podman's sockets
+	// The path of t.TempDir is too long for podman's sockets.
+	dir, err := os.MkdirTemp("", "podman")
 	require.NoError(t, err)
 	p := podman{t, dir, staticPrograms(t)}
 	t.Cleanup(func() {
@@ -90,15 +93,16 @@ func (p podman) logs(name string) string {
 	return log
 }
 
-// start starts a container that has no privileges, and can write only to its volumes. Podman's own
-// limits are higher than some machines allow, and its DNS leaves some questions unanswered.
+// start starts a container that has no privileges and can write only to its volumes. It lowers podman's
+// default resource limits, which some machines do not allow. It also retries DNS queries, because
+// podman's server leaves some of them unanswered.
 func (p podman) start(name string, args ...string) {
 	p.t.Helper()
 	p.do(append([]string{"run", "--detach", "--name=" + name, "--network=members", "--cap-drop=all", "--read-only",
 		"--read-only-tmpfs=false", "--ulimit=nofile=4096", "--ulimit=nproc=4096", "--dns-opt=timeout:1", "--dns-opt=attempts:5"}, args...)...)
 }
 
-// awaitGet asks a container's address, as a kubelet or Prometheus does, until the status is 200.
+// awaitGet sends GET requests to a container, as a kubelet or Prometheus does, until one succeeds.
 func (p podman) awaitGet(name, portAndPath string) string {
 	p.t.Helper()
 	return eventuallySucceeds(p.t, p.curl(name, portAndPath))
@@ -132,7 +136,9 @@ func eventuallySucceeds(t *testing.T, command []string) (out string) {
 
 func runOnce(command []string) (stdout, stderr string, err error) {
 	var log strings.Builder
-	cmd := testenv.Command(context.Background(), command[0], command[1:]...) // t.Context ends BEFORE the cleanups
+	// t.Context is of no use here, because it is canceled before the cleanup functions run their
+	// commands.
+	cmd := testenv.Command(context.Background(), command[0], command[1:]...)
 	cmd.Stderr = &log
 	out, err := cmd.Output()
 	return strings.TrimSpace(string(out)), log.String(), err

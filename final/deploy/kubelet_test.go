@@ -21,7 +21,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// apiServer is a client of the namespace etcd in a real API server.
+// apiServer is a client of a real Kubernetes API server. It works in the namespace "etcd".
 type apiServer struct {
 	t      *testing.T
 	url    string

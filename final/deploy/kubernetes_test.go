@@ -179,7 +179,8 @@ func (o *operator) database(name string) string {
 	return filepath.Join(o.claims["data-"+name], "data", "member", "snap", "db")
 }
 
-// operator runs the blocks of KUBERNETES.md in a folder of its own. The kubelet works while they run.
+// operator runs the command blocks of KUBERNETES.md in its own directory, and keeps the kubelet working
+// while they run.
 type operator struct {
 	*kubelet
 	page

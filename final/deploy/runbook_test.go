@@ -40,7 +40,7 @@ func (r *runbook) install() {
 	r.twice("send", ownMachine)
 	r.do("install", allHosts...)
 	r.refused("install", "", 1)
-	r.sh(2, "configure data-dir /srv/etcd") // a disk of its own, which the unit does not name
+	r.sh(2, "configure data-dir /srv/etcd") // a separate disk, which the unit does not mention
 	r.renewAll()
 
 	// The shipped settings alone do not create a cluster.
@@ -68,7 +68,7 @@ func (r *runbook) lostDisk() {
 	r.refused("quota", "cannot read from", 1)
 	r.refused("upgrade", "cannot read from", 1)
 	r.refused("to-3.4", "cannot read from", 1)
-	r.await(3, r.block("replace")) // once more below, while it is a learner
+	r.await(3, r.block("replace")) // This is repeated below, while the member is a learner.
 	r.replace(3)
 	r.refused("replace", "this member works", 3)
 	r.refused("promote", "can only promote a learner", 3, 1)
@@ -89,7 +89,7 @@ func (r *runbook) lostMajority() {
 	r.replace(1)
 	r.refused("alone", "10.0.0.1 runs", 2)
 	r.replace(3)
-	r.sh(2, "systemctl restart etcd") // it must not be alone again
+	r.sh(2, "systemctl restart etcd") // The restart must not make it a one-member cluster again.
 }
 
 func (r *runbook) damagedWhileStopped() {
@@ -181,7 +181,8 @@ func (r *runbook) fullDatabase() {
 
 	r.twice("shrink", 2)
 	r.sh(1, put)
-	r.sh(1, "while "+put+"$((++key)); do :; done; etcdctl --endpoints $ME alarm list | grep NOSPACE") // no history to discard
+	// Write distinct keys this time, so that a compaction has no history to discard.
+	r.sh(1, "while "+put+"$((++key)); do :; done; etcdctl --endpoints $ME alarm list | grep NOSPACE")
 	r.twice("quota", allHosts...)
 	r.do("shrink", 1)
 	r.sh(1, "for key in {1..10}; do "+put+"$key || exit; done")
@@ -234,7 +235,8 @@ func (r *runbook) replace(n int) {
 	r.await(n, "serving $ME")
 }
 
-// Host n has the address 10.0.0.n. The operator's own machine is also their switch.
+// Host n has the address 10.0.0.n. Host 0 is the operator's own machine, which also acts as the network
+// switch.
 const ownMachine = 0
 
 var allHosts = []int{1, 2, 3}
@@ -291,12 +293,14 @@ func (r *runbook) do(name string, hosts ...int) {
 	}
 }
 
+// twice runs a block two times on each host, to check that it is safe to repeat.
 func (r *runbook) twice(name string, hosts ...int) {
 	for _, n := range hosts {
 		r.do(name, n, n)
 	}
 }
 
+// refused checks that a block fails on each host, and that its output contains reason.
 func (r *runbook) refused(name, reason string, hosts ...int) {
 	for _, n := range hosts {
 		out, log, err := runOnce(r.login(n, r.block(name)))

@@ -25,7 +25,8 @@ func newWeb(t *testing.T) web {
 	return web{t, running(t, cfg)}
 }
 
-// send sends "METHOD /path" as user: "", "name:password" of the v2 API, or a token of the v3 API.
+// send sends a request of the form "METHOD /path". The user is empty, a "name:password" pair for the v2
+// API, or a token for the v3 API.
 func (w web) send(user, request, body string) *http.Response {
 	method, path, _ := strings.Cut(request, " ")
 	r, err := http.NewRequestWithContext(w.t.Context(), method, "http://"+w.Clients[0].Addr().String()+path, strings.NewReader(body))
@@ -42,6 +43,7 @@ func (w web) send(user, request, body string) *http.Response {
 	return resp
 }
 
+// expect is like send, but checks the status of the response and returns its body.
 func (w web) gets(status int, user, request, body string) []byte {
 	w.t.Helper()
 	resp := w.send(user, request, body)
@@ -65,7 +67,8 @@ func (w web) enableV3() (root, other string) {
 	return token("root"), token("al")
 }
 
-// enableV2 does the same for the v2 API: the users are root:p and al:p, who may read /k.
+// enableV2 enables authentication for the v2 API. It creates the users root and al, both with the
+// password "p". The user al may read /k.
 func (w web) enableV2() {
 	w.gets(201, "", "PUT /v2/auth/users/root", `{"user":"root","password":"p"}`)
 	w.gets(201, "", "PUT /v2/auth/roles/guest", `{"role":"guest"}`)
@@ -74,7 +77,8 @@ func (w web) enableV2() {
 	w.gets(200, "", "PUT /v2/auth/enable", "")
 }
 
-// A new member receives all keys and the hashes of all passwords.
+// Changing the membership must be restricted, because a new member receives all keys and all password
+// hashes.
 func TestOnlyRootChangesTheMembersThroughAnyAPI(t *testing.T) {
 	w := newWeb(t)
 	root, other := w.enableV3()

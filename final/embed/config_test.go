@@ -54,7 +54,7 @@ func TestParseURLs(t *testing.T) {
 	}
 }
 
-// TestValidateNamesTheMistake: each error is one line that names the flag.
+// Each error must be a single line that names the flag.
 func TestValidateNamesTheMistake(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -124,8 +124,8 @@ func TestSettingsReachTheMember(t *testing.T) {
 	require.True(t, member.InitialElectionTickAdvance)
 }
 
-// TestPortsWithTLSAndWithout: a port with both schemes is opened once. Port 0 is a new port each
-// time.
+// A port that is listed with both http and https is opened only once. Port 0 is an exception, because it
+// stands for a different port each time.
 func TestPortsWithTLSAndWithout(t *testing.T) {
 	for given, want := range map[string]struct {
 		once  string
@@ -142,8 +142,8 @@ func TestPortsWithTLSAndWithout(t *testing.T) {
 	}
 }
 
-// TestEachUnnamedMemberCountsSeparately: when etcdctl 3.4 adds a member, it prints members that never
-// started without a name.
+// When etcdctl 3.4 adds a member, it prints an initial cluster in which members that have never started
+// have no name.
 func TestEachUnnamedMemberCountsSeparately(t *testing.T) {
 	members, err := ParseInitialCluster("a=http://127.0.0.1:1,=http://127.0.0.1:2,=http://127.0.0.1:3")
 	require.NoError(t, err)

@@ -57,7 +57,7 @@ func running(t *testing.T, c *Config) *Etcd {
 	return e
 }
 
-// client has every service of one member.
+// client has a stub for each service that the tests use, all connected to one member.
 type client struct {
 	stub.KVClient
 	stub.ClusterClient
@@ -75,6 +75,7 @@ func dial(t *testing.T, e *Etcd) *client {
 	return &client{stub.NewKVClient(conn), stub.NewClusterClient(conn), stub.NewMaintenanceClient(conn), conn}
 }
 
+// within returns a context that expires after ten seconds.
 func within(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	t.Cleanup(cancel)
@@ -185,7 +186,8 @@ func TestClusterAndMaintenance(t *testing.T) {
 	require.Equal(t, healthpb.HealthCheckResponse_SERVING, h.Status)
 }
 
-// TestBadInput: bad input gets the code and the text that clients match on, and changes nothing.
+// An invalid request must fail with the status code and the message that clients expect, and must change
+// nothing.
 func TestBadInput(t *testing.T) {
 	e := running(t, config(t.TempDir()))
 	c := dial(t, e)
@@ -255,7 +257,7 @@ func TestBadInput(t *testing.T) {
 	require.Equal(t, rpctypes.ErrKeyNotFound, rpctypes.Error(txn(&pb.RequestOp{})(within(t))), "the error in the client library")
 }
 
-// TestRestartKeepsEverything: a restarted member has all its data, and the next revision.
+// A restarted member must have all of its data, and continue with the next revision.
 func TestRestartKeepsEverything(t *testing.T) {
 	cfg := config(t.TempDir())
 	e := running(t, cfg)
@@ -295,8 +297,7 @@ func TestThePeerPortServesNoClients(t *testing.T) {
 	require.Equal(t, codes.Unavailable, status.Code(err))
 }
 
-// TestCloseUnderWriters: puts that were acknowledged while the server was stopping are there
-// afterwards.
+// Puts that were acknowledged while the server was stopping must still be there after a restart.
 func TestCloseUnderWriters(t *testing.T) {
 	cfg := config(t.TempDir())
 	e := running(t, cfg)
@@ -378,7 +379,7 @@ func TestHTTPAndGRPCShareAPort(t *testing.T) {
 	require.Equal(t, 200, code)
 }
 
-// TestGRPCGateway: the v3 API in JSON is enabled by default, and does not delay Close.
+// The gateway serves the v3 API as JSON if it is enabled. It must not delay Close.
 func TestGRPCGateway(t *testing.T) {
 	for enabled, want := range map[bool]int{true: 200, false: 404} {
 		cfg := config(t.TempDir())
@@ -398,8 +399,8 @@ func TestGRPCGateway(t *testing.T) {
 	}
 }
 
-// TestSilentAndInvalidConnections: connections that send nothing or invalid data do not disturb
-// other clients, and do not delay Close.
+// Connections that send nothing, or that send invalid data, must not disturb other clients or delay
+// Close.
 func TestSilentAndInvalidConnections(t *testing.T) {
 	e := running(t, config(t.TempDir()))
 	for _, hello := range []string{"", "PRI * HT", "garbage\r\n\r\n", "\x16\x03\x01\x02\x00", strings.Repeat("A", 100_000)} {
@@ -416,8 +417,8 @@ func TestSilentAndInvalidConnections(t *testing.T) {
 	require.Less(t, time.Since(start), 2*drainTimeout)
 }
 
-// TestLongHeadersAreRefused: headers are at most some KB long. The server refuses longer ones
-// before it decodes them.
+// Legitimate headers are at most a few kilobytes long. The server refuses much longer ones before it
+// decodes them.
 func TestLongHeadersAreRefused(t *testing.T) {
 	e := running(t, config(t.TempDir()))
 	c, long := dial(t, e), strings.Repeat("x", 80_000)
@@ -498,8 +499,8 @@ func TestSocketFiles(t *testing.T) {
 	running(t, cfg)
 }
 
-// TestV2WatchesEndWithTheServer: Close ends the watches of the v2 API. Their clients receive a
-// complete answer, and can continue at another member.
+// Close ends the watches of the v2 API. Their clients must receive a complete response, so that they can
+// continue on another member.
 func TestV2WatchesEndWithTheServer(t *testing.T) {
 	c := config(t.TempDir())
 	c.EnableV2 = true

@@ -10,8 +10,7 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// TestUnsupportedFlagsMayHaveTheirDefaults: a known flag that is not supported is accepted with its
-// default value, and with no other.
+// An unsupported flag is accepted with its default value, and refused with any other value.
 func TestUnsupportedFlagsMayHaveTheirDefaults(t *testing.T) {
 	fs := NewConfig().FlagSet()
 	for _, f := range unsupported {

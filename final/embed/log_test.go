@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// TestLongNamesFromClientsAreTruncatedInTheLog: sign-ins with a name of a megabyte do not fill the log. Users
-// and roles cannot have such names, because keys of the database are limited.
+// An attempt to sign in with a name of one megabyte must not flood the log. No user or role can have such
+// a name, because the database limits the size of its keys.
 func TestLongNamesFromClientsAreTruncatedInTheLog(t *testing.T) {
 	var log bytes.Buffer
 	cfg := config(t.TempDir())

@@ -12,9 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMetricsMatchEtcd: dashboards and alerts for etcd depend on the names, types and labels
-// of its metrics. Metrics without labels exist from the start with the value 0, so that alerts find
-// them.
+// Dashboards and alerts for etcd depend on the names, types and labels of its metrics. A metric without
+// labels must exist from the start, with the value 0, so that alerts can find it.
 func TestMetricsMatchEtcd(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.Metrics = MetricsExtensive

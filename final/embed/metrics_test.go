@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// TestSeparatePortsForMetricsAndHTTP: metrics and probes, and HTTP requests of clients, can have
-// separate ports. Each port serves only its own paths.
+// A member can have one port for metrics and probes, and another for the HTTP requests of clients. Each
+// port serves only its own paths.
 func TestSeparatePortsForMetricsAndHTTP(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.ListenMetricsUrls, cfg.ListenClientHttpUrls = mustURLs("http://127.0.0.1:0"), mustURLs("http://127.0.0.1:0")
@@ -46,7 +46,7 @@ func TestSeparatePortsForMetricsAndHTTP(t *testing.T) {
 	require.Error(t, err, "the client URL serves only gRPC")
 }
 
-// getFrom returns the answer to a GET with this Host header.
+// getFrom sends a GET request with the given Host header, and returns the response.
 func getFrom(t *testing.T, l net.Listener, path, host string) (status int, body string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(within(t), http.MethodGet, "http://"+l.Addr().String()+path, nil)
@@ -60,8 +60,8 @@ func getFrom(t *testing.T, l net.Listener, path, host string) (status int, body 
 	return resp.StatusCode, string(text)
 }
 
-// TestProbesRespondWithoutAMajority: a member that is restarted without a majority does not serve
-// clients yet. Its liveness probes must succeed, otherwise a kubelet would restart it repeatedly.
+// A member that starts without a majority does not serve clients yet. Its liveness probes must succeed
+// anyway, because a kubelet would otherwise restart it again and again.
 func TestProbesRespondWithoutAMajority(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.ListenMetricsUrls = mustURLs("http://127.0.0.1:0")

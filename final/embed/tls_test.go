@@ -48,8 +48,7 @@ func get(t *testing.T, config *tls.Config, url, body string) (status, protocol, 
 	return resp.Status, resp.Proto, string(b)
 }
 
-// TestClientsPresentCertificates: gRPC, HTTP and JSON work only for clients with a certificate of the
-// CA.
+// gRPC, HTTP and the JSON gateway must work only for clients that have a valid certificate from the CA.
 func TestClientsPresentCertificates(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "member"})
@@ -90,8 +89,7 @@ func TestClientsPresentCertificates(t *testing.T) {
 	require.Error(t, err, "HTTP without TLS is refused")
 }
 
-// TestOnlyPeersAreBoundToTheirAddresses: a client may connect from an address that its certificate
-// does not name.
+// Unlike a peer, a client may connect from an address that is not in its certificate.
 func TestOnlyPeersAreBoundToTheirAddresses(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	cert, key := ca.Issue(t, testcert.Name{CN: "member"})
@@ -117,8 +115,8 @@ func TestOnlyPeersAreBoundToTheirAddresses(t *testing.T) {
 	require.ErrorContains(t, handshake(e.Peers[0]), "bad certificate", rule)
 }
 
-// TestACertificateIsAUser: for gRPC the common name of a certificate is a user. Requests through
-// the JSON gateway need a token.
+// Over gRPC, the common name in a client's certificate identifies the user. Requests through the JSON
+// gateway need a token instead.
 func TestACertificateIsAUser(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
 	cert, key := ca.Issue(t, testcert.Name{CN: "root"})
@@ -164,7 +162,7 @@ func TestACertificateIsAUser(t *testing.T) {
 	require.NotEqual(t, "200 OK", status, text)
 }
 
-// TestAutoTLS: a member without a certificate creates one, and uses it again after a restart.
+// With automatic TLS, a member creates its own certificates, and uses them again after a restart.
 func TestAutoTLS(t *testing.T) {
 	c := secured(t)
 	c.ClientAutoTLS, c.PeerAutoTLS = true, true

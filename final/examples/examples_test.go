@@ -18,9 +18,9 @@ import (
 	_ "insideetcd/final/examples/playground"
 )
 
-// TestExamplesPrintWhatTheirGuideShows runs each example without arguments. Each loses the leader of
-// its cluster, and fails if its result is wrong. The lines in the guides have to be printed in their
-// order.
+// TestExamplesPrintWhatTheirGuideShows runs each example without arguments. Every example loses the
+// leader of its cluster along the way, and fails if its result is wrong. The lines that the guides show
+// must be printed in the same order.
 func TestExamplesPrintWhatTheirGuideShows(t *testing.T) {
 	testenv.Long(t)
 	sources, err := filepath.Glob("*/main.go")

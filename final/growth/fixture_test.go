@@ -42,10 +42,10 @@ type fixture struct {
 	client *clientv3.Client // runs the operations
 	admin  *clientv3.Client // changes users and roles
 
-	firstRevision int64                // of busyKey
-	lastRevision  int64                // of busyKey
-	watchers      []clientv3.WatchChan // of watchedKey
-	lease         clientv3.LeaseID     // of leasedKey
+	firstRevision int64                // the revision at which busyKey was created
+	lastRevision  int64                // the revision at which put last wrote busyKey
+	watchers      []clientv3.WatchChan // the watchers of watchedKey
+	lease         clientv3.LeaseID     // the lease that leasedKey is attached to
 	leaseToRevoke clientv3.LeaseID
 	keysPerLease  int // how many keys leaseToRevoke gets
 }

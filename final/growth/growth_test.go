@@ -16,7 +16,7 @@ const (
 	factor   = 20 // how much larger the second size is than the first
 	maxRatio = 2  // how much more an operation may cost at the second size
 
-	roundTime = 60 * time.Millisecond // of CPU time
+	roundTime = 60 * time.Millisecond // the CPU time that one round lasts
 )
 
 // callers are the users that the operations run as.
@@ -115,7 +115,8 @@ func (c costs) print() {
 	}
 }
 
-// rows returns a row of tab-separated cells for each operation that was measured in dimension d.
+// rows returns one table row for each operation that was measured in dimension d. The cells are separated
+// by tabs.
 func (c costs) rows(d dimension) []string {
 	var rows []string
 	for _, op := range operations {

@@ -2,8 +2,8 @@ package interop
 
 import "strings"
 
-// different has the names of the official client that this project's does not have, or has with
-// another type. The name of a type includes its fields and methods.
+// different lists the names in the official client that this project's client lacks, or declares with a
+// different type. The name of a type also covers its fields and methods.
 //
 // Some packages are missing as a whole: kubernetes and experimental/recipes can be compiled from
 // etcd's source with our client, as TestV3 does; clientv3util is Compare(Version(key), ">",
@@ -39,7 +39,8 @@ var different = []struct{ reason, names string }{
 		RetryKVClient RetryLeaseClient RetryMaintenanceClient`},
 }
 
-// knownDifferences returns the names in different. The test sets the value of those that it finds.
+// knownDifferences returns the names in different as a map whose values are false. The test sets a value
+// to true when it finds that difference.
 func knownDifferences() map[string]bool {
 	met := map[string]bool{}
 	for _, d := range different {

@@ -48,8 +48,8 @@ var typeDiffers = map[string]string{
 	"Client.GetVersion": "the official one returns a type of another module of etcd",
 }
 
-// TestV2ProgramsCompileWithTheOtherImport: our client has every exported name of the official one,
-// with the same type. It may have more names.
+// Our client must have every exported name of the official one, with the same type. It may have
+// additional names.
 func TestV2ProgramsCompileWithTheOtherImport(t *testing.T) {
 	names := Load(t, importsV2, officialV2, ourV2)
 	for name, want := range names[officialV2] {

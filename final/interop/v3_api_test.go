@@ -9,11 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// packages are those of the official client that this project has, too; "" is the client itself.
+// packages lists the packages of the official client that this project also has. The empty string stands
+// for the client itself.
 var packages = []string{"", "/concurrency", "/mirror", "/namespace", "/naming/endpoints", "/naming/resolver"}
 
-// TestV3ProgramsCompileWithTheOtherImport: our client has every exported name, field and method of
-// the official one with the same type, except for those in different. It may have more.
+// Our client must have every exported name, field and method of the official one, with the same type,
+// except for those listed in different. It may have additional names.
 func TestV3ProgramsCompileWithTheOtherImport(t *testing.T) {
 	var paths []string
 	for _, p := range packages {
@@ -31,7 +32,7 @@ func TestV3ProgramsCompileWithTheOtherImport(t *testing.T) {
 			}
 			excuse := strings.TrimPrefix(p+"."+name, ".")
 			if _, ok := met[excuse]; !ok {
-				excuse, _, _ = strings.Cut(excuse, ".") // that of its type
+				excuse, _, _ = strings.Cut(excuse, ".") // Try the name of the enclosing type instead.
 			}
 			if _, ok := met[excuse]; !ok {
 				t.Errorf("%s.%s\nofficial: %s\nours:     %s", p, name, official[name], ours[name])

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestAStoppingMemberRestartsOnlyAfterItHasExited: Stop waits also if another goroutine is
-// stopping the member. Otherwise a new process would find the data directory in use.
+// Stop must wait for the process to exit even if another goroutine is already stopping the member.
+// Otherwise a new process would find the data directory in use.
 func TestAStoppingMemberRestartsOnlyAfterItHasExited(t *testing.T) {
 	said := make(chan string, 10)
 	m := &Member{Name: "m1", proxy: &proxy{}, output: func(_, line string) { said <- line }, Command: []string{

@@ -51,8 +51,8 @@ func behindProxy(t *testing.T) (*proxy, *links) {
 	return p, links
 }
 
-// connectAs opens a connection with a request of a member, and returns it with a reader of the
-// answers.
+// connectAs opens a connection and sends a peer's request with the given header. It returns the
+// connection, and a reader that has already consumed the echo of that request.
 func connectAs(t *testing.T, p *proxy, header string) (net.Conn, *bufio.Reader) {
 	c, err := net.Dial("tcp", p.l.Addr().String())
 	require.NoError(t, err)
@@ -90,22 +90,23 @@ func TestACutLinkDelaysAndLosesNothing(t *testing.T) {
 	require.Equal(t, "one\n", line)
 }
 
-// TestACutLinkDoesNotDelayClose: close does not wait for data that a cut link holds back.
+// Closing a proxy must not wait for data that a cut link is holding back.
 func TestACutLinkDoesNotDelayClose(t *testing.T) {
 	p, links := behindProxy(t)
 	m1, _ := connectAs(t, p, "X-Server-From: a1")
 	links.block(pair{"m1", "m2"})
-	fmt.Fprintln(m1, "one") // is held back until the test's cleanup closes the proxy
+	fmt.Fprintln(m1, "one") // This is held back until the test's cleanup closes the proxy.
 }
 
-// A request without a sender ignores cuts. So its connection must not be used for further requests.
+// A request that names no sender is not affected by cut links, so its connection must not be reused for
+// other requests.
 func TestAConnectionWithoutASenderClosesAfterOneResponse(t *testing.T) {
 	p, _ := behindProxy(t)
 	c, err := net.Dial("tcp", p.l.Addr().String())
 	require.NoError(t, err)
 	defer c.Close()
 	fmt.Fprint(c, "GET /raft/probing HTTP/1.1\r\nHost: m2\r\n\r\n")
-	passedOn, err := http.ReadRequest(bufio.NewReader(c)) // m2 is an echo
+	passedOn, err := http.ReadRequest(bufio.NewReader(c)) // m2 echoes the request
 	require.NoError(t, err)
 	require.True(t, passedOn.Close, "the request asks m2 to close the connection")
 	require.Equal(t, "/raft/probing", passedOn.URL.Path)

@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// What PROTOCOL.md promises of the disk, under many power failures.
+// This test checks the guarantees that PROTOCOL.md gives for the disk, by simulating many power failures.
 func TestASyncCoversItsFileAndAllNamesAndNothingAfterIt(t *testing.T) {
 	for seed := range uint64(50) {
 		disk := simdisk.New(seed)

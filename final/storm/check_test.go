@@ -12,14 +12,16 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// Storms with processes are in final/e2e and final/cmd/cluster. Here the model is the cluster, and then somebody lies.
+// Storms with real processes are tested in final/e2e and final/cmd/cluster. In this file, the model
+// stands in for the cluster, and each case then falsifies part of the recorded history.
 
-// story is a round with one request each second. Its watch sees each change at once.
+// A story is a round of a storm with one request per second. Its watch sees every change immediately.
 type story struct {
 	recorded
 	store *model.Store
 }
 
+// do executes a request on the model, and records the operation and any events that it causes.
 func (s *story) do(request any) *operation {
 	now, before := time.Duration(len(s.operations))*time.Second, s.store.Rev()
 	response, _ := s.store.Do(request)
@@ -38,7 +40,7 @@ func (s *story) put(key, value string) *operation {
 func (s *story) get() *operation { return s.do(&pb.RangeRequest{Key: []byte("a")}) }
 func (s *story) del() *operation { return s.do(&pb.DeleteRangeRequest{Key: []byte("a")}) }
 
-// staleRead gets the response of a read before the last put.
+// staleRead records a read that follows a put, but returns the state from before that put.
 func (s *story) staleRead() *operation {
 	old := s.get()
 	s.put("a", "new")
@@ -47,7 +49,7 @@ func (s *story) staleRead() *operation {
 	return read
 }
 
-// expire lets the server end a lease, 2 s after its grant.
+// expire records a lease with the given TTL that the server revokes two seconds after granting it.
 func (s *story) expire(ttl int64) {
 	s.do(&pb.LeaseGrantRequest{ID: 7, TTL: ttl})
 	s.do(&pb.PutRequest{Key: []byte("lease/7"), Value: []byte("leased"), Lease: 7})
@@ -55,6 +57,7 @@ func (s *story) expire(ttl int64) {
 	s.operations = s.operations[:len(s.operations)-1]
 }
 
+// sendToWatch records that the watch has received r.
 func (s *story) tell(r *pb.WatchResponse) { s.watches[0].responses = append(s.watches[0].responses, r) }
 
 func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {

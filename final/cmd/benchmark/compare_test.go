@@ -14,7 +14,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// measured returns a side whose rounds took these µs of CPU time for each operation.
+// measured returns one side of a comparison. Each value in cpu is the result of one round, in
+// microseconds of CPU time per operation.
 func measured(name string, cpu ...float64) side {
 	s := side{server: server{name: name, reference: strings.HasPrefix(name, "etcd")}}
 	s.cpu, s.perSecond = cpu, []float64{1000}
@@ -85,8 +86,8 @@ func TestMedian(t *testing.T) {
 	require.Equal(t, 7.0, median([]float64{7}))
 }
 
-// TestCompareRealServers compares Debian's etcd with itself: it tests the command, not the
-// speed.
+// TestCompareRealServers compares Debian's etcd with itself. It checks that the command works, and
+// ignores the speeds that it reports.
 func TestCompareRealServers(t *testing.T) {
 	testenv.Long(t)
 	etcd, dir := testenv.Reference(t), t.TempDir()
@@ -109,7 +110,7 @@ func TestCompareRealServers(t *testing.T) {
 func TestCompareSaysWhyAServerDidNotStart(t *testing.T) {
 	falseProgram, err := exec.LookPath("false")
 	if err != nil {
-		return // Windows has none
+		return // Windows has no such program.
 	}
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)

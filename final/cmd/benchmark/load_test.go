@@ -20,7 +20,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// fakeKV answers like etcd, from a map, and counts the requests.
+// fakeKV is a KV service that keeps its keys in a map and counts the requests that it receives.
 type fakeKV struct {
 	stub.UnimplementedKVServer
 	mu       sync.Mutex
@@ -106,8 +106,8 @@ func (k *fakeKV) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, erro
 	return &pb.TxnResponse{Succeeded: true, Header: &pb.ResponseHeader{Revision: k.revision}}, nil
 }
 
-// fakeWatch answers watches of a fakeKV. Each stream has a large buffer, so that puts
-// need not wait for it.
+// fakeWatch serves watches on the keys of a fakeKV. Each stream has a large buffer, so that puts do not
+// have to wait for it.
 type fakeWatch struct {
 	stub.UnimplementedWatchServer
 	k *fakeKV
@@ -160,10 +160,12 @@ func (k *fakeKV) start(t *testing.T) string {
 	return "http://" + listener.Addr().String()
 }
 
+// named returns the scenario with the given name.
 func named(name string) scenario {
 	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]
 }
 
+// small returns the options for a load that finishes quickly.
 func small() *options {
 	return &options{clients: 5, conns: 2, total: 300, warmup: 40, valueSize: 10, keySpaceSize: 150, watchers: 7, timeout: time.Minute}
 }
@@ -217,7 +219,7 @@ func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 			want := o.total
 			switch name {
 			case "list":
-				want = 1 // of 300 / 200
+				want = 1 // The total of 300 is divided by the scenario's weight of 200.
 			case "list-keys":
 				want = 3
 			case "watch":
@@ -236,7 +238,7 @@ func TestScenariosSendExactlyTheExpectedRequests(t *testing.T) {
 func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 	for _, s := range scenarios {
 		if slices.Contains(scenariosOfLeases, s.name) {
-			continue // see scenario_test.go
+			continue // TestLeaseScenarios covers these.
 		}
 		var k fakeKV
 		l := newLoad(t, &k, s.name, small())
@@ -268,8 +270,9 @@ func TestAFailedCompareAndSwapIsAnError(t *testing.T) {
 }
 
 func TestTheFirstErrorEndsTheLoad(t *testing.T) {
-	for _, name := range []string{"put", "get"} { // get fails while it prepares
-		k := fakeKV{refuse: errors.New("disk on fire")} // a new one: calls of the last load may still arrive
+	for _, name := range []string{"put", "get"} { // The get scenario already fails while it writes its keys.
+		// Each load gets a new server, because calls from the previous load may still arrive.
+		k := fakeKV{refuse: errors.New("disk on fire")}
 		err := newLoad(t, &k, name, small()).run(t.Context(), new(side))
 		require.ErrorContains(t, err, "disk on fire")
 	}
@@ -280,7 +283,8 @@ func TestTheFirstErrorEndsTheLoad(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 }
 
-// TestIncompleteListsAreErrors: an incomplete list ends the load, because its time would be wrong.
+// An incomplete list must end the load with an error, because the time measured for it would be
+// misleading.
 func TestIncompleteListsAreErrors(t *testing.T) {
 	for name, want := range map[string]string{
 		"list": "149 keys, want 150", "list-keys": "149 keys",

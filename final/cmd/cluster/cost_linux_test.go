@@ -14,9 +14,10 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// BenchmarkWhatAPageCostsAMember compares the CPU time of three clusters of one member: a plain one, without hops and
-// /debug/inside/; one whose page is closed; and one whose page is open. Each operation is a put to each of them, at the
-// same time, so that the rest of the machine disturbs all alike.
+// BenchmarkWhatAPageCostsAMember compares the CPU time of three single-member clusters. The plain one
+// records no hops and does not serve /debug/inside/. The other two do, and differ in whether their page
+// is open. Each operation sends a put to all three concurrently, so that other load on the machine
+// affects them equally.
 //
 //	go test ./final/cmd/cluster -run '^$' -bench . -benchtime 10s
 func BenchmarkWhatAPageCostsAMember(b *testing.B) {
@@ -55,6 +56,7 @@ func BenchmarkWhatAPageCostsAMember(b *testing.B) {
 	}
 }
 
+// measured is a single-member cluster whose CPU time is being measured.
 type measured struct {
 	page, pid string
 	client    *clientv3.Client
@@ -68,13 +70,14 @@ func measure(b *testing.B, args ...string) measured {
 	return measured{c.page(), c.insist("status", `pid (\d+)`)[1], client}
 }
 
-// cpu is exact, where /proc/PID/stat counts in steps of 10 ms.
+// cpu returns the CPU time that the member has used. It adds up the exact times of the threads, because
+// /proc/PID/stat counts only in steps of 10 ms.
 func (m measured) cpu() (sum time.Duration) {
 	threads, _ := filepath.Glob("/proc/" + m.pid + "/task/*/schedstat")
 	for _, file := range threads {
 		var used time.Duration
 		text, _ := os.ReadFile(file)
-		_, _ = fmt.Sscan(string(text), &used) // 0: the thread has ended
+		_, _ = fmt.Sscan(string(text), &used) // This leaves 0 if the thread has exited.
 		sum += used
 	}
 	return sum

@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// cutOff disconnects a member, which has reached a term and follows a leader, or 0.
+// cutOff marks the member with the given number as disconnected, and sets its term. The member follows
+// the member numbered follows, or has no leader if follows is 0.
 func cutOff(all []memberStatus, number int, term uint64, follows int) []memberStatus {
 	a := &all[number-1]
 	a.cut, a.Term, a.Leader = true, term, 0
@@ -47,7 +48,7 @@ func TestDescribeReportsTheFateOfATracedEntry(t *testing.T) {
 	m := newMoment(members(term, 1, 1, 1), time.Time{})
 	m.Members[0].Commit = index
 	m.Members[1].Inside = &state{Entries: []entry{{Index: index, Term: term}}}
-	m.Members[2].Inside = &state{Entries: []entry{{Index: index, Term: term - 1}}} // another entry
+	m.Members[2].Inside = &state{Entries: []entry{{Index: index, Term: term - 1}}} // a different entry
 	require.Contains(t, describe(m, index, term, lang.English).Why, "Entry 9 is on the disks of 2 of 3 members.")
 
 	m.Members[0].Role, m.Leader, m.Term = down, "m2", term+1
@@ -69,7 +70,7 @@ func TestTheLastMinuteIsKept(t *testing.T) {
 		second int64
 		all    []memberStatus
 	}{
-		{0, members(1, 2, 2, 2)}, // forgotten
+		{0, members(1, 2, 2, 2)}, // This moment is too old to be kept.
 		{30, members(2, 1, 1, 1)},
 		{40, members(2, -1, 1, 1)},
 		{42, members(3, -1, 2, 2)},

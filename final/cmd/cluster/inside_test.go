@@ -13,7 +13,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// withMember runs a member in this process. do sends it a request.
+// withMember runs test against a member in this process. The function do takes the results of a request,
+// and fails the test if there is an error.
 func withMember(t *testing.T, test func(s *etcdserver.EtcdServer, c *clientv3.Client, do func(any, error))) {
 	require.NoError(t, v3rpctest.Serve(nil, func(s *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}})
@@ -24,7 +25,7 @@ func withMember(t *testing.T, test func(s *etcdserver.EtcdServer, c *clientv3.Cl
 	}))
 }
 
-// lives writes each key with its values, the newest first.
+// lives returns a line for each key that lists its values, newest first. A dagger marks a deletion.
 func lives(space keyspace) (lines []string) {
 	for _, k := range space.Keys {
 		line := k.Name + ":"
@@ -52,7 +53,7 @@ func TestAMemberReportsItsLogAndItsKeys(t *testing.T) {
 		log := reader.read(ctx)
 		var texts []string
 		for _, e := range log.Entries {
-			if !strings.HasPrefix(e.Text, "v2") { // the cluster's version comes at any time
+			if !strings.HasPrefix(e.Text, "v2") { // The entry that sets the cluster version can be anywhere.
 				texts = append(texts, e.Text)
 			}
 		}

@@ -26,26 +26,28 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// The members that a test starts are this program again, as those of the command are.
+// The command starts its members by running its own executable. In a test, that is the test binary, so
+// TestMain has to act as a member when it is started that way.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "member" {
 		os.Exit(runMember(os.Args[2:], os.Stderr, true))
 	}
-	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], "--cors") { // -use has started it
+	if len(os.Args) > 1 && strings.HasPrefix(os.Args[1], "--cors") { // It was started through -use.
 		os.Exit(runMember(os.Args[1:], os.Stderr, false))
 	}
 	os.Exit(m.Run())
 }
 
-// patience is for one step on a loaded machine. Only a test that fails waits so long.
+// stepTimeout limits one step of a test. It allows for a busy machine, and only a failing test waits this
+// long.
 const patience = 2 * time.Minute
 
-// program is the screen and the keyboard of the command.
+// A program is a running cluster command. Tests type on its keyboard and read its screen.
 type program struct {
 	t        testing.TB
 	keyboard io.Writer
 	ended    chan error
-	typed    int // lines
+	typed    int // how many lines do has typed
 
 	mu     sync.Mutex
 	screen strings.Builder
@@ -94,7 +96,8 @@ func (c *program) await(pattern string) (found []string) {
 func (c *program) page() string     { return c.await(`browser:\s+(http\S+)`)[1] }
 func (c *program) endpoint() string { return "127.0.0.1" + c.await(`--endpoints (:\d+)`)[1] }
 
-// do types a line, and returns what is shown until it is carried out. Then an unknown command after it is refused.
+// do types a line and returns what the command prints in response. To find the end of that output, it
+// also types an unknown command and waits for the resulting error.
 func (c *program) do(line string) string {
 	c.t.Helper()
 	c.page()
@@ -106,8 +109,9 @@ func (c *program) do(line string) string {
 	return shown
 }
 
-// insist types a line until its answer matches a pattern, and returns the match. It is for what needs a leader: on a
-// loaded machine the members may hold an election at any time, and then the command rightly says that it has failed.
+// insist types a line repeatedly until the response matches a pattern, and returns the match. Use it for
+// commands that need a leader. On a busy machine the members may hold an election at any time, and such a
+// command then correctly reports a failure.
 func (c *program) insist(line, pattern string) (found []string) {
 	c.t.Helper()
 	for begin := time.Now(); found == nil; {
@@ -126,7 +130,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 	require.NotContains(t, c.String(), "m1 | ", "logs are shown when they are asked for")
 	require.Equal(t, 3, strings.Count(c.do("log m1 3"), "m1 | level="))
 
-	c.await(`is the leader`) // so the command has seen m1 before it is killed
+	c.await(`is the leader`) // The command must have seen m1 before m1 is killed.
 	require.Contains(t, c.do("k1"), "m1 was killed")
 	c.await(`m[23] is the (new )?leader`) // m1 may have been a follower
 	require.Regexp(t, `m1 +[0-9a-f]{16} +killed`, c.do("status"))
@@ -205,7 +209,7 @@ func TestATypedWatchContinuesWhileMembersFail(t *testing.T) {
 	c.quit()
 }
 
-// The reader's browser can reach every port on loopback.
+// Any web page that the reader visits can make the browser send requests to any loopback port.
 func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-v")
@@ -234,7 +238,7 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 	c.quit()
 }
 
-// The members' data have the URLs of their peers, so the ports must stay the same.
+// The data directories contain the peer URLs, so a restarted cluster must use the same ports.
 func TestAClusterKeepsItsAddresses(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()

@@ -11,7 +11,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// terminal shows text as a terminal does that knows the control sequences of screen.
+// terminal returns what a terminal would display for text. It understands only the control sequences that
+// [screen] uses.
 func terminal(text string) string {
 	lines, row := []string{""}, 0
 	for text != "" {

@@ -13,7 +13,8 @@ import (
 	"insideetcd/final/storm"
 )
 
-// startStorm runs the command in an empty folder, which is also that of temporary files.
+// startStorm runs the storm command in an empty directory, which also holds its temporary files. The
+// channel receives the exit status.
 func startStorm(t *testing.T, ctx context.Context, args ...string) (*program, chan int) {
 	dir := t.TempDir()
 	t.Chdir(dir)

@@ -17,7 +17,7 @@ func TestHopsAreSentWhileAClientReadsThem(t *testing.T) {
 	recorder := &trail.Recorder{Member: "m1"}
 	server := httptest.NewServer(trailHandler(recorder))
 	defer server.Close()
-	recorder.Hook(hop.Saved, hop.IDs{Index: 1}) // no client reads
+	recorder.Hook(hop.Saved, hop.IDs{Index: 1}) // No client is reading yet, so this hop is dropped.
 	answer, err := http.Get(server.URL)
 	require.NoError(t, err)
 	recorder.Hook(hop.Saved, hop.IDs{Index: 2})

@@ -13,8 +13,9 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// members are answers of m1, m2, … : the leader that each follows, 0 for none, -1 for a member that
-// has been killed, -2 for one that has ended by itself.
+// members returns the statuses of m1, m2 and so on. Each value in follows is the number of the leader
+// that the member follows. It can also be 0 if the member does not respond, -1 if it has been killed, or
+// -2 if it has exited by itself.
 func members(term uint64, follows ...int) (answers []memberStatus) {
 	for i, leader := range follows {
 		a := memberStatus{name: "m" + string(rune('1'+i)), id: 10 + ids.ID(i+1), state: localcluster.Running}
@@ -78,7 +79,8 @@ m2 | disk full
 	}
 }
 
-// A member that is disconnected still believes that it leads, so the next leader may follow at once.
+// A disconnected leader still believes that it leads, so one poll may show the old leader and the next
+// poll the new one, with no leaderless poll in between.
 func TestTheTimeWithoutALeaderBeginsWhenTheLastOneWasSeen(t *testing.T) {
 	var out strings.Builder
 	v := newChanges(newScreen(&out, options{}))

@@ -17,7 +17,7 @@ import (
 	"insideetcd/final/companion"
 )
 
-// call sends a body, or else a GET, and returns the response.
+// call sends body in a POST request, or sends a GET request if body is empty. It returns the response.
 func call(t *testing.T, url, body string) (code int, text string) {
 	t.Helper()
 	request, err := http.NewRequest(map[bool]string{true: "GET", false: "POST"}[body == ""], url, strings.NewReader(body))
@@ -43,7 +43,7 @@ func send(t *testing.T, page, line string) (result reply) {
 	}
 }
 
-// awaitView asks as a page does, until it sees what is wanted.
+// awaitView polls the cluster as the live page does, and returns the first view that satisfies is.
 func awaitView(t *testing.T, page string, is func(view) bool) view {
 	t.Helper()
 	var seen *view

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// accepted has every supported flag of etcd 3.3 to 3.7 with a value that is not its default. Each
-// line is a command line.
+// accepted lists every supported flag of etcd 3.3 to 3.7, with a value other than its default. Each line
+// is a separate command line.
 const accepted = `
 --name=m1 --initial-cluster=m1=http://localhost:2380
 --data-dir=d
@@ -92,7 +92,7 @@ const accepted = `
 --warning-unary-request-duration=7s
 `
 
-// withoutEffect are flags that are accepted with a warning.
+// withoutEffect lists the flags that are accepted with a warning.
 const withoutEffect = `
 --client-cert-file=c --client-key-file=k
 --discovery-fallback exit
@@ -129,6 +129,7 @@ const withoutEffect = `
 --max-retry-attempts=7 --peer-heartbeat-interval=7 --peer-election-timeout=7 --retry-interval=7 --snapshot -v -vv
 `
 
+// refused lists the flags that keep the server from starting.
 const refused = `
 --discovery=http://a
 --discovery-srv=a.example
@@ -153,6 +154,7 @@ const refused = `
 --next-cluster-version-compatible
 `
 
+// lines splits each line of a table into command-line arguments.
 func lines(table string) [][]string {
 	var out [][]string
 	for line := range strings.Lines(strings.TrimSpace(table)) {
@@ -179,7 +181,7 @@ func TestNoFlagOfAnyVersionIsUnknown(t *testing.T) {
 	}
 }
 
-// TestAllRefusedFlagsAreNamedAtOnce: one error names all flags that have to be removed.
+// A single error must name all the flags that the operator has to remove.
 func TestAllRefusedFlagsAreNamedAtOnce(t *testing.T) {
 	var all []string
 	for _, args := range lines(refused) {

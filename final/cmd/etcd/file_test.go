@@ -15,7 +15,7 @@ func file(t *testing.T, text string) string {
 	return path
 }
 
-// TestAConfigFileReplacesFlagsAndVariables uses the format of 3.4 and some common variations.
+// The file in this test uses the format of etcd 3.4, with some common variations.
 func TestAConfigFileReplacesFlagsAndVariables(t *testing.T) {
 	path := file(t, `
 name: m1

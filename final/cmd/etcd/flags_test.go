@@ -36,7 +36,7 @@ func TestFlagsBecomeConfiguration(t *testing.T) {
 	require.Equal(t, 3, c.CompactionBatchLimit, "an old name, from the environment")
 }
 
-// TestExperimentalFlags: the experimental flags of 3.4 work with their old and later names.
+// The experimental flags of etcd 3.4 must work under their original names and under their later ones.
 func TestExperimentalFlags(t *testing.T) {
 	o, err := parse([]string{"--experimental-enable-lease-checkpoint", "-experimental-enable-lease-checkpoint-persist=true",
 		"--experimental-watch-progress-notify-interval", "200ms"}, []string{"ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION=1s"})
@@ -90,8 +90,7 @@ func TestLogLevels(t *testing.T) {
 	require.Error(t, err)
 }
 
-// TestCorruptionChecksUnderAllTheirNames: the flags of the corruption checks have different names
-// in each version.
+// The flags for the corruption checks were renamed between versions of etcd. All the names must work.
 func TestCorruptionChecksUnderAllTheirNames(t *testing.T) {
 	for _, args := range [][]string{
 		{"--experimental-initial-corrupt-check=true", "--experimental-corrupt-check-time=5s", "--experimental-compact-hash-check-enabled", "--experimental-compact-hash-check-time=7s"},

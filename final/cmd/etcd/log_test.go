@@ -31,8 +31,7 @@ func logged(t *testing.T, o logOptions, write func(*slog.Logger)) string {
 	return stderr.String()
 }
 
-// TestLogLinesMatchZap: programs that collect logs depend on these field names, and some of them on their
-// order.
+// Programs that collect logs depend on the names of these fields, and some also depend on their order.
 func TestLogLinesMatchZap(t *testing.T) {
 	line := logged(t, logOptions{level: "info", logger: "zap"}, func(lg *slog.Logger) {
 		lg.With("member", stringer{}).Warn("a \"word\"", "took", 1500*time.Millisecond, "urls", []string{"a", "b"}, "error", errors.New("no"), "n", 7)
@@ -44,7 +43,7 @@ func TestLogLinesMatchZap(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(line), &fields))
 }
 
-// TestNothingIsLoggedAsNull: logging a nil pointer does not panic.
+// Logging a nil pointer must not panic.
 func TestNothingIsLoggedAsNull(t *testing.T) {
 	for _, logger := range []string{"zap", "slog"} {
 		line := logged(t, logOptions{level: "info", logger: logger}, func(lg *slog.Logger) { lg.Info("m", "url", (*url.URL)(nil)) })
@@ -65,8 +64,8 @@ func TestFormatsAndLevels(t *testing.T) {
 	require.NotContains(t, logged(t, logOptions{level: "panic", logger: "slog"}, write), "msg=e")
 }
 
-// TestTheFinalErrorIsWrittenOnce: the final error is in the log and on standard error, and only
-// once if both are the same.
+// The error that stops the server is written to the log and to standard error. If the log goes to
+// standard error, the error must appear only once.
 func TestTheFinalErrorIsWrittenOnce(t *testing.T) {
 	for _, c := range []struct {
 		o             logOptions

@@ -23,8 +23,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// TestMain runs the command if the variable is set. So the tests can start the test binary as the
-// process of the command, without building anything.
+// TestMain runs the etcd command instead of the tests if RUN_AS_THE_COMMAND is set. This lets a test
+// start the test binary as a server, without building anything.
 func TestMain(m *testing.M) {
 	if os.Getenv("RUN_AS_THE_COMMAND") == "1" {
 		os.Unsetenv("RUN_AS_THE_COMMAND")
@@ -44,7 +44,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// finish runs the command until it ends, for at most 20 seconds.
+// finish runs the command and waits for it to exit. It kills the command after 20 seconds.
 func finish(t *testing.T, cmd *exec.Cmd) (stdout, stderr string, status int) {
 	t.Helper()
 	var out, errOut bytes.Buffer
@@ -70,7 +70,7 @@ func startServer(t *testing.T, args ...string) *server {
 	return startServerIn(t, nil, args...)
 }
 
-// startServerIn is startServer with further environment variables.
+// startServerIn is like startServer, but sets additional environment variables.
 func startServerIn(t *testing.T, environ []string, args ...string) *server {
 	t.Helper()
 	exe, err := os.Executable()
@@ -90,8 +90,8 @@ func startServerIn(t *testing.T, environ []string, args ...string) *server {
 	return s
 }
 
-// TestReadyMeansReady: the server answers requests when it has logged this line, because scripts
-// wait for it.
+// Scripts wait for the log line "ready to serve client requests", so the server must respond to requests
+// as soon as it has logged that line.
 func TestReadyMeansReady(t *testing.T) {
 	s := startServer(t)
 	resp, err := http.Get("http://" + s.client + "/health")
@@ -104,7 +104,7 @@ func TestReadyMeansReady(t *testing.T) {
 	require.DirExists(t, filepath.Join(s.WorkDir, "default.etcd", "member", "wal"))
 }
 
-// TestTheServiceManagerIsNotified: Debian's unit of etcd has the type notify.
+// Debian's systemd unit for etcd has Type=notify, so systemd waits for these notifications.
 func TestTheServiceManagerIsNotified(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
@@ -205,7 +205,7 @@ func TestConfigurationErrorsAreOneLine(t *testing.T) {
 			stdout, stderr, status := finish(t, cmd)
 			wantStatus := 1
 			if strings.HasPrefix(c.want, "wrong flag") {
-				wantStatus = 2 // as etcd
+				wantStatus = 2 // etcd uses this status too.
 			}
 			require.Equal(t, wantStatus, status, stderr)
 			require.Empty(t, stdout)

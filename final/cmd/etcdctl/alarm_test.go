@@ -16,8 +16,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// TestAlarmOutputMatchesDebian fills a small database. The member also has several client URLs, so that
-// tables have cells of more than one line.
+// TestAlarmOutputMatchesDebian fills a small database to raise an alarm. The member also has several
+// client URLs, so that some table cells span more than one line.
 func TestAlarmOutputMatchesDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)

@@ -31,7 +31,8 @@ func buildOurs(t *testing.T) string {
 	return binary
 }
 
-// command runs a program without endpoints. It returns the masked standard output, standard error and status.
+// command runs a program in dir with a minimal environment. It returns the masked standard output and
+// standard error, followed by the exit status.
 func command(t *testing.T, binary, dir string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(binary, args...)
@@ -43,8 +44,8 @@ func command(t *testing.T, binary, dir string, args ...string) string {
 	return mask(out.String(), dir) + cmd.ProcessState.String()
 }
 
-// masks remove the parts that differ from run to run: times, sizes of the database, addresses of code,
-// the text of the help and that of log lines about errors.
+// masks remove the parts of the output that vary between runs or between the two programs: times,
+// database sizes, source positions, help text and some log lines.
 var masks = []struct{ pattern, with string }{
 	{`"ts":("[^"]*"|[0-9.]+),"caller":"[^"]*"`, `"ts":T,"caller":C`},
 	{`"target":"[^"]*"`, `"target":T`},
@@ -54,7 +55,7 @@ var masks = []struct{ pattern, with string }{
 	{`"dbSize(InUse)?":\d+`, `"dbSize$1":N`},
 	{`"DBSize" : \d+`, `"DBSize" : N`},
 	{`(?s)NAME:\n.*`, "HELP\n"},
-	{`(?m)^hint: .*\n`, ""},          // not in 3.4
+	{`(?m)^hint: .*\n`, ""},          // etcdctl 3.4 prints no hints
 	{`\{"level":"info"[^\n]*\n`, ""}, // 3.4 logs the steps of saving and restoring
 }
 

@@ -19,7 +19,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// The result line is that of 3.4. Further information is printed after it.
+// The line with the result is the same as in etcdctl 3.4. Any further information is printed after it.
 func TestHintsArePrintedAfterTheResult(t *testing.T) {
 	refused := &clientv3.EndpointError{Endpoint: "m1:2379", Step: clientv3.StepTLS, Err: clientv3.ErrNoTLS}
 	const lookFirst = "retry it only if it is safe to repeat"
@@ -27,7 +27,7 @@ func TestHintsArePrintedAfterTheResult(t *testing.T) {
 		name  string
 		err   error
 		brief string
-		hints []string // parts of them
+		hints []string // a substring of each expected hint
 	}{
 		{"no member answered", fmt.Errorf("list: %w", &clientv3.UnansweredError{Err: context.DeadlineExceeded, Endpoints: []*clientv3.EndpointError{refused}}),
 			"list: context deadline exceeded", []string{"m1:2379: TLS: the server does not speak TLS on this port → --endpoints=http://"}},

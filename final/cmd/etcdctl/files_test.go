@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// `snapshot save` replaces only regular files, where 3.4 replaces anything.
+// `snapshot save` replaces only regular files, whereas etcdctl 3.4 replaces anything.
 func TestSnapshotSaveOverwritesOnlyRegularFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("file", []byte("kept"), 0o600))

@@ -17,6 +17,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
+// keysBelow returns a line KEY=VALUE for each key with the given prefix. The prefix itself is left out.
 func keysBelow(t *testing.T, client *clientv3.Client, prefix string) string {
 	t.Helper()
 	r, err := client.Get(context.Background(), prefix, clientv3.WithPrefix())
@@ -28,8 +29,8 @@ func keysBelow(t *testing.T, client *clientv3.Client, prefix string) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestAMirrorContinuesAfterACompaction starts a mirror again after a compaction. Keys that were
-// deleted meanwhile are deleted at the destination, too; other keys there stay.
+// TestAMirrorContinuesAfterACompaction restarts a mirror after a compaction. Keys that were deleted in
+// the meantime must be deleted at the destination too. Other keys at the destination must remain.
 func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	from, to := v3rpctest.Client(t, v3rpctest.Start(t)), v3rpctest.Client(t, v3rpctest.Start(t))
@@ -51,7 +52,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 	go func() { ended <- m.runRound(ctx) }()
 	require.Eventually(t, same, 30*time.Second, time.Millisecond)
 
-	// One revision with more deletions than the limit of a transaction, then a put.
+	// Delete many keys in a single revision, and then put a new key.
 	_, err := from.Delete(ctx, "a/1", clientv3.WithPrefix())
 	require.NoError(t, err)
 	put(from, "a/new", "new")
@@ -59,7 +60,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 	cancel()
 	<-ended
 
-	// Without a mirror: a key is deleted, and the history is compacted.
+	// Delete one key and change another while no mirror is running.
 	ctx, cancel = context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	_, err = from.Delete(ctx, "a/2")
@@ -93,8 +94,8 @@ func TestAMirrorStartsAtARevision(t *testing.T) {
 	require.ErrorIs(t, m.run(t.Context()), rpctypes.ErrCompacted)
 }
 
-// TestAMirrorWaitsForItsDestination kills the destination and starts it again. The changes of that
-// time arrive.
+// TestAMirrorWaitsForItsDestination stops the destination and starts it again. The changes that were made
+// while it was down must still arrive.
 func TestAMirrorWaitsForItsDestination(t *testing.T) {
 	etcd := testenv.StartReference(t, t.TempDir())
 	from, to := v3rpctest.Client(t, v3rpctest.Start(t)), v3rpctest.Client(t, etcd.ClientAddr)

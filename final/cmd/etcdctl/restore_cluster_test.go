@@ -14,9 +14,9 @@ import (
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
-// Each letter is a member, in the order of their starts: r is restored, R from a snapshot with another
-// revision, e is empty. At a space ten seconds pass. At the end a member serves (+), waits (.), or has
-// stopped (!).
+// In starts, each letter starts one member: r is restored from a snapshot, R is restored with a different
+// revision, and e is empty. A space lets ten seconds pass. In want, each character is the final state of
+// one member, which is serving (+), waiting (.) or stopped (!).
 func TestMembersThatStartWithDifferentDataDoNotFormACluster(t *testing.T) {
 	for _, c := range []struct{ starts, want string }{
 		{"rr r", "+++"},

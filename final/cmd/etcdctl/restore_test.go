@@ -67,7 +67,8 @@ func TestASnapshotOfALaterVersionIsRestored(t *testing.T) {
 	require.EqualValues(t, 3600, lease.GrantedTTL)
 }
 
-// The only member has lost its log. The first command in its error brings all keys back.
+// The only member of a cluster has lost its log. The first command that its error message suggests must
+// recover all the keys.
 func TestTheAdviceAfterALostLogKeepsTheKeys(t *testing.T) {
 	dir, fresh := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "fresh")
 	e, err := startIn(t, dir)
@@ -88,7 +89,7 @@ func TestTheAdviceAfterALostLogKeepsTheKeys(t *testing.T) {
 	require.Equal(t, "a\n1\n", prints(t, exitSuccess, "--endpoints", e.Clients[0].Addr().String(), "get", "a"))
 }
 
-// The data directory may be a mounted disk.
+// The data directory may be a mount point, so a failed restore must not remove it.
 func TestAFailedRestoreLeavesTheDirectoryAsItWas(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "lost+found"), 0o700))

@@ -13,15 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The restore waits at its first step, the opening of the file, which is a FIFO. The directory is then
-// as a SIGKILL at that moment leaves it.
+// The snapshot file is a FIFO, so the restore blocks at its first step, which is opening that file. The
+// data directory then looks as it would if the process had been killed at that moment.
 func TestAnInterruptedRestoreIsNotStarted(t *testing.T) {
 	dir, fifo := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "s.db")
 	require.NoError(t, unix.Mkfifo(fifo, 0o600))
 	var restoring sync.WaitGroup
 	restoring.Go(func() { run([]string{"snapshot", "restore", fifo, "--data-dir", dir}, nil) })
 	defer restoring.Wait()
-	defer os.WriteFile(fifo, nil, 0) // lets it go on, and fail
+	defer os.WriteFile(fifo, nil, 0) // This unblocks the restore, which then fails.
 	isMarked := func() bool {
 		_, err := os.Stat(filepath.Join(dir, "unfinished"))
 		return err == nil

@@ -19,9 +19,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// Tests of features that Debian's etcdctl 3.4.23 does not have.
+// The tests in this file cover features that Debian's etcdctl 3.4.23 does not have.
 
-// prints runs a command in this process and returns its standard output.
+// prints runs a command in this process, checks its exit status, and returns its standard output.
 func prints(t *testing.T, status int, args ...string) string {
 	t.Helper()
 	return stdoutOf(t, func() { require.Equal(t, status, run(args, nil), "etcdctl %s", strings.Join(args, " ")) })
@@ -98,8 +98,8 @@ func TestAnUnknownSubcommandIsAnError(t *testing.T) {
 	}
 }
 
-// After a restore with --bump-revision, revisions continue above those that clients may have seen. The
-// old ones are compacted, so that watches of the lost history end.
+// After a restore with --bump-revision, revisions continue above any that clients may have seen. The old
+// revisions are marked as compacted, so that watches on the lost history are canceled.
 func TestARestoreCanRaiseTheRevision(t *testing.T) {
 	t.Chdir(t.TempDir())
 	at := []string{"--endpoints", v3rpctest.Start(t)}

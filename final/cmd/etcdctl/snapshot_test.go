@@ -50,8 +50,8 @@ func savedSnapshot(t *testing.T, binary string) string {
 	return path
 }
 
-// TestSnapshotCommandsMatchDebian: status prints the same. Restored directories have the same log and
-// snapshot file, byte by byte, and the same buckets.
+// `snapshot status` must print the same output in both programs. The directories that they restore must
+// have identical log and snapshot files, and the same buckets.
 func TestSnapshotCommandsMatchDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)
@@ -91,6 +91,7 @@ func TestSnapshotCommandsMatchDebian(t *testing.T) {
 	}
 }
 
+// damage makes a copy of a file with one bit flipped, and returns the path of the copy.
 func damage(t *testing.T, path string) string {
 	t.Helper()
 	b, err := os.ReadFile(path)
@@ -123,7 +124,8 @@ func requireSameDirs(t *testing.T, theirs, ours string) {
 	}))
 }
 
-// requireSameBuckets: compares all buckets except those of the members, where 3.4 keeps the old ones.
+// requireSameBuckets compares all buckets except the members bucket, in which etcdctl 3.4 keeps the old
+// members.
 func requireSameBuckets(t *testing.T, theirs, ours map[string]string) {
 	t.Helper()
 	fresh := 0
@@ -189,8 +191,8 @@ func TestRestoredDirectoryServes(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// TestSnapshotStatusSurvivesDamage truncates a snapshot at every sector and changes bytes on every
-// page. status prints a result or an error, but never crashes.
+// TestSnapshotStatusSurvivesDamage truncates a snapshot at every sector and changes bytes on every page.
+// Reading its status may succeed or fail, but must never crash.
 func TestSnapshotStatusSurvivesDamage(t *testing.T) {
 	needDebian(t)
 	whole, err := os.ReadFile(savedSnapshot(t, buildOurs(t)))
@@ -247,7 +249,7 @@ func TestSnapshotStatusRejectsAPageThatIsItsOwnChild(t *testing.T) {
 	require.ErrorIs(t, err, backend.ErrDamaged)
 }
 
-// Without its hash, only the pages of a file show that it is damaged.
+// When the hash is not checked, the damage can be detected only by reading the file's pages.
 func TestRestoreRefusesADamagedFile(t *testing.T) {
 	dir := t.TempDir()
 	file := savedBy37(t)

@@ -16,8 +16,8 @@ import (
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
-// TestOutputWithoutAServerMatchesDebian compares the output of both programs without a server: after
-// the timeout, the same text and status.
+// TestOutputWithoutAServerMatchesDebian runs both programs without a server. After the timeout, they must
+// print the same text and exit with the same status.
 func TestOutputWithoutAServerMatchesDebian(t *testing.T) {
 	needDebian(t)
 	ours := buildOurs(t)
@@ -48,15 +48,16 @@ func TestOutputWithoutAServerMatchesDebian(t *testing.T) {
 	}
 }
 
-// With --command-timeout, every command with a stream limits the time for its first answer. It then
-// prints an error and leaves no files behind. In 3.4 most of them wait without a limit.
+// With --command-timeout, every command that opens a stream limits how long it waits for the first
+// response. It then prints an error and leaves no files behind. In etcdctl 3.4, most of these commands
+// wait forever.
 func TestCommandTimeoutLimitsTheFirstResponse(t *testing.T) {
 	t.Chdir(t.TempDir())
 	address := loopback.Free(t)
 	for command, want := range map[string]int{
 		"watch a":                   exitInterrupted,
 		"snapshot save x.db":        exitInterrupted,
-		"lease keep-alive 1":        exitBadConnection, // not "expired or revoked": no member said so
+		"lease keep-alive 1":        exitBadConnection, // No member said that the lease has expired.
 		"lease keep-alive --once 1": exitBadConnection,
 		"lease timetolive 1":        exitError,
 		"lock l":                    exitError,

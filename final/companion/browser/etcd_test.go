@@ -83,7 +83,7 @@ func TestARecordingOnTheBooksEtcd(t *testing.T) {
 }
 
 func TestAWalkWorksWithoutTheDownload(t *testing.T) {
-	// The proxy serves the files of this machine's module cache, once it is in order.
+	// The proxy fails at first. Once it is working, it serves the files in this machine's module cache.
 	pagesWithEtcd(t)
 	cache, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	require.NoError(t, err)

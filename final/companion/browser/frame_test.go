@@ -27,7 +27,7 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 		assert.Empty(t, b.findings(), page.kind)
 		b.resize(390, 800)
 		assert.Zero(t, b.overflow(), page.kind)
-		if page.kind == "map" || page.kind == "walk" { // a phone shows other parts of them
+		if page.kind == "map" || page.kind == "walk" { // A phone shows different parts of these pages.
 			assert.Empty(t, b.findings(), "%s on a phone", page.kind)
 		}
 	}
@@ -40,7 +40,7 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 func TestSearchByKeyboard(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/")
-	b.press("/jk<qqq>") // in the field, keys only type
+	b.press("/jk<qqq>") // Inside the search field, j and k are not shortcuts.
 	assert.Empty(t, eval[[]string](b, `$$("#finder li").map(e => e.textContent)`))
 	b.waitFor(`$("#finder [aria-live]").textContent.startsWith("Nothing was found")`)
 	b.press(kb.Escape)

@@ -15,7 +15,8 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// misfits returns the labels of the picture that leave its stage, or tell of a value that is missing.
+// misfits is an expression that returns the labels that stick out of the picture's stage, or that contain
+// a missing value such as undefined or NaN.
 const misfits = `(stage => $$(".stage text").filter(text => (box => /undefined|NaN|\[object/.test(text.textContent)
 	|| box.width && (box.left < stage.left - 8 || box.right > stage.right + 8 || box.bottom > stage.bottom + 4))(text.getBoundingClientRect()))
 	.map(text => text.textContent))($(".stage").getBoundingClientRect())`
@@ -35,11 +36,11 @@ func (b *tab) openScene(scene string, l lang.Language) {
 	b.waitFor(`$("[data-drawing]")`)
 }
 
-// Each recording is seen on a laptop and on a phone, in up to 8 of its frames.
+// The test views each recording at the size of a phone and of a laptop, and checks up to 8 of its frames.
 func TestEveryDrawingFits(t *testing.T) {
 	testenv.Long(t)
 	b := newTab(t, pages)
-	judged := map[string]bool{} // drawings
+	judged := map[string]bool{} // the drawings whose accessibility has been checked
 	for i, scene := range sample(recordedScenes(t), 0) {
 		b.subtest(scene, func(t *testing.T) {
 			l := lang.All[i%len(lang.All)]
@@ -60,7 +61,8 @@ func TestEveryDrawingFits(t *testing.T) {
 	}
 }
 
-// showFrame waits until a frame is drawn for the size of its stage. On a phone that depends on the length of the sentence.
+// showFrame selects a frame, and waits until it has been drawn at the size of its stage. On a phone, that
+// size depends on the length of the sentence.
 func (b *tab) showFrame(step int, width int64) {
 	b.t.Helper()
 	b.waitFor(`((slider, stage, drawn) => {

@@ -14,7 +14,8 @@ import (
 //go:embed testdata/axe.min.js
 var axe string
 
-// findings returns what axe-core finds on the page as it is now, light and dark.
+// findings returns the accessibility problems that axe-core finds on the current page, in both the dark
+// and the light color scheme.
 func (b *tab) findings() (found []string) {
 	b.t.Helper()
 	if !eval[bool](b, `"axe" in window`) {
@@ -34,8 +35,8 @@ func (b *tab) overflow() int {
 	return eval[int](b, `document.documentElement.scrollWidth - document.documentElement.clientWidth`)
 }
 
-// overlaps returns the pairs of visible labels of a selector that touch. The box of a text is higher than its letters,
-// so the top and bottom fifth do not count.
+// overlaps returns the pairs of visible labels that match a selector and overlap each other. The bounding
+// box of a text is taller than its letters, so the top and bottom fifths are ignored.
 func (b *tab) overlaps(selector string) []string {
 	b.t.Helper()
 	b.waitFor(`$(%q)`, selector)

@@ -26,7 +26,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// terminal is the keyboard and the screen of final/cmd/cluster.
+// terminal gives a test access to the keyboard and the screen of final/cmd/cluster.
 type terminal struct {
 	io.Writer
 	screen    *bufio.Scanner
@@ -45,7 +45,8 @@ func (c *terminal) await(t testing.TB, pattern string) []string {
 	return nil
 }
 
-// startCluster runs final/cmd/cluster until the test ends. It returns its pages, and its terminal.
+// startCluster runs final/cmd/cluster until the test ends. It returns a handler for the command's pages,
+// and its terminal.
 func startCluster(t testing.TB, flags ...string) (http.Handler, *terminal) {
 	if chromium == nil {
 		t.Skip("there is no chromium on PATH")
@@ -69,24 +70,26 @@ func startCluster(t testing.TB, flags ...string) (http.Handler, *terminal) {
 	require.NoError(t, err)
 	c.endpoints = c.await(t, `--endpoints (\S+)`)[1]
 	pages := httputil.NewSingleHostReverseProxy(address)
-	pages.ErrorHandler = func(http.ResponseWriter, *http.Request, error) {} // a tab was closed
-	require.Eventually(t, func() bool {                                     // until the first moment, a page would get an error
+	pages.ErrorHandler = func(http.ResponseWriter, *http.Request, error) {} // This happens when a tab is closed.
+	// Wait for the first view of the cluster. Until it exists, a page would get an error.
+	require.Eventually(t, func() bool {
 		return strings.HasPrefix(assert.HTTPBody(pages.ServeHTTP, "GET", address.String()+"members/moment", nil), "{")
 	}, patience, 10*time.Millisecond)
 	return pages, c
 }
 
-// liveTab shows the live page. That page moves by itself, and on a loaded machine the members may hold an election at
-// any time. So a scenario names no leader, and waits for states that last.
+// A liveTab shows the live page. That page updates by itself, and on a busy machine the members may hold
+// an election at any time. Scenarios therefore never assume a particular leader, and they wait only for
+// states that persist.
 type liveTab struct {
 	*tab
 	terminal *terminal
 	posts    atomic.Int64 // requests that can change the cluster
-	gone     atomic.Bool  // the server does not answer
+	gone     atomic.Bool  // whether the server aborts all requests
 }
 
-// pressButton waits until a condition holds and a button can be pressed, and presses it in that same frame: in the next
-// one it may have another meaning.
+// pressButton waits until a condition holds and a button is enabled. It presses the button within the
+// same frame, because the button may have a different meaning in the next one.
 func (b *liveTab) pressButton(selector, condition string) {
 	b.t.Helper()
 	b.waitFor(`(button => {
@@ -107,7 +110,8 @@ func (b *liveTab) follow() {
 	b.waitFor(`$(".logs .marked") && $('[data-key="/config/color"] .marked')`)
 }
 
-// excuse takes the errors of the console. All must be about requests to this path.
+// excuse discards the errors in the browser's console, after checking that all of them are about requests
+// to path.
 func (b *liveTab) excuse(path string) {
 	b.t.Helper()
 	for _, text := range b.takeErrors() {
@@ -170,7 +174,8 @@ func heartbeatsTravel(_ *testing.T, b *liveTab) {
 
 func eachHopLeadsToItsCode(t *testing.T, b *liveTab) {
 	b.follow()
-	b.waitFor(`$("[data-step]") && Object.defineProperty(document, "hidden", {value: true})`) // so the page stands still
+	// The page stops updating while it believes that it is hidden.
+	b.waitFor(`$("[data-step]") && Object.defineProperty(document, "hidden", {value: true})`)
 	assert.Empty(t, b.findings())
 	assert.Empty(t, b.overlaps(".picture text"))
 	b.resize(390, 800)
@@ -230,7 +235,7 @@ func markupFromTheTerminalIsText(t *testing.T, b *liveTab) {
 	assert.Zero(t, eval[int](b.tab, `$$(".keyspace img, .keyspace i, .logs i").length`))
 }
 
-// A browser has six connections to a server, for all its tabs.
+// A browser opens at most six connections to a server, which all of its tabs have to share.
 func tenTabsShowTheCluster(t *testing.T, b *liveTab) {
 	for range 9 {
 		ctx, closeTab := chromedp.NewContext(b.ctx)
@@ -263,7 +268,8 @@ func aPutSurvivesTheLeader(t *testing.T, b *liveTab) {
 	assert.NotEqual(t, "BUTTON", eval[string](b.tab, `document.activeElement.tagName`), "Start has turned into Kill, and Space would press it")
 }
 
-// BenchmarkAPutIsOnTheScreen measures from the start of the etcdctl on PATH to the frame that shows its value.
+// BenchmarkAPutIsOnTheScreen measures the time from starting etcdctl, which must be on PATH, until the
+// page shows the value that it has written.
 func BenchmarkAPutIsOnTheScreen(b *testing.B) {
 	cluster, terminal := startCluster(b)
 	page := newTab(b, cluster)

@@ -49,7 +49,7 @@ func TestAMovingMessageCanBeDelayedAndDropped(t *testing.T) {
 	b := newTab(t, pages)
 	b.openRunning("")
 
-	// Catch the requests for votes on their way, far from where a still picture has them.
+	// Freeze the vote requests in flight, far from where a still picture would draw them.
 	b.waitFor(`$$("[data-message] > g").filter(e => e.getAnimations().length).length >= 4 &&
 		document.getAnimations().map(a => { a.playbackRate = 0; a.currentTime = 720; })`)
 	b.click("[data-message] .reach")

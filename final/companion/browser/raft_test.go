@@ -31,19 +31,21 @@ func (b *tab) waitSentence(part string) {
 	b.waitFor(`$(".sentence")?.textContent.includes(%q) && $(".stage text")`, part)
 }
 
-// waitStep also waits for the address.
+// waitStep waits until the picture shows a step and the URL names that step.
 func (b *tab) waitStep(step int) {
 	b.t.Helper()
 	b.waitFor(`$(".count b")?.textContent === "%d" && new URLSearchParams(location.search).get("step") === "%[1]d" && $(".stage text")`, step)
 }
 
-// seen is what the pane shows: its words, and its shapes with their places.
+// seen is an expression that describes what the pane shows: its text, and its shapes with their
+// positions.
 const seen = `$("#pane").textContent + $$(".stage svg *").map(e => e.getAttribute("class") + e.getAttribute("transform") + e.getAttribute("d"))`
 
-// stepBy presses a button so many times, and returns what was seen before each.
+// stepBy presses a button the given number of times, and returns what the pane showed before each press.
 func (b *tab) stepBy(button string, times int) (pictures []string) {
 	b.t.Helper()
-	for len(pictures) < times { // in parts, because each has its own patience
+	// The clicks are sent in batches, so that no single call exceeds the timeout.
+	for len(pictures) < times {
 		pictures = append(pictures, eval[[]string](b, fmt.Sprintf(
 			`Array.from({length: %d}, () => { const before = %s; $(%q).click(); return before; })`, min(times-len(pictures), 40), seen, button))...)
 	}

@@ -16,7 +16,8 @@ import (
 // aWalk has no picture: it shows only code next to the text.
 const aWalk = "/en/ch07-server/book/en/7.3.2.md"
 
-// waitAt waits until a section is the one that is read: marked, in sight, and named by the address.
+// waitAt waits until a section is the current one, which means that it is highlighted, is visible, and is
+// named in the URL.
 func (b *tab) waitAt(section string) {
 	b.t.Helper()
 	b.waitFor(`$("section.here").id === %q && location.hash === "#" + %[1]q &&
@@ -74,7 +75,7 @@ func TestTheURLRestoresTheStop(t *testing.T) {
 	for _, width := range []int64{1440, 390} {
 		b.resize(width, 800)
 		b.open(aWalk)
-		eval[any](b, `$("#stop3").scrollIntoView()`) // as the wheel does
+		eval[any](b, `$("#stop3").scrollIntoView()`) // This is like scrolling with the mouse wheel.
 		b.waitAt("stop3")
 		b.open(b.address())
 		b.waitAt("stop3")

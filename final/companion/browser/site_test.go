@@ -29,11 +29,12 @@ import (
 	"insideetcd/final/companion/site"
 )
 
-const below = "/courses/etcd/" // the path of the site in its web server
+const below = "/courses/etcd/" // the URL path at which nginx serves the site
 
 const largestDownload = 2_000_000 // the limit for one build of the simulator, in bytes
 
-// TestTheSite serves what companion -static writes by Debian's nginx, and repeats other tests there.
+// TestTheSite writes the static site as companion -static does, serves it with Debian's nginx, and
+// repeats some of the other tests against it.
 func TestTheSite(t *testing.T) {
 	testenv.Long(t)
 	root := t.TempDir()
@@ -218,7 +219,8 @@ func brokenLinks(files fs.FS) (broken []string) {
 	return broken
 }
 
-// startNginx returns a handler that passes all to nginx. Only an address that a test has typed is led to its file.
+// startNginx starts nginx and returns a handler that forwards requests to it. If a test opens one of the
+// companion's URLs directly, the handler redirects it to the corresponding file of the static site.
 func startNginx(t *testing.T, root string) http.Handler {
 	const program = "/usr/sbin/nginx"
 	if _, err := os.Stat(program); err != nil {

@@ -16,7 +16,8 @@ import (
 
 // The benchmarks report what the browser's own clock has measured.
 
-// BenchmarkAPage is the time from asking for a walk until it is loaded, and until its picture is drawn.
+// BenchmarkAPage measures how long it takes until a walk has loaded, and until its picture has been
+// drawn.
 func BenchmarkAPage(bench *testing.B) {
 	b := newTab(bench, pages)
 	var loaded, drawn float64
@@ -29,7 +30,8 @@ func BenchmarkAPage(bench *testing.B) {
 	bench.ReportMetric(drawn/float64(bench.N), "ms/drawn")
 }
 
-// painted is the time from a key until its frame has been painted; the wait for that frame's beginning does not count.
+// painted is an expression that presses a key at the start of a frame, and returns the time until that
+// frame has been painted.
 const painted = `new Promise(done => requestAnimationFrame(() => {
 	const begin = performance.now(), channel = new MessageChannel();
 	dispatchEvent(new KeyboardEvent("keydown", {key: %q}));
@@ -37,7 +39,8 @@ const painted = `new Promise(done => requestAnimationFrame(() => {
 	channel.port2.postMessage(0);
 }))`
 
-// BenchmarkADrag leaps between the ends of each recorded scene, as a handle does that is dragged.
+// BenchmarkADrag jumps between the two ends of each recorded scene, which is the worst case of dragging
+// the slider.
 func BenchmarkADrag(bench *testing.B) {
 	b := newTab(bench, pages)
 	var means []float64
@@ -54,7 +57,8 @@ func BenchmarkADrag(bench *testing.B) {
 	bench.ReportMetric(means[len(means)-1], "ms/slowest-scene")
 }
 
-// BenchmarkAStep is for five nodes with 50 entries, in a run of more than 2,000 steps.
+// BenchmarkAStep measures moving through a run of more than 2,000 steps, which has five nodes and 50
+// entries.
 func BenchmarkAStep(bench *testing.B) {
 	var acts []scenario.Act
 	var do []string
@@ -79,8 +83,8 @@ func BenchmarkAStep(bench *testing.B) {
 	bench.ReportMetric(opened, "ms/opened")
 }
 
-// BenchmarkTheFrontDoor is the time from asking for the front door of a running cluster, with an empty cache, until
-// the map shows the leader.
+// BenchmarkTheFrontDoor measures the time from requesting the front door of a running cluster, with an
+// empty cache, until the map shows the leader.
 func BenchmarkTheFrontDoor(bench *testing.B) {
 	cluster, _ := startCluster(bench)
 	b := newTab(bench, cluster)
@@ -93,8 +97,8 @@ func BenchmarkTheFrontDoor(bench *testing.B) {
 	bench.ReportMetric(drawn/float64(bench.N), "ms/drawn")
 }
 
-// frameTimes plays the next step of a picture. For each frame of its motion, it returns how long the main thread was busy
-// with scripts, style, layout and painting.
+// frameTimes plays the next step of a picture. For each frame of its motion, it returns how long the main
+// thread was busy with scripts, style, layout and painting.
 const frameTimes = `(async () => {
 	const times = [], channel = new MessageChannel();
 	do {

@@ -26,12 +26,13 @@ import (
 	"insideetcd/final/companion"
 )
 
-// patience is for one action on a loaded machine. Only a test that fails waits so long.
+// actionTimeout limits one action in the browser. It allows for a busy machine, and only a failing test
+// waits this long.
 const patience = 30 * time.Second
 
 // All tests share these.
 var (
-	chromium context.Context // nil if there is none
+	chromium context.Context // nil if Chromium is not installed
 	project  fs.FS
 	pages    http.Handler // as final/cmd/companion serves them
 )
@@ -79,14 +80,15 @@ func sample[T any](items []T, first int) (chosen []T) {
 	return chosen
 }
 
-// tab is the window of one reader, who has read nothing yet. It is 1440 by 900 and light.
+// A tab is the browser window of a new reader, who has not read any page yet. It starts at 1440 by 900
+// pixels, with the light color scheme.
 type tab struct {
 	t      testing.TB
 	ctx    context.Context
 	server *httptest.Server
 
 	mu     sync.Mutex
-	errors []string // of the console
+	errors []string // errors in the browser's console
 }
 
 // newTab returns a tab for the pages of a handler.
@@ -99,7 +101,8 @@ func newTab(t testing.TB, handler http.Handler) *tab {
 	b := &tab{t: t, ctx: ctx, server: httptest.NewServer(handler)}
 	t.Cleanup(func() {
 		assert.Empty(t, b.takeErrors(), "errors in the console")
-		closeTab() // BEFORE the server, which waits for open requests
+		// Close the tab first, because the server waits for open requests.
+		closeTab()
 		b.server.Close()
 	})
 	require.NoError(t, chromedp.Listen(ctx, b.hear))
@@ -118,6 +121,7 @@ func (b *tab) subtest(name string, test func(*testing.T)) {
 	b.t = parent
 }
 
+// recordError handles an event from the browser, and remembers it if it reports an error.
 func (b *tab) hear(event any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -135,7 +139,8 @@ func (b *tab) hear(event any) {
 	}
 }
 
-// takeErrors returns the errors in the console since the last call. Those that no test takes fail it.
+// takeErrors returns the errors that have appeared in the console since the last call. Any error that is
+// not taken by the end of the test fails the test.
 func (b *tab) takeErrors() (errors []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -143,7 +148,7 @@ func (b *tab) takeErrors() (errors []string) {
 	return errors
 }
 
-// run does any action of chromedp.
+// run performs a chromedp action and returns its result. It fails the test if the action fails.
 func run[T any](b *tab, action chromedp.Action[T]) T {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
@@ -153,22 +158,24 @@ func run[T any](b *tab, action chromedp.Action[T]) T {
 	return result
 }
 
-// command sends any command of the browser's protocol.
+// command sends a command of the Chrome DevTools Protocol.
 func command[P, R any](b *tab, c cdp.Command[P, R], params P) {
 	b.t.Helper()
 	run(b, func(ctx context.Context, target *chromedp.Target) (R, error) { return cdp.Call(ctx, target, c, params) })
 }
 
-// shorthand gives the expressions of a test $ and $$, as in static/page.js.
+// shorthand defines $ and $$ for the tests' JavaScript expressions, as static/page.js does for the pages.
 const shorthand = `const $ = s => document.querySelector(s), $$ = s => [...document.querySelectorAll(s)];`
 
-// eval returns the value of an expression of JavaScript, or of its promise.
+// eval returns the value of a JavaScript expression. If the value is a promise, eval waits for its
+// result.
 func eval[T any](b *tab, expression string) T {
 	b.t.Helper()
 	return run(b, chromedp.Evaluate[T]("{"+shorthand+"("+expression+")}", chromedp.EvalAwaitPromise))
 }
 
-// waitFor tries a condition in each frame until it holds, also across a change of page.
+// waitFor evaluates a JavaScript condition in every frame until it holds, even if another page is loaded
+// meanwhile.
 func (b *tab) waitFor(format string, args ...any) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
@@ -187,7 +194,8 @@ func (b *tab) waitFor(format string, args ...any) {
 	b.t.Fatalf("this did not come true: %s\nat %s; last error: %v", condition, b.address(), last)
 }
 
-// open loads a path such as /en/ anew, also if only its part after # is another.
+// open loads a path such as /en/. It reloads the page even if the path differs from the current one only
+// in its fragment.
 func (b *tab) open(path string) {
 	b.t.Helper()
 	if eval[bool](b, fmt.Sprintf(`new URL(%q).pathname === location.pathname`, b.server.URL+path)) {
@@ -205,7 +213,7 @@ func (b *tab) open(path string) {
 	}, patience, 10*time.Millisecond, path)
 }
 
-// address returns what open takes.
+// address returns the current URL in the form that open accepts.
 func (b *tab) address() string {
 	b.t.Helper()
 	return eval[string](b, `location.pathname + location.search + location.hash`)
@@ -217,13 +225,16 @@ func (b *tab) press(keys string) {
 	for _, key := range keys {
 		events := kb.Encode(key) // down, perhaps a character, up
 		down, up := events[0], events[len(events)-1]
-		down.Text = events[1].Text // in one event, as from a keyboard: chromedp.KeyEvent types it even if the page prevents that
+		// Send the character as part of the key-down event, as a real keyboard does. chromedp.KeyEvent
+		// would type it even if the page has canceled that event.
+		down.Text = events[1].Text
 		command(b, input.DispatchKeyEvent, *down)
 		command(b, input.DispatchKeyEvent, *up)
 	}
 }
 
-// click waits until the first element of a selector can be seen, and clicks into its middle with the mouse.
+// click waits until the first element that matches a selector is visible, and clicks its center with the
+// mouse.
 func (b *tab) click(selector string) {
 	b.t.Helper()
 	b.waitFor(`$(%q)?.checkVisibility()`, selector)
@@ -235,7 +246,7 @@ func (b *tab) click(selector string) {
 	run(b, chromedp.MouseClickXY(at[0], at[1]))
 }
 
-// text waits for the first element of a selector, and returns its text.
+// text waits until an element matches a selector, and returns the text of the first match.
 func (b *tab) text(selector string) string {
 	b.t.Helper()
 	b.waitFor(`$(%q)`, selector)
@@ -247,7 +258,8 @@ func (b *tab) resize(width, height int64) {
 	run(b, chromedp.EmulateViewport(width, height))
 }
 
-// prefer sets the system's scheme: light or dark. It also asks for reduced motion, so that pictures show end states.
+// prefer sets the system's color scheme to light or dark. It also asks for reduced motion, so that
+// pictures skip their animations.
 func (b *tab) prefer(scheme string) {
 	b.t.Helper()
 	command(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{

@@ -21,7 +21,7 @@ import (
 	"insideetcd/final/upstream"
 )
 
-// A whole site is tried in a browser: TestTheSite in ../browser.
+// TestTheSite in ../browser tests a complete site in a browser.
 
 func TestNothingIsOverwritten(t *testing.T) {
 	notes := filepath.Join(t.TempDir(), "index.html")

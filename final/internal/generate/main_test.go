@@ -121,7 +121,8 @@ func TestAnOutdatedStopIsReported(t *testing.T) {
 
 var goExcerpt = regexp.MustCompile("(?s)<!-- generated code[^`]*```go\n(.*?)```")
 
-// The generated Go code is compared by .ci/run, because its plugins have to be built.
+// This test does not cover the generated Go code, because its plugins would have to be built. The script
+// .ci/run checks that code instead.
 func TestDerivedTextIsCurrent(t *testing.T) {
 	top := os.DirFS("../../..")
 	files, err := pages(top)

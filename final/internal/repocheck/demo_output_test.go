@@ -20,7 +20,8 @@ import (
 // programs is a folder in which each program is built once.
 type programs struct{ dir string }
 
-// command returns `go run ./program arguments` for a reader of a language, with the program built.
+// command returns a command that is equivalent to a line of the form `go run ./program arguments`, for a
+// reader of language l. It builds the program if that has not been done yet.
 func (p programs) command(t *testing.T, line string, l lang.Language) *exec.Cmd {
 	t.Helper()
 	program, args := strings.Fields(line)[2], strings.Fields(line)[3:]
@@ -65,7 +66,8 @@ func missing(sample, output string) string {
 
 // missingFrom is like missing, but it only tries the first line of the output that fits the sample's first line.
 func missingFrom(sample, output []string) string {
-	next, anywhere := 0, true // of output; whether lines of it may be passed over
+	// next is the index of the next line of output, and anywhere says whether lines may be skipped.
+	next, anywhere := 0, true
 	for _, want := range sample {
 		want = strings.TrimRight(want, " ")
 		if strings.TrimSpace(want) == "…" {

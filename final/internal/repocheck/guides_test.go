@@ -48,7 +48,7 @@ func deadLinks(top fs.FS, document, text string) (lines []string) {
 	return lines
 }
 
-// withoutCode keeps the number of each line.
+// withoutCode replaces code spans and code blocks with a placeholder, without changing any line numbers.
 func withoutCode(text string) string {
 	blank := func(code string) string { return "code" + strings.Repeat("\n", strings.Count(code, "\n")) }
 	return quoted.ReplaceAllStringFunc(codeFence.ReplaceAllStringFunc(text, blank), blank)
@@ -78,7 +78,7 @@ var chineseDocuments = []string{"*.zh-TW.md", "*/*.zh-TW.md", "*/*/*.zh-TW.md", 
 // ownName removes the only word that is written in Simplified Chinese: the name of that language.
 var ownName = strings.NewReplacer("简体", "")
 
-// TestAllTextsCanBeSimplified reads every file from which a reader gets Chinese.
+// TestAllTextsCanBeSimplified checks every file that can contain Chinese text for the reader.
 func TestAllTextsCanBeSimplified(t *testing.T) {
 	names := glob(t, append(chineseDocuments, walk.BridgeFile, walk.CommentsFile, "labs/*/*.json", "labs/[0-9]*/*_test.go", "ch*/demo/*/testdata/*.txt", "final/companion/pages/*")...)
 	require.NoError(t, fs.WalkDir(os.DirFS("."), ".", func(name string, _ fs.DirEntry, err error) error {

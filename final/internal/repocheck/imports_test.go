@@ -19,7 +19,7 @@ import (
 
 const module = "insideetcd"
 
-// TestMain lets all tests see paths from the top of the repository.
+// TestMain changes to the root of the repository, so that the tests can use paths relative to it.
 func TestMain(m *testing.M) {
 	if err := os.Chdir("../../.."); err != nil {
 		panic(err)
@@ -36,8 +36,8 @@ type goPackage struct {
 	XTestImports []string
 }
 
-// TestImportsPointDownThePage: a chapter imports only earlier chapters, in libraries, commands and
-// tests. So readers can read the chapters in their order.
+// A chapter may import only earlier chapters, in its libraries, commands and tests alike. This lets
+// people read the chapters in order.
 func TestImportsPointDownThePage(t *testing.T) {
 	for _, system := range []string{"linux", "darwin", "windows"} { // files differ by system
 		packages := listPackages(t, system)
@@ -65,8 +65,8 @@ func listPackages(t *testing.T, system string) []goPackage {
 	}
 }
 
-// clientSide are the folders of ch08 that a client program links. They import nothing of the
-// server, not even indirectly, so that clients stay small.
+// clientSide lists the packages of ch08 that a client program links. They must not import any part of the
+// server, even indirectly, so that clients stay small.
 var clientSide = []string{
 	"./ch08-client/clientv2/...", "./ch08-client/clientv3/...",
 	"./ch08-client/v3rpc/codec", "./ch08-client/v3rpc/rpctypes", "./ch08-client/v3rpc/stub",
@@ -80,7 +80,7 @@ func TestClientsLinkNoServer(t *testing.T) {
 	require.Empty(t, partsOfTheServer(linked))
 }
 
-// TestTheLabsProgramLinksNoServer: it must still compile in a workspace whose chapters do not.
+// The labs program must still compile in a workspace whose chapters do not.
 func TestTheLabsProgramLinksNoServer(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "./labs").Output()
 	require.NoError(t, err)
@@ -146,7 +146,7 @@ func violation(importer, imported string, library bool) []string {
 		return []string{fmt.Sprintf("%s imports %s: %s", importer, imported, rule)}
 	}
 	switch {
-	case to == "" || to == from: // of another module, or of the same chapter
+	case to == "" || to == from: // another module, or the same chapter
 		return nil
 	case to == "final" && from == "labs": // the capstone and the track; see TestTheLabsProgramLinksNoServer
 		return nil
@@ -192,7 +192,7 @@ func TestTheImportRuleCanFail(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		importer goPackage
-		want     string // part of the only line; "" = allowed
+		want     string // a substring of the expected violation, or "" if the import is allowed
 	}{
 		{"a chapter uses an earlier one", goPackage{ImportPath: "insideetcd/ch07-server/apply",
 			Imports: []string{"insideetcd/ch06-storage/mvcc", "insideetcd/ch03-etcdraft/raft", "fmt"}}, ""},

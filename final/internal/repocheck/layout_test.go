@@ -12,13 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ofTheCourse matches the packages that explain etcd. Every other package of a chapter is etcd.
+// ofTheCourse matches the packages that explain etcd. All other packages of a chapter implement etcd.
 var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|cmd)(/|$))`)
 
-// toolsOfChapters are the only programs beside a chapter's own. Whatever shows something is a scene.
+// toolsOfChapters matches the only programs that a chapter may have apart from its main one. Any other
+// demonstration has to be a scene.
 var toolsOfChapters = regexp.MustCompile(`/cmd/(dumplogs|raftexample)$`)
 
-// TestAChapterShowsTheBook holds the rule of ARCHITECTURE.md.
+// TestAChapterShowsTheBook checks that the chapters have the layout that ARCHITECTURE.md describes.
 func TestAChapterShowsTheBook(t *testing.T) {
 	assert.Empty(t, misplaced(listPackages(t, "linux")))
 	inChapters := glob(t, "ch*/*.go")

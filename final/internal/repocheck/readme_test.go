@@ -15,7 +15,7 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// TestDocumentsNameWhatExists reads every README and REFERENCE.
+// TestDocumentsNameWhatExists checks these rules in every README and REFERENCE:
 //
 //   - A file between backticks that ends in .go, or a folder that ends in /, exists: relative to
 //     the document's folder, or to the root folder.

@@ -14,8 +14,8 @@ import (
 
 var namedRegression = regexp.MustCompile(`(?:[Rr]egressions? |Regression_|, )([SWRMLAJQ]\d+)\b`)
 
-// TestRegressionsAreListed: every regression that a comment or a test names, such as "regression
-// S7", is in final/REGRESSIONS.md. The planted bugs in that list exist.
+// Every regression that a comment or a test names, such as "regression S7", must be listed in
+// final/REGRESSIONS.md. The planted bugs that the list mentions must exist.
 func TestRegressionsAreListed(t *testing.T) {
 	text, err := os.ReadFile("final/REGRESSIONS.md")
 	require.NoError(t, err)

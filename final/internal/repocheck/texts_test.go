@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// TestTextsSayTheSame looks at every lang.Text of the programs and the labs:
+// TestTextsSayTheSame checks these rules for every lang.Text in the programs and the labs:
 //   - It has both languages, with the same verb for each argument.
 //   - A headline takes at most 100 columns. (Explanations are folded, see lang.Story.)
 //   - The Chinese has full-width punctuation, as it is printed in Taiwan.
@@ -39,7 +39,8 @@ func TestTextsSayTheSame(t *testing.T) {
 		}
 		for _, text := range textsOf(file) {
 			texts++
-			if wrong := textProblem(text); text.EN+text.ZH != "" && wrong != "" { // "": not a constant
+			// A text is empty here if it is not a constant.
+			if wrong := textProblem(text); text.EN+text.ZH != "" && wrong != "" {
 				t.Errorf("%s: %s", files.Position(text.at), wrong)
 			}
 		}
@@ -78,7 +79,8 @@ type textAt struct {
 	at token.Pos
 }
 
-// textsOf returns the literals of type lang.Text, also in a list or map without the type.
+// textsOf returns the literals of type lang.Text in a file, including slice and map elements whose type
+// is elided.
 func textsOf(file *ast.File) (found []textAt) {
 	ast.Inspect(file, func(n ast.Node) bool {
 		literal, ok := n.(*ast.CompositeLit)

@@ -26,7 +26,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// TestWalksNameWhatExists reads every lesson and walk. Their form, their stops and the bridge are checked by go generate.
+// TestWalksNameWhatExists checks the following rules in every lesson and walk. Their structure, their
+// stops and the bridge are checked by go generate instead.
 //
 //   - Programs that are run exist, and so do planted bugs.
 //   - What is between backticks is a file, a folder or a command, or it is in the files of the chapter or of a stop,
@@ -80,7 +81,8 @@ func TestEveryBugOfEtcdIsListed(t *testing.T) {
 		sections := walk.Chunks(readFile(t, l.Document("ch01-intro/QUESTIONS")))
 		list := sections[len(sections)-1].Markdown
 
-		bugs := map[string]int{} // by the end of a link to the walk that shows them
+		// bugs counts the bugs that each walk shows. The key is the end of a link to that walk.
+		bugs := map[string]int{}
 		for _, w := range walksIn(t, l) {
 			for _, s := range w.Sections {
 				if s.Kind == walk.Bug {
@@ -101,7 +103,8 @@ func walksIn(t *testing.T, l lang.Language) []walk.Walk {
 	return walks
 }
 
-// textsBelow returns all files of a folder in one text, without the walks and what is made from them.
+// textsBelow concatenates all the files under dir. It leaves out every Markdown file except REFERENCE.md,
+// so that a walk cannot vouch for its own names.
 func textsBelow(top fs.FS, dir string) (string, error) {
 	var all strings.Builder
 	err := fs.WalkDir(top, dir, func(name string, d fs.DirEntry, err error) error {
@@ -212,7 +215,8 @@ var (
 	slowWalks = flag.Bool("walks.slow", false, "the machine is busy: a command may take ten times as long")
 )
 
-// longestOutput is in lines. A reader should be able to find the lines that a page shows in the real output.
+// longestOutput limits how many lines a command may print, so that a reader can find the lines that a
+// page shows in the real output.
 const longestOutput = 80
 
 // TestLessonsShowWhatTheirCommandsPrint leaves out the commands that plant bugs, because each of them has to

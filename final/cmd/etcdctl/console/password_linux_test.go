@@ -11,11 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ttys stay open: an interrupted read goes on, and at its end restores the echo of whichever
-// terminal has its file descriptor by then.
+// ttys keeps the terminals open. An interrupted read continues in the background, and when it finishes it
+// restores the echo on whichever terminal has its file descriptor at that time.
 var ttys []*os.File
 
-// terminal makes a pseudo-terminal the standard input. What is written to keyboard is typed there.
+// terminal replaces standard input with a pseudo-terminal. Anything written to keyboard is typed on that
+// terminal, and echoes reports whether the terminal displays what is typed.
 func terminal(t *testing.T) (keyboard *os.File, echoes func() bool) {
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	require.NoError(t, err)

@@ -15,7 +15,8 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// memberDir returns the data directory of a member whose log has a member, its name, a v2 key and a v3 key.
+// memberDir creates a data directory. Its log has four entries, which add a member, publish that member's
+// attributes, write a v2 key and write a v3 key.
 func memberDir(t *testing.T) (dir string, entries []raftpb.Entry) {
 	t.Helper()
 	dir = t.TempDir()
@@ -29,7 +30,7 @@ func memberDir(t *testing.T) (dir string, entries []raftpb.Entry) {
 	entries = []raftpb.Entry{
 		{Index: 1, Term: 1, Type: raftpb.EntryConfChange, Data: []byte{0x18, 1}},
 		{Index: 2, Term: 1, Data: v2("/0/members/1/attributes")},
-		{Index: 3, Term: 1, Data: v2("/1/members/1/attributes")}, // a client's key of that name
+		{Index: 3, Term: 1, Data: v2("/1/members/1/attributes")}, // a client's key with a similar name
 		{Index: 4, Term: 1, Data: v3},
 	}
 	require.NoError(t, fileutil.TouchDirAll(snapDir(dir)))

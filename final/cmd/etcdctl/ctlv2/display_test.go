@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// A server that is not etcd may send any answer.
+// A server other than etcd may send a response that lacks the previous node.
 func TestADeletionWithoutPreviousNodeIsPrinted(t *testing.T) {
 	for _, output := range []string{"simple", "extended", "json"} {
 		require.NoError(t, (&ctl{output: output}).print(&clientv2.Response{Action: "delete", Node: &clientv2.Node{}}))

@@ -12,7 +12,8 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// TestUnreachableMeansThatNoMemberAnswered: with any answer the member may still be able to execute the command.
+// A cluster is unreachable only if no member responded at all. A member that responded in any way may
+// still be able to execute the command.
 func TestUnreachableMeansThatNoMemberAnswered(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	cluster := func(errs ...error) error { return &clientv2.ClusterError{Errors: errs} }

@@ -7,7 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestFlagsMayFollowArguments has the examples of flagsFirst, with the resulting key of exec-watch.
+// TestFlagsMayFollowArguments checks how flagsFirst reorders a command line, and which key and program
+// exec-watch then finds in it.
 func TestFlagsMayFollowArguments(t *testing.T) {
 	for _, row := range []struct{ typed, moved, key, program string }{
 		{"ls k", "ls k", "k", "ls"},

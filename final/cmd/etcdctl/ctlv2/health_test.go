@@ -13,7 +13,8 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// unhealthyCluster serves /v2/members, and for each member URLs whose names are their answers.
+// unhealthyCluster serves /v2/members and the members' health checks. Each member is described by a list
+// of words, one for each of its client URLs. The word selects what that URL responds with.
 func unhealthyCluster(t *testing.T, members ...string) *httptest.Server {
 	answers := map[string]string{"well": `{"health":"true"}`, "old": `{"health":true}`, "ill": `{"health":"false"}`, "mad": "?"}
 	mux := http.NewServeMux()
@@ -36,7 +37,7 @@ func unhealthyCluster(t *testing.T, members ...string) *httptest.Server {
 	return server
 }
 
-// TestHealthCountsMembers: the first URL that answers decides about its member.
+// The first URL of a member that gives a valid response decides whether that member is healthy.
 func TestHealthCountsMembers(t *testing.T) {
 	for _, row := range []struct {
 		members []string
@@ -47,7 +48,7 @@ func TestHealthCountsMembers(t *testing.T) {
 		{[]string{"well ill"}, exitSuccess},
 		{[]string{"ill well"}, exitUnhealthy},
 		{[]string{"well", "ill", "ill"}, exitUnhealthy},
-		{[]string{"well", ""}, exitUnhealthy}, // added, not started
+		{[]string{"well", ""}, exitUnhealthy}, // The second member was added but never started.
 		{[]string{"mad"}, exitUnhealthy},
 	} {
 		t.Run(strings.Join(row.members, ","), func(t *testing.T) {

@@ -45,7 +45,7 @@ func member(endpoint string, cluster, id uint64, version string) *visit {
 		Header: &pb.ResponseHeader{ClusterId: cluster, MemberId: id, Revision: 7}, Version: version}}
 }
 
-// Each row is a cluster with one problem, and the only finding that is not ok.
+// Each case is a cluster with at most one problem, which must be the only finding that is not OK.
 func TestCompareMembers(t *testing.T) {
 	m1 := func() *visit { return member("m1:2379", 1, 1, "3.4.23") }
 	known := func(members ...*pb.Member) *visit {
@@ -98,7 +98,7 @@ func TestClockAndDiskChecks(t *testing.T) {
 		name        string
 		behind      time.Duration
 		metrics     string
-		clock, disk Outcome // "": not seen
+		clock, disk Outcome // empty if there is no such finding
 	}{
 		{"as here", 0, "", OK, ""},
 		{"an hour behind", time.Hour, "", Failed, ""},
